@@ -16,7 +16,7 @@ func (t *Transaction) putSchema(schema *model.Schema) error {
 	if err != nil {
 		return err
 	}
-	t.store.learnSchema(decoded)
+	t.store.cacheSchema(decoded)
 	return t.exec("INSERT INTO schemas (hash, body) VALUES (?1, ?2) ON CONFLICT (hash) DO NOTHING", schema.Hash[:], []byte(schema.Raw))
 }
 
@@ -57,7 +57,7 @@ func (t *Transaction) create(c *Create) error {
 	if err := t.writeSettings(key, schema, c.Settings); err != nil {
 		return err
 	}
-	t.arrive(key, c.Path)
+	t.recordArrival(key, c.Path)
 	return nil
 }
 
@@ -159,7 +159,7 @@ func (t *Transaction) rebind(c *Rebind) error {
 	if err := t.exec("UPDATE contexts SET schema = ?1, kind = ?2 WHERE key = ?3", c.Schema[:], after.Kind, row.key); err != nil {
 		return err
 	}
-	t.put(row.key, row.path)
+	t.recordUpdate(row.key, row.path)
 	return nil
 }
 
@@ -171,11 +171,11 @@ func (t *Transaction) remove(c *Remove) error {
 	if err := row.expect(c.Expected); err != nil {
 		return err
 	}
-	most := 1
+	limit := 1
 	if c.Below {
-		most = maxBelow + 1
+		limit = maxBelow + 1
 	}
-	below, err := t.below(row.path, most)
+	below, err := t.below(row.path, limit)
 	if err != nil {
 		return err
 	}
@@ -191,7 +191,7 @@ func (t *Transaction) remove(c *Remove) error {
 		if err := t.exec("DELETE FROM contexts WHERE key = ?1", gone.key); err != nil {
 			return err
 		}
-		t.bury(&gone)
+		t.recordRemoval(&gone)
 	}
 	return nil
 }
@@ -220,7 +220,7 @@ func (t *Transaction) move(c *Move) error {
 		return err
 	}
 	if c.Path.IsRoot() || c.Path == row.path {
-		t.put(row.key, row.path)
+		t.recordUpdate(row.key, row.path)
 		return nil
 	}
 	if row.path.Contains(c.Path) {
@@ -260,11 +260,12 @@ func (t *Transaction) moveOne(row *contextRow, from, to model.Path) error {
 	if err != nil {
 		return err
 	}
-	t.arrive(row.key, path)
-	t.bury(row)
+	t.recordArrival(row.key, path)
+	t.recordRemoval(row)
 	return nil
 }
 
+// trim raises the horizon, and deletes the tombstones below it and the expired requests.
 func (t *Transaction) trim(c *Trim) error {
 	t.horizon = max(t.horizon, c.Horizon)
 	if c.Tombstones != nil {

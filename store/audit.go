@@ -159,12 +159,12 @@ func (t *Transaction) writeAudit() error {
 
 // trimAudit deletes the oldest rows and records that in a new one.
 func (t *Transaction) trimAudit(c TrimAudit) error {
-	if c.Through <= t.audited.Seq {
+	if c.Through <= t.auditTrimmed.Seq {
 		return nil // already trimmed
 	}
-	if c.Through >= t.audit.Seq || c.Through-t.audited.Seq > MaxAuditTrim {
+	if c.Through >= t.audit.Seq || c.Through-t.auditTrimmed.Seq > MaxAuditTrim {
 		return model.Errorf(model.KindInvalid, "the audit log has the rows %d to %d: up to %d of them can be trimmed at once, and not the last one",
-			t.audited.Seq+1, t.audit.Seq, MaxAuditTrim)
+			t.auditTrimmed.Seq+1, t.audit.Seq, MaxAuditTrim)
 	}
 	if err := t.writeAudit(); err != nil {
 		return err
@@ -189,7 +189,7 @@ func (t *Transaction) trimAudit(c TrimAudit) error {
 	if err := t.exec("DELETE FROM audit WHERE seq <= ?1", c.Through); err != nil {
 		return err
 	}
-	t.audited = last
+	t.auditTrimmed = last
 	t.addAudit(&Audit{Who: "the node", Operation: OperationTrim, What: trimText(last), Outcome: "done"})
 	return nil
 }

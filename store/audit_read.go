@@ -52,7 +52,7 @@ func (s *Store) Audit(ctx context.Context, q AuditQuery) (found []AuditRow, more
 		and("substr(outcome, 1, ?) = ?", len(q.Outcome), q.Outcome)
 	}
 	if !q.Path.IsRoot() {
-		from, to := beneath(q.Path)
+		from, to := pathBounds(q.Path)
 		and("(path = ? OR path > ? AND path < ?)", q.Path.String(), from, to)
 	}
 	order := " ORDER BY seq DESC LIMIT ?"
@@ -147,7 +147,7 @@ func (s *Store) verifyAudit(ctx context.Context, remembered AuditHead) (report A
 		read := 0
 		err := s.eachAuditRow(ctx, func(r *AuditRow) bool {
 			read++
-			v.take(r)
+			v.verifyRow(r)
 			return v.report.Broken == 0
 		}, "SELECT "+auditColumns+" FROM audit WHERE seq > ?1 ORDER BY seq LIMIT ?2", v.last.Seq, verifyChunk)
 		if err != nil {
@@ -161,7 +161,7 @@ func (s *Store) verifyAudit(ctx context.Context, remembered AuditHead) (report A
 	if err != nil {
 		return report, false, err
 	}
-	v.end(before, after)
+	v.verifyEnds(before, after)
 	if v.report.Broken != 0 && after.trimmed.Seq > before.trimmed.Seq {
 		return v.report, true, nil
 	}
@@ -194,7 +194,7 @@ func (v *auditVerifier) broken(seq uint64, problem string) {
 	}
 }
 
-func (v *auditVerifier) take(r *AuditRow) {
+func (v *auditVerifier) verifyRow(r *AuditRow) {
 	want := r.hashAfter(v.last.Hash)
 	switch {
 	case r.Seq != v.last.Seq+1:
@@ -211,9 +211,9 @@ func (v *auditVerifier) take(r *AuditRow) {
 	}
 }
 
-// end checks what the rows alone cannot show: that the first and last rows match the counters read
+// verifyEnds checks what the rows alone cannot show: that the first and last rows match the counters read
 // before and after the pass.
-func (v *auditVerifier) end(before, after auditEnds) {
+func (v *auditVerifier) verifyEnds(before, after auditEnds) {
 	trimmed := v.trim == trimText(before.trimmed) || v.trim == trimText(after.trimmed)
 	for _, ends := range []auditEnds{before, after} {
 		if v.last.Seq == ends.head.Seq && v.last.Seq > 0 && v.last.Hash != ends.head.Hash {
@@ -233,13 +233,13 @@ func (v *auditVerifier) end(before, after auditEnds) {
 }
 
 // AuditBefore returns the number of the last row in the initial run of rows older than before,
-// looking at up to most rows. It returns 0 if the first row is not that old.
-func (s *Store) AuditBefore(ctx context.Context, before model.Time, most int) (uint64, error) {
+// looking at no more than limit rows. It returns 0 if the first row is not that old.
+func (s *Store) AuditBefore(ctx context.Context, before model.Time, limit int) (uint64, error) {
 	var last uint64
 	// The range of old rows ends before the first newer row or, if there is none, at the last row
 	// examined.
 	err := s.reader.QueryRowContext(ctx, `WITH first AS (SELECT seq, time FROM audit ORDER BY seq LIMIT ?2)
-		SELECT coalesce((SELECT min(seq) - 1 FROM first WHERE time >= ?1), (SELECT max(seq) FROM first), 0)`, int64(before), most).Scan(&last)
+		SELECT coalesce((SELECT min(seq) - 1 FROM first WHERE time >= ?1), (SELECT max(seq) FROM first), 0)`, int64(before), limit).Scan(&last)
 	if err != nil || last <= s.AuditTrimmed().Seq {
 		return 0, err
 	}

@@ -118,7 +118,7 @@ func BenchmarkFirstMount(b *testing.B) {
 		measured("definitions", func() {
 			for i := 0; i < contexts; i += told {
 				m.Keep(nil, rows[i:min(i+told, contexts)], remoteState(uint64(i+1000)))
-				if !m.few() {
+				if !m.batchIsSmall() {
 					m.flush()
 				}
 			}

@@ -14,7 +14,8 @@ import (
 const (
 	// urgentEvery is how often the values that cannot wait for a complete save are written.
 	urgentEvery = 30 * time.Second
-	// outageRest follows the save for a lost link, so that links that drop together share a scan.
+	// outageRest is the pause after the save for a lost link, so that links that drop together share
+	// one scan.
 	outageRest = time.Second
 )
 
@@ -36,7 +37,7 @@ type CheckpointConfig struct {
 // than before, or was passed to SaveSoon.
 type Checkpoint struct {
 	cfg        CheckpointConfig
-	*saveState // a pointer, since releases had a comparable Checkpoint
+	*saveState // a pointer, so that Checkpoint stays comparable as in earlier releases
 }
 
 // saveState says which values are due.
@@ -45,7 +46,7 @@ type saveState struct {
 	saved []savedContext // by index in the tree
 	retry bool           // the disk was full, so saved cannot be trusted
 
-	mayCompress func() bool // nil for never
+	mayCompress func() bool // nil means that values are never compressed
 
 	loadedThrough uint64    // the tree's change number when restoring began
 	unrestored    []*Mirror // left to RestoreRest
@@ -63,12 +64,13 @@ func NewCheckpoint(cfg CheckpointConfig) *Checkpoint {
 	return &Checkpoint{cfg: cfg, saveState: &saveState{urgent: [2]map[model.ContextID]bool{{}, {}}}}
 }
 
-// CompressWhen has values compressed in each save for which allowed returns true. An earlier release
-// cannot restore those. Call it before Run.
+// CompressWhen enables compression for each save in which allowed returns true. An earlier release
+// cannot restore compressed values. Call it before Run.
 func (c *Checkpoint) CompressWhen(allowed func() bool) { c.mayCompress = allowed }
 
-// SaveSoon has a context's values saved within 30 s, because one was confirmed to its writer. They
-// are saved again 30 s later, since some drivers publish a written value only at their next poll.
+// SaveSoon schedules a context's values to be saved within 30 s, because a write to one of them was
+// confirmed. They are saved again 30 s later, since some drivers publish a written value only at
+// their next poll.
 func (c *Checkpoint) SaveSoon(id model.ContextID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

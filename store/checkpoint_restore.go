@@ -13,9 +13,9 @@ import (
 // others. It returns the number of samples. The values in an unreadable file are lost.
 func (c *Checkpoint) Restore() (samples int) { return c.RestoreSome(math.MaxInt) }
 
-// RestoreSome is Restore for the local values, and for mirrors of up to so many variables in all. It
-// leaves the other mirrors to RestoreRest; until then their variables are "not read", and
-// Tree.AwaitLoaded blocks.
+// RestoreSome is Restore for the local values, and for mirrors up to the given total number of
+// variables. It leaves the other mirrors to RestoreRest; until then their variables are "not read",
+// and Tree.AwaitLoaded blocks.
 func (c *Checkpoint) RestoreSome(variables int) (samples int) {
 	c.loadedThrough = c.cfg.Tree.ChangeHead()
 	samples = c.restoreOwn()
@@ -86,24 +86,24 @@ func (c *Checkpoint) restore(ctx context.Context, s *session, path model.Path) (
 	var batch tree.Batch
 	var packed wire.Samples
 	err = readSamples(s, func(row *sampleRow) (wanted bool) {
-		whole, err := path.Join(row.path)
+		fullPath, err := path.Join(row.path)
 		if err != nil {
 			return false
 		}
 
-		at, there := c.cfg.Tree.Lookup(whole)
-		switch same := there && at.ID == row.id && at.Schema.Hash == row.schema; {
+		current, there := c.cfg.Tree.Lookup(fullPath)
+		switch same := there && current.ID == row.id && current.Schema.Hash == row.schema; {
 		case !same:
 			return false
-		case at.Change > c.loadedThrough, ctx.Err() != nil: // a provider may have discarded the samples with its change
+		case current.Change > c.loadedThrough, ctx.Err() != nil: // a provider may have discarded the samples with its change
 			return true
 		case decodeBody(row.body, &packed) != nil:
 			return false
 		}
 
 		batch.Reset()
-		addStale(&batch, &packed, &at)
-		c.cfg.Tree.Backfill(&at, &batch)
+		addStale(&batch, &packed, &current)
+		c.cfg.Tree.Backfill(&current, &batch)
 		restored += len(batch.Slots)
 		return true
 	})
@@ -111,13 +111,13 @@ func (c *Checkpoint) restore(ctx context.Context, s *session, path model.Path) (
 }
 
 // addStale appends a context's restored samples, marking good ones as stale.
-func addStale(batch *tree.Batch, packed *wire.Samples, at *tree.Context) {
+func addStale(batch *tree.Batch, packed *wire.Samples, target *tree.Context) {
 	boxed := packed.Boxed
 	for i, key := range packed.Keys {
-		if key == 0 || key > at.Slots.Count {
+		if key == 0 || key > target.Slots.Count {
 			continue
 		}
-		variable := &at.Schema.Variables[key-1]
+		variable := &target.Schema.Variables[key-1]
 		sample := model.Sample{Source: packed.Source[i], Owner: packed.Owner[i]}
 		code := uint16(0)
 		if len(packed.Quality) > 0 {
@@ -137,6 +137,6 @@ func addStale(batch *tree.Batch, packed *wire.Samples, at *tree.Context) {
 		if sample.Quality.Level == model.Good {
 			sample.Quality = model.QualityStale
 		}
-		batch.Add(at.Slots.First+tree.Slot(key-1), sample)
+		batch.Add(target.Slots.First+tree.Slot(key-1), sample)
 	}
 }

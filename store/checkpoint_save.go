@@ -6,38 +6,39 @@ import (
 	"banyan/tree"
 )
 
-// savedContext is what a context was like when it was last saved.
+// savedContext is the state of a context at its last save.
 type savedContext struct {
 	change uint64
 	newest uint64 // the version of its newest sample
-	values int    // the most that it has had, so that a value that comes and goes is new only once
+	values int    // highest number of variables with a value, so that an intermittent one is new only once
 }
 
-// saving is one save, with the buffers that its parts reuse. In its maps, the nil mirror stands for
-// values.db.
-type saving struct {
-	mounts   map[model.Path]*Mirror // taken when the save begins, so that a newer mirror cannot get an older one's values
-	urgent   map[model.ContextID]bool
-	whole    map[*Mirror]bool // the files that are to get all their new samples
-	behind   map[*Mirror]bool // the files that are left without some
-	contexts []tree.Context
-	latest   tree.Run // values from before an owner's restart are saved as stale
-	packed   wire.Samples
-	compress bool
-	encoded  []byte // packed, before it is compressed
-	bodies   []byte
-	rows     map[*Mirror][]sampleRow
+// saveJob is the state of one save, with its reusable buffers. In its maps, the nil mirror stands
+// for values.db.
+type saveJob struct {
+	// mounts is read when the save begins, so that a newer mirror cannot get an older one's values.
+	mounts     map[model.Path]*Mirror
+	urgent     map[model.ContextID]bool
+	complete   map[*Mirror]bool // the files that get all their new samples in this save
+	incomplete map[*Mirror]bool // the files that still lack samples after this save
+	contexts   []tree.Context
+	latest     tree.Run // values from before an owner's restart are saved as stale
+	packed     wire.Samples
+	compress   bool
+	encoded    []byte // packed, before it is compressed
+	bodies     []byte
+	rows       map[*Mirror][]sampleRow
 }
 
 // saveSome writes contexts that have new samples since the last complete save: all of them, or those
 // that cannot wait.
 func (c *Checkpoint) saveSome(all bool, urgent map[model.ContextID]bool) {
-	s := &saving{
+	s := &saveJob{
 		mounts: c.cfg.Store.mirrors.byPath(), urgent: urgent, compress: c.mayCompress != nil && c.mayCompress(),
-		whole: map[*Mirror]bool{nil: all}, behind: map[*Mirror]bool{}, rows: map[*Mirror][]sampleRow{},
+		complete: map[*Mirror]bool{nil: all}, incomplete: map[*Mirror]bool{}, rows: map[*Mirror][]sampleRow{},
 	}
 	for _, m := range s.mounts {
-		s.whole[m] = m.takeOutage() || all
+		s.complete[m] = m.takeOutage() || all
 	}
 	head := c.cfg.Tree.Head()
 	if head == c.since {
@@ -53,16 +54,16 @@ func (c *Checkpoint) saveSome(all bool, urgent map[model.ContextID]bool) {
 
 	for _, m := range s.mounts {
 		_, written := s.rows[m]
-		m.noteSaved(written, s.behind[m])
+		m.noteSaved(written, s.incomplete[m])
 	}
 	c.retry = full || c.retry && !all
-	if len(s.behind) == 0 {
+	if len(s.incomplete) == 0 {
 		c.since = head
 	}
 }
 
 // write stores the packed rows, and reports whether the disk was full.
-func (c *Checkpoint) write(s *saving) (full bool) {
+func (c *Checkpoint) write(s *saveJob) (full bool) {
 	for m, rows := range s.rows {
 		to := c.cfg.Store.values.write
 		if m != nil {
@@ -70,7 +71,7 @@ func (c *Checkpoint) write(s *saving) (full bool) {
 		}
 		if len(rows) > 0 && to(rows) {
 			full = true
-			s.behind[m] = true
+			s.incomplete[m] = true
 		}
 		s.rows[m] = rows[:0]
 	}
@@ -79,44 +80,44 @@ func (c *Checkpoint) write(s *saving) (full bool) {
 }
 
 // pack encodes the latest samples of the contexts that are due, grouped by file.
-func (c *Checkpoint) pack(s *saving) {
+func (c *Checkpoint) pack(s *saveJob) {
 	next := 0 // index in latest, whose slots are in context order
 	for i := range s.contexts {
-		at, first := &s.contexts[i], next
-		for next < len(s.latest.Slots) && s.latest.Slots[next]-at.Slots.First < tree.Slot(at.Slots.Count) {
+		current, first := &s.contexts[i], next
+		for next < len(s.latest.Slots) && s.latest.Slots[next]-current.Slots.First < tree.Slot(current.Slots.Count) {
 			next++
 		}
-		m, path, known := fileOf(at, s.mounts)
+		m, path, known := fileOf(current, s.mounts)
 		if !known || first == next {
 			continue
 		}
 
-		saved := c.savedOf(at)
+		saved := c.savedOf(current)
 		values, newest := summarize(&s.latest, first, next)
-		if at.Change == saved.change {
+		if current.Change == saved.change {
 			if newest == saved.newest && !c.retry {
 				continue
 			}
-			if due := s.whole[m] || s.urgent[at.ID] || values > saved.values; !due {
-				s.behind[m] = true
+			if due := s.complete[m] || s.urgent[current.ID] || values > saved.values; !due {
+				s.incomplete[m] = true
 				continue
 			}
 			values = max(values, saved.values)
 		}
-		*saved = savedContext{change: at.Change, newest: newest, values: values}
+		*saved = savedContext{change: current.Change, newest: newest, values: values}
 
 		s.packed.Reset()
 		for n := first; n < next; n++ {
-			addLatest(&s.packed, &s.latest, n, uint32(s.latest.Slots[n]-at.Slots.First))
+			addLatest(&s.packed, &s.latest, n, uint32(s.latest.Slots[n]-current.Slots.First))
 		}
 		begin := len(s.bodies)
 		s.appendBody()
-		s.rows[m] = append(s.rows[m], sampleRow{path, at.ID, at.Schema.Hash, s.bodies[begin:len(s.bodies):len(s.bodies)]})
+		s.rows[m] = append(s.rows[m], sampleRow{path, current.ID, current.Schema.Hash, s.bodies[begin:len(s.bodies):len(s.bodies)]})
 	}
 }
 
 // appendBody adds the packed samples to bodies. Earlier rows keep the old array if that is reallocated.
-func (s *saving) appendBody() {
+func (s *saveJob) appendBody() {
 	if !s.compress {
 		s.bodies = s.packed.Append(s.bodies)
 		return
@@ -125,11 +126,11 @@ func (s *saving) appendBody() {
 	s.bodies = appendCompressed(s.bodies, s.encoded)
 }
 
-func (c *Checkpoint) savedOf(at *tree.Context) *savedContext {
-	if missing := int(at.Index) + 1 - len(c.saved); missing > 0 {
+func (c *Checkpoint) savedOf(target *tree.Context) *savedContext {
+	if missing := int(target.Index) + 1 - len(c.saved); missing > 0 {
 		c.saved = append(c.saved, make([]savedContext, missing)...)
 	}
-	return &c.saved[at.Index]
+	return &c.saved[target.Index]
 }
 
 // summarize returns how many of a range of samples have a value, and the version of the newest.
@@ -156,13 +157,13 @@ func addLatest(packed *wire.Samples, latest *tree.Run, i int, index uint32) {
 
 // fileOf returns the mirror that stores a context's samples (nil for values.db), and its path
 // there. known is false for a mirrored context whose mount has no mirror.
-func fileOf(at *tree.Context, mounts map[model.Path]*Mirror) (m *Mirror, path model.Path, known bool) {
-	if len(at.Route) == 0 {
-		return nil, at.Path, true
+func fileOf(target *tree.Context, mounts map[model.Path]*Mirror) (m *Mirror, path model.Path, known bool) {
+	if len(target.Route) == 0 {
+		return nil, target.Path, true
 	}
-	for above := at.Path; ; above = above.Parent() {
+	for above := target.Path; ; above = above.Parent() {
 		if m := mounts[above]; m != nil {
-			below, _ := above.Below(at.Path)
+			below, _ := above.Below(target.Path)
 			return m, below, true
 		}
 		if above.IsRoot() {

@@ -30,8 +30,8 @@ const (
 // ClockJump is a jump of the clock from one time to another.
 type ClockJump struct{ From, To time.Time }
 
-// skip is time that the clock passed over, or in which the node did not run. The two cannot be told
-// apart.
+// skip is a period that the clock jumped over, or in which the node did not run. The two cannot be
+// told apart.
 type skip struct {
 	Until  time.Time     `json:"until"`
 	Length time.Duration `json:"length"`
@@ -39,7 +39,7 @@ type skip struct {
 
 // clockState is the content of clockFile.
 type clockState struct {
-	Seen      time.Time `json:"seen"`               // what the clock said last
+	Seen      time.Time `json:"seen"`               // the last reading of the clock
 	Skips     []skip    `json:"skips,omitempty"`    // oldest first
 	Corrected time.Time `json:"corrected,omitzero"` // see Store.ClockCorrected
 	reachedState
@@ -57,10 +57,10 @@ type clockWatch struct {
 
 	mu sync.Mutex // guards the rest
 	clockState
-	looked      bool          // since the start
-	assumed     bool          // Seen is a guess
+	observed    bool          // the clock has been read since the start
+	assumed     bool          // Seen came from assume, not from the clock
 	seenAt, due time.Duration // uptimes; the file is written when due has passed
-	last        ClockJump     // while running
+	last        ClockJump     // the newest jump since the start
 }
 
 // newClockWatch continues from the file in dir. A missing or damaged one is like a first start.
@@ -73,8 +73,8 @@ func newClockWatch(dir string, now func() model.Time, log hclog.Logger) *clockWa
 	return c
 }
 
-// assume stands in for a missing file, as after a restore or an upgrade, with a time at which the
-// node is known to have run.
+// assume supplies a time at which the node is known to have run. It is used only if the clock file
+// is missing, as after a restore or an upgrade.
 func (c *clockWatch) assume(ran time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,27 +83,29 @@ func (c *clockWatch) assume(ran time.Time) {
 	}
 }
 
-// look notes what the clock says now. mu is held.
-func (c *clockWatch) look() {
+// observe reads the clock, and records a jump if the reading differs from the one expected after
+// the elapsed uptime. The caller holds mu.
+func (c *clockWatch) observe() {
 	now, uptime := c.now().Std(), c.uptime()
-	expected, starting := c.Seen.Add(uptime-c.seenAt), !c.looked
+	expected, starting := c.Seen.Add(uptime-c.seenAt), !c.observed
 	jumped := !c.Seen.IsZero() && now.Sub(expected).Abs() > ClockStep
 	// The newest event may be from a clock that was ahead, so it does not prove that this one is behind.
 	unproven := c.assumed && now.Before(expected) && now.Year() >= firstYear
-	c.run(uptime - c.seenAt)
+	c.shrinkLead(uptime - c.seenAt)
 	c.Seen = now
 	c.seenAt = uptime
-	c.looked = true
+	c.observed = true
 	c.assumed = false
 	if !jumped {
 		return
 	}
 
 	if !unproven {
-		c.follow(expected, now)
+		c.applyJump(expected, now)
 	}
-	c.jump(expected, now)
-	if c.due = 0; !starting {
+	c.recordJump(expected, now)
+	c.due = 0
+	if !starting {
 		c.last = ClockJump{expected, now}
 	}
 	if !starting || now.Before(expected) { // otherwise the node was probably just off
@@ -111,14 +113,16 @@ func (c *clockWatch) look() {
 	}
 }
 
-func (c *clockWatch) jump(from, to time.Time) {
+// recordJump adds a forward jump to Skips. A backward jump shortens or removes the skips that it
+// undoes.
+func (c *clockWatch) recordJump(from, to time.Time) {
 	if to.After(from) {
 		c.Skips = append(c.Skips, skip{Until: to, Length: to.Sub(from)})
-		c.bound()
+		c.limitSkips()
 		return
 	}
 
-	// What was skipped after the new time is still to come.
+	// The clock was set back, so skipped time after the new reading will now pass for real.
 	c.Corrected = time.Time{}
 	for n := len(c.Skips); n > 0 && c.Skips[n-1].Until.After(to); n = len(c.Skips) {
 		last := &c.Skips[n-1]
@@ -132,9 +136,9 @@ func (c *clockWatch) jump(from, to time.Time) {
 	}
 }
 
-// bound adds the shortest skip to the one after it, if there are too many. That can only make data
-// count as younger.
-func (c *clockWatch) bound() {
+// limitSkips merges the shortest skip into the one after it, if there are too many. That can only
+// make data count as younger.
+func (c *clockWatch) limitSkips() {
 	if len(c.Skips) <= maxSkips {
 		return
 	}
@@ -154,7 +158,7 @@ func (c *clockWatch) save(closing bool) {
 	defer c.saving.Unlock()
 
 	c.mu.Lock()
-	if !c.looked || !closing && c.seenAt < c.due {
+	if !c.observed || !closing && c.seenAt < c.due {
 		c.mu.Unlock()
 		return
 	}
@@ -178,7 +182,7 @@ func (c *clockWatch) cutoff(now time.Time, age time.Duration) time.Time {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.look()
+	c.observe()
 	if c.Seen.Before(now) { // it was set back since the caller read it
 		now = c.Seen
 	}
@@ -203,7 +207,7 @@ func (s *Store) LastClockJump() ClockJump {
 	}
 	s.clock.mu.Lock()
 	defer s.clock.mu.Unlock()
-	s.clock.look()
+	s.clock.observe()
 	return s.clock.last
 }
 
@@ -215,6 +219,6 @@ func (s *Store) ClockCorrected() time.Time {
 	}
 	s.clock.mu.Lock()
 	defer s.clock.mu.Unlock()
-	s.clock.look()
+	s.clock.observe()
 	return s.clock.Corrected
 }

@@ -50,8 +50,8 @@ type Condition struct {
 	Revision model.Revision
 }
 
-// Change is one thing that a commit does: PutSchema, Create, Set, Move, Rebind, Remove, OpenEpoch, Trim, Audit, TrimAudit, Ledger, ForgetLedger,
-// PutRecord or DeleteRecord.
+// Change is one thing that a commit does: PutSchema, Create, Set, Move, Rebind, Remove, OpenEpoch,
+// Trim, Audit, TrimAudit, Ledger, ForgetLedger, PutRecord or DeleteRecord.
 type Change interface{ change() }
 
 // PutSchema stores a schema, unless it is already stored.
@@ -96,7 +96,8 @@ type Move struct {
 	Expected model.Revision
 }
 
-// Rebind gives a context another schema. Settings that the new one does not have, or has with another type, are dropped.
+// Rebind gives a context another schema. Settings that the new one does not have, or has with
+// another type, are dropped.
 type Rebind struct {
 	Target   Target
 	Schema   model.SchemaHash
@@ -229,10 +230,10 @@ func checkChange(change Change) (size int, err error) {
 		if err == nil {
 			err = checkLabel(c.Label)
 		}
-		return size + 256 + len(c.Label), at(err, "create", c.Path)
+		return size + 256 + len(c.Label), withOperation(err, "create", c.Path)
 	case Set:
 		size, err = checkSettings(c.Settings)
-		return size + 128, at(err, "set", c.Target.Path)
+		return size + 128, withOperation(err, "set", c.Target.Path)
 	case Move:
 		if c.Label != nil {
 			err = checkLabel(*c.Label)
@@ -243,7 +244,7 @@ func checkChange(change Change) (size int, err error) {
 		if err == nil {
 			err = c.tags().Check()
 		}
-		return 256 + len(c.tags().Encode()), at(err, "move", c.Target.Path)
+		return 256 + len(c.tags().Encode()), withOperation(err, "move", c.Target.Path)
 	case OpenEpoch:
 		if c.Epoch.IsZero() {
 			return 0, model.Errorf(model.KindInvalid, "an epoch without a name")
@@ -293,8 +294,8 @@ func checkLabel(label string) error {
 	return nil
 }
 
-// at adds the operation and path to an error.
-func at(err error, op string, path model.Path) error {
+// withOperation adds the operation and path to an error.
+func withOperation(err error, op string, path model.Path) error {
 	if err == nil {
 		return nil
 	}

@@ -197,7 +197,7 @@ func TestLogStaysShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(80)
-	if size := logSize(t, n); size > hardLog*n.cfg.LongLog {
+	if size := logSize(t, n); size > blockingLogFactor*n.cfg.LongLog {
 		t.Errorf("after the reader had left the log has %d bytes", size)
 	}
 }

@@ -33,7 +33,7 @@ func (s *Store) CopyTo(ctx context.Context, file string) error {
 	}
 	s.copying.Add(1)
 	defer s.copying.Add(-1)
-	db := truth.open(s.nodeFile(), 1, false) // a read-only connection refuses to write even to another file
+	db := authoritative.open(s.nodeFile(), 1, false) // a read-only connection refuses to write even to another file
 	defer db.Close()
 	var used int64
 	if err := db.QueryRowContext(ctx, selectUsedBytes).Scan(&used); err != nil {
@@ -147,11 +147,11 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 
 // Upgrade migrates a copy of node.db that no node is using to this version's layout.
 func Upgrade(ctx context.Context, file string) error {
-	s, err := openSession(ctx, file, truth, "node")
+	s, err := openSession(ctx, file, authoritative, "node")
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.shorten(true), s.close())
+	return errors.Join(s.checkpointWAL(true), s.close())
 }
 
 // describe reads the database's owner and position.

@@ -203,7 +203,7 @@ func TestCopyDoesNotHoldUpTheWriter(t *testing.T) {
 		}
 	}
 	slowest := time.Duration(0)
-	for logSize(t, n) < hardLog*n.cfg.LongLog+2_000_000 && slowest < 4*time.Second {
+	for logSize(t, n) < blockingLogFactor*n.cfg.LongLog+2_000_000 && slowest < 4*time.Second {
 		began := time.Now()
 		write()
 		slowest = max(slowest, time.Since(began))
@@ -216,7 +216,7 @@ func TestCopyDoesNotHoldUpTheWriter(t *testing.T) {
 		t.Fatal(err)
 	}
 	write()
-	if size := logSize(t, n); size > hardLog*n.cfg.LongLog {
+	if size := logSize(t, n); size > blockingLogFactor*n.cfg.LongLog {
 		t.Errorf("after the copy the log has %d bytes", size)
 	}
 }

@@ -36,11 +36,15 @@ type durability struct {
 }
 
 var (
-	truth = durability{fullUnlessPlanted(), 8 << 10}
+	// authoritative is for node.db, whose commits must survive a power cut.
+	authoritative = durability{syncLevel(), 8 << 10}
+	// cache is for mirrors and last values, which may lose their newest writes.
 	cache = durability{"NORMAL", 2 << 10}
 )
 
-func fullUnlessPlanted() string {
+// syncLevel returns the synchronous setting of authoritative files: FULL, unless a test has injected
+// a bug.
+func syncLevel() string {
 	if fault.Planted(fault.SynchronousNormal) {
 		return "NORMAL"
 	}
@@ -175,8 +179,8 @@ func migrate(ctx context.Context, conn *sql.Conn, kind string) error {
 	return nil
 }
 
-// newestLayout returns the newest layout number for a type of file. During an upgrade's trial it is that
-// of the version before, so the code must work without a new script.
+// newestLayout returns the newest layout number for a type of file. While an upgrade is on trial it
+// is the previous version's layout, so the code must also work without a new script.
 func newestLayout(kind string) (int, error) {
 	entries, err := fs.ReadDir(migrations, path.Join("sql", kind))
 	return formats.Newest(kind, len(entries)), err

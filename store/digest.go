@@ -15,9 +15,9 @@ import (
 	"github.com/mattn/go-sqlite3"
 )
 
-// compared is a table of node.db as cluster members compare it. Its query returns a name, a value and
-// whether the value is opaque. It leaves out row keys, which mean something within one file only.
-type compared struct {
+// comparedTable is a table of node.db as cluster members compare it. Its query returns a name, a
+// value and whether the value is opaque. It leaves out row keys, which differ between files.
+type comparedTable struct {
 	name, query string
 	listed      bool // the rows are meaningful to an administrator, so they are listed
 }
@@ -25,7 +25,7 @@ type compared struct {
 const itemSetting = "setting"
 
 // The audit log is compared by its head, which is a hash of all its rows.
-var comparedTables = []compared{
+var comparedTables = []comparedTable{
 	{"context", `SELECT path, kind || iif(label = '', '', ' ' || quote(label)) || iif(tags = '', '', ' ' || quote(tags)) ||
 		coalesce(' at ' || latitude || ',' || longitude, ''), 0 FROM contexts`, true},
 	{itemSetting, "SELECT c.path || ':' || s.name, s.value, s.sealed FROM settings s JOIN contexts c ON c.key = s.context", true},
@@ -37,7 +37,7 @@ var comparedTables = []compared{
 }
 
 // queuePaths finds queues by the name that the keys of their records contain.
-var queuePaths = compared{query: "SELECT printf('%x-%x', random, number), path, 0 FROM contexts WHERE kind = 'queue'"}
+var queuePaths = comparedTable{query: "SELECT printf('%x-%x', random, number), path, 0 FROM contexts WHERE kind = 'queue'"}
 
 // Snapshot is node.db as it was at one moment, while the writer goes on. It is for one goroutine.
 type Snapshot struct {
@@ -49,7 +49,7 @@ type Snapshot struct {
 // Snapshot opens a Snapshot, which the caller closes. It has a connection of its own, so that a
 // long scan does not take one from other readers.
 func (s *Store) Snapshot() (*Snapshot, error) {
-	db := truth.open(s.nodeFile(), 1, true)
+	db := authoritative.open(s.nodeFile(), 1, true)
 	tx, err := db.Begin()
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -69,7 +69,7 @@ func (s *Snapshot) Close() error {
 	return errors.Join(s.tx.Rollback(), s.db.Close())
 }
 
-func (s *Snapshot) walk(ctx context.Context, p *compared, visit func(name string, value []byte, opaque bool) error) error {
+func (s *Snapshot) walk(ctx context.Context, p *comparedTable, visit func(name string, value []byte, opaque bool) error) error {
 	// With ctx, the driver would start a goroutine for each row.
 	rows, err := s.tx.QueryContext(context.WithoutCancel(ctx), p.query)
 	if err != nil {
@@ -151,7 +151,7 @@ func (s *Snapshot) Items(ctx context.Context, visit func(Item) error) error {
 	return nil
 }
 
-func (p *compared) describe(raw []byte, opaque bool) string {
+func (p *comparedTable) describe(raw []byte, opaque bool) string {
 	text := string(raw)
 	switch {
 	case opaque && p.name == itemSetting:

@@ -31,4 +31,6 @@
 //   - Coverage records which numbers of a source have arrived, were lost or were dropped.
 //   - A choice is a hash of the filters that events passed on their way here.
 //   - A word of a segment is an entry in its dictionary of repeated strings.
+//   - An offer is a range of a source's numbers that a node can serve, or reports as lost.
+//   - A piece is a range of a source's events as it travels from one node to another.
 package store

@@ -10,23 +10,23 @@ import (
 // op is one effect of a transaction on the live tree: a context is updated from its row, or leaves
 // its path. Ops are listed in the order they happened.
 type op struct {
-	key   int64 // key of the context's row
-	path  model.Path
-	gone  *contextRow // for a removal, the row as it was
-	row   *contextRow // the row, if only its settings changed, which saves reading it again
-	by    model.Revision
-	of    *Result
-	comes bool   // the context is new at this path
-	later *op    // a later op that supersedes this one
-	moot  bool   // cancelled out within the transaction, so never published
-	given uint64 // the change number assigned to this op
+	key          int64 // key of the context's row
+	path         model.Path
+	removed      *contextRow    // for a removal, the row as it was
+	row          *contextRow    // the row, if only its settings changed, which saves reading it again
+	revision     model.Revision // revision of the commit that caused the op
+	result       *Result        // that commit's result
+	isNew        bool           // the context is new at this path
+	supersededBy *op            // a later op that supersedes this one
+	cancelled    bool           // cancelled out within the transaction, so never published
+	changeNumber uint64         // the change number assigned to this op
 }
 
 // addOp records an effect of the current commit, which becomes the context's revision.
 func (t *Transaction) addOp(o op) {
-	o.by = t.now
+	o.revision = t.now
 	t.ops = append(t.ops, o)
-	t.revised[o.key] = o.by
+	t.revised[o.key] = o.revision
 }
 
 // dropOps forgets all but the first ops.
@@ -37,24 +37,24 @@ func (t *Transaction) dropOps(keep int) {
 	t.ops = t.ops[:keep]
 	clear(t.revised)
 	for i := range t.ops {
-		t.revised[t.ops[i].key] = t.ops[i].by
+		t.revised[t.ops[i].key] = t.ops[i].revision
 	}
 }
 
-// put records that a context changed.
-func (t *Transaction) put(key int64, path model.Path) {
+// recordUpdate records that a context changed.
+func (t *Transaction) recordUpdate(key int64, path model.Path) {
 	t.addOp(op{key: key, path: path})
 }
 
-// arrive records that a context was created at or moved to a path.
-func (t *Transaction) arrive(key int64, path model.Path) {
-	t.addOp(op{key: key, path: path, comes: true})
+// recordArrival records that a context was created at or moved to a path.
+func (t *Transaction) recordArrival(key int64, path model.Path) {
+	t.addOp(op{key: key, path: path, isNew: true})
 }
 
-// bury records that a context has left the path in its row.
-func (t *Transaction) bury(row *contextRow) {
+// recordRemoval records that a context has left the path in its row.
+func (t *Transaction) recordRemoval(row *contextRow) {
 	gone := *row
-	t.addOp(op{key: row.key, path: row.path, gone: &gone})
+	t.addOp(op{key: row.key, path: row.path, removed: &gone})
 }
 
 // Shown is a transaction's effect on the live tree, for tree.Tree.Apply. Removals refer to the
@@ -64,23 +64,23 @@ type Shown struct {
 	Removals []tree.Removal
 }
 
-// number assigns and stores the ops' change numbers, starting at first, and their revisions.
-func (t *Transaction) number(first uint64) error {
+// assignNumbers assigns and stores the ops' change numbers, starting at first, and their revisions.
+func (t *Transaction) assignNumbers(first uint64) error {
 	t.coalesce()
 	next := first
 	for i := range t.ops {
 		o := &t.ops[i]
-		if o.later != nil || o.moot {
+		if o.supersededBy != nil || o.cancelled {
 			continue
 		}
-		o.given = next
+		o.changeNumber = next
 		next++
-		t.change = o.given
+		t.change = o.changeNumber
 		var err error
-		if o.gone != nil {
+		if o.removed != nil {
 			err = t.writeTombstone(o)
 		} else {
-			err = t.exec("UPDATE contexts SET change = ?1, revision_epoch = ?2, revision = ?3 WHERE key = ?4", o.given, o.by.Epoch.Ordinal, o.by.Number, o.key)
+			err = t.exec("UPDATE contexts SET change = ?1, revision_epoch = ?2, revision = ?3 WHERE key = ?4", o.changeNumber, o.revision.Epoch.Ordinal, o.revision.Number, o.key)
 		}
 		if err != nil {
 			return err
@@ -89,10 +89,10 @@ func (t *Transaction) number(first uint64) error {
 	for i := range t.ops {
 		o := &t.ops[i]
 		shown := o
-		for shown.later != nil {
-			shown = shown.later
+		for shown.supersededBy != nil {
+			shown = shown.supersededBy
 		}
-		o.of.Change = max(o.of.Change, shown.given)
+		o.result.Change = max(o.result.Change, shown.changeNumber)
 	}
 	return nil
 }
@@ -106,39 +106,39 @@ func (t *Transaction) coalesce() {
 		path model.Path
 	}
 	last := make(map[place]*op, len(t.ops))
-	came := make(map[place]bool)
+	isNew := make(map[place]bool)
 	for i := range t.ops {
 		o := &t.ops[i]
 		at := place{o.key, o.path}
 		if earlier := last[at]; earlier != nil {
-			earlier.later = o
+			earlier.supersededBy = o
 		}
-		if o.gone != nil {
-			o.moot = came[at]
+		if o.removed != nil {
+			o.cancelled = isNew[at]
 			delete(last, at)
-			delete(came, at)
+			delete(isNew, at)
 			continue
 		}
 		last[at] = o
-		came[at] = came[at] || o.comes
+		isNew[at] = isNew[at] || o.isNew
 	}
 }
 
 func (t *Transaction) writeTombstone(o *op) error {
-	id := o.gone.id
+	id := o.removed.id
 	return t.exec(`INSERT INTO tombstones (change, node, ordinal, random, number, path, revision_epoch, revision)
 		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)`,
-		o.given, id.Node[:], int64(id.Epoch.Ordinal), int64(id.Epoch.Random), id.Number, o.path.String(), o.by.Epoch.Ordinal, o.by.Number)
+		o.changeNumber, id.Node[:], int64(id.Epoch.Ordinal), int64(id.Epoch.Random), id.Number, o.path.String(), o.revision.Epoch.Ordinal, o.revision.Number)
 }
 
-func (t *Transaction) shown() (Shown, error) {
+func (t *Transaction) treeEffect() (Shown, error) {
 	var shown Shown
 	for i := range t.ops {
 		o := &t.ops[i]
 		switch {
-		case o.later != nil || o.moot:
-		case o.gone != nil:
-			shown.Removals = append(shown.Removals, tree.Removal{Path: o.path, Version: o.by, Number: o.given})
+		case o.supersededBy != nil || o.cancelled:
+		case o.removed != nil:
+			shown.Removals = append(shown.Removals, tree.Removal{Path: o.path, Version: o.revision, Number: o.changeNumber})
 		default:
 			put, err := t.read(o)
 			if err != nil {
@@ -165,7 +165,7 @@ func (t *Transaction) read(o *op) (tree.Put, error) {
 	if err != nil {
 		return tree.Put{}, err
 	}
-	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: o.by, Number: o.given}
+	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: o.revision, Number: o.changeNumber}
 	err = t.query(func(rows *sql.Rows) error {
 		var name string
 		var value sql.RawBytes

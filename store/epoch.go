@@ -25,7 +25,7 @@ func (s *Store) loadState(ctx context.Context) error {
 	var head, trimmed []byte
 	row := s.writer.conn.QueryRowContext(ctx,
 		"SELECT revision, change, context, horizon, audit, audit_hash, audit_trimmed, audit_trimmed_hash FROM counters WHERE key = 1")
-	err := row.Scan(&st.revision, &st.change, &st.context, &st.horizon, &st.audit.Seq, &head, &st.audited.Seq, &trimmed)
+	err := row.Scan(&st.revision, &st.change, &st.context, &st.horizon, &st.audit.Seq, &head, &st.auditTrimmed.Seq, &trimmed)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (s *Store) loadState(ctx context.Context) error {
 	} else {
 		copy(st.audit.Hash[:], head)
 	}
-	copy(st.audited.Hash[:], trimmed)
+	copy(st.auditTrimmed.Hash[:], trimmed)
 	// Rows that someone added after the last genuine one stay as evidence; new rows follow them.
 	var last uint64
 	if err := s.writer.conn.QueryRowContext(ctx, "SELECT coalesce(max(seq), 0) FROM audit").Scan(&last); err != nil {

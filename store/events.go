@@ -62,21 +62,21 @@ type EventLog struct {
 	clock   *clockWatch // the store's
 	replica bool        // the log of a cluster member
 
-	writing  sync.Mutex // held to write, start or drop a segment; guards the rest of this group
-	active   *segmentWriter
-	unsealed []*segmentWriter // segments that are no longer written to, but still have a WAL
-	extent   *extentFile      // nil if none is kept
-	looked   time.Time        // when noticeMissing last did its work
+	writing      sync.Mutex // held to write, start or drop a segment; guards the rest of this group
+	active       *segmentWriter
+	unsealed     []*segmentWriter // segments that are no longer written to, but still have a WAL
+	extent       *extentFile      // nil if none is kept
+	filesChecked time.Time        // when checkFiles last ran
 
-	reading   sync.RWMutex // read-locked by readers of several segments; a merge only ever tries it
-	dropping  sync.RWMutex // held while a segment is dropped; see hold
-	mu        sync.RWMutex // guards the rest of this group
-	segments  []*segment   // oldest first; the last one is written to
-	damaged   numbers      // local events found damaged; see lose
-	keptAfter tally        // see Holding.After; changed with writing held too
+	reading   sync.RWMutex    // read-locked by readers of several segments; a merge only ever tries it
+	dropping  sync.RWMutex    // held while a segment is dropped; see hold
+	mu        sync.RWMutex    // guards the rest of this group
+	segments  []*segment      // oldest first; the last one is written to
+	damaged   numberSet       // local events found damaged; see markDamaged
+	keptAfter segmentCounters // see Holding.After; changed with writing held too
 
-	background chan struct{} // held while compacting or indexing; guards forgot
-	forgot     time.Time     // when forgetWords last did its work
+	background chan struct{} // held while compacting or indexing; guards wordsFreed
+	wordsFreed time.Time     // when freeDictionaries last ran
 	compacting atomic.Bool   // a temporary compactingFile may exist
 
 	last     atomic.Int64  // key of the newest event
@@ -85,13 +85,13 @@ type EventLog struct {
 	severe   lastSevere
 	chain    atomic.Pointer[model.Chain]
 
-	covering sync.RWMutex // guards the record of which event numbers of other nodes are stored here
-	covered  map[model.EventSource]*coverage
-	starts   map[model.NodeID]knownStarts
-	crowded  []model.NodeID // nodes with too many epochs; also guarded by writing
-	written  uint64         // counts writes, and the sources that each changed
-	lostAt   uint64         // the last write that lost or dropped numbers
-	counted  map[model.EventSource]*countedNumbers
+	covering  sync.RWMutex // guards the record of which event numbers of other nodes are stored here
+	covered   map[model.EventSource]*coverage
+	tracked   map[model.NodeID]trackedEpochs
+	overLimit []model.NodeID // nodes with too many epochs; also guarded by writing
+	written   uint64         // position for Offers: advances with each write, and each source that it changed
+	lostAt    uint64         // value of written at the last write that lost or dropped numbers
+	counted   map[model.EventSource]*countIndex
 }
 
 // OpenEvents opens one of the node's event logs, creating it if needed. Work interrupted by a crash
@@ -146,7 +146,7 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 		l.segments = append(l.segments, sealed)
 	}
 	l.segments = append(l.segments, l.active.segment)
-	if err := l.bridge(ctx); err != nil {
+	if err := l.inferUnreadableStarts(ctx); err != nil {
 		return err
 	}
 	l.findKept(x)
@@ -154,7 +154,7 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 		return err
 	}
 	l.openCovered(l.active.covered)
-	l.show(l.active)
+	l.publish(l.active)
 	if err := l.openCounted(ctx); err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (l *EventLog) openActive(ctx context.Context, ordinals []uint64, x *extent)
 			return nil, err
 		}
 		if compacted {
-			l.active, err = l.resumeBehind(ctx, newest, x)
+			l.active, err = l.resumeAfter(ctx, newest, x)
 			return ordinals, err
 		}
 		w, err := l.resume(ctx, newest)
@@ -193,7 +193,7 @@ func (l *EventLog) openActive(ctx context.Context, ordinals []uint64, x *extent)
 				return nil, err
 			}
 		case x.beyond(newest, w.now):
-			l.active, err = l.beginBehind(ctx, newest, w, x)
+			l.active, err = l.beginAfter(ctx, newest, w, x)
 			return ordinals, errors.Join(err, w.close(), w.session.close())
 		default:
 			l.active = w
@@ -204,7 +204,7 @@ func (l *EventLog) openActive(ctx context.Context, ordinals []uint64, x *extent)
 	if x != nil && x.now.key > 0 {
 		first.keptAfter = &x.after // all files are lost, so there is nothing better, even if it is old
 	}
-	l.active, err = l.beginBehind(ctx, 0, first, x)
+	l.active, err = l.beginAfter(ctx, 0, first, x)
 	return nil, err
 }
 
@@ -239,8 +239,8 @@ func (l *EventLog) removeFile(ordinal uint64) error {
 	return durable.SyncDir(l.dir)
 }
 
-// listed returns a copy of the list of segments.
-func (l *EventLog) listed() []*segment {
+// segmentList returns a copy of the list of segments.
+func (l *EventLog) segmentList() []*segment {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return slices.Clone(l.segments)
@@ -263,7 +263,7 @@ func (l *EventLog) Close() error {
 	l.segments = nil
 	for _, w := range append(l.unsealed, l.active) {
 		if w != nil && w.session != nil {
-			_, err := w.session.settle()
+			_, err := w.session.tryCheckpoint()
 			problems = append(problems, unlessFull(err), w.session.close())
 		}
 	}

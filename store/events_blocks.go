@@ -39,7 +39,7 @@ func isCompacted(file string) (bool, error) {
 // openCompacted opens a compacted segment.
 func (l *EventLog) openCompacted(ctx context.Context, s *segment) (*segment, error) {
 	s.db = openCopy(s.file)
-	s.length.settle(s.file)
+	s.length.freeze(s.file)
 	blocks, err := columnar.Open(s.parts(ctx))
 	if err = s.blockError(err); err == nil {
 		s.blocks.Store(blocks)
@@ -54,12 +54,12 @@ func (l *EventLog) openCompacted(ctx context.Context, s *segment) (*segment, err
 	return s, nil
 }
 
-// resumeBehind starts the segment that follows a compacted one. The newest segment is compacted
+// resumeAfter starts the segment that follows a compacted one. The newest segment is compacted
 // only after a restore, since a backup has no active segment.
-func (l *EventLog) resumeBehind(ctx context.Context, ordinal uint64, x *extent) (next *segmentWriter, err error) {
+func (l *EventLog) resumeAfter(ctx context.Context, ordinal uint64, x *extent) (next *segmentWriter, err error) {
 	old := newWriter(&session{db: openCopy(l.file(ordinal)), statements: map[string]*sql.Stmt{}})
 	if old.session.conn, err = old.session.db.Conn(ctx); err == nil {
-		old.now, err = readTally(ctx, old.session.conn, 1)
+		old.now, err = readCounters(ctx, old.session.conn, 1)
 	}
 	if err == nil {
 		err = old.load()
@@ -67,7 +67,7 @@ func (l *EventLog) resumeBehind(ctx context.Context, ordinal uint64, x *extent) 
 	if err := errors.Join(err, old.session.close()); err != nil {
 		return nil, fmt.Errorf("segment %d: %w", ordinal, err)
 	}
-	return l.beginBehind(ctx, ordinal, old, x)
+	return l.beginAfter(ctx, ordinal, old, x)
 }
 
 // parts fetches parts of a compacted segment. mu is held only while one is read, so a slow scan does
@@ -144,8 +144,8 @@ func (s *segment) identities(ctx context.Context, first, last model.EventKey, ne
 	return nil
 }
 
-// compactedAt is stretch.at for a compacted segment.
-func (s *stretch) compactedAt(ctx context.Context, from model.EventKey) (key model.EventKey, number uint64, err error) {
+// compactedEventAt is segmentRun.eventAt for a compacted segment.
+func (s *segmentRun) compactedEventAt(ctx context.Context, from model.EventKey) (key model.EventKey, number uint64, err error) {
 	err = s.identities(ctx, from, s.to, false, func(r *columnar.Row) bool {
 		key, number = model.EventKey(r.Key), uint64(r.Number)
 		return false
@@ -156,13 +156,13 @@ func (s *stretch) compactedAt(ctx context.Context, from model.EventKey) (key mod
 	return key, number, err
 }
 
-// compactedCount is stretch.count for a compacted segment.
-func (s *stretch) compactedCount(ctx context.Context, from model.EventKey, most uint64, to *countedTo) (number uint64, err error) {
+// compactedCount is segmentRun.count for a compacted segment.
+func (s *segmentRun) compactedCount(ctx context.Context, from model.EventKey, limit uint64, to *cumulativeCount) (number uint64, err error) {
 	err = s.identities(ctx, from+1, s.to, false, func(r *columnar.Row) bool {
-		if most == 0 {
+		if limit == 0 {
 			return false
 		}
-		most--
+		limit--
 		to.counts[min(r.Severity, int64(model.SeverityCritical))]++
 		to.key, number = max(to.key, model.EventKey(r.Key)), uint64(r.Number)
 		return true
@@ -170,8 +170,8 @@ func (s *stretch) compactedCount(ctx context.Context, from model.EventKey, most 
 	return number, err
 }
 
-// compactedSpans is stretch.spans for a compacted segment.
-func (s *stretch) compactedSpans(ctx context.Context) (spans []span, err error) {
+// compactedSpans is segmentRun.spans for a compacted segment.
+func (s *segmentRun) compactedSpans(ctx context.Context) (spans []span, err error) {
 	err = s.identities(ctx, s.from, s.to, false, func(r *columnar.Row) bool {
 		if number, last := uint64(r.Number), len(spans)-1; last >= 0 && spans[last].last+1 == number {
 			spans[last].last = number
@@ -185,7 +185,7 @@ func (s *stretch) compactedSpans(ctx context.Context) (spans []span, err error) 
 
 // compactedNumbers collects a run's numbers between first and last, starting at key from and
 // scanning in either direction.
-func (s *stretch) compactedNumbers(ctx context.Context, from model.EventKey, newest bool, first, last uint64, found map[uint64]bool) error {
+func (s *segmentRun) compactedNumbers(ctx context.Context, from model.EventKey, newest bool, first, last uint64, found map[uint64]bool) error {
 	return s.identities(ctx, from, s.to, newest, func(r *columnar.Row) bool {
 		number := uint64(r.Number)
 		if number >= first && number <= last {
@@ -202,7 +202,7 @@ func (s *stretch) compactedNumbers(ctx context.Context, from model.EventKey, new
 func (s *segment) runOf(key model.EventKey) (run, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	of, known := s.runs.of(key)
+	of, known := s.runs.containing(key)
 	if !known {
 		return run{}, model.Errorf(model.KindCorrupt, "segment %d of the event log has no source for event %d", s.ordinal, key)
 	}

@@ -10,8 +10,8 @@ import (
 	"banyan/model"
 )
 
-// chunk reads the next rows and advances the query past them. Its key range is empty once all are
-// read.
+// chunk reads the next rows into a page, applies the query's Where to them, and advances the query
+// past them. The query's key range is empty once all rows are read.
 func (s *segment) chunk(ctx context.Context, q *EventQuery, page *EventPage) error {
 	before, reached := len(page.Events), page.Reached
 	err := s.rows(ctx, q, page)
@@ -41,8 +41,8 @@ func (s *segment) chunk(ctx context.Context, q *EventQuery, page *EventPage) err
 	return nil
 }
 
-// rows examines about readAtOnce rows, or fewer if they fill the page. It fetches as many as the
-// page lacks, and more each time that they were not enough.
+// rows examines about readAtOnce rows, or fewer if they fill the page. It first fetches as many as
+// the page lacks, and then larger batches while too few of them match.
 func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) error {
 	if s.blocks.Load() != nil {
 		return s.blockRows(ctx, q, page)
@@ -53,8 +53,8 @@ func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) erro
 	for end := q.fetched + readAtOnce; ; {
 		lacks := max(q.Limit-len(page.Events), 1)
 		limit := min(max(lacks, q.fetched), end-q.fetched)
-		through, fetching := s.fetch(ctx, *q, limit, fetchedBytes, batch)
-		if errors.Is(fetching, errCompacted) {
+		through, fetchErr := s.fetch(ctx, *q, limit, fetchedBytes, batch)
+		if errors.Is(fetchErr, errCompacted) {
 			return s.blockRows(ctx, q, page)
 		}
 		q.fetched += batch.rows()
@@ -67,10 +67,10 @@ func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) erro
 		if err != nil || q.full(page) { // what could not be fetched beyond a full page does not matter
 			return err
 		}
-		if fetching != nil {
-			return fetching
+		if fetchErr != nil {
+			return fetchErr
 		}
-		q.pass(through)
+		q.advancePast(through)
 		if batch.rows() < limit || q.fetched == end {
 			return nil
 		}
@@ -86,19 +86,19 @@ func (s *segment) blockRows(ctx context.Context, q *EventQuery, page *EventPage)
 	file, query := s.blocks.Load(), q.blockQuery()
 	blocks := file.Blocks(query)
 	if len(blocks) == 0 {
-		q.pass(q.end())
+		q.advancePast(q.end())
 		return nil
 	}
-	r, met := s.newReader(ctx, q, query), false
+	r, matched := s.newReader(ctx, q, query), false
 	err := r.each(ctx, blocks[0], func(c *columnar.Cursor) (bool, error) {
-		met = true
+		matched = true
 		return r.collect(c, page)
 	})
 	if err != nil || q.full(page) {
 		return err
 	}
 	done := 0
-	if !met {
+	if !matched {
 		done = columnar.SkipEmpty(blocks[1:], blocksTried*runtime.GOMAXPROCS(0), func(block int) bool {
 			empty := true
 			err := s.newReader(ctx, q, query).each(ctx, block, func(*columnar.Cursor) (bool, error) {
@@ -109,15 +109,16 @@ func (s *segment) blockRows(ctx context.Context, q *EventQuery, page *EventPage)
 		})
 	}
 	first, last := file.Keys(blocks[done])
-	if page.Reached = model.EventKey(min(last, query.Before-1)); q.Newest {
+	page.Reached = model.EventKey(min(last, query.Before-1))
+	if q.Newest {
 		page.Reached = model.EventKey(max(first, query.After+1))
 	}
-	q.pass(page.Reached)
+	q.advancePast(page.Reached)
 	return nil
 }
 
-// pass advances the query past a key.
-func (q *EventQuery) pass(key model.EventKey) {
+// advancePast advances the query past a key.
+func (q *EventQuery) advancePast(key model.EventKey) {
 	if q.Newest {
 		q.Before = key
 	} else {

@@ -10,7 +10,7 @@ import (
 // TestFewRowsAtOnce: where nothing leads to the events that are wanted, no statement goes through more than some thousand others, from either end.
 func TestFewRowsAtOnce(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
-	const total = 4 * maxSigns * signEvery
+	const total = 4 * maxMarkers * markerEvery
 	events := make([]model.Event, total)
 	for i := range events {
 		events[i] = model.Event{Context: model.ContextID{Number: 1}, Name: "m", Severity: model.SeverityInfo}
@@ -26,7 +26,7 @@ func TestFewRowsAtOnce(t *testing.T) {
 			if err := l.segments[0].chunk(t.Context(), &q, page); err != nil {
 				t.Fatal(err)
 			}
-			if n := left - (q.Before - q.After); n > maxSigns*signEvery {
+			if n := left - (q.Before - q.After); n > maxMarkers*markerEvery {
 				t.Errorf("newest %v: %d rows were looked at at once", newest, n)
 			}
 		}

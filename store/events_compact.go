@@ -17,25 +17,25 @@ import (
 // leftover one is removed at start-up.
 const compactingFile = "compacting.tmp"
 
-// wordsKept is the minimum time that a compacted segment's dictionary stays in memory.
-const wordsKept = time.Minute
+// dictionaryLifetime is the minimum time that a compacted segment's dictionary stays in memory.
+const dictionaryLifetime = time.Minute
 
 // Maintain compacts the sealed segments, the newest first, and brings the full-text index of the
-// others up to date, except during a flood. It runs beside everything else. After an error
-// all events are still there.
+// others up to date, except during a flood of events. It may run concurrently with all other
+// methods. An error loses no events.
 func (l *EventLog) Maintain(ctx context.Context) error {
 	for more := true; more; more = l.nextToCompact() != nil {
 		err := l.inBackground(ctx, func() error {
-			l.forgetWords()
-			var compacting error
+			l.freeDictionaries()
+			var compactErr error
 			if s := l.nextToCompact(); s != nil {
-				if compacting = l.compact(ctx, s); s.damaged.Load() {
-					compacting = nil // already logged; the segment is skipped from now on
+				if compactErr = l.compact(ctx, s); s.damaged.Load() {
+					compactErr = nil // already logged; the segment is skipped from now on
 				}
 			}
 			flooded := l.watchForFlood()
-			yield := func() bool { return flooded() || compacting == nil && l.nextToCompact() != nil }
-			return errors.Join(compacting, l.indexText(ctx, yield))
+			yield := func() bool { return flooded() || compactErr == nil && l.nextToCompact() != nil }
+			return errors.Join(compactErr, l.indexText(ctx, yield))
 		})
 		if err != nil {
 			return err
@@ -95,12 +95,12 @@ func (l *EventLog) nextToCompact() *segment {
 	return nil
 }
 
-// forgetWords frees the dictionaries that searches have loaded from compacted segments.
-func (l *EventLog) forgetWords() {
-	if time.Since(l.forgot) < wordsKept {
+// freeDictionaries frees the dictionaries that searches have loaded from compacted segments.
+func (l *EventLog) freeDictionaries() {
+	if time.Since(l.wordsFreed) < dictionaryLifetime {
 		return
 	}
-	l.forgot = time.Now()
+	l.wordsFreed = time.Now()
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	for _, s := range l.segments {
@@ -127,15 +127,15 @@ func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
 		l.log.Debug("a segment was compacted", "file", s.file, "from", before, "to", sizeOf(s.file), "took", time.Since(began))
 		return nil
 	}
-	removing := removeIfThere(file)
+	removeErr := removeIfThere(file)
 	s.mu.RLock()
 	gone := s.db == nil
 	s.mu.RUnlock()
 	switch {
 	case gone:
-		return removing
+		return removeErr
 	case ctx.Err() != nil:
-		return errors.Join(ctx.Err(), removing)
+		return errors.Join(ctx.Err(), removeErr)
 	case IsFull(err):
 		return &model.Error{Kind: model.KindExhausted, Op: "compact events", Detail: "the disk is full", Err: err, Remedy: "free some space; compaction is retried"}
 	case isUnreadable(err):
@@ -144,7 +144,7 @@ func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
 		l.log.Error("a segment is damaged and stays uncompacted", "file", s.file, "error", err, "remedy", "check the disk; a backup may have the file intact")
 		return model.Errorf(model.KindCorrupt, "segment %d of the event log is damaged and stays uncompacted: %w", s.ordinal, err)
 	}
-	return errors.Join(err, removing)
+	return errors.Join(err, removeErr)
 }
 
 // replace swaps the compacted file in for a segment's. Readers wait meanwhile, since they open
@@ -168,6 +168,7 @@ func (l *EventLog) replace(s *segment, file string, blocks *columnar.File) error
 	return durable.SyncDir(l.dir)
 }
 
+// rename moves the compacted file over the segment's, and returns the old file, still open.
 func (l *EventLog) rename(s *segment, file string, blocks *columnar.File) (old *os.File, err error) {
 	l.writing.Lock() // keeps out dropping, linking and closing
 	defer l.writing.Unlock()

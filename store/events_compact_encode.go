@@ -21,8 +21,8 @@ const (
 	compactedSumGroups = 20_000
 )
 
-// maxCompactors limits the goroutines of a compaction. Each takes about 15 MiB, and so many keep up
-// with the one that writes the log.
+// maxCompactors limits the goroutines of a compaction. Each takes about 15 MiB, and four keep up
+// with the goroutine that writes the log.
 const maxCompactors = 4
 
 var compactors = min(max(aside.CPUs()-1, 1), maxCompactors)
@@ -63,8 +63,8 @@ func (c *compaction) copyEvents(ctx context.Context) (err error) {
 	}
 
 	// A damaged page can hide rows without an error.
-	begin, err := readTally(ctx, c.to.conn, 0)
-	now, another := readTally(ctx, c.to.conn, 1)
+	begin, err := readCounters(ctx, c.to.conn, 0)
+	now, another := readCounters(ctx, c.to.conn, 1)
 	err = errors.Join(err, another)
 	if want := now.counts.Sum() - begin.counts.Sum(); errors.Is(err, sql.ErrNoRows) || err == nil && c.events != want {
 		return model.Errorf(model.KindCorrupt, "it has %d events, and its counters say %d", c.events, want)

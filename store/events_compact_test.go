@@ -274,12 +274,12 @@ func TestCopiesOnceOverCompactedSegments(t *testing.T) {
 	if got := numbersOf(site); !slices.Equal(got, numbersOf(probe)) {
 		t.Fatalf("%d events of 3000 were copied", len(got))
 	}
-	run := stretch{site.segments[0], site.segments[0].runs.newest}
+	run := segmentRun{site.segments[0], site.segments[0].runs.newest}
 	var inRun []span
 	for _, e := range site.all(EventQuery{After: run.from - 1, Before: run.to + 1}) {
 		inRun = append(inRun, span{e.Position.Number, e.Position.Number})
 	}
-	if spans, err := run.spans(t.Context()); err != nil || !slices.Equal(joined(inRun), spans) {
+	if spans, err := run.spans(t.Context()); err != nil || !slices.Equal(union(inRun), spans) {
 		t.Errorf("a run has the numbers %v, not %v: %v", spans, inRun, err)
 	}
 	fetch(t, random, site, top, model.SeverityDebug, 200_000)

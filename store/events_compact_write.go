@@ -38,9 +38,9 @@ type compaction struct {
 	to      *session
 	blocks  *columnar.Writer
 	summing *segmentWriter
-	taken   int // blocks
+	taken   int // number of blocks read so far
 	events  uint64
-	digest  uint64 // of the checksums of all rows
+	digest  uint64 // sum of digestOf over all rows, for verify
 }
 
 // writeCompacted writes a file, makes it durable, and checks that it has every row. It may use most
@@ -106,7 +106,7 @@ func (c *compaction) write(ctx context.Context) error {
 	return c.to.transaction(func() error { return c.copyEvents(ctx) })
 }
 
-// attached runs a transaction in which a sealed segment is the schema old.
+// attached runs a transaction with a sealed segment attached under the schema name "old".
 func attached(to *session, s *segment, do func() error) error {
 	if err := to.exec("ATTACH ?1 AS old", fileURL(s.file, "mode=ro&immutable=1")); err != nil {
 		return err

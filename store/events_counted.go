@@ -9,6 +9,10 @@ import (
 	"banyan/model"
 )
 
+// Cumulative counts let a node tell how many events of each severity it has missed, without having
+// seen them: the counts through the end of a gap, minus those before its start. This file looks
+// them up and computes them; events_counting.go stores them.
+
 // CountedEvery is the spacing of the event numbers at which cumulative counts are stored. Ranges
 // that start right after one are the cheapest to request.
 const CountedEvery = 4096
@@ -16,88 +20,88 @@ const CountedEvery = 4096
 // maxCounting limits the events scanned to compute the counts for one request.
 const maxCounting = 1 << 16
 
-// countedTo holds a node's cumulative event counts by severity, up to one number. Numbers have no
+// cumulativeCount holds a node's cumulative event counts by severity, up to one number. Numbers have no
 // gaps, so the counts sum to that number. If they do not, they are unknown.
-type countedTo struct {
+type cumulativeCount struct {
 	number  uint64
 	key     model.EventKey // events that arrived later have higher keys
 	counts  model.SeverityCounts
 	segment uint64 // the segment that stores it; 0 if it is only in memory
 }
 
-func (c *countedTo) known() bool { return c.number > 0 && c.counts.Sum() == c.number }
+func (c *cumulativeCount) known() bool { return c.number > 0 && c.counts.Sum() == c.number }
 
-// countedOf is a countedTo with its source.
-type countedOf struct {
+// sourceCount is a cumulativeCount with its source.
+type sourceCount struct {
 	model.EventSource
-	countedTo
+	cumulativeCount
 }
 
-// countedNumbers holds the known cumulative counts of one source.
-type countedNumbers struct {
-	kept   []countedTo  // stored counts, in order of event number
-	lately [8]countedTo // recently dropped or computed; a consumer may still ask for them
-	next   int          // next index in lately
+// countIndex holds the known cumulative counts of one source.
+type countIndex struct {
+	stored []cumulativeCount  // stored counts, in order of event number
+	recent [8]cumulativeCount // recently dropped or computed; a consumer may still ask for them
+	next   int                // next index in recent
 }
 
-func (c *countedNumbers) find(number uint64) (at int, there bool) {
-	return slices.BinarySearchFunc(c.kept, number, func(c countedTo, number uint64) int { return cmp.Compare(c.number, number) })
+func (c *countIndex) find(number uint64) (at int, there bool) {
+	return slices.BinarySearchFunc(c.stored, number, func(c cumulativeCount, number uint64) int { return cmp.Compare(c.number, number) })
 }
 
 // before returns the entry with the highest number at or below number, or the zero entry.
-func (c *countedNumbers) before(number uint64) (found countedTo) {
+func (c *countIndex) before(number uint64) (found cumulativeCount) {
 	if c == nil {
 		return found
 	}
 	at, there := c.find(number)
 	if there {
-		return c.kept[at]
+		return c.stored[at]
 	}
 	if at > 0 {
-		found = c.kept[at-1]
+		found = c.stored[at-1]
 	}
-	for i := range c.lately {
-		if l := &c.lately[i]; l.number <= number && l.number > found.number {
+	for i := range c.recent {
+		if l := &c.recent[i]; l.number <= number && l.number > found.number {
 			found = *l
 		}
 	}
 	return found
 }
 
-// keep stores an entry. One with unknown counts deletes the same number's entry from the same
+// put stores an entry. One with unknown counts deletes the same number's entry from the same
 // segment.
-func (c *countedNumbers) keep(to countedTo) {
+func (c *countIndex) put(to cumulativeCount) {
 	at, there := c.find(to.number)
 	switch {
 	case !there && to.known():
-		c.kept = slices.Insert(c.kept, at, to)
+		c.stored = slices.Insert(c.stored, at, to)
 	case there && to.known():
-		c.kept[at] = to
-	case there && c.kept[at].segment == to.segment:
-		c.recall(c.kept[at])
-		c.kept = slices.Delete(c.kept, at, at+1)
+		c.stored[at] = to
+	case there && c.stored[at].segment == to.segment:
+		c.addRecent(c.stored[at])
+		c.stored = slices.Delete(c.stored, at, at+1)
 	}
 }
 
-func (c *countedNumbers) recall(to countedTo) {
-	c.lately[c.next%len(c.lately)] = to
+func (c *countIndex) addRecent(to cumulativeCount) {
+	c.recent[c.next%len(c.recent)] = to
 	c.next++
 }
 
-// countedSource returns the key under which a source's counts are stored. This node's own continue
+// countsKey returns the key under which a source's counts are stored. This node's own continue
 // across epochs.
-func (l *EventLog) countedSource(of model.EventSource) model.EventSource {
+func (l *EventLog) countsKey(of model.EventSource) model.EventSource {
 	if of.Origin == l.node {
 		of.Epoch = model.Epoch{}
 	}
 	return of
 }
 
-// countedFrom returns a source's counts. The caller holds covering, or has exclusive access.
-func (l *EventLog) countedFrom(of model.EventSource) *countedNumbers {
+// countsOf returns a source's counts. The caller holds covering, or has exclusive access.
+func (l *EventLog) countsOf(of model.EventSource) *countIndex {
 	all := l.counted[of]
 	if all == nil {
-		all = &countedNumbers{}
+		all = &countIndex{}
 		l.counted[of] = all
 	}
 	return all
@@ -121,10 +125,13 @@ func (l *EventLog) countEnds(ctx context.Context, of model.EventRange) (counted 
 	return counted, err
 }
 
+// countUpTo returns a source's cumulative counts through a number, or zeros if they are unknown. It
+// counts on from the nearest stored entry.
 func (l *EventLog) countUpTo(ctx context.Context, of model.EventSource, number uint64) (model.SeverityCounts, error) {
-	of = l.countedSource(of)
+	of = l.countsKey(of)
 	l.covering.RLock()
 	from := l.counted[of].before(number)
+	// Counting needs every event between the two numbers, of all severities.
 	dense := of.Origin == l.node || l.covered[of] != nil && len(l.covered[of].known[model.SeverityDebug].within(from.number+1, number)) == 1
 	l.covering.RUnlock()
 	if from.number == number {
@@ -133,13 +140,13 @@ func (l *EventLog) countUpTo(ctx context.Context, of model.EventSource, number u
 	if !dense || number-from.number > maxCounting {
 		return model.SeverityCounts{}, nil
 	}
-	to, err := l.countOn(ctx, of, from, number)
+	to, err := l.extendCounts(ctx, of, from, number)
 	if err != nil || !to.known() {
 		return model.SeverityCounts{}, ignoreGone(err)
 	}
 	l.covering.Lock()
 	defer l.covering.Unlock()
-	l.countedFrom(of).recall(to)
+	l.countsOf(of).addRecent(to)
 	return to.counts, nil
 }
 
@@ -159,20 +166,20 @@ func (l *EventLog) alignCounted(of *model.EventRange) {
 	if all == nil {
 		return
 	}
-	if from, _ := all.find(of.First - 1); from < len(all.kept) && of.First > 1 && all.kept[from].number < of.Last {
-		of.First = all.kept[from].number + 1
+	if from, _ := all.find(of.First - 1); from < len(all.stored) && of.First > 1 && all.stored[from].number < of.Last {
+		of.First = all.stored[from].number + 1
 	}
 	if last := all.before(of.Last).number; last >= of.First {
 		of.Last = last
 	}
 }
 
-// countOn extends cumulative counts up to number. The result is unknown if any event in between is
+// extendCounts extends cumulative counts up to number. The result is unknown if any event in between is
 // missing.
-func (l *EventLog) countOn(ctx context.Context, of model.EventSource, at countedTo, number uint64) (countedTo, error) {
+func (l *EventLog) extendCounts(ctx context.Context, of model.EventSource, at cumulativeCount, number uint64) (cumulativeCount, error) {
 	at.segment = 0
-	runs := l.stretches(model.EventRange{EventSource: of, First: at.number + 1, Last: number})
-	slices.SortFunc(runs, func(a, b stretch) int { return cmp.Compare(a.first, b.first) })
+	runs := l.runsOfRange(model.EventRange{EventSource: of, First: at.number + 1, Last: number})
+	slices.SortFunc(runs, func(a, b segmentRun) int { return cmp.Compare(a.first, b.first) })
 	for i := range runs {
 		s := &runs[i]
 		if s.last <= at.number {
@@ -183,29 +190,29 @@ func (l *EventLog) countOn(ctx context.Context, of model.EventSource, at counted
 			from = at.key
 		}
 		if s.first > at.number+1 || from < s.from-1 || from > s.to {
-			return countedTo{}, nil
+			return cumulativeCount{}, nil
 		}
 		through := min(number, s.last)
 		last, err := s.count(ctx, from, through-at.number, &at)
 		if err != nil || last != through { // some events in the range are missing
-			return countedTo{}, err
+			return cumulativeCount{}, err
 		}
 		at.number = through
 	}
 	return at, nil
 }
 
-// count adds up to most events after a key, and returns the number of the last one.
-func (s *stretch) count(ctx context.Context, from model.EventKey, most uint64, to *countedTo) (number uint64, err error) {
+// count adds the severities of up to limit events after a key, and returns the last event's number.
+func (s *segmentRun) count(ctx context.Context, from model.EventKey, limit uint64, to *cumulativeCount) (number uint64, err error) {
 	if !s.lockRows() {
-		return s.compactedCount(ctx, from, most, to)
+		return s.compactedCount(ctx, from, limit, to)
 	}
 	defer s.mu.RUnlock()
 	if s.db == nil {
 		return 0, errSegmentGone
 	}
 	rows, err := s.db.QueryContext(ctx, `SELECT severity, count(*), max(key), max(number) FROM
-		(SELECT severity, key, number FROM events WHERE key > ?1 AND key <= ?2 ORDER BY key LIMIT ?3) GROUP BY severity`, int64(from), int64(s.to), most)
+		(SELECT severity, key, number FROM events WHERE key > ?1 AND key <= ?2 ORDER BY key LIMIT ?3) GROUP BY severity`, int64(from), int64(s.to), limit)
 	if err != nil {
 		return 0, err
 	}
@@ -228,8 +235,8 @@ func (s *stretch) count(ctx context.Context, from model.EventKey, most uint64, t
 
 // Severities returns a range's event counts by severity, or zeros if they are unknown.
 func (l *EventLog) Severities(of *model.CountedRange) (between model.SeverityCounts) {
-	before, known := l.remembered(of.EventSource, of.First-1, of.Before)
-	through, knownToo := l.remembered(of.EventSource, of.Last, of.Through)
+	before, known := l.knownCounts(of.EventSource, of.First-1, of.Before)
+	through, knownToo := l.knownCounts(of.EventSource, of.Last, of.Through)
 	if !known || !knownToo {
 		return between
 	}
@@ -242,14 +249,14 @@ func (l *EventLog) Severities(of *model.CountedRange) (between model.SeverityCou
 	return between
 }
 
-// remembered returns the cumulative counts up to a number: those just received if valid, otherwise
+// knownCounts returns the cumulative counts up to a number: those just received if valid, otherwise
 // the stored ones.
-func (l *EventLog) remembered(of model.EventSource, number uint64, told model.SeverityCounts) (counts model.SeverityCounts, known bool) {
-	if number == 0 || told.Sum() == number {
-		return told, true
+func (l *EventLog) knownCounts(of model.EventSource, number uint64, received model.SeverityCounts) (counts model.SeverityCounts, known bool) {
+	if number == 0 || received.Sum() == number {
+		return received, true
 	}
 	l.covering.RLock()
 	defer l.covering.RUnlock()
-	kept := l.counted[l.countedSource(of)].before(number)
+	kept := l.counted[l.countsKey(of)].before(number)
 	return kept.counts, kept.number == number
 }

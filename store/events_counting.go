@@ -10,7 +10,7 @@ import (
 
 // openCounted loads the stored cumulative counts and brings the local ones up to date.
 func (l *EventLog) openCounted(ctx context.Context) (err error) {
-	l.counted = map[model.EventSource]*countedNumbers{}
+	l.counted = map[model.EventSource]*countIndex{}
 	w := l.active
 	for _, s := range l.segments {
 		if s.unreadable {
@@ -32,10 +32,10 @@ func (l *EventLog) openCounted(ctx context.Context) (err error) {
 
 // publishCounted makes a committed transaction's counts visible. The caller holds covering.
 func (l *EventLog) publishCounted(w *segmentWriter) {
-	for _, of := range w.counting {
-		l.countedFrom(of.EventSource).keep(of.countedTo)
+	for _, source := range w.newCounts {
+		l.countsOf(source.EventSource).put(source.cumulativeCount)
 	}
-	w.counting = w.counting[:0]
+	w.newCounts = w.newCounts[:0]
 }
 
 // loadCounted reads one segment's cumulative counts.
@@ -48,35 +48,35 @@ func (l *EventLog) loadCounted(ctx context.Context, s *segment) error {
 	for rows.Next() {
 		var origin sql.RawBytes
 		var ordinal, random int64
-		of := countedOf{countedTo: countedTo{segment: s.ordinal}}
-		c := &of.counts
-		if err := rows.Scan(&origin, &ordinal, &random, &of.number, &of.key, &c[1], &c[2], &c[3], &c[4], &c[5], &c[6]); err != nil {
+		source := sourceCount{cumulativeCount: cumulativeCount{segment: s.ordinal}}
+		c := &source.counts
+		if err := rows.Scan(&origin, &ordinal, &random, &source.number, &source.key, &c[1], &c[2], &c[3], &c[4], &c[5], &c[6]); err != nil {
 			return err
 		}
-		copy(of.Origin[:], origin)
-		of.Epoch = model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}
-		l.countedFrom(of.EventSource).keep(of.countedTo)
+		copy(source.Origin[:], origin)
+		source.Epoch = model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}
+		l.countsOf(source.EventSource).put(source.cumulativeCount)
 	}
 	return rows.Err()
 }
 
 // noteCounted stores an entry within a transaction, or deletes it if its counts are unknown.
-func (w *segmentWriter) noteCounted(of model.EventSource, to countedTo) error {
+func (w *segmentWriter) noteCounted(source model.EventSource, to cumulativeCount) error {
 	to.segment = w.ordinal
-	w.counting = append(w.counting, countedOf{of, to})
+	w.newCounts = append(w.newCounts, sourceCount{source, to})
 	if !to.known() {
 		return w.session.exec("DELETE FROM counted WHERE origin = ?1 AND ordinal = ?2 AND random = ?3 AND number = ?4",
-			of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random), to.number)
+			source.Origin[:], int64(source.Epoch.Ordinal), int64(source.Epoch.Random), to.number)
 	}
 	c := &to.counts
 	return w.session.exec(`INSERT OR REPLACE INTO counted (origin, ordinal, random, number, key, debug, info, notice, warning, error, critical)
 		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)`,
-		of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random), to.number, int64(to.key), c[1], c[2], c[3], c[4], c[5], c[6])
+		source.Origin[:], int64(source.Epoch.Ordinal), int64(source.Epoch.Random), to.number, int64(to.key), c[1], c[2], c[3], c[4], c[5], c[6])
 }
 
 // noteCountedOwn stores the cumulative counts of this node's own events.
 func (w *segmentWriter) noteCountedOwn(own model.NodeID) error {
-	now := countedTo{number: w.now.number, key: w.now.key, counts: w.own}
+	now := cumulativeCount{number: w.now.number, key: w.now.key, counts: w.own}
 	if !now.known() {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (w *segmentWriter) noteCountedOwn(own model.NodeID) error {
 // newest key before the piece. An entry between two adjacent pieces is deleted, except at multiples
 // of CountedEvery.
 func (w *segmentWriter) noteCountedPiece(p *Piece, began model.EventKey) error {
-	for _, end := range []countedTo{{number: p.First - 1, key: began, counts: p.Before}, {number: p.Last, key: w.now.key, counts: p.Through}} {
+	for _, end := range []cumulativeCount{{number: p.First - 1, key: began, counts: p.Before}, {number: p.Last, key: w.now.key, counts: p.Through}} {
 		between := end.number%CountedEvery != 0 && !w.isEdge(p.EventSource, end.number)
 		if between {
 			end.counts = model.SeverityCounts{}
@@ -103,19 +103,19 @@ func (w *segmentWriter) noteCountedPiece(p *Piece, began model.EventKey) error {
 
 // isEdge reports whether a coverage range of another node, or an epoch of this one, starts or ends
 // right after number, as the transaction sees it.
-func (w *segmentWriter) isEdge(of model.EventSource, number uint64) bool {
-	if of.Epoch.IsZero() {
+func (w *segmentWriter) isEdge(source model.EventSource, number uint64) bool {
+	if source.Epoch.IsZero() {
 		return slices.ContainsFunc(w.epochs, func(b model.Begin) bool { return b.First == number+1 })
 	}
 	edge := false
-	w.coveredSets(of, func(_ int64, set numbers) { edge = edge || set.has(number) != set.has(number+1) })
+	w.coveredSets(source, func(_ int64, set numberSet) { edge = edge || set.has(number) != set.has(number+1) })
 	return edge
 }
 
-// keepCounted carries over the entries of a dropped segment that are still at an edge.
-func (w *segmentWriter) keepCounted(dropped uint64) error {
+// carryOverCounts carries over the entries of a dropped segment that are still at an edge.
+func (w *segmentWriter) carryOverCounts(dropped uint64) error {
 	for source, all := range w.counted {
-		for _, c := range all.kept {
+		for _, c := range all.stored {
 			if c.segment == dropped && w.isEdge(source, c.number) {
 				if err := w.noteCounted(source, c); err != nil {
 					return err
@@ -129,8 +129,8 @@ func (w *segmentWriter) keepCounted(dropped uint64) error {
 // forgetCounted forgets the entries of a dropped segment.
 func (l *EventLog) forgetCounted(dropped uint64) {
 	for source, all := range l.counted {
-		all.kept = slices.DeleteFunc(all.kept, func(c countedTo) bool { return c.segment == dropped })
-		if len(all.kept) == 0 {
+		all.stored = slices.DeleteFunc(all.stored, func(c cumulativeCount) bool { return c.segment == dropped })
+		if len(all.stored) == 0 {
 			delete(l.counted, source)
 		}
 	}

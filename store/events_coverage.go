@@ -8,8 +8,8 @@ import (
 	"banyan/model"
 )
 
-// Piece is a range of events as received from another node. Numbers that the sender left out, as
-// hidden or not severe enough, count as settled too.
+// Piece is a range of events as received from another node. The range also covers the numbers that
+// the sender left out as hidden or not severe enough, so they are not requested again.
 type Piece struct {
 	model.CountedRange
 	Events []model.KeptEvent // in number order
@@ -24,68 +24,68 @@ const (
 
 // coverage records what is known here about one source's event numbers.
 type coverage struct {
-	known      [numbersDropped + 1]numbers
-	chosen     map[int64]numbers // covered event numbers, by filter choice
-	damaged    numbers           // numbers of damaged events; see EventLog.lose
-	unreadable numbers           // the part of damaged that is in missing or unreadable segments
-	changed    uint64            // EventLog.written at its last change
+	known      [numbersDropped + 1]numberSet
+	chosen     map[int64]numberSet // covered event numbers, by filter choice
+	damaged    numberSet           // numbers of damaged events; see EventLog.markDamaged
+	unreadable numberSet           // the part of damaged that is in missing or unreadable segments
+	changed    uint64              // EventLog.written at its last change
 }
 
 // sets visits all coverage sets.
-func (c *coverage) sets(do func(what int64, set numbers)) {
-	for what, set := range c.known {
-		do(int64(what), set)
+func (c *coverage) sets(do func(setID int64, set numberSet)) {
+	for setID, set := range c.known {
+		do(int64(setID), set)
 	}
-	for what, set := range c.chosen {
-		do(what, set)
+	for setID, set := range c.chosen {
+		do(setID, set)
 	}
 }
 
-func (c *coverage) set(what int64) numbers {
-	if what > numbersDropped {
-		return c.chosen[what]
+func (c *coverage) set(setID int64) numberSet {
+	if setID > numbersDropped {
+		return c.chosen[setID]
 	}
-	return c.known[what]
+	return c.known[setID]
 }
 
-func (c *coverage) put(what int64, set numbers) {
+func (c *coverage) put(setID int64, set numberSet) {
 	switch {
-	case what <= numbersDropped:
-		c.known[what] = set
+	case setID <= numbersDropped:
+		c.known[setID] = set
 	case c.chosen == nil:
-		c.chosen = map[int64]numbers{what: set}
+		c.chosen = map[int64]numberSet{setID: set}
 	case len(set) == 0:
-		delete(c.chosen, what)
+		delete(c.chosen, setID)
 	default:
-		c.chosen[what] = set
+		c.chosen[setID] = set
 	}
 }
 
 // from returns the numbers for which all events of at least a severity have arrived.
-func (c *coverage) from(least model.Severity) (came numbers) {
-	for s := model.SeverityDebug; s <= min(max(least, model.SeverityDebug), model.SeverityCritical); s++ {
-		came = came.with(c.known[s])
+func (c *coverage) from(minSeverity model.Severity) (arrived numberSet) {
+	for s := model.SeverityDebug; s <= min(max(minSeverity, model.SeverityDebug), model.SeverityCritical); s++ {
+		arrived = arrived.with(c.known[s])
 	}
-	return came
+	return arrived
 }
 
 // coverageKey identifies one set of one source.
 type coverageKey struct {
 	model.EventSource
-	what int64
+	setID int64
 }
 
 // cover adds numbers to a set within a transaction. Readers see them after the commit.
-func (w *segmentWriter) cover(of model.EventSource, what int64, first, last uint64) error {
-	key := coverageKey{of, what}
-	set, own := w.fresh[key]
+func (w *segmentWriter) cover(of model.EventSource, setID int64, first, last uint64) error {
+	key := coverageKey{of, setID}
+	set, own := w.changedSets[key]
 	if !own { // one copy for the transaction, which may add a thousand spans to thousands
 		set = slices.Clone(w.coveredSet(key))
 	}
 	now, whole := set.addInPlace(first, last)
-	w.fresh[key] = now
+	w.changedSets[key] = now
 	if err := w.session.exec("DELETE FROM covered WHERE origin = ?1 AND ordinal = ?2 AND random = ?3 AND what = ?4 AND first > ?5 AND first <= ?6",
-		of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random), what, whole.first, whole.last); err != nil {
+		of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random), setID, whole.first, whole.last); err != nil {
 		return err
 	}
 	return w.putCovered(key, whole)
@@ -94,24 +94,24 @@ func (w *segmentWriter) cover(of model.EventSource, what int64, first, last uint
 func (w *segmentWriter) putCovered(key coverageKey, s span) error {
 	return w.session.exec(`INSERT INTO covered (origin, ordinal, random, what, first, last) VALUES (?1, ?2, ?3, ?4, ?5, ?6)
 		ON CONFLICT (origin, ordinal, random, what, first) DO UPDATE SET last = excluded.last`,
-		key.Origin[:], int64(key.Epoch.Ordinal), int64(key.Epoch.Random), key.what, s.first, s.last)
+		key.Origin[:], int64(key.Epoch.Ordinal), int64(key.Epoch.Random), key.setID, s.first, s.last)
 }
 
 // coveredSet returns a set as the transaction sees it.
-func (w *segmentWriter) coveredSet(key coverageKey) numbers {
-	if set, fresh := w.fresh[key]; fresh {
+func (w *segmentWriter) coveredSet(key coverageKey) numberSet {
+	if set, fresh := w.changedSets[key]; fresh {
 		return set
 	}
 	if c := w.covered[key.EventSource]; c != nil {
-		return c.set(key.what)
+		return c.set(key.setID)
 	}
 	return nil
 }
 
 // has reports whether an event has already been stored.
 func (w *segmentWriter) has(of model.EventSource, number uint64, severity model.Severity) bool {
-	for what := int64(model.SeverityDebug); what <= int64(severity); what++ {
-		if w.coveredSet(coverageKey{of, what}).has(number) {
+	for setID := int64(model.SeverityDebug); setID <= int64(severity); setID++ {
+		if w.coveredSet(coverageKey{of, setID}).has(number) {
 			return true
 		}
 	}
@@ -125,10 +125,10 @@ func (w *segmentWriter) loadCovered() error {
 		var origin sql.RawBytes
 		var ordinal, random int64
 		var s span
-		if err := rows.Scan(&origin, &ordinal, &random, &key.what, &s.first, &s.last); err != nil {
+		if err := rows.Scan(&origin, &ordinal, &random, &key.setID, &s.first, &s.last); err != nil {
 			return err
 		}
-		if len(origin) != len(key.Origin) || key.what < numbersLost {
+		if len(origin) != len(key.Origin) || key.setID < numbersLost {
 			return model.Errorf(model.KindCorrupt, "a row that records which events were copied from other nodes is damaged")
 		}
 		copy(key.Origin[:], origin)
@@ -138,8 +138,8 @@ func (w *segmentWriter) loadCovered() error {
 			c = &coverage{changed: uint64(len(w.covered)) + 1}
 			w.covered[key.EventSource] = c
 		}
-		set, _ := c.set(key.what).addInPlace(s.first, s.last)
-		c.put(key.what, set)
+		set, _ := c.set(key.setID).addInPlace(s.first, s.last)
+		c.put(key.setID, set)
 		return nil
 	}, "SELECT origin, ordinal, random, what, first, last FROM covered ORDER BY ordinal DESC")
 }
@@ -150,15 +150,15 @@ func (l *EventLog) publishCovered(w *segmentWriter) {
 	defer l.covering.Unlock()
 	before, lost := l.written, false
 	l.written++
-	for key, set := range w.fresh {
-		lost = lost || key.what == numbersLost || key.what == numbersDropped
+	for key, set := range w.changedSets {
+		lost = lost || key.setID == numbersLost || key.setID == numbersDropped
 		c := w.covered[key.EventSource]
 		if c == nil {
 			c = &coverage{}
 			w.covered[key.EventSource] = c
-			l.learnStart(key.EventSource)
+			l.trackEpoch(key.EventSource)
 		}
-		c.put(key.what, set)
+		c.put(key.setID, set)
 		if c.changed <= before { // keep changed unique per source, so that offers can be paged by it
 			l.written++
 			c.changed = l.written
@@ -167,12 +167,12 @@ func (l *EventLog) publishCovered(w *segmentWriter) {
 	if lost {
 		l.lostAt = l.written
 	}
-	clear(w.fresh)
+	clear(w.changedSets)
 	l.publishCounted(w)
 }
 
 // has returns the numbers of a range for which all the events it asks for are here.
-func (l *EventLog) has(of model.EventRange) (here numbers) {
+func (l *EventLog) has(of model.EventRange) (here numberSet) {
 	if of.Origin == l.node {
 		for _, r := range l.ownRanges() {
 			if r.Epoch == of.Epoch && !r.Lost {
@@ -215,17 +215,17 @@ func (l *EventLog) ownRanges() []model.EventRange {
 		for _, s := range gone.within(begin.First, last) {
 			ranges = append(ranges, model.EventRange{EventSource: source, First: s.first, Last: s.last, Lost: true})
 		}
-		for _, s := range (numbers{{1, now}}).within(begin.First, last).without(gone) {
+		for _, s := range (numberSet{{1, now}}).within(begin.First, last).without(gone) {
 			ranges = append(ranges, model.EventRange{EventSource: source, First: s.first, Last: s.last, Lost: false})
 		}
 	}
 	return ranges
 }
 
-// Missing returns the parts of offers for which this log lacks events that wish selects, ignoring
-// the pieces in besides, which are about to be written. A lost piece does not hide a lost offer.
-// For a lost offer, it returns the parts not already known to be lost.
-func (l *EventLog) Missing(offers []model.CountedRange, wish Wish, besides []Piece) (missing []model.CountedRange) {
+// Missing returns the parts of offers for which this log lacks events that wish selects. It leaves
+// out the pieces in pending, which are about to be written, except that a lost piece does not hide
+// a lost offer. For a lost offer, it returns the parts not already known to be lost.
+func (l *EventLog) Missing(offers []model.CountedRange, wish Wish, pending []Piece) (missing []model.CountedRange) {
 	l.covering.RLock()
 	defer l.covering.RUnlock()
 	for i := range offers {
@@ -234,37 +234,39 @@ func (l *EventLog) Missing(offers []model.CountedRange, wish Wish, besides []Pie
 		if o.Origin == l.node || invalidRange || l.tooOld(o.EventSource) {
 			continue
 		}
-		least := max(wish.Least, o.Least)
+		minSeverity := max(wish.Least, o.Least)
 		choice := wish.choice(o)
-		left := numbers{{o.First, o.Last}}
+		left := numberSet{{o.First, o.Last}}
 		if c := l.covered[o.EventSource]; c != nil {
-			left = left.without(c.from(least)).without(c.chosen[int64(choice)])
+			left = left.without(c.from(minSeverity)).without(c.chosen[int64(choice)])
 			if len(c.chosen) > 0 {
-				left = left.without(c.known[numbersDropped]).without(c.unreadable) // for dropped numbers, it is no longer known which events were stored here
+				// For dropped numbers, it is no longer known which events were stored here.
+				left = left.without(c.known[numbersDropped]).without(c.unreadable)
 			}
 			if o.Lost && len(c.known[numbersLost]) >= maxLost {
 				continue
 			}
 			if o.Lost {
-				left = left.without(c.known[numbersLost]).without(c.from(model.SeverityCritical)).without(c.anyChosen()) // numbers for which something did arrive are not lost
+				// Numbers for which something did arrive are not lost.
+				left = left.without(c.known[numbersLost]).without(c.from(model.SeverityCritical)).without(c.anyChosen())
 			}
 		}
-		for i := range besides {
-			if p := &besides[i]; p.EventSource == o.EventSource && (!p.Lost || !o.Lost) {
-				left = left.without(numbers{{p.First, p.Last}})
+		for i := range pending {
+			if p := &pending[i]; p.EventSource == o.EventSource && (!p.Lost || !o.Lost) {
+				left = left.without(numberSet{{p.First, p.Last}})
 			}
 		}
 		for _, s := range left {
-			m := part(o, s)
-			m.Least, m.Choice = least, choice
+			m := subrange(o, s)
+			m.Least, m.Choice = minSeverity, choice
 			missing = append(missing, m)
 		}
 	}
 	return missing
 }
 
-// part returns a part of a range, keeping the counts at the ends that the two share.
-func part(of *model.CountedRange, s span) model.CountedRange {
+// subrange returns a part of a range, keeping the counts at the ends that the two share.
+func subrange(of *model.CountedRange, s span) model.CountedRange {
 	m := *of
 	if m.First != s.first {
 		m.First, m.Before = s.first, model.SeverityCounts{}

@@ -12,7 +12,7 @@ import (
 type dictionary struct {
 	ordinal uint64
 	words   []string
-	learn   func() ([]string, error)
+	load    func() ([]string, error)
 
 	contextWord int64 // the word that was last decoded as a context; 0 for none
 	contextID   model.ContextID
@@ -21,14 +21,14 @@ type dictionary struct {
 func (s *segment) dictionary(ctx context.Context) *dictionary {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return &dictionary{ordinal: s.ordinal, words: s.words, learn: func() ([]string, error) { return s.learnWords(ctx) }}
+	return &dictionary{ordinal: s.ordinal, words: s.words, load: func() ([]string, error) { return s.loadWords(ctx) }}
 }
 
 // word returns the text for an ID. Words are committed with their events, so the word of any
 // readable event exists.
 func (d *dictionary) word(id int64) (string, error) {
 	if id < 0 || id >= int64(len(d.words)) {
-		words, err := d.learn()
+		words, err := d.load()
 		if err != nil {
 			return "", err
 		}
@@ -60,9 +60,9 @@ func (d *dictionary) resolve(e *model.Event, context, source, name int64) (err e
 	return err
 }
 
-// learnWords loads the dictionary entries not yet in memory. It returns them all, because sealing
+// loadWords loads the dictionary entries not yet in memory. It returns them all, because sealing
 // may clear s.words at any time.
-func (s *segment) learnWords(ctx context.Context) ([]string, error) {
+func (s *segment) loadWords(ctx context.Context) ([]string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db == nil {

@@ -10,8 +10,9 @@ import (
 	"banyan/model"
 )
 
-// displaced is the first and last key of a segment whose time is not that of the event's arrival,
-// or zeros. Keys never decrease, so after the clock was set back they stand still until it catches up.
+// displaced is the range of keys in a segment that do not reflect their events' arrival time, or
+// zeros. Keys never decrease, so after the clock was set back their time stands still until the
+// clock catches up.
 type displaced struct{ first, last model.EventKey }
 
 func (d *displaced) add(key model.EventKey) {
@@ -20,8 +21,8 @@ func (d *displaced) add(key model.EventKey) {
 	}
 }
 
-// isDisplaced reports whether a key is too far ahead to give the time of an arrival. It is still the
-// better guess if the clock was never set.
+// isDisplaced reports whether a key's time is too far ahead to be that of the event's arrival. If
+// the clock was never set, the key is still the better guess, and does not count as displaced.
 func isDisplaced(key model.EventKey, arrived model.Time) bool {
 	return key.Time()-arrived > model.Time(ClockStep) && arrived.Std().Year() >= firstYear
 }
@@ -77,7 +78,7 @@ func (l *EventLog) Arrived(q *EventQuery, from, until model.Time) {
 
 // displaced returns the ranges of all segments, oldest first.
 func (l *EventLog) displaced() (spans []displaced) {
-	segments := l.listed()
+	segments := l.segmentList()
 	for _, s := range segments {
 		s.mu.RLock()
 		if d := s.late.displaced; d.first != 0 {

@@ -15,30 +15,31 @@ const maxDropped = 1000
 func (l *EventLog) noteDropped(w *segmentWriter, oldest *segment) error {
 	upTo := map[model.EventSource]uint64{}
 	for r := range oldest.runs.all() {
-		if of := r.source(); r.origin != l.node && w.covered[of] != nil { // nil if the epoch has been forgotten
-			upTo[of] = max(upTo[of], r.last)
+		if source := r.source(); r.origin != l.node && w.covered[source] != nil { // nil if the epoch has been forgotten
+			upTo[source] = max(upTo[source], r.last)
 		}
 	}
-	for of := range upTo {
-		if before := w.covered[of].known[numbersDropped]; len(before) > 0 { // include earlier drops: across merges them too, and must not span stored events
-			upTo[of] = max(upTo[of], before[len(before)-1].last)
+	// Include earlier drops: mergeAcross merges them too, and must not span stored events.
+	for source := range upTo {
+		if before := w.covered[source].known[numbersDropped]; len(before) > 0 {
+			upTo[source] = max(upTo[source], before[len(before)-1].last)
 		}
 	}
-	left := l.leftUpTo(upTo)
-	for of := range left {
-		left[of] = joined(left[of])
+	left := l.remainingUpTo(upTo)
+	for source := range left {
+		left[source] = union(left[source])
 	}
 	dropped := map[model.EventSource][]span{}
 	for r := range oldest.runs.all() {
-		if of := r.source(); upTo[of] > 0 {
-			dropped[of] = appendJoined(dropped[of], (&stretch{oldest, r}).onlyHere(left[of]))
+		if source := r.source(); upTo[source] > 0 {
+			dropped[source] = appendJoined(dropped[source], (&segmentRun{oldest, r}).droppedNumbers(left[source]))
 		}
 	}
-	for of := range upTo {
-		c, here := w.covered[of], numbers(left[of])
-		gone := slices.Concat(dropped[of], []span(c.known[numbersDropped]))
+	for source := range upTo {
+		c, here := w.covered[source], numberSet(left[source])
+		gone := slices.Concat(dropped[source], []span(c.known[numbersDropped]))
 		settled := c.from(model.SeverityCritical).with(c.anyChosen())
-		if err := w.replaceCovered(coverageKey{of, numbersDropped}, joined(gone).across(settled, here)); err != nil {
+		if err := w.replaceCovered(coverageKey{source, numbersDropped}, union(gone).mergeAcross(settled, here)); err != nil {
 			return err
 		}
 	}
@@ -58,36 +59,37 @@ func appendJoined(spans, more []span) []span {
 	return spans
 }
 
-// leftUpTo returns the numbers of the runs that remain after the oldest segment is dropped, up to a
+// remainingUpTo returns the numbers of the runs that remain after the oldest segment is dropped, up to a
 // limit per source.
-func (l *EventLog) leftUpTo(upTo map[model.EventSource]uint64) map[model.EventSource][]span {
+func (l *EventLog) remainingUpTo(upTo map[model.EventSource]uint64) map[model.EventSource][]span {
 	left := map[model.EventSource][]span{}
 	for _, s := range l.segments[1:] {
-		for r := range s.runs.within(func(of model.EventSource) span { return span{1, upTo[of]} }) {
+		for r := range s.runs.within(func(source model.EventSource) span { return span{1, upTo[source]} }) {
 			left[r.source()] = append(left[r.source()], span{r.first, r.last})
 		}
 	}
 	return left
 }
 
-// onlyHere returns the numbers of a run that disappear with its segment, given those that remain
+// droppedNumbers returns the numbers of a run that disappear with its segment, given those that remain
 // elsewhere. The two can overlap, because less severe events may have been fetched later. It then
 // reads which numbers have events in this run.
-func (s *stretch) onlyHere(left numbers) numbers {
-	whole := numbers{{s.first, s.last}}
+func (s *segmentRun) droppedNumbers(left numberSet) numberSet {
+	whole := numberSet{{s.first, s.last}}
 	both := left.within(s.first, s.last)
 	if len(both) == 0 {
 		return whole
 	}
 	events, err := s.spans(context.Background())
 	if err != nil {
-		return whole // an unreadable segment must still be dropped; report all its numbers as lost rather than none
+		// An unreadable segment must still be dropped. Report all its numbers as lost rather than none.
+		return whole
 	}
 	return append(whole.without(both), events...)
 }
 
 // spans returns the numbers of a run's events.
-func (s *stretch) spans(ctx context.Context) (spans []span, err error) {
+func (s *segmentRun) spans(ctx context.Context) (spans []span, err error) {
 	if !s.lockRows() {
 		return s.compactedSpans(ctx)
 	}
@@ -111,30 +113,31 @@ func (s *stretch) spans(ctx context.Context) (spans []span, err error) {
 	return spans, rows.Err()
 }
 
-// across merges dropped spans if everything between them is settled and none of it is still stored.
-// Otherwise each would be offered as its own range, and sparse events always have filtered numbers
-// between them. Beyond maxDropped, the oldest spans are merged regardless.
-func (n numbers) across(settled, here numbers) (whole numbers) {
+// mergeAcross merges dropped spans if all numbers between them have been received (settled) and none
+// of those is still stored (stored). Otherwise each span would be offered as its own range, and
+// sparse events always have filtered numbers between them. Beyond maxDropped, the oldest spans are
+// merged regardless.
+func (n numberSet) mergeAcross(settled, stored numberSet) (merged numberSet) {
 	for _, s := range n {
-		last := len(whole) - 1
-		if last >= 0 && len(numbers{{whole[last].last + 1, s.first - 1}}.without(settled)) == 0 && len(here.around(whole[last].last+1, s.first-1)) == 0 {
-			whole[last].last = s.last
+		last := len(merged) - 1
+		if last >= 0 && len(numberSet{{merged[last].last + 1, s.first - 1}}.without(settled)) == 0 && len(stored.overlapping(merged[last].last+1, s.first-1)) == 0 {
+			merged[last].last = s.last
 		} else {
-			whole = append(whole, s)
+			merged = append(merged, s)
 		}
 	}
-	if more := len(whole) - maxDropped; more > 0 {
-		whole[more].first = whole[0].first
-		whole = whole[more:]
+	if more := len(merged) - maxDropped; more > 0 {
+		merged[more].first = merged[0].first
+		merged = merged[more:]
 	}
-	return whole
+	return merged
 }
 
 // replaceCovered replaces a set within a transaction.
-func (w *segmentWriter) replaceCovered(key coverageKey, set numbers) error {
-	w.fresh[key] = slices.Clone(set) // cover changes it in place
+func (w *segmentWriter) replaceCovered(key coverageKey, set numberSet) error {
+	w.changedSets[key] = slices.Clone(set) // cover changes it in place
 	if err := w.session.exec("DELETE FROM covered WHERE origin = ?1 AND ordinal = ?2 AND random = ?3 AND what = ?4",
-		key.Origin[:], int64(key.Epoch.Ordinal), int64(key.Epoch.Random), key.what); err != nil {
+		key.Origin[:], int64(key.Epoch.Ordinal), int64(key.Epoch.Random), key.setID); err != nil {
 		return err
 	}
 	for _, s := range set {

@@ -13,7 +13,7 @@ func (l *eventLog) dropAllButNewest() {
 	l.node.t.Helper()
 	l.writing.Lock()
 	defer l.writing.Unlock()
-	if err := l.next(l.node.t.Context()); err != nil {
+	if err := l.startSegment(l.node.t.Context()); err != nil {
 		l.node.t.Fatal(err)
 	}
 	for len(l.segments) > 1 {
@@ -75,7 +75,7 @@ func TestMoreThatCameLaterStays(t *testing.T) {
 		fetchWished(t, random, probe, site, wish, 20_000)
 		first := len(site.all(EventQuery{}))
 		site.writing.Lock()
-		if err := site.next(t.Context()); err != nil {
+		if err := site.startSegment(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		site.writing.Unlock()
@@ -106,7 +106,7 @@ func TestMoreThatCameLaterStaysOverDrops(t *testing.T) {
 				t.Fatal(err)
 			}
 			site.writing.Lock()
-			if err := site.next(t.Context()); err != nil {
+			if err := site.startSegment(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			site.writing.Unlock()
@@ -127,15 +127,15 @@ func TestMoreThatCameLaterStaysOverDrops(t *testing.T) {
 
 // TestDroppedInFewPieces: what was dropped between events that stay is told one by one, and not in ever more pieces.
 func TestDroppedInFewPieces(t *testing.T) {
-	var gone, here numbers
+	var gone, here numberSet
 	for i := range uint64(3 * maxDropped) {
 		gone, here = append(gone, span{3*i + 1, 3*i + 1}), append(here, span{3*i + 2, 3*i + 2})
 	}
-	whole := gone.across(numbers{{1, 10 * maxDropped}}, here)
+	whole := gone.mergeAcross(numberSet{{1, 10 * maxDropped}}, here)
 	if last := whole[len(whole)-1]; len(whole) != maxDropped || whole[0] != (span{1, 6*maxDropped + 1}) || last != gone[len(gone)-1] {
 		t.Errorf("%d pieces, from %v to %v", len(whole), whole[0], last)
 	}
-	if random := seedtest.Rand(t).Uint64N(3*maxDropped - 1); len(gone[random:random+2].across(numbers{{1, 10 * maxDropped}}, nil)) != 1 || len(gone[random:random+2].across(nil, nil)) != 2 {
+	if random := seedtest.Rand(t).Uint64N(3*maxDropped - 1); len(gone[random:random+2].mergeAcross(numberSet{{1, 10 * maxDropped}}, nil)) != 1 || len(gone[random:random+2].mergeAcross(nil, nil)) != 2 {
 		t.Error("it is taken together where something is not known, or left apart where all is")
 	}
 }

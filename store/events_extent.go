@@ -20,15 +20,15 @@ import (
 // ignored, and backups have none. A cluster member needs none: it stores the beginning with its
 // entries, and its Raft log has the end.
 type extent struct {
-	writer     model.Epoch // of the run that wrote it
-	ordinal    uint64      // of the active segment
-	after, now tally
+	writer     model.Epoch     // epoch of the process that wrote the extent
+	ordinal    uint64          // ordinal of the active segment
+	after, now segmentCounters // counters at the log's beginning and at its end
 	own        model.SeverityCounts
 	epochs     model.Chain
 	epochsSum  uint32
 
-	// current is false if a run followed that did not renew the extent. That may have been an older
-	// version, which drops segments without updating it.
+	// current is false if the node has since been started without renewing the extent. That may have
+	// been an older version, which drops segments without updating it.
 	current bool
 }
 
@@ -54,7 +54,7 @@ func appendFixed(raw []byte, values ...uint64) []byte {
 	return raw
 }
 
-func appendTally(raw []byte, t *tally) []byte {
+func appendCounters(raw []byte, t *segmentCounters) []byte {
 	return appendFixed(appendFixed(raw, uint64(t.key), t.number), t.counts[:]...)
 }
 
@@ -74,19 +74,22 @@ func (r *fixedReader) counts() (counts model.SeverityCounts) {
 	return counts
 }
 
-func (r *fixedReader) tally() tally { return tally{model.EventKey(r.next()), r.next(), r.counts()} }
+func (r *fixedReader) counters() segmentCounters {
+	return segmentCounters{model.EventKey(r.next()), r.next(), r.counts()}
+}
 
 func (r *fixedReader) epoch() model.Epoch { return model.Epoch{Ordinal: r.next(), Random: r.next()} }
 
 func (x *extent) fixed(epochsSum uint32) []byte {
 	raw := appendFixed(make([]byte, 4, 256), x.writer.Ordinal, x.writer.Random, x.ordinal)
-	raw = appendFixed(appendTally(appendTally(raw, &x.after), &x.now), x.own[:]...)
+	raw = appendFixed(appendCounters(appendCounters(raw, &x.after), &x.now), x.own[:]...)
 	binary.BigEndian.PutUint32(raw, crc32.Update(epochsSum, castagnoli, raw[4:]))
 	return raw
 }
 
-// readExtent returns a stored extent, or nil if there is none that one of the node's runs wrote.
-func readExtent(file string, runs model.Chain) *extent {
+// readExtent returns a stored extent, or nil if there is none that was written in one of the given
+// epochs.
+func readExtent(file string, epochs model.Chain) *extent {
 	const epochBytes = 24
 	raw, err := os.ReadFile(file)
 	if err != nil || len(raw) < extentBytes || (len(raw)-extentBytes)%epochBytes != 0 {
@@ -97,25 +100,25 @@ func readExtent(file string, runs model.Chain) *extent {
 		return nil
 	}
 	r := fixedReader(raw[4:])
-	x := &extent{writer: r.epoch(), ordinal: r.next(), after: r.tally(), now: r.tally(), own: r.counts(), epochsSum: sum}
+	x := &extent{writer: r.epoch(), ordinal: r.next(), after: r.counters(), now: r.counters(), own: r.counts(), epochsSum: sum}
 	for len(r) > 0 {
 		x.epochs = append(x.epochs, model.Begin{Epoch: r.epoch(), First: r.next()})
 	}
-	at := slices.IndexFunc(runs, func(b model.Begin) bool { return b.Epoch == x.writer })
+	at := slices.IndexFunc(epochs, func(b model.Begin) bool { return b.Epoch == x.writer })
 	if at < 0 {
 		return nil
 	}
-	x.current = at == len(runs)-1
+	x.current = at == len(epochs)-1
 	return x
 }
 
-// renewExtents carries the extents of the previous run over to this one, which may fail before it
-// opens the logs. An extent that cannot be renewed is no longer current.
+// renewExtents marks the previous epoch's extents as written in this one, since the start may fail
+// before it opens the logs. An extent that cannot be renewed is no longer current.
 func (s *Store) renewExtents() {
-	runs := s.RevisionChain()
+	epochs := s.RevisionChain()
 	for of := range model.Logs {
 		name := s.eventsDir(of) + extentSuffix
-		x := readExtent(name, runs[:len(runs)-1])
+		x := readExtent(name, epochs[:len(epochs)-1])
 		if x == nil || !x.current {
 			continue
 		}
@@ -134,14 +137,14 @@ func (l *EventLog) openExtent() error {
 	}
 	file, err := os.OpenFile(l.extentName(), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
-		return l.giveUpExtent(err)
+		return l.abandonExtent(err)
 	}
 	l.extent = &extentFile{file: file, epochs: -1}
-	return l.giveUpExtent(l.putExtent(l.keptAfter))
+	return l.abandonExtent(l.putExtent(l.keptAfter))
 }
 
 // putExtent writes the extent of what is committed. The caller holds writing.
-func (l *EventLog) putExtent(after tally) error {
+func (l *EventLog) putExtent(after segmentCounters) error {
 	f, w := l.extent, l.active
 	if f == nil {
 		return nil
@@ -163,20 +166,22 @@ func (l *EventLog) putExtent(after tally) error {
 	return err
 }
 
-// noteEnd follows a commit. If it fails, the stored end is too early or torn, which is harmless.
+// noteEnd stores the log's end after a commit. If that fails, the stored end is too early or torn,
+// which is harmless.
 func (l *EventLog) noteEnd() { _ = l.putExtent(l.keptAfter) }
 
-// noteBeginning precedes the removal of a file by retention, which would otherwise look like a loss.
-func (l *EventLog) noteBeginning(after tally) error {
+// noteBeginning durably stores the log's new beginning before retention removes a file, which would
+// otherwise look like a loss.
+func (l *EventLog) noteBeginning(after segmentCounters) error {
 	err := l.putExtent(after)
 	if err == nil && l.extent != nil {
 		err = l.extent.file.Sync()
 	}
-	return l.giveUpExtent(err)
+	return l.abandonExtent(err)
 }
 
-// giveUpExtent removes the extent if there is a reason.
-func (l *EventLog) giveUpExtent(reason error) error {
+// abandonExtent logs the reason and removes the extent, unless reason is nil.
+func (l *EventLog) abandonExtent(reason error) error {
 	if reason == nil {
 		return nil
 	}
@@ -202,14 +207,14 @@ func (l *EventLog) closeExtent() {
 	}
 }
 
-// beyond reports whether the log had come further than a segment, so that newer files are lost.
-func (x *extent) beyond(ordinal uint64, now tally) bool {
+// beyond reports whether the extent ends after a segment, which means that newer files are lost.
+func (x *extent) beyond(ordinal uint64, now segmentCounters) bool {
 	return x != nil && (x.ordinal > ordinal || x.now.key > now.key)
 }
 
-// beginBehind begins the segment that follows the newest one on disk. If newer ones are lost, it
-// leaves their names, keys and numbers free, so that they can be put back.
-func (l *EventLog) beginBehind(ctx context.Context, ordinal uint64, old *segmentWriter, x *extent) (*segmentWriter, error) {
+// beginAfter begins the segment that follows the newest one on disk. If newer ones are lost, it
+// leaves their names, keys and numbers unused, so that the files can be put back.
+func (l *EventLog) beginAfter(ctx context.Context, ordinal uint64, old *segmentWriter, x *extent) (*segmentWriter, error) {
 	if x.beyond(ordinal, old.now) {
 		ordinal = max(ordinal, x.ordinal)
 		if x.now.key > old.now.key {
@@ -218,7 +223,7 @@ func (l *EventLog) beginBehind(ctx context.Context, ordinal uint64, old *segment
 	}
 	w, err := l.begin(ctx, ordinal+1, old)
 	if err == nil {
-		w.counting = nil // openCounted loads them
+		w.newCounts = nil // openCounted loads them
 	}
 	return w, err
 }

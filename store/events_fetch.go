@@ -24,13 +24,13 @@ const fetchedBytes = 1 << 20
 // progress marker, and stops after a few, because the writer waits for it. Markers are chosen by
 // key, which is free to test.
 const (
-	signEvery = 1021 // a prime, so that no periodic arrival pattern avoids the markers
-	maxSigns  = 5
+	markerEvery = 1021 // a prime, so that no periodic arrival pattern avoids the markers
+	maxMarkers  = 5
 )
 
-// maxStretches is how many of the stretches that the full-text index selects are read with one
+// maxKeyRanges is how many of the key ranges that the full-text index selects are read with one
 // statement, and so per hold of the segment's lock.
-const maxStretches = 64
+const maxKeyRanges = 64
 
 // rowBatch holds rows of the events table. They are examined after the segment's lock is released.
 type rowBatch struct {
@@ -106,34 +106,34 @@ func (s *segment) query(ctx context.Context, query string, do func(*sqlbatch.Sta
 	})
 }
 
-// fetch fills a batch with the first rows that may match a query, up to so many rows and about so
-// many bytes. It returns the key up to which it has looked. After an error, the batch has the rows
-// that preceded it.
+// fetch fills a batch with the first rows that may match a query, up to limit rows and about size
+// bytes. It returns the key up to which it has looked. After an error, the batch has the rows that
+// preceded it.
 func (s *segment) fetch(ctx context.Context, q EventQuery, limit, size int, into *rowBatch) (through model.EventKey, err error) {
 	into.Reset()
-	rest, stretch := q, q
-	s.text.narrow(&stretch)
-	if stretch.After+1 >= stretch.Before {
+	rest, part := q, q
+	s.text.narrow(&part)
+	if part.After+1 >= part.Before {
 		return q.end(), nil
 	}
 
 	f := fetcher{into: into, limit: limit, size: size}
 	more := false
 	err = s.query(ctx, q.statement(), func(rows *sqlbatch.Statement) (err error) {
-		for left := maxStretches - 1; stretch.After+1 < stretch.Before; left-- {
-			if more, err = f.read(rows, &stretch); err != nil || more || left == 0 {
+		for left := maxKeyRanges - 1; part.After+1 < part.Before; left-- {
+			if more, err = f.read(rows, &part); err != nil || more || left == 0 {
 				return err
 			}
-			rest.pass(stretch.end())
-			stretch = rest
-			s.text.narrow(&stretch)
+			rest.advancePast(part.end())
+			part = rest
+			s.text.narrow(&part)
 		}
 		return nil
 	})
 
 	switch through = model.EventKey(f.last.Key); {
 	case err != nil || !more:
-		return stretch.end(), err
+		return part.end(), err
 	case through <= q.After || through >= q.Before: // the caller would read the same rows for ever
 		return 0, s.errDisorder()
 	}
@@ -145,17 +145,17 @@ type fetcher struct {
 	into        *rowBatch
 	limit, size int
 
-	last  columnar.Row
-	signs int
+	last    columnar.Row
+	markers int
 }
 
-// read adds the rows of a stretch, and reports whether it has stopped before their end.
+// read adds the rows of a key range, and reports whether it has stopped before their end.
 func (f *fetcher) read(rows *sqlbatch.Statement, q *EventQuery) (more bool, err error) {
 	err = rows.Start(int64(q.After), int64(q.Before))
 	for more = err == nil; more && f.into.Size() < f.size; {
 		from, step := f.into.rows(), f.limit-f.into.rows()
 		if q.skipsRows() {
-			step = min(step, maxSigns-f.signs)
+			step = min(step, maxMarkers-f.markers)
 		}
 		if step == 0 {
 			break
@@ -165,7 +165,7 @@ func (f *fetcher) read(rows *sqlbatch.Statement, q *EventQuery) (more bool, err 
 		for row := from; row < f.into.rows(); row++ {
 			f.into.numbers(row, &f.last)
 			if !q.selects(&f.last) {
-				f.signs++
+				f.markers++
 			}
 		}
 	}
@@ -199,7 +199,7 @@ func (q *EventQuery) statement() string {
 
 	if q.Least < model.SeverityWarning {
 		if q.skipsRows() {
-			keys += fmt.Sprintf(" AND (severity >= %d%s OR key %% %d = 0)", q.Least, committed, signEvery)
+			keys += fmt.Sprintf(" AND (severity >= %d%s OR key %% %d = 0)", q.Least, committed, markerEvery)
 		}
 		return "SELECT " + eventColumns + " FROM events WHERE " + keys + order
 	}

@@ -32,12 +32,12 @@ func (l *EventLog) Gaps(ctx context.Context) ([]Gap, error) {
 	for _, s := range l.segments {
 		s.mu.RLock()
 		for r := range s.runs.all() {
-			bound(gaps, &r)
+			narrowBounds(gaps, &r)
 		}
 		s.mu.RUnlock()
 	}
 	l.mu.RUnlock()
-	share(gaps)
+	shareBounds(gaps)
 	for i := range gaps {
 		g := &gaps[i]
 		counted := model.CountedRange{EventRange: g.EventRange}
@@ -64,9 +64,9 @@ func (l *EventLog) Gaps(ctx context.Context) ([]Gap, error) {
 	return gaps, nil
 }
 
-// bound records a run as a gap's boundary if it is the nearest so far. Numbers continue across
+// narrowBounds records a run as a gap's boundary if it is the nearest so far. Numbers continue across
 // epochs, and runs are in arrival order, which need not be number order.
-func bound(gaps []Gap, r *run) {
+func narrowBounds(gaps []Gap, r *run) {
 	behind, _ := slices.BinarySearchFunc(gaps, r, func(g Gap, r *run) int {
 		return cmp.Or(compareSources(g.EventSource, r.source()), cmp.Compare(g.First, r.last))
 	})
@@ -84,8 +84,8 @@ func bound(gaps []Gap, r *run) {
 	}
 }
 
-// share gives adjacent gaps with no events between them the same boundaries.
-func share(gaps []Gap) {
+// shareBounds gives adjacent gaps with no events between them the same boundaries.
+func shareBounds(gaps []Gap) {
 	for i := 1; i < len(gaps); i++ {
 		if gaps[i].after.from == 0 && gaps[i].Origin == gaps[i-1].Origin {
 			gaps[i].after = gaps[i-1].after
@@ -119,10 +119,11 @@ func compareSources(a, b model.EventSource) int {
 	return cmp.Or(bytes.Compare(a.Origin[:], b.Origin[:]), cmp.Compare(a.Epoch.Ordinal, b.Epoch.Ordinal), cmp.Compare(a.Epoch.Random, b.Epoch.Random))
 }
 
-// Lost counts other nodes' events that could not be copied, restricted by of unless that is nil.
-func (l *EventLog) Lost(of func(model.NodeID) bool) (lost uint64) {
+// Lost counts other nodes' events that could not be copied. If include is not nil, it selects the
+// nodes.
+func (l *EventLog) Lost(include func(model.NodeID) bool) (lost uint64) {
 	for _, gap := range l.lost() {
-		if of == nil || of(gap.Origin) {
+		if include == nil || include(gap.Origin) {
 			lost += gap.Last - gap.First + 1
 		}
 	}

@@ -96,7 +96,7 @@ func TestDroppedBelowIsNotLost(t *testing.T) {
 		fetchWished(t, random, probe, site, wish, 20_000)
 		fetch(t, random, site, top, model.SeverityDebug, 20_000)
 		site.writing.Lock()
-		if err := site.next(t.Context()); err != nil {
+		if err := site.startSegment(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		for len(site.segments) > 1 {
@@ -147,7 +147,7 @@ func TestFewNumbersAreCounted(t *testing.T) {
 			}
 		}
 	}
-	if n := len(site.counted[of].kept); n > 4 {
+	if n := len(site.counted[of].stored); n > 4 {
 		t.Errorf("%d numbers are kept that were counted", n)
 	}
 }

@@ -12,16 +12,16 @@ import (
 type Holding struct {
 	After   model.EventKey `json:"after"` // retention has dropped the events up to here
 	Through model.EventKey `json:"through"`
-	// Lost are the first and last keys of the stretches whose files are missing or damaged.
+	// Lost lists the first and last key of each range whose files are missing or damaged.
 	Lost [][2]uint64 `json:"lost,omitempty"`
 }
 
-func (h *Holding) lost() numbers {
+func (h *Holding) lost() numberSet {
 	var spans []span
 	for _, keys := range h.Lost {
 		spans = append(spans, span{keys[0], keys[1]})
 	}
-	return joined(spans)
+	return union(spans)
 }
 
 // Supplies returns the key of the newest event that this log has and the other has lost, or 0.
@@ -61,7 +61,7 @@ func (l *EventLog) Holding() Holding {
 			lost = append(lost, span{uint64(s.begin.key) + 1, uint64(end)})
 		}
 	}
-	for _, s := range joined(lost).without(numbers{{0, uint64(h.After)}}) {
+	for _, s := range union(lost).without(numberSet{{0, uint64(h.After)}}) {
 		h.Lost = append(h.Lost, [2]uint64{s.first, s.last})
 	}
 	return h
@@ -69,21 +69,21 @@ func (l *EventLog) Holding() Holding {
 
 // putKept stores how far retention has come in a replicated log. The row names the applied entry,
 // because older versions apply entries and drop segments without updating it.
-func (w *segmentWriter) putKept(applied Stamp, after *tally) error {
+func (w *segmentWriter) putKept(applied Stamp, after *segmentCounters) error {
 	if applied.Index == 0 || after == nil {
 		return nil
 	}
-	raw := appendTally(appendFixed(nil, applied.Index), after)
+	raw := appendCounters(appendFixed(nil, applied.Index), after)
 	return w.session.exec("INSERT OR REPLACE INTO meta (key, value) VALUES ('kept_after', ?1)", raw)
 }
 
-// loadKept must follow the loading of the applied entry.
+// loadKept reads what putKept stored. The applied entry must have been loaded first.
 func (w *segmentWriter) loadKept() error {
 	return w.session.query(func(rows *sql.Rows) error {
 		var raw []byte
 		err := rows.Scan(&raw)
-		if r := fixedReader(raw); len(r) == 8+len(appendTally(nil, &tally{})) && r.next() == w.applied.Index {
-			w.keptAfter = new(r.tally())
+		if r := fixedReader(raw); len(r) == 8+len(appendCounters(nil, &segmentCounters{})) && r.next() == w.applied.Index {
+			w.keptAfter = new(r.counters())
 		}
 		return err
 	}, "SELECT value FROM meta WHERE key = 'kept_after'")

@@ -19,7 +19,8 @@ const indexedAtOnce = 2000
 // within a minute, and searches scan it until then.
 const floodRate = 30_000
 
-// watchForFlood returns a function that reports whether events have arrived at floodRate since.
+// watchForFlood returns a function that reports whether events have arrived faster than floodRate
+// since this call.
 func (l *EventLog) watchForFlood() func() bool {
 	began, before := time.Now(), l.total.Load()
 	return func() bool {
@@ -39,7 +40,7 @@ func (l *EventLog) indexText(ctx context.Context, yield func() bool) error {
 	var worker aside.Worker
 	defer worker.Done()
 
-	for _, s := range slices.Backward(l.listed()) {
+	for _, s := range slices.Backward(l.segmentList()) {
 		for more := s.unindexed() > 0; more; worker.Busy(more) {
 			if yield() {
 				return nil
@@ -85,7 +86,7 @@ func (s *segment) indexNext(ctx context.Context) (more bool, err error) {
 // Unindexed returns the age of the oldest event that the full-text index does not cover yet, or 0
 // if it covers all. Such events are found by scanning.
 func (l *EventLog) Unindexed(now model.Time) model.Time {
-	for _, s := range l.listed() {
+	for _, s := range l.segmentList() {
 		if first := s.unindexed(); first > 0 {
 			return max(now-first.Time(), 0)
 		}

@@ -25,12 +25,12 @@ func (l *EventLog) sealActive(ctx context.Context) error {
 	if l.active == nil {
 		return model.Errorf(model.KindUnavailable, "the event log is closed")
 	}
-	l.looked = time.Time{}
-	if err := l.noticeMissing(ctx); err != nil {
+	l.filesChecked = time.Time{}
+	if err := l.checkFiles(ctx); err != nil {
 		return err
 	}
 	if l.active.now.key != l.active.begin.key {
-		if err := l.next(ctx); err != nil {
+		if err := l.startSegment(ctx); err != nil {
 			return eventFailure("starting a segment", err)
 		}
 	}

@@ -17,10 +17,10 @@ import (
 // A placeholder stands in for each missing or unreadable segment, and is dropped in its turn.
 // Nothing about the loss is stored before then, so it heals if the file is back at the next start.
 
-// lookForFiles is how often Tend checks that the sealed segments are still there.
-const lookForFiles = 5 * time.Second
+// fileCheckEvery is how often Tend checks that the sealed segments are still there.
+const fileCheckEvery = 5 * time.Second
 
-// Loss is a stretch of the log whose files are missing or unreadable.
+// Loss is a range of the log whose files are missing or unreadable.
 type Loss struct {
 	File           string // relative to the node's directory; the newest, if several are missing
 	Missing        bool   // the file is gone or ends too early, rather than unreadable
@@ -40,8 +40,8 @@ func (l *EventLog) lossAt(i int) Loss {
 	return loss
 }
 
-// Losses returns the stretches of events that were stored here, have not expired, and cannot be
-// read. The oldest is first.
+// Losses returns the ranges of events that were stored here, have not expired, and cannot be read.
+// The oldest is first.
 func (l *EventLog) Losses() (losses []Loss) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -53,8 +53,8 @@ func (l *EventLog) Losses() (losses []Loss) {
 	return losses
 }
 
-func (loss *Loss) atLeast(least model.Severity) (events uint64) {
-	for _, n := range loss.Severities[min(least, model.SeverityCritical):] {
+func (loss *Loss) atLeast(minSeverity model.Severity) (events uint64) {
+	for _, n := range loss.Severities[min(minSeverity, model.SeverityCritical):] {
 		events += n
 	}
 	return events
@@ -89,7 +89,7 @@ func (l *EventLog) LostIn(q *EventQuery, page *EventPage) (events uint64) {
 }
 
 // missingSegment returns the placeholder for a file that is gone.
-func (l *EventLog) missingSegment(ordinal uint64, begin tally) *segment {
+func (l *EventLog) missingSegment(ordinal uint64, begin segmentCounters) *segment {
 	s := newSegment(ordinal, l.file(ordinal))
 	s.unreadable, s.missing, s.begin = true, true, begin
 	l.log.Error("a file of the event log is missing or incomplete: its events cannot be read", "file", s.file,
@@ -97,7 +97,8 @@ func (l *EventLog) missingSegment(ordinal uint64, begin tally) *segment {
 	return s
 }
 
-// findKept sets how far retention has come. Without a record, it has come to the oldest segment.
+// findKept determines the point up to which retention has dropped events. Without a record of it,
+// that is the beginning of the oldest segment.
 func (l *EventLog) findKept(x *extent) {
 	w := l.active
 	switch {
@@ -105,7 +106,7 @@ func (l *EventLog) findKept(x *extent) {
 		w.keptAfter = &x.after
 	case w.keptAfter != nil:
 	case l.segments[0].unreadable:
-		w.keptAfter = &tally{}
+		w.keptAfter = &segmentCounters{}
 	default:
 		w.keptAfter = new(l.segments[0].begin)
 	}
@@ -128,7 +129,7 @@ func (l *EventLog) findMissing(ctx context.Context) error {
 		if all = append(all, s); s.unreadable {
 			continue
 		}
-		end, err := readTally(ctx, s.db, 1)
+		end, err := readCounters(ctx, s.db, 1)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -148,33 +149,33 @@ func isGone(file string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// noticeMissing finds files that were deleted while the log is open. If the active one is gone, a
-// single node begins the next, or all that it confirms from now on would be lost too. A member gets
-// those events back from its Raft log or by a rebuild. The caller holds writing.
-func (l *EventLog) noticeMissing(ctx context.Context) error {
+// checkFiles finds files that were deleted while the log is open. If the active one is gone, a single
+// node begins the next, or all events that it confirms from now on would be lost too. A cluster
+// member gets those events back from its Raft log or by a rebuild. The caller holds writing.
+func (l *EventLog) checkFiles(ctx context.Context) error {
 	active := !l.replica && isGone(l.active.file)
-	if !active && time.Since(l.looked) < lookForFiles || isGone(filepath.Dir(l.dir)) {
+	if !active && time.Since(l.filesChecked) < fileCheckEvery || isGone(filepath.Dir(l.dir)) {
 		return nil
 	}
-	l.looked = time.Now()
+	l.filesChecked = time.Now()
 	if active {
 		if err := durable.MakeDirs(l.dir, 0o700); err != nil {
 			return eventFailure("starting a segment", err)
 		}
-		if err := l.next(ctx); err != nil {
+		if err := l.startSegment(ctx); err != nil {
 			return eventFailure("starting a segment", err)
 		}
 	}
 	for i, s := range l.segments[:len(l.segments)-1] {
 		if !s.missing && isGone(s.file) {
-			l.giveUp(i)
+			l.markMissing(i)
 		}
 	}
 	return nil
 }
 
-// giveUp replaces the segment at an index by a placeholder. The caller holds writing.
-func (l *EventLog) giveUp(i int) {
+// markMissing replaces the segment at an index by a placeholder. The caller holds writing.
+func (l *EventLog) markMissing(i int) {
 	l.dropping.Lock()
 	defer l.dropping.Unlock()
 	s, segments := l.segments[i], slices.Clone(l.segments) // readers may still have the old list
@@ -190,26 +191,26 @@ func (l *EventLog) giveUp(i int) {
 	}
 }
 
-// redoDropped marks the copies before the oldest stored ones as dropped. It follows the loss of the
-// active segment, which had the latest record of that.
+// redoDropped marks as dropped the copied events that precede the oldest stored ones. It is needed
+// after the loss of the active segment, which held the latest record of what was dropped.
 func (l *EventLog) redoDropped() error {
 	if l.keptAfter.key == 0 || l.segments[0].unreadable {
 		return nil
 	}
-	gone, runs := map[model.EventSource]numbers{}, l.placedRuns()
+	gone, runs := map[model.EventSource]numberSet{}, l.placedRuns()
 	for source, c := range l.covered {
 		first := uint64(math.MaxInt64)
 		for _, r := range runs[source] {
 			first = min(first, r.first)
 		}
-		gone[source] = c.arrived().without(numbers{{first, math.MaxInt64}}).without(c.unreadable)
+		gone[source] = c.arrived().without(numberSet{{first, math.MaxInt64}}).without(c.unreadable)
 	}
 	return l.transaction(func(w *segmentWriter) error { return w.coverDropped(gone) })
 }
 
 // lostInFiles returns the ranges of all nodes that were in lost files, without their times.
 func (l *EventLog) lostInFiles() (gaps []Gap) {
-	add := func(of model.EventSource, lost numbers) {
+	add := func(of model.EventSource, lost numberSet) {
 		for _, s := range lost {
 			gaps = append(gaps, Gap{EventRange: model.EventRange{EventSource: of, First: s.first, Last: s.last, Lost: true}})
 		}
@@ -218,7 +219,7 @@ func (l *EventLog) lostInFiles() (gaps []Gap) {
 	own := l.unreadableOwn()
 	l.mu.RUnlock()
 	for _, begin := range slices.Backward(*l.chain.Load()) {
-		since := numbers{{begin.First, math.MaxInt64}}
+		since := numberSet{{begin.First, math.MaxInt64}}
 		add(model.EventSource{Origin: l.node, Epoch: begin.Epoch}, own.within(begin.First, math.MaxInt64))
 		own = own.without(since)
 	}

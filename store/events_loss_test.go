@@ -57,7 +57,7 @@ func (l *eventLog) hasLost(lost uint64, left int) {
 				t.Fatal(err)
 			}
 			found, passed, more = found+len(page.Events), passed+l.LostIn(&q, page), page.Full
-			q.pass(page.Reached)
+			q.advancePast(page.Reached)
 		}
 		if found != left || passed != lost {
 			t.Errorf("newest first %v: read %d events and passed %d, want %d and %d", newest, found, passed, left, lost)

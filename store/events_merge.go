@@ -18,22 +18,22 @@ const (
 	// at most a quarter of the size of a segment.
 	maxMergedBytes = 8 << 20
 	maxMergedSpan  = 30 * 24 * time.Hour
-	// mergedAtOnce is how many files must be there while more could join them. Merging each new one
-	// would rewrite the same events over and over.
+	// mergedAtOnce is the minimum size of a group that later files could still join. Merging each new
+	// file would rewrite the same events over and over.
 	mergedAtOnce = 8
-	// A merge looks this often for a moment without readers, 10 ms apart.
+	// mergeAttempts is how many times a merge tries, 10 ms apart, to find a moment without readers.
 	mergeAttempts = 200
 )
 
 var errMergeLater = errors.New("the segments cannot be replaced now")
 
-// Merge joins adjacent small compacted files, such as each backup leaves. It runs beside everything
-// else, and gives way to compaction and to readers. After an error all events are still there.
+// Merge joins adjacent small compacted files, such as each backup leaves. It may run concurrently
+// with all other methods, and yields to compaction and to readers. An error loses no events.
 func (l *EventLog) Merge(ctx context.Context, keep Retention) error {
 	return l.inBackground(ctx, func() error {
 		for group := l.nextToMerge(keep); group != nil && l.nextToCompact() == nil; group = l.nextToMerge(keep) {
 			switch err := l.merge(ctx, group); {
-			case errors.Is(err, errMergeLater), err != nil && l.placeOf(group) < 0: // retention came first
+			case errors.Is(err, errMergeLater), err != nil && l.indexOfGroup(group) < 0: // retention came first
 				return nil
 			case isUnreadable(err):
 				for _, s := range group {
@@ -58,11 +58,11 @@ func (l *EventLog) nextToMerge(keep Retention) []*segment {
 
 	var group []*segment
 	var bytes int64
-	for _, s := range l.listed() {
+	for _, s := range l.segmentList() {
 		if s.blocks.Load() == nil && !s.unreadable && !s.damaged.Load() {
 			break // it may join once it is compacted
 		}
-		size := s.length.of(s.file)
+		size := s.length.size(s.file)
 		small := s.mergeable() && size <= maxBytes/2
 		if small && bytes+size <= maxBytes && s.continues(group, maxSpan) {
 			group, bytes = append(group, s), bytes+size
@@ -101,9 +101,9 @@ func (s *segment) continues(group []*segment, within time.Duration) bool {
 	return s.begin.key == reached-1 && end.Time()-first.Time() <= model.Time(within)
 }
 
-// placeOf returns the index of a group among the segments, or -1 if one of it is gone.
-func (l *EventLog) placeOf(group []*segment) int {
-	all := l.listed()
+// indexOfGroup returns the index of a group among the segments, or -1 if one of its segments is gone.
+func (l *EventLog) indexOfGroup(group []*segment) int {
+	all := l.segmentList()
 	at := slices.Index(all, group[0])
 	if at < 0 || !slices.Equal(all[at:min(at+len(group), len(all))], group) {
 		return -1
@@ -126,7 +126,7 @@ func (l *EventLog) merge(ctx context.Context, group []*segment) (err error) {
 	merged := newSegment(newest.ordinal, newest.file)
 	merged.db, merged.firstOrdinal = openCopy(file), group[0].firstOrdinal
 	merged.blocks.Store(blocks)
-	merged.length.settle(file)
+	merged.length.freeze(file)
 	if err := errors.Join(merged.loadSealed(ctx), merged.close(), l.cfg.Fault("events merge replace")); err != nil {
 		return err
 	}
@@ -145,8 +145,9 @@ func (l *EventLog) merge(ctx context.Context, group []*segment) (err error) {
 	return l.removeMerged(group[:len(group)-1])
 }
 
-// swap puts a merged segment in the place of its group. A reader would take the closed segments for
-// dropped ones, and miss their events. So there must be none, but nobody is made to wait for that.
+// swap puts a merged segment in the place of its group. A reader would mistake the closed segments
+// for dropped ones, and miss their events. So swap returns errMergeLater while there are readers,
+// rather than blocking them.
 func (l *EventLog) swap(group []*segment, merged *segment, file string) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -159,7 +160,7 @@ func (l *EventLog) swap(group []*segment, merged *segment, file string) error {
 	}
 	defer l.reading.Unlock()
 
-	at := l.placeOf(group)
+	at := l.indexOfGroup(group)
 	if at < 0 {
 		return errSegmentGone
 	}
@@ -174,8 +175,8 @@ func (l *EventLog) swap(group []*segment, merged *segment, file string) error {
 	l.covering.Lock()
 	defer l.covering.Unlock()
 	for _, all := range l.counted {
-		for i := range all.kept {
-			if c := &all.kept[i]; c.segment >= merged.firstOrdinal && c.segment < merged.ordinal {
+		for i := range all.stored {
+			if c := &all.stored[i]; c.segment >= merged.firstOrdinal && c.segment < merged.ordinal {
 				c.segment = merged.ordinal
 			}
 		}
@@ -199,8 +200,9 @@ func (l *EventLog) removeMerged(old []*segment) error {
 	return nil
 }
 
-// finishMerge removes the segments before a merged one whose events it has, at start-up. Both their
-// names and their keys must say so, so that one damaged value deletes nothing.
+// finishMerge completes an interrupted merge at start-up, by removing the segments whose events the
+// merged one contains. Both their ordinals and their keys must agree, so that one damaged value
+// deletes nothing.
 func (l *EventLog) finishMerge(merged *segment) error {
 	var old []*segment
 	l.segments = slices.DeleteFunc(l.segments, func(s *segment) bool {

@@ -26,13 +26,14 @@ type mergedRows struct {
 
 var _ compactable = (*mergedRows)(nil)
 
-// tables takes the state at the end from the newest segment, and adds what each has of its own.
+// tables copies the carried-over state from the newest segment, and the runs, the cumulative counts
+// and the initial counters from the older ones.
 func (m *mergedRows) tables(_ context.Context, to *session) error {
 	m.to = newWriter(to)
 	var late lateness
 	for _, s := range m.group {
-		late.add(s.late.least)
-		late.add(s.late.most)
+		late.add(s.late.minDelay)
+		late.add(s.late.maxDelay)
 	}
 
 	for i, s := range slices.Backward(m.group) {
@@ -58,7 +59,7 @@ func (m *mergedRows) tables(_ context.Context, to *session) error {
 	return to.exec("INSERT OR REPLACE INTO meta (key, value) VALUES ('merged_from', ?1)", appendFixed(nil, m.group[0].firstOrdinal))
 }
 
-// loadMerged reads from which ordinal on a compacted segment replaces others.
+// loadMerged reads the ordinal of the oldest segment that was merged into a compacted one.
 func (s *segment) loadMerged(ctx context.Context) error {
 	var raw []byte
 	err := s.db.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'merged_from'").Scan(&raw)
@@ -123,15 +124,15 @@ func (m *mergedRows) translate(r *columnar.Row, from *dictionary) (err error) {
 		return err
 	}
 
-	d := details{left: r.Fields}
+	d := details{rest: r.Fields}
 	m.fields = binary.AppendUvarint(m.fields[:0], d.uvarint())
-	for len(d.left) > 0 {
+	for len(d.rest) > 0 {
 		m.fields = binary.AppendUvarint(m.fields, uint64(translated(int64(d.uvarint()))))
-		value := d.left
+		value := d.rest
 		if _, problem := d.value(); problem != nil || d.bad {
 			return model.Errorf(model.KindCorrupt, "the fields of event %d cannot be decoded", r.Key)
 		}
-		m.fields = append(m.fields, value[:len(value)-len(d.left)]...)
+		m.fields = append(m.fields, value[:len(value)-len(d.rest)]...)
 	}
 	r.Fields = m.fields
 	return err

@@ -15,11 +15,11 @@ const maxNewest = 8
 
 // Newest returns the commit time of each given node's newest wanted event. Nodes without one are
 // omitted.
-func (l *EventLog) Newest(ctx context.Context, of map[model.NodeID]bool, wanted func(*model.KeptEvent) bool) map[model.NodeID]model.Time {
+func (l *EventLog) Newest(ctx context.Context, nodes map[model.NodeID]bool, wanted func(*model.KeptEvent) bool) map[model.NodeID]model.Time {
 	l.reading.RLock()
 	defer l.reading.RUnlock()
 
-	runs, newest := l.runsOf(of), map[model.NodeID]model.Time{}
+	runs, newest := l.runsOf(nodes), map[model.NodeID]model.Time{}
 	for origin, list := range runs {
 		for _, s := range list {
 			page := &EventPage{}
@@ -37,16 +37,16 @@ func (l *EventLog) Newest(ctx context.Context, of map[model.NodeID]bool, wanted 
 }
 
 // runsOf returns the maxNewest newest runs of each given node, newest first.
-func (l *EventLog) runsOf(of map[model.NodeID]bool) map[model.NodeID][]stretch {
-	found := map[model.NodeID][]stretch{}
+func (l *EventLog) runsOf(nodes map[model.NodeID]bool) map[model.NodeID][]segmentRun {
+	found := map[model.NodeID][]segmentRun{}
 	l.eachRunWithin(func(source model.EventSource) (meant span) {
-		if of[source.Origin] {
+		if nodes[source.Origin] {
 			meant = span{1, math.MaxUint64}
 		}
 		return meant
-	}, func(s stretch) {
+	}, func(s segmentRun) {
 		list := found[s.origin]
-		at, _ := slices.BinarySearchFunc(list, s, func(a, b stretch) int {
+		at, _ := slices.BinarySearchFunc(list, s, func(a, b segmentRun) int {
 			return cmp.Or(cmp.Compare(b.epoch.Ordinal, a.epoch.Ordinal), cmp.Compare(b.last, a.last))
 		})
 		list = slices.Insert(list, at, s)

@@ -12,8 +12,8 @@ import (
 // TestNumbers compares sets of spans with sets of single numbers.
 func TestNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		draw := func(name string) (numbers, map[uint64]bool) {
-			var n numbers
+		draw := func(name string) (numberSet, map[uint64]bool) {
+			var n numberSet
 			single := map[uint64]bool{}
 			for range rapid.IntRange(0, 8).Draw(t, name) {
 				first := rapid.Uint64Range(1, 40).Draw(t, "first")

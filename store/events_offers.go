@@ -14,11 +14,11 @@ const MostOffered = 10_000
 
 // Offers returns the ranges of local and copied events that this log can serve from a severity
 // upwards, and the lost ranges with their counts, ordered by source and number. It includes only
-// sources that changed after since, each in full. Pass at to the next call. If there are
-// MostOffered ranges or more, that call returns the rest.
-func (l *EventLog) Offers(ctx context.Context, least model.Severity, since uint64) (offers []model.CountedRange, at uint64, err error) {
+// sources that changed after the position since, each in full. Pass the returned position to the
+// next call. If there are MostOffered ranges or more, that call returns the rest.
+func (l *EventLog) Offers(ctx context.Context, minSeverity model.Severity, since uint64) (offers []model.CountedRange, at uint64, err error) {
 	defer l.hold()()
-	ranges, at := l.offers(min(least, model.SeverityCritical), since)
+	ranges, at := l.offers(min(minSeverity, model.SeverityCritical), since)
 	offers = make([]model.CountedRange, len(ranges))
 	for i, r := range ranges {
 		if offers[i].EventRange = r; r.Lost {
@@ -30,7 +30,7 @@ func (l *EventLog) Offers(ctx context.Context, least model.Severity, since uint6
 	return offers, at, nil
 }
 
-func (l *EventLog) offers(least model.Severity, since uint64) (offers []model.EventRange, at uint64) {
+func (l *EventLog) offers(minSeverity model.Severity, since uint64) (offers []model.EventRange, at uint64) {
 	own := l.ownRanges()
 	l.covering.RLock()
 	defer l.covering.RUnlock()
@@ -39,7 +39,7 @@ func (l *EventLog) offers(least model.Severity, since uint64) (offers []model.Ev
 	}
 	for _, source := range l.changedSince(since) {
 		c := l.covered[source]
-		if offers = append(offers, c.offers(source, least)...); len(offers) >= MostOffered {
+		if offers = append(offers, c.offers(source, minSeverity)...); len(offers) >= MostOffered {
 			at = c.changed
 			break
 		}
@@ -63,17 +63,19 @@ func (l *EventLog) changedSince(since uint64) (sources []model.EventSource) {
 }
 
 // offers returns the ranges of one source.
-func (c *coverage) offers(source model.EventSource, least model.Severity) (offers []model.EventRange) {
-	told := c.known[numbersDropped].with(c.damaged)
-	lost := told.with(c.lost())
-	for from := max(least, model.SeverityDebug); from <= model.SeverityCritical; from++ { // one pass per severity, since some ranges hold only the more severe events
-		here := c.from(from).without(told)
+func (c *coverage) offers(source model.EventSource, minSeverity model.Severity) (offers []model.EventRange) {
+	offered := c.known[numbersDropped].with(c.damaged)
+	lost := offered.with(c.lost())
+	// One pass per severity, since some ranges hold only the more severe events.
+	for from := max(minSeverity, model.SeverityDebug); from <= model.SeverityCritical; from++ {
+		here := c.from(from).without(offered)
 		for _, s := range here {
 			offers = append(offers, model.EventRange{EventSource: source, First: s.first, Last: s.last, Least: from})
 		}
-		if told = told.with(here); from == max(least, model.SeverityDebug) {
-			offers = append(offers, c.offerChosen(source, from, told)...)
-			told = told.with(c.anyChosen())
+		offered = offered.with(here)
+		if from == max(minSeverity, model.SeverityDebug) {
+			offers = append(offers, c.offerChosen(source, from, offered)...)
+			offered = offered.with(c.anyChosen())
 		}
 	}
 	for _, s := range lost {

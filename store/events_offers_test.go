@@ -60,17 +60,17 @@ func TestManyStartsAreOfferedInParts(t *testing.T) {
 func TestOldestStartsAreForgotten(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
-	l.hearsOfStarts(t, 1, maxStarts+500, 1)
+	l.hearsOfStarts(t, 1, maxEpochs+500, 1)
 	l.hearsOfStarts(t, 1, 500, 1) // what was on its way
 	for range 2 {
-		if known := len(l.covered); known != keptStarts || l.starts[model.NodeID{9}].count != known {
-			t.Errorf("%d starts are known, and counted are %v", known, l.starts)
+		if known := len(l.covered); known != retainedEpochs || l.tracked[model.NodeID{9}].count != known {
+			t.Errorf("%d starts are known, and counted are %v", known, l.tracked)
 		}
 		missing := func(ordinal uint64, lost bool) int {
 			of := model.EventSource{Origin: model.NodeID{9}, Epoch: model.Epoch{Ordinal: ordinal, Random: 1}}
 			return len(l.Missing([]model.CountedRange{{EventRange: model.EventRange{EventSource: of, First: 1, Last: 3, Lost: lost}}}, Wish{Least: model.SeverityWarning}, nil))
 		}
-		if missing(7, false)+missing(7, true) != 0 || missing(maxStarts+400, false) != 0 || missing(2*maxStarts, false) != 1 {
+		if missing(7, false)+missing(7, true) != 0 || missing(maxEpochs+400, false) != 0 || missing(2*maxEpochs, false) != 1 {
 			t.Error("what is missing is not what is newer than all that is known")
 		}
 		l = l.reopen()

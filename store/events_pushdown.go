@@ -21,7 +21,7 @@ type Pushdown struct {
 	Message, Fields, Count, Time bool
 	// AnyDigits means that Test's result does not depend on which digits the message has.
 	AnyDigits bool
-	// Exact says that Where holds for every wanted event that Test admits, so counts need not ask it.
+	// Exact means that Where holds for every wanted event that Test admits, so counts can skip Where.
 	Exact bool
 }
 

@@ -17,20 +17,20 @@ const seekFrom = 1000
 // smallestEvent is the Size of an event without any text.
 const smallestEvent = 64
 
-// stretch is a run together with its segment.
-type stretch struct {
+// segmentRun is a run together with its segment.
+type segmentRun struct {
 	*segment
 	run
 }
 
-// Range reads a range of events with its counts: as many as fit in most bytes, but at least one.
-// The returned piece starts after any numbers that are not here, and ends where reading stopped.
-// For another node's events it may shrink further, to boundaries with known counts. It is nil if
-// none of the range is here.
-func (l *EventLog) Range(ctx context.Context, of model.EventRange, most int) (*Piece, error) {
+// Range reads a range of events with its counts: as many as fit in maxBytes, but at least one. The
+// returned piece starts after any numbers that are not here, and ends where reading stopped. For
+// another node's events it may shrink further, to boundaries with known counts. It is nil if none
+// of the range is here.
+func (l *EventLog) Range(ctx context.Context, of model.EventRange, maxBytes int) (*Piece, error) {
 	defer l.hold()()
 	of.Least = min(of.Least, model.SeverityCritical)
-	piece, err := l.read(ctx, of, most)
+	piece, err := l.read(ctx, of, maxBytes)
 	if isUnreadable(err) {
 		return nil, model.Errorf(model.KindCorrupt, "a part of the event log is damaged: %w", err)
 	}
@@ -40,14 +40,14 @@ func (l *EventLog) Range(ctx context.Context, of model.EventRange, most int) (*P
 	return piece, err
 }
 
-func (l *EventLog) read(ctx context.Context, of model.EventRange, most int) (*Piece, error) {
+func (l *EventLog) read(ctx context.Context, of model.EventRange, maxBytes int) (*Piece, error) {
 	piece := &Piece{CountedRange: model.CountedRange{EventRange: of}}
 	var read []model.KeptEvent
-	for _, s := range l.stretches(of) {
+	for _, s := range l.runsOfRange(of) {
 		if l.severe.noneAfter(s.from-1, of.Least) {
 			continue
 		}
-		events, damaged, through, err := s.numbered(ctx, of.First, piece.Last, of.Least, most)
+		events, damaged, through, err := s.readNumbers(ctx, of.First, piece.Last, of.Least, maxBytes)
 		if errors.Is(err, errSegmentGone) {
 			continue
 		}
@@ -55,7 +55,7 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, most int) (*Pi
 			return nil, err
 		}
 		if len(damaged) > 0 {
-			l.lose(of.EventSource, damaged)
+			l.markDamaged(of.EventSource, damaged)
 		}
 		if read != nil {
 			events = append(read, events...)
@@ -73,7 +73,7 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, most int) (*Pi
 	read = slices.DeleteFunc(read, outside)
 	size := 0
 	for i := range read {
-		if size += read[i].Size(); size > most && i > 0 {
+		if size += read[i].Size(); size > maxBytes && i > 0 {
 			piece.Last = read[i-1].Position.Number
 			break
 		}
@@ -83,8 +83,8 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, most int) (*Pi
 	return piece, nil
 }
 
-// stretches returns the runs that overlap a range; in all epochs if its epoch is zero.
-func (l *EventLog) stretches(of model.EventRange) []stretch {
+// runsOfRange returns the runs that overlap a range; in all epochs if its epoch is zero.
+func (l *EventLog) runsOfRange(of model.EventRange) []segmentRun {
 	return l.runsWithin(func(source model.EventSource) (meant span) {
 		if source.Origin == of.Origin && (source.Epoch == of.Epoch || of.Epoch.IsZero()) {
 			meant = span{of.First, of.Last}
@@ -93,29 +93,29 @@ func (l *EventLog) stretches(of model.EventRange) []stretch {
 	})
 }
 
-// runsWithin returns, in arrival order, the runs that overlap the span that meant gives for their
+// runsWithin returns, in arrival order, the runs that overlap the span that spanOf gives for their
 // source.
-func (l *EventLog) runsWithin(meant func(model.EventSource) span) (found []stretch) {
-	l.eachRunWithin(meant, func(s stretch) { found = append(found, s) })
+func (l *EventLog) runsWithin(spanOf func(model.EventSource) span) (found []segmentRun) {
+	l.eachRunWithin(spanOf, func(s segmentRun) { found = append(found, s) })
 	return found
 }
 
 // eachRunWithin is runsWithin without collecting the runs. It calls do with locks held.
-func (l *EventLog) eachRunWithin(meant func(model.EventSource) span, do func(stretch)) {
+func (l *EventLog) eachRunWithin(spanOf func(model.EventSource) span, do func(segmentRun)) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	for _, s := range l.segments {
 		s.mu.RLock()
-		for r := range s.runs.within(meant) {
-			do(stretch{s, r})
+		for r := range s.runs.within(spanOf) {
+			do(segmentRun{s, r})
 		}
 		s.mu.RUnlock()
 	}
 }
 
-// numbered reads a run's events by number, up to most bytes. through is the number up to which all
-// were read, except damaged ones.
-func (s *stretch) numbered(ctx context.Context, first, last uint64, least model.Severity, most int) (events []model.KeptEvent, damaged []uint64, through uint64, err error) {
+// readNumbers reads a run's events from number first to last, up to maxBytes. through is the number
+// up to which all were read, except damaged ones.
+func (s *segmentRun) readNumbers(ctx context.Context, first, last uint64, minSeverity model.Severity, maxBytes int) (events []model.KeptEvent, damaged []uint64, through uint64, err error) {
 	from := s.from
 	if first > s.first { // seek, so that an unreadable earlier event does not matter
 		if from, err = s.seek(ctx, first); err != nil {
@@ -123,13 +123,13 @@ func (s *stretch) numbered(ctx context.Context, first, last uint64, least model.
 		}
 	}
 	q := EventQuery{
-		After: from - 1, Before: s.to + 1, Least: least, Bytes: most + 1, // one extra event shows where the piece ends
+		After: from - 1, Before: s.to + 1, Least: minSeverity, Bytes: maxBytes + 1, // one extra event shows where the piece ends
 		Limit:  int(min(last-first+1, readAtOnce)), // stop at last, so that an unreadable later event does not matter
 		Wanted: func(e *model.KeptEvent) bool { return e.Position.Number >= first },
 	}
-	if least <= model.SeverityDebug { // probably every number has an event
+	if minSeverity <= model.SeverityDebug { // probably every number has an event
 		shared := max(int64(min(last, s.last)-max(first, s.first))+1, 0)
-		events = make([]model.KeptEvent, 0, min(shared, int64(max(most, 0)/smallestEvent), 2*CountedEvery))
+		events = make([]model.KeptEvent, 0, min(shared, int64(max(maxBytes, 0)/smallestEvent), 2*CountedEvery))
 	}
 
 	page, size := &EventPage{}, 0
@@ -139,7 +139,7 @@ func (s *stretch) numbered(ctx context.Context, first, last uint64, least model.
 			return nil, nil, 0, err
 		}
 		for _, key := range page.Damaged {
-			_, number, err := s.at(ctx, key)
+			_, number, err := s.eventAt(ctx, key)
 			if err != nil {
 				return nil, nil, 0, err
 			}
@@ -152,7 +152,7 @@ func (s *stretch) numbered(ctx context.Context, first, last uint64, least model.
 			if number > last {
 				return events, damaged, last, nil
 			}
-			if size += page.Events[i].Size(); size > most && len(events) > 0 {
+			if size += page.Events[i].Size(); size > maxBytes && len(events) > 0 {
 				return events, damaged, events[len(events)-1].Position.Number, nil
 			}
 			events = append(events, page.Events[i])
@@ -166,11 +166,11 @@ func (s *stretch) numbered(ctx context.Context, first, last uint64, least model.
 
 // seek finds the key of a run's first event with at least the given number. Keys and numbers rise
 // together, so it uses binary search.
-func (s *stretch) seek(ctx context.Context, number uint64) (model.EventKey, error) {
+func (s *segmentRun) seek(ctx context.Context, number uint64) (model.EventKey, error) {
 	low, high := s.from, s.to
 	for low < high {
 		middle := low + (high-low)/2
-		key, at, err := s.at(ctx, middle)
+		key, at, err := s.eventAt(ctx, middle)
 		if err != nil {
 			return 0, err
 		}
@@ -183,10 +183,10 @@ func (s *stretch) seek(ctx context.Context, number uint64) (model.EventKey, erro
 	return low, nil
 }
 
-// at returns the first event at or after a key.
-func (s *stretch) at(ctx context.Context, from model.EventKey) (key model.EventKey, number uint64, err error) {
+// eventAt returns the first event at or after a key.
+func (s *segmentRun) eventAt(ctx context.Context, from model.EventKey) (key model.EventKey, number uint64, err error) {
 	if !s.lockRows() {
-		return s.compactedAt(ctx, from)
+		return s.compactedEventAt(ctx, from)
 	}
 	defer s.mu.RUnlock()
 	if s.db == nil {

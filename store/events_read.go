@@ -79,7 +79,7 @@ func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
 			page.Reached = s.begin.key
 		}
 		if err := s.read(ctx, q, page); err != nil && !errors.Is(err, errSegmentGone) {
-			return page, errors.Join(ctx.Err(), s.named(err))
+			return page, errors.Join(ctx.Err(), s.wrapCorrupt(err))
 		}
 		if q.full(page) {
 			return page, nil
@@ -94,9 +94,9 @@ func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
 	return page, nil
 }
 
-// named marks a read error as corruption of this segment, if it is, so that the caller knows a
+// wrapCorrupt marks a read error as corruption of this segment, if it is, so that the caller knows a
 // retry would fail.
-func (s *segment) named(err error) error {
+func (s *segment) wrapCorrupt(err error) error {
 	if isDamaged(err) {
 		return model.Errorf(model.KindCorrupt, "segment %d of the event log is damaged: %w", s.ordinal, err)
 	}

@@ -12,20 +12,20 @@ import (
 type eventReader struct {
 	*dictionary
 	segment  *segment
-	question *EventQuery
-	query    *columnar.Query
+	request  *EventQuery     // the caller's query
+	query    *columnar.Query // the part of it that package columnar evaluates
 	parts    columnar.Source
-	tested   columnar.Columns // the columns that admits needs
-	anywhere bool
+	tested   columnar.Columns  // the columns that admits needs
+	anywhere bool              // words may also match the host or program; see Words.Anywhere
 	scratch  *columnar.Scratch // nil for a reader that pages through a block
 
-	run     run
-	partial model.KeptEvent
+	run     run             // the run of the last row
+	partial model.KeptEvent // the last row, with only the columns that admits loaded
 	details []byte
 }
 
 func (s *segment) newReader(ctx context.Context, q *EventQuery, query *columnar.Query) *eventReader {
-	r := &eventReader{dictionary: s.dictionary(ctx), segment: s, question: q, query: query, parts: s.parts(ctx), anywhere: q.Words.IsAnywhere()}
+	r := &eventReader{dictionary: s.dictionary(ctx), segment: s, request: q, query: query, parts: s.parts(ctx), anywhere: q.Words.IsAnywhere()}
 	if r.tested = q.Pushdown.columns(); r.anywhere {
 		r.tested |= columnar.Message | columnar.Fields
 	}
@@ -59,7 +59,7 @@ func (r *eventReader) each(ctx context.Context, block int, do func(*columnar.Cur
 // eachRow is each for rows of the events table. It returns the key of the last row that it has
 // examined, so that a search that times out still makes progress.
 func (r *eventReader) eachRow(ctx context.Context, batch *rowBatch, do func(*columnar.Cursor) (more bool, err error)) (reached model.EventKey, err error) {
-	c, test := columnar.Loaded(), r.question.messageTest()
+	c, test := columnar.Loaded(), r.request.messageTest()
 	for row := range batch.rows() {
 		if row%64 == 63 && ctx.Err() != nil {
 			return reached, ctx.Err()
@@ -67,7 +67,7 @@ func (r *eventReader) eachRow(ctx context.Context, batch *rowBatch, do func(*col
 		_, intact := batch.load(row, &c.Row)
 		c.Damaged, c.Template = !intact, borrowed(c.Row.Message)
 
-		admitted, more := r.question.selects(&c.Row), true
+		admitted, more := r.request.selects(&c.Row), true
 		if admitted && intact {
 			if admitted = test.holds(c.Template); admitted {
 				admitted, err = r.admits(c)
@@ -88,7 +88,7 @@ func (r *eventReader) eachRow(ctx context.Context, batch *rowBatch, do func(*col
 
 // admits applies the filters that the cursor has not, loading only the columns they need.
 func (r *eventReader) admits(c *columnar.Cursor) (bool, error) {
-	p, e := &r.question.Pushdown, &r.partial
+	p, e := &r.request.Pushdown, &r.partial
 	if c.Damaged || !c.Load(columnar.Attributes) {
 		return false, nil
 	}
@@ -106,19 +106,20 @@ func (r *eventReader) admits(c *columnar.Cursor) (bool, error) {
 		return false, nil
 	}
 	// The filter reads only the columns that were loaded, so the others may hold anything.
-	if e.Message, e.Time = c.Template, model.Time(c.Row.Time); r.tested&columnar.Message != 0 {
+	e.Message, e.Time = c.Template, model.Time(c.Row.Time)
+	if r.tested&columnar.Message != 0 {
 		e.Message = borrowed(c.Row.Message)
 	}
 	e.Count, e.Fields = 0, nil
-	if d := (details{left: c.Row.Header}); p.Count && len(d.left) > 0 && d.take(1)[0]&detailCount != 0 {
+	if d := (details{rest: c.Row.Header}); p.Count && len(d.rest) > 0 && d.take(1)[0]&detailCount != 0 {
 		e.Count = d.uvarint()
 	}
-	if d := (details{left: c.Row.Fields}); r.tested&columnar.Fields != 0 && len(d.left) > 0 {
+	if d := (details{rest: c.Row.Fields}); r.tested&columnar.Fields != 0 && len(d.rest) > 0 {
 		if err := d.fields(&e.Event, r.word); err != nil {
 			return false, err
 		}
 	}
-	if words := r.question.Words; r.anywhere && !words.In(words.searched(&e.Event)) {
+	if words := r.request.Words; r.anywhere && !words.In(words.searched(&e.Event)) {
 		return false, nil
 	}
 	return p.Test == nil || p.Test(e), nil
@@ -143,13 +144,13 @@ func (r *eventReader) build(e *model.KeptEvent, row *columnar.Row) error {
 	}
 	e.Message, e.Time = string(row.Message), model.Time(row.Time)
 	r.details = append(append(r.details[:0], row.Header...), row.Fields...)
-	return (&details{left: r.details}).into(&e.Event, r.word)
+	return (&details{rest: r.details}).into(&e.Event, r.word)
 }
 
 // collect adds an admitted row to a page if it is wanted, advances the query past it, and reports
 // whether the page takes more.
 func (r *eventReader) collect(c *columnar.Cursor, page *EventPage) (more bool, err error) {
-	q, key := r.question, model.EventKey(c.Row.Key)
+	q, key := r.request, model.EventKey(c.Row.Key)
 	switch {
 	case !c.Damaged && c.Load(columnar.All):
 		at := len(page.Events)
@@ -168,7 +169,7 @@ func (r *eventReader) collect(c *columnar.Cursor, page *EventPage) (more bool, e
 
 	if err == nil {
 		page.Reached = key
-		q.pass(key)
+		q.advancePast(key)
 	}
 	return !q.full(page), err
 }

@@ -106,38 +106,39 @@ func appendField(to []byte, v model.Value) ([]byte, error) {
 
 // details decodes what appendDetails wrote. It stops at the first invalid input.
 type details struct {
-	left []byte
+	rest []byte
 	bad  bool
 }
 
 func (d *details) uvarint() uint64 {
-	n, size := binary.Uvarint(d.left)
-	return d.passed(n, size)
+	n, size := binary.Uvarint(d.rest)
+	return d.advance(n, size)
 }
 
 func (d *details) varint() int64 {
-	n, size := binary.Varint(d.left)
-	return int64(d.passed(uint64(n), size))
+	n, size := binary.Varint(d.rest)
+	return int64(d.advance(uint64(n), size))
 }
 
-func (d *details) passed(n uint64, size int) uint64 {
+// advance skips a varint of the given size and returns its value, or marks the input as invalid.
+func (d *details) advance(n uint64, size int) uint64 {
 	if size <= 0 {
-		d.bad, d.left = true, nil
+		d.bad, d.rest = true, nil
 		return 0
 	}
-	d.left = d.left[size:]
+	d.rest = d.rest[size:]
 	return n
 }
 
 func (d *details) bytes() []byte { return d.take(d.uvarint()) }
 
 func (d *details) take(n uint64) []byte {
-	if n > uint64(len(d.left)) {
-		d.bad, d.left = true, nil
+	if n > uint64(len(d.rest)) {
+		d.bad, d.rest = true, nil
 		return nil
 	}
-	taken := d.left[:n]
-	d.left = d.left[n:]
+	taken := d.rest[:n]
+	d.rest = d.rest[n:]
 	return taken
 }
 
@@ -146,7 +147,7 @@ func fieldsOf(encoded []byte) []byte {
 	if len(encoded) == 0 {
 		return nil
 	}
-	d := details{left: encoded[1:]}
+	d := details{rest: encoded[1:]}
 	if encoded[0]&detailCount != 0 {
 		_, _, _ = d.uvarint(), d.varint(), d.varint()
 	}
@@ -156,12 +157,12 @@ func fieldsOf(encoded []byte) []byte {
 	if encoded[0]&detailRaw != 0 {
 		d.bytes()
 	}
-	return d.left
+	return d.rest
 }
 
 // into decodes details into an event whose message is already set.
 func (d *details) into(e *model.Event, word func(int64) (string, error)) error {
-	if len(d.left) == 0 {
+	if len(d.rest) == 0 {
 		return nil
 	}
 	flags := d.take(1)[0]
@@ -182,7 +183,7 @@ func (d *details) into(e *model.Event, word func(int64) (string, error)) error {
 			return err
 		}
 	}
-	if d.bad || len(d.left) > 0 {
+	if d.bad || len(d.rest) > 0 {
 		return model.Errorf(model.KindCorrupt, "the details of an event cannot be decoded")
 	}
 	return nil

@@ -26,14 +26,14 @@ func (r *run) source() model.EventSource { return model.EventSource{Origin: r.or
 // 12 bytes each.
 type runList struct {
 	sources []model.EventSource
-	reach   []span                       // lowest and highest number of each source
+	ranges  []span                       // lowest and highest number of each source
 	ordinal map[model.EventSource]uint64 // position of each source in sources
 	packed  []byte
 	blocks  runBlocks
 	count   int // number of packed runs
 	newest  run // the newest run; its from is 0 if there is none
 
-	scratch string   // the name under which ended creates its file
+	scratch string   // the name under which seal creates its file
 	mapped  *mapping // holds packed and blocks once they have left the heap; otherwise nil
 }
 
@@ -79,10 +79,10 @@ func (l *runList) pack(r *run) {
 			l.ordinal = map[model.EventSource]uint64{}
 		}
 		source = uint64(len(l.sources))
-		l.sources, l.reach = append(l.sources, r.source()), append(l.reach, span{r.first, r.last})
+		l.sources, l.ranges = append(l.sources, r.source()), append(l.ranges, span{r.first, r.last})
 		l.ordinal[r.source()] = source
 	}
-	reach := &l.reach[source]
+	reach := &l.ranges[source]
 	reach.first, reach.last = min(reach.first, r.first), max(reach.last, r.last)
 	if l.count%runsInBlock == 0 {
 		l.blocks = l.blocks.with(runBlock{r.from, len(l.packed)})
@@ -110,15 +110,15 @@ func (l *runList) unpack(at int, block model.EventKey) (r run, next int) {
 	return r, at
 }
 
-// ended is called when no more are added. A long list moves from the heap into a mapped file, so
-// that memory does not grow with the number of sealed segments. If the file cannot be written, as on
-// a full disk, the list stays on the heap and works as before.
-func (l *runList) ended() {
+// seal is called when no more runs will be added. A long list moves from the heap into a mapped file,
+// so that memory does not grow with the number of sealed segments. If the file cannot be written, as
+// on a full disk, the list stays on the heap and works as before.
+func (l *runList) seal() {
 	if l.mapped != nil {
 		return
 	}
 	l.sources = slices.Clone(l.sources)
-	l.reach = slices.Clone(l.reach)
+	l.ranges = slices.Clone(l.ranges)
 	l.ordinal = nil
 	if len(l.packed) > maxHeapRunBytes {
 		if m, err := newMapping(l.scratch, l.blocks, l.packed); err == nil {
@@ -144,7 +144,7 @@ func (l *runList) bounds() (first, last model.EventKey) {
 func (l *runList) beginnings() iter.Seq2[model.EventSource, uint64] {
 	return func(yield func(model.EventSource, uint64) bool) {
 		for i, source := range l.sources {
-			if !yield(source, l.reach[i].first) {
+			if !yield(source, l.ranges[i].first) {
 				return
 			}
 		}
@@ -182,17 +182,17 @@ func (l *runList) since(key model.EventKey) iter.Seq[run] {
 	}
 }
 
-// within yields the runs that overlap the span that meant gives for their source. It skips the scan
+// within yields the runs that overlap the span that spanOf gives for their source. It skips the scan
 // if no source overlaps.
-func (l *runList) within(meant func(model.EventSource) span) iter.Seq[run] {
+func (l *runList) within(spanOf func(model.EventSource) span) iter.Seq[run] {
 	touches := func(of model.EventSource, reach span) bool {
-		m := meant(of)
+		m := spanOf(of)
 		return reach.first <= m.last && reach.last >= m.first
 	}
 	return func(yield func(run) bool) {
 		some := l.newest.from != 0 && touches(l.newest.source(), span{l.newest.first, l.newest.last})
 		for i := 0; i < len(l.sources) && !some; i++ {
-			some = touches(l.sources[i], l.reach[i])
+			some = touches(l.sources[i], l.ranges[i])
 		}
 		if !some {
 			return
@@ -205,8 +205,8 @@ func (l *runList) within(meant func(model.EventSource) span) iter.Seq[run] {
 	}
 }
 
-// of returns the run that contains a key.
-func (l *runList) of(key model.EventKey) (run, bool) {
+// containing returns the run that contains a key.
+func (l *runList) containing(key model.EventKey) (run, bool) {
 	if l.newest.from != 0 && l.newest.from <= key {
 		return l.newest, key <= l.newest.to
 	}

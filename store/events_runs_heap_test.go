@@ -46,7 +46,7 @@ func copyByTurns(t *testing.T, l *eventLog, first, last uint64) {
 		if err := w.insert(); err != nil {
 			return err
 		}
-		return w.putTally(1)
+		return w.putCounters(1)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestHeavyRunsKeepHeapBounded(t *testing.T) {
 			continue
 		}
 		l.writing.Lock()
-		err := l.next(t.Context())
+		err := l.startSegment(t.Context())
 		l.writing.Unlock()
 		if err == nil {
 			err = l.Tend(t.Context(), arrival, Retention{})
@@ -99,7 +99,7 @@ func TestHeavyRunsKeepHeapBounded(t *testing.T) {
 	checkHeap("after a restart")
 
 	runs := 0
-	l.eachRunWithin(func(model.EventSource) span { return span{1, each} }, func(stretch) { runs++ })
+	l.eachRunWithin(func(model.EventSource) span { return span{1, each} }, func(segmentRun) { runs++ })
 	if runs != each*simulatedProviders {
 		t.Errorf("there are %d runs", runs)
 	}

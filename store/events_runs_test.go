@@ -39,10 +39,10 @@ func TestRunsArePacked(t *testing.T) {
 		checkRuns(t, &list, plain, random)
 		unwritable := list
 		unwritable.scratch = filepath.Join(list.scratch, "no", "such", "folder")
-		unwritable.ended()
+		unwritable.seal()
 		checkRuns(t, &unwritable, plain, random)
-		list.ended()
-		list.ended() // a segment that is sealed late is ended twice
+		list.seal()
+		list.seal() // a segment that is sealed late is ended twice
 		if mapped := list.mapped != nil; mapped != (total == 5000) {
 			t.Errorf("%d runs: mapped is %v", total, mapped)
 		}
@@ -59,7 +59,7 @@ func checkRuns(t *testing.T, list *runList, plain []run, random *rand.Rand) {
 		t.Fatalf("%d runs were put, and %d others are there", len(plain), len(got))
 	}
 	if len(plain) == 0 {
-		if _, known := list.of(1); known {
+		if _, known := list.containing(1); known {
 			t.Error("a key belongs to a run where there is none")
 		}
 		return
@@ -100,7 +100,7 @@ func checkRuns(t *testing.T, list *runList, plain []run, random *rand.Rand) {
 		if got := slices.Collect(list.since(key)); !slices.Equal(got, plain[behind:]) {
 			t.Fatalf("%d runs since key %d, want %d", len(got), key, len(plain)-behind)
 		}
-		got, known := list.of(key)
+		got, known := list.containing(key)
 		if want := behind < len(plain) && plain[behind].from <= key; known != want || known && got != plain[behind] {
 			t.Fatalf("key %d belongs to %v (%v), want %v", key, got, known, want)
 		}

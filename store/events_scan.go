@@ -43,7 +43,7 @@ func (l *EventLog) Scan(ctx context.Context, q EventScan, do func(e *model.KeptE
 	if until == 0 {
 		until = math.MaxInt64
 	}
-	for _, s := range l.listed() {
+	for _, s := range l.segmentList() {
 		first, end := s.keys(q.From, until)
 		if after, before := s.span(); end <= after || first >= before || !s.hasAny(q.Numbers) {
 			continue
@@ -54,7 +54,7 @@ func (l *EventLog) Scan(ctx context.Context, q EventScan, do func(e *model.KeptE
 			committedFrom: int64(q.From+999) / 1000, committedTo: int64(until-1) / 1000,
 		}
 		if err := s.count(ctx, scan, &q, do); err != nil && !errors.Is(err, errSegmentGone) {
-			return errors.Join(ctx.Err(), s.named(err))
+			return errors.Join(ctx.Err(), s.wrapCorrupt(err))
 		}
 	}
 	return nil
@@ -76,7 +76,7 @@ func (s *segment) hasAny(numbers func(model.EventSource) uint64) bool {
 func (s *segment) count(ctx context.Context, scan EventQuery, q *EventScan, do func(*model.KeptEvent, uint64)) (err error) {
 	rest := []keyRange{{from: scan.After + 1, to: scan.Before - 1}}
 	if q.Alike && len(q.Words) == 0 && q.Where == nil {
-		if rest, err = s.summed(ctx, &scan, q, do); err != nil {
+		if rest, err = s.countFromSums(ctx, &scan, q, do); err != nil {
 			return err
 		}
 	}
@@ -101,11 +101,11 @@ type keyRange struct {
 // long reports whether the range is worth counting in bulk.
 func (k *keyRange) long() bool { return k.whole && k.events > nearRuns }
 
-// mergesWith reports whether the next range should be joined to k. passed is the number of events
+// mergesWith reports whether the next range should be joined to k. skipped is the number of events
 // between the two.
-func (k *keyRange) mergesWith(next *keyRange, passed uint64) bool {
-	contiguous := passed == 0 && k.whole && next.whole
-	shortAndClose := passed <= nearRuns && !k.long() && !next.long()
+func (k *keyRange) mergesWith(next *keyRange, skipped uint64) bool {
+	contiguous := skipped == 0 && k.whole && next.whole
+	shortAndClose := skipped <= nearRuns && !k.long() && !next.long()
 	return contiguous || shortAndClose
 }
 
@@ -114,29 +114,29 @@ func (k *keyRange) mergesWith(next *keyRange, passed uint64) bool {
 func (s *segment) between(first, last model.EventKey, numbers func(model.EventSource) uint64) (found []keyRange) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	passed := uint64(0)
+	skipped := uint64(0)
 	for r := range s.runs.since(first) {
 		if r.from > last {
 			break
 		}
 		below := numbers(r.source())
 		if r.first >= below {
-			passed += r.last - r.first + 1
+			skipped += r.last - r.first + 1
 			continue
 		}
 		k := keyRange{max(r.from, first), min(r.to, last), r.last - r.first + 1, r.last < below}
 		if whole := r.to - r.from; whole > k.to-k.from {
 			k.events = uint64(float64(k.events)*float64(k.to-k.from)/float64(whole)) + 1
 		}
-		if n := len(found); n > 0 && found[n-1].mergesWith(&k, passed) {
+		if n := len(found); n > 0 && found[n-1].mergesWith(&k, skipped) {
 			before := &found[n-1]
 			before.to = k.to
-			before.events = before.events + passed + k.events
-			before.whole = before.whole && k.whole && passed == 0
+			before.events = before.events + skipped + k.events
+			before.whole = before.whole && k.whole && skipped == 0
 		} else {
 			found = append(found, k)
 		}
-		passed = 0
+		skipped = 0
 	}
 	return found
 }

@@ -14,7 +14,7 @@ func TestSourcesAfterADrop(t *testing.T) {
 	random, probe, site, _ := tiers(t, 600)
 	fetch(t, random, probe, site, model.SeverityError, 20_000)
 	site.writing.Lock()
-	err := site.next(t.Context())
+	err := site.startSegment(t.Context())
 	site.writing.Unlock()
 	if err != nil {
 		t.Fatal(err)

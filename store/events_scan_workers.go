@@ -34,7 +34,7 @@ const (
 	maxShares     = 256
 )
 
-// scanRange scans a range of about so many events on all CPUs.
+// scanRange scans a key range on all CPUs. events is the estimated number of events in it.
 func (s *segment) scanRange(ctx context.Context, q EventQuery, events uint64, scan *EventScan, do func(*model.KeptEvent, uint64)) error {
 	count := &rangeScan{scan: scan, do: do, grouped: scan.Alike && (q.Where == nil || q.Pushdown.Exact), period: scan.Period.Microseconds()}
 	if count.period == 0 {
@@ -54,11 +54,11 @@ func (s *segment) scanRange(ctx context.Context, q EventQuery, events uint64, sc
 		}
 	}
 	return columnar.Parallel(shares, func(next func() (int, bool)) (err error) {
-		w := &scanWorker{rangeScan: count, reader: s.newReader(ctx, &q, query), sources: map[model.EventSource]countedSource{}, places: map[sumKey]int{}}
+		w := &scanWorker{rangeScan: count, reader: s.newReader(ctx, &q, query), sources: map[model.EventSource]scannedSource{}, indexes: map[sumKey]int{}}
 		w.reader.scratch = &columnar.Scratch{}
 		for share, more := next(); more; share, more = next() {
 			if file != nil {
-				err = w.reader.each(ctx, share, w.taker(ctx))
+				err = w.reader.each(ctx, share, w.rowHandler(ctx))
 			} else {
 				err = w.rows(ctx, q.share(share, len(shares)))
 			}
@@ -66,7 +66,7 @@ func (s *segment) scanRange(ctx context.Context, q EventQuery, events uint64, sc
 				return err
 			}
 		}
-		return w.handOver(ctx)
+		return w.flush(ctx)
 	})
 }
 
@@ -74,15 +74,15 @@ func (s *segment) scanRange(ctx context.Context, q EventQuery, events uint64, sc
 func (s *segment) allCommitted(q *EventQuery) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	first := columnar.Row{Key: int64(q.After + 1), Late: s.late.most}
-	last := columnar.Row{Key: int64(q.Before - 1), Late: s.late.least}
+	first := columnar.Row{Key: int64(q.After + 1), Late: s.late.maxDelay}
+	last := columnar.Row{Key: int64(q.Before - 1), Late: s.late.minDelay}
 	return first.Committed() >= q.committedFrom && last.Committed() <= q.committedTo
 }
 
-// share returns one of so many equal parts of a query's keys.
-func (q *EventQuery) share(index, of int) EventQuery {
-	part, step := *q, (q.Before-q.After-1)/model.EventKey(of)
-	if part.After += model.EventKey(index) * step; index+1 < of {
+// share divides a query's keys into count equal parts, and returns the one at index.
+func (q *EventQuery) share(index, count int) EventQuery {
+	part, step := *q, (q.Before-q.After-1)/model.EventKey(count)
+	if part.After += model.EventKey(index) * step; index+1 < count {
 		part.Before = part.After + step + 1
 	}
 	return part
@@ -93,17 +93,17 @@ type scanWorker struct {
 	*rangeScan
 	reader *eventReader
 
-	sources map[model.EventSource]countedSource
-	current countedSource  // event source of the last row
+	sources map[model.EventSource]scannedSource
+	current scannedSource  // event source of the last row
 	from    model.EventKey // first key of the current source's run
 
-	groups []group
-	places map[sumKey]int // index in groups; a key's hour field holds the scan's period
-	bytes  int            // size of the complete events collected
+	groups  []group
+	indexes map[sumKey]int // index in groups; a key's hour field holds the scan's period
+	bytes   int            // size of the complete events collected
 }
 
-// countedSource is a source's ID within a worker, and the number below which its events count.
-type countedSource struct {
+// scannedSource is a source's ID within a worker, and the number below which its events count.
+type scannedSource struct {
 	id    int64
 	below uint64
 }
@@ -119,12 +119,12 @@ func (w *scanWorker) rows(ctx context.Context, q EventQuery) error {
 			return w.blocks(ctx, q)
 		}
 		if err == nil {
-			_, err = w.reader.eachRow(ctx, batch, w.taker(ctx))
+			_, err = w.reader.eachRow(ctx, batch, w.rowHandler(ctx))
 		}
 		if err != nil {
 			return err
 		}
-		q.pass(through)
+		q.advancePast(through)
 	}
 	return nil
 }
@@ -134,19 +134,19 @@ func (w *scanWorker) blocks(ctx context.Context, q EventQuery) error {
 	r := w.reader
 	r.query = q.blockQuery()
 	for _, block := range r.segment.blocks.Load().Blocks(r.query) {
-		if err := r.each(ctx, block, w.taker(ctx)); err != nil {
+		if err := r.each(ctx, block, w.rowHandler(ctx)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// taker returns the function to which the reader passes rows.
-func (w *scanWorker) taker(ctx context.Context) func(*columnar.Cursor) (bool, error) {
+// rowHandler returns the function to which the reader passes rows.
+func (w *scanWorker) rowHandler(ctx context.Context) func(*columnar.Cursor) (bool, error) {
 	return func(c *columnar.Cursor) (bool, error) {
 		err := w.add(c)
 		if err == nil && (len(w.groups) >= groupsAtOnce || w.bytes >= bytesAtOnce) {
-			err = w.handOver(ctx)
+			err = w.flush(ctx)
 		}
 		return true, err
 	}
@@ -175,7 +175,7 @@ func (w *scanWorker) add(c *columnar.Cursor) error {
 		return nil
 	}
 	key := sumKey{w.current.id, row.Committed() / w.period, row.Severity, row.Context, row.Source, row.Name}
-	if place, there := w.places[key]; there {
+	if place, there := w.indexes[key]; there {
 		w.groups[place].count++
 		return nil
 	}
@@ -184,19 +184,19 @@ func (w *scanWorker) add(c *columnar.Cursor) error {
 		return err
 	}
 	e.Committed = model.Time(key.hour * w.period * 1000)
-	w.places[key], w.groups = len(w.groups), append(w.groups, group{e, 1})
+	w.indexes[key], w.groups = len(w.groups), append(w.groups, group{e, 1})
 	return nil
 }
 
 // source returns the source of the row that the reader admitted last.
-func (w *scanWorker) source() countedSource {
+func (w *scanWorker) source() scannedSource {
 	if w.from == w.reader.run.from {
 		return w.current
 	}
 	of, known := w.reader.run.source(), false
 	if w.current, known = w.sources[of]; !known {
 		w.mu.Lock()
-		w.current = countedSource{int64(len(w.sources)), w.scan.Numbers(of)}
+		w.current = scannedSource{int64(len(w.sources)), w.scan.Numbers(of)}
 		w.mu.Unlock()
 		w.sources[of] = w.current
 	}
@@ -204,7 +204,8 @@ func (w *scanWorker) source() countedSource {
 	return w.current
 }
 
-func (w *scanWorker) handOver(ctx context.Context) error {
+// flush filters the collected groups, passes them to the scan's callback, and starts anew.
+func (w *scanWorker) flush(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	wanted, where := w.scan.Wanted, w.scan.Where
@@ -220,7 +221,7 @@ func (w *scanWorker) handOver(ctx context.Context) error {
 		}
 	}
 	clear(w.groups)
-	clear(w.places)
+	clear(w.indexes)
 	w.groups, w.bytes = w.groups[:0], 0
 	return nil
 }

@@ -22,7 +22,7 @@ type EventSearch struct {
 	Pushdown    Pushdown
 }
 
-// Meant reports whether an event matches everything except Wanted and Where.
+// Meant reports whether an event matches all criteria of the search except Wanted and Where.
 func (q *EventSearch) Meant(e *model.KeptEvent) bool {
 	outOfRange := e.Committed < q.From || q.Until != 0 && e.Committed >= q.Until
 	if e.Severity < q.Least || outOfRange {
@@ -71,13 +71,13 @@ func (l *EventLog) Search(ctx context.Context, q EventSearch) (*EventsFound, err
 	if q.Newest && !q.After.IsZero() && q.After.Compare(r.end) < 0 {
 		r.end = q.After
 	}
-	segments := l.listed()
+	segments := l.segmentList()
 	if q.Newest {
 		slices.Reverse(segments)
 	}
 	for _, s := range segments {
 		if err := s.rank(ctx, r); err != nil && !errors.Is(err, errSegmentGone) {
-			return &r.found, errors.Join(ctx.Err(), s.named(err))
+			return &r.found, errors.Join(ctx.Err(), s.wrapCorrupt(err))
 		}
 	}
 	return &r.found, nil
@@ -92,8 +92,8 @@ type ranking struct {
 	found      EventsFound
 }
 
-// counts reports whether an event is within the range, and wanted.
-func (r *ranking) counts(e *model.KeptEvent) bool {
+// admits reports whether an event is within the range, and wanted.
+func (r *ranking) admits(e *model.KeptEvent) bool {
 	place := e.Place()
 	outOfRange := place.Compare(r.first) < 0 || place.Compare(r.end) >= 0
 	onEarlierPage := !r.Newest && !r.After.IsZero() && place.Compare(r.After) <= 0
@@ -140,7 +140,7 @@ func (r *ranking) enough(all []model.KeptEvent) int {
 
 // rank scans a segment page by page. Each page narrows the remaining range.
 func (s *segment) rank(ctx context.Context, r *ranking) error {
-	q := EventQuery{Newest: r.Newest, Least: r.Least, Words: r.Words, Limit: r.Limit, Bytes: maxRanked, Wanted: r.counts, Where: r.Where, Pushdown: r.Pushdown}
+	q := EventQuery{Newest: r.Newest, Least: r.Least, Words: r.Words, Limit: r.Limit, Bytes: maxRanked, Wanted: r.admits, Where: r.Where, Pushdown: r.Pushdown}
 	after, before := s.span()
 	before = min(before, r.last+1)
 	for {

@@ -203,7 +203,7 @@ func TestSearchNamesDamage(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	l.mustWrite(sampleEvents(3000, 0, l.node.NewID())...)
 	l.writing.Lock()
-	err := l.next(t.Context())
+	err := l.startSegment(t.Context())
 	l.writing.Unlock()
 	if err != nil {
 		t.Fatal(err)

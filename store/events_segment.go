@@ -14,9 +14,9 @@ import (
 	"banyan/model"
 )
 
-// journal is the setup for the active segment. It is authoritative, with a smaller cache than
-// node.db because it is only appended to.
-var journal = durability{fullUnlessPlanted(), 4 << 10}
+// appendOnly is the connection setup for the active segment. The file is authoritative, with a
+// smaller cache than node.db because it is only appended to.
+var appendOnly = durability{syncLevel(), 4 << 10}
 
 // segment is one file of the event log, opened for reading.
 type segment struct {
@@ -40,11 +40,11 @@ type segment struct {
 	words []string     // the dictionary by ID, loaded on demand
 	runs  runList
 	late  lateness
-	begin tally
+	begin segmentCounters
 }
 
-// tally holds the highest key and number so far, and the event counts by severity.
-type tally struct {
+// segmentCounters holds the highest key and number so far, and the event counts by severity.
+type segmentCounters struct {
 	key    model.EventKey
 	number uint64
 	counts model.SeverityCounts
@@ -69,11 +69,11 @@ func (l *EventLog) openSealed(ctx context.Context, ordinal uint64) (*segment, er
 		if err := rewriteLog(s.file + "-wal"); err != nil {
 			return nil, err
 		}
-		session, err := openSession(ctx, s.file, journal, "events")
+		session, err := openSession(ctx, s.file, appendOnly, "events")
 		if err != nil {
 			return nil, err
 		}
-		moved, err := session.settle()
+		moved, err := session.tryCheckpoint()
 		if err == nil && !moved {
 			s.db = openWhileWritten(s.file)
 			if err := s.loadSealed(ctx); err != nil {
@@ -87,7 +87,7 @@ func (l *EventLog) openSealed(ctx context.Context, ordinal uint64) (*segment, er
 		}
 	}
 	s.db = openCopy(s.file)
-	s.length.settle(s.file)
+	s.length.freeze(s.file)
 	s.sealed.Store(true)
 	if err := s.loadSealed(ctx); err != nil {
 		return nil, errors.Join(err, s.close())
@@ -97,7 +97,7 @@ func (l *EventLog) openSealed(ctx context.Context, ordinal uint64) (*segment, er
 
 // load reads the runs and the counters.
 func (s *segment) load(ctx context.Context) error {
-	begin, err := readTally(ctx, s.db, 0)
+	begin, err := readCounters(ctx, s.db, 0)
 	if err != nil {
 		return err
 	}
@@ -129,8 +129,8 @@ type queryer interface {
 	QueryRowContext(ctx context.Context, query string, arguments ...any) *sql.Row
 }
 
-// readTally reads the counters as of the segment's start (0) or now (1).
-func readTally(ctx context.Context, from queryer, at int) (t tally, err error) {
+// readCounters reads the counters as of the segment's start (0) or now (1).
+func readCounters(ctx context.Context, from queryer, at int) (t segmentCounters, err error) {
 	c := &t.counts
 	err = from.QueryRowContext(ctx, "SELECT key, number, debug, info, notice, warning, error, critical FROM counters WHERE at = ?1", at).
 		Scan(&t.key, &t.number, &c[1], &c[2], &c[3], &c[4], &c[5], &c[6])
@@ -161,7 +161,7 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 	if err := l.cfg.Fault("events make"); err != nil {
 		return nil, err
 	}
-	session, err := openSession(ctx, file, journal, "events")
+	session, err := openSession(ctx, file, appendOnly, "events")
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +190,7 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 		})
 	}
 	if err == nil {
-		err = session.shorten(true) // no readers yet, and the carried-over state may be large
+		err = session.checkpointWAL(true) // no readers yet, and the carried-over state may be large
 	}
 	if err == nil {
 		w.segment, err = openWritten(ctx, ordinal, file)
@@ -205,7 +205,7 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 // openWhileWritten opens the active segment for reading, with an unlimited pool. Readers hold the
 // segment's lock, so the writer would wait for those that wait for a connection.
 func openWhileWritten(file string) *sql.DB {
-	db := journal.open(file, 4, true)
+	db := appendOnly.open(file, 4, true)
 	db.SetMaxOpenConns(0)
 	return db
 }

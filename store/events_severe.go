@@ -15,10 +15,10 @@ type lastSevere struct {
 
 // note records the log's state before readers can see its new events. Events from before the start
 // may have any severity.
-func (s *lastSevere) note(now tally) {
-	came := s.known == nil
+func (s *lastSevere) note(now segmentCounters) {
+	changed := s.known == nil
 	for severity := len(s.keys) - 1; severity >= 0; severity-- {
-		if came = came || now.counts[severity] != s.known[severity]; came {
+		if changed = changed || now.counts[severity] != s.known[severity]; changed {
 			s.keys[severity].Store(int64(now.key))
 		}
 	}
@@ -27,6 +27,6 @@ func (s *lastSevere) note(now tally) {
 
 // noneAfter reports whether it is certain that no event after a key has at least the given
 // severity.
-func (s *lastSevere) noneAfter(key model.EventKey, least model.Severity) bool {
-	return s.keys[min(least, model.SeverityCritical)].Load() <= int64(key)
+func (s *lastSevere) noneAfter(key model.EventKey, minSeverity model.Severity) bool {
+	return s.keys[min(minSeverity, model.SeverityCritical)].Load() <= int64(key)
 }

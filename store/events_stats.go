@@ -17,7 +17,7 @@ func (l *EventLog) Bytes() int64 {
 	var sum int64
 	for _, s := range l.segments {
 		if !s.missing {
-			sum += s.length.of(s.file)
+			sum += s.length.size(s.file)
 		}
 	}
 	if l.compacting.Load() {
@@ -30,16 +30,16 @@ func (l *EventLog) Bytes() int64 {
 // files that no longer change are cached.
 type fileLength struct{ last atomic.Int64 }
 
-func (f *fileLength) of(file string) int64 {
+func (f *fileLength) size(file string) int64 {
 	if last := f.last.Load(); last > 0 {
 		return last
 	}
 	return sizeOf(file) + sizeOf(file+"-wal")
 }
 
-// settle caches the size of a file that no longer changes, unless a reader still keeps its WAL
+// freeze caches the size of a file that no longer changes, unless a reader still keeps its WAL
 // alive.
-func (f *fileLength) settle(file string) {
+func (f *fileLength) freeze(file string) {
 	if sizeOf(file+"-wal") == 0 {
 		f.last.Store(sizeOf(file))
 	}
@@ -86,9 +86,9 @@ func (l *EventLog) Stats(ctx context.Context) (EventStats, error) {
 		}
 		if s.blocks.Load() != nil && i+1 < len(segments) {
 			stats.Compacted += int64(segments[i+1].begin.counts.Sum() - s.begin.counts.Sum())
-			stats.CompactedBytes += s.length.of(s.file)
+			stats.CompactedBytes += s.length.size(s.file)
 		} else if s.awaitsCompaction() {
-			stats.Backlog += s.length.of(s.file)
+			stats.Backlog += s.length.size(s.file)
 		}
 		s.mu.RLock()
 		if stats.Oldest == 0 {
@@ -102,7 +102,7 @@ func (l *EventLog) Stats(ctx context.Context) (EventStats, error) {
 	if newest.db == nil {
 		return stats, errSegmentGone
 	}
-	now, err := readTally(ctx, newest.db, 1)
+	now, err := readCounters(ctx, newest.db, 1)
 	if err != nil {
 		return stats, fmt.Errorf("reading the counters of the event log: %w", err)
 	}

@@ -19,12 +19,12 @@ const (
 
 // sums holds precomputed event counts by group, for a range of keys in a segment.
 type sums struct {
-	first, last model.EventKey
-	least, most int64 // range of commit times, in microseconds
-	sources     []summedSource
-	groups      []summedGroup
-	places      map[sumKey]int // index in groups, while events are being added
-	events, at  int            // number of events, and index of the last one's source
+	first, last        model.EventKey
+	earliest, latest   int64 // range of commit times, in microseconds
+	sources            []summedSource
+	groups             []summedGroup
+	indexes            map[sumKey]int // index in groups, while events are being added
+	events, lastSource int            // number of events, and index of the last one's source
 }
 
 // summedGroup is the count of one group.
@@ -41,35 +41,35 @@ type summedSource struct {
 
 // sumKey identifies a group: the source's index, the hour of the commit, the severity, and
 // dictionary IDs.
-type sumKey struct{ of, hour, severity, context, source, name int64 }
+type sumKey struct{ origin, hour, severity, context, source, name int64 }
 
 // add counts the next event.
 func (s *sums) add(r *columnar.Row, of model.EventSource) {
 	committed, number := r.Committed(), uint64(r.Number)
 	if s.events == 0 {
-		*s = sums{first: model.EventKey(r.Key), least: committed, most: committed, places: s.places, groups: s.groups[:0]}
-		clear(s.places)
-		if s.places == nil {
-			s.places = map[sumKey]int{}
+		*s = sums{first: model.EventKey(r.Key), earliest: committed, latest: committed, indexes: s.indexes, groups: s.groups[:0]}
+		clear(s.indexes)
+		if s.indexes == nil {
+			s.indexes = map[sumKey]int{}
 		}
 	}
 	s.events++
 	s.last = model.EventKey(r.Key)
-	s.least = min(s.least, committed)
-	s.most = max(s.most, committed)
-	if s.at == len(s.sources) || s.sources[s.at].EventSource != of { // usually the same as the previous event's
-		if s.at = slices.IndexFunc(s.sources, func(known summedSource) bool { return known.EventSource == of }); s.at < 0 {
-			s.at = len(s.sources)
+	s.earliest = min(s.earliest, committed)
+	s.latest = max(s.latest, committed)
+	if s.lastSource == len(s.sources) || s.sources[s.lastSource].EventSource != of { // usually the same as the previous event's
+		if s.lastSource = slices.IndexFunc(s.sources, func(known summedSource) bool { return known.EventSource == of }); s.lastSource < 0 {
+			s.lastSource = len(s.sources)
 			s.sources = append(s.sources, summedSource{of, number, number})
 		}
 	}
-	known := &s.sources[s.at]
+	known := &s.sources[s.lastSource]
 	known.first, known.last = min(known.first, number), max(known.last, number)
-	key := sumKey{int64(s.at), committed / summedTime, r.Severity, r.Context, r.Source, r.Name}
-	place, there := s.places[key]
+	key := sumKey{int64(s.lastSource), committed / summedTime, r.Severity, r.Context, r.Source, r.Name}
+	place, there := s.indexes[key]
 	if !there {
 		place = len(s.groups)
-		s.places[key] = place
+		s.indexes[key] = place
 		s.groups = append(s.groups, summedGroup{sumKey: key})
 	}
 	s.groups[place].count++
@@ -98,7 +98,7 @@ func (w *segmentWriter) putSums() error {
 // encode serialises sums without their keys, preceded by a checksum.
 func (s *sums) encode() []byte {
 	raw := make([]byte, 4, 64+8*len(s.groups))
-	raw = binary.AppendVarint(binary.AppendVarint(raw, s.least), s.most-s.least)
+	raw = binary.AppendVarint(binary.AppendVarint(raw, s.earliest), s.latest-s.earliest)
 	raw = binary.AppendUvarint(raw, uint64(len(s.sources)))
 	for i := range s.sources {
 		of := &s.sources[i]
@@ -109,7 +109,7 @@ func (s *sums) encode() []byte {
 	}
 	for i := range s.groups {
 		k := &s.groups[i]
-		for _, n := range [...]int64{k.of, k.hour, k.severity, k.context, k.source, k.name} {
+		for _, n := range [...]int64{k.origin, k.hour, k.severity, k.context, k.source, k.name} {
 			raw = binary.AppendVarint(raw, n)
 		}
 		raw = binary.AppendUvarint(raw, k.count)
@@ -137,8 +137,8 @@ func decodeSums(raw []byte) (*sums, error) {
 		left = left[max(n, 0):]
 		return v
 	}
-	s := &sums{least: signed()}
-	s.most = s.least + signed()
+	s := &sums{earliest: signed()}
+	s.latest = s.earliest + signed()
 	for range min(unsigned(), uint64(len(left))) {
 		var of summedSource
 		if copy(of.Origin[:], left) < len(of.Origin) {
@@ -153,7 +153,7 @@ func decodeSums(raw []byte) (*sums, error) {
 	for len(left) > 0 && !bad {
 		k := sumKey{signed(), signed(), signed(), signed(), signed(), signed()}
 		s.groups = append(s.groups, summedGroup{k, unsigned()})
-		bad = bad || k.of < 0 || k.of >= int64(len(s.sources))
+		bad = bad || k.origin < 0 || k.origin >= int64(len(s.sources))
 	}
 	if bad {
 		return nil, damaged

@@ -8,18 +8,18 @@ import (
 )
 
 // outside reports whether none of these events was committed between two times.
-func (s *sums) outside(from, to int64) bool { return s.most < from || s.least > to }
+func (s *sums) outside(from, to int64) bool { return s.latest < from || s.earliest > to }
 
-// answer reports whether the sums suffice for a count: each source, and the time range, is either
+// suffice reports whether a count can use these sums: each source, and the time range, is either
 // wholly included or wholly excluded.
-func (s *sums) answer(q *EventScan, from, to int64) bool {
+func (s *sums) suffice(q *EventScan, from, to int64) bool {
 	if s.outside(from, to) {
 		return true
 	}
-	if s.least < from || s.most > to {
+	if s.earliest < from || s.latest > to {
 		return false
 	}
-	if length := q.Period.Microseconds(); length > 0 && length%summedTime != 0 && s.least/length != s.most/length {
+	if length := q.Period.Microseconds(); length > 0 && length%summedTime != 0 && s.earliest/length != s.latest/length {
 		return false
 	}
 	for i := range s.sources {
@@ -30,18 +30,18 @@ func (s *sums) answer(q *EventScan, from, to int64) bool {
 	return true
 }
 
-// summed reports the sums that suffice for a count, and returns the key ranges that must still be
-// scanned.
-func (s *segment) summed(ctx context.Context, scan *EventQuery, q *EventScan, do func(*model.KeptEvent, uint64)) (rest []keyRange, err error) {
+// countFromSums passes the groups of all usable sums to do, and returns the key ranges that must
+// still be scanned.
+func (s *segment) countFromSums(ctx context.Context, scan *EventQuery, q *EventScan, do func(*model.KeptEvent, uint64)) (rest []keyRange, err error) {
 	first, last := scan.After+1, scan.Before-1
 	all, err := s.sumsBetween(ctx, first, last)
 	if err != nil && !isDamaged(err) { // damaged sums fall back to a scan, like files from before sums existed
 		return nil, err
 	}
 
-	total := &sumTotal{scan: q, do: do, names: s.dictionary(ctx), sources: map[model.EventSource]int64{}, places: map[sumKey]int{}}
+	total := &sumTotal{scan: q, do: do, names: s.dictionary(ctx), sources: map[model.EventSource]int64{}, indexes: map[sumKey]int{}}
 	for _, part := range all {
-		if !part.answer(q, scan.committedFrom, scan.committedTo) {
+		if !part.suffice(q, scan.committedFrom, scan.committedTo) {
 			continue
 		}
 		if !part.outside(scan.committedFrom, scan.committedTo) {
@@ -69,7 +69,7 @@ type sumTotal struct {
 	names *dictionary
 
 	sources map[model.EventSource]int64
-	places  map[sumKey]int // index in groups; a key's hour field holds the start of its period
+	indexes map[sumKey]int // index in groups; a key's hour field holds the start of its period
 	groups  []group
 }
 
@@ -85,12 +85,12 @@ func (t *sumTotal) add(part *sums) error {
 	}
 
 	for i := range part.groups {
-		key, of := part.groups[i].sumKey, &part.sources[part.groups[i].of]
-		key.of, key.hour = ids[key.of], part.periodOf(key.hour, t.scan.Period.Microseconds())
-		if key.of == 0 || model.Severity(key.severity) < t.scan.Least {
+		key, of := part.groups[i].sumKey, &part.sources[part.groups[i].origin]
+		key.origin, key.hour = ids[key.origin], part.periodOf(key.hour, t.scan.Period.Microseconds())
+		if key.origin == 0 || model.Severity(key.severity) < t.scan.Least {
 			continue
 		}
-		if place, there := t.places[key]; there {
+		if place, there := t.indexes[key]; there {
 			t.groups[place].count += part.groups[i].count
 			continue
 		}
@@ -100,7 +100,7 @@ func (t *sumTotal) add(part *sums) error {
 		if err := t.names.resolve(&e.Event, key.context, key.source, key.name); err != nil {
 			return err
 		}
-		t.places[key], t.groups = len(t.groups), append(t.groups, group{e, part.groups[i].count})
+		t.indexes[key], t.groups = len(t.groups), append(t.groups, group{e, part.groups[i].count})
 	}
 	if len(t.groups) >= groupsAtOnce {
 		t.report()
@@ -115,7 +115,7 @@ func (t *sumTotal) report() {
 			t.do(g.event, g.count)
 		}
 	}
-	clear(t.places)
+	clear(t.indexes)
 	t.groups = nil
 }
 
@@ -127,7 +127,7 @@ func (s *sums) periodOf(hour, length int64) int64 {
 	case length%summedTime == 0:
 		return hour * summedTime / length * length
 	}
-	return s.least / length * length // all the summed events fall into one period
+	return s.earliest / length * length // all the summed events fall into one period
 }
 
 // sumsBetween reads the sums that lie between two keys.

@@ -137,7 +137,7 @@ func TestEventsComeBack(t *testing.T) {
 	}
 	check("as written")
 	l.writing.Lock()
-	err := errors.Join(l.next(t.Context()), l.sealOld(t.Context()))
+	err := errors.Join(l.startSegment(t.Context()), l.sealOld(t.Context()))
 	l.writing.Unlock()
 	if err != nil {
 		t.Fatal(err)

@@ -10,9 +10,9 @@ import (
 	"banyan/model"
 )
 
-// A filter is closed when a third of its bits are set, which lets 0.4 % of absent words pass. It
-// covers at least minFilterText all the same, so an index takes at most an eighth of the text.
-// Filters are small, since each match costs reading all rows of its filter.
+// A filter is closed when a third of its bits are set, which gives 0.4 % false positives. It still
+// covers at least minFilterText bytes, so an index takes at most an eighth of the text. Filters are
+// small, since each match costs reading all rows of its filter.
 const (
 	filterBits    = 1 << 10
 	filterProbes  = 5
@@ -72,8 +72,8 @@ func (w Words) whole() []string {
 	return slices.DeleteFunc(slices.Clone(w), func(word string) bool { return isMarked(word) || strings.HasSuffix(word, "*") || !isFiltered(word) })
 }
 
-// textIndex is the full-text index of an uncompacted segment. It says which stretches of rows a
-// search can skip. It is in memory only, and is built after the events are written.
+// textIndex is the full-text index of an uncompacted segment. It says which key ranges a search can
+// skip. It is in memory only, and is built after the events are written.
 type textIndex struct {
 	mu      sync.RWMutex  // guards filters
 	filters []*wordFilter // in key order, without gaps; a filter does not change once it is here
@@ -112,7 +112,7 @@ func (t *textIndex) forget() {
 	t.filters = nil
 }
 
-// narrow shrinks a query to the first stretch, in its order, that may have matches. If there is
+// narrow shrinks a query to the first key range, in its order, that may have matches. If there is
 // none, the query is left empty at its end.
 func (t *textIndex) narrow(q *EventQuery) {
 	var hashes []uint64

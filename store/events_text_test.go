@@ -161,7 +161,7 @@ func TestIndexSkipsRows(t *testing.T) {
 
 // TestManyStretches has more stretches than one statement reads, and half lack the severity.
 func TestManyStretches(t *testing.T) {
-	const apart, needles = 3 * maxFilterRows, 3 * maxStretches
+	const apart, needles = 3 * maxFilterRows, 3 * maxKeyRanges
 	l := openEvents(t, EventLogConfig{})
 	for i := range needles {
 		events := slices.Repeat([]model.Event{{Name: "message", Severity: model.SeverityInfo, Message: "hay"}}, apart)

@@ -62,8 +62,8 @@ func isUnspaced(r rune) bool {
 
 func continuesWord(r rune) bool { return isWordRune(r) && !isUnspaced(r) }
 
-// isFiltered reports whether filters have a word in the form in which a query has it. They have a
-// Greek word with either of the small sigmas.
+// isFiltered reports whether the Bloom filters can be asked for a word of a query. They cannot for
+// scripts without spaces, or for a word with σ, which they may hold with the final form ς instead.
 func isFiltered(word string) bool {
 	return !strings.ContainsFunc(word, func(r rune) bool { return r == 'σ' || isUnspaced(r) })
 }
@@ -104,8 +104,8 @@ func foldEight(text string) (lower uint64, plain bool) {
 	return eight | capitals>>2, eight&high|below(' ')|spaces&(spaces<<8) == 0
 }
 
-// hasLiteral reports whether a text has a literal that does not begin or, unless it is open, end in the
-// middle of a word.
+// hasLiteral reports whether a text contains a literal that neither begins nor ends in the middle of
+// a word. If open is set, the literal is a prefix and may end anywhere.
 func hasLiteral(text, literal string, open bool) bool {
 	splitsWord := func(at int) bool {
 		before, _ := utf8.DecodeLastRuneInString(text[:at])

@@ -18,7 +18,7 @@ import (
 // loadSealed is load for a sealed segment, where an undecodable row counts as corruption.
 func (s *segment) loadSealed(ctx context.Context) error {
 	err := s.load(ctx)
-	s.runs.ended()
+	s.runs.seal()
 	var e sqlite3.Error
 	if err == nil || ctx.Err() != nil || errors.As(err, &e) {
 		return err
@@ -37,15 +37,16 @@ func isUnreadable(err error) bool {
 func (l *EventLog) placeholder(ordinal uint64, reason error) *segment {
 	s := newSegment(ordinal, l.file(ordinal))
 	s.unreadable = true
-	s.length.settle(s.file)
+	s.length.freeze(s.file)
 	l.log.Error("an old segment of the event log is damaged: its events cannot be read, and count as dropped", "file", s.file, "error", reason,
 		"remedy", "check the disk; if a backup has the file intact, put it back while the node is stopped")
 	return s
 }
 
 // canSetAside reports whether the newest segment is damaged, and the log can go on as if it had
-// been deleted. That takes an extent, without which the loss would not be reported and its positions
-// would be used again. A disk that cannot be read may work again at the next start.
+// been deleted. That needs an extent, without which the loss would not be reported and its positions
+// would be used again. A read error of the disk does not count, since the disk may work again at the
+// next start.
 func (l *EventLog) canSetAside(ordinal uint64, x *extent, err error) bool {
 	recorded := x != nil && x.current && x.ordinal == ordinal
 	return recorded && isDamaged(err) && readAll(l.dir) == nil
@@ -81,13 +82,13 @@ func (l *EventLog) Unreadable() (files []string) {
 	return files
 }
 
-// bridge infers where unreadable segments start from the segments around them.
-func (l *EventLog) bridge(ctx context.Context) (err error) {
+// inferUnreadableStarts infers where unreadable segments start from the segments around them.
+func (l *EventLog) inferUnreadableStarts(ctx context.Context) (err error) {
 	for i := len(l.segments) - 2; i >= 0; i-- {
 		if s := l.segments[i]; s.unreadable {
 			s.begin = l.segments[i+1].begin
 			if i > 0 && !l.segments[i-1].unreadable {
-				if s.begin, err = readTally(ctx, l.segments[i-1].db, 1); err != nil {
+				if s.begin, err = readCounters(ctx, l.segments[i-1].db, 1); err != nil {
 					return err
 				}
 			}
@@ -98,7 +99,7 @@ func (l *EventLog) bridge(ctx context.Context) (err error) {
 
 // unreadableOwn returns this node's own numbers that are in unreadable segments. The caller holds
 // mu.
-func (l *EventLog) unreadableOwn() (gone numbers) {
+func (l *EventLog) unreadableOwn() (gone numberSet) {
 	for i, s := range l.segments {
 		if s.unreadable && s.begin.number < l.segments[i+1].begin.number {
 			gone, _ = gone.add(s.begin.number+1, l.segments[i+1].begin.number)
@@ -107,10 +108,10 @@ func (l *EventLog) unreadableOwn() (gone numbers) {
 	return gone
 }
 
-// lose records single events that were found damaged while being served. They are offered as lost
+// markDamaged records single events that were found damaged while being served. They are offered as lost
 // from now on, so that consumers count them and move on. The record is in memory only, and is
 // rebuilt after a restart.
-func (l *EventLog) lose(of model.EventSource, found []uint64) {
+func (l *EventLog) markDamaged(of model.EventSource, found []uint64) {
 	l.log.Error("events are damaged, and lost to the nodes that copy them", "of", of.Origin, "first", found[0], "count", len(found), "remedy", "check the disk")
 	var gone []span
 	for _, number := range found {
@@ -118,7 +119,7 @@ func (l *EventLog) lose(of model.EventSource, found []uint64) {
 	}
 	if of.Origin == l.node {
 		l.mu.Lock()
-		l.damaged = l.damaged.with(joined(gone))
+		l.damaged = l.damaged.with(union(gone))
 		l.mu.Unlock()
 	}
 	l.covering.Lock()
@@ -126,7 +127,7 @@ func (l *EventLog) lose(of model.EventSource, found []uint64) {
 	l.written++
 	l.lostAt = l.written
 	if c := l.covered[of]; c != nil {
-		c.damaged, c.changed = c.damaged.with(joined(gone)), l.written
+		c.damaged, c.changed = c.damaged.with(union(gone)), l.written
 	}
 }
 
@@ -150,7 +151,7 @@ func (l *EventLog) markUnreadable() {
 
 // unreadableCopies returns other nodes' numbers in the unreadable ones among the n oldest segments.
 // The caller holds writing.
-func (l *EventLog) unreadableCopies(n int) map[model.EventSource]numbers {
+func (l *EventLog) unreadableCopies(n int) map[model.EventSource]numberSet {
 	var lost []int
 	for i, s := range l.segments[:n] {
 		if s.unreadable && l.lossAt(i).copies {
@@ -160,7 +161,7 @@ func (l *EventLog) unreadableCopies(n int) map[model.EventSource]numbers {
 	if len(lost) == 0 {
 		return nil
 	}
-	gone, runs := map[model.EventSource]numbers{}, l.placedRuns()
+	gone, runs := map[model.EventSource]numberSet{}, l.placedRuns()
 	for source, c := range l.covered {
 		here := c.arrived()
 		gone[source] = here.without(here.without(l.unreadableBetween(runs[source], lost)))
@@ -169,12 +170,12 @@ func (l *EventLog) unreadableCopies(n int) map[model.EventSource]numbers {
 }
 
 // arrived returns the numbers that have arrived, with or without an event, and were not dropped.
-func (c *coverage) arrived() numbers {
+func (c *coverage) arrived() numberSet {
 	return c.from(model.SeverityCritical).with(c.anyChosen()).without(c.known[numbersDropped])
 }
 
 // coverDropped marks numbers as dropped within a transaction.
-func (w *segmentWriter) coverDropped(gone map[model.EventSource]numbers) error {
+func (w *segmentWriter) coverDropped(gone map[model.EventSource]numberSet) error {
 	for source, lost := range gone {
 		for _, s := range lost {
 			if err := w.cover(source, numbersDropped, s.first, s.last); err != nil {
@@ -203,7 +204,7 @@ func (l *EventLog) placedRuns() map[model.EventSource][]placedRun {
 
 // unreadableBetween returns the gaps between a source's runs that span a segment with one of the
 // lost indexes, whose events must have been among them. Other gaps were filtered on arrival.
-func (l *EventLog) unreadableBetween(runs []placedRun, lost []int) (gone numbers) {
+func (l *EventLog) unreadableBetween(runs []placedRun, lost []int) (gone numberSet) {
 	slices.SortFunc(runs, func(a, b placedRun) int { return cmp.Compare(a.first, b.first) })
 	before := placedRun{at: -1}
 	for _, r := range append(runs, placedRun{math.MaxInt64, math.MaxInt64, len(l.segments)}) {

@@ -29,7 +29,7 @@ func fillSegments(t *testing.T, from, to *eventLog) {
 			t.Fatal(err)
 		}
 		to.writing.Lock()
-		err = to.next(t.Context())
+		err = to.startSegment(t.Context())
 		to.writing.Unlock()
 		if err != nil {
 			t.Fatal(err)
@@ -95,7 +95,7 @@ func TestCopyingOverDamage(t *testing.T) {
 	random, probe, site, _ := tiers(t, 3000)
 	fetchWished(t, random, probe, site, Wish{Where: "even"}, 100_000)
 	site.writing.Lock()
-	err := site.next(t.Context())
+	err := site.startSegment(t.Context())
 	site.writing.Unlock()
 	if err != nil {
 		t.Fatal(err)

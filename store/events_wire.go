@@ -92,9 +92,9 @@ type recordingReader struct {
 
 // UnmarshalRecording decodes what Marshal wrote, and validates it.
 func UnmarshalRecording(encoded []byte) (*Recording, error) {
-	d := &recordingReader{details: details{left: encoded}}
-	table := details{left: d.bytes()}
-	for len(table.left) > 0 {
+	d := &recordingReader{details: details{rest: encoded}}
+	table := details{rest: d.bytes()}
+	for len(table.rest) > 0 {
 		d.words = append(d.words, string(table.bytes()))
 	}
 	log := d.uvarint()
@@ -108,13 +108,13 @@ func UnmarshalRecording(encoded []byte) (*Recording, error) {
 	for i := range r.Pieces {
 		d.piece(&r.Pieces[i])
 	}
-	if len(d.left) > 0 {
+	if len(d.rest) > 0 {
 		r.MarkOf, r.Mark = d.id(d.bytes()), append([]byte{}, d.bytes()...)
 	}
 	if d.err != nil {
 		return nil, d.err
 	}
-	malformed := d.bad || table.bad || len(d.left) > 0
+	malformed := d.bad || table.bad || len(d.rest) > 0
 	if malformed || log >= uint64(model.Logs) {
 		return nil, model.Errorf(model.KindCorrupt, "a recording cannot be decoded")
 	}
@@ -125,8 +125,8 @@ func UnmarshalRecording(encoded []byte) (*Recording, error) {
 // count reads the length of a list, whose items take several bytes each.
 func (d *recordingReader) count() uint64 {
 	n := d.uvarint()
-	if n > uint64(len(d.left))/4 {
-		d.bad, d.left = true, nil
+	if n > uint64(len(d.rest))/4 {
+		d.bad, d.rest = true, nil
 		return 0
 	}
 	return n
@@ -157,7 +157,7 @@ func (d *recordingReader) event(e *model.Event) {
 	e.Source = d.word(int64(d.uvarint()))
 	e.Name = d.word(int64(d.uvarint()))
 	e.Message = string(d.bytes())
-	rest := details{left: d.bytes()}
+	rest := details{rest: d.bytes()}
 	if err := rest.into(e, func(id int64) (string, error) { return d.word(id), nil }); err != nil {
 		d.err = err
 	}

@@ -77,7 +77,7 @@ func (l *EventLog) write(group []*Recording, at Stamp) ([]model.Position, error)
 	if l.active == nil {
 		return nil, model.Errorf(model.KindUnavailable, "the event log is closed")
 	}
-	if err := l.forgetStarts(); err != nil {
+	if err := l.forgetOldEpochs(); err != nil {
 		return nil, err
 	}
 	var first []model.Position
@@ -120,12 +120,12 @@ func (l *EventLog) transaction(do func(*segmentWriter) error) error {
 		})
 	}
 	if err == nil {
-		l.show(w)
+		l.publish(w)
 		return nil
 	}
 	w.undo(&before, known)
 	if isIndexFull(err) {
-		if problem := w.session.void(); problem != nil {
+		if problem := w.session.eraseFailedCommit(); problem != nil {
 			return &Failure{File: "event log", Doing: "committing", Err: errors.Join(err, problem)}
 		}
 	}
@@ -147,8 +147,8 @@ func (w *segmentWriter) undo(before *segmentWriter, known int) {
 	w.run = before.run
 	w.late = before.late
 	w.contextID = 0
-	w.counting, w.sums = w.counting[:0], sums{}
-	clear(w.fresh)
+	w.newCounts, w.sums = w.newCounts[:0], sums{}
+	clear(w.changedSets)
 	if len(w.ids) > known {
 		for text, id := range w.ids {
 			if id > int64(known) {
@@ -158,8 +158,8 @@ func (w *segmentWriter) undo(before *segmentWriter, known int) {
 	}
 }
 
-// show makes a committed transaction visible to readers.
-func (l *EventLog) show(w *segmentWriter) {
+// publish makes a committed transaction visible to readers.
+func (l *EventLog) publish(w *segmentWriter) {
 	l.severe.note(w.now)
 	w.mu.Lock()
 	for _, r := range w.changed {
@@ -208,7 +208,7 @@ func (w *segmentWriter) write(l *EventLog, group []*Recording) ([]model.Position
 			return nil, err
 		}
 	}
-	return first, w.putTally(1)
+	return first, w.putCounters(1)
 }
 
 // record builds a recording's rows, and the runs that give their sources.
@@ -231,7 +231,7 @@ func (w *segmentWriter) record(l *EventLog, r *Recording) error {
 		}
 	}
 	for i := range r.Pieces {
-		if err := w.copy(l, &r.Pieces[i], r.Arrived); err != nil {
+		if err := w.copyPiece(l, &r.Pieces[i], r.Arrived); err != nil {
 			return err
 		}
 	}
@@ -241,13 +241,13 @@ func (w *segmentWriter) record(l *EventLog, r *Recording) error {
 	return w.putMark(string(encodeID(r.MarkOf)), r.Mark)
 }
 
-// copy builds the rows for a piece's events that are not here yet, and updates coverage.
-func (w *segmentWriter) copy(l *EventLog, p *Piece, arrived model.Time) error {
+// copyPiece builds the rows for a piece's events that are not here yet, and updates coverage.
+func (w *segmentWriter) copyPiece(l *EventLog, p *Piece, arrived model.Time) error {
 	if l.tooOld(p.EventSource) {
 		return nil
 	}
 	settled, began := p.First, w.now.key
-	here, err := w.chosenHere(l, p)
+	here, err := w.storedByFilter(l, p)
 	if err != nil {
 		return err
 	}
@@ -265,17 +265,17 @@ func (w *segmentWriter) copy(l *EventLog, p *Piece, arrived model.Time) error {
 		}
 		settled = e.Position.Number + 1
 	}
-	what := int64(max(p.Least, model.SeverityDebug))
+	setID := int64(max(p.Least, model.SeverityDebug))
 	if p.Choice != 0 && !p.Lost {
-		what = int64(p.Choice)
-		if err := w.makeRoom(p.EventSource, what); err != nil {
+		setID = int64(p.Choice)
+		if err := w.limitChoices(p.EventSource, setID); err != nil {
 			return err
 		}
 	}
 	if p.Lost {
-		what = numbersLost
+		setID = numbersLost
 	}
-	if err := w.cover(p.EventSource, what, p.First, p.Last); err != nil {
+	if err := w.cover(p.EventSource, setID, p.First, p.Last); err != nil {
 		return err
 	}
 	return w.noteCountedPiece(p, began)
@@ -283,9 +283,9 @@ func (w *segmentWriter) copy(l *EventLog, p *Piece, arrived model.Time) error {
 
 // extend extends the last run to the newest row, or starts a new run if the numbers do not continue
 // it.
-func (w *segmentWriter) extend(of model.EventSource, first, last uint64) {
-	if w.run.origin != of.Origin || w.run.epoch != of.Epoch || first != w.run.last+1 {
-		w.run = run{from: w.now.key, origin: of.Origin, epoch: of.Epoch, first: first}
+func (w *segmentWriter) extend(source model.EventSource, first, last uint64) {
+	if w.run.origin != source.Origin || w.run.epoch != source.Epoch || first != w.run.last+1 {
+		w.run = run{from: w.now.key, origin: source.Origin, epoch: source.Epoch, first: first}
 	}
 	w.run.to, w.run.last = w.now.key, last
 	if n := len(w.changed); n > 0 && w.changed[n-1].from == w.run.from {

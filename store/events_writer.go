@@ -18,26 +18,26 @@ const maxWords = 200_000
 // segmentWriter is the active segment, the one being written to. It is not safe for concurrent use.
 type segmentWriter struct {
 	*segment
-	session *session
-	now     tally
-	epochs  model.Chain       // epoch history of this node's own event numbers
-	marks   map[string][]byte // read positions of devices, by context ID
-	ids     map[string]int64  // the dictionary: word to ID
-	run     run               // the most recent run
-	changed []run             // runs that this transaction added or extended
-	late    lateness          // lateness of all events written so far
-	begun   int64             // file size with only the carried-over state, in bytes
-	sums    sums              // pending sums of the latest events
-	applied Stamp             // the last replicated entry
+	session     *session
+	now         segmentCounters
+	epochs      model.Chain       // epoch history of this node's own event numbers
+	marks       map[string][]byte // read positions of devices, by context ID
+	ids         map[string]int64  // the dictionary: word to ID
+	run         run               // the most recent run
+	changed     []run             // runs that this transaction added or extended
+	late        lateness          // lateness of all events written so far
+	initialSize int64             // file size with only the carried-over state, in bytes
+	sums        sums              // pending sums of the latest events
+	applied     Stamp             // the last replicated entry
 
-	keptAfter *tally // see Holding.After; nil during start-up if none is stored
+	keptAfter *segmentCounters // see Holding.After; nil during start-up if none is stored
 
-	covered map[model.EventSource]*coverage // shared with the log, whose lock guards it
-	fresh   map[coverageKey]numbers         // coverage changed by this transaction
+	covered     map[model.EventSource]*coverage // shared with the log, whose lock guards it
+	changedSets map[coverageKey]numberSet       // coverage changed by this transaction
 
-	counted  map[model.EventSource]*countedNumbers // shared with the log, whose lock guards it
-	counting []countedOf                           // counts stored by this transaction
-	own      model.SeverityCounts                  // cumulative counts of this node's own events
+	counted   map[model.EventSource]*countIndex // shared with the log, whose lock guards it
+	newCounts []sourceCount                     // counts stored by this transaction
+	own       model.SeverityCounts              // cumulative counts of this node's own events
 
 	// Buffers and caches that transactions reuse.
 	contextOf model.ContextID // context of the last row written
@@ -53,12 +53,12 @@ func (l *EventLog) resume(ctx context.Context, ordinal uint64) (*segmentWriter, 
 	if err := rewriteLog(file + "-wal"); err != nil {
 		return nil, err
 	}
-	session, err := openSession(ctx, file, journal, "events")
+	session, err := openSession(ctx, file, appendOnly, "events")
 	if err != nil {
 		return nil, err
 	}
 	w := newWriter(session)
-	if w.now, err = readTally(ctx, session.conn, 1); errors.Is(err, sql.ErrNoRows) {
+	if w.now, err = readCounters(ctx, session.conn, 1); errors.Is(err, sql.ErrNoRows) {
 		return nil, session.close()
 	}
 	if err == nil {
@@ -78,7 +78,7 @@ func (l *EventLog) resume(ctx context.Context, ordinal uint64) (*segmentWriter, 
 
 func newWriter(session *session) *segmentWriter {
 	return &segmentWriter{
-		session: session, marks: map[string][]byte{}, ids: map[string]int64{}, covered: map[model.EventSource]*coverage{}, fresh: map[coverageKey]numbers{},
+		session: session, marks: map[string][]byte{}, ids: map[string]int64{}, covered: map[model.EventSource]*coverage{}, changedSets: map[coverageKey]numberSet{},
 	}
 }
 
@@ -86,7 +86,7 @@ func newWriter(session *session) *segmentWriter {
 func (w *segmentWriter) load() error {
 	return errors.Join(
 		w.loadCovered(),
-		w.loadBegun(),
+		w.loadInitialSize(),
 		w.session.loadApplied(&w.applied),
 		w.loadKept(),
 		w.session.query(func(rows *sql.Rows) error {
@@ -125,10 +125,10 @@ func (w *segmentWriter) carryOver() error {
 	}
 	for source, c := range w.covered {
 		var problem error
-		c.sets(func(what int64, set numbers) {
+		c.sets(func(setID int64, set numberSet) {
 			for _, s := range set {
 				if problem == nil {
-					problem = w.putCovered(coverageKey{source, what}, s)
+					problem = w.putCovered(coverageKey{source, setID}, s)
 				}
 			}
 		})
@@ -139,10 +139,10 @@ func (w *segmentWriter) carryOver() error {
 	if err := w.putLate(); err != nil {
 		return err
 	}
-	if err := w.putTally(0); err != nil {
+	if err := w.putCounters(0); err != nil {
 		return err
 	}
-	if err := w.putTally(1); err != nil {
+	if err := w.putCounters(1); err != nil {
 		return err
 	}
 	if err := w.session.putApplied(w.applied); err != nil {
@@ -151,25 +151,25 @@ func (w *segmentWriter) carryOver() error {
 	if err := w.putKept(w.applied, w.keptAfter); err != nil {
 		return err
 	}
-	return w.noteBegun()
+	return w.putInitialSize()
 }
 
-// noteBegun records the file's size before any events are added. The carried-over state may exceed
+// putInitialSize records the file's size before any events are added. The carried-over state may exceed
 // the segment size limit, and the next segment would inherit it too, so it does not count.
-func (w *segmentWriter) noteBegun() error {
-	if err := w.session.query(func(rows *sql.Rows) error { return rows.Scan(&w.begun) }, "PRAGMA page_count"); err != nil {
+func (w *segmentWriter) putInitialSize() error {
+	if err := w.session.query(func(rows *sql.Rows) error { return rows.Scan(&w.initialSize) }, "PRAGMA page_count"); err != nil {
 		return err
 	}
-	w.begun *= pageBytes
-	return w.session.exec("INSERT INTO meta (key, value) VALUES ('begun', ?1)", binary.BigEndian.AppendUint64(nil, uint64(w.begun)))
+	w.initialSize *= pageBytes
+	return w.session.exec("INSERT INTO meta (key, value) VALUES ('begun', ?1)", binary.BigEndian.AppendUint64(nil, uint64(w.initialSize)))
 }
 
-func (w *segmentWriter) loadBegun() error {
+func (w *segmentWriter) loadInitialSize() error {
 	return w.session.query(func(rows *sql.Rows) error {
 		var raw []byte
 		err := rows.Scan(&raw)
 		if len(raw) == 8 {
-			w.begun = int64(binary.BigEndian.Uint64(raw))
+			w.initialSize = int64(binary.BigEndian.Uint64(raw))
 		}
 		return err
 	}, "SELECT value FROM meta WHERE key = 'begun'")
@@ -183,7 +183,7 @@ func (w *segmentWriter) putMark(of string, mark []byte) error {
 	return w.session.exec("INSERT INTO marks (context, mark) VALUES (?1, ?2) ON CONFLICT (context) DO UPDATE SET mark = excluded.mark", []byte(of), mark)
 }
 
-func (w *segmentWriter) putTally(at int) error {
+func (w *segmentWriter) putCounters(at int) error {
 	c := &w.now.counts
 	return w.session.exec(`INSERT INTO counters (at, key, number, debug, info, notice, warning, error, critical) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
 		ON CONFLICT (at) DO UPDATE SET key = excluded.key, number = excluded.number, debug = excluded.debug, info = excluded.info, notice = excluded.notice,

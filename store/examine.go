@@ -60,7 +60,7 @@ func Examine(ctx context.Context, dir string) (Examined, error) {
 		defer lock.Close()
 	}
 	e.Running = running
-	db := truth.open(file, 1, true)
+	db := authoritative.open(file, 1, true)
 	defer db.Close()
 	if e.Newest, err = newestLayout("node"); err != nil {
 		return e, err

@@ -19,12 +19,12 @@ func IsFull(err error) bool {
 	if !errors.As(err, &e) {
 		return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 	}
-	noRoom := e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT
+	noSpace := e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT
 	switch {
 	case e.Code == sqlite3.ErrFull, isIndexFull(err):
 		return true
 	case e.Code == sqlite3.ErrCantOpen, e.ExtendedCode == sqlite3.ErrIoErrWrite, e.ExtendedCode == sqlite3.ErrIoErrSHMOpen:
-		return noRoom
+		return noSpace
 	}
 	return false
 }
@@ -54,11 +54,11 @@ func isIndexFull(err error) bool {
 	return e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT
 }
 
-// void erases a transaction whose COMMIT failed because the WAL index was full. It is invisible
+// eraseFailedCommit erases a transaction whose COMMIT failed because the WAL index was full. It is invisible
 // now, but its frames are valid, and the next start would recover it. A dummy transaction
 // overwrites them in place, which needs no space. It does not matter whether the index has room for
 // that one.
-func (s *session) void() error {
+func (s *session) eraseFailedCommit() error {
 	err := s.transaction(func() error {
 		return s.exec("INSERT INTO meta (key, value) VALUES ('void', randomblob(8)) ON CONFLICT (key) DO UPDATE SET value = excluded.value")
 	})

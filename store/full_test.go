@@ -172,17 +172,17 @@ func TestLogOnAFullDisk(t *testing.T) {
 		n.do(Create{ID: n.NewID(), Path: model.MustPath(fmt.Sprintf("/c%d", i)), Schema: schema.Hash, Settings: []Setting{{Name: "note", Value: model.Bytes(bytes.Repeat([]byte("x"), 500_000))}}})
 	}
 	d.fill(0)
-	if err := n.KeepLogShort(); err != nil || n.noRoom.IsZero() {
-		t.Fatalf("moving the log: %v, tried %v", err, n.noRoom)
+	if err := n.KeepLogShort(); err != nil || n.diskFullAt.IsZero() {
+		t.Fatalf("moving the log: %v, tried %v", err, n.diskFullAt)
 	}
 	if err := n.attempt(Remove{Target: At(model.MustPath("/c0"))}); !IsFull(err) {
 		t.Errorf("a commit: %v", err)
 	}
 	d.free()
 	before := logSize(t, n)
-	n.noRoom = n.noRoom.Add(-logPause)
-	if err := n.attempt(Remove{Target: At(model.MustPath("/c0"))}); err != nil || !n.noRoom.IsZero() {
-		t.Errorf("with room: %v, %v", err, n.noRoom)
+	n.diskFullAt = n.diskFullAt.Add(-logPause)
+	if err := n.attempt(Remove{Target: At(model.MustPath("/c0"))}); err != nil || !n.diskFullAt.IsZero() {
+		t.Errorf("with room: %v, %v", err, n.diskFullAt)
 	}
 	if size := logSize(t, n); size > before {
 		t.Errorf("the log grew from %d to %d before it was moved", before, size)
@@ -268,7 +268,7 @@ func TestMirrorWaitsForRoom(t *testing.T) {
 			m.lose("/devices/d7", 17, remoteState(10+round))
 		}
 		m.mirror.flush()
-		if !m.mirror.waitsForRoom() {
+		if !m.mirror.diskIsFull() {
 			t.Fatal("there was room")
 		}
 	}
@@ -277,7 +277,7 @@ func TestMirrorWaitsForRoom(t *testing.T) {
 	}
 	d.free()
 	m.mirror.flush()
-	if m.mirror.waitsForRoom() {
+	if m.mirror.diskIsFull() {
 		t.Error("it still waits")
 	}
 	again := m.restart()

@@ -29,23 +29,23 @@ func (r Role) String() string {
 	return "none"
 }
 
-// Ledger is a change that stores the state of a durable request, one that is resent until it is
-// answered. It replaces the previous state, but is refused if the role, user or link differs. An
-// empty Body keeps the stored one until the request has ended.
+// Ledger is a change that stores a row of the durable request queue: the state of a request that is
+// resent until it is answered. It replaces the previous state, but is refused if the role, user or
+// link differs. An empty Body keeps the stored one until the request has ended.
 type Ledger struct {
 	ID        RequestID
 	Role      Role
-	Fate      model.Fate
-	Who       string // the caller, as named in the audit log
-	Person    string // the user who created the request on this node
-	Link      string // the link that the request arrived over
-	Account   string // Person's user ID, then a space and the ID of the token used
-	Digest    []byte // hash of the request's content
+	Fate      model.Fate // the outcome so far
+	Who       string     // the caller, as named in the audit log
+	Person    string     // the user who created the request on this node
+	Link      string     // the link that the request arrived over
+	Account   string     // Person's user ID, then a space and the ID of the token used
+	Digest    []byte     // hash of the request's content
 	Operation string
 	Path      string
 	Name      string
-	Made      model.Time
-	Until     model.Time
+	Made      model.Time // when the request was created
+	Until     model.Time // when it expires
 	Since     model.Time // when the request reached its current outcome
 	Attempts  uint32
 	Doubt     bool // an attempt may have been executed

@@ -108,12 +108,12 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 		return 0, err
 	}
 
-	sources := []*remembered{{puts: own, stones: stones}}
+	sources := []*fileContents{{puts: own, stones: stones}}
 	wanted := map[model.ContextID]bool{}
 	lost := s.mirrors.lost || s.cfg.Replica && len(mounts) > 0 // see Lead
 	for _, r := range read {
 		wanted[r.mirror.id] = true
-		lost = lost || !r.whole
+		lost = lost || !r.complete
 		horizon = max(horizon, r.mirror.horizon)
 		sources = append(sources, r.found)
 	}
@@ -138,9 +138,9 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 
 // mirrorContents is the result of Mirror.read.
 type mirrorContents struct {
-	mirror *Mirror
-	found  *remembered
-	whole  bool
+	mirror   *Mirror
+	found    *fileContents
+	complete bool // the removals below the mount are known
 }
 
 // readMirrors reads the mirrors of mounts on all CPUs. It calls only one Mount.Each at a time.
@@ -161,7 +161,7 @@ func (s *Store) readMirrors(ctx context.Context, mounts []Mount) ([]mirrorConten
 		readers.Go(func() (err error) {
 			r := &read[i]
 			if r.mirror, err = s.Mirror(ctx, mount.ID, mount.Path); err == nil {
-				r.found, r.whole, err = r.mirror.read(ctx, mount)
+				r.found, r.complete, err = r.mirror.read(ctx, mount)
 			}
 			return err
 		})
@@ -169,14 +169,15 @@ func (s *Store) readMirrors(ctx context.Context, mounts []Mount) ([]mirrorConten
 	return read, readers.Wait()
 }
 
-// remembered holds the contexts and tombstones of one file, each in change number order.
-type remembered struct {
+// fileContents holds the contexts and tombstones of one file, each in change number order.
+type fileContents struct {
 	puts   []tree.Put
 	stones []tree.Tombstone
 }
 
-// head returns the lowest remaining change number.
-func (r *remembered) head() (number uint64, stone, any bool) {
+// head returns the lowest remaining change number, whether it is a tombstone's, and whether any
+// entry remains.
+func (r *fileContents) head() (number uint64, stone, any bool) {
 	switch {
 	case len(r.puts) == 0 && len(r.stones) == 0:
 		return 0, false, false
@@ -188,10 +189,10 @@ func (r *remembered) head() (number uint64, stone, any bool) {
 
 // merge applies everything in change number order. Appending to the tree's change log is cheap,
 // whereas inserting moves all later entries.
-func merge(sources []*remembered, into Tree) (contexts int) {
+func merge(sources []*fileContents, into Tree) (contexts int) {
 	var puts []tree.Put
 	var stones []tree.Tombstone
-	hand := func() {
+	flush := func() {
 		if len(puts) > 0 {
 			into.Apply(puts, nil)
 		}
@@ -205,7 +206,7 @@ func merge(sources []*remembered, into Tree) (contexts int) {
 		source := (*order)[0]
 		if source.stone {
 			if len(puts) > 0 {
-				hand()
+				flush()
 			}
 			stones = append(stones, source.stones[0])
 			source.stones = source.stones[1:]
@@ -213,12 +214,12 @@ func merge(sources []*remembered, into Tree) (contexts int) {
 		}
 
 		if len(stones) > 0 || len(puts) == loadChunk {
-			hand()
+			flush()
 		}
 		puts = append(puts, source.puts[0])
 		source.puts = source.puts[1:]
 	}
-	hand()
+	flush()
 	return contexts
 }
 

@@ -10,13 +10,13 @@ var _ heap.Interface = (*changeOrder)(nil)
 
 // sourceHead is the next entry of a source.
 type sourceHead struct {
-	*remembered
-	position int // among the sources; of equal numbers, the earlier source's comes first
+	*fileContents
+	position int // index among the sources; breaks ties between equal numbers
 	number   uint64
 	stone    bool
 }
 
-func newChangeOrder(sources []*remembered) *changeOrder {
+func newChangeOrder(sources []*fileContents) *changeOrder {
 	order := &changeOrder{}
 	for i, source := range sources {
 		if number, stone, left := source.head(); left {

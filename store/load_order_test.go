@@ -25,9 +25,9 @@ func (n *numberedTree) Bury(stones []tree.Tombstone, _ uint64) {
 }
 
 // dealtChanges deals the numbers from 1 to sources, a few at a time. Every hundredth is a tombstone's.
-func dealtChanges(numbers, count int) (sources []*remembered) {
+func dealtChanges(numbers, count int) (sources []*fileContents) {
 	for range count {
-		sources = append(sources, &remembered{})
+		sources = append(sources, &fileContents{})
 	}
 	for i := 1; i <= numbers; i++ {
 		to := sources[i/3*7919%count]
@@ -43,7 +43,7 @@ func dealtChanges(numbers, count int) (sources []*remembered) {
 func TestMirrorsAreLoadedInChangeOrder(t *testing.T) {
 	const numbers = 10_000
 	var into numberedTree
-	contexts := merge(append(dealtChanges(numbers, 200), &remembered{}), &into)
+	contexts := merge(append(dealtChanges(numbers, 200), &fileContents{}), &into)
 	if contexts != numbers*99/100 || len(into.numbers) != numbers || !slices.IsSorted(into.numbers) {
 		t.Errorf("%d contexts among %d changes; sorted: %v", contexts, len(into.numbers), slices.IsSorted(into.numbers))
 	}

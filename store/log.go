@@ -12,14 +12,15 @@ import (
 )
 
 const (
-	// hardLog is the multiple of Config.LongLog at which the writer waits for readers. It applies
-	// if they have blocked the concurrent checkpoint, which takes a few milliseconds, until then.
-	hardLog = 4
+	// blockingLogFactor is the multiple of Config.LongLog at which the writer waits for readers. The
+	// WAL gets that long only if readers keep blocking the concurrent checkpoint, which takes a few
+	// milliseconds.
+	blockingLogFactor = 4
 	// logPause is how long writes are refused without retrying after a checkpoint found the disk
 	// full.
 	logPause = 100 * time.Millisecond
-	// roomPause is how long non-urgent work waits before retrying on a full disk.
-	roomPause = time.Second
+	// diskFullPause is how long non-urgent work waits before retrying on a full disk.
+	diskFullPause = time.Second
 )
 
 // KeepLogShort checkpoints the WAL when it is long. Call it between transactions. SQLite's
@@ -39,7 +40,7 @@ func (s *Store) KeepLogShort() error {
 	// The WAL file keeps its size when it is reused after a checkpoint, so a large file only means
 	// that the real length is worth querying.
 	length, left, err := s.writer.logLength()
-	tooLong := left > 0 && length >= hardLog*s.cfg.LongLog
+	tooLong := left > 0 && length >= blockingLogFactor*s.cfg.LongLog
 	if err != nil || left < s.cfg.LongLog && !tooLong {
 		return failure("reading the size of the write-ahead log", err)
 	}
@@ -57,21 +58,21 @@ func (s *Store) checkpointLog(all bool) error {
 	if err := s.cfg.Fault("checkpoint"); err != nil {
 		return failure("checkpointing the write-ahead log", err)
 	}
-	err := failure("checkpointing the write-ahead log", s.writer.shorten(all))
-	s.noRoom = time.Time{}
+	err := failure("checkpointing the write-ahead log", s.writer.checkpointWAL(all))
+	s.diskFullAt = time.Time{}
 	if IsFull(err) {
-		s.noRoom = time.Now()
+		s.diskFullAt = time.Now()
 	}
 	return err
 }
 
-// logFits retries a checkpoint that found the disk full, at most once per logPause, since retrying
+// retryCheckpoint retries a checkpoint that found the disk full, at most once per logPause, since retrying
 // on every transaction would slow down the refusals. The caller holds writing.
-func (s *Store) logFits() error {
+func (s *Store) retryCheckpoint() error {
 	switch {
-	case s.noRoom.IsZero():
+	case s.diskFullAt.IsZero():
 		return nil
-	case time.Since(s.noRoom) < logPause:
+	case time.Since(s.diskFullAt) < logPause:
 		return &Failure{Doing: "checkpointing the write-ahead log", Full: true, Err: syscall.ENOSPC}
 	}
 	return s.checkpointLog(false)

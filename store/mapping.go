@@ -45,8 +45,8 @@ func newMapping(name string, parts ...[]byte) (*mapping, error) {
 	return m, nil
 }
 
-// done ends a read of so many bytes. After a long one the pages leave the process's resident set;
-// they stay in the page cache, and concurrent readers are not affected. m may be nil.
+// done ends a read of the given number of bytes. After a long read the pages leave the process's
+// resident set; they stay in the page cache, and concurrent readers are not affected. m may be nil.
 func (m *mapping) done(read int) {
 	if m != nil && read >= longRead {
 		_ = unix.Madvise(m.data, unix.MADV_DONTNEED)

@@ -70,50 +70,50 @@ type Mirror struct {
 	reported atomic.Pointer[[]tree.Overlay] // queued by KeepOutages; nil once written
 
 	// mu guards the queued changes.
-	mu      sync.Mutex
-	pending mirrorBatch
-	givenUp bool
-	full    bool // the disk was full at the last attempt
-	wake    chan struct{}
-	heard   model.Time // the latest that is known; see Confirm
-	outage  model.Time // the value of heard that must be written without waiting for other writes
-	behind  bool       // the file lacks samples, so it must not claim a later heard
+	mu           sync.Mutex
+	pending      mirrorBatch
+	abandoned    bool // writing has stopped after an error, until Forget or the next start
+	full         bool // the disk was full at the last attempt
+	wake         chan struct{}
+	lastContact  model.Time // the latest contact with the provider; see Confirm
+	outage       model.Time // the last contact before an outage, which is written at once
+	lacksSamples bool       // the file lacks samples, so it must not claim a later contact
 
-	reachable bool
-	dropped   bool          // the provider was lost, and its last values are yet to be saved
-	nextDrop  time.Time     // before it, no such save is made
-	outages   chan struct{} // see mirrorSet
+	reachable      bool
+	outageUnsaved  bool          // the provider was lost, and its last values are yet to be saved
+	nextOutageSave time.Time     // earliest time for the next such save
+	outages        chan struct{} // see mirrorSet
 
-	turns  chan struct{} // shared by all mirrors of a store; see inTurn
+	slots  chan struct{} // semaphore shared by all mirrors of a store; see withSlot
 	loaded int           // the number of variables that Load found
 
 	// io guards the file. Lock it before mu.
-	io       sync.Mutex
-	session  *session // nil once the file is abandoned, and while it is closed for being idle
-	idle     bool     // the file was closed for being idle, and is reopened on demand
-	used     time.Time
-	begun    bool   // the file did not exist before this start
-	grows    bool   // the file has only been appended to, so it holds no deleted data
-	closed   uint64 // ordinal of the epoch in which it was last closed cleanly and complete
-	state    MirrorState
-	change   uint64
-	horizon  uint64
-	interned mirrorTables
+	io           sync.Mutex
+	session      *session  // nil once the file is abandoned, and while it is closed for being idle
+	idle         bool      // the file was closed for being idle, and is reopened on demand
+	used         time.Time // when the file was last used
+	created      bool      // the file did not exist before this start
+	appendedOnly bool      // the file has only been appended to, so it holds no deleted data
+	closed       uint64    // ordinal of the epoch in which it was last closed cleanly and complete
+	state        MirrorState
+	change       uint64 // highest local change number in the file
+	horizon      uint64 // removals below this change number are not all known
+	interned     mirrorTables
 
-	written   time.Time // since when old data may linger in the file; zero if none
-	withdrawn bool      // the writes since then include a withdrawal
+	unscrubbedSince time.Time // since when old data may linger in the file; zero if none
+	withdrawn       bool      // the writes since then include a withdrawal
 
 	writes atomic.Uint64 // counts changes of the file
 }
 
 // mirrorSet is the mirrors of a store.
 type mirrorSet struct {
-	mu   sync.Mutex // guards byID
-	byID map[model.ContextID]*Mirror
-	lost bool // a file was damaged at start-up, so removals below its mount are unknown
-	led  bool // true between the calls of Lead and CloseCaches
+	mu      sync.Mutex // guards byID
+	byID    map[model.ContextID]*Mirror
+	lost    bool // a file was damaged at start-up, so removals below its mount are unknown
+	leading bool // true between the calls of Lead and CloseCaches
 
-	turns   chan struct{} // created along with the first mirror
+	slots   chan struct{} // created along with the first mirror
 	outages chan struct{} // wakes the checkpoint when a provider is lost
 }
 
@@ -133,7 +133,7 @@ func (s *mirrorSet) all() []*Mirror {
 func (s *mirrorSet) numbers(last uint64) (greatest, lost uint64) {
 	for _, m := range s.all() {
 		greatest = max(greatest, m.change)
-		unclean := m.closed != last && !m.begun
+		unclean := m.closed != last && !m.created
 		if unclean && (lost == 0 || m.change+1 < lost) {
 			lost = m.change + 1
 		}
@@ -219,21 +219,21 @@ func (m *Mirror) remove() (err error) {
 
 // openMirror opens a mirror's file. A damaged one is set aside and replaced, which lost reports.
 func (s *Store) openMirror(ctx context.Context, id model.ContextID) (m *Mirror, lost bool, err error) {
-	if s.mirrors.turns == nil {
-		s.mirrors.turns = make(chan struct{}, maxBusyMirrors)
+	if s.mirrors.slots == nil {
+		s.mirrors.slots = make(chan struct{}, maxBusyMirrors)
 	}
 	m = &Mirror{
 		id: id, file: filepath.Join(s.cfg.Dir, "mirrors", mirrorFile(id)), log: s.log.Named("mirror").With("mount", id.Number),
-		wake: make(chan struct{}, 1), turns: s.mirrors.turns, outages: s.mirrors.outages,
+		wake: make(chan struct{}, 1), slots: s.mirrors.slots, outages: s.mirrors.outages,
 	}
 	path := model.Root
 	m.path.Store(&path)
 	m.pending.reset()
 	if _, err := os.Stat(m.file); errors.Is(err, os.ErrNotExist) {
-		m.begun, m.grows = true, true
+		m.created, m.appendedOnly = true, true
 	}
 	m.session, lost, err = openCache(ctx, m.file, "mirror", m.log, m.load)
-	if !m.begun { // the previous process may not have scrubbed it
+	if !m.created { // the previous process may not have scrubbed it
 		m.noteWritten()
 		m.withdrawn = m.horizon > 0
 	}
@@ -279,17 +279,17 @@ func (m *Mirror) close(epoch uint64) error {
 	m.io.Lock()
 	defer m.io.Unlock()
 	m.mu.Lock()
-	whole := !m.givenUp && m.pending.state == nil
+	complete := !m.abandoned && m.pending.state == nil
 	m.mu.Unlock()
 	m.reopen()
 	if m.session == nil {
 		return nil
 	}
 	var err error
-	if whole && epoch != 0 {
+	if complete && epoch != 0 {
 		err = m.session.exec("UPDATE state SET closed = ?1 WHERE key = 1", epoch)
 	}
-	err = errors.Join(unlessFull(err), unlessFull(m.writeHeard()), unlessFull(m.session.shorten(true)), m.session.close())
+	err = errors.Join(unlessFull(err), unlessFull(m.writeContact()), unlessFull(m.session.checkpointWAL(true)), m.session.close())
 	m.session = nil
 	return err
 }

@@ -27,7 +27,7 @@ func (m *Mirror) reopen() (full bool) {
 		m.session = nil
 		m.log.Warn("mirror can no longer be opened; after the next start its provider is asked for what is missing", "error", err)
 		m.mu.Lock()
-		m.stopKeeping()
+		m.stopWriting()
 		m.mu.Unlock()
 	}
 	return false
@@ -38,7 +38,7 @@ func (m *Mirror) reopen() (full bool) {
 func (m *Mirror) idleTimer() <-chan time.Time {
 	m.io.Lock()
 	defer m.io.Unlock()
-	if m.session == nil || !m.written.IsZero() {
+	if m.session == nil || !m.unscrubbedSince.IsZero() {
 		return nil
 	}
 	return time.After(time.Until(m.used.Add(idleTime)))
@@ -48,10 +48,10 @@ func (m *Mirror) idleTimer() <-chan time.Time {
 func (m *Mirror) closeIdle() {
 	m.io.Lock()
 	defer m.io.Unlock()
-	if m.session == nil || !m.written.IsZero() || time.Since(m.used) < idleTime {
+	if m.session == nil || !m.unscrubbedSince.IsZero() || time.Since(m.used) < idleTime {
 		return
 	}
-	err := errors.Join(m.session.shorten(true), m.session.close())
+	err := errors.Join(m.session.checkpointWAL(true), m.session.close())
 	m.session, m.idle = nil, true
 	if err != nil {
 		m.log.Warn("mirror was not closed cleanly", "error", err)

@@ -8,13 +8,13 @@ import (
 	"banyan/tree"
 )
 
-// createOutages is not a numbered migration, because older members of a cluster ignore another table,
-// but would discard a newer layout. A path is relative to the mount.
+// createOutages is not a numbered migration, because older members of a cluster ignore an unknown
+// table, but would discard a file with a newer layout. Paths are relative to the mount.
 const createOutages = `CREATE TABLE IF NOT EXISTS outages
 	(path TEXT NOT NULL, since INTEGER NOT NULL, hop TEXT NOT NULL, near BLOB NOT NULL, far BLOB NOT NULL) STRICT`
 
-// KeepOutages queues the outages that the provider reports behind itself, in place of the stored
-// ones. It never blocks.
+// KeepOutages queues the outages that the provider reports for its own providers, to replace the
+// stored ones. It never blocks.
 func (m *Mirror) KeepOutages(outages []tree.Overlay) {
 	m.reported.Store(&outages)
 	signal(m.wake)
@@ -74,7 +74,7 @@ func (m *Mirror) flushReported() {
 		m.reported.CompareAndSwap(outages, nil)
 		m.noteWritten()
 	} else if !IsFull(err) {
-		m.giveUp(err)
+		m.abandon(err)
 	}
 }
 

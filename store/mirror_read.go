@@ -10,17 +10,17 @@ import (
 )
 
 // read loads all of a mirror's contexts and tombstones. A damaged file is set aside and replaced.
-// whole means that the removals below the mount are known.
-func (m *Mirror) read(ctx context.Context, mount Mount) (found *remembered, whole bool, err error) {
+// complete means that the removals below the mount are known.
+func (m *Mirror) read(ctx context.Context, mount Mount) (found *fileContents, complete bool, err error) {
 	m.io.Lock()
 	defer m.io.Unlock()
 	m.reopen()
 	if m.session == nil {
-		return &remembered{}, false, nil
+		return &fileContents{}, false, nil
 	}
 	found, err = m.readRows(mount)
 	if err == nil {
-		return found, !m.begun, nil
+		return found, !m.created, nil
 	}
 	if !isUnusable(err) {
 		return nil, false, fmt.Errorf("reading %s: %w", m.file, err)
@@ -33,16 +33,16 @@ func (m *Mirror) read(ctx context.Context, mount Mount) (found *remembered, whol
 		return nil, false, err
 	}
 	m.session, _, err = openCache(ctx, m.file, "mirror", m.log, m.load)
-	return &remembered{}, false, err
+	return &fileContents{}, false, err
 }
 
-func (m *Mirror) readRows(mount Mount) (*remembered, error) {
+func (m *Mirror) readRows(mount Mount) (*fileContents, error) {
 	var count int
 	if err := m.session.decode(func(rows *sql.Rows) error { return rows.Scan(&count) }, countContexts); err != nil {
 		return nil, err
 	}
 	m.loaded = 0
-	found := &remembered{puts: make([]tree.Put, 0, count)}
+	found := &fileContents{puts: make([]tree.Put, 0, count)}
 	err := m.session.decode(func(rows *sql.Rows) error {
 		row, err := m.scanRow(rows)
 		if err != nil {

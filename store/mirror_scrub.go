@@ -13,28 +13,28 @@ import (
 // unreferenced rows have to be searched for.
 const scrubTime = 15 * time.Second
 
-// scrubIn fires when the file should be scrubbed. It is nil if nothing was written since the last
+// scrubTimer fires when the file should be scrubbed. It is nil if nothing was written since the last
 // scrub.
-func (m *Mirror) scrubIn() <-chan time.Time {
+func (m *Mirror) scrubTimer() <-chan time.Time {
 	m.io.Lock()
 	defer m.io.Unlock()
-	if m.written.IsZero() {
+	if m.unscrubbedSince.IsZero() {
 		return nil
 	}
-	return time.After(time.Until(m.written.Add(scrubTime)))
+	return time.After(time.Until(m.unscrubbedSince.Add(scrubTime)))
 }
 
 func (m *Mirror) scrubDue() bool {
 	m.io.Lock()
 	defer m.io.Unlock()
-	return !m.written.IsZero() && time.Since(m.written) >= scrubTime
+	return !m.unscrubbedSince.IsZero() && time.Since(m.unscrubbedSince) >= scrubTime
 }
 
 // noteWritten records that the file needs scrubbing. The caller holds io.
 func (m *Mirror) noteWritten() {
 	m.writes.Add(1)
-	if m.written.IsZero() {
-		m.written = time.Now()
+	if m.unscrubbedSince.IsZero() {
+		m.unscrubbedSince = time.Now()
 	}
 }
 
@@ -43,13 +43,13 @@ func (m *Mirror) scrub() {
 	m.flush()
 	m.io.Lock()
 	defer m.io.Unlock()
-	m.written = time.Time{}
+	m.unscrubbedSince = time.Time{}
 	m.reopen()
 	if m.session == nil {
 		return
 	}
 	var err error
-	if !m.grows {
+	if !m.appendedOnly {
 		err = m.session.transaction(m.dropUnused)
 	}
 	emptied := false
@@ -69,7 +69,7 @@ func (m *Mirror) scrub() {
 		}
 	}
 	if err != nil {
-		m.giveUp(err)
+		m.abandon(err)
 	}
 }
 
@@ -138,7 +138,7 @@ func (m *Mirror) EraseTombstones(changes map[uint64]bool, last uint64) error {
 	}
 
 	m.change, m.horizon = max(m.change, last), max(m.horizon, last+1)
-	m.withdrawn, m.grows = true, false
+	m.withdrawn, m.appendedOnly = true, false
 	m.noteWritten()
 	signal(m.wake)
 	return m.session.transaction(func() error {

@@ -261,11 +261,11 @@ func TestMirrorOfNoMountIsDropped(t *testing.T) {
 // TestForgottenWhileItIsWritten: what is to be forgotten while some of it is being written does not come back, however that ends.
 func TestForgottenWhileItIsWritten(t *testing.T) {
 	for name, end := range map[string]func(*Mirror, *mirrorBatch){
-		"the disk is full": (*Mirror).putBack,
+		"the disk is full": (*Mirror).requeue,
 		"the file breaks": func(m *Mirror, _ *mirrorBatch) {
 			m.io.Lock()
 			defer m.io.Unlock()
-			m.giveUp(errors.New("broken"))
+			m.abandon(errors.New("broken"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -394,7 +394,7 @@ func TestFloodOfRemovals(t *testing.T) {
 	m := newMirrored(t)
 	m.receive("/a", 1, 1, remoteState(1))
 	m.mirror.flush()
-	m.mirror.Keep(make([]MirrorRemoval, maxGone+1), nil, remoteState(5))
+	m.mirror.Keep(make([]MirrorRemoval, maxPendingRemovals+1), nil, remoteState(5))
 	m.receive("/b", 2, 1, remoteState(6))
 	if m.mirror.pending.size() != 0 {
 		t.Errorf("%d still wait", m.mirror.pending.size())

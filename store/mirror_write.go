@@ -20,9 +20,9 @@ const (
 	mirrorDelay = 200 * time.Millisecond
 	// maxPending is the number of queued contexts that triggers an immediate write.
 	maxPending = 32_768
-	// maxGone limits queued removals. Queued rows cannot outnumber the contexts, but removals can
+	// maxPendingRemovals limits queued removals. Queued rows cannot outnumber the contexts, but removals can
 	// pile up without limit while a disk hangs.
-	maxGone = 1_000_000
+	maxPendingRemovals = 1_000_000
 	// maxMirrorTombstones is how many removals a mirror remembers.
 	maxMirrorTombstones = 100_000
 	// maxMirrorLog is the WAL size, in bytes, at which a mirror is checkpointed.
@@ -49,11 +49,11 @@ func (b *mirrorBatch) size() int { return len(b.rows) + len(b.removals) }
 func (m *Mirror) Keep(removals []MirrorRemoval, rows []MirrorRow, state MirrorState) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.pending.removals)+len(removals) > maxGone {
+	if len(m.pending.removals)+len(removals) > maxPendingRemovals {
 		m.log.Warn("mirror is not written fast enough; after the next start its provider is asked for what is missing")
-		m.stopKeeping()
+		m.stopWriting()
 	}
-	if m.givenUp {
+	if m.abandoned {
 		return
 	}
 	for _, removal := range removals {
@@ -63,7 +63,7 @@ func (m *Mirror) Keep(removals []MirrorRemoval, rows []MirrorRow, state MirrorSt
 	for i := range rows {
 		m.pending.rows[rows[i].Path] = rows[i]
 	}
-	m.pending.state, m.heard = &state, state.Heard
+	m.pending.state, m.lastContact = &state, state.Heard
 	signal(m.wake)
 }
 
@@ -72,19 +72,19 @@ func (m *Mirror) Keep(removals []MirrorRemoval, rows []MirrorRow, state MirrorSt
 func (m *Mirror) Forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.givenUp = false
+	m.abandoned = false
 	m.pending.reset()
 	m.pending.forget = true
 	m.pending.state = &MirrorState{}
-	m.heard = 0
+	m.lastContact = 0
 	signal(m.wake)
 }
 
-// stopKeeping stops writing. The file stays as it is, unless Forget is pending. The caller holds
+// stopWriting stops writing. The file stays as it is, unless Forget is pending. The caller holds
 // mu.
-func (m *Mirror) stopKeeping() {
+func (m *Mirror) stopWriting() {
 	forget := m.pending.forget
-	m.givenUp = true
+	m.abandoned = true
 	m.pending.reset()
 	m.pending.forget = forget
 }
@@ -95,7 +95,7 @@ func (m *Mirror) stopUnlessForgotten() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.pending.forget {
-		m.stopKeeping()
+		m.stopWriting()
 	}
 }
 
@@ -106,32 +106,32 @@ func (m *Mirror) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-m.wake:
-		case <-m.scrubIn():
-			m.inTurn(m.scrub)
+		case <-m.scrubTimer():
+			m.withSlot(m.scrub)
 			continue
 		case <-m.idleTimer():
-			m.inTurn(m.closeIdle)
+			m.withSlot(m.closeIdle)
 			continue
 		case <-ctx.Done():
 			m.flush()
 			m.flushReported()
 			return nil
 		}
-		if m.few() {
+		if m.batchIsSmall() {
 			select {
 			case <-time.After(mirrorDelay):
 			case <-ctx.Done():
 			}
 		}
-		m.inTurn(m.flush)
-		m.inTurn(m.flushReported)
-		m.inTurn(m.flushOutage)
+		m.withSlot(m.flush)
+		m.withSlot(m.flushReported)
+		m.withSlot(m.flushOutage)
 		if m.scrubDue() { // scrub here too, so that continuous changes cannot postpone it
-			m.inTurn(m.scrub)
+			m.withSlot(m.scrub)
 		}
-		if m.waitsForRoom() {
+		if m.diskIsFull() {
 			select {
-			case <-time.After(roomPause):
+			case <-time.After(diskFullPause):
 			case <-ctx.Done():
 			}
 			signal(m.wake)
@@ -139,11 +139,12 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// inTurn waits until fewer than maxBusyMirrors are busy. A call into SQLite that waits for the disk
-// takes an OS thread, and threads never end: after a start, 1,000 mirrors at once left 300 behind.
-func (m *Mirror) inTurn(work func()) {
-	m.turns <- struct{}{}
-	defer func() { <-m.turns }()
+// withSlot runs work once fewer than maxBusyMirrors are busy. A call into SQLite that waits for the
+// disk takes an OS thread, and threads never end: after a start, 1,000 mirrors at once left 300
+// behind.
+func (m *Mirror) withSlot(work func()) {
+	m.slots <- struct{}{}
+	defer func() { <-m.slots }()
 	work()
 }
 
@@ -154,13 +155,13 @@ func signal(wake chan struct{}) {
 	}
 }
 
-func (m *Mirror) waitsForRoom() bool {
+func (m *Mirror) diskIsFull() bool {
 	m.io.Lock()
 	defer m.io.Unlock()
 	return m.full
 }
 
-func (m *Mirror) few() bool {
+func (m *Mirror) batchIsSmall() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.pending.size() < maxPending
@@ -175,12 +176,12 @@ func (m *Mirror) flush() {
 	m.pending.reset()
 	m.mu.Unlock()
 	if batch.state != nil && !batch.forget && m.reopen() {
-		m.putBack(&batch)
+		m.requeue(&batch)
 		m.noteFull(true)
 		return
 	}
 	if batch.forget {
-		m.beginAnew()
+		m.recreate()
 	}
 	if m.session == nil || batch.state == nil {
 		return
@@ -188,7 +189,7 @@ func (m *Mirror) flush() {
 	err := m.session.transaction(func() error { return m.write(&batch) })
 	if IsFull(err) {
 		if err = m.load(m.session); err == nil { // reload, since write cached state that was rolled back
-			m.putBack(&batch)
+			m.requeue(&batch)
 			m.noteFull(true)
 			return
 		}
@@ -199,20 +200,20 @@ func (m *Mirror) flush() {
 		err = unlessFull(m.keepLogShort())
 	}
 	if err != nil {
-		m.giveUp(err)
+		m.abandon(err)
 	}
 }
 
-// beginAnew deletes the file and creates a new one. The caller holds io.
-func (m *Mirror) beginAnew() {
+// recreate deletes the file and creates a new one. The caller holds io.
+func (m *Mirror) recreate() {
 	var err error
-	m.idle, m.used, m.grows = false, time.Now(), false // last values of the old contexts may still arrive
+	m.idle, m.used, m.appendedOnly = false, time.Now(), false // last values of the old contexts may still arrive
 	if m.session != nil {
 		err = m.session.close()
 		m.session = nil
 	}
 	if err = errors.Join(err, m.remove()); err == nil {
-		m.begun = true
+		m.created = true
 		m.session, _, err = openCache(context.Background(), m.file, "mirror", m.log, m.load)
 	}
 	if err != nil {
@@ -221,11 +222,11 @@ func (m *Mirror) beginAnew() {
 	}
 }
 
-// putBack requeues an unwritten batch ahead of newer changes, unless Forget was called meanwhile.
-func (m *Mirror) putBack(b *mirrorBatch) {
+// requeue requeues an unwritten batch ahead of newer changes, unless Forget was called meanwhile.
+func (m *Mirror) requeue(b *mirrorBatch) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.givenUp || m.pending.forget {
+	if m.abandoned || m.pending.forget {
 		return
 	}
 	for _, removal := range m.pending.removals {
@@ -252,9 +253,9 @@ func (m *Mirror) noteFull(full bool) {
 	m.full = full
 }
 
-// giveUp stops writing to the file, since later batches must not follow a missing one. The caller
+// abandon stops writing to the file, since later batches must not follow a missing one. The caller
 // holds io.
-func (m *Mirror) giveUp(cause error) {
+func (m *Mirror) abandon(cause error) {
 	m.log.Warn("mirror can no longer be written; after the next start its provider is asked for what is missing", "error", cause)
 	m.stopUnlessForgotten()
 	problem := m.session.close()
@@ -272,12 +273,12 @@ func (m *Mirror) keepLogShort() error {
 	if info, err := os.Stat(m.file + "-wal"); err != nil || info.Size() < maxMirrorLog {
 		return nil
 	}
-	return m.session.shorten(false)
+	return m.session.checkpointWAL(false)
 }
 
 // write applies a batch within a transaction.
 func (m *Mirror) write(b *mirrorBatch) error {
-	m.grows = m.grows && len(b.removals) == 0
+	m.appendedOnly = m.appendedOnly && len(b.removals) == 0
 	for i := range b.removals {
 		if err := m.writeRemoval(&b.removals[i]); err != nil {
 			return err
@@ -291,7 +292,7 @@ func (m *Mirror) write(b *mirrorBatch) error {
 			return err
 		}
 	}
-	heard := m.storableHeard(b.state.Heard)
+	heard := m.storableContact(b.state.Heard)
 	m.state = *b.state
 	m.state.Heard = heard
 	chain, err := proto.Marshal(wire.FromChain(m.state.Chain))
@@ -375,7 +376,7 @@ func (m *Mirror) writeRows(by map[model.Path]MirrorRow) error {
 		return err
 	}
 	after, err := m.lastKey() // each new row takes the next key, so this reveals overwrites
-	m.grows = m.grows && after-before == int64(len(rows))
+	m.appendedOnly = m.appendedOnly && after-before == int64(len(rows))
 	return err
 }
 

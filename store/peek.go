@@ -34,7 +34,7 @@ func Peek(ctx context.Context, dir string, sealer Sealer, read func(*Store) erro
 }
 
 func peekFile(ctx context.Context, file string, sealer Sealer, read func(*Store) error) error {
-	db := truth.open(file, 2, true)
+	db := authoritative.open(file, 2, true)
 	defer db.Close()
 
 	newest, err := newestLayout("node")

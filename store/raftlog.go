@@ -37,11 +37,11 @@ func OpenRaftLog(ctx context.Context, file string) (*RaftLog, error) {
 	if err := rewriteLog(file + "-wal"); err != nil {
 		return nil, err
 	}
-	writer, err := openSession(ctx, file, journal, "raft")
+	writer, err := openSession(ctx, file, appendOnly, "raft")
 	if err != nil {
 		return nil, cannotOpen(file, err, isFullAt(filepath.Dir(file), err))
 	}
-	l := &RaftLog{writer: writer, reader: journal.open(file, 4, true)}
+	l := &RaftLog{writer: writer, reader: appendOnly.open(file, 4, true)}
 	if err := durable.SyncDir(filepath.Dir(file)); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
@@ -52,7 +52,7 @@ func OpenRaftLog(ctx context.Context, file string) (*RaftLog, error) {
 func (l *RaftLog) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return errors.Join(l.reader.Close(), unlessFull(l.writer.shorten(true)), l.writer.close())
+	return errors.Join(l.reader.Close(), unlessFull(l.writer.checkpointWAL(true)), l.writer.close())
 }
 
 // change runs a transaction. Its error is a *Failure.
@@ -61,7 +61,7 @@ func (l *RaftLog) change(do func(*session) error) error {
 	defer l.mu.Unlock()
 	_, left, err := l.writer.logLength()
 	if err == nil && left >= longRaftLog {
-		err = l.writer.shorten(false)
+		err = l.writer.checkpointWAL(false)
 	}
 	if err == nil {
 		err = l.writer.transaction(func() error { return do(l.writer) })

@@ -158,7 +158,7 @@ func (s *Store) Lead(ctx context.Context) (Commit, error) {
 	changes := []Change{OpenEpoch{Epoch: model.Epoch{Ordinal: last + 1, Random: s.cfg.Random()}, LeastChange: s.firstChange}}
 	s.mirrors.mu.Lock()
 	defer s.mirrors.mu.Unlock()
-	s.mirrors.led = true
+	s.mirrors.leading = true
 	if len(s.mirrors.byID) > 0 {
 		changes = append(changes, Trim{Horizon: s.firstChange + 1})
 	}
@@ -172,7 +172,7 @@ func (s *Store) CloseCaches() error {
 		epoch = begun.Ordinal
 	}
 	s.mirrors.mu.Lock()
-	s.mirrors.led, s.mirrors.lost = false, false
+	s.mirrors.leading, s.mirrors.lost = false, false
 	s.mirrors.mu.Unlock()
 	var problems []error
 	for _, m := range s.mirrors.all() {
@@ -199,7 +199,7 @@ var errCacheClosed = model.Errorf(model.KindUnavailable, "the cache is closed")
 func (s *Store) Caches() ([]Cache, bool) {
 	s.mirrors.mu.Lock()
 	defer s.mirrors.mu.Unlock()
-	if !s.mirrors.led {
+	if !s.mirrors.leading {
 		return nil, false
 	}
 	caches := []Cache{{Name: filepath.Base(s.values.file), Writes: s.values.writes.Load(), CopyTo: s.values.copyTo}}

@@ -54,8 +54,8 @@ func (t *Transaction) knownRequest(start *RequestStart) (*Result, error) {
 	return &Result{Revision: known.Revision, Replayed: true, Done: known.Done, Recorded: known.Result}, nil
 }
 
-// RequestsCutoff returns the time by which request IDs may be deleted as expired. It is now, less
-// what the clock has skipped within the day for which they are remembered.
+// RequestsCutoff returns the time before which expired request IDs may be deleted. It is now, minus
+// the time that the clock has skipped within the day for which they are remembered.
 func (s *Store) RequestsCutoff(now model.Time) model.Time {
 	const memory = 24 * time.Hour
 	return model.TimeOf(s.Cutoff(now.Std(), memory).Add(memory))

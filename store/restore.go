@@ -69,7 +69,7 @@ func readRestores(ctx context.Context, conn *sql.Conn) ([]Restore, error) {
 // MarkRestored records a restore in a copy of node.db that no node is using. The next start finds
 // it and begins a new epoch.
 func MarkRestored(ctx context.Context, file string, r Restore) error {
-	s, err := openSession(ctx, file, truth, "node")
+	s, err := openSession(ctx, file, authoritative, "node")
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func MarkRestored(ctx context.Context, file string, r Restore) error {
 		}
 	}
 	if err == nil {
-		err = s.shorten(true)
+		err = s.checkpointWAL(true)
 	}
 	if err := errors.Join(err, s.close()); err != nil {
 		return failure("recording the restore", err)

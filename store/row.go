@@ -84,19 +84,19 @@ func (t *Transaction) find(target Target) (*contextRow, error) {
 	return found, err
 }
 
-// below returns up to most rows strictly below path, in path order.
-func (t *Transaction) below(path model.Path, most int) ([]contextRow, error) {
-	from, to := beneath(path)
+// below returns up to limit rows strictly below path, in path order.
+func (t *Transaction) below(path model.Path, limit int) ([]contextRow, error) {
+	from, to := pathBounds(path)
 	var found []contextRow
 	err := t.query(func(rows *sql.Rows) error {
 		found = append(found, contextRow{})
 		return t.scanRow(rows, &found[len(found)-1])
-	}, "SELECT "+contextColumns+" FROM contexts WHERE path > ?1 AND path < ?2 ORDER BY path LIMIT ?3", from, to, most)
+	}, "SELECT "+contextColumns+" FROM contexts WHERE path > ?1 AND path < ?2 ORDER BY path LIMIT ?3", from, to, limit)
 	return found, err
 }
 
-// beneath returns exclusive string bounds for all paths below path; "0" is the byte after "/".
-func beneath(path model.Path) (from, to string) {
+// pathBounds returns exclusive string bounds for all paths below path; "0" is the byte after "/".
+func pathBounds(path model.Path) (from, to string) {
 	if path.IsRoot() {
 		return "/", "0"
 	}
@@ -117,7 +117,7 @@ func (t *Transaction) schema(hash model.SchemaHash) (*model.Schema, error) {
 	if !there {
 		return nil, model.Errorf(model.KindNotFound, "there is no schema %s: it must be stored before it is used", hash)
 	}
-	if known := t.store.knownSchema(hash); known != nil {
+	if known := t.store.cachedSchema(hash); known != nil {
 		t.schemas[hash] = known
 		return known, nil
 	}
@@ -133,19 +133,19 @@ func (t *Transaction) schema(hash model.SchemaHash) (*model.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	return t.store.learnSchema(schema), nil
+	return t.store.cacheSchema(schema), nil
 }
 
-// knownSchema returns a cached schema, or nil. Schemas are immutable and identified by content, so
+// cachedSchema returns a cached schema, or nil. Schemas are immutable and identified by content, so
 // being cached does not imply being stored in the file.
-func (s *Store) knownSchema(hash model.SchemaHash) *model.Schema {
+func (s *Store) cachedSchema(hash model.SchemaHash) *model.Schema {
 	s.schemasMu.Lock()
 	defer s.schemasMu.Unlock()
 	return s.schemas[hash]
 }
 
-// learnSchema caches a schema and returns the shared instance.
-func (s *Store) learnSchema(schema *model.Schema) *model.Schema {
+// cacheSchema caches a schema and returns the shared instance.
+func (s *Store) cacheSchema(schema *model.Schema) *model.Schema {
 	s.schemasMu.Lock()
 	defer s.schemasMu.Unlock()
 	if known := s.schemas[schema.Hash]; known != nil {

@@ -50,7 +50,7 @@ func (f *sampleFile) close() error {
 	if f.session == nil {
 		return nil
 	}
-	err := errors.Join(unlessFull(f.session.shorten(true)), f.session.close())
+	err := errors.Join(unlessFull(f.session.checkpointWAL(true)), f.session.close())
 	f.session = nil
 	return err
 }
@@ -69,7 +69,7 @@ func (f *sampleFile) write(rows []sampleRow) (full bool) {
 		return true
 	}
 	if info, problem := os.Stat(f.file + "-wal"); err == nil && problem == nil && info.Size() >= maxMirrorLog {
-		err = unlessFull(f.session.shorten(false))
+		err = unlessFull(f.session.checkpointWAL(false))
 	}
 	if err != nil {
 		f.log.Warn("last values can no longer be saved", "error", err)
@@ -101,7 +101,7 @@ func (m *Mirror) saveSamples(rows []sampleRow) (full bool) {
 		err = unlessFull(m.keepLogShort())
 	}
 	if err != nil {
-		m.giveUp(err)
+		m.abandon(err)
 	}
 	return false
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/klauspost/compress/snappy"
 )
 
-// The body of a row of samples is wire.Samples, or compressedMark and then that as a Snappy block. No
-// protobuf message begins with the mark, so a release without compression discards such a row.
+// The body of a samples row is an encoded wire.Samples, or compressedMark followed by the same bytes
+// as a Snappy block. No protobuf message begins with the mark, so a release without compression
+// discards such a row.
 const (
 	compressedMark = 0
 	// Bodies outside these sizes are stored as they are.

@@ -39,11 +39,11 @@ func (s *Store) Prepare(ctx context.Context, c Commit) (Commit, error) {
 				change.Settings, err = s.seal(change.ID, schema, change.Settings)
 			}
 			created[change.Path] = &change
-			err = at(err, "create", change.Path)
+			err = withOperation(err, "create", change.Path)
 			changes[i] = change
 		case Set:
 			if change.mayHaveSecret() {
-				err = at(s.sealSet(ctx, &change, created, put), "set", change.Target.Path)
+				err = withOperation(s.sealSet(ctx, &change, created, put), "set", change.Target.Path)
 				changes[i] = change
 			}
 		}
@@ -151,7 +151,7 @@ func (s *Store) row(ctx context.Context, target Target) (*contextRow, error) {
 
 // Schema returns a stored schema.
 func (s *Store) Schema(ctx context.Context, hash model.SchemaHash) (*model.Schema, error) {
-	if known := s.knownSchema(hash); known != nil {
+	if known := s.cachedSchema(hash); known != nil {
 		return known, nil
 	}
 	var body []byte
@@ -166,7 +166,7 @@ func (s *Store) Schema(ctx context.Context, hash model.SchemaHash) (*model.Schem
 	if err != nil {
 		return nil, err
 	}
-	return s.learnSchema(schema), nil
+	return s.cacheSchema(schema), nil
 }
 
 // Secret decrypts a secret setting for the controller that needs it, or returns no value if it is

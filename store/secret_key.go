@@ -17,7 +17,7 @@ func (s *Store) CheckKey(ctx context.Context) error { return checkKey(ctx, s.rea
 
 // ExamineKey is CheckKey for a node's directory, whether or not the node is running.
 func ExamineKey(ctx context.Context, dir string, sealer Sealer) error {
-	db := truth.open(filepath.Join(dir, "node.db"), 1, true)
+	db := authoritative.open(filepath.Join(dir, "node.db"), 1, true)
 	defer db.Close()
 	return checkKey(ctx, db, sealer)
 }

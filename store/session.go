@@ -12,11 +12,11 @@ import (
 // session is the single write connection to a file, with its prepared statements. It is not safe
 // for concurrent use. Its methods take no context, because a write must not be interrupted.
 type session struct {
-	db         *sql.DB
-	conn       *sql.Conn
-	statements map[string]*sql.Stmt
-	bulks      map[string]*bulk
-	shed       time.Time // when its page cache was last released
+	db            *sql.DB
+	conn          *sql.Conn
+	statements    map[string]*sql.Stmt
+	bulks         map[string]*bulk
+	cacheReleased time.Time // when its page cache was last released
 }
 
 // openSession opens a file for writing and migrates it to the newest layout of its kind.
@@ -30,7 +30,7 @@ func openSession(ctx context.Context, file string, d durability, kind string) (*
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	s := &session{db: d.open(file, 1, false), statements: map[string]*sql.Stmt{}, bulks: map[string]*bulk{}, shed: time.Now()}
+	s := &session{db: d.open(file, 1, false), statements: map[string]*sql.Stmt{}, bulks: map[string]*bulk{}, cacheReleased: time.Now()}
 	if s.conn, err = s.db.Conn(ctx); err == nil {
 		if err = d.check(ctx, s.conn); err == nil {
 			err = migrate(ctx, s.conn, kind)
@@ -86,15 +86,15 @@ func scanAll(rows *sql.Rows, scan func(*sql.Rows) error) error {
 	return rows.Err()
 }
 
-// pagesKept is how long a writer keeps its page cache.
-const pagesKept = time.Minute
+// pageCacheLifetime is how long a writer keeps its page cache.
+const pageCacheLifetime = time.Minute
 
-// shedPages periodically releases the page cache, before a transaction. Logs only grow at the end,
+// releasePageCache periodically releases the page cache, before a transaction. Logs only grow at the end,
 // and SQLite caches every page it writes until the cache is full, so a quiet node would grow for
 // hours with pages that are never read again. Those still needed come back from the kernel's cache.
-func (s *session) shedPages() {
-	if time.Since(s.shed) >= pagesKept {
-		s.shed = time.Now()
+func (s *session) releasePageCache() {
+	if time.Since(s.cacheReleased) >= pageCacheLifetime {
+		s.cacheReleased = time.Now()
 		// Not a prepared statement, since this PRAGMA runs when it is prepared. If it fails, so
 		// will the transaction, with the reason.
 		_, _ = s.conn.ExecContext(context.Background(), "PRAGMA shrink_memory")
@@ -103,7 +103,7 @@ func (s *session) shedPages() {
 
 // transaction runs do between BEGIN and COMMIT, and rolls back on error.
 func (s *session) transaction(do func() error) error {
-	s.shedPages()
+	s.releasePageCache()
 	if err := s.exec("BEGIN IMMEDIATE"); err != nil {
 		return err
 	}
@@ -118,9 +118,9 @@ func (s *session) transaction(do func() error) error {
 	return err
 }
 
-// shorten checkpoints the WAL. If all is set, it waits for readers, up to the busy timeout, and
+// checkpointWAL checkpoints the WAL. If all is set, it waits for readers, up to the busy timeout, and
 // empties the WAL. Otherwise it does what it can without waiting.
-func (s *session) shorten(all bool) error {
+func (s *session) checkpointWAL(all bool) error {
 	pragma := "PRAGMA wal_checkpoint(PASSIVE)"
 	if all {
 		pragma = "PRAGMA wal_checkpoint(TRUNCATE)"
@@ -129,8 +129,8 @@ func (s *session) shorten(all bool) error {
 	return err
 }
 
-// truncateLog is shorten(true) for callers that depend on an empty log. SQLite does not report a reader
-// that is in the way as an error, but in the result.
+// truncateLog is checkpointWAL(true) for callers that depend on an empty WAL. SQLite reports a
+// blocking reader in the result, not as an error.
 func (s *session) truncateLog() (emptied bool, err error) {
 	return s.checkpoint("PRAGMA wal_checkpoint(TRUNCATE)")
 }
@@ -141,10 +141,10 @@ func (s *session) checkpoint(pragma string) (complete bool, err error) {
 	return err == nil && busy == 0, err
 }
 
-// settle checkpoints the WAL without waiting, and reports whether it was complete. Another program
+// tryCheckpoint checkpoints the WAL without waiting, and reports whether it was complete. Another program
 // reading the file can prevent that.
-func (s *session) settle() (moved bool, err error) {
-	if err := s.shorten(false); err != nil {
+func (s *session) tryCheckpoint() (moved bool, err error) {
+	if err := s.checkpointWAL(false); err != nil {
 		return false, err
 	}
 	_, left, err := s.logLength()

@@ -7,12 +7,12 @@ import (
 
 func TestBlockedCheckpointIsNotDone(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
-	s, err := openSession(t.Context(), file, journal, "events")
+	s, err := openSession(t.Context(), file, appendOnly, "events")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.close()
-	readers := journal.open(file, 1, true)
+	readers := appendOnly.open(file, 1, true)
 	defer readers.Close()
 	rows, err := readers.QueryContext(t.Context(), "SELECT name FROM sqlite_schema LIMIT 1")
 	if err != nil || !rows.Next() {
@@ -34,7 +34,7 @@ func TestBlockedCheckpointIsNotDone(t *testing.T) {
 }
 
 func TestGeneralErrorIsNoDamage(t *testing.T) {
-	s, err := openSession(t.Context(), filepath.Join(t.TempDir(), "a.db"), journal, "events")
+	s, err := openSession(t.Context(), filepath.Join(t.TempDir(), "a.db"), appendOnly, "events")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,8 @@ type Config struct {
 	// 16 MiB. At four times that, the writer waits for readers. A smaller value rewrites pages more
 	// often; a larger one slows recovery after a crash.
 	LongLog int64
-	// ReaderConnections is how many readers may read at once, default 4; each takes about 1 MiB when busy.
+	// ReaderConnections is how many readers may read at once, default 4. Each takes about 1 MiB when
+	// busy.
 	ReaderConnections int
 	// Replica opens the files of a cluster member: no epoch begins and no cache is opened before Lead.
 	Replica bool
@@ -84,7 +85,7 @@ func (c *Config) validate() error {
 // counters holds the highest numbers assigned.
 type counters struct {
 	revision, change, context, horizon uint64
-	audit, audited                     AuditHead // the last row of the audit log, and the last one trimmed
+	audit, auditTrimmed                AuditHead // the last row of the audit log, and the last one trimmed
 }
 
 // Store is one node's files, opened by this process. It is safe for concurrent use. There is one
@@ -102,8 +103,8 @@ type Store struct {
 		counters
 		chains chains
 	}
-	writing sync.Mutex // held by the single open Transaction
-	noRoom  time.Time  // when a checkpoint last found the disk full; guarded by writing
+	writing    sync.Mutex // held by the single open Transaction
+	diskFullAt time.Time  // when a checkpoint last found the disk full; guarded by writing
 
 	firstChange uint64
 	nextContext atomic.Uint64
@@ -170,10 +171,10 @@ func (s *Store) open(ctx context.Context) error {
 		return fmt.Errorf("rewriting the write-ahead log: %w", err)
 	}
 	file := s.nodeFile()
-	if s.writer, err = openSession(ctx, file, truth, "node"); err != nil {
+	if s.writer, err = openSession(ctx, file, authoritative, "node"); err != nil {
 		return err
 	}
-	s.reader = truth.open(file, s.cfg.ReaderConnections, true)
+	s.reader = authoritative.open(file, s.cfg.ReaderConnections, true)
 	if err := durable.SyncDir(s.cfg.Dir); err != nil {
 		return err
 	}
@@ -229,7 +230,7 @@ func (s *Store) Close() error {
 		problems = append(problems, s.reader.Close())
 	}
 	if s.writer != nil {
-		problems = append(problems, unlessFull(s.writer.shorten(true)), s.writer.close())
+		problems = append(problems, unlessFull(s.writer.checkpointWAL(true)), s.writer.close())
 	}
 	if s.lock != nil {
 		problems = append(problems, s.lock.Close())

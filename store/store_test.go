@@ -262,7 +262,7 @@ func TestOpenChecksDurability(t *testing.T) {
 	if err := cache.check(t.Context(), conn); err != nil {
 		t.Error(err)
 	}
-	if err := truth.check(t.Context(), conn); err == nil || !strings.Contains(err.Error(), "synchronous=NORMAL") {
+	if err := authoritative.check(t.Context(), conn); err == nil || !strings.Contains(err.Error(), "synchronous=NORMAL") {
 		t.Errorf("a database with synchronous=NORMAL was taken for durable: %v", err)
 	}
 }

@@ -47,18 +47,19 @@ type Transaction struct {
 	store *Store
 	ended bool
 	counters
-	chains chains
-	now    model.Revision // revision of the commit being applied
-	time   model.Time     // that commit's time
-	ops    []op
-	given  []*Result // one result per commit; Commit fills in their Change
+	chains  chains
+	now     model.Revision // revision of the commit being applied
+	time    model.Time     // that commit's time
+	ops     []op
+	results []*Result // one result per commit; Commit fills in their Change
 
 	// revised holds the revisions that ops give to rows, by key. Commit writes them together with
 	// the change numbers.
 	revised map[int64]model.Revision
 	// schemas are those that this transaction has found in the file.
 	schemas map[model.SchemaHash]*model.Schema
-	// auditRows are inserted together, by Commit or before a trim. The first auditWritten are in the file.
+	// auditRows are inserted together, by Commit or before a trim. The first auditWritten of them are
+	// in the file already.
 	auditRows    []AuditRow
 	auditWritten int
 }
@@ -68,9 +69,9 @@ func (s *Store) Begin() (*Transaction, error) {
 	s.writing.Lock()
 	t := &Transaction{store: s, counters: s.state.counters, chains: s.state.chains}
 	t.revised, t.schemas = map[int64]model.Revision{}, map[model.SchemaHash]*model.Schema{}
-	err := s.logFits()
+	err := s.retryCheckpoint()
 	if err == nil {
-		s.writer.shedPages()
+		s.writer.releasePageCache()
 		err = failure("beginning a transaction", t.step("begin", "BEGIN IMMEDIATE"))
 	}
 	if err != nil {
@@ -112,9 +113,9 @@ func (t *Transaction) Apply(c *Commit) (*Result, error) {
 		return nil, cmp.Or(t.undo(&before), err)
 	}
 
-	t.given = append(t.given, result)
+	t.results = append(t.results, result)
 	for i := before.ops; i < len(t.ops); i++ {
-		t.ops[i].of = result
+		t.ops[i].result = result
 	}
 	return result, t.release(&before)
 }
@@ -127,7 +128,7 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 		}
 	}
 	for i := range c.Conditions {
-		if err := t.holds(&c.Conditions[i]); err != nil {
+		if err := t.checkCondition(&c.Conditions[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -143,7 +144,7 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 	t.now = model.Revision{Epoch: t.chains.revision.Last().Epoch, Number: t.revision}
 	t.time = c.Time
 	for _, change := range c.Changes {
-		if err := t.do(change); err != nil {
+		if err := t.applyChange(change); err != nil {
 			return nil, err
 		}
 	}
@@ -154,20 +155,20 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 	return result, t.recordRequest(c)
 }
 
-func (t *Transaction) do(change Change) error {
+func (t *Transaction) applyChange(change Change) error {
 	switch c := change.(type) {
 	case PutSchema:
 		return t.putSchema(c.Schema)
 	case Create:
-		return at(t.create(&c), "create", c.Path)
+		return withOperation(t.create(&c), "create", c.Path)
 	case Set:
-		return at(t.set(&c), "set", c.Target.Path)
+		return withOperation(t.set(&c), "set", c.Target.Path)
 	case Move:
-		return at(t.move(&c), "move", c.Target.Path)
+		return withOperation(t.move(&c), "move", c.Target.Path)
 	case Rebind:
-		return at(t.rebind(&c), "rebind", c.Target.Path)
+		return withOperation(t.rebind(&c), "rebind", c.Target.Path)
 	case Remove:
-		return at(t.remove(&c), "remove", c.Target.Path)
+		return withOperation(t.remove(&c), "remove", c.Target.Path)
 	case Trim:
 		return t.trim(&c)
 	case Audit:
@@ -189,8 +190,8 @@ func (t *Transaction) do(change Change) error {
 	return model.Errorf(model.KindInvalid, "a commit cannot do %T", change)
 }
 
-// holds checks a condition.
-func (t *Transaction) holds(c *Condition) error {
+// checkCondition checks a condition.
+func (t *Transaction) checkCondition(c *Condition) error {
 	row, err := t.find(c.Target)
 	switch {
 	case model.KindOf(err) == model.KindNotFound && c.Absent:
@@ -244,20 +245,20 @@ func (t *Transaction) commit(first uint64, show bool) (shown Shown, err error) {
 	if len(t.ops) > 0 && first <= t.change {
 		return Shown{}, model.Errorf(model.KindInternal, "change number %d was given before: the greatest is %d", first, t.change)
 	}
-	if err := t.number(first); err != nil {
+	if err := t.assignNumbers(first); err != nil {
 		return Shown{}, err
 	}
 	if err := t.writeAudit(); err != nil {
 		return Shown{}, err
 	}
 	if show {
-		if shown, err = t.shown(); err != nil {
+		if shown, err = t.treeEffect(); err != nil {
 			return Shown{}, err
 		}
 	}
 
 	err = t.exec(`UPDATE counters SET revision = ?1, change = ?2, context = ?3, horizon = ?4, audit = ?5, audit_hash = ?6, audit_trimmed = ?7,
-		audit_trimmed_hash = ?8 WHERE key = 1`, t.revision, t.change, t.context, t.horizon, t.audit.Seq, t.audit.Hash[:], t.audited.Seq, t.audited.Hash[:])
+		audit_trimmed_hash = ?8 WHERE key = 1`, t.revision, t.change, t.context, t.horizon, t.audit.Seq, t.audit.Hash[:], t.auditTrimmed.Seq, t.auditTrimmed.Hash[:])
 	if err != nil {
 		return Shown{}, err
 	}
@@ -278,7 +279,7 @@ func (t *Transaction) failedCommit(err error) error {
 		return failure("committing", err)
 	}
 	_ = t.store.writer.exec("ROLLBACK") // fails harmlessly if SQLite has already rolled back
-	if problem := t.store.writer.void(); problem != nil {
+	if problem := t.store.writer.eraseFailedCommit(); problem != nil {
 		return &Failure{Doing: "committing", Err: errors.Join(err, problem)} // a restart may or may not find the transaction
 	}
 	return failure("committing", err)
@@ -286,7 +287,7 @@ func (t *Transaction) failedCommit(err error) error {
 
 // publish makes the epoch, the chains and the ends of the audit log visible to readers.
 func (s *Store) publish() {
-	s.auditHead.Store(&auditEnds{s.state.audit, s.state.audited})
+	s.auditHead.Store(&auditEnds{s.state.audit, s.state.auditTrimmed})
 	s.newest.Store(&model.Revision{Epoch: s.state.chains.revision.Last().Epoch, Number: s.state.revision})
 	last := s.state.chains.context.Last()
 	if now := s.epoch.Load(); now != nil && *now == last.Epoch {

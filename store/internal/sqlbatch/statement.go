@@ -150,9 +150,9 @@ func (s *Statement) Start(parameters ...int64) error {
 	return nil
 }
 
-// Fetch appends the next rows of a query: at most so many, and none once the list has the given
-// size in bytes. It reports whether more may follow; if not, only Start or Close may come next.
-// Rows that precede an error are appended too.
+// Fetch appends the next rows of a query: at most the given number, and none once the list has the
+// given size in bytes. It reports whether more may follow; if not, only Start or Close may come
+// next. Rows that precede an error are appended too.
 func (s *Statement) Fetch(v *Values, rows, size int) (more bool, err error) {
 	columns := int(C.sqlite3_column_count(s.handle))
 	v.cells = slices.Grow(v.cells, rows*columns)

@@ -71,7 +71,7 @@ func TestMemoryOfALongLifeIsBounded(t *testing.T) {
 		}
 		size += info.Size()
 	}
-	most := int64(truth.cachePages+4<<10) << 10
+	most := int64(authoritative.cachePages+4<<10) << 10
 	took := Taken() - before
 	t.Logf("%d KiB of a file of %d KiB", took>>10, size>>10)
 	if size < 3*most/2 || took > most {
@@ -85,7 +85,7 @@ func TestMemoryOfAQuietLifeStays(t *testing.T) {
 		n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()
 		for range 20 {
 			n.submit(auditRows()...)
-			time.Sleep(pagesKept / 2)
+			time.Sleep(pageCacheLifetime / 2)
 		}
 		if took := Taken() - before; took > 2<<20 {
 			t.Errorf("%d KiB are held", took>>10)

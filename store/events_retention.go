@@ -51,7 +51,7 @@ func (l *EventLog) Tend(ctx context.Context, now model.Time, keep Retention) err
 		return nil
 	}
 	segment, log := l.limits(keep)
-	full := l.noticeMissing(ctx)
+	full := l.checkFiles(ctx)
 	if full == nil {
 		full = l.rotate(ctx, segment, log)
 	}
@@ -71,13 +71,13 @@ func (l *EventLog) Tend(ctx context.Context, now model.Time, keep Retention) err
 // rotate checkpoints the active segment, and starts the next one if it is full.
 func (l *EventLog) rotate(ctx context.Context, segment, log int64) error {
 	w := l.active
-	if err := l.shorten(w, log); err != nil {
+	if err := l.checkpointIfLong(w, log); err != nil {
 		return eventFailure("checkpointing the write-ahead log", err)
 	}
 	events := w.now.counts.Sum() - w.begin.counts.Sum()
 	full := w.grown(log) >= segment || len(w.ids) >= maxWords || events >= maxSegmentEvents
 	if w.now.key > w.begin.key && full {
-		return eventFailure("starting a segment", l.next(ctx))
+		return eventFailure("starting a segment", l.startSegment(ctx))
 	}
 	return nil
 }
@@ -85,11 +85,11 @@ func (l *EventLog) rotate(ctx context.Context, segment, log int64) error {
 // grown returns the bytes added since the segment started, allowing for a WAL of size log.
 func (w *segmentWriter) grown(log int64) int64 {
 	// An external reader can keep the WAL from shrinking.
-	return sizeOf(w.file) - w.begun + max(sizeOf(w.file+"-wal")-log, 0)
+	return sizeOf(w.file) - w.initialSize + max(sizeOf(w.file+"-wal")-log, 0)
 }
 
-// shorten checkpoints the active segment if its WAL has reached the given size.
-func (l *EventLog) shorten(w *segmentWriter, long int64) error {
+// checkpointIfLong checkpoints the active segment if its WAL has reached the given size.
+func (l *EventLog) checkpointIfLong(w *segmentWriter, long int64) error {
 	if sizeOf(w.file+"-wal") < long {
 		return nil
 	}
@@ -100,11 +100,11 @@ func (l *EventLog) shorten(w *segmentWriter, long int64) error {
 	if err := l.cfg.Fault("events checkpoint"); err != nil {
 		return err
 	}
-	return w.session.shorten(false)
+	return w.session.checkpointWAL(false)
 }
 
-// next starts the next segment, even if ctx ends meanwhile. The caller holds writing.
-func (l *EventLog) next(ctx context.Context) error {
+// startSegment starts the next segment, even if ctx ends meanwhile. The caller holds writing.
+func (l *EventLog) startSegment(ctx context.Context) error {
 	old := l.active
 	if err := old.putSums(); err != nil {
 		return err
@@ -151,15 +151,15 @@ func (l *EventLog) seal(ctx context.Context, old *segmentWriter) (sealed bool, e
 	if err := l.cfg.Fault("events seal"); err != nil {
 		return false, err
 	}
-	if moved, err := old.session.settle(); err != nil || !moved {
+	if moved, err := old.session.tryCheckpoint(); err != nil || !moved {
 		return false, err
 	}
 	err = errors.Join(old.db.Close(), old.session.close())
 	old.session = nil
 	old.db = openCopy(old.file)
-	old.length.settle(old.file)
+	old.length.freeze(old.file)
 	old.words = nil // reloaded on demand
-	old.runs.ended()
+	old.runs.seal()
 	old.sealed.Store(true)
 	return true, errors.Join(err, old.db.PingContext(context.WithoutCancel(ctx)))
 }
@@ -211,7 +211,7 @@ func (l *EventLog) drop(oldest *segment) error {
 		if err := l.noteDropped(w, oldest); err != nil {
 			return err
 		}
-		if err := w.keepCounted(oldest.ordinal); err != nil {
+		if err := w.carryOverCounts(oldest.ordinal); err != nil {
 			return err
 		}
 		return w.putKept(w.applied, &after)

@@ -19,5 +19,5 @@ import "C"
 // takes milliseconds, and may block allocations meanwhile.
 func GiveBack() { C.giveBack() }
 
-// Taken returns SQLite's memory use in bytes, mostly the page caches of open files.
+// Taken returns SQLite's memory usage in bytes, mostly the page caches of open files.
 func Taken() int64 { return int64(C.sqlite3_memory_used()) }
