@@ -15,7 +15,7 @@ func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
 	secured := tls.Server(raw, g.network.tlsConfig())
 	var q request
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
-	err := errors.Join(raw.SetDeadline(time.Now().Add(connectWithin)), receiveAtMost(secured, maxRequestBytes, &q))
+	err := errors.Join(raw.SetDeadline(time.Now().Add(connectTimeout)), receiveAtMost(secured, maxRequestBytes, &q))
 	stop()
 	if err != nil {
 		_ = raw.Close()
@@ -23,7 +23,7 @@ func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
 	}
 	state := secured.ConnectionState()
 	conn := g.network.track(secured, keyOf(&state))
-	kept := false
+	handedOff := false
 	switch roster := g.Roster(); {
 	case q.Kind == kindJoin:
 		err = g.serveJoin(ctx, conn, &q)
@@ -31,18 +31,19 @@ func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
 		err = send(conn, &reply{Stranger: roster.Index})
 	default:
 		doorstep.ConnOf(raw).LetIn()
-		kept, err = g.dispatch(ctx, conn, &q)
+		handedOff, err = g.dispatch(ctx, conn, &q)
 	}
 	if err != nil && ctx.Err() == nil {
 		g.log.Debug("a member's connection ended", "kind", q.Kind, "from", raw.RemoteAddr(), "error", err)
 	}
-	if !kept {
+	if !handedOff {
 		_ = conn.Close()
 	}
 }
 
-// dispatch serves a member's request, and reports whether the connection was handed on.
-func (g *Group) dispatch(ctx context.Context, conn *memberConn, q *request) (kept bool, err error) {
+// dispatch serves a member's request, and reports whether the connection was passed to another
+// goroutine, which then closes it.
+func (g *Group) dispatch(ctx context.Context, conn *memberConn, q *request) (handedOff bool, err error) {
 	switch q.Kind {
 	case kindSnapshot:
 		return false, g.serveSnapshot(ctx, conn, q.Index)

@@ -8,7 +8,7 @@ import (
 	"banyan/tree"
 )
 
-// Committer makes commits durable, and visible in the live tree. Its methods may be called by several goroutines.
+// Committer makes commits durable, and visible in the live tree. It is safe for concurrent use.
 type Committer interface {
 	// Submit returns when the commit is confirmed or refused. A refusal is a model error of a
 	// specific kind. When ctx ends, a commit that is still queued is withdrawn. One that is being

@@ -10,8 +10,8 @@ import (
 	"banyan/store"
 )
 
-// Companion is work that all members do with each other beside the log, whether they lead or not.
-// It has connections of its own, so it cannot delay Raft's messages.
+// Companion is a service that runs on every member, leader or not, and exchanges data outside the
+// Raft log. It has connections of its own, so it cannot delay Raft's messages.
 type Companion interface {
 	// Run returns when ctx ends, which is after the last leadership.
 	Run(ctx context.Context, peers Peers)
@@ -19,7 +19,7 @@ type Companion interface {
 	Serve(ctx context.Context, conn net.Conn) error
 }
 
-// Peers is what a Companion may use of its member.
+// Peers gives a Companion access to its member and to the others.
 type Peers interface {
 	// Others returns the other members.
 	Others() []Member
@@ -33,12 +33,12 @@ type peers struct{ group *Group }
 
 var _ Peers = peers{}
 
-// Others is as in Peers.
+// Others implements Peers.
 func (p peers) Others() []Member {
 	return slices.DeleteFunc(slices.Clone(p.group.Roster().Members), func(m Member) bool { return m.Key == p.group.member.Key })
 }
 
-// Dial is as in Peers.
+// Dial implements Peers.
 func (p peers) Dial(ctx context.Context, to *Member) (net.Conn, error) {
 	conn, _, err := p.group.network.call(ctx, to, &request{Kind: kindCompanion})
 	if err != nil {
@@ -47,7 +47,7 @@ func (p peers) Dial(ctx context.Context, to *Member) (net.Conn, error) {
 	return conn, nil
 }
 
-// Store is as in Peers.
+// Store implements Peers.
 func (p peers) Store() *store.Store { return p.group.store }
 
 func (g *Group) runCompanion(ctx context.Context) {

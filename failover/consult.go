@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Consult passes a question to GroupConfig.Consulted of another member, and returns its answer. It
-// waits until ctx ends. A member that is too old refuses as unsupported.
+// Consult sends a request to GroupConfig.Consulted of another member, and returns its answer. It
+// waits until ctx ends. A member whose version is too old refuses the request as unsupported.
 func (t *Term) Consult(ctx context.Context, member string, question []byte) ([]byte, error) {
 	to, err := t.group.Roster().named(member)
 	if err != nil {
@@ -32,7 +32,7 @@ func (g *Group) serveConsult(ctx context.Context, conn net.Conn) error {
 	if g.cfg.Consulted == nil {
 		return refuse(conn, errTooOld)
 	}
-	if err := errors.Join(conn.SetDeadline(time.Now().Add(connectWithin)), send(conn, &reply{})); err != nil {
+	if err := errors.Join(conn.SetDeadline(time.Now().Add(connectTimeout)), send(conn, &reply{})); err != nil {
 		return err
 	}
 	question, err := readFrame(conn, maxFrameBytes)
@@ -44,5 +44,5 @@ func (g *Group) serveConsult(ctx context.Context, conn net.Conn) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(conn.SetDeadline(time.Now().Add(connectWithin)), writeFrame(conn, answer))
+	return errors.Join(conn.SetDeadline(time.Now().Add(connectTimeout)), writeFrame(conn, answer))
 }

@@ -16,34 +16,37 @@ import (
 	"banyan/store"
 )
 
-// Mirrors, last values and GroupConfig.Copied are not confirmed to anybody, so they bypass the log:
-// each follower copies the files that changed, whole, in the background.
+// Mirrors, last values and GroupConfig.Copied need no durability guarantee, so they bypass the log.
+// Each follower copies the changed files from the leader in full, in the background.
 
 const (
 	copyEvery = 500 * time.Millisecond
-	// After a round of copying, a follower rests copyRest times as long, up to longestRest.
-	copyRest    = 10
-	longestRest = time.Minute
+	// After a round of copying, a follower pauses copyPauseFactor times as long as the round took, up
+	// to maxCopyPause.
+	copyPauseFactor = 10
+	maxCopyPause    = time.Minute
 )
 
-// copier is what a follower remembers between rounds.
+// copier is a follower's state between rounds of copying.
 type copier struct {
 	*Group
 	term   uint64
 	caches map[string]uint64 // fileHeader.Writes of the copies made in that term
 }
 
+// copyFiles keeps a follower's copies of the leader's files up to date until ctx ends.
 func (g *Group) copyFiles(ctx context.Context) {
 	c, failing := copier{Group: g}, false
-	for rest := time.Duration(0); backoff.Sleep(ctx, max(copyEvery, min(rest, longestRest))); {
+	for pause := time.Duration(0); backoff.Sleep(ctx, max(copyEvery, min(pause, maxCopyPause))); {
+		pause = 0
 		leader := g.leader()
-		if rest = 0; leader == nil || leader.Key == g.self.public() || g.diverged.Load() != nil {
+		if leader == nil || leader.Key == g.self.public() || g.diverged.Load() != nil {
 			continue
 		}
 		began := time.Now()
 		err := c.round(ctx, leader)
 		if err == nil {
-			rest, failing = copyRest*time.Since(began), false
+			pause, failing = copyPauseFactor*time.Since(began), false
 		} else if store.IsFull(err) && !failing {
 			g.log.Warn("the leader's mirrors cannot be copied", "error", err)
 			failing = true
@@ -53,6 +56,7 @@ func (g *Group) copyFiles(ctx context.Context) {
 	}
 }
 
+// round fetches the leader's files that have changed, and deletes those that it no longer has.
 func (c *copier) round(ctx context.Context, leader *Member) error {
 	ctx, cancel := c.whileLeader(ctx, leader)
 	defer cancel()
@@ -68,7 +72,8 @@ func (c *copier) round(ctx context.Context, leader *Member) error {
 	var wanted []string
 	names := map[string]bool{}
 	for _, f := range listed.Files {
-		if names[f.Name] = true; !c.has(&f) {
+		names[f.Name] = true
+		if !c.has(&f) {
 			wanted = append(wanted, f.Name)
 		}
 	}
@@ -91,6 +96,7 @@ func (c *copier) round(ctx context.Context, leader *Member) error {
 	return err
 }
 
+// has reports whether the local copy of a file is current.
 func (c *copier) has(f *fileHeader) bool {
 	if f.Writes != 0 {
 		return c.caches[f.Name] == f.Writes
@@ -140,7 +146,7 @@ func (c *copier) removeOthers(names map[string]bool) error {
 	return err
 }
 
-// plainFiles lists the files of GroupConfig.Copied, and of further names.
+// plainFiles lists the files of GroupConfig.Copied, and those of the additional names.
 func (g *Group) plainFiles(more ...string) (files []fileHeader, err error) {
 	for _, name := range slices.Concat(g.cfg.Copied, more) {
 		found, err := listFiles(g.dir, name)
@@ -156,7 +162,7 @@ func (g *Group) plainFiles(more ...string) (files []fileHeader, err error) {
 func (g *Group) serveCopies(conn net.Conn) error {
 	t := g.term.Load()
 	caches, open := g.store.Caches()
-	if t == nil || !open || !t.open() {
+	if t == nil || !open || !t.isServing() {
 		return refuse(conn, errNoLeader)
 	}
 	files, err := g.plainFiles()

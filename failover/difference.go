@@ -18,7 +18,7 @@ const MaxDifferences = 1000
 
 const itemsInBatch = 1000
 
-// Difference is something that a member has and the leader has not, or the other way round.
+// Difference is something that a member has and the leader lacks, or the other way round.
 type Difference struct {
 	Kind string // events, audit, context, setting or record
 	Name string
@@ -26,24 +26,25 @@ type Difference struct {
 	Member, Leader string
 }
 
-// differences collects them in the order of their kinds, with what only the member has first,
-// since a rebuild discards that.
+// differences is a bounded list of differences, sorted by kind. Those that only the member has come
+// first, since a rebuild discards them.
 type differences struct {
 	listed []Difference
 	total  int
 }
 
-func (d *differences) add(one Difference) {
+func (d *differences) add(difference Difference) {
 	d.total++
-	if d.listed = append(d.listed, one); len(d.listed) >= 4*MaxDifferences {
+	if d.listed = append(d.listed, difference); len(d.listed) >= 4*MaxDifferences {
 		d.trim()
 	}
 }
 
+// trim sorts the list and cuts it down to MaxDifferences.
 func (d *differences) trim() {
-	rank := func(one *Difference) int {
-		rank := slices.Index([]string{"events", "audit", "context", "setting", "record"}, one.Kind)
-		if one.Member == "" {
+	rank := func(difference *Difference) int {
+		rank := slices.Index([]string{"events", "audit", "context", "setting", "record"}, difference.Kind)
+		if difference.Member == "" {
 			rank += 10
 		}
 		return rank
@@ -77,7 +78,7 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 	}
 	conn, answer, err := g.network.call(ctx, m, &request{Kind: kindItems})
 	if err != nil {
-		return nil, 0, unanswered(m, err)
+		return nil, 0, memberError(m, err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -85,21 +86,21 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 		return nil, 0, errBadMessage
 	}
 	var found differences
-	for of := range model.Logs {
-		if p := &answer.Progress[of]; g.shared(int(of), p) < p.Number {
-			found.add(Difference{Kind: "events", Name: logFolder(of), Member: fmt.Sprintf("numbers %d to %d", g.shared(int(of), p)+1, p.Number)})
+	for kind := range model.Logs {
+		if p := &answer.Progress[kind]; g.shared(int(kind), p) < p.Number {
+			found.add(Difference{Kind: "events", Name: logFolder(kind), Member: fmt.Sprintf("numbers %d to %d", g.shared(int(kind), p)+1, p.Number)})
 		}
 	}
 	r, err := g.reporters.ask(ctx, g.network, m)
 	if err != nil {
-		return nil, 0, unanswered(m, err)
+		return nil, 0, memberError(m, err)
 	}
 	found.lostEvents(r.Events, g.report().Events)
 	if err := send(conn, g.shared(fileNode, &answer.Progress[fileNode])); err != nil {
-		return nil, 0, unanswered(m, err)
+		return nil, 0, memberError(m, err)
 	}
 	if err := found.compare(conn, own); err != nil {
-		return nil, 0, unanswered(m, err)
+		return nil, 0, memberError(m, err)
 	}
 	found.trim()
 	return found.listed, found.total, nil
@@ -108,21 +109,22 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 // lostEvents adds the events that one side has in files which the other has lost.
 func (d *differences) lostEvents(member, leader []store.Holding) {
 	describe := func(key model.EventKey) string { return fmt.Sprintf("files with events up to %s", key.Time()) }
-	for of := range min(len(member), len(leader)) {
-		if key := member[of].Supplies(&leader[of]); key > 0 {
-			d.add(Difference{Kind: "events", Name: logFolder(model.Log(of)), Member: describe(key)})
+	for kind := range min(len(member), len(leader)) {
+		if key := member[kind].Supplies(&leader[kind]); key > 0 {
+			d.add(Difference{Kind: "events", Name: logFolder(model.Log(kind)), Member: describe(key)})
 		}
-		if key := leader[of].Supplies(&member[of]); key > 0 {
-			d.add(Difference{Kind: "events", Name: logFolder(model.Log(of)), Leader: describe(key)})
+		if key := leader[kind].Supplies(&member[kind]); key > 0 {
+			d.add(Difference{Kind: "events", Name: logFolder(model.Log(kind)), Leader: describe(key)})
 		}
 	}
 }
 
-// compare receives a member's items, and uses up the leader's.
+// compare receives a member's items and compares them with the leader's in own, deleting those that
+// it has seen.
 func (d *differences) compare(conn net.Conn, own map[[2]string]store.Item) error {
 	for more := true; more; {
 		var batch []store.Item
-		if err := errors.Join(conn.SetDeadline(time.Now().Add(pieceWithin)), receive(conn, &batch)); err != nil {
+		if err := errors.Join(conn.SetDeadline(time.Now().Add(chunkTimeout)), receive(conn, &batch)); err != nil {
 			return err
 		}
 		for _, item := range batch {
@@ -162,7 +164,7 @@ func (g *Group) serveItems(ctx context.Context, conn net.Conn) error {
 		}
 		var batch []store.Item
 		flush := func() error {
-			err := errors.Join(conn.SetDeadline(time.Now().Add(pieceWithin)), send(conn, batch))
+			err := errors.Join(conn.SetDeadline(time.Now().Add(chunkTimeout)), send(conn, batch))
 			batch = batch[:0]
 			return err
 		}

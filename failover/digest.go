@@ -14,11 +14,11 @@ import (
 	"banyan/store"
 )
 
-// The leader asks for a digest by committing an empty group of commits, which older versions apply
-// as the nothing that it is. Each member then checksums its database as of that entry, in the
-// background. Digests are compared only at the same entry, so a slow member never seems to differ.
+// The leader asks for a digest by committing an empty group of commits, which older versions treat
+// as a no-op. Each member then checksums its database as of that entry, in the background. Digests
+// are compared only at the same entry, so a slow member never seems to differ.
 
-// digest is a member's content as of one entry.
+// digest holds the checksums of a member's content as of one entry.
 type digest struct {
 	Index uint64            `json:"index"`
 	Sums  map[string]uint64 `json:"sums,omitempty"` // by kind of row; nil until they are computed
@@ -48,12 +48,12 @@ func (r *replica) startDigest(index uint64) {
 	d.stop()
 	d.last.Store(nil)
 	events := map[string]uint64{}
-	for of := range model.Logs {
-		p := r.progress[of].Load()
+	for kind := range model.Logs {
+		p := r.progress[kind].Load()
 		if p.Index > index {
 			return // the file was copied from the leader at a later entry
 		}
-		events[of.String()] = p.Number ^ p.Random
+		events[kind.String()] = p.Number ^ p.Random
 	}
 	snapshot, err := r.store.Snapshot()
 	if err != nil {
@@ -84,14 +84,15 @@ func (r *replica) failIfCorrupt(err error) {
 	}
 }
 
-// digestRest is the shortest time between two digests. It also keeps the first one out of a failover.
-const digestRest = 5 * time.Second
+// minDigestInterval is the shortest time between two digests. It also delays a new leader's first
+// digest until the failover is over.
+const minDigestInterval = 5 * time.Second
 
 // requestDigests asks for a digest at intervals, and soon after a member has started.
 func (t *Term) requestDigests(ctx context.Context) {
 	g := t.group
-	rest := backoff.Policy{First: min(digestRest, g.cfg.DigestEvery), Max: g.cfg.DigestEvery}
-	for asked, inARow := time.Now(), 0; rest.Wait(ctx, inARow+1); {
+	pause := backoff.Policy{First: min(minDigestInterval, g.cfg.DigestEvery), Max: g.cfg.DigestEvery}
+	for asked, inARow := time.Now(), 0; pause.Wait(ctx, inARow+1); {
 		members := g.Roster().Members
 		started := slices.ContainsFunc(members, func(m Member) bool {
 			r := g.lastReport(&m)
@@ -153,8 +154,9 @@ func isDisputed(r *report, reports []*report, votes func(int) bool) bool {
 	}) && !hasMajorityDigest(r, reports, votes)
 }
 
-// judgeDigest stops this member, even the leader, if a majority of the voters agrees on other content.
-func (g *Group) judgeDigest(members []Member, reports []*report) {
+// checkDigest marks this member as diverged, even if it is the leader, when a majority of the voters
+// agrees on other content.
+func (g *Group) checkDigest(members []Member, reports []*report) {
 	own, servers := g.report(), g.servers()
 	for _, other := range reports {
 		differing, _ := compareDigests(&own, other)

@@ -11,25 +11,25 @@ import (
 
 const (
 	probeFile = "disk.probe" // in the node's directory
-	// probeRest is the shortest time between two test writes.
-	probeRest = 2 * time.Second
-	// SlowDisk is the duration of a test write from which on a disk counts as slow.
+	// minProbeInterval is the shortest time between two test writes.
+	minProbeInterval = 2 * time.Second
+	// SlowDisk is the duration of a test write at which a disk counts as slow.
 	SlowDisk = time.Second
 	// writeGrace is how long a real write may take before it counts as waiting for the disk. It may
 	// also be computing, or waiting for a reader.
 	writeGrace = 2 * time.Minute
 
-	// How long a write may take before the disk counts as hung. A single node has no successor to
-	// call on, and often has a slower disk.
+	// How long a write may take before the disk counts as hung. A single node has no other member to
+	// fail over to, and often has a slower disk.
 	memberHungAfter = 5 * time.Second
 	soloHungAfter   = 10 * time.Second
 )
 
-// diskWatch measures whether a disk answers, by overwriting and syncing one byte. That needs next to
-// no CPU and no lock, so a busy node is not taken for one whose disk hangs. It writes only when it
-// is asked or when a real write is slow, which spares the flash memory of an idle node.
+// diskWatch measures disk latency by overwriting and syncing one byte. That needs almost no CPU and
+// no lock, so a busy node is not mistaken for one whose disk hangs. It probes only on request or
+// when a real write is slow, which spares the flash memory of an idle node.
 //
-// No method but close waits for the disk. write and close do nothing on a nil diskWatch.
+// Only close waits for the disk. write and close do nothing on a nil diskWatch.
 type diskWatch struct {
 	file  string
 	fault func(step string) error // as in store.Config; may be nil
@@ -38,11 +38,11 @@ type diskWatch struct {
 
 	mu      sync.Mutex // guards the rest
 	closed  bool
-	began   time.Time     // of the running probe; zero if there is none
-	ended   time.Time     // of the last probe
-	took    time.Duration // the last probe
-	slowEnd time.Time     // of the last slow probe
-	writes  map[*time.Timer]time.Time
+	began   time.Time                 // start of the running probe; zero if there is none
+	ended   time.Time                 // end of the last probe
+	took    time.Duration             // duration of the last probe
+	slowEnd time.Time                 // end of the last slow probe
+	writes  map[*time.Timer]time.Time // start of each real write in progress
 }
 
 func newDiskWatch(dir string, fault func(string) error) *diskWatch {
@@ -73,7 +73,7 @@ func (w *diskWatch) delay() (waiting, took time.Duration) {
 	defer w.mu.Unlock()
 	if !w.began.IsZero() {
 		waiting = time.Since(w.began)
-	} else if !w.closed && time.Since(w.ended) >= probeRest {
+	} else if !w.closed && time.Since(w.ended) >= minProbeInterval {
 		w.began = time.Now()
 		w.probes.Go(w.probe)
 	}

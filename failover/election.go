@@ -10,7 +10,7 @@ import (
 )
 
 // watchLeader starts an election as soon as the leader has been silent for the timeout. By itself,
-// the library looks at random intervals and takes up to three times as long. Members take turns, an
+// the Raft library checks at random intervals and takes up to three times as long. Members start an
 // eighth of the timeout apart, so that they do not split the vote.
 func (g *Group) watchLeader(ctx context.Context) {
 	timeout := g.Roster().Timeout
@@ -21,11 +21,11 @@ func (g *Group) watchLeader(ctx context.Context) {
 			continue
 		}
 		silent := min(time.Since(g.raft.LastContact()), g.transport.sinceHeartbeat())
-		if left := timeout + time.Duration(g.turn(leader))*timeout/8 - silent; left > 0 {
+		if left := timeout + time.Duration(g.electionOrder(leader))*timeout/8 - silent; left > 0 {
 			wait = left
 			continue
 		}
-		// The library looks at once when its timeout is shortened.
+		// The library checks at once when its timeout is shortened.
 		for _, d := range []time.Duration{timeout + 1, timeout} {
 			if err := g.reload(func(c *raft.ReloadableConfig) { c.HeartbeatTimeout, c.ElectionTimeout = d, d }); err != nil {
 				g.log.Warn("the election was not started early", "error", err)
@@ -34,14 +34,14 @@ func (g *Group) watchLeader(ctx context.Context) {
 	}
 }
 
-// turn is the number of followers that are older than this one.
-func (g *Group) turn(leader *Member) (turn int) {
+// electionOrder returns the number of followers, standbys excepted, that joined before this one.
+func (g *Group) electionOrder(leader *Member) (order int) {
 	for _, m := range g.Roster().Members {
 		if m.Number < g.member.Number && m.Number != leader.Number && !m.Standby {
-			turn++
+			order++
 		}
 	}
-	return turn
+	return order
 }
 
 // reload changes the library's options while it runs.

@@ -21,13 +21,13 @@ const (
 // entry is a command of the replicated log.
 type entry struct {
 	kind entryKind
-	// term is the one in which the proposer became leader. An entry that was appended in another
-	// term was decided on outdated state, and every member skips it.
+	// term is the Raft term in which the proposer became leader. An entry that was appended in another
+	// term is based on outdated state, and every member skips it.
 	term uint64
 
-	firstChange uint64 // of commits
+	firstChange uint64 // for entryCommits: the first change number that they may use
 
-	log       model.Log // of events
+	log       model.Log // this and the next two fields are for entryEvents
 	epoch     model.Epoch
 	retention store.Retention
 

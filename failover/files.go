@@ -14,7 +14,7 @@ import (
 	"banyan/internal/diskspace"
 )
 
-// fileHeader precedes the bytes of a file. One without a name ends a series.
+// fileHeader precedes the bytes of a file. A header without a name ends a series of files.
 type fileHeader struct {
 	Name string    `json:"name,omitempty"` // relative to the node's directory
 	Size int64     `json:"size,omitempty"`
@@ -24,10 +24,10 @@ type fileHeader struct {
 }
 
 const (
-	filePiece   = 1 << 20
-	pieceWithin = time.Minute
-	// prepareWithin is how long the sender may take to copy a database before sending it.
-	prepareWithin = 10 * time.Minute
+	chunkBytes   = 1 << 20
+	chunkTimeout = time.Minute
+	// prepareTimeout is how long the sender may take to copy a database before sending it.
+	prepareTimeout = 10 * time.Minute
 )
 
 // listFiles lists a file, or the files below a folder. Hidden and partial ones are left out.
@@ -63,19 +63,20 @@ func sendFile(conn net.Conn, path string, header fileHeader) error {
 		return err
 	}
 	header.Size, header.Time = info.Size(), info.ModTime()
-	if err := errors.Join(conn.SetDeadline(time.Now().Add(pieceWithin)), send(conn, &header)); err != nil {
+	if err := errors.Join(conn.SetDeadline(time.Now().Add(chunkTimeout)), send(conn, &header)); err != nil {
 		return err
 	}
-	return copyPieces(conn, conn, file, header.Size)
+	return copyChunks(conn, conn, file, header.Size)
 }
 
-// copyPieces copies size bytes, and gives up only when the connection stalls.
-func copyPieces(conn net.Conn, to io.Writer, from io.Reader, size int64) error {
-	for ; size > 0; size -= filePiece {
-		if err := conn.SetDeadline(time.Now().Add(pieceWithin)); err != nil {
+// copyChunks copies size bytes. It renews the deadline for each chunk, so it gives up only when the
+// connection stalls.
+func copyChunks(conn net.Conn, to io.Writer, from io.Reader, size int64) error {
+	for ; size > 0; size -= chunkBytes {
+		if err := conn.SetDeadline(time.Now().Add(chunkTimeout)); err != nil {
 			return err
 		}
-		if _, err := io.CopyN(to, from, min(size, filePiece)); err != nil {
+		if _, err := io.CopyN(to, from, min(size, chunkBytes)); err != nil {
 			return err
 		}
 	}
@@ -86,7 +87,7 @@ func copyPieces(conn net.Conn, to io.Writer, from io.Reader, size int64) error {
 func receiveFiles(conn net.Conn, dir string, done func(header *fileHeader, path string) error) error {
 	for {
 		var header fileHeader
-		if err := errors.Join(conn.SetDeadline(time.Now().Add(prepareWithin)), receive(conn, &header)); err != nil || header.Name == "" {
+		if err := errors.Join(conn.SetDeadline(time.Now().Add(prepareTimeout)), receive(conn, &header)); err != nil || header.Name == "" {
 			return err
 		}
 		if !filepath.IsLocal(header.Name) {
@@ -103,7 +104,7 @@ func receiveFiles(conn net.Conn, dir string, done func(header *fileHeader, path 
 		if err != nil {
 			return err
 		}
-		err = copyPieces(conn, file, conn, header.Size)
+		err = copyChunks(conn, file, conn, header.Size)
 		if err == nil {
 			err = os.Chtimes(path, header.Time, header.Time) // which marks the copy as current
 		}

@@ -14,26 +14,26 @@ import (
 
 // Limits of client connections at a member.
 const (
-	// holdWithin is how long a connection waits for a leader before it is closed. It spans an
+	// holdTimeout is how long a connection waits for a leader before it is closed. It spans an
 	// ordinary election, so that a client who connects during one notices only a delay.
-	holdWithin  = 5 * time.Second
+	holdTimeout = 5 * time.Second
 	maxWaiting  = 4096 // connections that have not reached the leader
 	maxDialling = 16   // connections to the leader that are being opened
 	retryEvery  = 50 * time.Millisecond
 )
 
-// route takes a client's connection to the leader's node. TLS ends there, so a follower passes on
+// route proxies a client's connection to the leader's node. TLS ends there, so a follower forwards
 // bytes that it cannot read.
-func (g *Group) route(life context.Context, listener string, client net.Conn) {
+func (g *Group) route(memberCtx context.Context, listener string, client net.Conn) {
 	select {
 	case g.waiting <- struct{}{}:
 	default:
 		_ = client.Close()
 		return
 	}
-	leader, upstream, taken := g.findLeader(life, listener, client)
+	leader, upstream, taken := g.findLeader(memberCtx, listener, client)
 	noLeader := !taken && upstream == nil
-	if noLeader && g.cfg.Refuse != nil && life.Err() == nil {
+	if noLeader && g.cfg.Refuse != nil && memberCtx.Err() == nil {
 		g.cfg.Refuse(listener, client, g.whyNoLeader())
 	}
 	<-g.waiting
@@ -46,10 +46,10 @@ func (g *Group) route(life context.Context, listener string, client net.Conn) {
 	}
 	defer upstream.Close()
 	// A leader that was cut off never closes its end.
-	ctx, cancel := g.untilSucceeded(life, leader)
+	ctx, cancel := g.untilReplaced(memberCtx, leader)
 	defer cancel()
 	context.AfterFunc(ctx, func() {
-		_ = errors.Join(upstream.SetDeadline(time.Now().Add(lastWords)), client.SetDeadline(time.Now().Add(lastWords)))
+		_ = errors.Join(upstream.SetDeadline(time.Now().Add(drainTime)), client.SetDeadline(time.Now().Add(drainTime)))
 	})
 	go func() {
 		_, _ = io.Copy(upstream, client) // either error ends this direction
@@ -58,12 +58,13 @@ func (g *Group) route(life context.Context, listener string, client net.Conn) {
 	_, _ = io.Copy(client, upstream)
 }
 
-// lastWords is how long responses of a former leader are still passed on.
-const lastWords = 100 * time.Millisecond
+// drainTime is how long responses of a former leader are still forwarded.
+const drainTime = 100 * time.Millisecond
 
-// findLeader hands a connection to the local node, or opens one to the leader's.
-func (g *Group) findLeader(life context.Context, listener string, client net.Conn) (leader *Member, upstream *memberConn, taken bool) {
-	ctx, cancel := context.WithTimeout(life, holdWithin)
+// findLeader hands a connection to the local node (taken), or opens one to the leader's (upstream).
+// It retries for holdTimeout.
+func (g *Group) findLeader(memberCtx context.Context, listener string, client net.Conn) (leader *Member, upstream *memberConn, taken bool) {
+	ctx, cancel := context.WithTimeout(memberCtx, holdTimeout)
 	defer cancel()
 	for more := true; more; more = backoff.Sleep(ctx, retryEvery) {
 		if l := g.term.Load().accepting(listener); l != nil && l.offer(ctx, client) {
@@ -91,7 +92,7 @@ func (g *Group) findLeader(life context.Context, listener string, client net.Con
 }
 
 // serveForwarded hands a connection from a follower to the node, once that is serving.
-func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request) (kept bool, err error) {
+func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request) (handedOff bool, err error) {
 	client, err := netip.ParseAddrPort(q.From)
 	if err != nil {
 		return false, refuse(conn, errBadMessage)
@@ -101,7 +102,7 @@ func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request
 		from = doorstep.ProxiedAddr{Addr: from}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, holdWithin)
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
 	ctx, stop := g.whileLeader(ctx, &g.member)
 	defer stop()
@@ -126,5 +127,5 @@ type forwardedConn struct {
 	from net.Addr
 }
 
-// RemoteAddr is as in net.Conn.
+// RemoteAddr implements net.Conn.
 func (c forwardedConn) RemoteAddr() net.Addr { return c.from }

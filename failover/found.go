@@ -27,7 +27,7 @@ const (
 	MaxTimeout     = 10 * time.Second
 )
 
-// Founding says how a single node becomes the first member of a cluster.
+// Founding holds the settings with which a single node becomes the first member of a cluster.
 type Founding struct {
 	Member  Member
 	Listen  string        // address of the cluster listener
@@ -35,7 +35,7 @@ type Founding struct {
 	Shared  []string      // files of the node's directory that every member gets, if they exist
 }
 
-// Validate checks what an administrator gave.
+// Validate checks the administrator's input.
 func (f *Founding) Validate() error {
 	if f.Timeout != 0 && (f.Timeout < MinTimeout || f.Timeout > MaxTimeout) {
 		return model.Errorf(model.KindInvalid, "the election timeout is %s to %s, not %s", MinTimeout, MaxTimeout, f.Timeout)
@@ -53,7 +53,7 @@ func Found(ctx context.Context, cfg store.Config, f Founding) (err error) {
 	if err := r.openState(ctx, cfg); err != nil {
 		return err
 	}
-	// The files may remember indexes of an earlier cluster.
+	// The files may hold applied indexes of an earlier cluster.
 	applied := r.appliedIndexes()
 	index := slices.Max(applied[:]) + 1
 	self, m := newIdentity(f.Listen), f.Member
@@ -95,8 +95,8 @@ type Recovery struct {
 }
 
 // Recover turns a stopped member of a cluster without a majority into a single node with everything
-// in its log, confirmed or not. It counts as a restore, so peers that have met the result refuse the
-// former members. Without apply, it changes nothing.
+// in its log, confirmed or not. It counts as a restore, so peers that have connected to the new node
+// refuse the former members. Without apply, it is a dry run.
 func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, err error) {
 	if name, lost := lostMember(cfg.Dir); lost {
 		return recoverLost(ctx, cfg, name, apply)
@@ -128,7 +128,7 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	if err := durable.Replace(r.path(recoveringFile), nil, 0o600); err != nil {
 		return plan, err
 	}
-	r.diverged.Store(nil) // its history is the one that goes on
+	r.diverged.Store(nil) // its history is now the authoritative one
 	for index := snapshot.Index + 1; index <= last && r.err() == nil; index++ {
 		var l raft.Log
 		if err := r.raftLog.GetLog(index, &l); err != nil {

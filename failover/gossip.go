@@ -34,7 +34,7 @@ type gossip struct {
 const (
 	probeEvery     = 500 * time.Millisecond
 	rejoinEvery    = time.Second
-	gossipWithin   = 2 * time.Second
+	gossipTimeout  = 2 * time.Second
 	maxPacketBytes = 64 << 10
 )
 
@@ -68,10 +68,10 @@ func (s *gossip) run(ctx context.Context) {
 	options.Events = s
 	options.ProbeInterval = max(probeEvery, g.Roster().Timeout)
 	options.ProbeTimeout = options.ProbeInterval / 2
-	options.TCPTimeout = gossipWithin
+	options.TCPTimeout = gossipTimeout
 	options.PushPullInterval = 5 * time.Second
 	options.EnableCompression = false
-	options.Logger = log.New(quiet{g.log.Named("gossip")}, "", 0)
+	options.Logger = log.New(debugLogger{g.log.Named("gossip")}, "", 0)
 	list, err := memberlist.Create(options)
 	if err != nil {
 		g.fail(err)
@@ -114,7 +114,7 @@ func (s *gossip) sendPackets(ctx context.Context, to *Member, packets chan []byt
 			if conn == nil {
 				conn, _, _ = s.group.network.call(ctx, to, &request{Kind: kindPackets})
 			}
-			if conn != nil && errors.Join(conn.SetDeadline(time.Now().Add(gossipWithin)), writeFrame(conn, packet)) != nil {
+			if conn != nil && errors.Join(conn.SetDeadline(time.Now().Add(gossipTimeout)), writeFrame(conn, packet)) != nil {
 				_ = conn.Close()
 				conn = nil
 			}
@@ -137,13 +137,13 @@ func (s *gossip) servePackets(conn *memberConn) error {
 	return nil
 }
 
-// FinalAdvertiseAddr is as in memberlist.Transport.
+// FinalAdvertiseAddr implements memberlist.Transport.
 func (s *gossip) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	at := nominalAddress(&s.group.member)
 	return at.IP.To4(), at.Port, nil
 }
 
-// WriteTo is as in memberlist.Transport.
+// WriteTo implements memberlist.Transport.
 func (s *gossip) WriteTo(packet []byte, address string) (time.Time, error) {
 	to, err := s.memberAt(address)
 	if err != nil {
@@ -162,7 +162,7 @@ func (s *gossip) WriteTo(packet []byte, address string) (time.Time, error) {
 	return time.Now(), nil
 }
 
-// DialTimeout is as in memberlist.Transport.
+// DialTimeout implements memberlist.Transport.
 func (s *gossip) DialTimeout(address string, within time.Duration) (net.Conn, error) {
 	to, err := s.memberAt(address)
 	if err != nil {
@@ -171,22 +171,22 @@ func (s *gossip) DialTimeout(address string, within time.Duration) (net.Conn, er
 	return s.dial(to, within)
 }
 
-// PacketCh is as in memberlist.Transport.
+// PacketCh implements memberlist.Transport.
 func (s *gossip) PacketCh() <-chan *memberlist.Packet { return s.packets }
 
-// StreamCh is as in memberlist.Transport.
+// StreamCh implements memberlist.Transport.
 func (s *gossip) StreamCh() <-chan net.Conn { return s.streams.conns }
 
-// Shutdown is as in memberlist.Transport.
+// Shutdown implements memberlist.Transport.
 func (s *gossip) Shutdown() error { return s.streams.Close() }
 
-// LocalState is as in memberlist.Delegate.
+// LocalState implements memberlist.Delegate.
 func (s *gossip) LocalState(bool) []byte {
 	raw, _ := json.Marshal(s.group.Roster()) // it has nothing that cannot be encoded
 	return raw
 }
 
-// MergeRemoteState is as in memberlist.Delegate.
+// MergeRemoteState implements memberlist.Delegate.
 func (s *gossip) MergeRemoteState(raw []byte, _ bool) {
 	roster := &Roster{}
 	if json.Unmarshal(raw, roster) != nil || s.group.err() != nil {
@@ -197,22 +197,22 @@ func (s *gossip) MergeRemoteState(raw []byte, _ bool) {
 	}
 }
 
-// NodeMeta is as in memberlist.Delegate.
+// NodeMeta implements memberlist.Delegate.
 func (*gossip) NodeMeta(int) []byte { return nil }
 
-// NotifyMsg is as in memberlist.Delegate.
+// NotifyMsg implements memberlist.Delegate.
 func (*gossip) NotifyMsg([]byte) {}
 
-// GetBroadcasts is as in memberlist.Delegate.
+// GetBroadcasts implements memberlist.Delegate.
 func (*gossip) GetBroadcasts(int, int) [][]byte { return nil }
 
-// NotifyJoin is as in memberlist.EventDelegate.
+// NotifyJoin implements memberlist.EventDelegate.
 func (s *gossip) NotifyJoin(node *memberlist.Node) { s.note(node.Name, true) }
 
-// NotifyLeave is as in memberlist.EventDelegate.
+// NotifyLeave implements memberlist.EventDelegate.
 func (s *gossip) NotifyLeave(node *memberlist.Node) { s.note(node.Name, false) }
 
-// NotifyUpdate is as in memberlist.EventDelegate.
+// NotifyUpdate implements memberlist.EventDelegate.
 func (*gossip) NotifyUpdate(*memberlist.Node) {}
 
 func (s *gossip) note(id string, alive bool) {

@@ -46,8 +46,8 @@ type GroupConfig struct {
 	Consulted func(ctx context.Context, question []byte) ([]byte, error)
 	// Started is called when the member is listening.
 	Started func()
-	// Reached is called at the steps of installing a snapshot and of changing the membership, where
-	// a test stops the member.
+	// Reached is a test hook. It is called at each step of installing a snapshot and of changing the
+	// membership, so that a test can stop the member there.
 	Reached func(step string)
 	// TailEntries and TailBytes bound the part of the log that compaction keeps; 20,000 entries and
 	// 64 MiB by default. A member that misses more than that copies all files again.
@@ -88,7 +88,7 @@ type Group struct {
 	*replica
 	cfg    GroupConfig
 	log    hclog.Logger
-	member Member // this one, as of the start
+	member Member // this member, as of the start
 	id     raft.ServerID
 
 	network   *network
@@ -103,23 +103,23 @@ type Group struct {
 	leading sync.Mutex // held during a term, and while a copied file is replaced
 	term    atomic.Pointer[Term]
 	// resigned is set while a leader whose disk hangs waits for the library to notice its successor.
-	resigned     atomic.Bool
-	resignations resignations
-	checked      atomic.Bool                        // since its start, it has led or compared its history with a leader's
-	restarting   atomic.Bool                        // a rebuild is scheduled, and the files are still the former ones
-	seen         atomic.Pointer[map[string]*report] // the members' last reports, by key
-	copied       atomic.Uint64                      // the last term in which all files were copied
+	resigned       atomic.Bool
+	resignations   resignations
+	historyChecked atomic.Bool                        // since its start, the member has led or compared its history with a leader's
+	restarting     atomic.Bool                        // a rebuild is scheduled, and the files are still the former ones
+	lastReports    atomic.Pointer[map[string]*report] // the members' last reports, by key
+	copied         atomic.Uint64                      // the last term in which all files were copied
 
-	wanted    chan raft.SnapshotMeta // to the fetcher, if it is idle
-	holdLog   atomic.Int32           // snapshots being sent
-	heldUntil atomic.Int64           // Unix nanoseconds
+	snapshotWanted   chan raft.SnapshotMeta // passes a needed snapshot to fetchSnapshots, if that is idle
+	snapshotsSending atomic.Int32           // number of snapshots being sent, during which the log is held
+	heldUntil        atomic.Int64           // the log is also held until then; Unix nanoseconds
 
 	waiting, dialling chan struct{} // a token for each client connection in that state
 }
 
 // Run runs the member whose directory cfg names, until ctx ends or the member must stop.
 func Run(ctx context.Context, cfg GroupConfig) error {
-	err := runFiles(ctx, cfg)
+	err := runOnce(ctx, cfg)
 	var found *damage
 	if errors.As(err, &found) && !errors.Is(err, ErrStuck) {
 		return repair(ctx, &cfg, err)
@@ -127,7 +127,8 @@ func Run(ctx context.Context, cfg GroupConfig) error {
 	return err
 }
 
-func runFiles(ctx context.Context, cfg GroupConfig) error {
+// runOnce opens the member's files, runs the member, and closes them.
+func runOnce(ctx context.Context, cfg GroupConfig) error {
 	cfg.DigestEvery = cmp.Or(cfg.DigestEvery, 10*time.Minute)
 	cfg.TailEntries, cfg.TailBytes = cmp.Or(cfg.TailEntries, 20_000), cmp.Or(cfg.TailBytes, 64<<20)
 	if cfg.Reached == nil {
@@ -139,7 +140,7 @@ func runFiles(ctx context.Context, cfg GroupConfig) error {
 	}
 	cfg.HungAfter = cmp.Or(cfg.HungAfter, max(memberHungAfter, 3*r.roster.Load().Timeout))
 	g := &Group{
-		replica: r, cfg: cfg, log: cfg.Logger, wanted: make(chan raft.SnapshotMeta),
+		replica: r, cfg: cfg, log: cfg.Logger, snapshotWanted: make(chan raft.SnapshotMeta),
 		waiting: make(chan struct{}, maxWaiting), dialling: make(chan struct{}, maxDialling),
 	}
 	err = g.run(ctx)
@@ -182,7 +183,7 @@ func (g *Group) run(ctx context.Context) (err error) {
 	if g.network.addresses, err = loadAddresses(g.dir, g.Roster); err != nil {
 		return err
 	}
-	g.network.stranger = func(index uint64) {
+	g.network.onUnlisted = func(index uint64) {
 		if index > g.Roster().Index {
 			g.fail(errRemoved)
 		}
@@ -193,18 +194,18 @@ func (g *Group) run(ctx context.Context) (err error) {
 	}
 	defer listener.Close()
 	// The node needs the cluster while it stops, so the member outlives ctx.
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	memberCtx, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
-	if err := g.startRaft(life); err != nil {
+	if err := g.startRaft(memberCtx); err != nil {
 		return err
 	}
-	work := g.startWork(life, listener)
+	work := g.startWorkers(memberCtx, listener)
 	g.log.Info("member started", "member", g.member.Name, "listen", listener.Addr())
 	if d := g.diverged.Load(); d != nil {
 		g.logDivergence(d)
 	}
 	g.cfg.Started()
-	err = g.lead(ctx, life)
+	err = g.lead(ctx, memberCtx)
 	end()
 	_ = listener.Close()
 	for _, l := range g.cfg.Listeners {
@@ -216,11 +217,11 @@ func (g *Group) run(ctx context.Context) (err error) {
 	return err
 }
 
-func (g *Group) startRaft(life context.Context) (err error) {
+func (g *Group) startRaft(memberCtx context.Context) (err error) {
 	timeout := g.Roster().Timeout
 	options := raft.DefaultConfig()
 	options.LocalID = g.id
-	options.Logger = quiet{g.log.Named("raft")}
+	options.Logger = debugLogger{g.log.Named("raft")}
 	options.NoLegacyTelemetry = true
 	options.HeartbeatTimeout = timeout
 	options.ElectionTimeout = timeout
@@ -232,7 +233,7 @@ func (g *Group) startRaft(life context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	g.transport, g.gossip = newTransport(life, g), newGossip(g)
+	g.transport, g.gossip = newTransport(memberCtx, g), newGossip(g)
 	// The library panics when it cannot read an entry. The log has recorded the cause by then.
 	defer func() {
 		if g.raft == nil && g.err() != nil {
@@ -246,30 +247,31 @@ func (g *Group) startRaft(life context.Context) (err error) {
 	return nil
 }
 
-func (g *Group) startWork(life context.Context, listener net.Listener) *sync.WaitGroup {
+// startWorkers starts the member's background tasks and accept loops.
+func (g *Group) startWorkers(memberCtx context.Context, listener net.Listener) *sync.WaitGroup {
 	var work sync.WaitGroup
 	g.ports.sockets, g.ports.serve = map[string]net.Listener{}, func(address string, l net.Listener) {
-		work.Go(func() { acceptAll(life, l, func(conn net.Conn) { g.route(life, portPrefix+address, conn) }) })
+		work.Go(func() { acceptAll(memberCtx, l, func(conn net.Conn) { g.route(memberCtx, portPrefix+address, conn) }) })
 	}
 	for _, task := range []func(context.Context){
 		g.observe, g.transport.run, g.gossip.run, g.watchLeader, g.fetchSnapshots, g.compact, g.copyFiles, g.mirrorPorts,
 		g.watchDisk, g.watchMembers, g.watchPaths, g.watchHistory, g.announceMove, g.runCompanion,
 	} {
-		work.Go(func() { task(life) })
+		work.Go(func() { task(memberCtx) })
 	}
-	for of := range model.Logs {
-		work.Go(func() { g.tend(life, of, g.cfg.Store.Now) })
+	for kind := range model.Logs {
+		work.Go(func() { g.maintainLog(memberCtx, kind, g.cfg.Store.Now) })
 	}
 	work.Go(func() {
-		acceptAll(life, doorstep.New(listener, doorstep.Config{}), func(conn net.Conn) { g.serveMember(life, conn) })
+		acceptAll(memberCtx, doorstep.New(listener, doorstep.Config{}), func(conn net.Conn) { g.serveMember(memberCtx, conn) })
 	})
 	for name, l := range g.cfg.Listeners {
-		work.Go(func() { acceptAll(life, l, func(conn net.Conn) { g.route(life, name, conn) }) })
+		work.Go(func() { acceptAll(memberCtx, l, func(conn net.Conn) { g.route(memberCtx, name, conn) }) })
 	}
 	return &work
 }
 
-// observe rings the bell when the library's state changes, and disconnects removed members.
+// observe signals changed when the Raft library's state changes, and disconnects removed members.
 func (g *Group) observe(ctx context.Context) {
 	observed := make(chan raft.Observation, 16)
 	g.raft.RegisterObserver(raft.NewObserver(observed, false, func(o *raft.Observation) bool {
@@ -279,7 +281,7 @@ func (g *Group) observe(ctx context.Context) {
 		}
 		return false
 	}))
-	g.changed.ring()
+	g.changed.notify()
 	var leader raft.ServerID
 	for known := g.Roster(); ; {
 		changed := g.changed.next()
@@ -296,7 +298,7 @@ func (g *Group) observe(ctx context.Context) {
 		}
 		select {
 		case <-observed:
-			g.changed.ring()
+			g.changed.notify()
 		case <-changed:
 		case <-ctx.Done():
 			return
@@ -307,13 +309,14 @@ func (g *Group) observe(ctx context.Context) {
 // Roster returns the current roster, which must not be changed.
 func (g *Group) Roster() *Roster { return g.roster.Load() }
 
-// leader is the member that this one takes for the leader, or nil.
+// leader returns the member that this one believes to be the leader, or nil.
 func (g *Group) leader() *Member { return g.Roster().byID(g.leaderID()) }
 
-// leaderID also knows the leader while the library does not, because it is blocked on a hung disk
-// or cut off by the transport. Such a member still passes its clients on.
+// leaderID returns the leader's ID, or "". It uses received heartbeats when the Raft library has not
+// seen them, because it is blocked on a hung disk or cut off by the transport. Such a member can
+// thus still forward its clients.
 func (g *Group) leaderID() raft.ServerID {
-	if heard := g.transport.overheard.Load(); heard != nil && (heard.term > g.raft.CurrentTerm() || g.diverged.Load() != nil) {
+	if heard := g.transport.unseenLeader.Load(); heard != nil && (heard.term > g.raft.CurrentTerm() || g.diverged.Load() != nil) {
 		return heard.id
 	}
 	if _, id := g.raft.LeaderWithID(); id != g.id || !g.muted() {
@@ -352,8 +355,9 @@ func (g *Group) whileLeader(ctx context.Context, m *Member) (context.Context, co
 	return g.while(ctx, func() bool { return g.leaderID() == m.id() })
 }
 
-// untilSucceeded is whileLeader for work that should survive a few missed heartbeats.
-func (g *Group) untilSucceeded(ctx context.Context, m *Member) (context.Context, context.CancelFunc) {
+// untilReplaced is whileLeader for work that should survive a few missed heartbeats. Its context ends
+// only when another member is known to lead.
+func (g *Group) untilReplaced(ctx context.Context, m *Member) (context.Context, context.CancelFunc) {
 	return g.while(ctx, func() bool {
 		id := g.leaderID()
 		return id == m.id() || id == ""

@@ -15,9 +15,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft assumes that a member never forgets. One that is reverted to a disk snapshot does, and can
-// help to elect a leader that lacks confirmed writes. The member that has applied those writes then
-// belongs to another history than the cluster. This file finds that out; digest.go finds members
+// Raft assumes that a member never loses its state. One that is reverted to a disk snapshot does,
+// and can help to elect a leader that lacks confirmed writes. A member that has applied those writes
+// then has a different history than the cluster. This file detects that; digest.go detects members
 // with the same history and different content.
 
 // The replicated files of a member are the event logs, numbered as in model.Log, and node.db.
@@ -31,7 +31,7 @@ const (
 	historyEvery = time.Minute
 )
 
-// progress is how far one file has come: its last entry, and its last revision or own event.
+// progress is the position of one file: its last entry, and its last revision or own event number.
 type progress struct {
 	store.Stamp
 	Number  uint64 `json:"number"`
@@ -50,10 +50,10 @@ func (r *replica) noteCommits(at store.Stamp) {
 	r.progress[fileNode].Store(&progress{Stamp: at, Ordinal: revision.Epoch.Ordinal, Random: revision.Epoch.Random, Number: revision.Number})
 }
 
-func (r *replica) noteEvents(of model.Log, at store.Stamp) {
-	epochs, last := r.logs[of].Numbering()
+func (r *replica) noteEvents(kind model.Log, at store.Stamp) {
+	epochs, last := r.logs[kind].Numbering()
 	epoch := epochs.Last().Epoch
-	r.progress[of].Store(&progress{Stamp: at, Ordinal: epoch.Ordinal, Random: epoch.Random, Number: last})
+	r.progress[kind].Store(&progress{Stamp: at, Ordinal: epoch.Ordinal, Random: epoch.Random, Number: last})
 }
 
 // applied returns the index of the last entry in a file.
@@ -100,7 +100,7 @@ func (g *Group) diverge(reason string) {
 	if !g.diverged.CompareAndSwap(nil, d) {
 		return
 	}
-	g.changed.ring()
+	g.changed.notify()
 	if err := saveJSON(g.path(divergedFile), d); err != nil {
 		g.fail(err)
 	}
@@ -118,7 +118,7 @@ const lostWrites = "it has applied writes that the leader lacks"
 // applied. It needs nothing from the leader but Raft, so it works with older versions too.
 func (g *Group) checkEntries(term, prevIndex, prevTerm uint64, entries []*raft.Log) {
 	for file := range files {
-		// Only a leader of the newest term is bound to have every committed entry.
+		// Only a leader of the newest term is guaranteed to have every committed entry.
 		have := g.progress[file].Load().Stamp
 		if have.Term == 0 || term < max(have.Term, g.raft.CurrentTerm()) {
 			continue
@@ -149,7 +149,7 @@ func (g *Group) compareHistory(ctx context.Context, leader *Member) error {
 		return errDiverged
 	}
 	if g.appliedIndexes() == [files]uint64{} {
-		g.checked.Store(true)
+		g.historyChecked.Store(true)
 		return nil
 	}
 	q := &request{Kind: kindHistory, Progress: g.allProgress()}
@@ -163,7 +163,7 @@ func (g *Group) compareHistory(ctx context.Context, leader *Member) error {
 		g.diverge(answer.Diverged)
 		return errDiverged
 	}
-	g.checked.Store(true)
+	g.historyChecked.Store(true)
 	return nil
 }
 
@@ -174,7 +174,7 @@ func (g *Group) watchHistory(ctx context.Context) {
 	var at time.Time
 	for backoff.Sleep(ctx, watchEvery) {
 		g.noteEventFiles()
-		if t := g.term.Load(); t != nil && t.open() {
+		if t := g.term.Load(); t != nil && t.isServing() {
 			t.yieldIfDamaged(ctx)
 		}
 		leader := g.leader()
@@ -202,7 +202,7 @@ func (g *Group) serveHistory(ctx context.Context, conn net.Conn, q *request) err
 		t = nil
 	}
 	// A caller from a later term either knows a later leader, or belongs to a history that the
-	// majority has forgotten. The majority tells which.
+	// majority has lost. Confirming the leadership with the majority rules out the former.
 	confirmed := func() bool { return t != nil && t.Confirm(ctx) == nil }
 	if !g.leads() || q.Term > term && !confirmed() {
 		return refuse(conn, errNoLeader)
@@ -217,9 +217,10 @@ func (g *Group) serveHistory(ctx context.Context, conn net.Conn, q *request) err
 	return send(conn, &reply{})
 }
 
-// includes reports whether the leader's history includes a member's files. The log tells as far as
-// it reaches back. The epochs tell for all that the leader has applied, which is at least its
-// snapshot. So the answer does not wait for a commit, which may need the member that asks.
+// includes reports whether the leader's history includes a member's files. It compares with the Raft
+// log as far as that reaches back, and with the epochs for all that the leader has applied, which is
+// at least its snapshot. So the answer does not wait for a commit, which may need the vote of the
+// member that asks.
 func (g *Group) includes(all []progress, appliedAll bool) (bool, error) {
 	snapshot, err := g.raftLog.snapshot()
 	if err != nil {

@@ -8,10 +8,11 @@ import (
 	"banyan/store"
 )
 
-// A member that has lost event files still has the log, so it votes and may win an election. But
-// if another voter has those events, it hands over without running the node, and is rebuilt.
+// A member that has lost event files still has the Raft log, so it votes and may win an election.
+// But if another voter has those events, it transfers the leadership without running the node, and
+// is rebuilt.
 
-// noteEventFiles looks at the event files, so that reports need not.
+// noteEventFiles checks the event files and caches the result, so that reports need no disk access.
 func (g *Group) noteEventFiles() {
 	var all []store.Holding
 	for _, log := range g.logs {
@@ -28,15 +29,16 @@ func hasLost(logs []store.Holding) bool {
 
 // supplies reports whether a member has events that another has lost.
 func (r *report) supplies(other *report) bool {
-	for of := range min(len(r.Events), len(other.Events)) {
-		if r.Events[of].Supplies(&other.Events[of]) > 0 {
+	for kind := range min(len(r.Events), len(other.Events)) {
+		if r.Events[kind].Supplies(&other.Events[kind]) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// repairs reports whether a copy of a member's files would give another one events, and cost it none.
+// repairs reports whether a copy of this member's files would give the other one events that it has
+// lost, without taking any away.
 func (r *report) repairs(other *report) bool {
 	if r.state() != StateUp || other == nil {
 		return false
@@ -44,7 +46,7 @@ func (r *report) repairs(other *report) bool {
 	return r.supplies(other) && !other.supplies(r)
 }
 
-// betterVoter returns a voter that repairs this member, or nil.
+// betterVoter returns a voter whose files would repair this member's, or nil.
 func (g *Group) betterVoter(ctx context.Context) *Member {
 	own := g.report()
 	if !own.Damaged {
@@ -79,7 +81,7 @@ var errLeaderDamaged = &model.Error{
 	Remedy: "run `banyan cluster status`, and transfer the leadership to a member that is up",
 }
 
-// checkSource fails if a copy of the leader's files would only cost a member events.
+// checkSource fails if a copy of the leader's files would make a member lose events and gain none.
 func checkSource(leader, member *report) error {
 	if member.supplies(leader) && !leader.supplies(member) {
 		return errLeaderDamaged
@@ -88,9 +90,9 @@ func checkSource(leader, member *report) error {
 }
 
 // repairEvents rebuilds a follower that has lost events, if the leader has them and the cluster can
-// spare it. Damaged members take turns, or they could all count on each other's votes.
+// spare it. Damaged members are rebuilt one at a time, or each could rely on the others' votes.
 func (g *Group) repairEvents(ctx context.Context, leader *Member) {
-	if own := g.report(); !g.lastReport(leader).repairs(&own) || g.muted() || repairedWithin(g.dir, eventRepairRest) {
+	if own := g.report(); !g.lastReport(leader).repairs(&own) || g.muted() || repairedWithin(g.dir, minEventRepairInterval) {
 		return
 	}
 	members, reports := g.askMembers(ctx)

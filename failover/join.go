@@ -37,7 +37,7 @@ type invitation struct {
 	Standby bool      `json:"standby,omitempty"`
 }
 
-// token says where the members are and which keys they have, so the joiner trusts nobody else.
+// token holds the members' addresses and keys, so that the joining member trusts only them.
 type token struct {
 	Secret  []byte      `json:"s"`
 	Members [][2]string `json:"m"` // address and key
@@ -57,14 +57,14 @@ func parseToken(text string) (*token, error) {
 
 func (t *Term) now() time.Time { return t.group.cfg.Store.Now().Std() }
 
-// reached is the time by which invitations expire. It does not follow a clock that falls behind.
-func (t *Term) reached() time.Time { return t.Store.Reached(t.now()) }
+// expiryClock returns the time by which invitations expire. It does not go back with the clock.
+func (t *Term) expiryClock() time.Time { return t.Store.Reached(t.now()) }
 
 // Invite returns a token with which one member can join until it expires.
 func (t *Term) Invite(standby bool) (text string, expires time.Time, err error) {
-	made := token{Secret: make([]byte, pki.SecretBytes)}
-	_, _ = rand.Read(made.Secret) // it never fails
-	hash, now := sha256.Sum256(made.Secret), t.reached()
+	issued := token{Secret: make([]byte, pki.SecretBytes)}
+	_, _ = rand.Read(issued.Secret) // it never fails
+	hash, now := sha256.Sum256(issued.Secret), t.expiryClock()
 	expires = now.Add(InvitationLifetime)
 	err = t.changeRoster(func(r *Roster) error {
 		r.Invitations = slices.DeleteFunc(r.Invitations, func(i invitation) bool { return now.After(i.Expires) })
@@ -73,14 +73,14 @@ func (t *Term) Invite(standby bool) (text string, expires time.Time, err error) 
 		}
 		r.Invitations = append(r.Invitations, invitation{Hash: hash[:], Expires: expires, Standby: standby})
 		for _, m := range r.Members {
-			made.Members = append(made.Members, [2]string{m.Address, m.Key})
+			issued.Members = append(issued.Members, [2]string{m.Address, m.Key})
 		}
 		return nil
 	})
 	if err != nil {
 		return "", expires, err
 	}
-	raw, err := json.Marshal(made)
+	raw, err := json.Marshal(issued)
 	return TokenPrefix + base64.RawURLEncoding.EncodeToString(raw), expires, err
 }
 
@@ -95,11 +95,11 @@ func (g *Group) serveJoin(ctx context.Context, conn *memberConn, q *request) err
 	}
 	// A joiner who did not get the reply asks again with the same key.
 	if g.Roster().byKey(conn.key) == nil {
-		if err := t.changeRoster(func(r *Roster) error { return r.admit(q, conn.key, t.reached()) }); err != nil {
+		if err := t.changeRoster(func(r *Roster) error { return r.admit(q, conn.key, t.expiryClock()) }); err != nil {
 			return refuse(conn, err)
 		}
 		g.log.Info("member joined", "member", q.Member.Name, "from", conn.RemoteAddr())
-		g.reached("member joined")
+		g.testHook("member joined")
 	}
 	secrets, err := os.ReadFile(filepath.Join(g.dir, pki.SecretFile))
 	if err = errors.Join(err, ctx.Err()); err != nil {
@@ -108,7 +108,7 @@ func (g *Group) serveJoin(ctx context.Context, conn *memberConn, q *request) err
 	return send(conn, &reply{Roster: g.Roster(), Node: g.cfg.Store.Name, Secrets: secrets})
 }
 
-// admit uses up an invitation for a member.
+// admit adds a member to the roster, and consumes its invitation.
 func (r *Roster) admit(q *request, key string, now time.Time) error {
 	hash := sha256.Sum256(q.Secret)
 	at := slices.IndexFunc(r.Invitations, func(i invitation) bool {

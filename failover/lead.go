@@ -14,23 +14,24 @@ import (
 )
 
 const (
-	handOverWithin = 2 * time.Second
+	handOverTimeout = 2 * time.Second
 	// maxFailedTerms is how often in a row a leader may fail to commit in one term. An interrupted
 	// transfer can block the library for good (hashicorp/raft#696).
 	maxFailedTerms = 20
 	indexEvery     = time.Second
 )
 
-// lead runs the node during each leadership, until ctx ends or the member fails. life ends later.
-func (g *Group) lead(ctx, life context.Context) error {
+// lead runs the node during each leadership, until ctx ends or the member fails. memberCtx ends after
+// ctx, so that the leadership can still be handed over.
+func (g *Group) lead(ctx, memberCtx context.Context) error {
 	var last uint64
 	failures := 0
-	for g.follow(ctx) {
+	for g.awaitLeadership(ctx) {
 		t := newTerm(g)
 		if t.number != last {
 			last, failures = t.number, 0
 		}
-		if err := g.serveTerm(ctx, life, t); err != nil {
+		if err := g.serveTerm(ctx, memberCtx, t); err != nil {
 			// The node has other files too, so only a check tells whether a rebuild would help.
 			if store.IsCorrupt(err) && !errors.Is(err, ErrStuck) {
 				err = errors.Join(err, g.checkDatabase(ctx))
@@ -38,8 +39,8 @@ func (g *Group) lead(ctx, life context.Context) error {
 			return err
 		}
 		if to, asked := t.successor(); asked || ctx.Err() != nil {
-			g.handOver(life, to)
-			if g.leads() && g.report().Damaged { // it is about to try again
+			g.handOver(memberCtx, to)
+			if g.leads() && g.report().Damaged { // it is about to become leader and step down again
 				backoff.Sleep(ctx, g.Roster().Timeout)
 			}
 			continue
@@ -56,9 +57,9 @@ func (g *Group) lead(ctx, life context.Context) error {
 	return g.err()
 }
 
-// follow compacts and indexes events until this member is the leader. It reports false
+// awaitLeadership compacts and indexes events until this member is the leader. It reports false
 // if the member is to stop instead.
-func (g *Group) follow(ctx context.Context) bool {
+func (g *Group) awaitLeadership(ctx context.Context) bool {
 	following, stop := g.while(ctx, func() bool { return !g.leads() })
 	defer stop()
 	for backoff.Sleep(following, indexEvery) {
@@ -73,8 +74,8 @@ func (g *Group) follow(ctx context.Context) bool {
 }
 
 // serveTerm applies the rest of the log, begins an epoch, and runs the node until the term ends.
-func (g *Group) serveTerm(ctx, life context.Context, t *Term) (err error) {
-	held, release := g.while(life, t.holds)
+func (g *Group) serveTerm(ctx, memberCtx context.Context, t *Term) (err error) {
+	held, release := g.while(memberCtx, t.isCurrent)
 	defer release()
 	running, stop := context.WithCancel(held)
 	defer stop()
@@ -82,7 +83,7 @@ func (g *Group) serveTerm(ctx, life context.Context, t *Term) (err error) {
 	t.lost, t.stop, t.ending = held.Done(), stop, running.Done()
 	g.leading.Lock()
 	defer g.leading.Unlock()
-	if await(running, func() raft.Future { return g.raft.Barrier(0) }) != nil || g.err() != nil || !t.holds() {
+	if await(running, func() raft.Future { return g.raft.Barrier(0) }) != nil || g.err() != nil || !t.isCurrent() {
 		return nil //nolint:nilerr // the leadership is over, and the caller sees why
 	}
 	if t.yieldIfDamaged(running) {
@@ -98,11 +99,11 @@ func (g *Group) serveTerm(ctx, life context.Context, t *Term) (err error) {
 		work.Go(func() { t.confirmRounds(held) })
 		work.Go(func() { t.reconcileMembers(running) })
 		work.Go(func() { t.requestDigests(running) })
-		g.checked.Store(true)
+		g.historyChecked.Store(true)
 		g.term.Store(t)
 		err = g.cfg.Lead(running, t)
 		g.term.Store(nil)
-		g.changed.ring()
+		g.changed.notify()
 		over := running.Err() != nil
 		release()
 		work.Wait()
@@ -119,7 +120,8 @@ func (g *Group) serveTerm(ctx, life context.Context, t *Term) (err error) {
 	return err
 }
 
-// beginEpoch commits the epoch of this leadership. To peers, a new leader is the node restarted.
+// beginEpoch commits the epoch of this leadership. To peers, a new leader looks like a restart of the
+// node.
 func (t *Term) beginEpoch(ctx context.Context) error {
 	commit, err := t.Store.Lead(ctx)
 	if ctx.Err() != nil {
@@ -142,12 +144,12 @@ func (t *Term) beginEpoch(ctx context.Context) error {
 	return nil
 }
 
-// handOver passes the leadership to a voter, or to the most recent one if to is nil.
+// handOver transfers the leadership to a voter, or to the most up-to-date one if to is nil.
 func (g *Group) handOver(ctx context.Context, to *Member) {
 	if !g.leads() || countVoters(g.servers()) < 2 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, max(handOverWithin, 3*g.Roster().Timeout))
+	ctx, cancel := context.WithTimeout(ctx, max(handOverTimeout, 3*g.Roster().Timeout))
 	defer cancel()
 	err := await(ctx, func() raft.Future {
 		if to == nil {

@@ -27,12 +27,13 @@ func (t *Term) reconcileMembers(ctx context.Context) {
 	}
 }
 
-// reconcile takes one step. A member has caught up if it has applied the index committed.
+// reconcile makes at most one change of the Raft configuration or the roster. A member has caught up
+// if it has applied the index committed.
 func (t *Term) reconcile(ctx context.Context, committed uint64) error {
 	g := t.group
 	roster, servers := g.Roster(), g.servers()
-	var ready []*Member // to vote
-	staying := 0        // voters
+	var ready []*Member // members that have caught up and may get a vote
+	staying := 0        // voters that keep their vote
 	for i := range roster.Members {
 		m := &roster.Members[i]
 		id, address := m.id(), raft.ServerAddress(m.id())
@@ -69,8 +70,8 @@ func (t *Term) reconcile(ctx context.Context, committed uint64) error {
 	return nil
 }
 
-// caughtUp includes the mirrors: a leader without them would tell its consumers that every offline
-// site is gone.
+// caughtUp reports whether a member has applied the log and copied the mirrors. A leader without the
+// mirrors would tell its consumers that every offline site is gone.
 func (t *Term) caughtUp(ctx context.Context, m *Member, committed uint64) bool {
 	r, err := t.group.reporters.ask(ctx, t.group.network, m)
 	up := err == nil && r.state() == StateUp
@@ -82,7 +83,7 @@ func (t *Term) configure(ctx context.Context, step string, m *Member, change fun
 		return err
 	}
 	t.group.log.Info(step, "member", m.Name)
-	t.group.reached(step)
+	t.group.testHook(step)
 	return nil
 }
 
@@ -98,7 +99,7 @@ func (t *Term) changeMember(step string, m *Member, change func(*Member)) error 
 	})
 	if err == nil {
 		t.group.log.Info(step, "member", m.Name)
-		t.group.reached(step)
+		t.group.testHook(step)
 	}
 	return err
 }
@@ -116,7 +117,7 @@ func (t *Term) Remove(ctx context.Context, name string) error {
 			t.dissolved.Store(true)
 			return nil
 		}
-		if err := checkWithout(r, status, m); err != nil {
+		if err := checkRemovable(r, status, m); err != nil {
 			return err
 		}
 		m.Leaving = true
@@ -128,8 +129,8 @@ func (t *Term) Remove(ctx context.Context, name string) error {
 	return err
 }
 
-// checkWithout refuses to take the vote from a member that the cluster cannot do without.
-func checkWithout(r *Roster, status []MemberStatus, m *Member) error {
+// checkRemovable refuses to remove a voter that the cluster cannot do without.
+func checkRemovable(r *Roster, status []MemberStatus, m *Member) error {
 	var rest []MemberStatus
 	votes := false
 	leads := false
@@ -172,13 +173,13 @@ func (t *Term) Transfer(ctx context.Context, name string) error {
 		return err
 	}
 	status := t.Status(ctx)
-	// Where each has lost what the other has, either may lead.
-	whole := !slices.ContainsFunc(status, func(s MemberStatus) bool { return s.Role == RoleLeader && s.State == StateDamaged })
-	if whole && slices.ContainsFunc(status, func(s MemberStatus) bool { return s.Name == name && s.State == StateDamaged }) {
+	// If the leader has lost events too, a damaged member may lead as well.
+	leaderIntact := !slices.ContainsFunc(status, func(s MemberStatus) bool { return s.Role == RoleLeader && s.State == StateDamaged })
+	if leaderIntact && slices.ContainsFunc(status, func(s MemberStatus) bool { return s.Name == name && s.State == StateDamaged }) {
 		return &model.Error{Kind: model.KindConflict, Detail: "member " + name + " has lost event files", Remedy: "wait until it is rebuilt; see `banyan cluster status`"}
 	}
 	at := slices.IndexFunc(status, func(s MemberStatus) bool {
-		eligible := s.Works() && (!whole || s.State != StateDamaged)
+		eligible := s.Works() && (!leaderIntact || s.State != StateDamaged)
 		requestedVoter := s.Role == RoleVoter && (name == "" || s.Name == name)
 		requestedStandby := s.Role == RoleStandby && s.Name == name
 		return eligible && (requestedVoter || requestedStandby)

@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// Every connection between members begins with a request and a reply, each a length and JSON.
-// The kind says what follows.
+// Every connection between members begins with a request and a reply, each a length-prefixed JSON
+// frame. The request's kind says what follows on the connection, as listed here.
 const (
 	kindRaft     = "raft"     // the Raft library's protocol
 	kindGossip   = "gossip"   // a stream of memberlist
@@ -34,24 +34,24 @@ const (
 
 type request struct {
 	Kind     string `json:"kind"`
-	Index    uint64 `json:"index,omitempty"`    // of a snapshot
-	Listener string `json:"listener,omitempty"` // that accepted a forwarded connection
+	Index    uint64 `json:"index,omitempty"`    // index of the wanted snapshot
+	Listener string `json:"listener,omitempty"` // the listener that accepted a forwarded connection
 	From     string `json:"from,omitempty"`     // the client's address
 	Proxied  bool   `json:"proxied,omitempty"`  // From was stated in the PROXY protocol
 
-	Term     uint64     `json:"term,omitempty"`     // the caller's
-	Progress []progress `json:"progress,omitempty"` // of the caller's files
+	Term     uint64     `json:"term,omitempty"`     // the caller's Raft term
+	Progress []progress `json:"progress,omitempty"` // positions of the caller's files
 	Folder   string     `json:"folder,omitempty"`   // for the files that a rebuild sets aside
 	Body     []byte     `json:"body,omitempty"`
 
-	Secret []byte  `json:"secret,omitempty"` // of a joiner
+	Secret []byte  `json:"secret,omitempty"` // the invitation's secret, for kindJoin
 	Member *Member `json:"member,omitempty"`
 	Format int     `json:"format,omitempty"`
 }
 
 type reply struct {
 	Problem *problem `json:"problem,omitempty"`
-	// Stranger is the index of a roster that does not list the caller.
+	// Stranger is set if the caller is not a member. It is the index of the roster that lacks it.
 	Stranger uint64 `json:"stranger,omitempty"`
 
 	Term     uint64       `json:"term,omitempty"`

@@ -17,13 +17,13 @@ import (
 	"banyan/store"
 )
 
-// The roster says where the members are, and changing it takes a majority that can reach each
-// other. So new addresses are first noted beside it, on each stopped member. A member that starts
-// with such a note tells the others where it is, until a leader has committed that.
+// The roster holds the members' addresses, and changing it needs a majority that can reach each
+// other. So new addresses are first written to movesFile on each stopped member. A member that starts
+// with such a file announces its addresses to the others until a leader has committed them.
 
 const movesFile = "moves.json"
 
-// move is an address that replaces the roster's for as long as the roster has From.
+// move overrides a member's address with To, for as long as the roster still has From.
 type move struct {
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -31,7 +31,7 @@ type move struct {
 
 // moves is the content of movesFile.
 type moves struct {
-	Self    *Member         `json:"self,omitempty"` // as the roster is to describe this member
+	Self    *Member         `json:"self,omitempty"` // this member with its new addresses
 	Members map[string]move `json:"members"`        // by key
 }
 
@@ -54,8 +54,8 @@ func loadAddresses(dir string, roster func() *Roster) (*addressBook, error) {
 	return b, nil
 }
 
-// of returns a member's address. m may be from an older roster.
-func (b *addressBook) of(m *Member) string {
+// addressOf returns a member's address. m may be from an older roster.
+func (b *addressBook) addressOf(m *Member) string {
 	if b == nil {
 		return m.Address
 	}
@@ -68,13 +68,13 @@ func (b *addressBook) of(m *Member) string {
 	return m.Address
 }
 
-func (b *addressBook) note(m *Member, address string) {
+func (b *addressBook) record(m *Member, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.Members[m.Key] = move{From: m.Address, To: address}
 }
 
-// pending forgets the moves that the roster has overtaken, and returns the rest.
+// pending forgets the moves that the roster has made obsolete, and returns the rest.
 func (b *addressBook) pending() map[string]move {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -85,7 +85,7 @@ func (b *addressBook) pending() map[string]move {
 	return maps.Clone(b.Members)
 }
 
-func (m *Member) isAt(other *Member) bool {
+func (m *Member) hasAddressesOf(other *Member) bool {
 	sameAddresses := m.Address == other.Address && m.API == other.API && m.Links == other.Links
 	return sameAddresses && slices.Equal(m.Hosts, other.Hosts)
 }
@@ -117,12 +117,12 @@ func Readdress(dir string, to Move) (Member, error) {
 	}
 	book, err := loadAddresses(dir, func() *Roster { return roster })
 	if err == nil {
-		err = book.take(to.Addresses)
+		err = book.set(to.Addresses)
 	}
 	if err != nil {
 		return Member{}, err
 	}
-	after, listen, err := to.Describe(*cmp.Or(book.Self, before), self.Listen, book.of(before))
+	after, listen, err := to.Describe(*cmp.Or(book.Self, before), self.Listen, book.addressOf(before))
 	if err = cmp.Or(err, after.Validate()); err != nil {
 		return Member{}, err
 	}
@@ -133,8 +133,8 @@ func Readdress(dir string, to Move) (Member, error) {
 	return after, saveJSON(filepath.Join(dir, Folder, identityFile), self)
 }
 
-// take checks and notes addresses that an administrator gave.
-func (b *addressBook) take(addresses map[string]string) error {
+// set validates and records addresses that an administrator gave, by member name.
+func (b *addressBook) set(addresses map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
 		m, err := b.roster().named(name)
 		if err != nil {
@@ -145,11 +145,11 @@ func (b *addressBook) take(addresses map[string]string) error {
 		if err := moved.Validate(); err != nil {
 			return err
 		}
-		b.note(m, moved.Address)
+		b.record(m, moved.Address)
 	}
 	names := map[string]string{}
 	for _, m := range b.roster().Members {
-		address := b.of(&m)
+		address := b.addressOf(&m)
 		if other, taken := names[address]; taken {
 			return model.Errorf(model.KindInvalid, "members %s and %s would both be at %s", other, m.Name, address)
 		}
@@ -158,14 +158,14 @@ func (b *addressBook) take(addresses map[string]string) error {
 	return nil
 }
 
-// announceMove tells the members this one's new addresses until the roster has them, and keeps
-// movesFile down to what the roster lacks.
+// announceMove sends this member's new addresses to the others until the roster has them. It also
+// removes from movesFile what the roster already has.
 func (g *Group) announceMove(ctx context.Context) {
 	book := g.network.addresses
 	stored := moves{Self: book.Self, Members: book.pending()}
 	for more := true; more; more = backoff.Sleep(ctx, watchEvery) {
 		left := moves{Self: stored.Self, Members: book.pending()}
-		if now := g.Roster().byKey(g.self.public()); left.Self != nil && (now == nil || now.isAt(left.Self)) {
+		if now := g.Roster().byKey(g.self.public()); left.Self != nil && (now == nil || now.hasAddressesOf(left.Self)) {
 			left.Self = nil
 		}
 		if left.Self != stored.Self || !maps.Equal(left.Members, stored.Members) {
@@ -178,14 +178,14 @@ func (g *Group) announceMove(ctx context.Context) {
 		if left.Self == nil {
 			continue
 		}
-		var telling sync.WaitGroup
+		var announcing sync.WaitGroup
 		for _, m := range g.Roster().Members {
 			if m.id() != g.id {
-				telling.Go(func() { _, _ = g.network.ask(ctx, &m, &request{Kind: kindMoved, Member: left.Self}) }) // repeated soon
+				announcing.Go(func() { _, _ = g.network.ask(ctx, &m, &request{Kind: kindMoved, Member: left.Self}) }) // repeated soon
 			}
 		}
 		_ = g.commitMove(g.self.public(), left.Self) // likewise
-		telling.Wait()
+		announcing.Wait()
 	}
 }
 
@@ -199,13 +199,13 @@ func (g *Group) storeMoves(left moves) error {
 	return durable.SyncDir(g.path())
 }
 
-// serveMoved takes the caller's new addresses. A member can move only itself.
+// serveMoved records the caller's new addresses. A member can move only itself.
 func (g *Group) serveMoved(conn *memberConn, q *request) error {
 	m := g.Roster().byKey(conn.key)
 	if m == nil || q.Member == nil || q.Member.Validate() != nil {
 		return refuse(conn, errBadMessage)
 	}
-	g.network.addresses.note(m, q.Member.Address)
+	g.network.addresses.record(m, q.Member.Address)
 	if err := g.commitMove(conn.key, q.Member); err != nil {
 		return refuse(conn, err)
 	}
@@ -215,7 +215,7 @@ func (g *Group) serveMoved(conn *memberConn, q *request) error {
 // commitMove puts a member's new addresses into the roster, if this member is the leader.
 func (g *Group) commitMove(key string, to *Member) error {
 	t, m := g.term.Load(), g.Roster().byKey(key)
-	if t == nil || m == nil || m.isAt(to) {
+	if t == nil || m == nil || m.hasAddressesOf(to) {
 		return nil
 	}
 	return t.changeMember("member has new addresses", m, func(m *Member) {

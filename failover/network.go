@@ -19,8 +19,8 @@ import (
 	"banyan/pki"
 )
 
-// connectWithin bounds a connection up to the reply to its request.
-const connectWithin = 5 * time.Second
+// connectTimeout is the time allowed for connecting, sending the request and getting the reply.
+const connectTimeout = 5 * time.Second
 
 // network makes the connections between members. They use mutual TLS 1.3, and each end is
 // identified by the key that the roster lists for it. Names and dates in certificates play no part,
@@ -29,8 +29,8 @@ type network struct {
 	certificate tls.Certificate
 	serverName  string // names the caller, for whoever reads a packet capture
 	dial        func(ctx context.Context, address string) (net.Conn, error)
-	// stranger is called when another member's roster does not list this one.
-	stranger func(index uint64)
+	// onUnlisted is called with the index of another member's roster that does not list this one.
+	onUnlisted func(index uint64)
 	// addresses knows members that have moved; nil if only Member.Address counts.
 	addresses *addressBook
 
@@ -52,7 +52,7 @@ func newNetwork(self *identity, number int, dial func(context.Context, string) (
 	}
 	return &network{
 		certificate: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: self.Key}, serverName: "member-" + strconv.Itoa(number),
-		dial: dial, stranger: func(uint64) {}, conns: map[*memberConn]struct{}{},
+		dial: dial, onUnlisted: func(uint64) {}, conns: map[*memberConn]struct{}{},
 	}, nil
 }
 
@@ -63,7 +63,7 @@ func (n *network) tlsConfig() *tls.Config {
 	}
 }
 
-// keyOf is the key that the other end has proved to hold; empty if it is not a member's kind of key.
+// keyOf returns the public key of the other end, or "" if it is not an Ed25519 key.
 func keyOf(state *tls.ConnectionState) string {
 	if len(state.PeerCertificates) == 0 {
 		return ""
@@ -100,11 +100,11 @@ func (n *network) track(conn *tls.Conn, key string) *memberConn {
 }
 
 // closeWhere closes the connections to some members.
-func (n *network) closeWhere(meant func(key string) bool) {
+func (n *network) closeWhere(matches func(key string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for c := range n.conns {
-		if meant(c.key) {
+		if matches(c.key) {
 			_ = c.NetConn().Close()
 			delete(n.conns, c)
 		}
@@ -121,11 +121,11 @@ func (n *network) close() {
 // call connects to a member, sends a request and reads the reply.
 func (n *network) call(ctx context.Context, to *Member, q *request) (*memberConn, *reply, error) {
 	at := *to
-	at.Address = n.addresses.of(to)
+	at.Address = n.addresses.addressOf(to)
 	return n.callAt(ctx, &at, q)
 }
 
-// ask is call for a request that has nothing but a reply.
+// ask is call for a request that ends with its reply. It closes the connection.
 func (n *network) ask(ctx context.Context, to *Member, q *request) (*reply, error) {
 	conn, answer, err := n.call(ctx, to, q)
 	if err == nil {
@@ -135,7 +135,7 @@ func (n *network) ask(ctx context.Context, to *Member, q *request) (*reply, erro
 }
 
 func (n *network) callAt(ctx context.Context, to *Member, q *request) (*memberConn, *reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectWithin)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	raw, err := n.dial(ctx, to.Address)
 	if err != nil {
@@ -161,7 +161,7 @@ func (n *network) callAt(ctx context.Context, to *Member, q *request) (*memberCo
 	case err != nil:
 		err = model.Errorf(model.KindUnavailable, "connecting to %s: %w", to.Address, err)
 	case answer.Stranger != 0:
-		n.stranger(answer.Stranger)
+		n.onUnlisted(answer.Stranger)
 		err = model.Errorf(model.KindUnavailable, "%s does not know this member", to.Address)
 	case answer.Problem != nil:
 		err = &model.Error{Kind: answer.Problem.Kind, Detail: answer.Problem.Detail, Remedy: answer.Problem.Remedy}
@@ -195,7 +195,7 @@ func (h *handoff) offer(ctx context.Context, conn net.Conn) bool {
 	return false
 }
 
-// Accept is as in net.Listener.
+// Accept implements net.Listener.
 func (h *handoff) Accept() (net.Conn, error) {
 	select {
 	case conn := <-h.conns:
@@ -205,13 +205,13 @@ func (h *handoff) Accept() (net.Conn, error) {
 	}
 }
 
-// Close is as in net.Listener.
+// Close implements net.Listener.
 func (h *handoff) Close() error {
 	h.closing.Do(func() { close(h.closed) })
 	return nil
 }
 
-// Addr is as in net.Listener.
+// Addr implements net.Listener.
 func (h *handoff) Addr() net.Addr { return h.address }
 
 // acceptAll serves each connection on a goroutine of its own, until the listener is closed.

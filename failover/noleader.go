@@ -40,10 +40,10 @@ func NoLeader(members []MemberStatus) (problem, next string) {
 		return noneHere + ", although a majority of the voters is working", checkPaths
 	case len(working) >= majority:
 		return "there is no leader, although a majority of the voters is working", checkPaths
-	// The others are too few to serve, wherever they are.
+		// The voters that have not diverged are too few for a majority, even if all of them run.
 	case voters-diverged < majority:
 		return "there is no leader: " + count, "too many members have diverged: stop all, and choose one with `banyan cluster recover`"
-	// All answer, so none is gone.
+		// All members answer, so none is down.
 	case silent == 0:
 		return "there is no leader: " + count, "deal with the problems of the members"
 	}

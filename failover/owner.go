@@ -8,12 +8,12 @@ import (
 	"banyan/model"
 )
 
-// The owner of a member's directory holds all of the node's keys, but must not write to its database:
-// the member would differ from the others. Such a change goes to the leader, and through the log.
+// Whoever owns a member's directory holds all of the node's keys, but must not write to its database
+// directly, or the member would diverge. Such a change is sent to the leader and replicated.
 
 // AskLeader passes a request to GroupConfig.Answer of the leader. It uses the key in a member's
 // directory, whether or not that member runs. An error of kind unavailable, unsupported or unknown
-// fate means that no leader has answered; one may have got the request all the same.
+// outcome means that no leader has answered, although one may have received the request.
 func AskLeader(ctx context.Context, dir string, dial func(context.Context, string) (net.Conn, error), body []byte) ([]byte, error) {
 	n, roster, err := networkOf(dir, dial)
 	if err != nil {
@@ -31,6 +31,7 @@ func AskLeader(ctx context.Context, dir string, dial func(context.Context, strin
 	}
 	asking.Wait()
 
+	// Return the leader's answer, or else the most informative error.
 	var best error = model.Errorf(model.KindUnavailable, "no leader of the cluster answers")
 	for i, err := range problems {
 		switch kind := model.KindOf(err); {
@@ -48,7 +49,7 @@ func AskLeader(ctx context.Context, dir string, dial func(context.Context, strin
 
 func (g *Group) serveOwner(ctx context.Context, conn *memberConn, q *request) error {
 	t := g.term.Load()
-	leads := t != nil && t.open()
+	leads := t != nil && t.isServing()
 	if !leads || g.cfg.Answer == nil {
 		return refuse(conn, errNoLeader)
 	}

@@ -26,7 +26,7 @@ const (
 	restoredAfter = 3
 	// pathsSettleAfter is how long a member reports no paths after its start. By then, the others have
 	// withdrawn what they found while it was down.
-	pathsSettleAfter = connectWithin + (restoredAfter+2)*pathEvery
+	pathsSettleAfter = connectTimeout + (restoredAfter+2)*pathEvery
 )
 
 // pathReport is what a member has found out about its paths to the others.
@@ -167,10 +167,10 @@ func (g *Group) otherMembers() []Member {
 	return slices.DeleteFunc(slices.Clone(g.Roster().Members), func(m Member) bool { return m.id() == g.id })
 }
 
-// checkPath connects anew, as a candidate in an election does. The connection that reporters keep
-// proves nothing: a stateful firewall lets it live on after a new rule.
+// checkPath opens a new connection, as a candidate in an election does. The connection that reporters
+// hold open proves nothing: a stateful firewall keeps it alive after a new rule.
 func (g *Group) checkPath(ctx context.Context, to *Member) (answer report, err error) {
-	deadline := time.Now().Add(connectWithin)
+	deadline := time.Now().Add(connectTimeout)
 	conn, _, err := g.network.call(ctx, to, &request{Kind: kindReport})
 	if err != nil {
 		return answer, err

@@ -59,7 +59,7 @@ func (f *fakePaths) checkPath(ctx context.Context, to *Member) (report, error) {
 	case f.is(&f.rejected):
 		return report{}, errors.New("refused")
 	case f.is(&f.dropped):
-		ctx, cancel := context.WithTimeout(ctx, connectWithin)
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 		defer cancel()
 		<-ctx.Done()
 		return report{}, errors.New("timeout")

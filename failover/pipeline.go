@@ -6,12 +6,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// maxUnread is how many responses a pipeline holds for a library that has stopped reading them. The
-// library notices that with a chance of at least a third before each further request.
+// maxUnread is how many responses a pipeline buffers after the Raft library has stopped reading them.
+// Before each further request, the library ends the pipeline with a probability of at least a third.
 const maxUnread = 128
 
-// AppendEntriesPipeline is as in raft.Transport. After a refusal the library reads no more responses,
-// but may send further requests. Its own pipeline then blocks for good: the follower gets only
+// AppendEntriesPipeline implements raft.Transport. After a refusal the library reads no more
+// responses, but may send further requests. Its own pipeline then deadlocks: the follower gets only
 // heartbeats, and this member can never stop (hashicorp/raft#612).
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
 	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, to)
@@ -44,10 +44,10 @@ func (p *pipeline) drain() {
 	}
 }
 
-// Consumer is as in raft.AppendPipeline.
+// Consumer implements raft.AppendPipeline.
 func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.responses }
 
-// Close is as in raft.AppendPipeline.
+// Close implements raft.AppendPipeline.
 func (p *pipeline) Close() error {
 	p.closing.Do(func() { close(p.closed) })
 	return p.AppendPipeline.Close()

@@ -16,14 +16,14 @@ import (
 // The TCP ports of listening devices belong to the member, so that they stay open through an
 // election. Followers open the ports that the leader has open, and forward their connections.
 //
-// Members on one machine compete for a port. That settles by itself: a leader that cannot open one
-// does not report it, so its holder closes it, and the device's next attempt succeeds.
+// Members on one machine compete for a port. That resolves itself: a leader that cannot open a port
+// does not report it, so the follower that holds it closes it, and the device's next attempt succeeds.
 
 const (
 	portPrefix = "port " // before the address, in the name of a listener
 	portsEvery = 500 * time.Millisecond
-	// claimWithin is how long a new leader keeps a port open that none of its devices has asked for.
-	claimWithin = 30 * time.Second
+	// claimTimeout is how long a new leader keeps a port open that none of its devices has asked for.
+	claimTimeout = 30 * time.Second
 )
 
 // ports are the open ports of devices.
@@ -40,7 +40,7 @@ func (p *ports) addresses() []string {
 	return slices.Collect(maps.Keys(p.sockets))
 }
 
-// openPort and closePort need ports.mu.
+// openPort opens a port unless it is open already. The caller holds ports.mu, as for closePort.
 func (g *Group) openPort(address string) (net.Listener, error) {
 	p := &g.ports
 	if p.serve == nil {
@@ -84,12 +84,13 @@ func (g *Group) setPorts(wanted []string) map[string]error {
 	return failed
 }
 
-// mirrorPorts keeps a follower's ports like the leader's until ctx ends, and then closes them.
+// mirrorPorts keeps the same ports open on a follower as on the leader until ctx ends, and then
+// closes them.
 func (g *Group) mirrorPorts(ctx context.Context) {
 	var failed map[string]error
 	for followed := time.Now(); backoff.Sleep(ctx, portsEvery); {
-		if t := g.term.Load(); t != nil && t.open() {
-			if time.Since(followed) > claimWithin {
+		if t := g.term.Load(); t != nil && t.isServing() {
+			if time.Since(followed) > claimTimeout {
 				g.setPorts(nil)
 			}
 			continue
@@ -117,7 +118,8 @@ func (g *Group) mirrorPorts(ctx context.Context) {
 	}
 }
 
-// Listen opens a TCP port for a device on every member. The listener gets the connections of all.
+// Listen opens a TCP port for a device on every member. The listener gets the connections that any
+// member accepts.
 func (t *Term) Listen(address string) (net.Listener, error) {
 	g := t.group
 	g.ports.mu.Lock()
@@ -131,7 +133,7 @@ func (t *Term) Listen(address string) (net.Listener, error) {
 	}
 	l := &portListener{handoff: newHandoff(socket.Addr()), term: t, address: address}
 	t.ports.Store(address, l.handoff)
-	g.changed.ring()
+	g.changed.notify()
 	return l, nil
 }
 

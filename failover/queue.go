@@ -12,16 +12,16 @@ import (
 // Limits of a group commit and of the queue. A group is answered as a whole, so a larger one raises
 // the latency of each commit.
 const (
-	mostInGroup    = 256
-	mostGroupBytes = 8 << 20
-	mostWaiting    = 1024 // of each class
+	maxGroupCommits  = 256
+	maxGroupBytes    = 8 << 20
+	maxQueuedCommits = 1024 // per class
 )
 
 // The states of a queued commit.
 const (
 	waiting int32 = iota
 	taken
-	takenBack
+	withdrawn
 )
 
 // pending is a commit that has not been answered yet.
@@ -44,14 +44,14 @@ type queue struct {
 	waiting [store.ClassEvents + 1][]*pending
 	closed  error
 
-	room [store.ClassEvents + 1]chan struct{} // a token for each queued commit
-	wake chan struct{}
+	slots [store.ClassEvents + 1]chan struct{} // semaphores with a token for each queued commit
+	wake  chan struct{}
 }
 
 func newQueue() *queue {
 	q := &queue{wake: make(chan struct{}, 1)}
-	for class := range q.room {
-		q.room[class] = make(chan struct{}, mostWaiting)
+	for class := range q.slots {
+		q.slots[class] = make(chan struct{}, maxQueuedCommits)
 	}
 	return q
 }
@@ -59,10 +59,10 @@ func newQueue() *queue {
 // add appends a commit to the queue of its class. It blocks while that queue is full.
 func (q *queue) add(ctx context.Context, p *pending) error {
 	select {
-	case q.room[p.commit.Class] <- struct{}{}:
+	case q.slots[p.commit.Class] <- struct{}{}:
 	default:
 		select {
-		case q.room[p.commit.Class] <- struct{}{}:
+		case q.slots[p.commit.Class] <- struct{}{}:
 		case <-ctx.Done():
 			return model.Errorf(model.KindOf(ctx.Err()), "waiting for the commits before this one: %w", ctx.Err())
 		}
@@ -74,7 +74,7 @@ func (q *queue) add(ctx context.Context, p *pending) error {
 	}
 	q.mu.Unlock()
 	if closed != nil {
-		<-q.room[p.commit.Class]
+		<-q.slots[p.commit.Class]
 		return closed
 	}
 	select {
@@ -92,27 +92,27 @@ func (q *queue) take() (group []*pending, more bool) {
 	defer q.mu.Unlock()
 	bytes := 0
 	for class := store.ClassPeople; class <= store.ClassEvents; class++ {
-		most, mostBytes := mostInGroup, mostGroupBytes
+		limit, byteLimit := maxGroupCommits, maxGroupBytes
 		if class == store.ClassEvents {
-			most = min(mostInGroup, len(group)+mostInGroup/4)
-			mostBytes = min(mostGroupBytes, bytes+mostGroupBytes/4)
+			limit = min(maxGroupCommits, len(group)+maxGroupCommits/4)
+			byteLimit = min(maxGroupBytes, bytes+maxGroupBytes/4)
 		}
-		line := q.waiting[class]
+		queued := q.waiting[class]
 		n := 0
-		hasCapacity := func() bool { return len(group) < most && (bytes < mostBytes || len(group) == 0) }
-		for ; n < len(line) && hasCapacity(); n++ {
-			<-q.room[class]
-			if line[n].state.CompareAndSwap(waiting, taken) {
-				group = append(group, line[n])
-				bytes += line[n].size
+		hasCapacity := func() bool { return len(group) < limit && (bytes < byteLimit || len(group) == 0) }
+		for ; n < len(queued) && hasCapacity(); n++ {
+			<-q.slots[class]
+			if queued[n].state.CompareAndSwap(waiting, taken) {
+				group = append(group, queued[n])
+				bytes += queued[n].size
 			}
 		}
-		clear(line[:n])
-		q.waiting[class] = line[n:]
-		if n == len(line) {
-			q.waiting[class] = line[:0]
+		clear(queued[:n])
+		q.waiting[class] = queued[n:]
+		if n == len(queued) {
+			q.waiting[class] = queued[:0]
 		}
-		more = more || n < len(line)
+		more = more || n < len(queued)
 	}
 	return group, more
 }
@@ -122,9 +122,9 @@ func (q *queue) close(reason error) {
 	q.mu.Lock()
 	q.closed = reason
 	var refused []*pending
-	for class, line := range q.waiting {
-		for _, p := range line {
-			<-q.room[class]
+	for class, queued := range q.waiting {
+		for _, p := range queued {
+			<-q.slots[class]
 			if p.state.CompareAndSwap(waiting, taken) {
 				refused = append(refused, p)
 			}

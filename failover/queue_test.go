@@ -44,11 +44,11 @@ func TestShares(t *testing.T) {
 	}{
 		{"nothing", 0, 0, 0, 1, [4]int{}, false},
 		{"a few of each", 2, 3, 4, 1, [4]int{0, 2, 3, 4}, false},
-		{"a flood of events", 1, 1, 1000, 1, [4]int{0, 1, 1, mostInGroup / 4}, true},
-		{"a flood of everything", 100, 1000, 1000, 1, [4]int{0, 100, mostInGroup - 100, 0}, true},
-		{"heavy settings", 0, 10, 0, mostGroupBytes / 4, [4]int{0, 0, 4, 0}, true},
-		{"heavy events", 1, 0, 10, mostGroupBytes / 8, [4]int{0, 1, 0, 2}, true},
-		{"one that is heavier than a group", 0, 2, 0, 2 * mostGroupBytes, [4]int{0, 0, 1, 0}, true},
+		{"a flood of events", 1, 1, 1000, 1, [4]int{0, 1, 1, maxGroupCommits / 4}, true},
+		{"a flood of everything", 100, 1000, 1000, 1, [4]int{0, 100, maxGroupCommits - 100, 0}, true},
+		{"heavy settings", 0, 10, 0, maxGroupBytes / 4, [4]int{0, 0, 4, 0}, true},
+		{"heavy events", 1, 0, 10, maxGroupBytes / 8, [4]int{0, 1, 0, 2}, true},
+		{"one that is heavier than a group", 0, 2, 0, 2 * maxGroupBytes, [4]int{0, 0, 1, 0}, true},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -74,22 +74,22 @@ func TestShares(t *testing.T) {
 
 func TestQueueOrderAndLimit(t *testing.T) {
 	q := newQueue()
-	all := fill(t, q, store.ClassSettings, mostWaiting, 1)
+	all := fill(t, q, store.ClassSettings, maxQueuedCommits, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := q.add(ctx, &pending{commit: store.Commit{Class: store.ClassSettings}}); model.KindOf(err) != model.KindCanceled {
 		t.Errorf("a full queue took one more: %v", err)
 	}
-	all[1].state.Store(takenBack)
+	all[1].state.Store(withdrawn)
 	fill(t, q, store.ClassPeople, 1, 1) // another class has room
 	var order []*pending
 	for group, _ := q.take(); len(group) > 0; group, _ = q.take() {
 		order = append(order, group...)
 	}
-	if len(order) != mostWaiting || order[1] != all[0] || order[2] != all[2] {
+	if len(order) != maxQueuedCommits || order[1] != all[0] || order[2] != all[2] {
 		t.Errorf("%d commits, not in order, or with the one that was taken back", len(order))
 	}
-	fill(t, q, store.ClassSettings, mostWaiting, 1)
+	fill(t, q, store.ClassSettings, maxQueuedCommits, 1)
 }
 
 func TestClosedQueueRefuses(t *testing.T) {
@@ -102,7 +102,7 @@ func TestClosedQueueRefuses(t *testing.T) {
 			t.Errorf("answered with %v", a.err)
 		}
 	}
-	for range mostWaiting + 1 {
+	for range maxQueuedCommits + 1 {
 		if err := q.add(t.Context(), &pending{commit: store.Commit{Class: store.ClassEvents}}); !errors.Is(err, reason) {
 			t.Fatalf("took one after it was closed: %v", err)
 		}

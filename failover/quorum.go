@@ -16,8 +16,8 @@ import (
 // in flight, so a flood delays a commit or an alert by one such entry at most.
 const quorumEventBytes = 1 << 20
 
-// Quorum is the Committer of a cluster's leader: a write counts when a majority of the voters has it
-// on disk. It works for one Term.
+// Quorum is the Committer of a cluster's leader: a write is confirmed when a majority of the voters
+// has it on disk. It works for one Term.
 type Quorum struct {
 	cfg    Config
 	term   *Term
@@ -36,16 +36,16 @@ func NewQuorum(t *Term, cfg Config) (*Quorum, error) {
 		return nil, err
 	}
 	q := &Quorum{cfg: cfg, term: t, epoch: t.Store.Epoch(), queue: newQueue(), failed: make(chan struct{})}
-	for of := range q.events {
-		q.events[of] = newEventQueue(quorumEventBytes)
+	for kind := range q.events {
+		q.events[kind] = newEventQueue(quorumEventBytes)
 	}
 	return q, nil
 }
 
-// Failed is as in Committer. It is closed when the leadership was lost during a write.
+// Failed implements Committer. It is closed when the leadership was lost during a write.
 func (q *Quorum) Failed() <-chan struct{} { return q.failed }
 
-// FullSince is as in Committer. It is always 0, because a member with a full disk stops.
+// FullSince implements Committer. It is always 0, because a member with a full disk stops.
 func (*Quorum) FullSince() model.Time { return 0 }
 
 // Stalled returns an error while hung disks keep the cluster from confirming anything: the
@@ -64,7 +64,7 @@ func (q *Quorum) Stalled() error {
 	return nil
 }
 
-// Submit is as in Committer.
+// Submit implements Committer.
 func (q *Quorum) Submit(ctx context.Context, commit store.Commit) (store.Result, error) {
 	p, err := newPending(ctx, q.cfg.Store, commit)
 	if err != nil {
@@ -80,7 +80,7 @@ func (q *Quorum) Submit(ctx context.Context, commit store.Commit) (store.Result,
 	return q.queue.submit(ctx, p)
 }
 
-// Record is as in Committer.
+// Record implements Committer.
 func (q *Quorum) Record(ctx context.Context, events store.Recording) (model.Position, error) {
 	if events.Log >= model.Logs {
 		return model.Position{}, model.Errorf(model.KindUnsupported, "this node has no %s log", events.Log)
@@ -98,23 +98,23 @@ func (q *Quorum) Record(ctx context.Context, events store.Recording) (model.Posi
 	return q.events[events.Log].submit(ctx, r)
 }
 
-// Run is as in Committer.
+// Run implements Committer.
 func (q *Quorum) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var problems [model.Logs + 1]error
-	var lanes sync.WaitGroup
-	for of := range model.Logs {
-		lanes.Go(func() {
+	var running sync.WaitGroup
+	for kind := range model.Logs {
+		running.Go(func() {
 			defer cancel()
-			defer q.events[of].close(errStopping)
-			problems[of] = q.runEvents(ctx, of)
+			defer q.events[kind].close(errStopping)
+			problems[kind] = q.runEvents(ctx, kind)
 		})
 	}
 	problems[model.Logs] = q.runCommits(ctx)
 	q.queue.close(errStopping)
 	cancel()
-	lanes.Wait()
+	running.Wait()
 	return errors.Join(problems[:]...)
 }
 
@@ -126,7 +126,7 @@ func (q *Quorum) runCommits(ctx context.Context) (err error) {
 		case <-ctx.Done():
 			return nil
 		case <-tidy.C:
-			p := q.cfg.tidying()
+			p := q.cfg.trimCommit()
 			if p.raw, err = p.commit.Marshal(); err == nil {
 				err = q.commit([]*pending{p})
 			}
@@ -143,7 +143,7 @@ func (q *Quorum) runCommits(ctx context.Context) (err error) {
 	return err
 }
 
-// commit replicates a group as one entry, shows it in the tree, and answers.
+// commit replicates a group as one entry, publishes it in the tree, and answers its callers.
 func (q *Quorum) commit(group []*pending) error {
 	for _, p := range group {
 		if fault.Planted(fault.ConfirmBeforeQuorum) && slices.ContainsFunc(p.commit.Changes, isSet) {
@@ -191,7 +191,7 @@ func (q *Quorum) replicate(group []*pending) ([]answer, error) {
 }
 
 // changesOf returns how many change numbers a group needs at most. The entry carries them, because
-// followers have no tree to draw them from.
+// followers have no tree that could allocate them.
 func (q *Quorum) changesOf(group []*pending) (count int, err error) {
 	for _, p := range group {
 		for _, change := range p.commit.Changes {
@@ -231,23 +231,23 @@ func (q *Quorum) dryRun(group []*pending) (int, error) {
 	return tx.Changes(), nil
 }
 
-func (q *Quorum) runEvents(ctx context.Context, of model.Log) error {
-	// An entry without events tells idle members the retention.
+func (q *Quorum) runEvents(ctx context.Context, kind model.Log) error {
+	// A periodic entry without events carries the retention settings to the members of an idle log.
 	remind := time.NewTicker(q.cfg.Tidy)
 	defer remind.Stop()
-	lane := &q.events[of]
+	queue := &q.events[kind]
 	for {
 		var group []*recording
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-remind.C:
-		case <-lane.wake:
-			if group = lane.take(); len(group) == 0 {
+		case <-queue.wake:
+			if group = queue.take(); len(group) == 0 {
 				continue
 			}
 		}
-		e := &entry{kind: entryEvents, log: of, epoch: q.epoch, retention: q.cfg.Retention(of)}
+		e := &entry{kind: entryEvents, log: kind, epoch: q.epoch, retention: q.cfg.Retention(kind)}
 		for _, r := range group {
 			e.items = append(e.items, r.raw)
 		}
@@ -258,7 +258,7 @@ func (q *Quorum) runEvents(ctx context.Context, of model.Log) error {
 			} else {
 				r.answer <- recorded{first: out.positions[i]}
 			}
-			lane.room.Release(int64(r.size))
+			queue.capacity.Release(int64(r.size))
 		}
 		if err != nil {
 			q.once.Do(func() { close(q.failed) })

@@ -34,7 +34,8 @@ func openRaftLog(ctx context.Context, name string, fail func(error)) (*raftLog, 
 	return &raftLog{file: file, fail: fail}, nil
 }
 
-func (l *raftLog) checked(err error) error {
+// failOn stops the member if err is not nil, and returns err.
+func (l *raftLog) failOn(err error) error {
 	if err != nil {
 		l.fail(err)
 	}
@@ -44,23 +45,23 @@ func (l *raftLog) checked(err error) error {
 // IsMonotonic makes the library clear the log after a snapshot, rather than leave a gap.
 func (*raftLog) IsMonotonic() bool { return true }
 
-// FirstIndex is as in raft.LogStore.
+// FirstIndex implements raft.LogStore.
 func (l *raftLog) FirstIndex() (uint64, error) {
 	first, _, err := l.file.Bounds()
-	return first, l.checked(err)
+	return first, l.failOn(err)
 }
 
-// LastIndex is as in raft.LogStore.
+// LastIndex implements raft.LogStore.
 func (l *raftLog) LastIndex() (uint64, error) {
 	_, last, err := l.file.Bounds()
-	return last, l.checked(err)
+	return last, l.failOn(err)
 }
 
-// GetLog is as in raft.LogStore.
+// GetLog implements raft.LogStore.
 func (l *raftLog) GetLog(index uint64, into *raft.Log) error {
 	e, found, err := l.file.Entry(index)
 	if err != nil {
-		return l.checked(err)
+		return l.failOn(err)
 	}
 	if !found {
 		return raft.ErrLogNotFound
@@ -69,42 +70,42 @@ func (l *raftLog) GetLog(index uint64, into *raft.Log) error {
 	return nil
 }
 
-// StoreLog is as in raft.LogStore.
+// StoreLog implements raft.LogStore.
 func (l *raftLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs is as in raft.LogStore.
+// StoreLogs implements raft.LogStore.
 func (l *raftLog) StoreLogs(logs []*raft.Log) error {
 	entries := make([]store.RaftEntry, len(logs))
 	for i, log := range logs {
 		entries[i] = store.RaftEntry{Index: log.Index, Term: log.Term, Type: uint8(log.Type), Time: model.TimeOf(log.AppendedAt), Data: log.Data}
 	}
 	defer l.disk.write()()
-	return l.checked(l.file.Append(entries))
+	return l.failOn(l.file.Append(entries))
 }
 
-// DeleteRange is as in raft.LogStore.
-func (l *raftLog) DeleteRange(first, last uint64) error { return l.checked(l.file.Delete(first, last)) }
+// DeleteRange implements raft.LogStore.
+func (l *raftLog) DeleteRange(first, last uint64) error { return l.failOn(l.file.Delete(first, last)) }
 
-// Set is as in raft.StableStore. The library panics when it cannot store its term, so a failure
+// Set implements raft.StableStore. The library panics when it cannot store its term, so a failure
 // ends the library's goroutine instead, and the member stops with an ordinary error.
 func (l *raftLog) Set(key, value []byte) error {
 	// The library stores the term that it has just read, on the goroutine that starts it.
 	if have, err := l.file.Value(string(key)); err == nil && bytes.Equal(have, value) {
 		return nil
 	}
-	if l.checked(l.file.Put(string(key), value)) != nil {
+	if l.failOn(l.file.Put(string(key), value)) != nil {
 		runtime.Goexit()
 	}
 	return nil
 }
 
-// Get is as in raft.StableStore.
+// Get implements raft.StableStore.
 func (l *raftLog) Get(key []byte) ([]byte, error) {
 	value, err := l.file.Value(string(key))
-	return value, l.checked(err)
+	return value, l.failOn(err)
 }
 
-// SetUint64 is as in raft.StableStore. Zero is stored as no bytes, like a value that is missing.
+// SetUint64 implements raft.StableStore. Zero is stored as no bytes, like a value that is missing.
 func (l *raftLog) SetUint64(key []byte, value uint64) error {
 	if value == 0 {
 		return l.Set(key, nil)
@@ -112,7 +113,7 @@ func (l *raftLog) SetUint64(key []byte, value uint64) error {
 	return l.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 is as in raft.StableStore.
+// GetUint64 implements raft.StableStore.
 func (l *raftLog) GetUint64(key []byte) (uint64, error) {
 	value, err := l.Get(key)
 	if err != nil || len(value) == 0 {
@@ -137,7 +138,7 @@ func (l *raftLog) snapshot() (meta raft.SnapshotMeta, err error) {
 	if err == nil && raw != nil {
 		err = json.Unmarshal(raw, &meta)
 	}
-	return meta, l.checked(err)
+	return meta, l.failOn(err)
 }
 
 func (l *raftLog) setSnapshot(meta *raft.SnapshotMeta) error {
@@ -145,5 +146,5 @@ func (l *raftLog) setSnapshot(meta *raft.SnapshotMeta) error {
 	if err != nil {
 		return err
 	}
-	return l.checked(l.file.Put(snapshotKey, raw))
+	return l.failOn(l.file.Put(snapshotKey, raw))
 }

@@ -20,8 +20,8 @@ import (
 )
 
 // A member is rebuilt by moving its replicated files aside and starting empty, so that it copies the
-// leader's as a new member does. It has forgotten what it acknowledged, so it does not vote until it
-// has caught up: otherwise it could elect a leader that lacks confirmed writes.
+// leader's as a new member does. It has lost the entries that it acknowledged, so it does not vote
+// until it has caught up: otherwise it could elect a leader that lacks confirmed writes.
 
 const (
 	// ReplacedFolder, in the node's directory, holds the files that a member had before a rebuild.
@@ -32,21 +32,23 @@ const (
 	// restartAfter lets the answer reach an administrator who is connected through the member that
 	// is to be rebuilt.
 	restartAfter = 3 * time.Second
-	// repairWithin is how long a damaged member waits for the others to elect a leader.
-	repairWithin = 20 * time.Second
-	// A member that is damaged again so soon after a repair has a bad disk, or copied the damage.
-	repairRest      = time.Hour
-	eventRepairRest = 24 * time.Hour
+	// repairTimeout is how long a damaged member waits for the others to elect a leader.
+	repairTimeout = 20 * time.Second
+	// The minimum times between two automatic repairs. A member that is damaged again sooner has a bad
+	// disk, or has copied the damage.
+	minRepairInterval      = time.Hour
+	minEventRepairInterval = 24 * time.Hour
 )
 
-// rebuild is the content of rebuildFile, which exists from the decision until the member has caught up.
+// rebuild is the content of rebuildFile, which exists from the decision to rebuild until the member
+// has caught up.
 type rebuild struct {
 	Folder string `json:"folder"` // in ReplacedFolder
 	Term   uint64 `json:"term"`   // no lower than any in which the member has voted
-	Moved  bool   `json:"moved"`
+	Moved  bool   `json:"moved"`  // the files have been set aside
 }
 
-// damage is a failure of a replicated file that a copy from another member does not have.
+// damage wraps an error of a replicated file that a copy from another member would repair.
 type damage struct{ error }
 
 // Unwrap returns the cause.
@@ -71,8 +73,9 @@ func (r *replica) checkDatabase(ctx context.Context) error {
 	return nil
 }
 
-// checkFloor finds a file that was deleted or put back to an older copy by itself. The log replays
-// only what follows its snapshot, so such a file would silently lack the entries before that.
+// checkFloor detects a single file that was deleted or replaced with an older copy, by comparing each
+// file's applied index with the floor, the indexes that storeFloor last saved. The log replays only
+// what follows its snapshot, so such a file would silently lack the entries before that.
 func (r *replica) checkFloor() error {
 	snapshot, err := r.raftLog.snapshot()
 	if err != nil {
@@ -97,7 +100,7 @@ func (r *replica) storeFloor() error {
 	if err != nil {
 		return err
 	}
-	return r.raftLog.checked(r.raftLog.file.Put(floorKey, raw))
+	return r.raftLog.failOn(r.raftLog.file.Put(floorKey, raw))
 }
 
 func repairedWithin(dir string, d time.Duration) bool {
@@ -115,11 +118,11 @@ func repair(ctx context.Context, cfg *GroupConfig, cause error) error {
 	if _, err := os.Stat(filepath.Join(dir, Folder, divergedFile)); err == nil {
 		return refused("may hold writes that the cluster lacks", "keep a copy of its directory, and use `banyan cluster replace`")
 	}
-	if repairedWithin(dir, repairRest) {
+	if repairedWithin(dir, minRepairInterval) {
 		return refused("was already rebuilt within the last hour", "check its disk, and use `banyan cluster replace`")
 	}
 	cfg.Logger.Error("this member is damaged; it is rebuilt from the others if they have a leader", "error", cause)
-	for began := time.Now(); time.Since(began) < repairWithin && backoff.Sleep(ctx, reconcileEvery); {
+	for began := time.Now(); time.Since(began) < repairTimeout && backoff.Sleep(ctx, reconcileEvery); {
 		roster, reports, err := askFrom(ctx, dir, cfg.Dial)
 		if err != nil || len(roster.Members) < 2 {
 			return errors.Join(cause, err)
@@ -166,8 +169,8 @@ func (r *replica) setAside(ctx context.Context) error {
 		return err
 	}
 	moved := []string{r.path(divergedFile)}
-	for of := range model.Logs {
-		moved = append(moved, filepath.Join(r.dir, logFolder(of)))
+	for kind := range model.Logs {
+		moved = append(moved, filepath.Join(r.dir, logFolder(kind)))
 	}
 	for _, database := range []string{filepath.Join(r.dir, databaseFile), r.path(logFile)} {
 		moved = append(moved, database+"-shm", database+"-wal", database)
@@ -184,7 +187,7 @@ func (r *replica) setAside(ctx context.Context) error {
 	if err := errors.Join(durable.SyncDir(aside), durable.SyncDir(r.dir), durable.SyncDir(r.path())); err != nil {
 		return err
 	}
-	r.reached("files set aside")
+	r.testHook("files set aside")
 	log, err := store.OpenRaftLog(ctx, r.path(logFile))
 	if err != nil {
 		return err
@@ -221,7 +224,7 @@ func (g *Group) finishRebuild(ctx context.Context, leader *Member) {
 		return
 	}
 	g.rebuilding.Store(false)
-	g.changed.ring()
+	g.changed.notify()
 	g.log.Info("this member was rebuilt", "former_files", filepath.Join(g.dir, ReplacedFolder))
 }
 
@@ -248,13 +251,13 @@ func (t *Term) Rebuild(ctx context.Context, name string) (folder string, err err
 		}
 	}
 	if r, err := t.group.reporters.ask(ctx, t.group.network, m); err != nil {
-		return "", unanswered(m, err)
+		return "", memberError(m, err)
 	} else if r.Diverged == "" && checkSource(new(t.group.report()), &r) != nil || t.group.betterVoter(ctx) != nil {
 		return "", errLeaderDamaged
 	}
 	folder = t.now().UTC().Format("20060102-150405.000")
 	if _, err := t.group.network.ask(ctx, m, &request{Kind: kindRebuild, Term: t.number, Folder: folder}); err != nil {
-		return "", unanswered(m, err)
+		return "", memberError(m, err)
 	}
 	return filepath.Join(ReplacedFolder, folder), nil
 }
@@ -266,9 +269,9 @@ func (t *Term) follower(name string) (*Member, error) {
 	return t.group.Roster().named(name)
 }
 
-// unanswered explains why a member did not do what the leader asked. The kind is not unavailable,
-// which would say that the leader itself did not answer.
-func unanswered(m *Member, err error) error {
+// memberError explains why a member did not do what the leader asked. Its kind is not unavailable,
+// which would mean that the leader itself did not answer.
+func memberError(m *Member, err error) error {
 	remedy := "start it; if it does not start, use `banyan cluster replace " + m.Name + "`"
 	if model.KindOf(err) == model.KindUnsupported {
 		return &model.Error{Kind: model.KindConflict, Detail: "member " + m.Name + " runs an older version", Remedy: "upgrade it first"}

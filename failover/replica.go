@@ -24,7 +24,7 @@ type replica struct {
 	self identity
 	lock io.Closer
 
-	reached func(step string) // see GroupConfig
+	testHook func(step string) // see GroupConfig
 
 	raftLog *raftLog
 	store   *store.Store
@@ -45,7 +45,7 @@ type replica struct {
 
 	adopting sync.Mutex // held while the roster is replaced
 	roster   atomic.Pointer[Roster]
-	changed  bell // rings when the roster, the leader or the term changes
+	changed  broadcast // signalled when the roster, the leader or the term changes
 
 	failing sync.Once
 	failed  chan struct{} // closed when the member must stop
@@ -56,7 +56,7 @@ var _ raft.FSM = (*replica)(nil)
 
 // openReplica opens a member's files, and first installs a snapshot that was received whole.
 func openReplica(ctx context.Context, cfg store.Config, reached func(string)) (*replica, error) {
-	r := &replica{dir: cfg.Dir, reached: reached, disk: newDiskWatch(cfg.Dir, cfg.Fault), failed: make(chan struct{})}
+	r := &replica{dir: cfg.Dir, testHook: reached, disk: newDiskWatch(cfg.Dir, cfg.Fault), failed: make(chan struct{})}
 	if err := r.open(ctx, cfg); err != nil {
 		return nil, errors.Join(asDamage(err), r.close())
 	}
@@ -101,13 +101,13 @@ func (r *replica) openState(ctx context.Context, cfg store.Config) (err error) {
 	if r.store, err = store.Open(ctx, cfg); err != nil {
 		return err
 	}
-	for of := range r.logs {
-		r.written[of] = make(chan struct{}, 1)
-		r.retention[of].Store(&store.Retention{})
-		if r.logs[of], err = r.store.OpenEvents(ctx, store.EventLogConfig{Log: model.Log(of)}); err != nil {
+	for kind := range r.logs {
+		r.written[kind] = make(chan struct{}, 1)
+		r.retention[kind].Store(&store.Retention{})
+		if r.logs[kind], err = r.store.OpenEvents(ctx, store.EventLogConfig{Log: model.Log(kind)}); err != nil {
 			return err
 		}
-		r.noteEvents(model.Log(of), r.logs[of].Stamp())
+		r.noteEvents(model.Log(kind), r.logs[kind].Stamp())
 	}
 	at, err := r.store.Stamp()
 	r.noteCommits(at)
@@ -117,10 +117,10 @@ func (r *replica) openState(ctx context.Context, cfg store.Config) (err error) {
 func (r *replica) closeState() error {
 	r.digests.stop()
 	var problems []error
-	for of, log := range r.logs {
+	for kind, log := range r.logs {
 		if log != nil {
 			problems = append(problems, log.Close())
-			r.logs[of] = nil
+			r.logs[kind] = nil
 		}
 	}
 	if r.store != nil {
@@ -278,22 +278,22 @@ func (r *replica) applyEvents(at store.Stamp, e *entry, out *outcome) (err error
 	return err
 }
 
-// tend seals and drops the segments of a log until ctx ends. Each member does so by itself, with
+// maintainLog seals and drops the segments of a log until ctx ends. Each member does so by itself, with
 // the retention that the leader sent last.
-func (r *replica) tend(ctx context.Context, of model.Log, now func() model.Time) {
-	ticker := time.NewTicker(tendEvents)
+func (r *replica) maintainLog(ctx context.Context, kind model.Log, now func() model.Time) {
+	ticker := time.NewTicker(retentionEvery)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-		case <-r.written[of]:
+		case <-r.written[kind]:
 		}
 		if r.diverged.Load() != nil {
 			return // retention would drop events that only this member has
 		}
-		if err := r.logs[of].Tend(context.WithoutCancel(ctx), now(), *r.retention[of].Load()); err != nil && !store.IsFull(err) {
+		if err := r.logs[kind].Tend(context.WithoutCancel(ctx), now(), *r.retention[kind].Load()); err != nil && !store.IsFull(err) {
 			r.failOnFile(err)
 			return
 		}
@@ -314,7 +314,7 @@ func (r *replica) adopt(roster *Roster) error {
 		return err
 	}
 	r.roster.Store(roster)
-	r.changed.ring()
+	r.changed.notify()
 	if roster.Format > format {
 		r.fail(errTooOld)
 	}
@@ -329,28 +329,28 @@ var errRemoved = &model.Error{
 	Remedy: "delete its directory, which holds the node's keys; to add the machine again, use `banyan cluster join`",
 }
 
-// bell wakes everyone who waits for a change.
-type bell struct {
-	mu   sync.Mutex // guards rung
-	rung chan struct{}
+// broadcast wakes all goroutines that wait for a change.
+type broadcast struct {
+	mu     sync.Mutex // guards signal
+	signal chan struct{}
 }
 
-// next is closed at the next ring. Take it before looking at the state.
-func (b *bell) next() <-chan struct{} {
+// next returns a channel that the next notify closes. Call it before reading the state.
+func (b *broadcast) next() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.rung == nil {
-		b.rung = make(chan struct{})
+	if b.signal == nil {
+		b.signal = make(chan struct{})
 	}
-	return b.rung
+	return b.signal
 }
 
-func (b *bell) ring() {
+func (b *broadcast) notify() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.rung != nil {
-		close(b.rung)
-		b.rung = nil
+	if b.signal != nil {
+		close(b.signal)
+		b.signal = nil
 	}
 }
 

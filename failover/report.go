@@ -14,11 +14,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// report is what a member says about itself.
+// report is the status that a member sends about itself.
 type report struct {
 	Term    uint64 `json:"term"`
-	Last    uint64 `json:"last"`    // index in its log
-	Applied uint64 `json:"applied"` // index
+	Last    uint64 `json:"last"`    // last index in its log
+	Applied uint64 `json:"applied"` // last applied index
 	Copied  uint64 `json:"copied"`  // the last term in which it copied all files
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
@@ -32,7 +32,7 @@ type report struct {
 	Voters     []raft.ServerID `json:"voters,omitempty"`
 	Disk       time.Duration   `json:"disk,omitempty"` // how long its last write took, or has taken so far
 	Hung       bool            `json:"hung,omitempty"`
-	Resigned   int             `json:"resigned,omitempty"`  // how often it did so recently
+	Resigned   int             `json:"resigned,omitempty"`  // how often it has resigned recently
 	Diverged   string          `json:"diverged,omitempty"`  // how it differs from the cluster
 	Unchecked  bool            `json:"unchecked,omitempty"` // see Group.checked
 	Rebuilding bool            `json:"rebuilding,omitempty"`
@@ -44,15 +44,15 @@ type report struct {
 	Paths *pathReport `json:"paths,omitempty"`
 }
 
-// report must not wait for the disk.
+// report returns this member's status. It must not wait for the disk.
 func (g *Group) report() report {
 	waiting, took := g.disk.delay()
 	t, events := g.term.Load(), *g.holdings.Load()
 	r := report{
 		Term: g.raft.CurrentTerm(), Last: g.raft.LastIndex(), Applied: g.raft.AppliedIndex(), Copied: g.copied.Load(),
 		Leader: g.leaderID() == g.id, Version: g.cfg.Version, Ports: g.ports.addresses(),
-		Compares: true, Serving: t != nil && t.open(), Disk: max(waiting, took), Hung: waiting >= g.cfg.HungAfter,
-		Unchecked: !g.checked.Load(),
+		Compares: true, Serving: t != nil && t.isServing(), Disk: max(waiting, took), Hung: waiting >= g.cfg.HungAfter,
+		Unchecked: !g.historyChecked.Load(),
 		Resigned:  g.resignations.recent(), Rebuilding: g.rebuilding.Load(), Digest: g.digests.last.Load(),
 		Damaged: hasLost(events), Events: events, Paths: g.paths.report(),
 	}
@@ -92,7 +92,7 @@ func (g *Group) serveReports(conn net.Conn) error {
 	}
 }
 
-const reportWithin = 2 * time.Second
+const reportTimeout = 2 * time.Second
 
 // reporters holds one connection to each member, for reports.
 type reporters struct {
@@ -113,7 +113,7 @@ func (r *reporters) ask(ctx context.Context, n *network, m *Member) (answer repo
 	}
 	defer func() { slot <- conn }()
 	// An exchange is finished even if nobody waits for it any more, so that the connection survives.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	for range 2 { // a stored connection may be to a process that has ended
@@ -136,7 +136,7 @@ func (r *reporters) ask(ctx context.Context, n *network, m *Member) (answer repo
 
 // askAll asks all members at once. The report of one that does not answer is nil.
 func (r *reporters) askAll(ctx context.Context, n *network, members []Member) []*report {
-	ctx, cancel := context.WithTimeout(ctx, reportWithin)
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	reports := make([]*report, len(members))
 	var asking sync.WaitGroup
@@ -187,9 +187,11 @@ func networkOf(dir string, dial func(context.Context, string) (net.Conn, error))
 	return n, roster, err
 }
 
+// watchEvery is the interval of the periodic checks of the other members.
 const watchEvery = time.Second
 
-// watchMembers collects the members' reports until ctx ends, and acts on what they say about this one.
+// watchMembers collects the members' reports until ctx ends, and checks this member's digest against
+// theirs.
 func (g *Group) watchMembers(ctx context.Context) {
 	for backoff.Sleep(ctx, watchEvery) {
 		members, reports := g.askMembers(ctx)
@@ -197,8 +199,8 @@ func (g *Group) watchMembers(ctx context.Context) {
 		for i := range members {
 			seen[members[i].Key] = reports[i]
 		}
-		g.seen.Store(&seen)
-		g.judgeDigest(members, reports)
+		g.lastReports.Store(&seen)
+		g.checkDigest(members, reports)
 	}
 }
 
@@ -207,7 +209,7 @@ func (g *Group) lastReport(m *Member) *report {
 	if m.id() == g.id {
 		return new(g.report())
 	}
-	if seen := g.seen.Load(); seen != nil {
+	if seen := g.lastReports.Load(); seen != nil {
 		return (*seen)[m.Key]
 	}
 	return nil

@@ -17,9 +17,9 @@ import (
 
 const (
 	diskEvery = 250 * time.Millisecond
-	// hungLooks is how often in a row the disk must be seen to hang. A process that was paused or
-	// starved of CPU finds an old write at its first look, and gets time to finish it.
-	hungLooks = 4
+	// hungChecks is how many checks in a row must find the disk hung. A process that was paused or
+	// starved of CPU finds an old write at its first check, and gets time to finish it.
+	hungChecks = 4
 	// Each resignation in the cluster within resignationMemory makes a leader wait resignationFactor
 	// times as long, up to maxResignations times: 5 s, 20 s and 80 s by default.
 	resignationMemory = 10 * time.Minute
@@ -51,25 +51,25 @@ func (r *resignations) recent() int {
 func (g *Group) watchDisk(ctx context.Context) {
 	var logging sync.WaitGroup
 	defer logging.Wait()
-	for looks := 0; backoff.Sleep(ctx, diskEvery); {
+	for checks := 0; backoff.Sleep(ctx, diskEvery); {
 		waiting, _ := g.disk.delay()
-		looks++
+		checks++
 		if waiting < g.cfg.HungAfter {
-			looks = 0
+			checks = 0
 		}
-		if looks == hungLooks {
+		if checks == hungChecks {
 			logging.Go(func() { g.log.Error("this member's disk hangs", "waited", waiting.Round(time.Second)) })
 		}
 		switch {
 		case g.resigned.Load():
 			if waiting < SlowDisk && g.raft.State() != raft.Leader {
 				g.resigned.Store(false)
-				g.changed.ring()
+				g.changed.notify()
 			}
-		case looks >= hungLooks && g.leads() && g.electionHelps(waiting):
+		case checks >= hungChecks && g.leads() && g.electionHelps(waiting):
 			g.resigned.Store(true)
 			g.resignations.add()
-			g.changed.ring()
+			g.changed.notify()
 			logging.Go(func() { g.log.Warn("the leader steps down, because its disk hangs") })
 		}
 	}
@@ -86,23 +86,23 @@ func (g *Group) electionHelps(waiting time.Duration) bool {
 	return shouldResign(waiting, g.cfg.HungAfter, g.resignations.recent(), others)
 }
 
-// shouldResign decides for a leader whose disk has not answered for some time. others are the
-// reports of the other voters. They must be a majority with fast disks: when storage is slow for all
-// of them, an election would only add an outage.
+// shouldResign reports whether a leader whose write has been waiting for some time should step down.
+// others are the reports of the other voters. They must be a majority with fast disks: when storage
+// is slow for all of them, an election would only add an outage.
 func shouldResign(waiting, hungAfter time.Duration, resigned int, others []*report) bool {
-	fit := 0
+	healthy := 0
 	for _, r := range others {
 		if r != nil {
 			resigned += r.Resigned
 		}
 		if r.state() == StateUp && r.Disk < min(SlowDisk, hungAfter/2) {
-			fit++
+			healthy++
 		}
 	}
 	for range min(resigned, maxResignations) {
 		hungAfter *= resignationFactor
 	}
-	return waiting >= hungAfter && fit > (len(others)+1)/2
+	return waiting >= hungAfter && healthy > (len(others)+1)/2
 }
 
 // DiskWasSlow reports whether the member's disk is slow, or was within the given time. Parts of the

@@ -60,7 +60,7 @@ type Member struct {
 
 func (m *Member) id() raft.ServerID { return raft.ServerID(m.Name + "#" + strconv.Itoa(m.Number)) }
 
-// Validate checks what an administrator gave.
+// Validate checks the administrator's input.
 func (m *Member) Validate() error {
 	if err := model.CheckName(m.Name); err != nil {
 		return model.Errorf(model.KindInvalid, "the member's name: %w", err)
@@ -92,11 +92,11 @@ const maxHosts = 4
 // Roster lists the members. It is replicated through the log, and also spread by gossip, so that a
 // member that was away can recognize a leader who joined meanwhile.
 type Roster struct {
-	Index       uint64        `json:"index"`   // of the entry that committed it
-	Format      int           `json:"format"`  // that every member must understand
-	Timeout     time.Duration `json:"timeout"` // without a heartbeat, before an election
-	Numbered    int           `json:"numbered"`
-	Members     []Member      `json:"members"` // the oldest first
+	Index       uint64        `json:"index"`    // index of the entry that committed it
+	Format      int           `json:"format"`   // the format that every member must understand
+	Timeout     time.Duration `json:"timeout"`  // time without a heartbeat before an election
+	Numbered    int           `json:"numbered"` // the highest Member.Number ever assigned
+	Members     []Member      `json:"members"`  // the oldest first
 	Invitations []invitation  `json:"invitations,omitempty"`
 	// Files are small files of the node's directory that every member has, by name.
 	Files map[string][]byte `json:"files"`
@@ -151,7 +151,7 @@ func (r *Roster) writeFiles(dir string) error {
 	return nil
 }
 
-// identity is what only one member has.
+// identity is a member's private key and listen address, which are not replicated.
 type identity struct {
 	Listen string             `json:"listen"`
 	Key    ed25519.PrivateKey `json:"key"`
@@ -210,7 +210,7 @@ func saveJSON(file string, value any) error {
 	return durable.Replace(file, append(raw, '\n'), 0o600)
 }
 
-// createFolder makes a directory that of a member in one atomic step. fill adds further files.
+// createFolder atomically turns a node's directory into a member's. fill adds further files.
 func createFolder(dir string, self identity, roster *Roster, fill func(folder string) error) error {
 	folder := filepath.Join(dir, Folder+".new")
 	if err := os.RemoveAll(folder); err != nil {
@@ -235,7 +235,7 @@ func createFolder(dir string, self identity, roster *Roster, fill func(folder st
 	return durable.SyncDir(dir)
 }
 
-// removeFolder makes a directory that of a single node in one atomic step.
+// removeFolder atomically turns a member's directory into a single node's.
 func removeFolder(dir string) error {
 	if err := removeMarker(dir); err != nil { // first: a member that starts writes it again
 		return err

@@ -21,16 +21,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A member's files are durable and know which entries they contain, so a snapshot has no content:
-// it states that the files contain every entry up to an index. A member that is offered a snapshot
-// beyond its own refuses it, fetches the leader's files in the background, and restarts with them.
+// A member's files are durable and record which entries they contain, so a snapshot has no content:
+// it only states that the files contain every entry up to an index. A member that is offered a
+// snapshot beyond its own refuses it, fetches the leader's files in the background, and restarts
+// with them.
 
 const (
 	databaseFile = "node.db"
 	snapshotFile = "snapshot.json" // written last into incomingFolder
 )
 
-// Snapshot is as in raft.FSM.
+// Snapshot implements raft.FSM.
 func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 	if r.diverged.Load() != nil {
 		return nil, errDiverged // Apply has skipped entries
@@ -38,12 +39,12 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 	return ownSnapshot{}, r.err()
 }
 
-// Restore is as in raft.FSM. It is reached only when the files contain the snapshot already.
+// Restore implements raft.FSM. It is reached only when the files contain the snapshot already.
 func (*replica) Restore(io.ReadCloser) error { return nil }
 
 type ownSnapshot struct{}
 
-// Persist is as in raft.FSMSnapshot.
+// Persist implements raft.FSMSnapshot.
 func (ownSnapshot) Persist(to raft.SnapshotSink) error {
 	if sink, ours := to.(*snapshotSink); ours {
 		sink.own = true
@@ -51,20 +52,20 @@ func (ownSnapshot) Persist(to raft.SnapshotSink) error {
 	return nil
 }
 
-// Release is as in raft.FSMSnapshot.
+// Release implements raft.FSMSnapshot.
 func (ownSnapshot) Release() {}
 
 // snapshots is the raft.SnapshotStore of a member.
 type snapshots struct{ *Group }
 
-// Create is as in raft.SnapshotStore.
+// Create implements raft.SnapshotStore.
 func (s snapshots) Create(version raft.SnapshotVersion, index, term uint64, servers raft.Configuration, serversIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
 	return &snapshotSink{Writer: io.Discard, group: s.Group, meta: raft.SnapshotMeta{
 		Version: version, ID: strconv.FormatUint(index, 10), Index: index, Term: term, Configuration: servers, ConfigurationIndex: serversIndex,
 	}}, nil
 }
 
-// List is as in raft.SnapshotStore.
+// List implements raft.SnapshotStore.
 func (s snapshots) List() ([]*raft.SnapshotMeta, error) {
 	meta, err := s.raftLog.snapshot()
 	if err != nil || meta.Index == 0 {
@@ -73,7 +74,7 @@ func (s snapshots) List() ([]*raft.SnapshotMeta, error) {
 	return []*raft.SnapshotMeta{&meta}, nil
 }
 
-// Open is as in raft.SnapshotStore.
+// Open implements raft.SnapshotStore.
 func (s snapshots) Open(string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, err := s.raftLog.snapshot()
 	return &meta, io.NopCloser(strings.NewReader("")), err
@@ -86,17 +87,17 @@ type snapshotSink struct {
 	own   bool // this member took it
 }
 
-// ID is as in raft.SnapshotSink.
+// ID implements raft.SnapshotSink.
 func (s *snapshotSink) ID() string { return s.meta.ID }
 
-// Cancel is as in raft.SnapshotSink.
+// Cancel implements raft.SnapshotSink.
 func (*snapshotSink) Cancel() error { return nil }
 
 // Close accepts the snapshot if the member's files contain it.
 func (s *snapshotSink) Close() error {
 	g := s.group
 	if s.own {
-		defer g.reached("snapshot taken")
+		defer g.testHook("snapshot taken")
 		if err := g.storeFloor(); err != nil {
 			return err
 		}
@@ -108,13 +109,13 @@ func (s *snapshotSink) Close() error {
 	}
 	if have.Index < s.meta.Index {
 		select {
-		case g.wanted <- s.meta:
+		case g.snapshotWanted <- s.meta:
 		default: // a fetch is running
 		}
 		return errors.New("the leader's files are being fetched")
 	}
-	// The library is about to clear the log, but goes on believing in its last entry. If that lies
-	// beyond the snapshot, it would reject every append (hashicorp/raft#697).
+	// The library is about to clear the log, but keeps its cached last index. If that lies beyond the
+	// snapshot, it would reject every append (hashicorp/raft#697).
 	if last, err := g.raftLog.LastIndex(); err == nil && last > s.meta.Index {
 		defer g.fail(ErrRestart)
 	}
@@ -127,10 +128,10 @@ func (g *Group) fetchSnapshots(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case meta := <-g.wanted:
+		case meta := <-g.snapshotWanted:
 			err := g.fetchSnapshot(ctx, &meta)
 			if err == nil {
-				g.reached("snapshot complete")
+				g.testHook("snapshot complete")
 				g.fail(ErrRestart)
 				return
 			}
@@ -155,7 +156,7 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 		return err
 	}
 	g.log.Info("fetching the leader's files", "leader", leader.Name, "index", meta.Index)
-	ctx, cancel := g.untilSucceeded(ctx, leader)
+	ctx, cancel := g.untilReplaced(ctx, leader)
 	defer cancel()
 	conn, answer, err := g.network.call(ctx, leader, &request{Kind: kindSnapshot, Index: meta.Index})
 	if err != nil {
@@ -171,7 +172,7 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 		return err
 	}
 	err = receiveFiles(conn, incoming, func(*fileHeader, string) error {
-		g.reached("snapshot file received")
+		g.testHook("snapshot file received")
 		return nil
 	})
 	if err != nil {
@@ -183,16 +184,16 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 	if err := g.adopt(answer.Roster); err != nil {
 		return err
 	}
-	g.reached("snapshot fetched")
+	g.testHook("snapshot fetched")
 	return saveJSON(filepath.Join(incoming, snapshotFile), meta)
 }
 
 // serveSnapshot sends copies of the files that contain at least the entries up to index.
 func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) error {
-	g.holdLog.Add(1)
+	g.snapshotsSending.Add(1)
 	defer func() {
 		g.heldUntil.Store(time.Now().Add(catchUpTime).UnixNano())
-		g.holdLog.Add(-1)
+		g.snapshotsSending.Add(-1)
 	}()
 	if have, err := g.raftLog.snapshot(); err != nil || have.Index < index || g.diverged.Load() != nil {
 		return errors.Join(err, refuse(conn, errNoLeader))
@@ -209,15 +210,15 @@ func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) 
 	}
 	defer os.RemoveAll(dir)
 	// node.db comes last, so that it knows every epoch that the events have.
-	for of, log := range g.logs {
-		if err := log.CopyTo(ctx, filepath.Join(dir, logFolder(model.Log(of)))); err != nil {
+	for kind, log := range g.logs {
+		if err := log.CopyTo(ctx, filepath.Join(dir, logFolder(model.Log(kind)))); err != nil {
 			return err
 		}
 	}
 	if err := g.store.CopyTo(ctx, filepath.Join(dir, databaseFile)); err != nil {
 		return err
 	}
-	g.reached("snapshot copied")
+	g.testHook("snapshot copied")
 	files, err := listFiles(dir, ".")
 	if err != nil {
 		return err
@@ -230,7 +231,7 @@ func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) 
 	return send(conn, &fileHeader{})
 }
 
-func logFolder(of model.Log) string { return of.String() + "s" }
+func logFolder(kind model.Log) string { return kind.String() + "s" }
 
 // install replaces the member's files by those of a snapshot that was received whole, and discards
 // one that was not. After a crash at any step, it can be run again.
@@ -256,14 +257,14 @@ func (r *replica) install() error {
 	if err := r.raftLog.setSnapshot(&meta); err != nil {
 		return err
 	}
-	r.reached("snapshot recorded")
+	r.testHook("snapshot recorded")
 	// A log that agrees with the snapshot stays, because a leader may have counted its later entries.
 	if e, found, _ := r.raftLog.file.Entry(meta.Index); !found || e.Term != meta.Term {
 		if err := r.raftLog.DeleteRange(0, math.MaxInt64); err != nil {
 			return err
 		}
 	}
-	r.reached("snapshot log cleared")
+	r.testHook("snapshot log cleared")
 	return discard(incoming)
 }
 
@@ -276,8 +277,8 @@ func discard(folder string) error {
 
 func (r *replica) installFiles(incoming string) error {
 	names := []string{databaseFile}
-	for of := range model.Logs {
-		names = append(names, logFolder(of))
+	for kind := range model.Logs {
+		names = append(names, logFolder(kind))
 	}
 	for _, name := range names {
 		from, to := filepath.Join(incoming, name), filepath.Join(r.dir, name)
@@ -287,7 +288,7 @@ func (r *replica) installFiles(incoming string) error {
 		if err := removeDatabase(to); err != nil {
 			return err
 		}
-		r.reached("snapshot replaces " + name)
+		r.testHook("snapshot replaces " + name)
 		if err := os.Rename(from, to); err != nil {
 			return err
 		}
@@ -304,7 +305,7 @@ func (r *replica) installFiles(incoming string) error {
 // Compaction of the log. A member that falls behind by more than the tail needs a snapshot.
 const (
 	compactEvery = 5 * time.Second
-	catchUpTime  = 2 * time.Minute // for which the log is held after the files were sent
+	catchUpTime  = 2 * time.Minute // how long the log is held after the files were sent
 	heldFactor   = 16              // a held log grows to this many times the tail's bytes
 )
 
@@ -313,18 +314,18 @@ func (g *Group) compact(ctx context.Context) {
 	for backoff.Sleep(ctx, min(compactEvery, 10*g.Roster().Timeout)) {
 		first, last, err := g.raftLog.file.Bounds()
 		entries, bytes := g.cfg.TailEntries, g.cfg.TailBytes
-		if g.holdLog.Load() > 0 || time.Now().UnixNano() < g.heldUntil.Load() {
+		if g.snapshotsSending.Load() > 0 || time.Now().UnixNano() < g.heldUntil.Load() {
 			entries, bytes = math.MaxInt32, heldFactor*bytes
 		}
 		tail, problem := g.raftLog.file.Tail(entries, bytes)
-		if g.raftLog.checked(errors.Join(err, problem)) != nil || last-first < 2*max(tail, 1) {
+		if g.raftLog.failOn(errors.Join(err, problem)) != nil || last-first < 2*max(tail, 1) {
 			continue
 		}
 		if err = g.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = max(tail, 1) }); err == nil {
 			err = await(ctx, func() raft.Future { return g.raft.Snapshot() })
 		}
 		if err == nil {
-			g.reached("log compacted")
+			g.testHook("log compacted")
 		} else if ctx.Err() == nil {
 			g.log.Debug("the log was not compacted", "error", err)
 		}

@@ -13,7 +13,7 @@ import (
 // replicaThatCannotStoreItsFloor returns a member whose Raft log refuses that one write.
 func replicaThatCannotStoreItsFloor(t *testing.T) *replica {
 	t.Helper()
-	r := &replica{dir: t.TempDir(), reached: func(string) {}}
+	r := &replica{dir: t.TempDir(), testHook: func(string) {}}
 	if err := os.MkdirAll(r.path(incomingFolder), 0o700); err != nil {
 		t.Fatal(err)
 	}

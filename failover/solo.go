@@ -64,14 +64,14 @@ func (c *Config) validate() error {
 // goroutine writes the queued commits in one transaction, so that many writers share an fsync. Each
 // event log has a goroutine that does the same in that log's files.
 type Solo struct {
-	cfg    Config
-	log    hclog.Logger
-	queue  *queue
-	disk   *diskWatch
-	lanes  [model.Logs]*eventLane // nil for a log that the node does not have
-	failed chan struct{}
-	once   sync.Once    // closes failed
-	full   atomic.Int64 // when the disk was found full, a model.Time; 0 if it has free space
+	cfg     Config
+	log     hclog.Logger
+	queue   *queue
+	disk    *diskWatch
+	writers [model.Logs]*eventWriter // nil for a log that the node does not have
+	failed  chan struct{}
+	once    sync.Once    // closes failed
+	full    atomic.Int64 // when the disk was found full, a model.Time; 0 if it has free space
 }
 
 var _ Committer = (*Solo)(nil)
@@ -82,15 +82,15 @@ func NewSolo(cfg Config) (*Solo, error) {
 		return nil, err
 	}
 	s := &Solo{cfg: cfg, log: cfg.Logger, queue: newQueue(), disk: newDiskWatch(cfg.Store.Directory(), nil), failed: make(chan struct{})}
-	for of, kept := range cfg.Logs {
-		if kept != nil {
-			s.lanes[of] = newEventLane(s, model.Log(of), kept)
+	for kind, log := range cfg.Logs {
+		if log != nil {
+			s.writers[kind] = newEventWriter(s, model.Log(kind), log)
 		}
 	}
 	return s, nil
 }
 
-// Failed is as in Committer.
+// Failed implements Committer.
 func (s *Solo) Failed() <-chan struct{} { return s.failed }
 
 // Stalled returns an error while the disk hangs, so that nothing can be confirmed.
@@ -101,7 +101,7 @@ func (s *Solo) Stalled() error {
 	return nil
 }
 
-// Submit is as in Committer.
+// Submit implements Committer.
 func (s *Solo) Submit(ctx context.Context, commit store.Commit) (store.Result, error) {
 	p, err := newPending(ctx, s.cfg.Store, commit)
 	if err != nil {
@@ -130,53 +130,53 @@ func (q *queue) submit(ctx context.Context, p *pending) (store.Result, error) {
 		return a.result, a.err
 	case <-ctx.Done():
 	}
-	if p.state.CompareAndSwap(waiting, takenBack) {
+	if p.state.CompareAndSwap(waiting, withdrawn) {
 		return store.Result{}, model.Errorf(model.KindOf(ctx.Err()), "the commit was cancelled while it was queued: %w", ctx.Err())
 	}
 	a := <-p.answer
 	return a.result, a.err
 }
 
-// Run is as in Committer.
+// Run implements Committer.
 func (s *Solo) Run(ctx context.Context) error {
 	defer s.disk.close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var problems [model.Logs + 1]error
-	var lanes sync.WaitGroup
-	for i, lane := range s.lanes {
-		if lane != nil {
-			lanes.Go(func() {
+	var running sync.WaitGroup
+	for i, writer := range s.writers {
+		if writer != nil {
+			running.Go(func() {
 				defer cancel()
-				problems[i] = lane.run(ctx)
+				problems[i] = writer.run(ctx)
 			})
 		}
 	}
 	problems[model.Logs] = s.runCommits(ctx)
 	cancel()
-	lanes.Wait()
+	running.Wait()
 	return errors.Join(problems[:]...)
 }
 
 func (s *Solo) runCommits(ctx context.Context) error {
 	tidy := time.NewTicker(s.cfg.Tidy)
 	defer tidy.Stop()
-	look := time.NewTicker(lookForRoom)
-	defer look.Stop()
+	retry := time.NewTicker(diskFullRetry)
+	defer retry.Stop()
 	for {
 		select {
-		case <-look.C:
+		case <-retry.C:
 			if s.full.Load() == 0 {
 				continue
 			}
-			if err := s.work([]*pending{s.cfg.tidying()}); err != nil {
+			if err := s.commitGroup([]*pending{s.cfg.trimCommit()}); err != nil {
 				return err
 			}
 		case <-ctx.Done():
 			s.queue.close(errStopping)
 			return nil
 		case <-tidy.C:
-			if err := s.work([]*pending{s.cfg.tidying()}); err != nil {
+			if err := s.commitGroup([]*pending{s.cfg.trimCommit()}); err != nil {
 				return err
 			}
 		case <-s.queue.wake:
@@ -188,18 +188,18 @@ func (s *Solo) runCommits(ctx context.Context) error {
 				default:
 				}
 			}
-			if err := s.work(group); err != nil {
+			if err := s.commitGroup(group); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// lookForRoom is how often a write to a full disk is retried, so that FullSince stays accurate on
+// diskFullRetry is how often a write to a full disk is retried, so that FullSince stays accurate on
 // an idle node.
-const lookForRoom = 5 * time.Second
+const diskFullRetry = 5 * time.Second
 
-// FullSince is as in Committer.
+// FullSince implements Committer.
 func (s *Solo) FullSince() model.Time { return model.Time(s.full.Load()) }
 
 // noteFull records whether the disk is full. It logs only changes, because the log may be on the
@@ -218,20 +218,20 @@ func (s *Solo) noteFull(err error) {
 	}
 }
 
-// tidying returns the commit that deletes expired requests and old tombstones.
-func (c *Config) tidying() *pending {
+// trimCommit returns the commit that deletes expired requests and old tombstones.
+func (c *Config) trimCommit() *pending {
 	now := model.TimeOf(c.Now())
 	trim := store.Trim{Tombstones: &c.Tombstones, RequestsBefore: c.Store.RequestsCutoff(now)}
 	return &pending{commit: store.Commit{Class: store.ClassEvents, Time: now, Changes: []store.Change{trim}}, answer: make(chan answer, 1)}
 }
 
-// work commits a group. It returns only write errors, which are fatal.
-func (s *Solo) work(group []*pending) error {
+// commitGroup commits a group and answers its callers. It returns only write errors, which are fatal.
+func (s *Solo) commitGroup(group []*pending) error {
 	if len(group) == 0 {
 		return nil
 	}
 	defer s.disk.write()()
-	answers, err := s.group(group)
+	answers, err := s.applyGroup(group)
 	var failure *store.Failure
 	if err == nil {
 		s.noteFull(nil)
@@ -270,9 +270,9 @@ func (p *pending) send(a answer) {
 	}
 }
 
-// group applies a group in one transaction, makes it durable, and publishes it in the tree. The
+// applyGroup applies a group in one transaction, makes it durable, and publishes it in the tree. The
 // answers are in the order of the group, and are returned even with an error.
-func (s *Solo) group(group []*pending) ([]answer, error) {
+func (s *Solo) applyGroup(group []*pending) ([]answer, error) {
 	answers := make([]answer, len(group))
 	tx, err := s.cfg.Store.Begin()
 	if err != nil {
@@ -337,9 +337,9 @@ func (s *Solo) stopWriting(cause error) error {
 	remedy := "check the disk and restart the node"
 	stopped := &model.Error{Kind: model.KindUnavailable, Detail: "the node stopped writing after its disk failed", Err: cause, Remedy: remedy}
 	s.queue.close(stopped)
-	for _, lane := range s.lanes {
-		if lane != nil {
-			lane.close(stopped)
+	for _, writer := range s.writers {
+		if writer != nil {
+			writer.close(stopped)
 		}
 	}
 	s.once.Do(func() { close(s.failed) })

@@ -17,12 +17,12 @@ import (
 // Limits of an event queue. A group is answered as a whole, so a larger one costs less per event
 // and raises latency.
 const (
-	mostEventsInGroup  = 20_000
-	mostEventBytes     = 8 << 20  // of a group
-	mostEventsWaiting  = 32 << 20 // bytes
-	mostRecordingBytes = 8 << 20
-	largeGroup         = 500              // events, which take milliseconds to write
-	tendEvents         = 10 * time.Second // how often an idle log applies its retention
+	maxGroupEvents      = 20_000
+	maxEventGroupBytes  = 8 << 20  // size of a group
+	maxQueuedEventBytes = 32 << 20 // size of the queue
+	maxRecordingBytes   = 8 << 20
+	largeGroup          = 500              // number of events that take milliseconds to write
+	retentionEvery      = 10 * time.Second // how often an idle log applies its retention
 )
 
 // recording is a batch of events that has not been answered yet.
@@ -30,7 +30,7 @@ type recording struct {
 	store.Recording
 	raw    []byte // the encoded recording, in a cluster
 	size   int
-	state  atomic.Int32 // waiting, taken or takenBack
+	state  atomic.Int32 // waiting, taken or withdrawn
 	answer chan recorded
 }
 
@@ -39,35 +39,35 @@ type recorded struct {
 	err   error
 }
 
-// eventLane writes the recordings of one log. It never waits for another log or for a commit.
-type eventLane struct {
+// eventWriter writes the recordings of one log. It never waits for another log or for a commit.
+type eventWriter struct {
 	solo *Solo
-	of   model.Log
-	kept *store.EventLog
+	kind model.Log
+	log  *store.EventLog
 	eventQueue
 }
 
 // eventQueue holds pending recordings in order of arrival.
 type eventQueue struct {
-	room *semaphore.Weighted // bytes
-	wake chan struct{}
-	most int // bytes at which a group is complete
+	capacity   *semaphore.Weighted // free capacity of the queue, in bytes
+	wake       chan struct{}
+	groupBytes int // bytes at which a group is complete
 
 	mu      sync.Mutex // guards waiting and closed
 	waiting []*recording
 	closed  error
 }
 
-func newEventLane(s *Solo, of model.Log, kept *store.EventLog) *eventLane {
-	return &eventLane{solo: s, of: of, kept: kept, eventQueue: newEventQueue(mostEventBytes)}
+func newEventWriter(s *Solo, kind model.Log, log *store.EventLog) *eventWriter {
+	return &eventWriter{solo: s, kind: kind, log: log, eventQueue: newEventQueue(maxEventGroupBytes)}
 }
 
 func newEventQueue(groupBytes int) eventQueue {
-	return eventQueue{room: semaphore.NewWeighted(mostEventsWaiting), wake: make(chan struct{}, 1), most: groupBytes}
+	return eventQueue{capacity: semaphore.NewWeighted(maxQueuedEventBytes), wake: make(chan struct{}, 1), groupBytes: groupBytes}
 }
 
 func (q *eventQueue) add(ctx context.Context, r *recording) error {
-	if err := q.room.Acquire(ctx, int64(r.size)); err != nil {
+	if err := q.capacity.Acquire(ctx, int64(r.size)); err != nil {
 		return model.Errorf(model.KindOf(ctx.Err()), "waiting for the events before these: %w", ctx.Err())
 	}
 	q.mu.Lock()
@@ -77,7 +77,7 @@ func (q *eventQueue) add(ctx context.Context, r *recording) error {
 	}
 	q.mu.Unlock()
 	if closed != nil {
-		q.room.Release(int64(r.size))
+		q.capacity.Release(int64(r.size))
 		return closed
 	}
 	q.signal()
@@ -97,14 +97,14 @@ func (q *eventQueue) take() (group []*recording) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	events, bytes, n := 0, 0, 0
-	for ; n < len(q.waiting) && events < mostEventsInGroup && bytes < q.most; n++ {
+	for ; n < len(q.waiting) && events < maxGroupEvents && bytes < q.groupBytes; n++ {
 		r := q.waiting[n]
 		if r.state.CompareAndSwap(waiting, taken) {
 			group = append(group, r)
 			events = events + len(r.Events)
 			bytes = bytes + r.size
 		} else {
-			q.room.Release(int64(r.size))
+			q.capacity.Release(int64(r.size))
 		}
 	}
 	clear(q.waiting[:n])
@@ -123,30 +123,30 @@ func (q *eventQueue) close(reason error) {
 	q.waiting = nil
 	q.mu.Unlock()
 	for _, r := range refused {
-		q.room.Release(int64(r.size))
+		q.capacity.Release(int64(r.size))
 		if r.state.CompareAndSwap(waiting, taken) {
 			r.answer <- recorded{err: reason}
 		}
 	}
 }
 
-// Record is as in Committer.
+// Record implements Committer.
 func (s *Solo) Record(ctx context.Context, events store.Recording) (model.Position, error) {
-	if events.Log >= model.Logs || s.lanes[events.Log] == nil {
+	if events.Log >= model.Logs || s.writers[events.Log] == nil {
 		return model.Position{}, model.Errorf(model.KindUnsupported, "this node has no %s log", events.Log)
 	}
 	r, err := newRecording(events)
 	if err != nil {
 		return model.Position{}, err
 	}
-	return s.lanes[events.Log].submit(ctx, r)
+	return s.writers[events.Log].submit(ctx, r)
 }
 
 // newRecording validates events.
 func newRecording(events store.Recording) (*recording, error) {
 	size, err := events.Validate()
-	if err == nil && size > mostRecordingBytes {
-		err = model.Errorf(model.KindInvalid, "%d events have %d bytes, at most %d can be stored at once", len(events.Events), size, mostRecordingBytes)
+	if err == nil && size > maxRecordingBytes {
+		err = model.Errorf(model.KindInvalid, "%d events have %d bytes, at most %d can be stored at once", len(events.Events), size, maxRecordingBytes)
 	}
 	return &recording{Recording: events, size: size, answer: make(chan recorded, 1)}, err
 }
@@ -161,7 +161,7 @@ func (q *eventQueue) submit(ctx context.Context, r *recording) (model.Position, 
 		return a.first, a.err
 	case <-ctx.Done():
 	}
-	if r.state.CompareAndSwap(waiting, takenBack) {
+	if r.state.CompareAndSwap(waiting, withdrawn) {
 		return model.Position{}, model.Errorf(model.KindOf(ctx.Err()), "the events were cancelled while they were queued: %w", ctx.Err())
 	}
 	// They are being written, which takes little time. Waiting for the outcome spares the caller a
@@ -171,9 +171,9 @@ func (q *eventQueue) submit(ctx context.Context, r *recording) (model.Position, 
 }
 
 // run works until ctx ends or a write fails.
-func (l *eventLane) run(ctx context.Context) error {
-	tend := time.NewTicker(tendEvents)
-	defer tend.Stop()
+func (l *eventWriter) run(ctx context.Context) error {
+	retention := time.NewTicker(retentionEvery)
+	defer retention.Stop()
 	var worker aside.Worker
 	defer worker.Done()
 	for {
@@ -182,20 +182,20 @@ func (l *eventLane) run(ctx context.Context) error {
 		case <-ctx.Done():
 			l.close(errStopping)
 			return nil
-		case <-tend.C:
+		case <-retention.C:
 		case <-l.wake:
 			group = l.take()
 		}
-		worker.Busy(l.of == model.LogEvent && newIn(group) >= largeGroup)
+		worker.Busy(l.kind == model.LogEvent && countNewEvents(group) >= largeGroup)
 		if err := l.record(ctx, group); err != nil {
 			return err
 		}
 	}
 }
 
-// newIn counts the new events of a group. Replicated events cannot flood the node, since they
+// countNewEvents counts the new events of a group. Replicated events cannot flood the node, since they
 // arrive only as fast as it requests them.
-func newIn(group []*recording) (events int) {
+func countNewEvents(group []*recording) (events int) {
 	for _, r := range group {
 		events += len(r.Events)
 	}
@@ -203,7 +203,7 @@ func newIn(group []*recording) (events int) {
 }
 
 // record writes a group and answers it. It returns only write errors, which are fatal.
-func (l *eventLane) record(ctx context.Context, group []*recording) error {
+func (l *eventWriter) record(ctx context.Context, group []*recording) error {
 	var first []model.Position
 	var err error
 	if len(group) > 0 {
@@ -212,7 +212,7 @@ func (l *eventLane) record(ctx context.Context, group []*recording) error {
 		for i, r := range group {
 			recordings[i] = &r.Recording
 		}
-		first, err = l.kept.Write(recordings)
+		first, err = l.log.Write(recordings)
 	}
 	answer := err
 	if store.IsFull(err) {
@@ -226,13 +226,13 @@ func (l *eventLane) record(ctx context.Context, group []*recording) error {
 		} else {
 			r.answer <- recorded{first: first[i]}
 		}
-		l.room.Release(int64(r.size))
+		l.capacity.Release(int64(r.size))
 	}
 	if err != nil && !store.IsFull(err) {
 		return err
 	}
 	// A write that has started is completed even if the node is stopping.
-	err = l.kept.Tend(context.WithoutCancel(ctx), model.TimeOf(l.solo.cfg.Now()), l.solo.cfg.Retention(l.of))
+	err = l.log.Tend(context.WithoutCancel(ctx), model.TimeOf(l.solo.cfg.Now()), l.solo.cfg.Retention(l.kind))
 	if err == nil || store.IsFull(err) {
 		return nil
 	}

@@ -28,7 +28,7 @@ const (
 	StateDamaged    = "damaged"    // it has lost events that another member has; it still votes
 )
 
-// States lists them.
+// States lists all states of members.
 var States = []string{StateUp, StateStarting, StateDown, StateDiskHung, StateDiverged, StateDisputed, StateRebuilding, StateDamaged}
 
 // MemberStatus is the state of one member.
@@ -38,7 +38,7 @@ type MemberStatus struct {
 	Voter   bool
 	Up      bool // it runs, in whatever State
 	Version string
-	Behind  uint64 // entries that the most recent member has and this one has not
+	Behind  uint64 // entries that the most up-to-date member has and this one lacks
 	State   string
 	// Difference says how a member that has diverged differs.
 	Difference string
@@ -120,7 +120,7 @@ func (s *MemberStatus) stateProblem() (problem, next string) {
 	return "", ""
 }
 
-// Status asks every member how it is.
+// Status asks every member for its current state.
 func (t *Term) Status(ctx context.Context) []MemberStatus {
 	servers := t.group.servers()
 	members, reports := t.group.askMembers(ctx)
@@ -163,7 +163,7 @@ func (g *Group) health() []MemberStatus {
 	return all
 }
 
-// Survey asks the members how they are, with the key in a member's directory. It needs no leader.
+// Survey asks the members for their states, using the key in a member's directory. It needs no leader.
 // A member that does not answer has no role and is not marked as a voter, but Tolerance counts it.
 func Survey(ctx context.Context, dir string) ([]MemberStatus, error) {
 	roster, reports, err := askFrom(ctx, dir, nil)
@@ -173,6 +173,8 @@ func Survey(ctx context.Context, dir string) ([]MemberStatus, error) {
 	return surveyOf(roster, reports), nil
 }
 
+// surveyOf builds the result of a Survey. The best-informed report says which of the members that do
+// not work are voters.
 func surveyOf(roster *Roster, reports []*report) []MemberStatus {
 	var newest *report
 	for _, r := range reports {
@@ -201,6 +203,7 @@ func surveyOf(roster *Roster, reports []*report) []MemberStatus {
 	return all
 }
 
+// statusOf combines the members with their reports, which are nil for those that did not answer.
 func statusOf(members []Member, reports []*report, votes func(int) bool) []MemberStatus {
 	var last uint64
 	led := false

@@ -30,15 +30,15 @@ type Term struct {
 
 	changing sync.Mutex // held while the roster is changed, or a rebuild is begun
 
-	mu       sync.Mutex // guards round, yielding and to
-	round    *round
-	asked    chan struct{} // capacity 1: there is a round
-	yielding bool
-	to       *Member
+	mu          sync.Mutex // guards round, yielding and yieldTo
+	round       *round
+	roundWanted chan struct{} // capacity 1: a round is waiting to begin
+	yielding    bool
+	yieldTo     *Member
 }
 
 func newTerm(g *Group) *Term {
-	t := &Term{Store: g.store, Logs: g.logs, group: g, number: g.raft.CurrentTerm(), listeners: map[string]*handoff{}, asked: make(chan struct{}, 1)}
+	t := &Term{Store: g.store, Logs: g.logs, group: g, number: g.raft.CurrentTerm(), listeners: map[string]*handoff{}, roundWanted: make(chan struct{}, 1)}
 	g.proposedIn.Store(t.number)
 	for name, l := range g.cfg.Listeners {
 		t.listeners[name] = newHandoff(l.Addr())
@@ -46,7 +46,8 @@ func newTerm(g *Group) *Term {
 	return t
 }
 
-func (t *Term) holds() bool {
+// isCurrent reports whether this member still leads in this term.
+func (t *Term) isCurrent() bool {
 	return t.group.leads() && t.group.raft.CurrentTerm() == t.number
 }
 
@@ -59,13 +60,13 @@ func (t *Term) Listeners() map[string]net.Listener {
 	return listeners
 }
 
-// Serving says that the node is ready for connections.
+// Serving marks the node as ready for connections.
 func (t *Term) Serving() {
 	t.serving.Store(true)
-	t.group.changed.ring()
+	t.group.changed.notify()
 }
 
-func (t *Term) open() bool { return t.serving.Load() && !t.stopping() }
+func (t *Term) isServing() bool { return t.serving.Load() && !t.stopping() }
 
 func (t *Term) stopping() bool {
 	select {
@@ -78,7 +79,7 @@ func (t *Term) stopping() bool {
 
 // accepting returns the listener of a name while the node serves, or nil.
 func (t *Term) accepting(name string) *handoff {
-	if t == nil || !t.open() {
+	if t == nil || !t.isServing() {
 		return nil
 	}
 	return t.listener(name)
@@ -145,10 +146,10 @@ func (t *Term) Share(name string, content []byte) error {
 	})
 }
 
-// yield stops the node, so that the leadership can go to a voter; to any if to is nil.
+// yield stops the node, so that the leadership can go to the given voter, or to any if to is nil.
 func (t *Term) yield(to *Member) {
 	t.mu.Lock()
-	t.yielding, t.to = true, to
+	t.yielding, t.yieldTo = true, to
 	t.mu.Unlock()
 	t.stop()
 }
@@ -156,7 +157,7 @@ func (t *Term) yield(to *Member) {
 func (t *Term) successor() (to *Member, asked bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.to, t.yielding
+	return t.yieldTo, t.yielding
 }
 
 // round is one check of the leadership, shared by all who asked before it began.
@@ -168,13 +169,13 @@ type round struct {
 // Confirm returns nil if this member was still the leader at some moment after the call began.
 // What the node reads afterwards includes every write that was confirmed before the call.
 //
-// It asks a majority for their terms. The library's VerifyLeader will not do: it counts non-voters,
-// and replies to heartbeats that were sent before the call.
+// It asks a majority for their terms. The Raft library's VerifyLeader is not enough: it counts
+// non-voters, and replies to heartbeats that were sent before the call.
 func (t *Term) Confirm(ctx context.Context) error {
 	t.mu.Lock()
 	if t.round == nil {
 		t.round = &round{done: make(chan struct{})}
-		signal(t.asked)
+		signal(t.roundWanted)
 	}
 	r := t.round
 	t.mu.Unlock()
@@ -192,13 +193,13 @@ func (t *Term) confirmRounds(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-t.asked:
+		case <-t.roundWanted:
 		}
 		t.mu.Lock()
 		r := t.round
 		t.round = nil
 		t.mu.Unlock()
-		if !t.hasMajority(ctx) || !t.holds() {
+		if !t.hasMajority(ctx) || !t.isCurrent() {
 			r.err = errNoLeader
 		}
 		close(r.done)

@@ -3,8 +3,8 @@ package failover
 import "slices"
 
 // Tolerance is how many more voters may fail, whichever they are, so that the rest can still elect a
-// leader and commit. It is negative if no majority is working. Missing paths lower it to 0 at most,
-// because a leader that is in office needs only its own paths.
+// leader and commit. It is negative if no majority is working. Missing network paths cannot lower it
+// below 0, because the current leader needs only its own paths.
 func Tolerance(members []MemberStatus) int {
 	voters, working := workingVoters(members)
 	majority := voters/2 + 1
@@ -99,7 +99,7 @@ func addPaths(all []MemberStatus, reports []*report) {
 				missed = true
 			}
 		}
-		// Without missed, it may have stopped since another member last reached it.
+		// If nobody misses it, it may simply have stopped since another member last reached it.
 		all[to].cutOff = missed && !all[to].Up
 	}
 }

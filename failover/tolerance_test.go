@@ -137,7 +137,7 @@ func TestLeaderIsNotRemovedFromFollowersThatAreApart(t *testing.T) {
 		l := layout{members: "abc", missing: missing}
 		members, _ := l.reports()
 		for i, refused := range want {
-			if err := checkWithout(&Roster{Members: members}, l.status(), &members[i]); (model.KindOf(err) == model.KindConflict) != refused {
+			if err := checkRemovable(&Roster{Members: members}, l.status(), &members[i]); (model.KindOf(err) == model.KindConflict) != refused {
 				t.Errorf("removing %s without the path %q: %v", members[i].Name, missing, err)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// appendWithin bounds one call between the Raft libraries of two members.
-const appendWithin = 10 * time.Second
+// appendTimeout bounds one call between the Raft libraries of two members.
+const appendTimeout = 10 * time.Second
 
 // transport carries the Raft protocol over the connections between members. A member's Raft
 // address is its ID; the roster says where it is.
@@ -25,14 +25,14 @@ type transport struct {
 	streams *handoff
 	calls   chan raft.RPC
 
-	// overheard is the sender of the newest heartbeat that the library has not seen.
-	overheard atomic.Pointer[sender]
+	// unseenLeader is the sender of the newest heartbeat that the Raft library may not have seen.
+	unseenLeader atomic.Pointer[sender]
 
 	comparing sync.Mutex // guards compared, and is held while a sender is asked
 	compared  map[sender]bool
 
 	started   time.Time
-	heartbeat atomic.Int64 // the last of the current term, in nanoseconds since started
+	heartbeat atomic.Int64 // time of the current term's last heartbeat, in nanoseconds since started
 }
 
 // sender is a leader in one term.
@@ -43,14 +43,14 @@ type sender struct {
 
 var errMuted = model.Errorf(model.KindUnavailable, "this member takes no part in the cluster at the moment")
 
-// mutableConn fails while the member is muted. That also ends pipelines that are already open.
-type mutableConn struct {
+// mutingConn fails while the member is muted. That also ends pipelines that are already open.
+type mutingConn struct {
 	net.Conn
 	group *Group
 }
 
-// Write is as in net.Conn.
-func (c mutableConn) Write(p []byte) (int, error) {
+// Write implements net.Conn.
+func (c mutingConn) Write(p []byte) (int, error) {
 	if c.group.muted() {
 		return 0, errMuted
 	}
@@ -64,7 +64,7 @@ func (t *transport) sinceHeartbeat() time.Duration {
 func newTransport(ctx context.Context, g *Group) *transport {
 	t := &transport{group: g, streams: newHandoff(memberAddress(g.id)), calls: make(chan raft.RPC, 1), compared: map[sender]bool{}, started: time.Now()}
 	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Logger: quiet{g.log.Named("raft")}, MaxPool: 3, Timeout: appendWithin, MsgpackUseNewTimeFormat: true,
+		Logger: debugLogger{g.log.Named("raft")}, MaxPool: 3, Timeout: appendTimeout, MsgpackUseNewTimeFormat: true,
 		Stream: streamLayer{t.streams, func(to raft.ServerID) (net.Conn, error) {
 			if g.muted() {
 				return nil, errMuted
@@ -77,13 +77,13 @@ func newTransport(ctx context.Context, g *Group) *transport {
 			if err != nil {
 				return nil, err
 			}
-			return mutableConn{conn, g}, nil
+			return mutingConn{conn, g}, nil
 		}},
 	})
 	return t
 }
 
-// Consumer is as in raft.Transport.
+// Consumer implements raft.Transport.
 func (t *transport) Consumer() <-chan raft.RPC { return t.calls }
 
 // SetHeartbeatHandler ignores the library's handler, which changes the term concurrently with the
@@ -105,18 +105,18 @@ func (t *transport) run(ctx context.Context) {
 		}
 	}
 	t.NetworkTransport.SetHeartbeatHandler(func(call raft.RPC) {
-		beat, is := call.Command.(*raft.AppendEntriesRequest)
-		if !is || beat.Term != t.group.raft.CurrentTerm() || t.group.diverged.Load() != nil {
+		heartbeat, is := call.Command.(*raft.AppendEntriesRequest)
+		if !is || heartbeat.Term != t.group.raft.CurrentTerm() || t.group.diverged.Load() != nil {
 			if is {
-				t.overhear(sender{raft.ServerID(beat.ID), beat.Term})
+				t.noteLeader(sender{raft.ServerID(heartbeat.ID), heartbeat.Term})
 			}
 			pass(call)
 			return
 		}
 		t.heartbeat.Store(int64(time.Since(t.started)))
-		call.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{ProtocolVersion: beat.ProtocolVersion}, Term: beat.Term, Success: true}, nil)
+		call.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{ProtocolVersion: heartbeat.ProtocolVersion}, Term: heartbeat.Term, Success: true}, nil)
 		select {
-		case t.calls <- raft.RPC{Command: beat, RespChan: make(chan raft.RPCResponse, 1)}:
+		case t.calls <- raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)}:
 		default:
 		}
 	})
@@ -130,19 +130,19 @@ func (t *transport) run(ctx context.Context) {
 	}
 }
 
-func (t *transport) overhear(from sender) {
-	last := t.overheard.Load()
+func (t *transport) noteLeader(from sender) {
+	last := t.unseenLeader.Load()
 	if last != nil && *last == from {
 		return
 	}
 	if last == nil || from.term >= last.term || t.group.diverged.Load() != nil {
-		t.overheard.Store(&from)
-		t.group.changed.ring()
+		t.unseenLeader.Store(&from)
+		t.group.changed.notify()
 	}
 }
 
-// admits decides whether the library may see a call. It would overwrite entries that this member
-// has applied, and vote with a log that the member has lost.
+// admits decides whether the Raft library may see a call. Without this check, the library could
+// overwrite entries that this member has applied, or vote with a log that the member has lost.
 func (t *transport) admits(ctx context.Context, call any) bool {
 	g := t.group
 	switch q := call.(type) {
@@ -164,8 +164,8 @@ func (t *transport) admits(ctx context.Context, call any) bool {
 	return g.diverged.Load() == nil
 }
 
-// compareWithin bounds how long the first entries of a leader wait for the comparison.
-const compareWithin = 2 * time.Second
+// compareTimeout bounds how long the first entries of a leader wait for the comparison.
+const compareTimeout = 2 * time.Second
 
 // compareOnce compares this member's history with that of a leader that it has not met before. If
 // the leader does not answer in time, watchHistory tries again.
@@ -180,7 +180,7 @@ func (t *transport) compareOnce(ctx context.Context, with sender) {
 		clear(t.compared)
 	}
 	t.compared[with] = true
-	ctx, cancel := context.WithTimeout(ctx, compareWithin)
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	_ = t.group.compareHistory(ctx, leader) // a difference is recorded in the group
 }
@@ -190,37 +190,37 @@ type streamLayer struct {
 	dial func(raft.ServerID) (net.Conn, error)
 }
 
-// Dial is as in raft.StreamLayer.
+// Dial implements raft.StreamLayer.
 func (s streamLayer) Dial(address raft.ServerAddress, _ time.Duration) (net.Conn, error) {
 	return s.dial(raft.ServerID(address))
 }
 
 type memberAddress raft.ServerID
 
-// Network is as in net.Addr.
+// Network implements net.Addr.
 func (memberAddress) Network() string { return "member" }
 
-// String is as in net.Addr.
+// String implements net.Addr.
 func (a memberAddress) String() string { return string(a) }
 
-// quiet logs everything at debug level. The library reports an error for each heartbeat that a
-// stopped member misses; the member logs what an operator needs instead.
-type quiet struct{ hclog.Logger }
+// debugLogger logs everything at debug level. The Raft library reports an error for each heartbeat
+// that a stopped member misses; the member logs what an operator needs instead.
+type debugLogger struct{ hclog.Logger }
 
 // Info logs at debug level.
-func (q quiet) Info(message string, pairs ...any) { q.Debug(message, pairs...) }
+func (q debugLogger) Info(message string, pairs ...any) { q.Debug(message, pairs...) }
 
 // Warn logs at debug level.
-func (q quiet) Warn(message string, pairs ...any) { q.Debug(message, pairs...) }
+func (q debugLogger) Warn(message string, pairs ...any) { q.Debug(message, pairs...) }
 
 // Error logs at debug level.
-func (q quiet) Error(message string, pairs ...any) { q.Debug(message, pairs...) }
+func (q debugLogger) Error(message string, pairs ...any) { q.Debug(message, pairs...) }
 
-// With keeps the logger quiet.
-func (q quiet) With(pairs ...any) hclog.Logger { return quiet{q.Logger.With(pairs...)} }
+// With returns a logger that also logs at debug level.
+func (q debugLogger) With(pairs ...any) hclog.Logger { return debugLogger{q.Logger.With(pairs...)} }
 
 // Write logs a line of the standard logger.
-func (q quiet) Write(line []byte) (int, error) {
+func (q debugLogger) Write(line []byte) (int, error) {
 	q.Debug(string(bytes.TrimSpace(line)))
 	return len(line), nil
 }

@@ -99,13 +99,13 @@ func ParseConfirmation(line string) (Confirmation, error) {
 	return Confirmation{writer, number, revision}, err
 }
 
-// Ledger holds what was confirmed. It is kept outside of the process that is killed.
+// Ledger records the confirmed operations. It is kept outside of the process that is killed.
 type Ledger struct {
 	writers   []uint64 // confirmed operations of each
 	revisions map[model.Revision]Confirmation
 }
 
-// NewLedger makes a ledger for so many writers.
+// NewLedger returns a ledger for the given number of writers.
 func NewLedger(writers int) *Ledger {
 	return &Ledger{make([]uint64, writers), map[model.Revision]Confirmation{}}
 }
