@@ -16,30 +16,31 @@ const (
 	AwaitingReturn                 // only of its return to normal
 )
 
-// Alarm is a condition that a device has detected itself. The node makes an alert of it.
+// Alarm is a condition that a device has detected itself. The node raises an alert for it.
 type Alarm struct {
 	Key        string // unique within the device, and the same after a restart
-	Child      string // segment of the child that it is about; empty for the device
-	Occurrence string // differs each time that the device raises it; empty if that is not known
-	Active     bool   // one that is over is listed while it awaits an acknowledgement
+	Child      string // segment of the child that the alarm concerns; empty for the device itself
+	Occurrence string // differs each time that the device raises the alarm; empty if unknown
+	Active     bool   // false for an alarm that has ended but still awaits an acknowledgement
 	Awaiting   Awaiting
 	Severity   model.Severity
 	Message    string
-	// Watched is the segment of a child with which an alarm of the device itself is hidden, or AnyChild.
+	// Watched applies to an alarm of the device itself. It is the segment of a child, or AnyChild.
+	// The alarm is hidden from readers who may not see that child.
 	Watched string
-	// Announced means that Awaiting is from a message of the device, and was not read from its state. Some
-	// devices ask for an acknowledgement, while their state always says that they have one. So a request
-	// that was only announced counts as answered at the device only if that is announced too.
+	// Announced means that Awaiting comes from a notification, and was not read from the device's
+	// state. Some devices ask for an acknowledgement although their state always says that they have
+	// one. So an announced request counts as acknowledged at the device only if that is announced too.
 	Announced bool
 }
 
-// AnyChild stands for a child that is not known. It is hidden with any child of the device.
+// AnyChild stands for an unknown child in Alarm.Watched. The alarm is hidden if any child is.
 const AnyChild = "*"
 
 // AlarmSink is a device's own Publisher if the node can raise alerts.
 type AlarmSink interface {
-	// ReportAlarms brings the device's alerts in line with its alarms, and returns when that is stored.
-	// If the list is complete, the alarms that it lacks are over. Repeating a report is cheap.
+	// ReportAlarms synchronizes the device's alerts with its alarms, and returns when that is stored.
+	// If the list is complete, alarms that are not in it have ended. Repeating a report is cheap.
 	ReportAlarms(ctx context.Context, alarms []Alarm, complete bool) error
 }
 
@@ -51,8 +52,8 @@ func ReportAlarms(ctx context.Context, p Publisher, alarms []Alarm, complete boo
 	return nil
 }
 
-func (g *gate) ReportAlarms(ctx context.Context, alarms []Alarm, complete bool) error {
-	if err := g.open("alarms"); err != nil {
+func (g *guardedPublisher) ReportAlarms(ctx context.Context, alarms []Alarm, complete bool) error {
+	if err := g.checkOpen("alarms"); err != nil {
 		return err
 	}
 	return ReportAlarms(ctx, g.to, alarms, complete)
@@ -62,9 +63,9 @@ func (g *gate) ReportAlarms(ctx context.Context, alarms []Alarm, complete bool) 
 type Acknowledger interface {
 	Device
 
-	// Acknowledge acknowledges an occurrence in a user's name. It returns nil if the device no longer
-	// awaits that. An error of kind unavailable or timeout is no refusal. It may wait for a running
-	// ReportAlarms.
+	// Acknowledge acknowledges an occurrence on behalf of a user. It returns nil if the device no
+	// longer awaits an acknowledgement. An error of kind unavailable or timeout does not mean that
+	// the device refused. It may block until a running ReportAlarms returns.
 	Acknowledge(ctx context.Context, key, occurrence, by string) error
 }
 
@@ -74,7 +75,7 @@ func (m *Manager) Acknowledge(ctx context.Context, id model.ContextID, key, occu
 	if err != nil {
 		return err
 	}
-	return l.do(ctx, target{name: "acknowledge " + key}, true, func(ctx context.Context, d Device, _ Publisher) error {
+	return l.execute(ctx, target{name: "acknowledge " + key}, true, func(ctx context.Context, d Device, _ Publisher) error {
 		acknowledger, able := d.(Acknowledger)
 		if !able {
 			return model.Errorf(model.KindUnsupported, "a %s device has no alarms to acknowledge", l.kind.name)

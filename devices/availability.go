@@ -1,12 +1,14 @@
 package devices
 
-// A part that is equipment of its own, such as a client of a broker, can have a child that says whether
-// it is down. The child has the variables state and last_error, and device-down treats it as a device.
-// The part cannot have them itself, because the equipment chooses the names of its variables.
+// A child context that stands for separate equipment, such as a client of a broker, can have an
+// availability child that says whether the equipment is down. That child has the variables state
+// and last_error, and the device-down alert treats it as a device. The equipment's own context
+// cannot hold these two variables, because the equipment chooses the variable names there.
 const (
 	KindAvailability    = "mqtt.availability"
 	SegmentAvailability = "_availability"
 )
 
-// VariableWasSteady is true in a context of KindAvailability if the device was seen working until its outage.
+// VariableWasSteady is a variable of a KindAvailability context. It is true if the equipment was
+// seen working until its outage began.
 const VariableWasSteady = "was_steady"

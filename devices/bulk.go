@@ -26,8 +26,8 @@ func PublishAll(p Publisher, batches []ChildUpdates) {
 	}
 }
 
-// CreateAll creates those of some descendants of p whose creation was deferred, together even if they
-// have different parents. A failure has the same effect as in Publish.
+// CreateAll creates the listed descendants of p whose creation was deferred. They are created in
+// one step, even if they have different parents. A failure has the same effect as in Publish.
 func CreateAll(p Publisher, descendants []Publisher) {
 	batches := make([]ChildUpdates, len(descendants))
 	for i, to := range descendants {
@@ -38,14 +38,14 @@ func CreateAll(p Publisher, descendants []Publisher) {
 	}
 }
 
-var _ BulkPublisher = (*gate)(nil)
+var _ BulkPublisher = (*guardedPublisher)(nil)
 
-// PublishAll passes the valve once for all children that are behind it.
-func (g *gate) PublishAll(batches []ChildUpdates) {
+// PublishAll takes the guard's lock once for all children that share the guard.
+func (g *guardedPublisher) PublishAll(batches []ChildUpdates) {
 	for i := range batches {
-		if child, ok := batches[i].To.(*gate); ok && child.valve == g.valve {
+		if child, ok := batches[i].To.(*guardedPublisher); ok && child.guard == g.guard {
 			batches[i].To = child.to
 		}
 	}
-	g.valve.pass(func() { PublishAll(g.to, batches) })
+	g.guard.run(func() { PublishAll(g.to, batches) })
 }

@@ -11,8 +11,8 @@ func (c *countingPublisher) Publish(batch []Update) { c.updates += len(batch) }
 
 func TestAnAbandonedCallCannotPublishAll(t *testing.T) {
 	var counted countingPublisher
-	running := &gate{valve: &valve{}, to: &counted}
-	abandoned := &gate{valve: &valve{shut: true}, to: &counted}
+	running := &guardedPublisher{guard: &publishGuard{}, to: &counted}
+	abandoned := &guardedPublisher{guard: &publishGuard{closed: true}, to: &counted}
 
 	PublishAll(running, []ChildUpdates{{running, make([]Update, 1)}, {abandoned, make([]Update, 2)}})
 	PublishAll(abandoned, []ChildUpdates{{abandoned, make([]Update, 4)}})

@@ -14,10 +14,10 @@ import (
 func (m *Manager) PollNow(ctx context.Context, id model.ContextID) (Poll, error) {
 	l, err := m.instance(id)
 	if err != nil {
-		return Poll{}, named(err, FunctionPollNow)
+		return Poll{}, withName(err, FunctionPollNow)
 	}
 	poll, err := l.pollNow(ctx)
-	return poll, named(err, FunctionPollNow)
+	return poll, withName(err, FunctionPollNow)
 }
 
 // Call calls a device function by name, including poll_now, after checking the arguments against
@@ -26,21 +26,21 @@ func (m *Manager) PollNow(ctx context.Context, id model.ContextID) (Poll, error)
 func (m *Manager) Call(ctx context.Context, id model.ContextID, function string, arguments []model.Argument) ([]model.Argument, error) {
 	l, err := m.instance(id)
 	if err != nil {
-		return nil, named(err, function)
+		return nil, withName(err, function)
 	}
-	schema := l.declared(ctx)
+	schema := l.awaitSchema(ctx)
 	index := schema.FunctionIndex(function)
 	if index < 0 {
-		return nil, named(l.failure("", model.KindNotFound, "a %s has no such function", l.kind.name), function)
+		return nil, withName(l.failure("", model.KindNotFound, "a %s has no such function", l.kind.name), function)
 	}
 	declared := &schema.Functions[index]
 	if err := checkArguments(declared, arguments); err != nil {
-		return nil, named(l.failure("", model.KindInvalid, "%w", err), function)
+		return nil, withName(l.failure("", model.KindInvalid, "%w", err), function)
 	}
 	if function == FunctionPollNow {
 		poll, err := l.pollNow(ctx)
 		if err != nil {
-			return nil, named(err, function)
+			return nil, withName(err, function)
 		}
 		return []model.Argument{
 			{Name: "time", Value: model.Instant(poll.Began)},
@@ -49,7 +49,7 @@ func (m *Manager) Call(ctx context.Context, id model.ContextID, function string,
 		}, nil
 	}
 	var results []model.Argument
-	err = l.do(ctx, target{name: function}, declared.Idempotent, func(ctx context.Context, d Device, p Publisher) error {
+	err = l.execute(ctx, target{name: function}, declared.Idempotent, func(ctx context.Context, d Device, p Publisher) error {
 		answer, err := d.Call(ctx, index, arguments, p)
 		if err == nil {
 			results = answer
@@ -57,7 +57,7 @@ func (m *Manager) Call(ctx context.Context, id model.ContextID, function string,
 		return err
 	})
 	if err != nil {
-		return nil, named(err, function) // an abandoned call may still write results
+		return nil, withName(err, function) // an abandoned call may still write results
 	}
 	return results, nil
 }
@@ -67,24 +67,24 @@ func (m *Manager) Call(ctx context.Context, id model.ContextID, function string,
 func (m *Manager) Write(ctx context.Context, id model.ContextID, variable string, value model.Value) error {
 	l, err := m.instance(id)
 	if err != nil {
-		return named(err, variable)
+		return withName(err, variable)
 	}
-	schema := l.declared(ctx)
+	schema := l.awaitSchema(ctx)
 	index := schema.VariableIndex(variable)
 	if index < 0 {
-		return named(l.failure("", model.KindNotFound, "a %s has no such variable", l.kind.name), variable)
+		return withName(l.failure("", model.KindNotFound, "a %s has no such variable", l.kind.name), variable)
 	}
 	declared := &schema.Variables[index]
 	if !declared.Writable {
-		return named(l.failure("", model.KindUnsupported, "the variable is read only"), variable)
+		return withName(l.failure("", model.KindUnsupported, "the variable is read only"), variable)
 	}
 	if value.Type() != declared.Type {
-		return named(l.failure("", model.KindInvalid, "the variable is a %s, not a %s", declared.Type, value.Type()), variable)
+		return withName(l.failure("", model.KindInvalid, "the variable is a %s, not a %s", declared.Type, value.Type()), variable)
 	}
-	err = l.do(ctx, target{name: variable, write: true}, false, func(ctx context.Context, d Device, p Publisher) error {
+	err = l.execute(ctx, target{name: variable, write: true}, false, func(ctx context.Context, d Device, p Publisher) error {
 		return d.Write(ctx, index, value, p)
 	})
-	return named(err, variable)
+	return withName(err, variable)
 }
 
 // WriteChild sets a variable of the child at the given segments below the device. The caller, which
@@ -92,16 +92,16 @@ func (m *Manager) Write(ctx context.Context, id model.ContextID, variable string
 func (m *Manager) WriteChild(ctx context.Context, id model.ContextID, at []string, variable string, value model.Value) error {
 	l, err := m.instance(id)
 	if err != nil {
-		return named(err, variable)
+		return withName(err, variable)
 	}
-	err = l.do(ctx, target{child: strings.Join(at, "/"), name: variable, write: true}, false, func(ctx context.Context, d Device, p Publisher) error {
+	err = l.execute(ctx, target{child: strings.Join(at, "/"), name: variable, write: true}, false, func(ctx context.Context, d Device, p Publisher) error {
 		writer, able := d.(ChildWriter)
 		if !able {
 			return model.Errorf(model.KindUnsupported, "the contexts below a %s device are read-only", l.kind.name)
 		}
 		return writer.WriteChild(ctx, at, variable, value, p)
 	})
-	return named(err, variable)
+	return withName(err, variable)
 }
 
 func (m *Manager) instance(id model.ContextID) (*instance, error) {
@@ -113,8 +113,8 @@ func (m *Manager) instance(id model.ContextID) (*instance, error) {
 	return nil, model.Errorf(model.KindNotFound, "no device is running at this path")
 }
 
-// named adds the name of the function or variable to an error that has the device's path.
-func named(err error, name string) error {
+// withName adds the name of the function or variable to an error that has the device's path.
+func withName(err error, name string) error {
 	var e *model.Error
 	if !errors.As(err, &e) {
 		return err

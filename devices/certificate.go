@@ -133,7 +133,7 @@ func (v Verification) verify(name string, chain []*x509.Certificate) (Certificat
 		options.DNSName = ""
 	}
 	verified, err := found.Leaf.Verify(options)
-	if err = v.judge(name, found.Leaf, err); err != nil {
+	if err = v.explainResult(name, found.Leaf, err); err != nil {
 		found.Check = CertificateFailed
 		return found, err
 	}
@@ -143,8 +143,8 @@ func (v Verification) verify(name string, chain []*x509.Certificate) (Certificat
 	return found, nil
 }
 
-// judge checks the subject of a verified certificate, or explains why its verification failed.
-func (v Verification) judge(name string, leaf *x509.Certificate, err error) error {
+// explainResult checks the subject of a verified certificate, or explains why verification failed.
+func (v Verification) explainResult(name string, leaf *x509.Certificate, err error) error {
 	var unknown x509.UnknownAuthorityError
 	var other x509.HostnameError
 	switch now := time.Now(); {
@@ -174,12 +174,12 @@ func namesOf(c *x509.Certificate) string {
 	for _, ip := range c.IPAddresses {
 		names = append(names, ip.String())
 	}
-	const most = 5
+	const maxNames = 5
 	switch {
 	case len(names) == 0:
 		return "no name at all"
-	case len(names) > most:
-		names = append(names[:most], "others")
+	case len(names) > maxNames:
+		names = append(names[:maxNames], "others")
 	}
 	return strings.Join(names, ", ")
 }

@@ -8,7 +8,7 @@ import (
 	"banyan/profiles"
 )
 
-// FixedChecks makes a device that embeds it Checked, with checks that never change.
+// FixedChecks is a list of checks that never changes. A device that embeds it implements Checked.
 type FixedChecks []profiles.DeviceCheck
 
 // Checks returns the checks.

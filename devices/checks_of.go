@@ -5,8 +5,8 @@ import (
 	"banyan/profiles"
 )
 
-// Checks returns the checks of a device, as Checked does. A device that is not Checked has none.
-// known is also false for one that is not running.
+// Checks returns the checks of a device; see Checked. A device that does not implement Checked has
+// none. known is also false for a device that is not running.
 func (m *Manager) Checks(id model.ContextID) (checks []profiles.DeviceCheck, known bool) {
 	m.mu.Lock()
 	l := m.instances[id]

@@ -11,7 +11,8 @@ import (
 type ChildCaller interface {
 	Device
 
-	// CallChild is to Call what ChildWriter.WriteChild is to Write.
+	// CallChild calls a function of the child at the given segments below the device. The rules of
+	// ChildWriter.WriteChild apply.
 	CallChild(ctx context.Context, at []string, function string, arguments []model.Argument, publish Publisher) ([]model.Argument, error)
 }
 
@@ -20,11 +21,11 @@ type ChildCaller interface {
 func (m *Manager) CallChild(ctx context.Context, id model.ContextID, at []string, function string, arguments []model.Argument) ([]model.Argument, error) {
 	l, err := m.instance(id)
 	if err != nil {
-		return nil, named(err, function)
+		return nil, withName(err, function)
 	}
 
 	var results []model.Argument
-	err = l.do(ctx, target{child: strings.Join(at, "/"), name: function}, false, func(ctx context.Context, d Device, p Publisher) (err error) {
+	err = l.execute(ctx, target{child: strings.Join(at, "/"), name: function}, false, func(ctx context.Context, d Device, p Publisher) (err error) {
 		caller, able := d.(ChildCaller)
 		if !able {
 			return model.Errorf(model.KindUnsupported, "the contexts below a %s device have no functions", l.kind.name)
@@ -33,7 +34,7 @@ func (m *Manager) CallChild(ctx context.Context, id model.ContextID, at []string
 		return err
 	})
 	if err != nil {
-		return nil, named(err, function) // an abandoned call may still write results
+		return nil, withName(err, function) // an abandoned call may still write results
 	}
 	return results, nil
 }

@@ -9,7 +9,7 @@ import (
 	"banyan/internal/command"
 )
 
-// maxConfirmations limits the commands of one device whose effect is awaited at once.
+// maxConfirmations limits how many commands of one device can await confirmation at once.
 const maxConfirmations = 256
 
 // target is what a write or a call acts on.
@@ -30,7 +30,8 @@ func (t target) String() string {
 	return verb + t.child + ":" + t.name
 }
 
-// overlaps reports whether one command can undo the other. A child's functions command its variables.
+// overlaps reports whether one command can undo the other. A function of a child is assumed to
+// affect all variables of that child.
 func (t target) overlaps(other target) bool {
 	callsChild := t.child != "" && (!t.write || !other.write)
 	return t == other || callsChild && t.child == other.child
@@ -47,9 +48,10 @@ var (
 	errStopped    = errors.New("the device was stopped or changed before it had shown the value")
 )
 
-// confirm finds the outcome of a write or call that has succeeded. It waits only if the caller has
-// asked for that. It closes the call's publisher when the driver no longer needs it.
-func (l *instance) confirm(ctx context.Context, to target, pipe *valve) {
+// confirm determines whether a successful write or call took effect on the device. It waits only
+// if the caller asked for confirmation. It closes the guard when the driver no longer needs to
+// publish.
+func (l *instance) confirm(ctx context.Context, to target, guard *publishGuard) {
 	tracker := command.From(ctx)
 	if to.write && tracker.Report().Outcome == "" {
 		command.Unverifiable(ctx, "the driver does not read it back")
@@ -61,24 +63,25 @@ func (l *instance) confirm(ctx context.Context, to target, pipe *valve) {
 
 	wanted := tracker.Confirm || tracker.Later != nil
 	if !report.Provisional || !wanted {
-		pipe.set(true)
+		guard.setClosed(true)
 		return
 	}
 	if !tracker.Confirm {
 		ctx = context.WithoutCancel(ctx)
 	}
 
-	call, err := l.startConfirmation(ctx, to, pipe)
+	call, err := l.startConfirmation(ctx, to, guard)
 	if err != nil {
-		pipe.set(true)
+		guard.setClosed(true)
 		tracker.GiveUp(err.Error())
 	} else if tracker.Confirm && !l.wait(ctx, call) {
-		pipe.set(true)
+		guard.setClosed(true)
 		tracker.GiveUp("the device hangs")
 	}
 }
 
-// supersede ends the waits for earlier commands, which would otherwise count as not followed.
+// supersede cancels the confirmation of earlier commands on the same target. Otherwise they would
+// be reported as not followed by the device.
 func (l *instance) supersede(to target) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -89,13 +92,14 @@ func (l *instance) supersede(to target) {
 	}
 }
 
-// startConfirmation looks at the device in a driver call of its own, so that it is not closed meanwhile.
-func (l *instance) startConfirmation(ctx context.Context, to target, pipe *valve) (*driverCall, error) {
+// startConfirmation waits for the command's effect in a separate driver call, so that the device
+// is not closed meanwhile.
+func (l *instance) startConfirmation(ctx context.Context, to target, guard *publishGuard) (*driverCall, error) {
 	ctx, cancel := context.WithCancelCause(egress.With(ctx, l.egress))
 	c := &confirmation{target: to, cancel: cancel}
 	end := func() {
 		cancel(nil)
-		pipe.set(true)
+		guard.setClosed(true)
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		delete(l.confirmations, c)
@@ -113,7 +117,7 @@ func (l *instance) startConfirmation(ctx context.Context, to target, pipe *valve
 		return nil, fmt.Errorf("it was sent but not checked, because %d other commands are being checked", maxConfirmations)
 	}
 
-	call, err := l.send(func() { cancel(errStopped) }, "confirm "+to.String(), func() error {
+	call, err := l.startCall(func() { cancel(errStopped) }, "confirm "+to.String(), func() error {
 		defer end()
 		tracker := command.From(ctx)
 		defer tracker.GiveUp("the driver failed unexpectedly") // the outcome is still open only after a panic

@@ -9,7 +9,7 @@ import (
 	"banyan/model"
 )
 
-// Standing is what a reading means for the live value of its variable.
+// Standing says how a reading affects the live value of its variable.
 type Standing uint8
 
 // The standings.
@@ -19,19 +19,19 @@ const (
 	Superseded                 // a newer one is known, so it is not published
 )
 
-// Reading is an update as history gets it: with the quality that it had when it was measured.
+// Reading is an update as it is stored in history, with the quality that it had when measured.
 type Reading struct {
 	Update
 	Standing Standing
 	// Timed is set if Source is the reading's own time, at which it must be stored. Otherwise history
 	// uses the time of arrival where Source is not plausible.
 	Timed bool
-	// Hold is how long it is valid if no other follows. 0 means that this is not known.
+	// Hold is how long the reading stays valid if no other follows; 0 if unknown.
 	Hold time.Duration
 	// Origin lets a timed reading correct another. Without one, both are kept.
 	Origin *Origin
-	// Retained is set if a broker sends the reading to each new subscriber. If it has no time of its
-	// own, and the value of the newest one in history, it is not counted again.
+	// Retained is set if a broker sends the reading to each new subscriber. Such a reading is not
+	// stored again if it has no timestamp and its value equals the newest one in history.
 	Retained bool
 }
 
@@ -67,8 +67,8 @@ type ClockWatcher interface {
 	WrongTime(source model.Time)
 }
 
-// Delivery is the readings that one acknowledgement will cover. The zero value is ready, and is for
-// one goroutine. A nil Delivery stands for a sender that gets no acknowledgement.
+// Delivery collects the readings that one acknowledgement to the sender will cover. The zero value
+// is ready to use, by one goroutine. A nil Delivery is for a sender that gets no acknowledgement.
 type Delivery struct{ commits []Commit }
 
 // Publish publishes live, and adds readings to the delivery. See Historian.Deliver.
@@ -104,12 +104,12 @@ func (d *Delivery) Wait(ctx context.Context) (err error) {
 	return err
 }
 
-var _ Historian = (*gate)(nil)
+var _ Historian = (*guardedPublisher)(nil)
 
-// Deliver fails once the valve is shut.
-func (g *gate) Deliver(live []Update, readings []Reading) (commit Commit, err error) {
+// Deliver fails once the guard is closed.
+func (g *guardedPublisher) Deliver(live []Update, readings []Reading) (commit Commit, err error) {
 	passed := false
-	g.valve.pass(func() {
+	g.guard.run(func() {
 		passed = true
 		if h, ok := g.to.(Historian); ok {
 			commit, err = h.Deliver(live, readings)
@@ -123,10 +123,10 @@ func (g *gate) Deliver(live []Update, readings []Reading) (commit Commit, err er
 	return commit, err
 }
 
-func (g *gate) WrongTime(source model.Time) {
+func (g *guardedPublisher) WrongTime(source model.Time) {
 	if w, ok := g.to.(ClockWatcher); ok {
-		g.valve.pass(func() { w.WrongTime(source) })
+		g.guard.run(func() { w.WrongTime(source) })
 	}
 }
 
-func (g *gate) Newest(variable int) model.Time { return Newest(g.to, variable) }
+func (g *guardedPublisher) Newest(variable int) model.Time { return Newest(g.to, variable) }

@@ -55,9 +55,10 @@ type Device interface {
 	Close() error
 }
 
-// Confidant is a driver whose devices send secrets to a server. Changing a setting that selects or
-// authenticates that server requires either supplying the secrets again or the right administer.
-// Otherwise a user could obtain a password by pointing the device at their own server.
+// Confidant is a driver whose devices send secrets, such as passwords, to a server. Changing a
+// setting that selects or authenticates that server requires either supplying the secrets again or
+// the right administer. Otherwise a user could obtain a password by pointing the device at their
+// own server.
 type Confidant interface {
 	Driver
 
@@ -65,9 +66,9 @@ type Confidant interface {
 	SecretsGoBy() []string
 }
 
-// Permitter is a driver with Local settings that allow dangerous commands. While one is true, changing
-// which equipment the device talks to needs the rights to set it. Otherwise a remote user could turn
-// what the site allowed for one controller on another.
+// Permitter is a driver with Local settings that allow dangerous commands. While such a setting is
+// true, pointing the device at other equipment needs the same rights as changing that setting.
+// Otherwise a remote user could apply a permission meant for one controller to another.
 type Permitter interface {
 	Driver
 

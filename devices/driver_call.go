@@ -29,49 +29,49 @@ type driverCall struct {
 	abandoned bool          // the caller stopped waiting; guarded by the instance's mu
 }
 
-// send starts a driver call. It fails once the instance is stopping, because the instance then
+// startCall starts a driver call. It fails once the instance is stopping, because the instance then
 // waits for the remaining calls.
-func (l *instance) send(cancel context.CancelFunc, what string, work func() error) (*driverCall, error) {
-	e := &driverCall{what: what, cancel: cancel, ended: make(chan struct{})}
+func (l *instance) startCall(cancel context.CancelFunc, what string, work func() error) (*driverCall, error) {
+	call := &driverCall{what: what, cancel: cancel, ended: make(chan struct{})}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ending {
+	if l.stopping {
 		return nil, l.failure(what, model.KindUnavailable, "the device was stopped")
 	}
-	l.driverCalls[e] = struct{}{}
+	l.driverCalls[call] = struct{}{}
 	l.calls.Go(func() {
-		e.err = l.recovering(what, work)
+		call.err = l.recovering(what, work)
 		l.mu.Lock()
-		delete(l.driverCalls, e)
+		delete(l.driverCalls, call)
 		l.mu.Unlock()
-		close(e.ended)
+		close(call.ended)
 	})
-	return e, nil
+	return call, nil
 }
 
 // wait returns true when the driver call has returned, or false if it is still running a grace
 // period after ctx ended.
-func (l *instance) wait(ctx context.Context, e *driverCall) bool {
+func (l *instance) wait(ctx context.Context, call *driverCall) bool {
 	select {
-	case <-e.ended:
+	case <-call.ended:
 		return true
 	case <-ctx.Done():
 	}
-	most := grace
-	if e.what == "stream" {
-		most = streamGrace
+	limit := grace
+	if call.what == "stream" {
+		limit = streamGrace
 	}
-	timer := time.NewTimer(most)
+	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	select {
-	case <-e.ended:
+	case <-call.ended:
 		return true
 	case <-timer.C:
 	}
 	l.mu.Lock()
-	e.abandoned = true
+	call.abandoned = true
 	l.mu.Unlock()
-	l.log.Warn("device call did not end when it was cancelled", "path", l.where(), "call", e.what)
+	l.log.Warn("device call did not end when it was cancelled", "path", l.pathText(), "call", call.what)
 	return false
 }
 
@@ -80,7 +80,7 @@ func (l *instance) wait(ctx context.Context, e *driverCall) bool {
 func (l *instance) recovering(what string, work func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			l.log.Error("driver panicked", "path", l.where(), "kind", l.kind.name, "call", what, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+			l.log.Error("driver panicked", "path", l.pathText(), "kind", l.kind.name, "call", what, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 			err = model.Errorf(model.KindInternal, "the %s driver failed unexpectedly; the node's log has the details", l.kind.name)
 		}
 	}()
@@ -94,5 +94,5 @@ func (l *instance) failure(op string, kind model.ErrorKind, format string, args 
 	return err
 }
 
-// where returns the device's current path.
-func (l *instance) where() string { return l.path.Load().String() }
+// pathText returns the device's current path, for messages.
+func (l *instance) pathText() string { return l.path.Load().String() }

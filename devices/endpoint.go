@@ -17,17 +17,17 @@ type Endpoint struct {
 func (e Endpoint) String() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
 // ParseEndpoint parses the setting called name: "host:port", or "host" if there is a default port.
-// usual is that default, or 0 for none.
-func ParseEndpoint(name, text string, usual uint16) (Endpoint, error) {
+// defaultPort is 0 if there is none.
+func ParseEndpoint(name, text string, defaultPort uint16) (Endpoint, error) {
 	if text == "" {
 		return Endpoint{}, BadSetting(name, "it is missing: give a host and a port, like 192.0.2.1:80 or [2001:db8::1]:80")
 	}
-	if usual != 0 {
+	if defaultPort != 0 {
 		if at, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil {
-			return Endpoint{Host: at.String(), Port: usual}, CheckHost(name, at.String())
+			return Endpoint{Host: at.String(), Port: defaultPort}, CheckHost(name, at.String())
 		}
 		if !strings.Contains(text, ":") {
-			return Endpoint{Host: text, Port: usual}, CheckHost(name, text)
+			return Endpoint{Host: text, Port: defaultPort}, CheckHost(name, text)
 		}
 	}
 	host, digits, err := net.SplitHostPort(text)
@@ -50,13 +50,13 @@ func CheckHost(name, host string) error {
 	if at, err := netip.ParseAddr(host); err == nil {
 		named = at.Zone() // an interface name, which netip does not validate
 	}
-	foreign := func(r rune) bool {
+	invalid := func(r rune) bool {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
 		digit := r >= '0' && r <= '9'
 		punctuation := r == '-' || r == '_' || r == '.'
 		return !letter && !digit && !punctuation
 	}
-	if len(named) > 253 || strings.ContainsFunc(named, foreign) || strings.HasPrefix(host, "-") {
+	if len(named) > 253 || strings.ContainsFunc(named, invalid) || strings.HasPrefix(host, "-") {
 		return BadSetting(name, "%q is neither the name nor the address of a host", host)
 	}
 	return nil

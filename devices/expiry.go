@@ -9,8 +9,8 @@ import (
 	"banyan/profiles"
 )
 
-// FirstExpiryVariables returns the variables that name the first certificate to expire, of all that
-// a poll depends on. FirstExpiryUpdates produces their values.
+// FirstExpiryVariables returns the variables that describe the earliest-expiring certificate of
+// all that a poll depends on. FirstExpiryUpdates produces their values.
 func FirstExpiryVariables() []model.Variable {
 	return []model.Variable{
 		{Name: "certificate_first_expiry", Type: model.TypeTime,
@@ -40,8 +40,8 @@ func FirstExpiryUpdates(first int, c *x509.Certificate, at model.Time) []Update 
 }
 
 // FirstExpiryChecks are the checks of a device that has both the CertificateVariables and the
-// FirstExpiryVariables. One certificate raises one alert: the second check leaves that of the final
-// server to the first.
+// FirstExpiryVariables. One certificate raises one alert: the second check skips the final
+// server's own certificate, which the first one covers.
 var FirstExpiryChecks = func() FixedChecks {
 	own := CertificateChecks[0]
 	c := profiles.Standard(profiles.CheckCertificateChain, "", "certificate_first_expiry")
@@ -54,8 +54,8 @@ var FirstExpiryChecks = func() FixedChecks {
 
 func byExpiry(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 
-// firstToExpire returns the certificate with which the last of some chains ends. One valid chain is
-// enough, so a cross-signed CA that expires early breaks nothing.
+// firstToExpire returns the earliest-expiring certificate of the chain that stays valid longest.
+// One valid chain is enough, so a cross-signed CA that expires early breaks nothing.
 func firstToExpire(chains ...[]*x509.Certificate) *x509.Certificate {
 	var ends []*x509.Certificate
 	for _, chain := range chains {
@@ -64,8 +64,8 @@ func firstToExpire(chains ...[]*x509.Certificate) *x509.Certificate {
 	return slices.MaxFunc(ends, byExpiry)
 }
 
-// presentedChain follows the names of issuers through what a server has sent, for a certificate that
-// is not verified. Servers often send leftovers that belong to no chain.
+// presentedChain builds the chain of an unverified certificate by following issuer names through
+// the certificates that the server sent. Servers often send leftovers that belong to no chain.
 func presentedChain(sent []*x509.Certificate) []*x509.Certificate {
 	latestFirst := slices.SortedFunc(slices.Values(sent), func(a, b *x509.Certificate) int { return byExpiry(b, a) })
 	chain := []*x509.Certificate{sent[0]}

@@ -19,17 +19,17 @@ const maxDriverCalls = 16
 // create a new instance, which starts only after all calls of the previous one have returned, so
 // that two instances of a device never use the same connection or port.
 type instance struct {
-	id        model.ContextID
-	path      atomic.Pointer[model.Path] // used in messages; can change while the instance runs
-	kind      kind
-	settings  Settings // resolved
-	sink      Sink
-	egress    *egress.List // the allow-list, passed in the context of every driver call
-	log       hclog.Logger
-	polling   polling
-	after     <-chan struct{} // closed when the previous instance has ended; nil if there is none
-	pollPipe  *valve
-	parentErr error // why its parent setting was unusable when it started
+	id           model.ContextID
+	path         atomic.Pointer[model.Path] // used in messages; can change while the instance runs
+	kind         kind
+	settings     Settings // resolved
+	sink         Sink
+	egress       *egress.List // the allow-list, passed in the context of every driver call
+	log          hclog.Logger
+	polling      polling
+	previousDone <-chan struct{} // closed when the previous instance has ended; nil if there is none
+	pollGuard    *publishGuard   // guards the publishers of all polls
+	parentErr    error           // why its parent setting was unusable when it started
 
 	// These cancel the running poll and stream when the device is suspended; nil while none runs.
 	stopPoll, stopStream atomic.Pointer[context.CancelFunc]
@@ -43,10 +43,10 @@ type instance struct {
 	spec          Spec       // path, poll_interval and timeout can change while it runs
 	timing        timing
 	schema        *model.Schema // the context's completed schema
-	own           int           // index of the first common variable in schema
+	firstCommon   int           // index of the first common variable in schema
 	device        Device        // nil until ready is closed, and if the device could not be opened
-	refused       error         // why the device could not be opened
-	ending        bool
+	openErr       error         // why the device could not be opened
+	stopping      bool          // the instance is stopping, and starts no more driver calls
 	driverCalls   map[*driverCall]struct{}
 	confirmations map[*confirmation]struct{} // each also has a driver call
 	pollRequest   *pollRequest               // the request for a poll that has not started yet
@@ -56,33 +56,35 @@ type instance struct {
 	report        report
 	prompts       prompts
 	failedOnce    bool      // the last poll failed, and the one before it did not
-	retry         time.Time // when that poll is repeated; zero if it is not, or once any poll has begun
-	confirmBy     time.Time // a failure does not wait for a poll that is due after this
-	due           time.Time // of the next poll, or of the one that is running
+	retry         time.Time // when the failed poll is repeated; zero if it is not, or once any poll has begun
+	confirmBy     time.Time // if the next poll is due after this, a failure counts without confirmation
+	due           time.Time // when the next poll is due, or the running one was
 }
 
 // polling is the scheduling state that all instances of a manager share.
 type polling struct {
 	slots        *Slots
-	openings     openings
+	openLimiter  openLimiter
 	spread       spread
 	dependencies *dependencies
 
 	onTime, suspects *lateness
 }
 
-// late returns the histogram for a poll's lateness. A suspect is a device whose last poll failed.
-func (p *polling) late(suspect bool) *lateness {
+// latenessFor returns the histogram for a poll's lateness. A suspect is a device whose last poll
+// failed.
+func (p *polling) latenessFor(suspect bool) *lateness {
 	if suspect {
 		return p.suspects
 	}
 	return p.onTime
 }
 
+// run opens the device, polls and streams until ctx ends, and closes it.
 func (l *instance) run(ctx context.Context) {
 	defer close(l.done)
-	if l.after != nil {
-		<-l.after
+	if l.previousDone != nil {
+		<-l.previousDone
 	}
 	if ctx.Err() != nil {
 		return
@@ -95,7 +97,7 @@ func (l *instance) run(ctx context.Context) {
 	}
 	defer func() {
 		if err := l.recovering("close", device.Close); err != nil {
-			l.log.Warn("device did not close cleanly", "path", l.where(), "error", err)
+			l.log.Warn("device did not close cleanly", "path", l.pathText(), "error", err)
 		}
 	}()
 	var streaming sync.WaitGroup
@@ -103,7 +105,7 @@ func (l *instance) run(ctx context.Context) {
 		streaming.Go(func() { l.stream(ctx, s) })
 	}
 	l.schedule(ctx)
-	l.end()
+	l.beginStop()
 	streaming.Wait()
 	l.calls.Wait()
 }
@@ -111,12 +113,12 @@ func (l *instance) run(ctx context.Context) {
 // openDevice opens the device and binds its context to the device's shape. If it cannot, it publishes
 // the reason and returns nil.
 func (l *instance) openDevice(ctx context.Context) Device {
-	l.adopt(l.sink.Schema())
-	if l.refused == nil && !l.settings[SettingEnabled].Bool() {
+	l.adoptSchema(l.sink.Schema())
+	if l.openErr == nil && !l.settings[SettingEnabled].Bool() {
 		l.refuse(faultDisabled, model.Errorf(model.KindUnavailable, "the device is switched off; set %s to true", SettingEnabled))
 		return nil
 	}
-	if member, pinned := l.settings[SettingMember]; pinned && l.refused == nil && l.kind.elsewhere != nil {
+	if member, pinned := l.settings[SettingMember]; pinned && l.openErr == nil && l.kind.elsewhere != nil {
 		if err := l.kind.elsewhere(member.Text()); err != nil {
 			l.refuse(faultClass{StateDisabled, model.QualityStale}, err)
 			return nil
@@ -124,10 +126,10 @@ func (l *instance) openDevice(ctx context.Context) Device {
 	}
 	var device Device
 	var schema *model.Schema
-	err := l.refused
+	err := l.openErr
 	if err == nil {
 		err = l.recovering("open", func() (err error) {
-			defer l.polling.openings.enter()()
+			defer l.polling.openLimiter.enter()()
 			if device, err = l.kind.driver.Open(l.settings); err == nil {
 				schema, err = l.kind.shapeOf(device, l.settings)
 			}
@@ -139,36 +141,36 @@ func (l *instance) openDevice(ctx context.Context) Device {
 	}
 	if err != nil && device != nil {
 		if problem := l.recovering("close", device.Close); problem != nil {
-			l.log.Warn("device did not close cleanly", "path", l.where(), "error", problem)
+			l.log.Warn("device did not close cleanly", "path", l.pathText(), "error", problem)
 		}
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil
 	case err != nil:
-		l.log.Warn("device is misconfigured", "path", l.where(), "kind", l.kind.name, "error", err)
+		l.log.Warn("device is misconfigured", "path", l.pathText(), "kind", l.kind.name, "error", err)
 		l.refuse(faultMisconfigured, err)
 		return nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.device = device
-	if _, subscribes := device.(Subscriber); subscribes && l.after != nil {
+	if _, subscribes := device.(Subscriber); subscribes && l.previousDone != nil {
 		l.sink.Fail(model.QualityStale, model.TimeOf(time.Now()))
 	}
 	l.publishStarting()
 	return device
 }
 
-// adopt takes over the context's current schema. If that lacks the common variables, it uses the
+// adoptSchema takes over the context's current schema. If that lacks the common variables, it uses the
 // kind's schema.
-func (l *instance) adopt(schema *model.Schema) {
+func (l *instance) adoptSchema(schema *model.Schema) {
 	if schema == nil || !hasCommon(schema) {
 		schema = l.kind.schema
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.schema, l.own = schema, schema.VariableIndex(VariableState)
+	l.schema, l.firstCommon = schema, schema.VariableIndex(VariableState)
 }
 
 // bind binds the context to a schema. It retries until it succeeds or ctx ends, unless the schema
@@ -179,9 +181,9 @@ func (l *instance) bind(ctx context.Context, schema *model.Schema) error {
 		if err == nil || ctx.Err() != nil || model.KindOf(err) == model.KindInvalid {
 			return err
 		}
-		l.log.Warn("cannot store a device's schema now", "path", l.where(), "error", err)
+		l.log.Warn("cannot store a device's schema now", "path", l.pathText(), "error", err)
 		l.mu.Lock()
-		l.report.poll = fault{class: faultFailed, text: plain(err), since: model.TimeOf(time.Now())}
+		l.report.poll = fault{class: faultFailed, text: errorText(err), since: model.TimeOf(time.Now())}
 		l.publishReport(true)
 		l.report.poll = fault{}
 		l.mu.Unlock()
@@ -199,19 +201,20 @@ func (l *instance) rebind(ctx context.Context, schema *model.Schema) error {
 	if bound := l.sink.Schema(); bound != nil && hasCommon(bound) {
 		schema = bound // shared by all devices of one type
 	}
-	l.adopt(schema)
+	l.adoptSchema(schema)
 	return nil
 }
 
+// refuse records and publishes why the device does not run.
 func (l *instance) refuse(class faultClass, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.refused = err
+	l.openErr = err
 	l.publishRefused(class, err)
 }
 
-// declared waits until the device has opened or failed to, and returns the context's schema.
-func (l *instance) declared(ctx context.Context) *model.Schema {
+// awaitSchema waits until the device has opened or failed to, and returns the context's schema.
+func (l *instance) awaitSchema(ctx context.Context) *model.Schema {
 	select {
 	case <-l.ready:
 	case <-l.done:
@@ -225,21 +228,21 @@ func (l *instance) declared(ctx context.Context) *model.Schema {
 	return l.schema
 }
 
-// end refuses new driver calls, cancels the running ones, and fails a pending poll request.
-func (l *instance) end() {
+// beginStop refuses new driver calls, cancels the running ones, and fails a pending poll request.
+func (l *instance) beginStop() {
 	l.mu.Lock()
-	l.ending = true
+	l.stopping = true
 	for e := range l.driverCalls {
 		e.cancel()
 	}
-	l.answer(l.pollRequest, Poll{}, l.failure("", model.KindUnavailable, "the device was stopped"))
+	l.completeRequest(l.pollRequest, Poll{}, l.failure("", model.KindUnavailable, "the device was stopped"))
 	l.pollRequest = nil
 	l.mu.Unlock()
-	l.pollPipe.set(true)
+	l.pollGuard.setClosed(true)
 }
 
-// opened waits until the device has opened or failed to, and returns it.
-func (l *instance) opened(ctx context.Context) (Device, error) {
+// awaitDevice waits until the device has opened or failed to, and returns it.
+func (l *instance) awaitDevice(ctx context.Context) (Device, error) {
 	select {
 	case <-l.ready:
 	case <-l.done:
@@ -248,11 +251,11 @@ func (l *instance) opened(ctx context.Context) (Device, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
-	case l.device != nil && !l.ending:
+	case l.device != nil && !l.stopping:
 		return l.device, nil
-	case l.refused != nil:
-		return nil, l.failure("", model.KindUnavailable, "the device is not running: %w", l.refused)
-	case l.ending || ctx.Err() == nil:
+	case l.openErr != nil:
+		return nil, l.failure("", model.KindUnavailable, "the device is not running: %w", l.openErr)
+	case l.stopping || ctx.Err() == nil:
 		return nil, l.failure("", model.KindUnavailable, "the device was stopped")
 	}
 	return nil, l.failure("", model.KindOf(ctx.Err()), "the device is still starting")

@@ -47,10 +47,10 @@ func (l *lateness) add(late, interval time.Duration) {
 	late = max(late, 0)
 	l.polls.Add(1)
 	l.counts[bucket(late)].Add(1)
-	for most := l.max.Load(); int64(late) > most && !l.max.CompareAndSwap(most, int64(late)); most = l.max.Load() {
+	for largest := l.max.Load(); int64(late) > largest && !l.max.CompareAndSwap(largest, int64(late)); largest = l.max.Load() {
 	}
 	share := math.Float64bits(float64(late) / float64(interval))
-	for most := l.share.Load(); share > most && !l.share.CompareAndSwap(most, share); most = l.share.Load() {
+	for largest := l.share.Load(); share > largest && !l.share.CompareAndSwap(largest, share); largest = l.share.Load() {
 	}
 }
 

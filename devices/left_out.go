@@ -11,20 +11,20 @@ import (
 	"banyan/model"
 )
 
-// LeftOutMetrics is the variable in which a scrape target or a receiver has its LeftOut.
+// LeftOutMetrics is the variable in which a scrape target or a receiver publishes its LeftOut.
 var LeftOutMetrics = model.Variable{
 	Name: "left_out_metrics", Type: model.TypeString,
 	Description: "The metrics of which a limit keeps series out, and labels that all those have. Queries warn of them.",
 }
 
-// LeftOut describes series that a limit keeps out, like `a_total,b_* {"job":"web"}`. It is empty if
-// there are none.
+// LeftOut describes the series that were dropped because of a limit, as metric names and common
+// labels: `a_total,b_* {"job":"web"}`. It is empty if there are none.
 type LeftOut string
 
 // maxLeftOutNames bounds the bytes of the names. Beyond it they are shortened to prefixes.
 const maxLeftOutNames = 16 << 10
 
-// NewLeftOut takes the names of the metrics, and labels that all the series have.
+// NewLeftOut builds a LeftOut from the metric names and the labels that all the series share.
 func NewLeftOut(metrics []string, labels map[string]string) LeftOut {
 	text := joinNames(metrics, maxLeftOutNames)
 	for length := 64; len(text) > maxLeftOutNames; length = length * 3 / 4 {
@@ -38,7 +38,8 @@ func NewLeftOut(metrics []string, labels map[string]string) LeftOut {
 	return LeftOut(text)
 }
 
-// joinNames cuts a name at a length, and before a character that the list could not have.
+// joinNames returns the sorted, comma-separated names. A name is cut to a prefix with a trailing *
+// if it exceeds length, or contains a comma, a space or a *.
 func joinNames(metrics []string, length int) string {
 	names := make([]string, len(metrics))
 	for i, name := range metrics {
@@ -57,17 +58,17 @@ func (l LeftOut) Metrics() iter.Seq[string] {
 	return strings.FieldsFuncSeq(names, func(r rune) bool { return r == ',' })
 }
 
-// postponedLabel has a name that no series can have, so that earlier releases ignore it.
+// postponedLabel is a label name that no series can have, so that earlier releases ignore it.
 const postponedLabel, postponed = "", "postponed"
 
-// Postpone adds that no limit keeps the series out: the node has yet to create them.
+// Postpone marks the series as not yet created by the node, rather than dropped by a limit.
 func (l LeftOut) Postpone() LeftOut {
 	labels := map[string]string{postponedLabel: postponed}
 	maps.Copy(labels, l.Labels())
 	return NewLeftOut(slices.Collect(l.Metrics()), labels)
 }
 
-// Postponed reports whether the description is one that Postpone has returned.
+// Postponed reports whether the description was marked by Postpone.
 func (l LeftOut) Postponed() bool { return l.Labels()[postponedLabel] == postponed }
 
 // Labels returns labels that all the series have.

@@ -1,6 +1,6 @@
 package devices
 
-// PaddingReader is a Publisher of a node that may keep the way in which release 0.3.0 read numbers.
+// PaddingReader is a Publisher whose node may still parse zero-padded numbers as release 0.3.0 did.
 type PaddingReader interface {
 	// ReadsPadding reports whether a text such as 08 is a number for a variable that was discovered as
 	// one. Otherwise it is an identifier, which makes that variable bad.
@@ -14,4 +14,4 @@ func ReadsPadding(p Publisher) bool {
 }
 
 // ReadsPadding delegates to the wrapped publisher.
-func (g *gate) ReadsPadding() bool { return ReadsPadding(g.to) }
+func (g *guardedPublisher) ReadsPadding() bool { return ReadsPadding(g.to) }

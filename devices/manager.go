@@ -95,7 +95,7 @@ type Manager struct {
 
 	mu        sync.Mutex // guards the rest
 	running   bool       // Run was called
-	over      bool       // Run has ended
+	stopped   bool       // Run has ended
 	instances map[model.ContextID]*instance
 	leaving   map[model.ContextID]*instance // stopped but not yet ended, and without a successor
 	waiting   []*instance                   // instances that Run has yet to start
@@ -103,6 +103,7 @@ type Manager struct {
 	parents   map[model.ContextID]model.ContextID // each device's parent, if it has one
 }
 
+// kind is a registered driver.
 type kind struct {
 	name   string
 	driver Driver
@@ -121,7 +122,7 @@ func New(config Config) (*Manager, error) {
 		kinds:  map[string]kind{},
 		polling: polling{
 			slots:        NewSlots(config.Concurrency),
-			openings:     newOpenings(),
+			openLimiter:  newOpenLimiter(),
 			spread:       spread{random: config.Random, firstWithin: config.FirstWithin},
 			dependencies: &dependencies{},
 			onTime:       &lateness{}, suspects: &lateness{},
@@ -230,7 +231,7 @@ func (m *Manager) start(ctx context.Context) {
 // stop waits for all instances, which are ending because ctx has ended.
 func (m *Manager) stop() error {
 	m.mu.Lock()
-	m.over = true
+	m.stopped = true
 	for _, l := range m.waiting {
 		close(l.done)
 	}
@@ -253,7 +254,7 @@ func (m *Manager) stop() error {
 		select {
 		case <-l.done:
 		default:
-			hang = append(hang, strings.TrimSpace(l.where()+" "+strings.Join(l.hanging(), ", ")))
+			hang = append(hang, strings.TrimSpace(l.pathText()+" "+strings.Join(l.hanging(), ", ")))
 		}
 	}
 	if len(hang) == 0 {
@@ -285,7 +286,7 @@ func (m *Manager) Stats() Stats {
 	}
 	for _, l := range m.instances {
 		l.mu.Lock()
-		state, _ := l.report.now()
+		state, _ := l.report.current()
 		s.States[state]++
 		s.Polls += l.report.polls
 		l.mu.Unlock()

@@ -51,7 +51,8 @@ func (n *Namer) Forget(keep func(name string) bool) {
 	}
 }
 
-// inSegment has the characters that a segment may contain. Asking the model allocates an error for each other one.
+// inSegment lists the characters that a segment may contain. It is a table because
+// model.CheckSegment allocates an error for each invalid character.
 var inSegment = func() (allowed [utf8.RuneSelf]bool) {
 	for r := range rune(utf8.RuneSelf) {
 		allowed[r] = model.CheckSegment("x"+string(r)) == nil

@@ -6,15 +6,16 @@ import (
 	"banyan/model"
 )
 
-// maxNodeWait is how long one poll may wait for its own node without using up its timeout. Beyond
-// it the poll fails, because the device's values must not stay good while they grow old.
+// maxNodeWait is how long one poll may be blocked by its own node without using up its timeout.
+// After that the poll fails, because the device's values must not stay good while they grow old.
 const maxNodeWait = 2 * time.Minute
 
-// nodeWait measures how long a poll has waited for its node, as when new rows are committed.
+// nodeWait measures how long a poll has been blocked by its node, for example while new rows are
+// committed.
 type nodeWait struct {
-	calls int           // that are waiting now
+	calls int           // number of calls that are blocked now
 	since time.Time     // when the first of them began
-	past  time.Duration // of the waits that have ended
+	past  time.Duration // total duration of the waits that have ended
 }
 
 func (w *nodeWait) total(now time.Time) time.Duration {
@@ -24,11 +25,11 @@ func (w *nodeWait) total(now time.Time) time.Duration {
 	return w.past + now.Sub(w.since)
 }
 
-// credit is the time by which the waits move a deadline.
+// credit returns the time by which the waits extend the poll's deadline.
 func (w *nodeWait) credit(now time.Time) time.Duration { return min(w.total(now), maxNodeWait) }
 
-// enterNode stops the clock of the timeout until leaveNode. Every publish calls both, so they leave
-// the timer alone; see expire.
+// enterNode pauses the poll's timeout until leaveNode. Every publish calls both, so to stay cheap
+// they do not reset the timer; expire does that when it fires.
 func (p *Pace) enterNode() {
 	if p == nil {
 		return
@@ -55,17 +56,18 @@ func (p *Pace) leaveNode() {
 	}
 }
 
-// starved reports whether the poll has waited for its node for longer than it may.
+// starved reports whether the node has blocked the poll for maxNodeWait or longer.
 func (p *Pace) starved() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.wait.total(time.Now()) >= maxNodeWait
 }
 
-// ownFailure rewords an error of this node's storage that would read as the device's silence.
-func ownFailure(err error) error {
+// asNodeFailure rewords a storage error of this node that would otherwise be classified as no
+// response from the device.
+func asNodeFailure(err error) error {
 	if classify(err).class != faultNoResponse {
 		return err
 	}
-	return model.Errorf(model.KindInternal, "this node could not store what it has read: %s", plain(err))
+	return model.Errorf(model.KindInternal, "this node could not store what it has read: %s", errorText(err))
 }

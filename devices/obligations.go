@@ -37,12 +37,12 @@ func SaveObligations(ctx context.Context, p Publisher, o Obligations) error {
 	return model.Errorf(model.KindUnsupported, "this node cannot store what a device has to do later")
 }
 
-func (g *gate) Obligations(ctx context.Context) (Obligations, error) {
+func (g *guardedPublisher) Obligations(ctx context.Context) (Obligations, error) {
 	return LoadObligations(ctx, g.to)
 }
 
-func (g *gate) SaveObligations(ctx context.Context, o Obligations) error {
-	if err := g.open("obligations"); err != nil {
+func (g *guardedPublisher) SaveObligations(ctx context.Context, o Obligations) error {
+	if err := g.checkOpen("obligations"); err != nil {
 		return err
 	}
 	return SaveObligations(ctx, g.to, o)

@@ -6,19 +6,21 @@ import (
 	"banyan/model"
 )
 
-// Origin is the message that timed readings came in. A reading with an Origin corrects the one that an
-// earlier message had for the same time; those of one message are all kept. It is for one goroutine.
+// Origin identifies the message that timed readings arrived in. A reading with an Origin corrects
+// the reading that an earlier message had for the same time, while readings of the same message are
+// all stored. It is not safe for concurrent use.
 type Origin struct {
 	// Redelivered is set if the protocol says that the message may have come before.
 	Redelivered bool
 	// Single promises that the message has at most one reading of each variable.
 	Single bool
 
-	records map[model.Time]int32
-	counted map[moment]int32
+	records map[model.Time]int32 // number of announced records, by time
+	counted map[readingKey]int32 // number of readings that Count has seen
 }
 
-type moment struct {
+// readingKey identifies the readings of one variable in one millisecond.
+type readingKey struct {
 	context  model.ContextID
 	variable int
 	at       model.Time
@@ -26,8 +28,8 @@ type moment struct {
 
 func wholeMillisecond(t model.Time) model.Time { return t - t%model.Time(time.Millisecond) }
 
-// Expect announces a record of the message, which has at most one reading of each variable. If all are
-// announced, several readings with one time can correct as many earlier ones.
+// Expect announces a record of the message. A record has at most one reading of each variable. If
+// all records are announced, n readings with the same time can correct n earlier ones.
 func (o *Origin) Expect(at model.Time) {
 	if o.records == nil {
 		o.records = map[model.Time]int32{}
@@ -35,16 +37,16 @@ func (o *Origin) Expect(at model.Time) {
 	o.records[wholeMillisecond(at)]++
 }
 
-// Count is for history. It returns how many readings of the variable with this time the message had
-// before, and how many records were announced for it.
+// Count is called by history for each reading. It returns how many readings of the same variable and
+// time came earlier in the message, and how many records were announced for that time.
 func (o *Origin) Count(context model.ContextID, u *Update) (earlier, records int32) {
-	m := moment{context, u.Variable, wholeMillisecond(u.Source)}
+	m := readingKey{context, u.Variable, wholeMillisecond(u.Source)}
 	if o.Single || o.records[m.at] == 1 {
 		return 0, 1
 	}
 
 	if o.counted == nil {
-		o.counted = map[moment]int32{}
+		o.counted = map[readingKey]int32{}
 	}
 	o.counted[m]++
 	return o.counted[m] - 1, o.records[m.at]
@@ -52,7 +54,7 @@ func (o *Origin) Count(context model.ContextID, u *Update) (earlier, records int
 
 // Corrector is a Publisher that knows which readings were corrected.
 type Corrector interface {
-	// WasReplaced reports whether history had this reading, and has a correction in its place.
+	// WasReplaced reports whether history once had this reading and has replaced it by a correction.
 	WasReplaced(u Update) bool
 }
 
@@ -62,4 +64,4 @@ func WasReplaced(p Publisher, u Update) bool {
 	return ok && c.WasReplaced(u)
 }
 
-func (g *gate) WasReplaced(u Update) bool { return WasReplaced(g.to, u) }
+func (g *guardedPublisher) WasReplaced(u Update) bool { return WasReplaced(g.to, u) }

@@ -10,9 +10,9 @@ import (
 // MaxPacedPoll limits the duration of a poll of a Paced device, however steadily it answers.
 const MaxPacedPoll = time.Hour
 
-// Paced is a device whose poll is a series of requests, so that its duration says nothing about
-// whether the device is there. Its timeout limits silence instead of the whole poll: each call of
-// Answered moves the deadline of the poll's context. Read that deadline anew for each request.
+// Paced is a device whose poll is a series of requests, so that a long poll does not mean that the
+// device is down. Its timeout limits the time between answers instead of the whole poll: each call
+// of Answered moves the deadline of the poll's context. Read that deadline again for each request.
 type Paced interface {
 	Device
 
@@ -20,24 +20,25 @@ type Paced interface {
 	Paces()
 }
 
-// Pace is the context of one poll. The time that the poll waits for its own node does not count
-// towards its deadline. Only a Paced device gets it from PaceOf. The exported methods that it adds to
-// a context may be called on nil, which stands for any other poll.
+// Pace is the context.Context of one poll, with a deadline that can move. Time that the poll is
+// blocked by its own node does not count towards the deadline. PaceOf returns it only for a Paced
+// device. Answered, Pause, Routine and Interval may be called on nil, which stands for the poll of
+// any other device.
 type Pace struct {
 	context.Context //nolint:containedctx // it is a context itself
 
-	values  func(key any) any
-	paced   bool
-	began   time.Time
-	timing  timing
-	routine bool
-	slow    func() // called once, at the first answer after the poll has outlasted its timeout
+	values       func(key any) any // looks up the parent context's values; see Value
+	paced        bool              // the device is Paced
+	began        time.Time
+	timing       timing
+	routine      bool   // see Routine
+	onSlowAnswer func() // called once, at the first answer after the poll has outlasted its timeout
 
 	mu       sync.Mutex // guards the rest
-	deadline time.Time  // without the credit of wait
+	deadline time.Time  // excludes the credit from wait
 	wait     nodeWait
 	timer    *time.Timer
-	heard    bool
+	answered bool // the device has answered in this poll
 }
 
 type paceKey struct{}
@@ -65,7 +66,7 @@ func newPace(ctx context.Context, t timing, routine bool) (*Pace, context.Cancel
 
 // expire ends the poll, unless its deadline has moved since the timer was set.
 func (p *Pace) expire(cancel context.CancelCauseFunc) {
-	const recheck = 10 * time.Millisecond // while the clock stands, the time left does not shrink
+	const recheck = 10 * time.Millisecond // while the timeout is paused, the time left does not shrink
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -99,8 +100,8 @@ func (p *Pace) Err() error {
 	return err
 }
 
-// Value lets PaceOf find the pace through derived contexts. It hides the embedded context from them,
-// or they would end with its error, which is context.Canceled, instead of with Err.
+// Value lets PaceOf find the pace through derived contexts. It hides the embedded context from
+// them. Otherwise they would end with its error, context.Canceled, instead of the one from Err.
 func (p *Pace) Value(key any) any {
 	if key == (paceKey{}) && p.paced {
 		return p
@@ -108,7 +109,7 @@ func (p *Pace) Value(key any) any {
 	return p.values(key)
 }
 
-// AfterFunc saves each derived context a goroutine; see context.AfterFunc.
+// AfterFunc lets package context cancel derived contexts without a goroutine for each.
 func (p *Pace) AfterFunc(f func()) (stop func() bool) { return context.AfterFunc(p.Context, f) }
 
 // Answered reports that the device has answered, and gives it the whole timeout again.
@@ -117,12 +118,12 @@ func (p *Pace) Answered() {
 		return
 	}
 	now := time.Now()
-	p.allow(p.timing.timeout)
+	p.extend(p.timing.timeout)
 	var slow func()
 	p.mu.Lock()
-	p.heard = true
+	p.answered = true
 	if now.Sub(p.began) > p.timing.timeout {
-		slow, p.slow = p.slow, nil
+		slow, p.onSlowAnswer = p.onSlowAnswer, nil
 	}
 	p.mu.Unlock()
 	if slow != nil {
@@ -130,19 +131,19 @@ func (p *Pace) Answered() {
 	}
 }
 
-// Pause suspends the timeout while the poll waits for the node, as when new rows are stored, which
-// says nothing about the device. The function that it returns starts the timeout again.
+// Pause suspends the timeout while the poll waits for the node, for example to store new rows. The
+// function that it returns restarts the timeout.
 func (p *Pace) Pause() (resume func()) {
-	p.allow(MaxPacedPoll)
+	p.extend(MaxPacedPoll)
 	return func() {
 		if p != nil {
-			p.allow(p.timing.timeout)
+			p.extend(p.timing.timeout)
 		}
 	}
 }
 
-// allow moves the deadline to a time from now, unless it has passed.
-func (p *Pace) allow(wait time.Duration) {
+// extend sets the deadline to wait from now, unless the deadline has already passed.
+func (p *Pace) extend(wait time.Duration) {
 	if p == nil || p.Err() != nil {
 		return
 	}
@@ -154,8 +155,8 @@ func (p *Pace) allow(wait time.Duration) {
 	p.timer.Reset(wait)
 }
 
-// Routine reports whether nobody has called for this poll, and the one before it succeeded. Only
-// then may a driver publish values that it has not read again, with the time at which it read them.
+// Routine reports whether this poll was not requested by a caller, and the previous one succeeded.
+// Only then may a driver publish cached values, with the time at which it read them.
 func (p *Pace) Routine() bool { return p != nil && p.routine }
 
 // Interval is the time between polls if each takes as long as this one has so far: poll_interval,
@@ -167,11 +168,11 @@ func (p *Pace) Interval() time.Duration {
 	return (time.Since(p.began)/p.timing.interval + 1) * p.timing.interval
 }
 
-// wasHeard reports whether the device has answered in this poll.
-func (p *Pace) wasHeard() bool {
+// wasAnswered reports whether the device has answered in this poll.
+func (p *Pace) wasAnswered() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.heard
+	return p.answered
 }
 
 // pollContext returns the context of a poll that begins now.
@@ -180,22 +181,22 @@ func (l *instance) pollContext(ctx context.Context, t timing, requested bool) (*
 	defer l.mu.Unlock()
 	p, cancel := newPace(ctx, t, !requested && l.report.began && l.report.poll.none())
 	_, p.paced = l.device.(Paced)
-	p.slow = func() { l.showAnswering(p) }
+	p.onSlowAnswer = func() { l.showAnswering(p) }
 	return p, cancel
 }
 
-// showAnswering shows a slow device as ok while its poll goes on, because it would otherwise stay
-// down, and its children suspended, for minutes after it is back. A device whose last poll failed
-// halfway must finish one first, or its state would flap with every poll.
+// showAnswering sets the state of a slow device to ok while its poll is still running. Otherwise
+// the device would stay down, and its children suspended, for minutes after it is back. A device
+// whose last poll failed halfway must finish a poll first, or its state would flap with every poll.
 func (l *instance) showAnswering(p *Pace) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r := &l.report
-	if state, _ := r.now(); state == StateOK || r.halfway || p.Err() != nil {
+	if state, _ := r.current(); state == StateOK || r.halfway || p.Err() != nil {
 		return
 	}
 	if !r.poll.none() {
-		l.log.Info("device answers again", "path", l.where())
+		l.log.Info("device answers again", "path", l.pathText())
 	}
 	r.poll, r.answering = fault{}, true
 	l.publishReport(false)

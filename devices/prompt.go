@@ -7,12 +7,13 @@ import (
 	"banyan/model"
 )
 
-// Limits of prompted polls, for each device. What exceeds them is put off and merged, not dropped,
+// A prompted poll is an early poll that is triggered by an event, such as a trap. These constants
+// are its rate limit for each device. Prompts beyond the limit are delayed and merged, not dropped,
 // so that the last change in a storm is still read.
 const (
 	promptBurst = 5
 	promptEvery = 10 * time.Second // the sustained rate
-	promptGap   = time.Second      // between two of a burst
+	promptGap   = time.Second      // the minimum time between two polls of a burst
 )
 
 // Addressed is a device that is polled early when its address announces a change.
@@ -24,9 +25,10 @@ type Addressed interface {
 	Address() netip.Addr
 }
 
-// Prompter is a Publisher through which a receiver, such as that of traps, has other devices polled.
+// Prompter is a Publisher through which a receiver, such as the trap receiver, triggers early polls
+// of other devices.
 type Prompter interface {
-	// Prompt has the Addressed devices with these addresses polled soon, if they have the same
+	// Prompt requests an early poll of the Addressed devices that have these addresses and the same
 	// tenant as the publisher's device. It does not wait.
 	Prompt(addresses map[netip.Addr]bool)
 }
@@ -39,8 +41,8 @@ func Prompt(p Publisher, addresses map[netip.Addr]bool) {
 }
 
 // Prompt delegates to the wrapped publisher.
-func (g *gate) Prompt(addresses map[netip.Addr]bool) {
-	if g.open("a prompt") == nil {
+func (g *guardedPublisher) Prompt(addresses map[netip.Addr]bool) {
+	if g.checkOpen("a prompt") == nil {
 		Prompt(g.to, addresses)
 	}
 }
@@ -81,11 +83,12 @@ func (l *instance) prompt() {
 
 // prompts is a device's pending prompted poll, and the token bucket that limits them.
 type prompts struct {
-	due  time.Time // zero if none is pending; any poll that begins takes it
+	due  time.Time // zero if none is pending; any poll that begins clears it
 	last time.Time // when the last one was due
 	full time.Time // when the bucket is full again
 }
 
+// add schedules a prompted poll at the earliest time that the rate limit allows.
 func (p *prompts) add(now time.Time) {
 	if !p.due.IsZero() {
 		return
@@ -94,7 +97,7 @@ func (p *prompts) add(now time.Time) {
 	p.last, p.full = p.due, later(p.full, now).Add(promptEvery)
 }
 
-// take ends the pending prompt. One that another poll has served ahead of its time costs no token.
+// take clears the pending prompt. If another poll has served it early, its token is refunded.
 func (p *prompts) take(now time.Time) {
 	if now.Before(p.due) {
 		p.last, p.full = now, p.full.Add(-promptEvery)

@@ -82,101 +82,102 @@ type Sink interface {
 	Fail(quality model.Quality, since model.Time)
 }
 
-// valve guards the publishers of one driver call, so that an abandoned call cannot publish.
-type valve struct {
-	mu   sync.RWMutex // held for reading while something is published
-	shut bool
+// publishGuard is shared by the publishers of one driver call. Closing it stops an abandoned call
+// from publishing.
+type publishGuard struct {
+	mu     sync.RWMutex // held for reading while something is published
+	closed bool
 
-	watched atomic.Bool // the next publish must call the function in first
-	first   func()
+	awaitingFirst  atomic.Bool // the next publish must call onFirstPublish
+	onFirstPublish func()
 
-	poll atomic.Pointer[Pace] // the running poll, whose timeout stands still in the node; may be nil
+	poll atomic.Pointer[Pace] // the running poll, whose timeout is paused during a publish; may be nil
 }
 
-func (v *valve) set(shut bool) {
+func (v *publishGuard) setClosed(closed bool) {
 	v.mu.Lock()
-	v.shut = shut
+	v.closed = closed
 	v.mu.Unlock()
 }
 
-// pass runs publish unless the valve is shut.
-func (v *valve) pass(publish func()) {
+// run calls publish unless the guard is closed.
+func (v *publishGuard) run(publish func()) {
 	poll := v.poll.Load()
 	poll.enterNode()
 	defer poll.leaveNode()
 
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	if !v.shut {
+	if !v.closed {
 		publish()
-		if v.watched.Load() && v.watched.CompareAndSwap(true, false) {
-			v.first()
+		if v.awaitingFirst.Load() && v.awaitingFirst.CompareAndSwap(true, false) {
+			v.onFirstPublish()
 		}
 	}
 }
 
-// gate is a publisher behind a valve.
-type gate struct {
-	valve *valve
+// guardedPublisher forwards to a Publisher until its guard is closed.
+type guardedPublisher struct {
+	guard *publishGuard
 	to    Publisher
 }
 
-var _ Publisher = (*gate)(nil)
+var _ Publisher = (*guardedPublisher)(nil)
 
-func (g *gate) Publish(batch []Update) { g.valve.pass(func() { g.to.Publish(batch) }) }
+func (g *guardedPublisher) Publish(batch []Update) { g.guard.run(func() { g.to.Publish(batch) }) }
 
-func (g *gate) PublishScalars(first int, source model.Time, bits []uint64) {
-	g.valve.pass(func() { g.to.PublishScalars(first, source, bits) })
+func (g *guardedPublisher) PublishScalars(first int, source model.Time, bits []uint64) {
+	g.guard.run(func() { g.to.PublishScalars(first, source, bits) })
 }
 
-func (g *gate) Keep(segments []string) { g.valve.pass(func() { g.to.Keep(segments) }) }
+func (g *guardedPublisher) Keep(segments []string) { g.guard.run(func() { g.to.Keep(segments) }) }
 
-// Record fails once the valve is shut. A write that has already started still completes.
-func (g *gate) Record(ctx context.Context, events []model.Event, mark []byte) error {
-	if err := g.open("events"); err != nil {
+// Record fails once the guard is closed. A write that has already started still completes.
+func (g *guardedPublisher) Record(ctx context.Context, events []model.Event, mark []byte) error {
+	if err := g.checkOpen("events"); err != nil {
 		return err
 	}
 
-	poll := g.valve.poll.Load()
+	poll := g.guard.poll.Load()
 	poll.enterNode()
 	defer poll.leaveNode()
 	return g.to.Record(ctx, events, mark)
 }
 
-func (g *gate) Mark(ctx context.Context) ([]byte, error) {
-	if err := g.open("a mark"); err != nil {
+func (g *guardedPublisher) Mark(ctx context.Context) ([]byte, error) {
+	if err := g.checkOpen("a mark"); err != nil {
 		return nil, err
 	}
 	return g.to.Mark(ctx)
 }
 
-// open returns an error once the valve is shut.
-func (g *gate) open(what string) error {
-	g.valve.mu.RLock()
-	defer g.valve.mu.RUnlock()
-	if g.valve.shut {
+// checkOpen returns an error once the guard is closed.
+func (g *guardedPublisher) checkOpen(what string) error {
+	g.guard.mu.RLock()
+	defer g.guard.mu.RUnlock()
+	if g.guard.closed {
 		return model.Errorf(model.KindCanceled, "the call that had %s is over", what)
 	}
 	return nil
 }
 
-func (g *gate) Child(segment, label string, schema *model.Schema) (Publisher, error) {
+func (g *guardedPublisher) Child(segment, label string, schema *model.Schema) (Publisher, error) {
 	return g.SeriesChild(segment, label, schema, "")
 }
 
-func (g *gate) SeriesChild(segment, label string, schema *model.Schema, labels string) (Publisher, error) {
-	poll := g.valve.poll.Load()
+func (g *guardedPublisher) SeriesChild(segment, label string, schema *model.Schema, labels string) (Publisher, error) {
+	poll := g.guard.poll.Load()
 	poll.enterNode()
 	defer poll.leaveNode()
 
-	g.valve.mu.RLock()
-	defer g.valve.mu.RUnlock()
-	if g.valve.shut {
+	g.guard.mu.RLock()
+	defer g.guard.mu.RUnlock()
+	if g.guard.closed {
 		return nil, model.Errorf(model.KindCanceled, "the call that asked for the child %s is over", segment)
 	}
 	to, err := SeriesChild(g.to, segment, label, schema, labels)
 	if err != nil {
-		return nil, ownFailure(err)
+		return nil, asNodeFailure(err)
 	}
-	return &gate{valve: g.valve, to: to}, nil
+	return &guardedPublisher{guard: g.guard, to: to}, nil
 }

@@ -17,7 +17,7 @@ import (
 func (m *Manager) Reconcile(wanted []Spec) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.over {
+	if m.stopped {
 		return model.Errorf(model.KindUnavailable, "devices: the manager has stopped")
 	}
 	var errs []error
@@ -35,12 +35,12 @@ func (m *Manager) Reconcile(wanted []Spec) error {
 		}
 		seen[spec.ID] = true
 		spec.Settings = maps.Clone(spec.Settings)
-		m.want(spec, k, parentErrs[spec.ID])
+		m.apply(spec, k, parentErrs[spec.ID])
 	}
 	for id, l := range m.instances {
 		if !seen[id] {
 			delete(m.instances, id)
-			m.end(l)
+			m.stopInstance(l)
 			if _, runs := m.started[l]; runs {
 				m.leaving[id] = l
 			}
@@ -57,7 +57,7 @@ func (m *Manager) Reconcile(wanted []Spec) error {
 func (m *Manager) Renew(affected func(kind string, settings Settings) bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.over {
+	if m.stopped {
 		return
 	}
 	for _, old := range m.instances {
@@ -70,35 +70,35 @@ func (m *Manager) Renew(affected func(kind string, settings Settings) bool) {
 			if err == nil {
 				err = old.parentErr
 			}
-			m.begin(&instance{kind: k, parentErr: old.parentErr, settings: settings, spec: spec, timing: t, refused: err}, old)
+			m.install(&instance{kind: k, parentErr: old.parentErr, settings: settings, spec: spec, timing: t, openErr: err}, old)
 		}
 	}
 	m.polling.dependencies.arrange(m.instances, m.parents)
 	wake(m.wake)
 }
 
-// want keeps the running instance, changes its timing, or replaces it.
-func (m *Manager) want(spec Spec, k kind, parentErr error) {
+// apply keeps the running instance, changes its timing, or replaces it.
+func (m *Manager) apply(spec Spec, k kind, parentErr error) {
 	settings, t, err := k.resolve(spec.Settings)
 	if err == nil {
 		err = parentErr
 	}
 	old := m.instances[spec.ID]
-	if old != nil && err == nil && old.takes(spec) {
+	if old != nil && err == nil && old.canAdopt(spec) {
 		old.retime(spec, t)
 		return
 	}
-	if old != nil && old.same(spec) && fmt.Sprint(old.parentErr) == fmt.Sprint(parentErr) {
+	if old != nil && old.hasSpec(spec) && fmt.Sprint(old.parentErr) == fmt.Sprint(parentErr) {
 		return
 	}
-	m.begin(&instance{kind: k, parentErr: parentErr, settings: settings, spec: spec, timing: t, refused: err}, old)
+	m.install(&instance{kind: k, parentErr: parentErr, settings: settings, spec: spec, timing: t, openErr: err}, old)
 }
 
-// begin installs a new instance in place of old, which may be nil. It starts when its predecessor
+// install puts a new instance in place of old, which may be nil. It starts when its predecessor
 // has ended.
-func (m *Manager) begin(l, old *instance) {
+func (m *Manager) install(l, old *instance) {
 	l.id, l.sink, l.egress = l.spec.ID, m.config.Sink(l.spec.ID), l.spec.Egress
-	l.log, l.polling, l.pollPipe = m.config.Log, m.polling, &valve{}
+	l.log, l.polling, l.pollGuard = m.config.Log, m.polling, &publishGuard{}
 	l.ready = make(chan struct{})
 	l.done = make(chan struct{})
 	l.wake = make(chan struct{}, 1)
@@ -106,23 +106,23 @@ func (m *Manager) begin(l, old *instance) {
 	path := l.spec.Path
 	l.path.Store(&path)
 	if leaving := m.leaving[l.id]; leaving != nil {
-		l.after = leaving.done
+		l.previousDone = leaving.done
 		delete(m.leaving, l.id)
 	}
 	if old != nil {
 		if _, runs := m.started[old]; runs {
-			l.after = old.done
+			l.previousDone = old.done
 		} else {
-			l.after = old.after
+			l.previousDone = old.previousDone
 		}
-		m.end(old)
+		m.stopInstance(old)
 	}
 	m.instances[l.id] = l
 	m.waiting = append(m.waiting, l)
 }
 
-// end stops a running instance, or discards one that has not started.
-func (m *Manager) end(l *instance) {
+// stopInstance stops a running instance, or discards one that has not started.
+func (m *Manager) stopInstance(l *instance) {
 	if cancel, runs := m.started[l]; runs {
 		cancel()
 		return
@@ -136,17 +136,17 @@ func (m *Manager) end(l *instance) {
 	}
 }
 
-// same reports whether spec equals the instance's current one.
-func (l *instance) same(spec Spec) bool {
+// hasSpec reports whether spec equals the instance's current one.
+func (l *instance) hasSpec(spec Spec) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	sameDevice := l.spec.Kind == spec.Kind && l.spec.Generation == spec.Generation
 	return sameDevice && l.spec.Path == spec.Path && equalSettings(l.spec.Settings, spec.Settings)
 }
 
-// takes reports whether the instance can adopt spec without a restart: at most the path and timing
-// differ, and the device was not refused.
-func (l *instance) takes(spec Spec) bool {
+// canAdopt reports whether the instance can adopt spec without a restart: at most the path and
+// timing differ, and the device was not refused.
+func (l *instance) canAdopt(spec Spec) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	without := func(s Settings) Settings {
@@ -156,5 +156,5 @@ func (l *instance) takes(spec Spec) bool {
 		return s
 	}
 	sameDevice := l.spec.Kind == spec.Kind && l.spec.Generation == spec.Generation
-	return l.refused == nil && sameDevice && equalSettings(without(l.spec.Settings), without(spec.Settings))
+	return l.openErr == nil && sameDevice && equalSettings(without(l.spec.Settings), without(spec.Settings))
 }

@@ -46,7 +46,7 @@ func (r Redactor) Text(text string) string {
 	return out.String()
 }
 
-// spellings returns a secret as it is, and as it stands in a Zabbix key, a Go string and JSON.
+// spellings returns a secret unchanged, and as it is escaped in a Zabbix key, a Go string and JSON.
 func spellings(secret string) []string {
 	inner := func(quoted string) string { return quoted[1 : len(quoted)-1] }
 	encoded, _ := json.Marshal(secret) // a string always can be
@@ -75,7 +75,7 @@ func (r Redactor) Err(err error) error {
 	if err == nil || r.Text(err.Error()) == err.Error() {
 		return err
 	}
-	text := r.Text(plain(err))
+	text := r.Text(errorText(err))
 	if kind := model.KindOf(err); kind != model.KindInternal {
 		return &model.Error{Kind: kind, Detail: text}
 	}
@@ -85,8 +85,8 @@ func (r Redactor) Err(err error) error {
 var ordinaryWord = regexp.MustCompile(`^[a-z]{1,10}$`)
 
 // redact removes a device's secret settings from an error of its driver, which may quote a server.
-// It skips those that a mask would give away, because the reader can guess the masked text: a word
-// such as "password", or a part of another setting such as the user name.
+// It skips secrets that masking would reveal, because the reader could guess the masked text: a
+// word such as "password", or a part of another setting such as the user name.
 func (k kind) redact(err error, settings Settings) error {
 	if err == nil {
 		return nil

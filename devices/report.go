@@ -44,12 +44,12 @@ func (f fault) none() bool { return f.class.state == "" }
 // report is a device's own status. The instance's mu guards it and is held while it is published,
 // so that readers see changes in order.
 type report struct {
-	began  bool  // at least one poll has finished
-	held   fault // set while the device is suspended
-	poll   fault
-	stream fault
-	polls  int64
-	took   time.Duration
+	began      bool  // at least one poll has finished
+	suspension fault // set while the device is suspended
+	poll       fault
+	stream     fault
+	polls      int64
+	took       time.Duration
 
 	answering bool // a slow poll has had answers, which ends the state starting
 	halfway   bool // the last poll failed after it had had answers
@@ -59,11 +59,11 @@ type report struct {
 	text  string
 }
 
-// now returns the state to show and its message. A poll's fault takes precedence over a stream's.
-func (r *report) now() (state, text string) {
+// current returns the state to show and its message. A poll's fault takes precedence over a stream's.
+func (r *report) current() (state, text string) {
 	switch {
-	case !r.held.none():
-		return r.held.class.state, r.held.text
+	case !r.suspension.none():
+		return r.suspension.class.state, r.suspension.text
 	case !r.poll.none():
 		return r.poll.class.state, r.poll.text
 	case !r.stream.none():
@@ -79,16 +79,16 @@ func classify(err error) fault {
 	if err == nil {
 		return fault{}
 	}
-	f := fault{class: faultFailed, text: plain(err), since: model.TimeOf(time.Now())}
+	f := fault{class: faultFailed, text: errorText(err), since: model.TimeOf(time.Now())}
 	if kind := model.KindOf(err); kind == model.KindUnavailable || kind == model.KindTimeout {
 		f.class = faultNoResponse
 	}
 	return f
 }
 
-// plain returns an error's text without the path. The text is shown on other nodes too, whose users
-// need not know this node's paths.
-func plain(err error) string {
+// errorText returns an error's text without the path. The text is shown on other nodes too, whose
+// users need not know this node's paths.
+func errorText(err error) string {
 	var e *model.Error
 	if !errors.As(err, &e) || err.Error() != e.Error() {
 		return err.Error()
@@ -101,8 +101,8 @@ func plain(err error) string {
 	return bare.Error()
 }
 
-// follow keeps the start time of a fault that continues.
-func (f fault) follow(before fault) fault {
+// continuing returns f with the start time of before, if both are the same class of fault.
+func (f fault) continuing(before fault) fault {
 	if f.class == before.class && !f.none() {
 		f.since = before.since
 	}
@@ -112,7 +112,7 @@ func (f fault) follow(before fault) fault {
 func (l *instance) publishStarting() { l.publishReport(false) }
 
 func (l *instance) publishRefused(class faultClass, err error) {
-	l.report.poll = fault{class: class, text: plain(err), since: model.TimeOf(time.Now())}
+	l.report.poll = fault{class: class, text: errorText(err), since: model.TimeOf(time.Now())}
 	l.fail(l.report.poll)
 }
 
@@ -120,7 +120,7 @@ func (l *instance) publishPoll(f fault, took time.Duration) {
 	r := &l.report
 	r.began, r.took = true, took
 	r.polls++
-	r.poll = f.follow(r.poll)
+	r.poll = f.continuing(r.poll)
 	if f.none() {
 		l.publishReport(false)
 		return
@@ -129,7 +129,7 @@ func (l *instance) publishPoll(f fault, took time.Duration) {
 }
 
 func (l *instance) publishStreamFailed(f fault) {
-	l.report.stream = f.follow(l.report.stream)
+	l.report.stream = f.continuing(l.report.stream)
 	l.fail(l.report.stream)
 }
 
@@ -157,9 +157,9 @@ func (l *instance) publishReport(all bool) {
 	now := model.TimeOf(time.Now())
 	batch := make([]Update, 0, offsetLastPollDuration+1)
 	add := func(offset int, v model.Value) {
-		batch = append(batch, Update{Variable: l.own + offset, Value: v, Source: now})
+		batch = append(batch, Update{Variable: l.firstCommon + offset, Value: v, Source: now})
 	}
-	if state, text := r.now(); all || state != r.state || text != r.text {
+	if state, text := r.current(); all || state != r.state || text != r.text {
 		if state != r.state {
 			r.state, r.since = state, now
 			l.polling.dependencies.setState(l.id, state, now)

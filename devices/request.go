@@ -18,7 +18,7 @@ type Poll struct {
 }
 
 // pollRequest is a request for a poll that starts after the request was made. All callers that arrive
-// before the poll starts share one ticket.
+// before the poll starts share one request.
 type pollRequest struct {
 	ended chan struct{} // closed when poll and err are valid
 
@@ -33,50 +33,51 @@ type pollRequest struct {
 // pollNow requests a poll and waits for it. If the last caller gives up, the poll is skipped or
 // cancelled.
 func (l *instance) pollNow(ctx context.Context) (Poll, error) {
-	if _, err := l.opened(ctx); err != nil {
+	if _, err := l.awaitDevice(ctx); err != nil {
 		return Poll{}, err
 	}
 	l.mu.Lock()
-	if l.stuck || l.ending {
+	if l.stuck || l.stopping {
 		defer l.mu.Unlock()
-		if l.ending {
+		if l.stopping {
 			return Poll{}, l.failure("", model.KindUnavailable, "the device was stopped")
 		}
 		return Poll{}, l.errStuck()
 	}
-	if !l.report.held.none() {
+	if !l.report.suspension.none() {
 		defer l.mu.Unlock()
-		return Poll{}, l.errSuspended(l.report.held)
+		return Poll{}, l.errSuspended(l.report.suspension)
 	}
 	if l.pollRequest == nil {
 		l.pollRequest = &pollRequest{ended: make(chan struct{})}
 	}
-	t := l.pollRequest
-	t.callers++
+	request := l.pollRequest
+	request.callers++
 	l.mu.Unlock()
 	wake(l.wake)
 	select {
-	case <-t.ended:
-		return t.poll, t.err
+	case <-request.ended:
+		return request.poll, request.err
 	case <-ctx.Done():
-		return Poll{}, l.withdraw(ctx, t)
+		return Poll{}, l.withdraw(ctx, request)
 	}
 }
 
-func (l *instance) withdraw(ctx context.Context, t *pollRequest) error {
+// withdraw removes a caller whose ctx has ended from a poll request, and returns its error.
+func (l *instance) withdraw(ctx context.Context, request *pollRequest) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t.callers--
-	if t.callers == 0 {
-		if l.pollRequest == t {
+	request.callers--
+	if request.callers == 0 {
+		if l.pollRequest == request {
 			l.pollRequest = nil
 		}
-		if t.cancel != nil {
-			t.cancel()
+		if request.cancel != nil {
+			request.cancel()
 		}
 	}
 	detail := "the device had not answered when the timeout expired"
-	if !t.begun {
+	if !request.begun {
 		detail = "the poll had not begun when the timeout expired: the node or the device is busy"
 	}
 	return l.failure("", model.KindOf(ctx.Err()), "%s", detail)
@@ -93,8 +94,8 @@ func (l *instance) cancellable(t *pollRequest, cancel context.CancelFunc) {
 	}
 }
 
-// answer completes a poll request, which may be nil. The caller holds mu.
-func (l *instance) answer(t *pollRequest, poll Poll, err error) {
+// completeRequest completes a poll request, which may be nil. The caller holds mu.
+func (l *instance) completeRequest(t *pollRequest, poll Poll, err error) {
 	if t != nil {
 		t.poll, t.err = poll, err
 		close(t.ended)
@@ -124,8 +125,8 @@ func (l *instance) callError(err error) error {
 // unresponsive device would block the call forever.
 const defaultCallTimeout = 30 * time.Second
 
-// do runs a call or a write on the device. It returns within the grace period after ctx ends.
-func (l *instance) do(ctx context.Context, to target, idempotent bool, work func(context.Context, Device, Publisher) error) error {
+// execute runs a call or a write on the device. It returns within the grace period after ctx ends.
+func (l *instance) execute(ctx context.Context, to target, idempotent bool, work func(context.Context, Device, Publisher) error) error {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, defaultCallTimeout)
@@ -135,18 +136,18 @@ func (l *instance) do(ctx context.Context, to target, idempotent bool, work func
 		ctx = command.With(ctx, &command.Tracker{})
 	}
 
-	pipe := &valve{}
-	if err := l.callDriver(ctx, to.String(), idempotent, pipe, work); err != nil {
-		pipe.set(true)
+	guard := &publishGuard{}
+	if err := l.callDriver(ctx, to.String(), idempotent, guard, work); err != nil {
+		guard.setClosed(true)
 		return err
 	}
-	l.confirm(ctx, to, pipe)
+	l.confirm(ctx, to, guard)
 	return nil
 }
 
-// callDriver runs the driver's part of do, and explains how it ended.
-func (l *instance) callDriver(ctx context.Context, what string, idempotent bool, pipe *valve, work func(context.Context, Device, Publisher) error) error {
-	device, err := l.opened(ctx)
+// callDriver runs the driver's part of execute, and converts the way it ended to an error.
+func (l *instance) callDriver(ctx context.Context, what string, idempotent bool, guard *publishGuard, work func(context.Context, Device, Publisher) error) error {
+	device, err := l.awaitDevice(ctx)
 	if err != nil {
 		return err
 	}
@@ -163,11 +164,13 @@ func (l *instance) callDriver(ctx context.Context, what string, idempotent bool,
 	}
 	callCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	e, err := l.send(cancel, what, func() error { return work(egress.With(callCtx, l.egress), device, &gate{valve: pipe, to: l.sink}) })
+	call, err := l.startCall(cancel, what, func() error {
+		return work(egress.With(callCtx, l.egress), device, &guardedPublisher{guard: guard, to: l.sink})
+	})
 	if err != nil {
 		return err
 	}
-	returned := l.wait(callCtx, e)
+	returned := l.wait(callCtx, call)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -179,11 +182,11 @@ func (l *instance) callDriver(ctx context.Context, what string, idempotent bool,
 		return l.failure("", model.KindOf(ctx.Err()), "the device hangs: the call did not end when it was cancelled")
 	case !returned:
 		return l.failure("", model.KindUnavailable, "the device was stopped")
-	case e.err != nil && model.KindOf(e.err) == model.KindUnknownFate: // the driver knows that the request was sent
-	case e.err != nil && ctx.Err() != nil:
+	case call.err != nil && model.KindOf(call.err) == model.KindUnknownFate: // the driver knows that the request was sent
+	case call.err != nil && ctx.Err() != nil:
 		return l.failure("", model.KindOf(ctx.Err()), "the device had not answered when the timeout expired")
-	case e.err != nil && callCtx.Err() != nil:
+	case call.err != nil && callCtx.Err() != nil:
 		return l.failure("", model.KindUnavailable, "the device was stopped")
 	}
-	return l.callError(e.err)
+	return l.callError(call.err)
 }

@@ -6,19 +6,20 @@ import (
 	"banyan/model"
 )
 
-// Reserver is a driver whose devices get variables from profiles. Points share one namespace with
-// the driver's settings and variables, so a name that a new version adds must not break a profile
-// that has it already: only the reserved names are closed to points.
+// Reserver is a driver whose devices get variables from profiles. A profile's points share one
+// namespace with the driver's settings and variables. A name that a new version of the driver adds
+// must not break a profile that already uses it, so points may use any name that is not reserved.
 type Reserver interface {
 	Driver
 
-	// Reserved lists the driver's settings and variables that no point can be named like. Never add
-	// to it.
+	// Reserved lists the names of the driver's settings and variables that points may not use.
+	// Never add to this list.
 	Reserved() []string
 }
 
-// yieldToPoints returns a shape in which points keep their names. A setting of the same name is left
-// out, and so stays at its default. A variable of the driver gets an underscore appended.
+// yieldToPoints resolves name conflicts in a shape in favour of the profile's points. A conflicting
+// setting is removed, and so stays at its default. A conflicting variable of the driver gets an
+// underscore appended.
 func (k kind) yieldToPoints(shape *model.Schema, settings Settings) (*model.Schema, error) {
 	reserver, yields := k.driver.(Reserver)
 	own := len(k.driver.Schema().Variables)
@@ -49,7 +50,7 @@ func (k kind) yieldToPoints(shape *model.Schema, settings Settings) (*model.Sche
 	return out, nil
 }
 
-// settingsBeside returns the settings of a kind that have not yielded to a variable of a shape.
-func settingsBeside(kind, shape *model.Schema) []model.Setting {
+// settingsNotShadowed returns the settings of a kind, without those named like a variable of shape.
+func settingsNotShadowed(kind, shape *model.Schema) []model.Setting {
 	return slices.DeleteFunc(slices.Clone(kind.Settings), func(s model.Setting) bool { return shape.VariableIndex(s.Name) >= 0 })
 }

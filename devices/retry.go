@@ -12,11 +12,11 @@ const (
 	retryAfter = 5 * time.Second
 
 	// retryOverdue is how long a retry may wait for a slot before the failure counts without it.
-	// Slots run out when many devices fail together, and that must not put off their alerts.
+	// Slots run out when many devices fail together, and that must not delay their alerts.
 	retryOverdue = 5 * time.Second
 
-	// confirmWithin is how soon after a failure the next poll must be due for the failure to wait for
-	// it. A daily check would otherwise be reported a day late, or never if its next run succeeds.
+	// confirmWithin is how soon the next poll must be due for a failure to wait for its confirmation.
+	// A daily check would otherwise be reported a day late, or never if its next run succeeds.
 	confirmWithin = 5 * time.Minute
 )
 
@@ -29,7 +29,8 @@ type Repeatable interface {
 	Repeatable() bool
 }
 
-// planRetry takes the result of a poll before it is published. The caller holds mu.
+// planRetry schedules a retry after a first failure. It must be called before the poll's result is
+// published. The caller holds mu.
 func (l *instance) planRetry(f fault) {
 	l.failedOnce = !f.none() && l.report.poll.none()
 	l.confirmBy = time.Now().Add(confirmWithin)
@@ -38,8 +39,8 @@ func (l *instance) planRetry(f fault) {
 	}
 }
 
-// Unconfirmed reports whether a device is down by a single failed poll, which the next one will
-// soon confirm or end. Its state and the quality of its values show the failure all the same.
+// Unconfirmed reports whether a device is down only because of one failed poll, which the next poll
+// will soon confirm or clear. Its state and the quality of its values show the failure regardless.
 func (m *Manager) Unconfirmed(id model.ContextID) bool {
 	l, err := m.instance(id)
 	if err != nil {
@@ -53,13 +54,13 @@ func (m *Manager) Unconfirmed(id model.ContextID) bool {
 	case l.stuck:
 		return false
 
-	// A failed stream is evidence of its own.
+		// A failed stream confirms the failure independently.
 	case !l.report.stream.none():
 		return false
 	case !l.retry.IsZero() && time.Since(l.retry) > retryOverdue:
 		return false
 
-	// The next poll is too far off. A retry never is, even before it has been scheduled.
+		// The next poll is too far off. A pending retry is always soon enough.
 	case l.retry.IsZero() && l.due.After(l.confirmBy):
 		return false
 	}

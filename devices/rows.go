@@ -32,28 +32,28 @@ type Rows struct {
 	namer  Namer
 	placed map[string]placedRow
 	packed []packedRow // with Compact, the rows of the last Place instead of namer and placed
-	begun  bool
+	begun  bool        // the first Place has removed leftover children
 
 	dropped bool // Rename has left children to be removed
 }
 
 type placedRow struct {
-	look rowLook
-	to   Publisher
+	digest rowDigest
+	to     Publisher
 }
 
-// rowLook tells whether a row's child must be changed. It has a digest of the texts, since the node
-// has its own copy of them.
-type rowLook struct {
+// rowDigest is compared to detect that a row's child must be updated. It holds a hash of the label
+// and the series labels instead of the texts, because the node has its own copy of them.
+type rowDigest struct {
 	schema *model.Schema
 	texts  uint64
 }
 
-// lookSeed is random, so that a device cannot choose two texts with the same digest.
-var lookSeed = maphash.MakeSeed()
+// digestSeed is random, so that a device cannot choose two texts with the same digest.
+var digestSeed = maphash.MakeSeed()
 
-func (r Row) look() rowLook {
-	return rowLook{r.Schema, maphash.Comparable(lookSeed, [2]string{cmp.Or(r.Label, r.Name), r.Labels})}
+func (r Row) digest() rowDigest {
+	return rowDigest{r.Schema, maphash.Comparable(digestSeed, [2]string{cmp.Or(r.Label, r.Name), r.Labels})}
 }
 
 type packedRow struct {
@@ -85,7 +85,7 @@ func (r *Rows) unpack() {
 	r.packed = nil
 }
 
-func (p packedRow) is(row Row) bool { return p.name == row.Name && p.look == row.look() }
+func (p packedRow) matches(row Row) bool { return p.name == row.Name && p.digest == row.digest() }
 
 // Place creates missing children, removes those that are not listed, and returns each row's
 // publisher in the order of rows. Rows with the same name share one child.
@@ -95,7 +95,7 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 	}
 
 	to := make([]Publisher, len(rows))
-	if r.packed != nil && slices.EqualFunc(r.packed, rows, packedRow.is) {
+	if r.packed != nil && slices.EqualFunc(r.packed, rows, packedRow.matches) {
 		for i := range to {
 			to[i] = r.packed[i].to
 		}
@@ -103,15 +103,15 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 	}
 
 	r.unpack()
-	segments := r.clear(rows)
+	segments := r.assignSegments(rows)
 	for i, row := range rows {
 		known, there := r.placed[row.Name]
-		if look := row.look(); !there || known.look != look {
+		if digest := row.digest(); !there || known.digest != digest {
 			child, err := SeriesChild(r.folder, segments[i], cmp.Or(row.Label, row.Name), row.Schema, row.Labels)
 			if err != nil {
 				return nil, err
 			}
-			known = placedRow{look, child}
+			known = placedRow{digest, child}
 			r.placed[row.Name] = known
 		}
 		to[i] = known.to
@@ -123,8 +123,8 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 	return to, nil
 }
 
-// Open asks for the folder, as the first Place does. Folders that are all opened before the first of
-// them is placed are created together.
+// Open requests the folder's context, as the first Place otherwise does. Folders that are all opened
+// before any of them is placed are created in one step.
 func (r *Rows) Open(publish Publisher) error {
 	if r.folder != nil {
 		return nil
@@ -161,8 +161,8 @@ func (r *Rows) Adopt(publish Publisher) ([]StoredChild, error) {
 	return adopted, nil
 }
 
-// Rename gives all rows their names for the next Place, by their present ones. They keep their
-// children. A row that is not listed loses its child, even if another row takes its name.
+// Rename maps the current name of each row to its name in the next Place. Renamed rows keep their
+// children. A row that is not in the map loses its child, even if another row takes its name.
 func (r *Rows) Rename(names map[string]string) {
 	r.unpack()
 	namer, placed := Namer{}, make(map[string]placedRow, len(names))
@@ -181,9 +181,9 @@ func (r *Rows) Rename(names map[string]string) {
 	r.namer, r.placed = namer, placed
 }
 
-// clear assigns each row its segment, and removes the children of rows that have disappeared before
-// a new row can reuse their segment.
-func (r *Rows) clear(rows []Row) (segments []string) {
+// assignSegments assigns each row its segment. It removes the children of rows that have
+// disappeared, before a new row can reuse their segment.
+func (r *Rows) assignSegments(rows []Row) (segments []string) {
 	here := make(map[string]bool, len(rows))
 	for _, row := range rows {
 		here[row.Name] = true

@@ -55,9 +55,9 @@ func (l *instance) schedule(ctx context.Context) {
 			switch {
 			case suspended:
 			case next.Before(due): // prompted, or a retry
-				l.poll(ctx, true, late{})
+				l.poll(ctx, true, dueTime{})
 			default:
-				l.poll(ctx, true, late{due, current.interval})
+				l.poll(ctx, true, dueTime{due, current.interval})
 			}
 			if !next.Before(due) || time.Now().After(due) {
 				due = plan.next(time.Now())
@@ -74,15 +74,15 @@ func (l *instance) schedule(ctx context.Context) {
 			if suspended = l.updateSuspension(); was && !suspended {
 				_, due = l.polling.spread.grid(time.Now(), current.interval)
 			}
-			l.poll(ctx, false, late{})
+			l.poll(ctx, false, dueTime{})
 		}
 		next = l.nextPoll(due, suspended)
 		timer.Reset(time.Until(next))
 	}
 }
 
-// late is the due time and interval of a scheduled poll, for measuring its lateness.
-type late struct {
+// dueTime is when a scheduled poll was due, with its interval. It is used to measure lateness.
+type dueTime struct {
 	due      time.Time
 	interval time.Duration
 }
@@ -95,62 +95,68 @@ func (l *instance) timingNow() timing {
 
 // poll runs one scheduled or requested poll. A requested one is skipped if all its callers have
 // left by the time a slot is free.
-func (l *instance) poll(ctx context.Context, regular bool, since late) {
+func (l *instance) poll(ctx context.Context, regular bool, scheduled dueTime) {
 	l.mu.Lock()
-	suspect, asked := !l.report.poll.none(), l.pollRequest != nil
+	suspect, requested := !l.report.poll.none(), l.pollRequest != nil
 	l.mu.Unlock()
-	if !regular && !asked {
+	if !regular && !requested {
 		return
 	}
+
 	release := l.polling.slots.Take(ctx, suspect)
 	if release == nil {
 		return
 	}
-	t, current := l.begin(regular)
-	if t == nil && !regular {
+	request, current := l.takeRequest(regular)
+	if request == nil && !regular {
 		release()
 		return
 	}
-	pollCtx, cancel := l.pollContext(ctx, current, t != nil)
+
+	pollCtx, cancel := l.pollContext(ctx, current, request != nil)
 	defer cancel()
 	l.stopPoll.Store(&cancel)
 	defer l.stopPoll.Store(nil)
-	l.pollPipe.poll.Store(pollCtx)
-	defer l.pollPipe.poll.Store(nil)
+	l.pollGuard.poll.Store(pollCtx)
+	defer l.pollGuard.poll.Store(nil)
 	if suspension := l.polling.dependencies.suspension(l.id); !suspension.none() {
 		release()
 		l.mu.Lock()
-		l.answer(t, Poll{}, l.errSuspended(suspension))
+		l.completeRequest(request, Poll{}, l.errSuspended(suspension))
 		l.mu.Unlock()
 		return
 	}
+
 	began := time.Now()
-	if since.interval > 0 {
-		l.polling.late(suspect).add(began.Sub(since.due), since.interval)
+	if scheduled.interval > 0 {
+		l.polling.latenessFor(suspect).add(began.Sub(scheduled.due), scheduled.interval)
 	}
-	askCtx, endScrape := l.beginScrape(egress.With(pollCtx, l.egress))
-	e, err := l.send(cancel, "poll", func() error { return l.ask(askCtx, &gate{valve: l.pollPipe, to: l.sink}) })
+	driverCtx, endScrape := l.beginScrape(egress.With(pollCtx, l.egress))
+	call, err := l.startCall(cancel, "poll", func() error { return l.pollDevice(driverCtx, &guardedPublisher{guard: l.pollGuard, to: l.sink}) })
 	if err != nil {
 		release()
 		endScrape()
 		return
 	}
-	if t != nil && !regular {
-		l.cancellable(t, cancel)
+	if request != nil && !regular {
+		l.cancellable(request, cancel)
 	}
-	returned := l.wait(pollCtx, e)
+
+	returned := l.wait(pollCtx, call)
 	release()
 	if !returned {
-		l.pollPipe.set(true)
+		l.pollGuard.setClosed(true)
 	}
-	l.ended(ctx, pollCtx, t, e, returned, began, current.timeout)
+	l.finishPoll(ctx, pollCtx, request, call, returned, began, current.timeout)
 	endScrape()
 	if returned {
 		return
 	}
+
+	// The poll hangs. No other poll may start until it returns.
 	select {
-	case <-e.ended:
-		l.pollPipe.set(false)
+	case <-call.ended:
+		l.pollGuard.setClosed(false)
 		l.mu.Lock()
 		l.stuck = false
 		l.mu.Unlock()
@@ -158,8 +164,8 @@ func (l *instance) poll(ctx context.Context, regular bool, since late) {
 	}
 }
 
-// begin takes the pending poll request. Later callers wait for the next poll.
-func (l *instance) begin(regular bool) (*pollRequest, timing) {
+// takeRequest takes the pending poll request. Later callers wait for the next poll.
+func (l *instance) takeRequest(regular bool) (*pollRequest, timing) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := l.pollRequest
@@ -174,59 +180,61 @@ func (l *instance) begin(regular bool) (*pollRequest, timing) {
 	return t, l.timing
 }
 
-// ended publishes the result of a poll and answers its callers.
-func (l *instance) ended(ctx context.Context, pollCtx *Pace, t *pollRequest, e *driverCall, returned bool, began time.Time, limit time.Duration) {
+// finishPoll publishes the result of a poll and answers its callers.
+func (l *instance) finishPoll(ctx context.Context, pollCtx *Pace, request *pollRequest, call *driverCall, returned bool, began time.Time, limit time.Duration) {
 	took := time.Since(began)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if ctx.Err() != nil {
-		l.answer(t, Poll{}, l.failure("", model.KindUnavailable, "the device was stopped"))
+		l.completeRequest(request, Poll{}, l.failure("", model.KindUnavailable, "the device was stopped"))
 		return
 	}
+
 	var err error
 	l.stuck = !returned
-	timedOut := !returned || e.err != nil && errors.Is(pollCtx.Err(), context.DeadlineExceeded)
+	timedOut := !returned || call.err != nil && errors.Is(pollCtx.Err(), context.DeadlineExceeded)
 	switch {
 	case timedOut && pollCtx.starved():
 		err = l.failure("", model.KindExhausted, "this node took more than %s to store what it has read", maxNodeWait)
 	case !returned:
 		err = l.failure("", model.KindTimeout, "the device hangs: its poll did not end when it was cancelled")
-	case e.err != nil && errors.Is(pollCtx.Err(), context.Canceled):
+	case call.err != nil && errors.Is(pollCtx.Err(), context.Canceled):
 		// The callers gave up or the device is being suspended, which is no fault of the device.
 		// Count the poll, but keep the state.
 		l.report.polls++
 		l.publishReport(false)
-		l.answer(t, Poll{}, l.errSuspended(l.polling.dependencies.suspension(l.id)))
+		l.completeRequest(request, Poll{}, l.errSuspended(l.polling.dependencies.suspension(l.id)))
 		return
-	case e.err != nil && took >= MaxPacedPoll:
+	case call.err != nil && took >= MaxPacedPoll:
 		err = l.failure("", model.KindExhausted, "the device answers, but the poll did not finish within %s", MaxPacedPoll)
-	case e.err != nil && pollCtx.Err() != nil:
-		err = l.late(e.err, limit)
+	case call.err != nil && pollCtx.Err() != nil:
+		err = l.timeoutError(call.err, limit)
 	default:
-		err = e.err
+		err = call.err
 	}
+
 	f := classify(err)
 	if !f.none() && l.report.poll.class != f.class {
-		l.log.Warn("device poll failed", "path", l.where(), "state", f.class.state, "error", err)
+		l.log.Warn("device poll failed", "path", l.pathText(), "state", f.class.state, "error", err)
 	} else if f.none() && !l.report.poll.none() {
-		l.log.Info("device answers again", "path", l.where())
+		l.log.Info("device answers again", "path", l.pathText())
 	}
-	l.report.halfway = !f.none() && pollCtx.wasHeard()
+	l.report.halfway = !f.none() && pollCtx.wasAnswered()
 	l.planRetry(f)
 	l.publishPoll(f, took)
-	l.answer(t, Poll{Began: model.TimeOf(began), Took: took, Polls: l.report.polls}, l.callError(err))
+	l.completeRequest(request, Poll{Began: model.TimeOf(began), Took: took, Polls: l.report.polls}, l.callError(err))
 	if l.stuck {
-		l.answer(l.pollRequest, Poll{}, l.errStuck())
+		l.completeRequest(l.pollRequest, Poll{}, l.errStuck())
 		l.pollRequest = nil
 	}
 }
 
-// late returns the error for a poll that timed out. It includes what the driver was waiting for, if
-// known.
-func (l *instance) late(err error, limit time.Duration) error {
+// timeoutError returns the error for a poll that timed out. It includes what the driver was waiting
+// for, if known.
+func (l *instance) timeoutError(err error, limit time.Duration) error {
 	var known *model.Error
 	if errors.As(err, &known) && (known.Kind == model.KindTimeout || known.Kind == model.KindUnavailable) {
-		return l.failure("", model.KindTimeout, "no response within %s: %s", limit, plain(err))
+		return l.failure("", model.KindTimeout, "no response within %s: %s", limit, errorText(err))
 	}
 	return l.failure("", model.KindTimeout, "no response within %s", limit)
 }

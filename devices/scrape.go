@@ -7,17 +7,17 @@ import (
 	"banyan/model"
 )
 
-// How far a sample's timestamp may be from its scrape. Both are Prometheus's own bounds: its lookback
-// for instant queries, and what it stores of the future.
+// How far a sample's timestamp may be from the time of its scrape. Both bounds are those of
+// Prometheus: its lookback for instant queries, and its limit for samples in the future.
 const (
 	MaxSampleAge   = 5 * time.Minute
 	MaxSampleAhead = 10 * time.Minute
 )
 
-// QualityAbsent is that of a scraped variable which its target does not have, or no longer has.
+// QualityAbsent is the quality of a scraped variable that its target does not, or no longer, expose.
 var QualityAbsent = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 
-// Scraper is a device whose polls are scrapes: a query sees all that one has published, or nothing.
+// Scraper is a device whose polls are scrapes. A query sees all samples of a scrape, or none.
 type Scraper interface {
 	Device
 
@@ -47,8 +47,8 @@ func ScrapeOf(ctx context.Context) Scrape {
 	return Scrape{Time: model.TimeOf(time.Now())}
 }
 
-// beginScrape makes a poll a scrape, if the device is a Scraper. The marks of a failure are part of
-// it, so the driver cannot end it.
+// beginScrape makes a poll a scrape, if the device is a Scraper. The manager ends the scrape, not the
+// driver, because the bad qualities set after a failure belong to it too.
 func (l *instance) beginScrape(ctx context.Context) (_ context.Context, end func()) {
 	end = func() {}
 	if _, scrapes := l.device.(Scraper); !scrapes {

@@ -22,7 +22,8 @@ const (
 	KindScraped = "prometheus.series"
 	// KindScrapeTarget describes the scrape itself. Its first variable is VariableScrapeUp.
 	KindScrapeTarget = "prometheus.target"
-	// SegmentScrapeTarget is where a device has it. No classic metric name has a dot.
+	// SegmentScrapeTarget is that context's segment below the device. It cannot collide with a
+	// classic metric name, which has no dot.
 	SegmentScrapeTarget = "scrape.target"
 	// VariableScrapeUp is false while scrapes fail, which is then a good value.
 	VariableScrapeUp = "scrape_up"
@@ -63,7 +64,7 @@ type SeriesPublisher interface {
 
 // StoresSeries reports whether SeriesChild may be called with labels.
 func StoresSeries(p Publisher) bool {
-	if g, is := p.(*gate); is {
+	if g, is := p.(*guardedPublisher); is {
 		return StoresSeries(g.to)
 	}
 	_, stores := p.(SeriesPublisher)

@@ -41,9 +41,10 @@ type ChildWriter interface {
 	WriteChild(ctx context.Context, at []string, variable string, value model.Value, publish Publisher) error
 }
 
-// WithParts returns a copy of the shape of a device that makes contexts below itself. Its diagnostic
-// variables can name those, so they are hidden from a reader who may not see them all. The mark is the
-// right view, which means nothing else on a read-only variable, and which older relays pass on.
+// WithParts returns a copy of the shape of a device that creates child contexts. Its diagnostic
+// variables can name those children, so they are marked to be hidden from a reader who may not see
+// all children. The mark is the right view: it has no other meaning on a read-only variable, and
+// older relays pass it on.
 func WithParts(shape *model.Schema) *model.Schema {
 	marked := *shape
 	marked.Variables = slices.Clone(shape.Variables)
@@ -84,11 +85,11 @@ func (k kind) shapeOf(device Device, settings Settings) (*model.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	whole := Complete(shape)
-	if err := whole.Validate(); err != nil {
+	completed := Complete(shape)
+	if err := completed.Validate(); err != nil {
 		return nil, model.Errorf(model.KindInvalid, "the device's variables do not form a valid schema: %w", err)
 	}
-	return whole, nil
+	return completed, nil
 }
 
 // SameSettings reports whether two lists of setting declarations are identical.
@@ -100,11 +101,11 @@ func SameSettings(a, b []model.Setting) bool {
 	})
 }
 
-// Fits reports whether a context can keep the schema bound, which may be a shape, now that its kind
-// has the schema kind. It can if the settings are the same, and the common variables and functions
-// are where the manager expects them. Both schemas must have been decoded from their bytes.
+// Fits reports whether a context can keep its bound schema, which may be a shape, after the schema
+// of its kind has changed. It can if the settings are the same, and the common variables and
+// functions are where the manager expects them. Both schemas must have been decoded from their bytes.
 func Fits(kind, bound *model.Schema) bool {
-	return bound.Kind == kind.Kind && SameSettings(settingsBeside(kind, bound), bound.Settings) && hasCommon(bound)
+	return bound.Kind == kind.Kind && SameSettings(settingsNotShadowed(kind, bound), bound.Settings) && hasCommon(bound)
 }
 
 // hasCommon reports whether a schema has all common variables, in order.
@@ -115,10 +116,10 @@ func hasCommon(s *model.Schema) bool {
 	})
 }
 
-// ask polls the device, and polls again if its shape has changed. It does not poll until the
+// pollDevice polls the device, and polls again if its shape has changed. It does not poll until the
 // context is bound to the new shape, because the device would publish with new indexes into the old
 // schema.
-func (l *instance) ask(ctx context.Context, publish Publisher) error {
+func (l *instance) pollDevice(ctx context.Context, publish Publisher) error {
 	if !l.needsRebind() {
 		if err := l.device.Poll(ctx, publish); !errors.Is(err, ErrReshaped) {
 			return err
@@ -139,7 +140,7 @@ func (l *instance) ask(ctx context.Context, publish Publisher) error {
 // reshape binds the context to the device's current shape. It tries once; the next poll retries.
 func (l *instance) reshape(ctx context.Context) error {
 	defer PaceOf(ctx).Pause()()
-	poll := l.pollPipe.poll.Load()
+	poll := l.pollGuard.poll.Load()
 	poll.enterNode()
 	defer poll.leaveNode()
 
@@ -150,7 +151,7 @@ func (l *instance) reshape(ctx context.Context) error {
 	if schema == nil {
 		return model.Errorf(model.KindInternal, "the %s driver has a new shape and does not say which", l.kind.name)
 	}
-	return ownFailure(l.rebind(ctx, schema))
+	return asNodeFailure(l.rebind(ctx, schema))
 }
 
 func (l *instance) needsRebind() bool {
@@ -159,8 +160,8 @@ func (l *instance) needsRebind() bool {
 	return l.unbound
 }
 
-func (l *instance) setNeedsRebind(owes bool) {
+func (l *instance) setNeedsRebind(needed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.unbound = owes
+	l.unbound = needed
 }

@@ -19,11 +19,11 @@ func NewSlots(limit int) *Slots {
 // nil if ctx ends first.
 func (s *Slots) Take(ctx context.Context, suspect bool) (release func()) {
 	if suspect {
-		if !enter(ctx, s.suspects) {
+		if !acquire(ctx, s.suspects) {
 			return nil
 		}
 	}
-	if !enter(ctx, s.all) {
+	if !acquire(ctx, s.all) {
 		if suspect {
 			<-s.suspects
 		}
@@ -37,9 +37,9 @@ func (s *Slots) Take(ctx context.Context, suspect bool) (release func()) {
 	}
 }
 
-func enter(ctx context.Context, room chan struct{}) bool {
+func acquire(ctx context.Context, semaphore chan struct{}) bool {
 	select {
-	case room <- struct{}{}:
+	case semaphore <- struct{}{}:
 		return true
 	case <-ctx.Done():
 		return false

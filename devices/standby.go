@@ -6,8 +6,8 @@ import (
 	"banyan/egress"
 )
 
-// Obligated is a Streamer that meets its Obligations even while it is suspended, because a parent
-// that is down does not prove that the device is unreachable.
+// Obligated is a Streamer that must carry out its Obligations even while it is suspended, because
+// a parent that is down does not prove that the device is unreachable.
 type Obligated interface {
 	Streamer
 
@@ -16,7 +16,8 @@ type Obligated interface {
 	StandBy(ctx context.Context, publish Publisher) error
 }
 
-// standBy waits until the device is not suspended. It returns false if ctx ends first.
+// standBy waits until the device is not suspended, and meanwhile runs StandBy if the device is
+// Obligated. It returns false if ctx ends first.
 func (l *instance) standBy(ctx context.Context, s Streamer) bool {
 	obligated, able := s.(Obligated)
 	if !able || l.suspended() == nil {
@@ -25,10 +26,10 @@ func (l *instance) standBy(ctx context.Context, s Streamer) bool {
 
 	runCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	pipe := &valve{}
-	defer pipe.set(true)
-	e, err := l.send(cancel, "stream", func() error {
-		return obligated.StandBy(egress.With(runCtx, l.egress), &gate{valve: pipe, to: l.sink})
+	guard := &publishGuard{}
+	defer guard.setClosed(true)
+	call, err := l.startCall(cancel, "stream", func() error {
+		return obligated.StandBy(egress.With(runCtx, l.egress), &guardedPublisher{guard: guard, to: l.sink})
 	})
 	if err != nil {
 		return false
@@ -36,11 +37,11 @@ func (l *instance) standBy(ctx context.Context, s Streamer) bool {
 
 	l.waitResumed(ctx)
 	cancel()
-	l.wait(runCtx, e)
+	l.wait(runCtx, call)
 	select {
-	case <-e.ended: // the stream must not overlap it
-		if e.err != nil {
-			l.log.Warn("suspended device failed", "path", l.where(), "error", e.err)
+	case <-call.ended: // the stream must not overlap it
+		if call.err != nil {
+			l.log.Warn("suspended device failed", "path", l.pathText(), "error", call.err)
 		}
 	case <-ctx.Done():
 	}

@@ -27,7 +27,7 @@ func StoredChildren(p Publisher) []StoredChild {
 }
 
 // StoredChildren delegates to the wrapped publisher.
-func (g *gate) StoredChildren() []StoredChild { return StoredChildren(g.to) }
+func (g *guardedPublisher) StoredChildren() []StoredChild { return StoredChildren(g.to) }
 
 // Restore reserves the segments of a publisher's children for the names they were made from, where
 // the label is that name. Without it two names that differ only in characters that a segment cannot

@@ -31,7 +31,7 @@ func (l *instance) stream(ctx context.Context, s Streamer) {
 		}
 		l.mu.Lock()
 		if l.report.stream.none() {
-			l.log.Warn("device stream failed", "path", l.where(), "error", err)
+			l.log.Warn("device stream failed", "path", l.pathText(), "error", err)
 		}
 		l.publishStreamFailed(classify(err))
 		l.mu.Unlock()
@@ -54,17 +54,19 @@ func (l *instance) streamOnce(ctx context.Context, s Streamer) (err error, ended
 	if l.suspended() != nil {
 		return errStreamSuspended, true
 	}
-	pipe := &valve{first: l.clearStreamFault}
-	pipe.watched.Store(true)
-	defer pipe.set(true)
-	e, err := l.send(cancel, "stream", func() error { return s.Stream(egress.With(runCtx, l.egress), &gate{valve: pipe, to: l.sink}) })
+	guard := &publishGuard{onFirstPublish: l.clearStreamFault}
+	guard.awaitingFirst.Store(true)
+	defer guard.setClosed(true)
+	call, err := l.startCall(cancel, "stream", func() error {
+		return s.Stream(egress.With(runCtx, l.egress), &guardedPublisher{guard: guard, to: l.sink})
+	})
 	if err != nil {
 		return err, false
 	}
-	if !l.wait(runCtx, e) {
-		pipe.set(true)
+	if !l.wait(runCtx, call) {
+		guard.setClosed(true)
 		select {
-		case <-e.ended: // slow to stop for a suspension; the next run must wait for it
+		case <-call.ended: // slow to stop for a suspension; the next run must wait for it
 		case <-ctx.Done():
 			return nil, false
 		}
@@ -72,5 +74,5 @@ func (l *instance) streamOnce(ctx context.Context, s Streamer) (err error, ended
 	if runCtx.Err() != nil {
 		return errStreamSuspended, true
 	}
-	return e.err, true
+	return call.err, true
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // survey runs one Surveyor. Only ctx limits it, because its duration depends on how much it finds.
-func (r *sweeping) survey(ctx context.Context, d Surveyor, addresses []netip.Addr) {
+func (r *sweepRun) survey(ctx context.Context, d Surveyor, addresses []netip.Addr) {
 	returned := r.await(ctx, func() {
 		var found []Sighting
 		err := r.recovering(d, func() (err error) {
@@ -24,18 +24,18 @@ func (r *sweeping) survey(ctx context.Context, d Surveyor, addresses []netip.Add
 		}
 
 		if err != nil {
-			r.problem(d.Kind() + ": " + plain(err))
+			r.addProblem(d.Kind() + ": " + errorText(err))
 		}
 		r.surveying--
-		r.Progress(r.done(), len(r.swept.Found))
+		r.Progress(r.addressesDone(), len(r.swept.Found))
 	})
 	if !returned {
 		r.Log.Warn("discovery survey did not end when it was cancelled", "kind", d.Kind())
 	}
 }
 
-// done returns the number of addresses that every driver has finished. The caller holds mu.
-func (r *sweeping) done() int {
+// addressesDone returns the number of addresses that every driver has finished. The caller holds mu.
+func (r *sweepRun) addressesDone() int {
 	if r.surveying > 0 {
 		return 0
 	}

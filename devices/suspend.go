@@ -13,13 +13,13 @@ func (l *instance) updateSuspension() (suspended bool) {
 	defer l.mu.Unlock()
 	r := &l.report
 	switch {
-	case suspension.none() && r.held.none():
+	case suspension.none() && r.suspension.none():
 		return false
 	case suspension.none():
-		l.log.Debug("device is polled again", "path", l.where())
+		l.log.Debug("device is polled again", "path", l.pathText())
 		// Results from before the suspension are out of date, so treat the device as not yet
 		// polled.
-		r.held = fault{}
+		r.suspension = fault{}
 		r.poll = fault{}
 		r.began = false
 		r.answering = false
@@ -28,18 +28,18 @@ func (l *instance) updateSuspension() (suspended bool) {
 		l.resumed = nil
 		l.publishReport(false)
 		return false
-	case r.held.none():
-		l.log.Debug("device is suspended", "path", l.where(), "reason", suspension.text)
+	case r.suspension.none():
+		l.log.Debug("device is suspended", "path", l.pathText(), "reason", suspension.text)
 		l.resumed = make(chan struct{})
-		r.held = suspension
+		r.suspension = suspension
 		if stop := l.stopStream.Load(); stop != nil {
 			(*stop)()
 		}
-		l.answer(l.pollRequest, Poll{}, l.errSuspended(suspension))
+		l.completeRequest(l.pollRequest, Poll{}, l.errSuspended(suspension))
 		l.pollRequest = nil
 		l.fail(suspension)
-	case r.held.text != suspension.text:
-		r.held = suspension
+	case r.suspension.text != suspension.text:
+		r.suspension = suspension
 		l.publishReport(false)
 	}
 	return true

@@ -59,64 +59,65 @@ type Swept struct {
 // Run probes all addresses, at most 128 at a time and 250 probes a second. If ctx ends first, it
 // soon returns what it has found so far. A driver that ignores cancellation is abandoned.
 func (s *Sweep) Run(ctx context.Context, addresses []netip.Addr) Swept {
-	r := &sweeping{Sweep: s, surveying: len(s.Surveyors)}
+	r := &sweepRun{Sweep: s, surveying: len(s.Surveyors)}
 	pace := time.NewTicker(time.Second / sweepRate)
 	defer pace.Stop()
-	room := make(chan struct{}, sweepConcurrency)
-	var asking sync.WaitGroup
+	slots := make(chan struct{}, sweepConcurrency)
+	var probes sync.WaitGroup
 	for _, d := range s.Surveyors {
-		asking.Go(func() { r.survey(ctx, d, addresses) })
+		probes.Go(func() { r.survey(ctx, d, addresses) })
 	}
 	for _, at := range addresses {
-		if !enter(ctx, room) {
+		if !acquire(ctx, slots) {
 			break
 		}
-		asking.Go(func() {
-			defer func() { <-room }()
-			r.address(ctx, at, pace.C)
+		probes.Go(func() {
+			defer func() { <-slots }()
+			r.probeAddress(ctx, at, pace.C)
 		})
 	}
-	asking.Wait()
+	probes.Wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	swept := r.swept
-	swept.Done = r.done()
+	swept.Done = r.addressesDone()
 	swept.Found = slices.Clone(swept.Found) // an abandoned probe may still append
 	slices.SortStableFunc(swept.Found, func(a, b Sighting) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Kind, b.Kind)) })
 	return swept
 }
 
-type sweeping struct {
+// sweepRun is the state of one call of Sweep.Run.
+type sweepRun struct {
 	*Sweep
 	mu        sync.Mutex // guards the rest; held while Progress runs
 	swept     Swept
 	surveying int // surveys that have not run to their end
 }
 
-// address probes one address with all drivers concurrently.
-func (r *sweeping) address(ctx context.Context, at netip.Addr, pace <-chan time.Time) {
-	var asking sync.WaitGroup
+// probeAddress probes one address with all drivers concurrently.
+func (r *sweepRun) probeAddress(ctx context.Context, at netip.Addr, pace <-chan time.Time) {
+	var probes sync.WaitGroup
 	for _, d := range r.Drivers {
 		select {
 		case <-pace:
 		case <-ctx.Done():
-			asking.Wait()
+			probes.Wait()
 			return
 		}
-		asking.Go(func() { r.ask(ctx, d, at) })
+		probes.Go(func() { r.probe(ctx, d, at) })
 	}
-	asking.Wait()
+	probes.Wait()
 	if ctx.Err() != nil {
 		return // some probes may have been cancelled, so the address is not done
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.swept.Done++
-	r.Progress(r.done(), len(r.swept.Found))
+	r.Progress(r.addressesDone(), len(r.swept.Found))
 }
 
-// ask probes one address with one driver, and abandons the probe if it hangs.
-func (r *sweeping) ask(ctx context.Context, d Discoverer, at netip.Addr) {
+// probe probes one address with one driver, and abandons the probe if it hangs.
+func (r *sweepRun) probe(ctx context.Context, d Discoverer, at netip.Addr) {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
@@ -132,7 +133,7 @@ func (r *sweeping) ask(ctx context.Context, d Discoverer, at netip.Addr) {
 		defer r.mu.Unlock()
 		switch {
 		case err != nil && ctx.Err() == nil:
-			r.problem(d.Kind() + ": " + plain(err))
+			r.addProblem(d.Kind() + ": " + errorText(err))
 		case err == nil && there:
 			r.add(d, Sighting{at, found})
 		}
@@ -143,7 +144,7 @@ func (r *sweeping) ask(ctx context.Context, d Discoverer, at netip.Addr) {
 }
 
 // await runs work, and abandons it if it outlasts ctx by the grace period.
-func (*sweeping) await(ctx context.Context, work func()) (returned bool) {
+func (*sweepRun) await(ctx context.Context, work func()) (returned bool) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -164,15 +165,15 @@ func (*sweeping) await(ctx context.Context, work func()) (returned bool) {
 }
 
 // add records a sighting with its texts cleaned. The caller holds mu.
-func (r *sweeping) add(d Driver, s Sighting) {
+func (r *sweepRun) add(d Driver, s Sighting) {
 	s.Kind = d.Kind()
 	s.Name = oneLine(s.Name)
 	s.Description = oneLine(s.Description)
 	r.swept.Found = append(r.swept.Found, s)
 }
 
-// problem records up to maxProblems distinct errors. The caller holds mu.
-func (r *sweeping) problem(text string) {
+// addProblem records up to maxProblems distinct errors. The caller holds mu.
+func (r *sweepRun) addProblem(text string) {
 	if len(r.swept.Problems) < maxProblems && !slices.Contains(r.swept.Problems, text) {
 		r.swept.Problems = append(r.swept.Problems, text)
 	}
@@ -180,12 +181,12 @@ func (r *sweeping) problem(text string) {
 
 // oneLine reduces untrusted text from a device to one printable line of at most 200 bytes.
 func oneLine(text string) string {
-	const most = 200
+	const maxBytes = 200
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, ""), func(c rune) bool { return unicode.IsSpace(c) || !unicode.IsPrint(c) }), " ")
-	return clip.Prefix(text, most)
+	return clip.Prefix(text, maxBytes)
 }
 
-func (r *sweeping) recovering(d Driver, call func() error) (err error) {
+func (r *sweepRun) recovering(d Driver, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			r.Log.Error("driver panicked", "kind", d.Kind(), "call", "discover", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))

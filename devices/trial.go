@@ -9,15 +9,15 @@ import (
 	"banyan/profiles"
 )
 
-// Trial is what one poll has shown of a device that has no context.
+// Trial is the result of a test poll of a device that has no context; see Manager.Inspect.
 type Trial struct {
 	Good     int                    // the number of good values, including those of its parts
 	Values   map[string]model.Value // its own variables that have a value
-	Profiles []string               // those that it has detected, the best fit first
+	Profiles []string               // the detected profiles, the best fit first
 	Checks   []string               // the names of the checks that have something to watch, sorted
 }
 
-// Detector is a device that chooses its profile itself, and has no variable profiles_used that says so.
+// Detector is a device that detects its profile itself, but has no profiles_used variable to report it.
 type Detector interface {
 	Device
 
@@ -25,7 +25,8 @@ type Detector interface {
 	DetectedProfile() string
 }
 
-// inspector is a counter that also keeps a device's own readings, and counts each table apart.
+// inspector is a Publisher that stores a device's own readings, and counts the good values of each
+// table separately.
 type inspector struct {
 	counter
 
@@ -52,7 +53,7 @@ func (p *inspector) Child(segment, _ string, _ *model.Schema) (Publisher, error)
 	return p.tables[segment], nil
 }
 
-// trial sums up a poll. shape is nil if the device has not found its own.
+// trial summarizes a poll. shape is nil if the device has not determined its shape.
 func (p *inspector) trial(device Device, shape *model.Schema) Trial {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,8 +89,8 @@ func (p *inspector) trial(device Device, shape *model.Schema) Trial {
 	return t
 }
 
-// watches reports whether the device has what a check looks at. A rate counts, although it has no
-// value before the second poll. The caller holds mu.
+// watches reports whether the device has the variable or table that a check evaluates. A rate counts,
+// although it has no value before the second poll. The caller holds mu.
 func (p *inspector) watches(c *profiles.DeviceCheck, shape *model.Schema) bool {
 	if c.Disabled {
 		return false

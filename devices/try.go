@@ -17,7 +17,7 @@ func (m *Manager) Try(ctx context.Context, kind string, given Settings) (good in
 	return trial.Good, err
 }
 
-// Inspect is Try, and returns what the poll has shown, even if it failed.
+// Inspect is like Try, but returns the details of the poll, even if it failed.
 func (m *Manager) Inspect(ctx context.Context, kind string, given Settings) (trial Trial, err error) {
 	k, known := m.kinds[kind]
 	if !known {
