@@ -54,8 +54,8 @@ type Error struct {
 	Remedy string // a hint on what to do next, for users
 	Err    error  // the cause
 
-	Code    ErrorCode // the reason, for the refusals that programs tell apart
-	Subject string    // what the code is about, if its definition says so
+	Code    ErrorCode // machine-readable reason, for refusals that programs distinguish
+	Subject string    // the object that the code refers to, for codes that define one
 
 	Edit int      // for a batch: the edit that failed, counted from 1; otherwise 0
 	Also []*Error // for a batch: its other errors, in the order of its edits
@@ -145,9 +145,9 @@ func invalidf(format string, args ...any) error { return Errorf(KindInvalid, for
 
 // quoted escapes untrusted text for an error message, and truncates it to 64 bytes.
 func quoted(text string) string {
-	const most = 64
-	if len(text) > most {
-		return strconv.QuoteToASCII(text[:most]) + "..."
+	const limit = 64
+	if len(text) > limit {
+		return strconv.QuoteToASCII(text[:limit]) + "..."
 	}
 	return strconv.QuoteToASCII(text)
 }

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// ErrorCode is the reason for a refusal, where a program needs more than the kind. Codes are stable
-// on the wire. Older releases send none, drop them when they relay an error, and recognise
-// these refusals by their wording, which therefore must not change on the wire.
+// ErrorCode is the reason for a refusal, for programs that need more than the kind. Codes are stable
+// on the wire. Older releases send no codes and drop them when they relay an error. They recognise
+// these refusals by their wording, so that wording must not change on the wire.
 type ErrorCode string
 
 // The codes. A receiver treats one that it does not know as having no special meaning.
@@ -27,8 +27,8 @@ const (
 	CodeUnknownSetting  ErrorCode = "unknown-setting"   // the subject, KIND:NAME, is absent or hidden
 )
 
-// rewordings has, for each code whose released wording is unclear, that wording and the text that
-// users see instead.
+// rewordings maps each code whose wire text is unclear to that text and to the replacement that
+// users see.
 var rewordings = map[ErrorCode]struct{ released, plain string }{
 	CodeNoUser:      {"names no person, and acting is granted to people", "sent the request without a user, and only users may make changes"},
 	CodeUndeclared:  {"no right is declared for this, so nobody has it", "the schema declares no right for this, so it is denied to all users"},
@@ -60,8 +60,8 @@ func CodeOf(err error) (code ErrorCode, subject string) {
 	return "", ""
 }
 
-// HasCode reports whether err has a code. An error without any may come from an older node, so it
-// is recognised by its released wording, if rewordings has that.
+// HasCode reports whether err has a code. An error without a code may come from an older node, so it
+// is matched by its wire text, if that is listed in rewordings.
 func HasCode(err error, code ErrorCode) bool {
 	if has, _ := CodeOf(err); has != "" || err == nil {
 		return err != nil && has == code
@@ -75,7 +75,7 @@ func HasChildrenError() *Error {
 	return &Error{Kind: KindConflict, Code: CodeHasChildren, Detail: rewordings[CodeHasChildren].released, Remedy: "remove it with everything below it"}
 }
 
-// RequestIDReusedError returns the refusal of a request whose ID a different request had.
+// RequestIDReusedError returns the refusal of a request that reuses the ID of a different request.
 func RequestIDReusedError() *Error {
 	return &Error{Kind: KindInvalid, Code: CodeRequestIDReused, Detail: rewordings[CodeRequestIDReused].released}
 }

@@ -27,6 +27,11 @@ func (p EventPlace) IsZero() bool { return p == EventPlace{} }
 
 // Compare returns a negative number if p sorts before other.
 func (p EventPlace) Compare(other EventPlace) int {
-	return cmp.Or(cmp.Compare(p.Committed, other.Committed), bytes.Compare(p.Origin[:], other.Origin[:]), cmp.Compare(p.Epoch.Ordinal, other.Epoch.Ordinal),
-		cmp.Compare(p.Epoch.Random, other.Epoch.Random), cmp.Compare(p.Number, other.Number))
+	return cmp.Or(
+		cmp.Compare(p.Committed, other.Committed),
+		bytes.Compare(p.Origin[:], other.Origin[:]),
+		cmp.Compare(p.Epoch.Ordinal, other.Epoch.Ordinal),
+		cmp.Compare(p.Epoch.Random, other.Epoch.Random),
+		cmp.Compare(p.Number, other.Number),
+	)
 }

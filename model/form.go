@@ -1,25 +1,26 @@
 package model
 
-// Form says how users enter the settings of a kind. Validation, the console, completion and the
-// reference all read it. Basic settings are shown in its order; one that it leaves out is advanced.
+// Form describes how users enter the settings of a kind. Validation, the console, shell completion
+// and the reference all use it. Basic settings are shown in the order of the form. A setting that
+// is not listed counts as advanced.
 type Form []Control
 
-// Control describes one setting, beyond its type.
+// Control holds the UI and validation metadata of one setting, beyond its type.
 type Control struct {
 	Setting string
 
-	Basic    bool   // it is shown without unfolding anything
-	When     string // it is basic only while another setting has one of some values, like "version=1,2c"
-	Internal bool   // the node writes it, so forms leave it out
+	Basic    bool   // shown without expanding the advanced settings
+	When     string // basic only while another setting has one of these values, like "version=1,2c"
+	Internal bool   // written by the node, so forms omit it
 
-	Choices []string // the kind may also accept other spellings of them
+	Choices []string // allowed values; the kind may also accept other spellings
 	Open    bool     // the choices are only suggestions
-	Kinds   []string // it refers to contexts of these kinds; "device" stands for those of all drivers
-	List    bool     // it takes several values, separated by commas
+	Kinds   []string // kinds of contexts that it may refer to; "device" stands for all drivers
+	List    bool     // takes several values, separated by commas
 	Syntax  Syntax
 
-	Min, Max string // both or neither; inclusive, and written as users write the setting's type
-	Unit     string // for a setting that was released without one
+	Min, Max string // inclusive range in the setting's text form; set both or neither
+	Unit     string // for a setting whose released schema has no unit
 	Example  string
 }
 
@@ -30,8 +31,8 @@ type Syntax string
 const (
 	SyntaxCode      Syntax = "code"      // an expression on one line
 	SyntaxLines     Syntax = "lines"     // several lines
-	SyntaxPath      Syntax = "path"      // of a context of any kind
-	SyntaxPatterns  Syntax = "patterns"  // of paths
+	SyntaxPath      Syntax = "path"      // the path of a context of any kind
+	SyntaxPatterns  Syntax = "patterns"  // path patterns
 	SyntaxVariables Syntax = "variables" // PATH:NAME
 	SyntaxName      Syntax = "name"      // the last segment of a context's path
 	SyntaxOwner     Syntax = "owner"     // a user's name, or a rota's path

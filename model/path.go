@@ -12,9 +12,9 @@ const (
 	MaxPathDepth    = 64
 )
 
-// Path names a context in one node's tree: "/sites/berlin/plc-7". It is always absolute and always valid: the only ways to
-// make one are ParsePath, Child and the methods of a Path. The zero Path is the root, "/". Paths are comparable and
-// may be map keys.
+// Path names a context in one node's tree: "/sites/berlin/plc-7". It is always absolute and valid,
+// since only ParsePath and the methods of Path can make one. The zero Path is the root, "/". Paths
+// are comparable and may be map keys.
 type Path struct {
 	text string // empty for the root, otherwise "/a/b" without a trailing slash
 }
@@ -22,8 +22,8 @@ type Path struct {
 // Root is the path of the tree's root context.
 var Root = Path{}
 
-// ParsePath is the one parser of paths. Segments are of [A-Za-z0-9_.-], 1 to 255 bytes, and neither "." nor ".."; there are at
-// most 64 of them and 1,024 bytes in all.
+// ParsePath is the only parser of paths. A segment has 1 to 255 bytes of [A-Za-z0-9_.-], and is
+// neither "." nor "..". A path has at most 64 segments and 1,024 bytes.
 func ParsePath(text string) (Path, error) {
 	if text == "/" {
 		return Root, nil

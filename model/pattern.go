@@ -60,7 +60,8 @@ func (p Pattern) String() string {
 	return p.text
 }
 
-// Matches reports whether the pattern selects path. It takes time proportional to segments of the pattern times segments of the path.
+// Matches reports whether the pattern selects path. Its cost is proportional to the product of their
+// numbers of segments.
 func (p Pattern) Matches(path Path) bool {
 	reached := p.advance(path)
 	return reached[len(p.segments)]

@@ -22,7 +22,8 @@ type Schema struct {
 	Functions   []Function
 	Events      []EventType
 	Layout      string // JSON that lays out a device's page in the console; empty for the default
-	// Form is not in the bytes or the hash, so only the program that declares a kind has it.
+	// Form is not part of the encoded bytes or the hash, so it is set only on the node that
+	// declares the kind.
 	Form Form
 }
 
@@ -46,8 +47,9 @@ type Variable struct {
 	Description string
 	Writable    bool  // writes are passed to the controller
 	Right       Right // needed to set it
-	// Rate marks a float that the driver derives from a counter and the time between two polls, so that
-	// history may round it. It is not in a schema's bytes or hash, so only the driver's own schema has it.
+	// Rate marks a float that the driver derives from a counter and the time between two polls, so
+	// that history may round it. It is not part of the encoded bytes or the hash, so it is set only
+	// in the driver's own schema.
 	Rate bool
 }
 

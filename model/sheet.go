@@ -15,7 +15,7 @@ type Sheet struct {
 	Rows      [][]Cell // without empty rows; see Fit for their length
 	Truncated bool     // the text has more cells than maxSheetCells, and Rows is incomplete
 
-	marks map[int]byte // the decimal mark of each column that was asked for
+	marks map[int]byte // cached decimal mark of each column
 }
 
 // Cell is a field of a sheet and its position, counted from 1.
@@ -35,7 +35,7 @@ func (e *SheetError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, 
 
 const (
 	maxSheetCells = 2 << 20 // bounds memory, as a cell can be a single byte of input
-	sampledCells  = 4096    // from which the separator and the header are found
+	sampledCells  = 4096    // cells examined to detect the separator and the header
 	maxTitleRows  = 20
 )
 
@@ -50,6 +50,7 @@ func ParseSheet(text string, wanted []string) (*Sheet, error) {
 	if named, is := strings.CutPrefix(strings.Trim(first, `"`), "sep="); is && len(named) == 1 {
 		separators, text = named, text[len(first):]
 	}
+	// Choose the separator under which the first cells look most like a table.
 	s, best, header := &Sheet{}, 0, 0
 	for i := range len(separators) {
 		sample, _, _ := splitRecords(text, separators[i], sampledCells) // an error is reported below
@@ -111,7 +112,8 @@ func filledWidth(row []Cell) int {
 	return n
 }
 
-// findHeader returns the index of the header, and how well the records look like a table below it.
+// findHeader returns the index of the header row, and a score for how much the records look like a
+// table. Having the wanted columns counts most, then having several columns, then rows that fit.
 func findHeader(records [][]Cell, wanted []string) (at, score int) {
 	if len(records) == 0 {
 		return 0, 0

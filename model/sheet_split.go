@@ -11,7 +11,7 @@ import (
 type splitter struct {
 	text      string
 	separator byte
-	at        int
+	pos       int
 	line      int // from 1
 	lineStart int
 }
@@ -20,19 +20,19 @@ type splitter struct {
 func splitRecords(text string, separator byte, limit int) (records [][]Cell, truncated bool, err error) {
 	s := splitter{text: text, separator: separator, line: 1}
 	var row []Cell
-	for record := 1; s.at < len(text); record++ {
+	for record := 1; s.pos < len(text); record++ {
 		row = row[:0]
 		for more := true; more; {
 			if len(row) >= limit {
 				return records, true, nil
 			}
-			cell := Cell{Line: s.line, Column: s.at - s.lineStart + 1, Record: record}
+			cell := Cell{Line: s.line, Column: s.pos - s.lineStart + 1, Record: record}
 			if cell.Text, err = s.field(); err != nil {
 				return records, false, err
 			}
 			row = append(row, cell)
-			if more = s.at < len(text) && text[s.at] == separator; more {
-				s.at++
+			if more = s.pos < len(text) && text[s.pos] == separator; more {
+				s.pos++
 			}
 		}
 		s.lineEnd()
@@ -45,27 +45,27 @@ func splitRecords(text string, separator byte, limit int) (records [][]Cell, tru
 
 // lineEnd consumes \n, \r\n or \r, and reports whether there was one.
 func (s *splitter) lineEnd() bool {
-	switch rest := s.text[s.at:]; {
+	switch rest := s.text[s.pos:]; {
 	case strings.HasPrefix(rest, "\r\n"):
-		s.at += 2
+		s.pos += 2
 	case strings.HasPrefix(rest, "\r\r\n"): // what Python's csv module writes on Windows by mistake
-		s.at += 3
+		s.pos += 3
 	case rest != "" && (rest[0] == '\r' || rest[0] == '\n'):
-		s.at++
+		s.pos++
 	default:
 		return false
 	}
-	s.line, s.lineStart = s.line+1, s.at
+	s.line, s.lineStart = s.line+1, s.pos
 	return true
 }
 
-// bare consumes an unquoted field, up to the next separator or line end, and trims spaces.
-func (s *splitter) bare() string {
-	start := s.at
-	for s.at < len(s.text) && !s.endsField(s.text[s.at]) {
-		s.at++
+// unquoted consumes an unquoted field, up to the next separator or line end, and trims spaces.
+func (s *splitter) unquoted() string {
+	start := s.pos
+	for s.pos < len(s.text) && !s.endsField(s.text[s.pos]) {
+		s.pos++
 	}
-	return strings.TrimFunc(s.text[start:s.at], isPadding)
+	return strings.TrimFunc(s.text[start:s.pos], isPadding)
 }
 
 func (s *splitter) endsField(c byte) bool { return c == s.separator || c == '\n' || c == '\r' }
@@ -76,32 +76,33 @@ func isPadding(r rune) bool {
 	return unicode.IsSpace(r) || invisible
 }
 
+// field consumes one field, which may be quoted.
 func (s *splitter) field() (string, error) {
-	for s.at < len(s.text) && s.text[s.at] == ' ' {
-		s.at++
+	for s.pos < len(s.text) && s.text[s.pos] == ' ' {
+		s.pos++
 	}
-	if s.at == len(s.text) || s.text[s.at] != '"' {
-		return s.bare(), nil
+	if s.pos == len(s.text) || s.text[s.pos] != '"' {
+		return s.unquoted(), nil
 	}
-	problem := &SheetError{Line: s.line, Column: s.at - s.lineStart + 1, Detail: "the quote that opens this cell is not closed"}
+	problem := &SheetError{Line: s.line, Column: s.pos - s.lineStart + 1, Detail: "the quote that opens this cell is not closed"}
 	var text strings.Builder
-	for s.at++; s.at < len(s.text); {
+	for s.pos++; s.pos < len(s.text); {
 		switch {
 		case s.lineEnd():
 			text.WriteByte('\n')
-		case strings.HasPrefix(s.text[s.at:], `""`):
+		case strings.HasPrefix(s.text[s.pos:], `""`):
 			text.WriteByte('"')
-			s.at += 2
-		case s.text[s.at] == '"':
-			s.at++
-			if s.bare() != "" {
+			s.pos += 2
+		case s.text[s.pos] == '"':
+			s.pos++
+			if s.unquoted() != "" {
 				problem.Detail = "text follows the closing quote of this cell"
 				return "", problem
 			}
 			return text.String(), nil
 		default:
-			text.WriteByte(s.text[s.at])
-			s.at++
+			text.WriteByte(s.text[s.pos])
+			s.pos++
 		}
 	}
 	return "", problem

@@ -18,8 +18,9 @@ var spreadsheetBooleans = map[string]bool{
 	"onwaar": false, "fałsz": false, "nepravda": false, "falskt": false, "falsk": false, "usann": false, "epätosi": false, "ложь": false,
 }
 
-// Value is ParseText for text from a column, or from several if column is -1. It also takes what
-// spreadsheets save: localised booleans, decimal commas, and separators of thousands.
+// Value parses a cell like ParseText. column is the cell's column, or -1 for text that combines
+// several. It also accepts what spreadsheets save: localised booleans, decimal commas, and
+// thousands separators.
 func (s *Sheet) Value(t Type, column int, text string) (Value, error) {
 	if t != TypeString {
 		text = strings.TrimSpace(text)
@@ -39,32 +40,32 @@ func (s *Sheet) Value(t Type, column int, text string) (Value, error) {
 	case TypeTime:
 		text = strings.Replace(text, " ", "T", 1)
 	case TypeInt64, TypeFloat64:
-		return s.number(t, column, text)
+		return s.parseNumber(t, column, text)
 	}
 	return ParseText(t, text)
 }
 
 var (
-	// spelledNumber has the groups sign, digits with their marks, and exponent.
-	spelledNumber = regexp.MustCompile(`^([-+]?)([.,]?\d[\d.,' ]*)([eE][-+]?\d+)?$`)
-	groupedDigits = regexp.MustCompile(`^\d*$|^[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})+|(?:'\d{3})+|(?: \d{3})+)$`)
-	eitherMark    = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
-	numberSigns   = strings.NewReplacer("\u2212", "-", "\u00a0", " ", "\u202f", " ", "\u2019", "'")
+	// numberPattern captures the sign, the digits with their separators, and the exponent.
+	numberPattern   = regexp.MustCompile(`^([-+]?)([.,]?\d[\d.,' ]*)([eE][-+]?\d+)?$`)
+	groupedDigits   = regexp.MustCompile(`^\d*$|^[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})+|(?:'\d{3})+|(?: \d{3})+)$`)
+	ambiguousNumber = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+	numberSigns     = strings.NewReplacer("\u2212", "-", "\u00a0", " ", "\u202f", " ", "\u2019", "'")
 )
 
 // decimalMark returns the decimal mark that digits use, or 0 if there is none or it is ambiguous.
 func decimalMark(digits string) byte {
 	at := strings.LastIndexAny(digits, ".,")
-	if at < 0 || eitherMark.MatchString(digits) {
+	if at < 0 || ambiguousNumber.MatchString(digits) {
 		return 0
 	}
 	if strings.IndexByte(digits, digits[at]) < at { // it occurs twice, so it separates thousands
-		return '.' + ',' - digits[at]
+		return '.' + ',' - digits[at] // the other of the two characters
 	}
 	return digits[at]
 }
 
-// columnMark is the decimal mark that the numbers of a column show: 0 for none, '?' for both.
+// columnMark returns the decimal mark that a column's numbers use: 0 for none, '?' for both.
 func (s *Sheet) columnMark(column int) byte {
 	mark, known := s.marks[column]
 	if known || column < 0 {
@@ -74,10 +75,10 @@ func (s *Sheet) columnMark(column int) byte {
 		if column >= len(row) {
 			continue
 		}
-		if parts := spelledNumber.FindStringSubmatch(numberSigns.Replace(row[column].Text)); parts != nil {
-			if own := decimalMark(parts[2]); own != 0 && mark == 0 {
-				mark = own
-			} else if own != 0 && own != mark {
+		if parts := numberPattern.FindStringSubmatch(numberSigns.Replace(row[column].Text)); parts != nil {
+			if cellMark := decimalMark(parts[2]); cellMark != 0 && mark == 0 {
+				mark = cellMark
+			} else if cellMark != 0 && cellMark != mark {
 				mark = '?'
 			}
 		}
@@ -89,8 +90,9 @@ func (s *Sheet) columnMark(column int) byte {
 	return mark
 }
 
-func (s *Sheet) number(t Type, column int, text string) (Value, error) {
-	parts := spelledNumber.FindStringSubmatch(numberSigns.Replace(text))
+// parseNumber parses a number in any locale, by rewriting it in the form that ParseText accepts.
+func (s *Sheet) parseNumber(t Type, column int, text string) (Value, error) {
+	parts := numberPattern.FindStringSubmatch(numberSigns.Replace(text))
 	if parts == nil {
 		v, err := ParseText(t, text)
 		if err != nil {
@@ -102,20 +104,21 @@ func (s *Sheet) number(t Type, column int, text string) (Value, error) {
 	digits := parts[2]
 	exponent := parts[3]
 	mark := decimalMark(digits)
-	if eitherMark.MatchString(digits) {
-		// The other numbers of the column decide. Without any, the separator tells the locale, but that
-		// is not trusted to multiply a fraction by a thousand, nor to read 1.000 as the integer 1.
-		usual := byte('.')
+	if ambiguousNumber.MatchString(digits) {
+		// The other numbers of the column decide. Without any, the field separator suggests the
+		// locale. That guess is not used if it would turn a float such as 1,234 into 1234, or the
+		// integer 1.000 into 1.
+		localeMark := byte('.')
 		if s.Separator == ';' {
-			usual = ','
+			localeMark = ','
 		}
-		own := digits[len(digits)-4]
-		likelyFraction := t == TypeFloat64 && own == usual
-		likelyThousands := t == TypeInt64 && own != usual && s.Separator != '\t'
+		separator := digits[len(digits)-4]
+		likelyFraction := t == TypeFloat64 && separator == localeMark
+		likelyThousands := t == TypeInt64 && separator != localeMark && s.Separator != '\t'
 		if mark = s.columnMark(column); exponent != "" {
-			mark = own
+			mark = separator
 		} else if mark == 0 && (likelyFraction || likelyThousands) {
-			mark = usual
+			mark = localeMark
 		}
 		if mark == 0 || mark == '?' {
 			return Value{}, invalidf("%s is ambiguous: %w; write a whole number without it, and a fraction with a fourth decimal", quoted(text), ErrAmbiguousNumber)

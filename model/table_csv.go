@@ -8,8 +8,8 @@ import (
 // maxTableCells is how many cells a table can have: each takes 8 bytes.
 const maxTableCells = MaxValueBytes / 8
 
-// parseTable reads a table from CSV, as ParseSheet takes it. The header names the columns, which are
-// texts unless a type is named, like floor:int64. An empty cell is no value.
+// parseTable reads a table from CSV; see ParseSheet. The header names the columns. They are strings
+// unless a type is given, like floor:int64. An empty cell is no value.
 func parseTable(text string) (Value, error) {
 	tooLong := len(text) > MaxValueBytes
 	for _, separator := range []string{",", ";", "\t"} {
@@ -41,8 +41,8 @@ func parseTable(text string) (Value, error) {
 	return TableValue(table), nil
 }
 
-// addColumns adds a column for each cell of the header that is not empty. Spaces and punctuation that
-// a name cannot have become _: "Weight (kg)" is Weight_kg.
+// addColumns adds a column for each non-empty header cell. Spaces and punctuation that are not
+// allowed in a name become _, so "Weight (kg)" becomes Weight_kg.
 func (t *Table) addColumns(header []Cell) error {
 	for _, cell := range header {
 		if cell.Text == "" {

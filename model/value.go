@@ -130,7 +130,8 @@ func (v Value) Wire() []byte {
 	return []byte(v.text)
 }
 
-// Scalar makes a value of a scalar type from its 64 bits, as Bits returned them; for other types it is no value.
+// Scalar makes a value of a scalar type from its 64 bits, as returned by Bits. For other types it
+// returns no value.
 func Scalar(t Type, bits uint64) Value {
 	switch {
 	case !t.IsScalar() || t == TypeNone:
@@ -243,7 +244,7 @@ func (v Value) Equal(other Value) bool {
 	return v.bits == other.bits && v.text == other.text
 }
 
-// Table is typed columns and records. A cell has its column's type or is no value; tables do not nest.
+// Table holds typed columns and rows. A cell has its column's type or no value. Tables do not nest.
 type Table struct {
 	Columns []Column
 	Rows    [][]Value

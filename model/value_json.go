@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// The one JSON form of a value stands beside its type, so that everything round-trips:
+// Each type has one JSON form. The type is sent alongside the value, so that every value round-trips:
 //
 //	bool      true
 //	int64     "9007199254740993"            always a string, since a JSON number loses digits above 2^53

@@ -27,7 +27,8 @@ func (v Value) String() string {
 	return string(v.JSON())
 }
 
-// ParseText reads a value as a person types it for a setting of type t: 2s, true, 12, some text. A table is typed as CSV, or as JSON.
+// ParseText reads a value as a user types it for a setting of type t: 2s, true, 12, some text. A
+// table is typed as CSV or as JSON.
 func ParseText(t Type, text string) (Value, error) {
 	switch t {
 	case TypeString, TypeBytes, TypeTime, TypeDuration, TypeRef, TypeInt64:

@@ -11,7 +11,7 @@ import (
 	"banyan/model"
 )
 
-// pathCharacters are those of a URL's path that need no care in a request, or in a list of addresses.
+// pathCharacters are the URL path characters that are safe in a request and in a list of addresses.
 const pathCharacters = hostCharacters + "./~%"
 
 // CutPath splits the address of a node into HOST:PORT and the path below which a reverse proxy serves
@@ -42,7 +42,8 @@ func CheckAddress(address string) error {
 	return nil
 }
 
-// isPlainPath reports whether an escaped path stays a prefix of the request, however often a proxy decodes it.
+// isPlainPath reports whether an escaped path stays a prefix of the request path, however many times
+// proxies decode it.
 func isPlainPath(escaped string) bool {
 	plain, err := url.PathUnescape(escaped)
 	if err != nil || path.Clean(plain) != plain {

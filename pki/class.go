@@ -44,17 +44,18 @@ func (c Class) String() string {
 // MaxMember is the highest number of a cluster member.
 const MaxMember = 1 << 16
 
-// Identity is what a leaf certificate claims. A claim proves nothing until the certificate is verified against the roots of Node.
+// Identity is what a leaf certificate claims. A claim proves nothing until the certificate is
+// verified against the roots of Node.
 type Identity struct {
 	Class  Class
 	Node   model.NodeID // zero for class api, which names hosts instead
 	Member int          // from 1, for class member
 }
 
-// weak reports whether a certificate's key is too short: RSA below 2,048 bits or ECDSA below 256.
+// hasWeakKey reports whether a certificate's key is too short: RSA below 2,048 bits or ECDSA below 256.
 // This package generates only P-256 keys, but does not reject unknown key types, which a later
 // version may use.
-func weak(c *x509.Certificate) bool {
+func hasWeakKey(c *x509.Certificate) bool {
 	switch key := c.PublicKey.(type) {
 	case *rsa.PublicKey:
 		return key.N.BitLen() < 2048
@@ -78,14 +79,14 @@ func (i Identity) uri() *url.URL {
 func identityOf(c *x509.Certificate) Identity {
 	signingLeaf := !c.IsCA && c.BasicConstraintsValid && c.KeyUsage == x509.KeyUsageDigitalSignature
 	hasExtras := len(c.EmailAddresses) > 0 || len(c.UnknownExtKeyUsage) > 0 || len(c.UnhandledCriticalExtensions) > 0
-	if !signingLeaf || hasExtras || weak(c) {
+	if !signingLeaf || hasExtras || hasWeakKey(c) {
 		return Identity{}
 	}
 	hosts := len(c.DNSNames) + len(c.IPAddresses)
 	switch {
 	case slices.Equal(c.ExtKeyUsage, serverOnly) && hosts > 0 && len(c.URIs) == 0:
 		return Identity{Class: ClassAPI}
-	case !slices.Equal(c.ExtKeyUsage, bothEnds) || hosts > 0 || len(c.URIs) != 1:
+	case !slices.Equal(c.ExtKeyUsage, serverAndClient) || hosts > 0 || len(c.URIs) != 1:
 		return Identity{}
 	}
 	var claimed Identity
@@ -107,32 +108,34 @@ func identityOf(c *x509.Certificate) Identity {
 }
 
 var (
-	bothEnds   = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
-	serverOnly = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	serverAndClient = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
+	serverOnly      = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 )
 
 // issue signs a leaf certificate. Its names come from the node's own records, never from a
-// certificate signing request.
-// previous is the API certificate that it replaces, or nil.
-func (a *Authority) issue(by rootState, public *ecdsa.PublicKey, names Identity, hosts []string, now time.Time, lifetime time.Duration, previous *x509.Certificate) (*x509.Certificate, error) {
-	if !validAt(by.root, now) {
+// certificate signing request. previous is the API certificate that it replaces, or nil.
+func (a *Authority) issue(
+	issuer rootState, public *ecdsa.PublicKey, names Identity, hosts []string,
+	now time.Time, lifetime time.Duration, previous *x509.Certificate,
+) (*x509.Certificate, error) {
+	if !validAt(issuer.root, now) {
 		return nil, &model.Error{Kind: model.KindInvalid, Op: "issue a certificate",
-			Detail: "this node's root is " + validity(by.root, now), Remedy: "set this machine's clock, or renew the root"}
+			Detail: "this node's root is " + validity(issuer.root, now), Remedy: "set this machine's clock, or renew the root"}
 	}
-	template := a.template(by, names, hosts, now.Add(-backdating(names.Class, lifetime)), now.Add(lifetime))
-	spanBoth(template, previous, now)
-	return sign(template, by.root, public, by.key)
+	template := a.template(issuer, names, hosts, now.Add(-backdating(names.Class, lifetime)), now.Add(lifetime))
+	spanClockJump(template, previous, now)
+	return sign(template, issuer.root, public, issuer.key)
 }
 
 // template returns an unsigned leaf certificate that ends no later than its root.
-func (a *Authority) template(by rootState, names Identity, hosts []string, from, until time.Time) *x509.Certificate {
+func (a *Authority) template(issuer rootState, names Identity, hosts []string, from, until time.Time) *x509.Certificate {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Banyan " + names.Class.String() + " of " + a.id.Short()},
 		NotBefore: from, NotAfter: until,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: bothEnds,
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: serverAndClient,
 	}
-	if template.NotAfter.After(by.root.NotAfter) {
-		template.NotAfter = by.root.NotAfter
+	if template.NotAfter.After(issuer.root.NotAfter) {
+		template.NotAfter = issuer.root.NotAfter
 	}
 	if names.Class == ClassAPI {
 		template.ExtKeyUsage = serverOnly
@@ -147,8 +150,8 @@ func (a *Authority) template(by rootState, names Identity, hosts []string, from,
 		names.Node = a.id
 		template.URIs = []*url.URL{names.uri()}
 	}
-	if names.Class == ClassLink && len(by.successions) > 0 {
-		template.ExtraExtensions = []pkix.Extension{successionsExtension(by.successions)}
+	if names.Class == ClassLink && len(issuer.successions) > 0 {
+		template.ExtraExtensions = []pkix.Extension{successionsExtension(issuer.successions)}
 	}
 	return template
 }
@@ -200,9 +203,9 @@ func validity(c *x509.Certificate, now time.Time) string {
 
 // quoted escapes and truncates untrusted text for use in a message.
 func quoted(text string) string {
-	const most = 96
-	if len(text) > most {
-		return strconv.QuoteToASCII(text[:most]) + "..."
+	const limit = 96
+	if len(text) > limit {
+		return strconv.QuoteToASCII(text[:limit]) + "..."
 	}
 	return strconv.QuoteToASCII(text)
 }

@@ -16,15 +16,15 @@ const clockPrefix = "banyan-clock/"
 // maxAPISpan is the longest validity that Apple's clients accept from a private CA.
 const maxAPISpan = 825 * 24 * time.Hour
 
-// For returns the certificate for one handshake with a peer whose clock says peer. That is Current,
-// unless the clocks differ so much that either end might refuse the other's. It is then a certificate
-// that is valid for some minutes around the peer's time, and states this node's own. Its key is used
-// once, so a date in the future is of no use to the client that asks for it.
+// For returns the certificate for one handshake with a peer whose clock shows the given time.
+// Normally that is Current. If the clocks differ so much that either end might refuse the other's
+// certificate, it issues one that is valid for a few minutes around the peer's time and that carries
+// this node's time. Its key is used only once, so a client gains nothing by requesting a future date.
 func (l *Leaf) For(peer time.Time) *tls.Certificate {
 	_ = l.renewIfDue() // the clock may just have been set; Run logs failures
-	now, by := l.config.Clock(), l.authority.rootState()
-	agree := now.Sub(peer).Abs() < l.config.Lifetime/4 && !now.Before(by.root.NotBefore)
-	if agree || peer.After(by.root.NotAfter) {
+	now, issuer := l.config.Clock(), l.authority.rootState()
+	agree := now.Sub(peer).Abs() < l.config.Lifetime/4 && !now.Before(issuer.root.NotBefore)
+	if agree || peer.After(issuer.root.NotAfter) {
 		return l.Current()
 	}
 
@@ -32,15 +32,16 @@ func (l *Leaf) For(peer time.Time) *tls.Certificate {
 	if err != nil {
 		return l.Current()
 	}
-	template := l.authority.template(by, Identity{Class: ClassLink}, nil, peer.Add(-backdate), peer.Add(backdate))
+	template := l.authority.template(issuer, Identity{Class: ClassLink}, nil, peer.Add(-backdate), peer.Add(backdate))
 	template.Subject.SerialNumber = clockText(now)
-	made, err := sign(template, by.root, &key.PublicKey, by.key)
+	made, err := sign(template, issuer.root, &key.PublicKey, issuer.key)
 	if err != nil {
 		return l.Current()
 	}
-	return by.chain(key, made)
+	return issuer.chain(key, made)
 }
 
+// clockText encodes a time for an ALPN entry or a certificate's subject.
 func clockText(now time.Time) string { return clockPrefix + strconv.FormatInt(max(now.Unix(), 0), 10) }
 
 // statedClock returns the time in the first of texts that comes from clockText.
@@ -77,10 +78,10 @@ func validAt(c *x509.Certificate, now time.Time) bool {
 	return !now.Before(c.NotBefore) && !now.After(c.NotAfter)
 }
 
-// spanBoth extends the validity of an API certificate over that of the previous one, if the clock has
-// jumped out of that. Either the clock or the old certificate is wrong, and users have one time or
-// the other.
-func spanBoth(template, previous *x509.Certificate, now time.Time) {
+// spanClockJump extends the validity of an API certificate to cover that of the previous one, if the
+// clock has jumped outside the previous validity. Either the clock or the old certificate is wrong,
+// and the clocks of clients agree with one of the two.
+func spanClockJump(template, previous *x509.Certificate, now time.Time) {
 	if previous == nil || validAt(previous, now) {
 		return
 	}

@@ -143,7 +143,7 @@ func TestAPICertificateServesUsersWithTheRightTime(t *testing.T) {
 }
 
 func TestOwnAPICertificateDoesNotPreventAStart(t *testing.T) {
-	key, made, err := newAuthority(t, "own").freshLeaf(Identity{Class: ClassAPI}, []string{"localhost"}, testNow, time.Hour)
+	key, made, err := newAuthority(t, "own").newLeaf(Identity{Class: ClassAPI}, []string{"localhost"}, testNow, time.Hour)
 	both, problem := encodePEM(key, made.Leaf)
 	file := filepath.Join(t.TempDir(), "both.pem")
 	if err := errors.Join(err, problem, os.WriteFile(file, both, 0o600)); err != nil {

@@ -170,9 +170,9 @@ func TestIdentity(t *testing.T) {
 	link := func(change func(*x509.Certificate)) *x509.Certificate {
 		u, _ := url.Parse("banyan://" + id + "/link")
 		template := &x509.Certificate{NotBefore: testNow, NotAfter: testNow.Add(time.Hour), URIs: []*url.URL{u},
-			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: bothEnds}
+			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: serverAndClient}
 		change(template)
-		c, err := sign(template, a.Root(), &a.held.key.PublicKey, a.held.key)
+		c, err := sign(template, a.Root(), &a.state.key.PublicKey, a.state.key)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -184,8 +184,8 @@ func TestIdentity(t *testing.T) {
 	changes := map[string]func(*x509.Certificate){
 		"an authority":    func(c *x509.Certificate) { c.IsCA = true },
 		"server only":     func(c *x509.Certificate) { c.ExtKeyUsage = serverOnly },
-		"client only":     func(c *x509.Certificate) { c.ExtKeyUsage = bothEnds[1:] },
-		"any usage":       func(c *x509.Certificate) { c.ExtKeyUsage = append(bothEnds[:2:2], x509.ExtKeyUsageAny) },
+		"client only":     func(c *x509.Certificate) { c.ExtKeyUsage = serverAndClient[1:] },
+		"any usage":       func(c *x509.Certificate) { c.ExtKeyUsage = append(serverAndClient[:2:2], x509.ExtKeyUsageAny) },
 		"no usage":        func(c *x509.Certificate) { c.ExtKeyUsage = nil },
 		"a usage of ours": func(c *x509.Certificate) { c.UnknownExtKeyUsage = []asn1.ObjectIdentifier{{1, 2, 3}} },
 		"signs":           func(c *x509.Certificate) { c.KeyUsage |= x509.KeyUsageCertSign },
@@ -370,7 +370,7 @@ func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	certificate, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	put := func(at time.Time) *x509.Certificate {
-		k, made, err := a.freshLeaf(Identity{Class: ClassAPI}, []string{"localhost"}, at, time.Hour)
+		k, made, err := a.newLeaf(Identity{Class: ClassAPI}, []string{"localhost"}, at, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}

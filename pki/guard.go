@@ -6,16 +6,16 @@ import (
 	"sync/atomic"
 )
 
-// guardedConn sits below TLS and protects the handshake. Until lifted is set, it limits the bytes
-// read and rejects anything that is not TLS. Plaintext gets no response, because even a TLS alert
+// guardedConn sits below TLS and protects the handshake. Until authenticated is set, it limits the
+// bytes read and rejects anything that is not TLS. Plaintext gets no response, because even a TLS alert
 // would tell a scanner what is listening.
 type guardedConn struct {
 	net.Conn
-	dialled bool
-	lifted  atomic.Bool
+	dialled       bool
+	authenticated atomic.Bool
 
-	// Used only by the handshake goroutine, until lifted is set.
-	left      int
+	// Used only by the handshake goroutine, until authenticated is set.
+	remaining int // bytes that may still be read
 	begun     bool
 	plaintext bool
 	exceeded  bool
@@ -35,17 +35,17 @@ func (g *guardedConn) NetConn() net.Conn { return g.Conn }
 
 // Read implements net.Conn.
 func (g *guardedConn) Read(p []byte) (int, error) {
-	if g.lifted.Load() {
+	if g.authenticated.Load() {
 		return g.Conn.Read(p)
 	}
 	if g.plaintext {
 		return 0, errGuard
 	}
-	if g.left <= 0 {
+	if g.remaining <= 0 {
 		g.exceeded = true
 		return 0, errGuard
 	}
-	n, err := g.Conn.Read(p[:min(len(p), g.left)])
+	n, err := g.Conn.Read(p[:min(len(p), g.remaining)])
 	if n > 0 && !g.begun {
 		g.begun = true
 		if p[0] != recordHandshake && !(g.dialled && p[0] == recordAlert) {
@@ -53,6 +53,6 @@ func (g *guardedConn) Read(p []byte) (int, error) {
 			return 0, errGuard
 		}
 	}
-	g.left -= n
+	g.remaining -= n
 	return n, err
 }

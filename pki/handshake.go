@@ -100,12 +100,12 @@ func (c *Config) validate(dialled bool) error {
 // *model.Error. The Peer then holds whatever the other end had claimed. A refusal by this end has
 // already been logged with its incident number.
 func Accept(ctx context.Context, conn net.Conn, config Config) (*tls.Conn, Peer, error) {
-	return begin(ctx, conn, config, false)
+	return handshake(ctx, conn, config, false)
 }
 
 // Connect is the dialling counterpart of Accept.
 func Connect(ctx context.Context, conn net.Conn, config Config) (*tls.Conn, Peer, error) {
-	return begin(ctx, conn, config, true)
+	return handshake(ctx, conn, config, true)
 }
 
 // attempt is the state of one handshake.
@@ -114,11 +114,11 @@ type attempt struct {
 	dialled bool
 	raw     *guardedConn
 
-	peer  Peer
-	known bool  // the peer may be told why it is refused
-	held  error // the result of VerifyConnection; errUnverified until that has run
+	peer      Peer
+	known     bool  // the peer may be told why it is refused
+	verifyErr error // the result of VerifyConnection; errUnverified until that has run
 
-	stated string // where the acceptor's certificate may state its clock
+	peerClock string // subject serial number of the acceptor's certificate, which may carry its clock
 
 	offered  []string // the dialler's ALPN protocols, as seen by the acceptor
 	versions []uint16
@@ -126,13 +126,13 @@ type attempt struct {
 
 var errUnverified = Refuse(NoCertificate, "the other end was never verified")
 
-func begin(ctx context.Context, conn net.Conn, config Config, dialled bool) (*tls.Conn, Peer, error) {
+func handshake(ctx context.Context, conn net.Conn, config Config, dialled bool) (*tls.Conn, Peer, error) {
 	if err := config.validate(dialled); err != nil {
 		_ = conn.Close()
 		return nil, Peer{}, err
 	}
-	a := &attempt{config: config, dialled: dialled, held: errUnverified,
-		raw: &guardedConn{Conn: conn, dialled: dialled, left: MaxHandshakeBytes}}
+	a := &attempt{config: config, dialled: dialled, verifyErr: errUnverified,
+		raw: &guardedConn{Conn: conn, dialled: dialled, remaining: MaxHandshakeBytes}}
 	ctx, cancel := context.WithTimeout(ctx, config.Timeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
@@ -142,9 +142,9 @@ func begin(ctx context.Context, conn net.Conn, config Config, dialled bool) (*tl
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, a.peer, a.named(ctx, err)
+		return nil, a.peer, a.withOperation(ctx, err)
 	}
-	a.raw.lifted.Store(true)
+	a.raw.authenticated.Store(true)
 	return secured, a.peer, nil
 }
 
@@ -164,15 +164,15 @@ func (a *attempt) run(ctx context.Context) (*tls.Conn, error) {
 }
 
 // tlsConfig returns a configuration that must never leave this package. Its VerifyConnection only
-// stores the result in a.held and lets the handshake succeed; exchange enforces it afterwards.
+// stores the result in a.verifyErr and lets the handshake succeed; exchange enforces it afterwards.
 func (a *attempt) tlsConfig() *tls.Config {
 	config := &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: a.config.Protocols, SessionTicketsDisabled: true, Time: a.config.Clock,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			a.peer, a.known, a.held = a.config.identify(state)
+			a.peer, a.known, a.verifyErr = a.config.identify(state)
 			a.peer.Dialler = !a.dialled
 			if len(state.PeerCertificates) > 0 {
-				a.stated = state.PeerCertificates[0].Subject.SerialNumber
+				a.peerClock = state.PeerCertificates[0].Subject.SerialNumber
 			}
 			if address := a.raw.RemoteAddr(); address != nil {
 				a.peer.Address = address.String()
@@ -187,11 +187,11 @@ func (a *attempt) tlsConfig() *tls.Config {
 			config.NextProtos = []string{a.config.Protocols[0], clockText(a.config.Clock())}
 		}
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			// The right node with the wrong dates learns who refuses it, so that it can name the clock.
-			if a.held != nil && !(a.known && isAboutDates(a.held)) {
+			// If only the dates are wrong, identify ourselves, so that the peer can report clock skew.
+			if a.verifyErr != nil && !(a.known && isAboutDates(a.verifyErr)) {
 				return &tls.Certificate{}, nil // do not reveal our identity to the wrong node
 			}
-			return a.config.certificate(a.stated), nil
+			return a.config.certificate(a.peerClock), nil
 		}
 		return config
 	}
@@ -227,23 +227,23 @@ func (a *attempt) exchange(ctx context.Context, conn net.Conn) error {
 func (a *attempt) readPeerVerdict(ctx context.Context, conn net.Conn) error {
 	v, err := readVerdict(conn)
 	switch {
-	case err != nil && a.held != nil:
-		return a.refuse(conn, a.held)
+	case err != nil && a.verifyErr != nil:
+		return a.refuse(conn, a.verifyErr)
 	case err != nil:
 		return a.explain(ctx, err)
 	case v.OK:
 		return nil
 	}
-	by := "the other end"
-	if a.held == nil {
-		by = "node " + a.peer.Node.Short()
+	peer := "the other end"
+	if a.verifyErr == nil {
+		peer = "node " + a.peer.Node.Short()
 	}
-	return v.told(by)
+	return v.refusalError(peer)
 }
 
 // decide computes and sends our verdict.
 func (a *attempt) decide(ctx context.Context, conn net.Conn) error {
-	err := a.held
+	err := a.verifyErr
 	if err == nil {
 		err = a.config.Admit(a.peer)
 	}
@@ -259,7 +259,7 @@ func (a *attempt) decide(ctx context.Context, conn net.Conn) error {
 // refuse logs the full reason and returns the error for this end. It sends a known peer the reason,
 // and an unknown client only an incident number.
 func (a *attempt) refuse(conn io.Writer, cause error) error {
-	incident := a.incident(cause)
+	incident := a.logIncident(cause)
 	v := verdict{Refusal: RefusedOtherwise.String(), Kind: model.KindUnauthenticated, Incident: incident}
 	var refused *model.Error
 	if reason, ok := RefusalOf(cause); !ok {
@@ -273,35 +273,36 @@ func (a *attempt) refuse(conn io.Writer, cause error) error {
 		_ = writeVerdict(conn, v) // if this fails, the peer just sees the connection close
 	}
 	if errors.As(cause, &refused) {
-		with := *refused
-		with.Detail += "; incident " + incident
-		return &with
+		annotated := *refused
+		annotated.Detail += "; incident " + incident
+		return &annotated
 	}
 	return cause
 }
 
-func (a *attempt) incident(cause error) string {
+// logIncident logs a refusal, subject to the rate limit, and returns its random incident number.
+func (a *attempt) logIncident(cause error) string {
 	var random [4]byte
 	_, _ = rand.Read(random[:]) // never fails
 	incident := hex.EncodeToString(random[:])
 	reason, _ := RefusalOf(cause)
-	about := []any{
+	fields := []any{
 		"incident", incident, "refusal", reason.String(), "reason", cause.Error(),
 		"address", fmt.Sprint(a.raw.RemoteAddr()), "node", a.peer.Node.String(), "serial", a.peer.Serial,
 	}
 	if a.dialled && reason == WrongProtocol {
-		return incident // as from a reverse proxy: nobody will ask about it, and the caller tries another way
+		return incident // typical of a reverse proxy; not logged, since the caller tries a WebSocket next
 	}
 	if !a.known {
-		left, write := a.config.Notes.take(time.Now())
+		suppressed, write := a.config.Notes.take(time.Now())
 		if !write {
 			return incident
 		}
-		if left > 0 {
-			about = append(about, "not_written", left)
+		if suppressed > 0 {
+			fields = append(fields, "not_written", suppressed)
 		}
 	}
-	a.config.Logger.Warn("a connection was refused", about...)
+	a.config.Logger.Warn("a connection was refused", fields...)
 	return incident
 }
 
@@ -339,8 +340,8 @@ func (a *attempt) explain(ctx context.Context, err error) error {
 	return model.Errorf(model.KindUnauthenticated, "the handshake failed: %w", err)
 }
 
-// named adds the operation to an error, and describes cancellation and timeouts.
-func (a *attempt) named(ctx context.Context, err error) error {
+// withOperation adds the operation to an error, and describes cancellation and timeouts.
+func (a *attempt) withOperation(ctx context.Context, err error) error {
 	_, refused := RefusalOf(err)
 	switch {
 	case refused:
@@ -354,10 +355,10 @@ func (a *attempt) named(ctx context.Context, err error) error {
 	if !errors.As(err, &known) {
 		known = model.Errorf(model.KindInternal, "%w", err)
 	}
-	with := *known
-	with.Op = "accept"
+	annotated := *known
+	annotated.Op = "accept"
 	if a.dialled {
-		with.Op = "connect"
+		annotated.Op = "connect"
 	}
-	return &with
+	return &annotated
 }

@@ -71,7 +71,7 @@ func (s *scene) bare(config *tls.Config) {
 		_ = writeVerdict(conn, verdict{OK: true})
 		v, err := readVerdict(conn)
 		if err == nil && !v.OK {
-			err = v.told("the other end")
+			err = v.refusalError("the other end")
 		}
 		return end{err: err}
 	}
@@ -106,7 +106,7 @@ var faults = []defect{
 	{name: "the root itself", finds: "acceptor", refusal: WrongClass, text: "certificate of the class unknown",
 		put: func(s *scene) {
 			s.connect.Certificate = func() *tls.Certificate {
-				return &tls.Certificate{Certificate: [][]byte{s.dialler.Root().Raw}, PrivateKey: s.dialler.held.key}
+				return &tls.Certificate{Certificate: [][]byte{s.dialler.Root().Raw}, PrivateKey: s.dialler.state.key}
 			}
 		}},
 	{name: "expired leaf", finds: "acceptor", refusal: ExpiredLeaf, known: true,
@@ -289,7 +289,7 @@ func TestOwnIDOnly(t *testing.T) {
 	pins := pin(nodes...)
 	for i, signer := range nodes {
 		for j, claimed := range nodes {
-			forger := &Authority{id: claimed.id, held: signer.rootState()}
+			forger := &Authority{id: claimed.id, state: signer.rootState()}
 			s := newScene(t, "link")
 			s.accept.Pins = pins
 			s.connect.Certificate = show(t, forger, s.dialsAs, testNow)
@@ -475,7 +475,7 @@ func TestStrangersFillNoLog(t *testing.T) {
 	if !strings.Contains(log.String(), "not_written=") {
 		t.Error("nothing says that lines are missing")
 	}
-	s.accept.Notes.spent = notesBurst
+	s.accept.Notes.level = notesBurst
 	s.dial, s.connect.Protocols = nil, []string{ProtocolProvider}
 	s.accept.Admit = func(Peer) error { return Refuse(Revoked, "by alice") }
 	s.meet()
@@ -530,7 +530,7 @@ func FuzzVerdict(f *testing.F) {
 		if err != nil || v.OK {
 			return
 		}
-		text := v.told("hq").Error()
+		text := v.refusalError("hq").Error()
 		if strings.ContainsAny(text, "\x00\x1b\r\n") || len(text) > 2048 {
 			t.Errorf("%q", text)
 		}

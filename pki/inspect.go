@@ -26,14 +26,14 @@ func Glance(ctx context.Context, conn net.Conn, config Config) (Seen, error) {
 	if err := config.validate(true); err != nil {
 		return Seen{}, err
 	}
-	a := &attempt{config: config, dialled: true, held: errUnverified, raw: &guardedConn{Conn: conn, dialled: true, left: MaxHandshakeBytes}}
+	a := &attempt{config: config, dialled: true, verifyErr: errUnverified, raw: &guardedConn{Conn: conn, dialled: true, remaining: MaxHandshakeBytes}}
 	ctx, cancel := context.WithTimeout(ctx, config.Timeout)
 	defer cancel()
 	var seen Seen
 	settings := a.tlsConfig()
 	verify := settings.VerifyConnection
 	settings.VerifyConnection = func(state tls.ConnectionState) error {
-		_ = verify(state) // stores its result in a.held
+		_ = verify(state) // stores its result in a.verifyErr
 		seen.Certificates = state.PeerCertificates
 		return errSeen
 	}
@@ -41,9 +41,9 @@ func Glance(ctx context.Context, conn net.Conn, config Config) (Seen, error) {
 	seen.Peer = a.peer
 	switch {
 	case errors.Is(err, errSeen):
-		return seen, a.held
+		return seen, a.verifyErr
 	case err == nil:
 		return seen, errUnverified
 	}
-	return seen, a.named(ctx, a.explain(ctx, err))
+	return seen, a.withOperation(ctx, a.explain(ctx, err))
 }

@@ -78,7 +78,7 @@ func (a *Authority) LinkLeaf(config LeafConfig) (*Leaf, error) {
 	}
 	l := &Leaf{config: config, authority: a, class: ClassLink}
 	l.issue = func(now time.Time) (*tls.Certificate, error) {
-		_, made, err := a.freshLeaf(Identity{Class: ClassLink}, nil, now, config.Lifetime)
+		_, made, err := a.newLeaf(Identity{Class: ClassLink}, nil, now, config.Lifetime)
 		return made, err
 	}
 	return l, l.Renew()
@@ -109,7 +109,7 @@ func (a *Authority) APILeaf(hosts []string, config LeafConfig) (*Leaf, error) {
 		if current != nil {
 			previous = current.Leaf
 		}
-		key, made, err := a.leafAfter(previous, Identity{Class: ClassAPI}, hosts, now, config.Lifetime)
+		key, made, err := a.replaceLeaf(previous, Identity{Class: ClassAPI}, hosts, now, config.Lifetime)
 		if err != nil {
 			return nil, err
 		}
@@ -122,43 +122,47 @@ func (a *Authority) APILeaf(hosts []string, config LeafConfig) (*Leaf, error) {
 		}
 		return made, a.writeCA() // the previous root may no longer be needed
 	}
-	kept, err := a.storedLeaf(path, hosts)
+	stored, err := a.storedLeaf(path, hosts)
 	switch {
 	case err != nil && model.KindOf(err) != model.KindNotFound && model.KindOf(err) != model.KindCorrupt:
 		return nil, err
 	case model.KindOf(err) == model.KindCorrupt:
 		config.Logger.Warn("the API's certificate is being reissued", "reason", err)
 	}
-	if l.current = kept; kept != nil && !l.isDue(kept.Leaf, config.Clock()) {
+	if l.current = stored; stored != nil && !l.isDue(stored.Leaf, config.Clock()) {
 		return l, nil
 	}
 	return l, l.Renew()
 }
 
-func (a *Authority) freshLeaf(names Identity, hosts []string, now time.Time, lifetime time.Duration) (*ecdsa.PrivateKey, *tls.Certificate, error) {
-	return a.leafAfter(nil, names, hosts, now, lifetime)
+// newLeaf generates a key and issues a certificate for it.
+func (a *Authority) newLeaf(names Identity, hosts []string, now time.Time, lifetime time.Duration) (*ecdsa.PrivateKey, *tls.Certificate, error) {
+	return a.replaceLeaf(nil, names, hosts, now, lifetime)
 }
 
-func (a *Authority) leafAfter(previous *x509.Certificate, names Identity, hosts []string, now time.Time, lifetime time.Duration) (*ecdsa.PrivateKey, *tls.Certificate, error) {
+// replaceLeaf is newLeaf for a certificate that replaces previous, which may be nil.
+func (a *Authority) replaceLeaf(
+	previous *x509.Certificate, names Identity, hosts []string, now time.Time, lifetime time.Duration,
+) (*ecdsa.PrivateKey, *tls.Certificate, error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, nil, err
 	}
-	by := a.rootState()
-	made, err := a.issue(by, &key.PublicKey, names, hosts, now, lifetime, previous)
+	issuer := a.rootState()
+	made, err := a.issue(issuer, &key.PublicKey, names, hosts, now, lifetime, previous)
 	if err != nil {
 		return nil, nil, err
 	}
-	return key, by.chain(key, made), nil
+	return key, issuer.chain(key, made), nil
 }
 
 // chain returns a leaf followed by the current root and, for class link, the first one.
 func (r rootState) chain(key *ecdsa.PrivateKey, leaf *x509.Certificate) *tls.Certificate {
-	whole := chain(key, leaf, r.root)
+	full := chain(key, leaf, r.root)
 	if r.first != nil && identityOf(leaf).Class == ClassLink {
-		whole.Certificate = append(whole.Certificate, r.first.Raw)
+		full.Certificate = append(full.Certificate, r.first.Raw)
 	}
-	return whole
+	return full
 }
 
 // chain returns a leaf followed by its root. During enrolment, the peer compares the fingerprint in
@@ -224,7 +228,7 @@ func renewAt(leaf *x509.Certificate) time.Time {
 	return born.Add(leaf.NotAfter.Sub(born) * 2 / 3)
 }
 
-// dueAt is renewAt, also for a certificate that spans a jump of the clock.
+// dueAt is renewAt, but also handles a certificate that was extended to span a clock jump.
 func (l *Leaf) dueAt(leaf *x509.Certificate) time.Time {
 	if leaf.NotAfter.Sub(leaf.NotBefore) > 2*l.config.Lifetime+backdate {
 		return leaf.NotAfter.Add(-l.config.Lifetime / 3)
@@ -232,8 +236,8 @@ func (l *Leaf) dueAt(leaf *x509.Certificate) time.Time {
 	return renewAt(leaf)
 }
 
-// isDue reports whether a certificate should be replaced. A clock from before the root was created
-// is certainly wrong, and would not give a better one.
+// isDue reports whether a certificate should be replaced. If the clock is before the root's creation,
+// it is certainly wrong, and a new certificate would be no better.
 func (l *Leaf) isDue(leaf *x509.Certificate, now time.Time) bool {
 	if now.Before(l.authority.Root().NotBefore) {
 		return false

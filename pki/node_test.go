@@ -52,7 +52,7 @@ func impersonate(t testing.TB, victim *Authority) *Authority {
 // show makes a certificate of any class and time, as Config.Certificate.
 func show(t testing.TB, a *Authority, names Identity, at time.Time) func() *tls.Certificate {
 	t.Helper()
-	_, made, err := a.freshLeaf(names, []string{"localhost"}, at, LinkLifetime)
+	_, made, err := a.newLeaf(names, []string{"localhost"}, at, LinkLifetime)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -153,11 +153,11 @@ func (c *Config) identify(state tls.ConnectionState) (peer Peer, known bool, err
 	}
 	root := peer.Root
 	if peer.Succeeds == nil {
-		// A root is trusted by its pin or its fingerprint, so only a wrong clock makes it too young:
-		// this node's now, or the peer's when it first booted.
-		begun := *root
-		begun.NotBefore = time.Unix(0, 0)
-		root = &begun
+		// Ignore the root's NotBefore. The root is trusted by its pin or its fingerprint, so it can
+		// only seem not yet valid if a clock is wrong: ours now, or the peer's when it first booted.
+		backdated := *root
+		backdated.NotBefore = time.Unix(0, 0)
+		root = &backdated
 	}
 	return peer, known, checkTime(leaf, root, claimed.Node, c.Clock())
 }

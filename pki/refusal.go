@@ -35,10 +35,10 @@ const (
 // AwaitsApproval is the detail of the refusal Unapproved, and so part of a waiting link's own detail.
 const AwaitsApproval = "the probe is waiting for approval"
 
-// renewed is the hint for a node whose certificate the other end no longer accepts.
-const renewed = "ask for `banyan invite --again LINK` at the other node, and run `banyan join TOKEN` here: the link keeps its settings"
+// reinviteHint is the hint for a node whose certificate the other end no longer accepts.
+const reinviteHint = "ask for `banyan invite --again LINK` at the other node, and run `banyan join TOKEN` here: the link keeps its settings"
 
-const oneDials = "exactly one node must have /links/NAME:dials true; to change the roles, recreate the link"
+const roleHint = "exactly one node must have /links/NAME:dials true; to change the roles, recreate the link"
 
 // refusals gives each reason its wire name, its error kind and two hints: local for the end that
 // refuses, and foreign for the end that is refused.
@@ -53,17 +53,17 @@ var refusals = [...]struct {
 	UnknownNode: {"unknown-node", model.KindUnauthenticated, "if it should be linked, make an invitation and let it join", ""},
 	WrongFingerprint: {"wrong-fingerprint", model.KindUnauthenticated,
 		"if this is the link's node, run `banyan invite --again LINK` here and `banyan join TOKEN` there to renew both pinned roots; if it was reinstalled, remove the link and invite it again",
-		renewed},
+		reinviteHint},
 	WrongClass: {"wrong-class", model.KindUnauthenticated, "check which port and which certificate the other end uses",
 		"check which port and which certificate this node uses"},
 	ExpiredLeaf: {"expired", model.KindUnauthenticated,
 		"compare the clocks of both nodes; a node with the right time renews its certificate automatically; if it was offline too long, run `banyan invite --again LINK` here and `banyan join TOKEN` there",
-		"compare the clocks of both nodes; if this one is right, " + renewed},
+		"compare the clocks of both nodes; if this one is right, " + reinviteHint},
 	NotYetValid: {"not-yet-valid", model.KindUnauthenticated, "compare the clocks of both nodes", "compare the clocks of both nodes"},
 	WrongProtocol: {"wrong-protocol", model.KindUnsupported, "check which port the other end dials, and the versions of both nodes",
 		"check that the address is that of the link listener (port 7443 by default), and the versions of both nodes"},
 	Plaintext: {"plaintext", model.KindUnauthenticated, "the other end must use TLS", "check that the address is that of the link listener"},
-	WrongRole: {"wrong-role", model.KindDenied, oneDials, oneDials},
+	WrongRole: {"wrong-role", model.KindDenied, roleHint, roleHint},
 	Revoked:   {"revoked", model.KindDenied, "create a new link with a new invitation", "ask the other node's administrator for a new invitation"},
 	Disabled:  {"disabled", model.KindDenied, "enable the link", "ask the other node's administrator to enable the link"},
 	InvitationUsed: {"invitation-used", model.KindDenied, "if you did not use it, check which node joined; make a new invitation",
@@ -109,14 +109,14 @@ func RefusalOf(err error) (Refusal, bool) {
 
 // Told returns the error for a refusal that an authenticated peer reported by its stable name. It
 // has the peer's detail, and the hint for the end that was refused.
-func Told(name string, words error) error {
+func Told(name string, cause error) error {
 	reason := refusalNamed(name)
-	told := &model.Error{Kind: refusals[reason].kind, Remedy: refusals[reason].foreign, Err: refusalCause{reason}, Detail: "refused"}
+	err := &model.Error{Kind: refusals[reason].kind, Remedy: refusals[reason].foreign, Err: refusalCause{reason}, Detail: "refused"}
 	var known *model.Error
-	if errors.As(words, &known) && known.Detail != "" {
-		told.Detail = Printable(known.Detail, maxDetailBytes)
+	if errors.As(cause, &known) && known.Detail != "" {
+		err.Detail = Printable(known.Detail, maxDetailBytes)
 	}
-	return told
+	return err
 }
 
 // refusalCause carries the reason in an error chain without adding to its text.

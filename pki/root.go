@@ -30,12 +30,12 @@ type Authority struct {
 	dir string
 	id  model.NodeID
 
-	// Share, if it is set before the first rotation, gets each new RootFile before the root is used.
-	// Its error cancels the rotation.
+	// Share, if set before the first rotation, is called with each new RootFile before the root is
+	// used. An error cancels the rotation.
 	Share func(name string, content []byte) error
 
-	mu   sync.RWMutex // guards held
-	held rootState
+	mu    sync.RWMutex // guards state
+	state rootState
 }
 
 // rootState holds the current root, its key, and the rotations that led to it.
@@ -50,10 +50,10 @@ type rootState struct {
 func (a *Authority) rootState() rootState {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	return a.held
+	return a.state
 }
 
-// ClockIsSet reports whether a time can be the true one, which is after Banyan's first release.
+// ClockIsSet reports whether a time is plausible, that is, not before Banyan's first release.
 func ClockIsSet(now time.Time) bool { return now.Year() >= 2026 }
 
 // Create generates a node's root in dir, creating dir if needed. It fails with model.KindExists if
@@ -102,17 +102,17 @@ func selfSigned(key *ecdsa.PrivateKey, name string, now time.Time, lifetime time
 
 // Look reads the root certificate without modifying any file.
 func Look(dir string) (*x509.Certificate, error) {
-	held, _, err := readRootState(filepath.Join(dir, RootFile))
-	return held.root, err
+	state, _, err := readRootState(filepath.Join(dir, RootFile))
+	return state.root, err
 }
 
 // Load reads the current root, and rewrites CAFile if it is missing or differs.
 func Load(dir string) (*Authority, error) {
-	held, id, err := readRootState(filepath.Join(dir, RootFile))
+	state, id, err := readRootState(filepath.Join(dir, RootFile))
 	if err != nil {
 		return nil, err
 	}
-	a := &Authority{dir: dir, id: id, held: held}
+	a := &Authority{dir: dir, id: id, state: state}
 	return a, a.writeCA()
 }
 
@@ -153,7 +153,7 @@ func checkRootForm(c *x509.Certificate) error {
 }
 
 // sign creates a certificate with a random serial number. A nil parent makes it self-signed.
-func sign(template, parent *x509.Certificate, public *ecdsa.PublicKey, by *ecdsa.PrivateKey) (*x509.Certificate, error) {
+func sign(template, parent *x509.Certificate, public *ecdsa.PublicKey, signer *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	serial := make([]byte, 16)
 	_, _ = rand.Read(serial) // never fails
 	serial[0] = serial[0]&0x7f | 0x40
@@ -162,7 +162,7 @@ func sign(template, parent *x509.Certificate, public *ecdsa.PublicKey, by *ecdsa
 	if parent == nil {
 		parent = template
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, by)
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, signer)
 	if err != nil {
 		return nil, model.Errorf(model.KindInternal, "cannot sign a certificate: %w", err)
 	}

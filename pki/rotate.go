@@ -21,11 +21,11 @@ const successionBlock = "BANYAN SUCCESSION"
 func (a *Authority) Rotate(now time.Time, lifetime time.Duration) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	next, err := a.next(now, lifetime)
+	next, err := a.rotatedState(now, lifetime)
 	if err != nil {
 		return err
 	}
-	return a.keep(next)
+	return a.commit(next)
 }
 
 // Provisional is like Rotate, but keeps the new root in memory until Confirm. It is for a node
@@ -33,10 +33,10 @@ func (a *Authority) Rotate(now time.Time, lifetime time.Duration) error {
 // old, valid root. CAFile lists the new root, so that users can reach the node to repair it.
 func (a *Authority) Provisional(now time.Time, lifetime time.Duration) error {
 	a.mu.Lock()
-	next, err := a.next(now, lifetime)
+	next, err := a.rotatedState(now, lifetime)
 	if err == nil {
 		next.provisional = true
-		a.held = next
+		a.state = next
 	}
 	a.mu.Unlock()
 	if err != nil {
@@ -49,12 +49,12 @@ func (a *Authority) Provisional(now time.Time, lifetime time.Duration) error {
 func (a *Authority) Confirm() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.held.provisional {
+	if !a.state.provisional {
 		return nil
 	}
-	next := a.held
+	next := a.state
 	next.provisional = false
-	return a.keep(next)
+	return a.commit(next)
 }
 
 // IsProvisional reports whether the root comes from Provisional and is not yet confirmed.
@@ -73,9 +73,9 @@ func (a *Authority) DueAt(lifetime time.Duration) time.Time {
 	return born.Add(min(root.NotAfter.Sub(born), lifetime) * 2 / 3)
 }
 
-// next generates the ring that results from a rotation. a.mu must be held.
-func (a *Authority) next(now time.Time, lifetime time.Duration) (rootState, error) {
-	old := a.held
+// rotatedState generates the state that results from a rotation. a.mu must be held.
+func (a *Authority) rotatedState(now time.Time, lifetime time.Duration) (rootState, error) {
+	old := a.state
 	if now.Before(old.root.NotBefore) {
 		return rootState{}, &model.Error{Kind: model.KindInvalid, Op: "rotate the root", Detail: "this node's root is " + validity(old.root, now), Remedy: "set this machine's clock"}
 	}
@@ -87,7 +87,7 @@ func (a *Authority) next(now time.Time, lifetime time.Duration) (rootState, erro
 	if err != nil {
 		return rootState{}, err
 	}
-	document, err := succeed(old.key, a.id, root, now.Add(-rootBackdate))
+	document, err := signRotation(old.key, a.id, root, now.Add(-rootBackdate))
 	if err != nil {
 		return rootState{}, err
 	}
@@ -101,8 +101,8 @@ func (a *Authority) next(now time.Time, lifetime time.Duration) (rootState, erro
 	return made, nil
 }
 
-// keep stores a ring and starts using it. a.mu must be held.
-func (a *Authority) keep(next rootState) error {
+// commit stores a state and starts using it. a.mu must be held.
+func (a *Authority) commit(next rootState) error {
 	data, err := next.encode()
 	if err == nil && a.Share != nil {
 		err = a.Share(RootFile, data)
@@ -113,7 +113,7 @@ func (a *Authority) keep(next rootState) error {
 	if err := replaceFile(filepath.Join(a.dir, RootFile), data, 0o600); err != nil {
 		return err
 	}
-	a.held = next
+	a.state = next
 	return a.writeCAOf(next)
 }
 
@@ -137,12 +137,12 @@ func (a *Authority) writeCA() error { return a.writeCAOf(a.rootState()) }
 
 // writeCAOf writes the current root to CAFile, and also the previous root while the API's
 // certificate is signed by that.
-func (a *Authority) writeCAOf(held rootState) error {
-	named := held.newest()
-	if len(named) > 1 && !a.signedAPI(named[1]) {
-		named = named[:1]
+func (a *Authority) writeCAOf(state rootState) error {
+	roots := state.newest()
+	if len(roots) > 1 && !a.signedAPI(roots[1]) {
+		roots = roots[:1]
 	}
-	path, want := filepath.Join(a.dir, CAFile), encodeCertificates(named...)
+	path, want := filepath.Join(a.dir, CAFile), encodeCertificates(roots...)
 	if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, want) {
 		return nil
 	}
@@ -184,29 +184,29 @@ func readRootState(path string) (rootState, model.NodeID, error) {
 	if err != nil {
 		return rootState{}, model.NodeID{}, err
 	}
-	held := rootState{key: key, root: certificates[0], successions: successions}
-	if err := checkRoot(held.root); err != nil {
+	state := rootState{key: key, root: certificates[0], successions: successions}
+	if err := checkRoot(state.root); err != nil {
 		return rootState{}, model.NodeID{}, damaged(path, err.Error())
 	}
 	switch {
 	case len(certificates) > 2, len(certificates) > 1 && len(successions) == 0:
 		return rootState{}, model.NodeID{}, damaged(path, "it holds more than one certificate")
 	case len(successions) == 0:
-		return held, Fingerprint(held.root), nil
+		return state, Fingerprint(state.root), nil
 	case len(certificates) == 2:
-		held.first = certificates[1]
+		state.first = certificates[1]
 	}
-	id, err := held.follow()
+	id, err := state.verifyChain()
 	if err != nil {
 		return rootState{}, model.NodeID{}, damaged(path, err.Error())
 	}
-	return held, id, nil
+	return state, id, nil
 }
 
-// follow checks that the rotation documents lead to the root, and returns their node ID.
-func (r rootState) follow() (model.NodeID, error) {
+// verifyChain checks that the rotation documents lead to the root, and returns their node ID.
+func (r rootState) verifyChain() (model.NodeID, error) {
 	var id model.NodeID
-	by := r.first
+	issuer := r.first
 	for i, document := range r.successions {
 		s, signed, err := parseSuccession(document)
 		if err != nil {
@@ -215,13 +215,13 @@ func (r rootState) follow() (model.NodeID, error) {
 		if i == 0 {
 			id = s.Node
 		}
-		if s.Node != id || by != nil && !signedBy(by, document[:signed], document[signed:]) {
+		if s.Node != id || issuer != nil && !signedBy(issuer, document[:signed], document[signed:]) {
 			return id, model.Errorf(model.KindCorrupt, "its root rotation documents do not form a chain")
 		}
-		by = s.Root
+		issuer = s.Root
 	}
 	wrongStart := r.first != nil && Fingerprint(r.first) != id
-	if wrongStart || !by.Equal(r.root) || len(r.successions) > MostSuccessions {
+	if wrongStart || !issuer.Equal(r.root) || len(r.successions) > MostSuccessions {
 		return id, model.Errorf(model.KindCorrupt, "its root rotation documents do not lead to its root")
 	}
 	return id, nil

@@ -71,12 +71,12 @@ func TestSuccessionIsNotForged(t *testing.T) {
 	roots := rotated(t, a, 3)
 	newest := a.rootState()
 	thief := impersonate(t, a)
-	thief.held.successions = append([][]byte{}, newest.successions...)
+	thief.state.successions = append([][]byte{}, newest.successions...)
 	foreign, _ := impersonate(t, a).Succeed(thief.Root(), testNow.Add(-time.Hour))
-	stolen, _ := succeed(old.key, a.ID(), thief.Root(), testNow.Add(-time.Hour)) // by who has the key of the first root
+	stolen, _ := signRotation(old.key, a.ID(), thief.Root(), testNow.Add(-time.Hour)) // by who has the key of the first root
 	leafAt := func(at time.Time, by rootState, documents ...[]byte) *tls.Certificate {
 		by.successions = documents
-		signer := &Authority{dir: a.dir, id: a.ID(), held: by}
+		signer := &Authority{dir: a.dir, id: a.ID(), state: by}
 		return show(t, signer, Identity{Class: ClassLink}, at)()
 	}
 	leaf := func(by rootState, documents ...[]byte) *tls.Certificate { return leafAt(testNow, by, documents...) }
@@ -126,10 +126,10 @@ func TestJoinAfterSuccession(t *testing.T) {
 	rotated(t, a, 2)
 	rotated(t, b, 3)
 	thief := impersonate(t, b)
-	thief.held.first, thief.held.successions = b.rootState().first, b.rootState().successions
+	thief.state.first, thief.state.successions = b.rootState().first, b.rootState().successions
 	forger := impersonate(t, b)
 	forged, _ := forger.Succeed(forger.Root(), testNow.Add(-time.Hour))
-	forger.held.first, forger.held.successions = b.rootState().first, [][]byte{forged}
+	forger.state.first, forger.state.successions = b.rootState().first, [][]byte{forged}
 	for _, test := range []struct {
 		name  string
 		by    *Authority

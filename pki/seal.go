@@ -20,8 +20,8 @@ import (
 // directory can decrypt them. It is safe for concurrent use.
 type Sealer struct {
 	aead      cipher.AEAD
-	naming    []byte // derived key for Name
-	comparing []byte // derived key for Digest
+	nameKey   []byte // derived key for Name
+	digestKey []byte // derived key for Digest
 }
 
 // CreateSealer generates the key in dir. It fails with model.KindExists if there is one already,
@@ -49,18 +49,18 @@ func LoadSealer(dir string) (*Sealer, error) {
 	if err != nil {
 		return nil, damaged(path, "it does not have 32 bytes")
 	}
-	return &Sealer{aead, keyed(key, "banyan names"), keyed(key, "banyan digests")}, nil
+	return &Sealer{aead, hmacSum(key, "banyan names"), hmacSum(key, "banyan digests")}, nil
 }
 
 // Name returns a keyed hash of text, as an opaque name. It is stable for as long as the key is, and
 // reveals nothing about text to anyone without the key.
-func (s *Sealer) Name(text string) string { return hex.EncodeToString(keyed(s.naming, text)) }
+func (s *Sealer) Name(text string) string { return hex.EncodeToString(hmacSum(s.nameKey, text)) }
 
 // Digest returns a keyed hash with which this node can detect changes. Unlike a plain hash, it
 // cannot be used to guess a password without the key.
-func (s *Sealer) Digest(of []byte) []byte { return keyed(s.comparing, string(of)) }
+func (s *Sealer) Digest(data []byte) []byte { return hmacSum(s.digestKey, string(data)) }
 
-func keyed(key []byte, text string) []byte {
+func hmacSum(key []byte, text string) []byte {
 	h := hmac.New(sha256.New, key)
 	_, _ = h.Write([]byte(text))
 	return h.Sum(nil)
@@ -77,14 +77,14 @@ func (s *Sealer) Seal(plain []byte, context model.ContextID, setting string) []b
 	sealed := make([]byte, 1+s.aead.NonceSize(), 1+s.aead.NonceSize()+len(plain)+s.aead.Overhead())
 	sealed[0] = sealVersion
 	_, _ = rand.Read(sealed[1:]) // never fails
-	return s.aead.Seal(sealed, sealed[1:], plain, about(context, setting))
+	return s.aead.Seal(sealed, sealed[1:], plain, associatedData(context, setting))
 }
 
 // Open reverses Seal. It returns model.KindCorrupt if the value was not encrypted with this key for
 // this setting.
 func (s *Sealer) Open(sealed []byte, context model.ContextID, setting string) ([]byte, error) {
 	if nonce := s.aead.NonceSize(); len(sealed) > nonce && sealed[0] == sealVersion {
-		if plain, err := s.aead.Open(nil, sealed[1:1+nonce], sealed[1+nonce:], about(context, setting)); err == nil {
+		if plain, err := s.aead.Open(nil, sealed[1:1+nonce], sealed[1+nonce:], associatedData(context, setting)); err == nil {
 			return plain, nil
 		}
 	}
@@ -92,9 +92,9 @@ func (s *Sealer) Open(sealed []byte, context model.ContextID, setting string) ([
 		Remedy: "restore " + SecretFile + " from the same backup as the database, or set the secret again"}
 }
 
-// about returns the additional authenticated data that binds an encrypted value to its context and
-// setting. Context IDs have a fixed length, so the encoding is unambiguous.
-func about(context model.ContextID, setting string) []byte {
+// associatedData returns the additional authenticated data that binds an encrypted value to its
+// context and setting. Context IDs have a fixed length, so the encoding is unambiguous.
+func associatedData(context model.ContextID, setting string) []byte {
 	b := append([]byte("banyan seal\n"), context.Node[:]...)
 	b = binary.BigEndian.AppendUint64(b, context.Epoch.Ordinal)
 	b = binary.BigEndian.AppendUint64(b, context.Epoch.Random)

@@ -31,10 +31,11 @@ const (
 
 // Succeed signs a rotation document from the node's current root to next.
 func (a *Authority) Succeed(next *x509.Certificate, notBefore time.Time) ([]byte, error) {
-	return succeed(a.rootState().key, a.id, next, notBefore)
+	return signRotation(a.rootState().key, a.id, next, notBefore)
 }
 
-func succeed(key *ecdsa.PrivateKey, id model.NodeID, next *x509.Certificate, notBefore time.Time) ([]byte, error) {
+// signRotation builds a rotation document for the root next, signed with key.
+func signRotation(key *ecdsa.PrivateKey, id model.NodeID, next *x509.Certificate, notBefore time.Time) ([]byte, error) {
 	if err := checkRoot(next); err != nil {
 		return nil, model.Errorf(model.KindInvalid, "this cannot be a root: %w", err)
 	}

@@ -56,14 +56,14 @@ func successionsOf(leaf *x509.Certificate) [][]byte {
 // valid now, so that a stolen key of an expired root is useless.
 func successor(leaf *x509.Certificate, node model.NodeID, pinned []*x509.Certificate, now time.Time) (root, from *x509.Certificate) {
 	documents := successionsOf(leaf)
-	for _, by := range pinned {
+	for _, issuer := range pinned {
 		// Skip the documents that led to the pinned root itself.
-		behind := slices.IndexFunc(documents, func(d []byte) bool { return bytes.Contains(d, by.Raw) }) + 1
-		root := verifyRotations(leaf, by, documents[behind:], func(document []byte, by *x509.Certificate) (Succession, error) {
-			return VerifySuccession(document, node, []*x509.Certificate{by}, now)
+		behind := slices.IndexFunc(documents, func(d []byte) bool { return bytes.Contains(d, issuer.Raw) }) + 1
+		root := verifyRotations(leaf, issuer, documents[behind:], func(document []byte, issuer *x509.Certificate) (Succession, error) {
+			return VerifySuccession(document, node, []*x509.Certificate{issuer}, now)
 		})
 		if root != nil {
-			return root, by
+			return root, issuer
 		}
 	}
 	return nil, nil
@@ -74,9 +74,9 @@ func successor(leaf *x509.Certificate, node model.NodeID, pinned []*x509.Certifi
 // expired. It therefore shows which node the root belongs to, but does not rule out a stolen
 // earlier key.
 func descendant(leaf *x509.Certificate, node model.NodeID, first *x509.Certificate) *x509.Certificate {
-	return verifyRotations(leaf, first, successionsOf(leaf), func(document []byte, by *x509.Certificate) (Succession, error) {
+	return verifyRotations(leaf, first, successionsOf(leaf), func(document []byte, issuer *x509.Certificate) (Succession, error) {
 		s, signed, err := parseSuccession(document)
-		if err == nil && (s.Node != node || !signedBy(by, document[:signed], document[signed:])) {
+		if err == nil && (s.Node != node || !signedBy(issuer, document[:signed], document[signed:])) {
 			err = errBrokenRotation
 		}
 		return s, err
@@ -85,10 +85,10 @@ func descendant(leaf *x509.Certificate, node model.NodeID, first *x509.Certifica
 
 var errBrokenRotation = errors.New("the root rotation is not signed by the previous root")
 
-// verifyRotations verifies a chain of rotation documents that starts at by, and returns the last root if that
+// verifyRotations verifies a chain of rotation documents from issuer, and returns the last root if that
 // signed the leaf. Any unauthenticated client can trigger it, so it verifies just one signature per
 // document, and checks the leaf first.
-func verifyRotations(leaf, by *x509.Certificate, documents [][]byte, verify func(document []byte, by *x509.Certificate) (Succession, error)) *x509.Certificate {
+func verifyRotations(leaf, issuer *x509.Certificate, documents [][]byte, verify func(document []byte, issuer *x509.Certificate) (Succession, error)) *x509.Certificate {
 	if len(documents) == 0 {
 		return nil
 	}
@@ -97,11 +97,11 @@ func verifyRotations(leaf, by *x509.Certificate, documents [][]byte, verify func
 		return nil
 	}
 	for _, document := range documents {
-		s, err := verify(document, by)
+		s, err := verify(document, issuer)
 		if err != nil {
 			return nil
 		}
-		by = s.Root
+		issuer = s.Root
 	}
-	return by
+	return issuer
 }

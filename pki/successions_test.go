@@ -89,7 +89,7 @@ func TestSlowRootIsRefused(t *testing.T) {
 func BenchmarkLongestWay(b *testing.B) {
 	a := older(b, "stranger")
 	first := rotated(b, a, MostSuccessions)[0]
-	_, shown, err := a.freshLeaf(Identity{Class: ClassLink}, nil, testNow, LinkLifetime)
+	_, shown, err := a.newLeaf(Identity{Class: ClassLink}, nil, testNow, LinkLifetime)
 	if err != nil {
 		b.Fatal(err)
 	}

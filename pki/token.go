@@ -62,8 +62,8 @@ func NewReusableToken(inviter model.NodeID, addresses []string, now time.Time, l
 func newToken(t Token, now time.Time, maxLifetime time.Duration) (Token, error) {
 	t.Expires = t.Expires.UTC().Truncate(time.Second)
 	t.Secret = newSecret()
-	if life := t.Expires.Sub(now); life <= 0 || life > maxLifetime {
-		return Token{}, model.Errorf(model.KindInvalid, "an invitation cannot be valid for %s: use more than zero and at most %s", life, maxLifetime)
+	if lifetime := t.Expires.Sub(now); lifetime <= 0 || lifetime > maxLifetime {
+		return Token{}, model.Errorf(model.KindInvalid, "an invitation cannot be valid for %s: use more than zero and at most %s", lifetime, maxLifetime)
 	}
 	if err := t.check(); err != nil {
 		return Token{}, err

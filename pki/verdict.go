@@ -65,19 +65,19 @@ func readVerdict(r io.Reader) (verdict, error) {
 	return v, nil
 }
 
-// told returns the error for the end that was refused. Its text makes clear that the reason comes
-// from the peer.
-func (v verdict) told(by string) error {
+// refusalError returns the error for the end that was refused. Its text makes clear that the reason
+// comes from the peer.
+func (v verdict) refusalError(peer string) error {
 	reason := refusalNamed(v.Refusal)
 	err := &model.Error{Kind: v.Kind, Remedy: refusals[reason].foreign, Err: refusalCause{reason}}
 	switch {
 	case v.Detail != "":
-		err.Detail = by + " refused this connection: " + v.Detail
+		err.Detail = peer + " refused this connection: " + v.Detail
 	case v.Incident != "":
-		err.Detail = by + " refused this connection as " + v.Kind.String() + ", incident " + v.Incident
+		err.Detail = peer + " refused this connection as " + v.Kind.String() + ", incident " + v.Incident
 		err.Remedy = "the other node's log gives the reason under this incident number; a new node needs an invitation, and a node that is no longer recognized needs one from `banyan invite --again LINK`"
 	default:
-		err.Detail = by + " refused this connection without a reason"
+		err.Detail = peer + " refused this connection without a reason"
 	}
 	return err
 }

@@ -13,10 +13,10 @@ func FromCounts(counts map[model.EventClass]uint64) *linkv1.CountResponse {
 	for class, count := range counts {
 		value := uint32(0)
 		if !class.Others {
-			value = tables.word(class.Value)
+			value = tables.internWord(class.Value)
 		}
-		m.Context = append(m.Context, tables.context(class.Context))
-		m.Name = append(m.Name, tables.word(class.Name))
+		m.Context = append(m.Context, tables.internContext(class.Context))
+		m.Name = append(m.Name, tables.internWord(class.Name))
 		m.Severity = append(m.Severity, uint32(class.Severity))
 		m.Value = append(m.Value, value)
 		m.Period = append(m.Period, class.Period)

@@ -97,10 +97,9 @@ func wireText(text string) string {
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
-// sanitize sanitizes text from a peer: it truncates it to maxErrorText and replaces control
-// characters.
+// sanitize truncates text from a peer to maxErrorText and replaces control characters.
 func sanitize(text string) string {
-	if harmless(text) {
+	if isClean(text) {
 		return text
 	}
 	return strings.Map(func(r rune) rune {
@@ -111,8 +110,8 @@ func sanitize(text string) string {
 	}, wireText(text))
 }
 
-// harmless reports whether text needs no sanitizing, which is the common case.
-func harmless(text string) bool {
+// isClean reports whether text needs no sanitizing, which is the common case.
+func isClean(text string) bool {
 	for i := range len(text) {
 		if (text[i] < ' ' || text[i] >= 0x7f) && text[i] != '\n' {
 			return false
@@ -187,10 +186,10 @@ func FromStatus(err error) error {
 	}
 	for kind, code := range codeOf {
 		if code == s.Code() {
-			return &model.Error{Kind: kind, Detail: sanitize(plain(s.Code(), s.Message()))}
+			return &model.Error{Kind: kind, Detail: sanitize(describeTransportError(s.Code(), s.Message()))}
 		}
 	}
-	return &model.Error{Kind: model.KindInternal, Detail: sanitize(plain(s.Code(), s.Message()))}
+	return &model.Error{Kind: model.KindInternal, Detail: sanitize(describeTransportError(s.Code(), s.Message()))}
 }
 
 // Told reports whether a gRPC error was sent by the peer's application, rather than caused by the

@@ -7,7 +7,10 @@ import (
 
 // FromEventRange converts a range to its wire form.
 func FromEventRange(r model.EventRange) *linkv1.EventRange {
-	return &linkv1.EventRange{Source: &linkv1.Origin{Node: r.Origin[:], Epoch: FromEpoch(r.Epoch)}, First: r.First, Last: r.Last, Severity: uint32(r.Least), Choice: r.Choice, Lost: r.Lost}
+	return &linkv1.EventRange{
+		Source: &linkv1.Origin{Node: r.Origin[:], Epoch: FromEpoch(r.Epoch)},
+		First:  r.First, Last: r.Last, Severity: uint32(r.Least), Choice: r.Choice, Lost: r.Lost,
+	}
 }
 
 // ToEventRange converts and validates a range.
@@ -76,16 +79,16 @@ type EventPacker struct {
 }
 
 // Add adds the events of a range, which must be in order of number.
-func (p *EventPacker) Add(of *model.CountedRange, events []model.KeptEvent) {
-	piece := &linkv1.EventPiece{Range: FromCountedRange(of), Events: make([]*linkv1.CopiedEvent, len(events))}
+func (p *EventPacker) Add(eventRange *model.CountedRange, events []model.KeptEvent) {
+	piece := &linkv1.EventPiece{Range: FromCountedRange(eventRange), Events: make([]*linkv1.CopiedEvent, len(events))}
 	for i := range events {
 		e := &events[i]
 		copied := &linkv1.CopiedEvent{
-			Number: e.Position.Number, Time: int64(e.Time), Committed: int64(e.Committed), Severity: uint32(e.Severity), Context: p.context(e.Context),
-			Source: p.word(e.Source), Name: p.word(e.Name), Message: e.Message, Raw: e.Raw, Count: e.Count, First: int64(e.First), Last: int64(e.Last),
+			Number: e.Position.Number, Time: int64(e.Time), Committed: int64(e.Committed), Severity: uint32(e.Severity), Context: p.internContext(e.Context),
+			Source: p.internWord(e.Source), Name: p.internWord(e.Name), Message: e.Message, Raw: e.Raw, Count: e.Count, First: int64(e.First), Last: int64(e.Last),
 		}
 		for _, f := range e.Fields {
-			copied.Fields = append(copied.Fields, &linkv1.CopiedField{Name: p.word(f.Name), Value: FromValue(f.Value)})
+			copied.Fields = append(copied.Fields, &linkv1.CopiedField{Name: p.internWord(f.Name), Value: FromValue(f.Value)})
 		}
 		piece.Events[i] = copied
 	}
@@ -95,7 +98,8 @@ func (p *EventPacker) Add(of *model.CountedRange, events []model.KeptEvent) {
 // Message returns the packed message.
 func (p *EventPacker) Message() *linkv1.FetchEventsResponse { return &p.message }
 
-func (p *EventPacker) context(id model.ContextID) uint32 {
+// internContext returns the index of a context in the message's table, counted from 1.
+func (p *EventPacker) internContext(id model.ContextID) uint32 {
 	at, known := p.contexts[id]
 	if !known {
 		if p.contexts == nil {
@@ -108,7 +112,8 @@ func (p *EventPacker) context(id model.ContextID) uint32 {
 	return at
 }
 
-func (p *EventPacker) word(text string) uint32 {
+// internWord returns the index of a string in the message's table, counted from 1.
+func (p *EventPacker) internWord(text string) uint32 {
 	at, known := p.words[text]
 	if !known {
 		if p.words == nil {
@@ -127,15 +132,15 @@ const EventQuarantined = "quarantined"
 
 // ToEvents decodes one piece of an EventPacker's message. An invalid event does not block the
 // others: it is replaced by a placeholder with its bytes. problems is the number of placeholders.
-func ToEvents(m *linkv1.FetchEventsResponse, piece *linkv1.EventPiece) (of model.CountedRange, events []model.KeptEvent, problems int, err error) {
-	if of, err = ToCountedRange(piece.GetRange()); err != nil {
-		return of, nil, 0, err
+func ToEvents(m *linkv1.FetchEventsResponse, piece *linkv1.EventPiece) (eventRange model.CountedRange, events []model.KeptEvent, problems int, err error) {
+	if eventRange, err = ToCountedRange(piece.GetRange()); err != nil {
+		return eventRange, nil, 0, err
 	}
 	events = make([]model.KeptEvent, len(piece.GetEvents()))
-	before := of.First - 1
+	before := eventRange.First - 1
 	for i, copied := range piece.GetEvents() {
-		if n := copied.GetNumber(); n <= before || n > of.Last {
-			return of, nil, 0, model.Errorf(model.KindInvalid, "event %d stands behind %d, in a piece from %d to %d", n, before, of.First, of.Last)
+		if n := copied.GetNumber(); n <= before || n > eventRange.Last {
+			return eventRange, nil, 0, model.Errorf(model.KindInvalid, "event %d stands behind %d, in a piece from %d to %d", n, before, eventRange.First, eventRange.Last)
 		}
 		before = copied.GetNumber()
 		e := &events[i]
@@ -147,11 +152,11 @@ func ToEvents(m *linkv1.FetchEventsResponse, piece *linkv1.EventPiece) (of model
 			e.Event = quarantined(m, piece.GetRange(), copied, err)
 			problems++
 		}
-		e.Origin = of.Origin
-		e.Position = model.Position{Epoch: of.Epoch, Number: before}
+		e.Origin = eventRange.Origin
+		e.Position = model.Position{Epoch: eventRange.Epoch, Number: before}
 		e.Committed = model.Time(copied.GetCommitted())
 	}
-	return of, events, problems, nil
+	return eventRange, events, problems, nil
 }
 
 func toEvent(m *linkv1.FetchEventsResponse, copied *linkv1.CopiedEvent) (model.Event, error) {

@@ -14,8 +14,8 @@ const maxQuarantined = model.MaxEventBytes - 4096
 
 // quarantined returns the placeholder for an invalid event. Its bytes are a self-contained message
 // with only that event, so that a later version can decode it.
-func quarantined(m *linkv1.FetchEventsResponse, of *linkv1.EventRange, copied *linkv1.CopiedEvent, why error) model.Event {
-	raw, err := proto.Marshal(alone(m, of, copied))
+func quarantined(m *linkv1.FetchEventsResponse, eventRange *linkv1.EventRange, copied *linkv1.CopiedEvent, why error) model.Event {
+	raw, err := proto.Marshal(singleEventMessage(m, eventRange, copied))
 	if err != nil {
 		raw = []byte(copied.String())
 	}
@@ -25,9 +25,9 @@ func quarantined(m *linkv1.FetchEventsResponse, of *linkv1.EventRange, copied *l
 	}
 }
 
-// alone returns a message with just one event of m. Indexes that were out of range stay out of
-// range.
-func alone(m *linkv1.FetchEventsResponse, of *linkv1.EventRange, copied *linkv1.CopiedEvent) *linkv1.FetchEventsResponse {
+// singleEventMessage returns a message with just one event of m. Indexes that were out of range stay
+// out of range.
+func singleEventMessage(m *linkv1.FetchEventsResponse, eventRange *linkv1.EventRange, copied *linkv1.CopiedEvent) *linkv1.FetchEventsResponse {
 	one := &linkv1.FetchEventsResponse{}
 	word := func(at uint32) uint32 {
 		if at == 0 || int64(at) > int64(len(m.GetWords())) {
@@ -48,12 +48,13 @@ func alone(m *linkv1.FetchEventsResponse, of *linkv1.EventRange, copied *linkv1.
 	for _, f := range copied.GetFields() {
 		e.Fields = append(e.Fields, &linkv1.CopiedField{Name: word(f.GetName()), Value: f.GetValue()})
 	}
-	one.Pieces = []*linkv1.EventPiece{{Range: &linkv1.EventRange{Source: of.GetSource(), First: e.GetNumber(), Last: e.GetNumber()}, Events: []*linkv1.CopiedEvent{e}}}
+	one.Pieces = []*linkv1.EventPiece{{Range: &linkv1.EventRange{Source: eventRange.GetSource(), First: e.GetNumber(), Last: e.GetNumber()}, Events: []*linkv1.CopiedEvent{e}}}
 	return one
 }
 
-// isPlaceholder tells a placeholder from a device's quarantined record, which has a context and says
-// where it came from. A producer chose that record's bytes, so they must never be read as an event.
+// isPlaceholder distinguishes a placeholder from a device's quarantined record, which has a context
+// and fields about its origin. That record's bytes come from the producer, so they must never be
+// decoded as an event.
 func isPlaceholder(e *model.Event) bool {
 	return e.Name == EventQuarantined && e.Context == model.ContextID{} && len(e.Fields) <= 1
 }

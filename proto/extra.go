@@ -2,8 +2,9 @@ package proto
 
 import "google.golang.org/protobuf/encoding/protowire"
 
-// partialField is the field of a linkv1.Definition that marks an alert definition as partial: an
-// export on the way has devices without their alerts. It is undeclared, like locationField.
+// partialField is the field of a linkv1.Definition that marks an alert definition as partial: some
+// export along the route includes devices but not their alerts. Like locationField, it is not
+// declared in the .proto file.
 const partialField protowire.Number = 102
 
 // PartialExtra returns the extra field that marks an alert definition as partial.

@@ -106,6 +106,8 @@ func (f *RawFrame) FollowSamples() (samples []byte, conflated uint64, ok bool) {
 	return samples, conflated, ok
 }
 
+// samples parses a frame whose only field is outer, and returns the nested fields with the given
+// numbers. The number 0 selects no field.
 func (f *RawFrame) samples(outer, inner, fieldThrough, fieldConflated protowire.Number) (samples []byte, through, conflated uint64, ok bool) {
 	number, kind, n := protowire.ConsumeTag(f.Bytes)
 	if n < 0 || number != outer || kind != protowire.BytesType {
@@ -190,7 +192,7 @@ func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 	case *SplitFrame:
 		return mem.BufferSlice{mem.SliceBuffer(frame.Head), mem.SliceBuffer(frame.Shared)}, nil
 	}
-	return standard.Marshal(v)
+	return standardCodec.Marshal(v)
 }
 
 // Unmarshal decodes a message. It reuses a *RawFrame's buffer if that is large enough.
@@ -214,7 +216,7 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 func unmarshalMessage(data mem.BufferSlice, v any) error {
 	message, ok := v.(proto.Message)
 	if !ok {
-		return standard.Unmarshal(data, v)
+		return standardCodec.Unmarshal(data, v)
 	}
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
@@ -224,6 +226,6 @@ func unmarshalMessage(data mem.BufferSlice, v any) error {
 // MaxFrameBytes is the largest message that a node sends or accepts.
 const MaxFrameBytes = 4 << 20
 
-// standard is looked up once, so that a Codec registered later under the same name does not call
+// standardCodec is looked up once, so that a Codec registered later under the same name does not call
 // itself.
-var standard = encoding.GetCodecV2("proto")
+var standardCodec = encoding.GetCodecV2("proto")

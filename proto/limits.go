@@ -59,8 +59,8 @@ func maxOccurrences(field protoreflect.FieldDescriptor) int {
 	if !field.IsList() {
 		return 1
 	}
-	if most, said := fieldLimits[string(field.FullName())[len("banyan."):]]; said {
-		return most
+	if limit, listed := fieldLimits[string(field.FullName())[len("banyan."):]]; listed {
+		return limit
 	}
 	return maxParts
 }

@@ -6,8 +6,8 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// plainWords maps the connection errors of Go and gRPC to readable text. The first match wins.
-var plainWords = []struct{ part, says string }{
+// transportErrors maps the connection errors of Go and gRPC to readable text. The first match wins.
+var transportErrors = []struct{ part, says string }{
 	{"connection refused", "the connection was refused"},
 	{"reset by peer", "the connection was reset"},
 	{"deadline exceeded", "no answer came in time"},
@@ -21,13 +21,13 @@ var plainWords = []struct{ part, says string }{
 	{"RST_STREAM", "the other end broke it off"},
 }
 
-// plain rewords a gRPC transport error for users. Errors from the peer's application arrive as a
-// status detail, and never pass through here.
-func plain(code codes.Code, message string) string {
+// describeTransportError rewords a gRPC transport error for users. Errors from the peer's
+// application arrive as a status detail, and never pass through here.
+func describeTransportError(code codes.Code, message string) string {
 	if code != codes.Unavailable && code != codes.Canceled {
 		return message
 	}
-	for _, w := range plainWords {
+	for _, w := range transportErrors {
 		if strings.Contains(message, w.part) {
 			return w.says
 		}

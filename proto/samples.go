@@ -12,7 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Samples is a batch of samples by column, as banyan.model.v1.Samples carries them. Entry i of each column belongs to one sample.
+// Samples is a batch of samples by column, as in banyan.model.v1.Samples. Entry i of each column
+// belongs to the same sample.
 type Samples struct {
 	Keys    []uint32
 	Bits    []uint64
@@ -47,8 +48,8 @@ const (
 	fieldBoxed        = 6
 )
 
-// ordinarySize is about how many bytes a sample takes.
-const ordinarySize = 12
+// typicalSampleBytes is about how many bytes a sample takes.
+const typicalSampleBytes = 12
 
 var boxedDescriptor = (*modelv1.Boxed)(nil).ProtoReflect().Descriptor()
 
@@ -56,11 +57,13 @@ var boxedDescriptor = (*modelv1.Boxed)(nil).ProtoReflect().Descriptor()
 // so it is a varint padded to a fixed width, which every protobuf parser accepts.
 const lengthBytes = 4
 
+// openColumn appends a column's tag and a placeholder for its length. It returns where the data starts.
 func openColumn(to []byte, field protowire.Number) ([]byte, int) {
 	to = protowire.AppendTag(to, field, protowire.BytesType)
 	return append(to, 0x80, 0x80, 0x80, 0), len(to) + lengthBytes
 }
 
+// closeColumn fills in the length of the column whose data starts at start.
 func closeColumn(to []byte, start int) {
 	n := len(to) - start
 	at := to[start-lengthBytes:]
@@ -75,7 +78,7 @@ func (s *Samples) Append(to []byte) []byte {
 	if len(s.Keys) == 0 {
 		return to
 	}
-	to = slices.Grow(to, len(s.Keys)*ordinarySize)
+	to = slices.Grow(to, len(s.Keys)*typicalSampleBytes)
 	to, start := openColumn(to, fieldKeySteps)
 	previous := uint32(0)
 	for _, key := range s.Keys {
@@ -114,6 +117,8 @@ func (s *Samples) Append(to []byte) []byte {
 	return to
 }
 
+// appendOwner appends the owner times as offsets from the source times. It writes a single offset if
+// all are equal, and nothing if all are zero.
 func (s *Samples) appendOwner(to []byte) []byte {
 	if len(s.Owner) == 0 {
 		return to
@@ -139,6 +144,7 @@ func (s *Samples) appendOwner(to []byte) []byte {
 	return to
 }
 
+// appendQuality appends the quality column, unless all samples are good.
 func (s *Samples) appendQuality(to []byte) []byte {
 	good := true
 	for _, code := range s.Quality {
@@ -324,7 +330,8 @@ func decodeVarints[T ~uint16 | ~uint32 | ~int64](into []T, column []byte) ([]T, 
 	return into, nil
 }
 
-// decodeSteps parses a column of zigzag-encoded differences, each less stride, reusing into.
+// decodeSteps parses a column of zigzag-encoded differences, reusing into. Each value is the previous
+// one plus stride plus the difference.
 func decodeSteps[T ~uint32 | ~int64](into []T, column []byte, stride T) ([]T, error) {
 	n := countVarints(column)
 	if n > MaxSamples {

@@ -16,7 +16,7 @@ func NewSchema(s model.Schema) (*model.Schema, error) {
 	if err := s.Validate(); err != nil {
 		return nil, err
 	}
-	if later := laterType(&s); later != "" {
+	if later := entryWithUnknownType(&s); later != "" {
 		return nil, model.Errorf(model.KindInvalid, "schema %s, %s: a value cannot have a type that this version does not know", s.Kind, later)
 	}
 	wire := fromSchema(&s)
@@ -35,8 +35,8 @@ func NewSchema(s model.Schema) (*model.Schema, error) {
 	return encoded, nil
 }
 
-// laterType names an entry whose type this version does not know.
-func laterType(s *model.Schema) string {
+// entryWithUnknownType returns the name of an entry whose type this version does not know, or "".
+func entryWithUnknownType(s *model.Schema) string {
 	for i := range s.Settings {
 		if s.Settings[i].Type.IsLater() {
 			return s.Settings[i].Name

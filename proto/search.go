@@ -8,7 +8,7 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// FromEventPlace is the wire form of a place; nothing for the zero place.
+// FromEventPlace returns the wire form of a place, or nil for the zero place.
 func FromEventPlace(p model.EventPlace) *linkv1.EventPlace {
 	if p.IsZero() {
 		return nil
@@ -38,8 +38,8 @@ func FromFound(events []model.KeptEvent) *linkv1.FetchEventsResponse {
 	var packer EventPacker
 	for source, list := range bySource {
 		slices.SortFunc(list, func(a, b model.KeptEvent) int { return cmp.Compare(a.Position.Number, b.Position.Number) })
-		of := model.EventRange{EventSource: source, First: list[0].Position.Number, Last: list[len(list)-1].Position.Number}
-		packer.Add(&model.CountedRange{EventRange: of}, list)
+		eventRange := model.EventRange{EventSource: source, First: list[0].Position.Number, Last: list[len(list)-1].Position.Number}
+		packer.Add(&model.CountedRange{EventRange: eventRange}, list)
 	}
 	return packer.Message()
 }

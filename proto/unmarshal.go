@@ -35,19 +35,19 @@ const maxValueBytes = 9 * model.MaxValueBytes / 4
 // to many times its size in memory.
 func Unmarshal(raw []byte, into proto.Message) error { return UnmarshalWithin(raw, into, nil) }
 
-// UnmarshalWithin is like Unmarshal, but first calls room to reserve the estimated memory.
-func UnmarshalWithin(raw []byte, into proto.Message, room func(bytes int64) error) error {
+// UnmarshalWithin is like Unmarshal, but first calls reserve with the estimated memory.
+func UnmarshalWithin(raw []byte, into proto.Message, reserve func(bytes int64) error) error {
 	descriptor := into.ProtoReflect().Descriptor()
-	takes := int64(len(raw)) * uncountedCost
+	estimate := int64(len(raw)) * uncountedCost
 	if len(raw) > uncountedBytes {
 		c := counter{left: maxParts}
 		if err := c.count(raw, descriptor, 0); err != nil {
 			return err
 		}
-		takes = int64(len(raw)) + partCost*int64(maxParts-c.left)
+		estimate = int64(len(raw)) + partCost*int64(maxParts-c.left)
 	}
-	if room != nil {
-		if err := room(takes); err != nil {
+	if reserve != nil {
+		if err := reserve(estimate); err != nil {
 			return err
 		}
 	}
@@ -90,8 +90,8 @@ func (c *counter) count(raw []byte, descriptor protoreflect.MessageDescriptor, d
 			field := fields.ByNumber(number)
 			if field != nil && field.Index() < maxFields && isCounted(field) {
 				times[field.Index()]++
-				if most := maxOccurrences(field); times[field.Index()] > most {
-					return model.Errorf(model.KindExhausted, "received a %s with more than %d %s", descriptor.Name(), most, plainly(field))
+				if limit := maxOccurrences(field); times[field.Index()] > limit {
+					return model.Errorf(model.KindExhausted, "received a %s with more than %d %s", descriptor.Name(), limit, displayName(field))
 				}
 			}
 			if field != nil && field.Message() != nil {
@@ -108,8 +108,8 @@ func (c *counter) count(raw []byte, descriptor protoreflect.MessageDescriptor, d
 
 var valueDescriptor = (*modelv1.Value)(nil).ProtoReflect().Descriptor()
 
-// plainly returns a field's name for messages.
-func plainly(field protoreflect.FieldDescriptor) string {
+// displayName returns a field's name for messages.
+func displayName(field protoreflect.FieldDescriptor) string {
 	return strings.ReplaceAll(string(field.Name()), "_", " ")
 }
 

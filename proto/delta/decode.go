@@ -12,7 +12,7 @@ import (
 
 // Decoder is the receiving end of a stream. After an error the stream cannot continue.
 type Decoder struct {
-	// Limit is the most memory that the Encoder may ask for, in bytes.
+	// Limit is the maximum memory that the Encoder may ask for, in bytes.
 	Limit int64
 	memory
 }
@@ -22,7 +22,7 @@ type decoding struct {
 	*Decoder
 	rest       []byte
 	into       *proto.Samples
-	next       cell // of the next key, with the changes read so far
+	next       cell // state of the next key, with the changes read so far
 	valueBytes int
 }
 
@@ -43,6 +43,7 @@ func errDamaged() error {
 	return model.Errorf(model.KindCorrupt, "received samples whose differences cannot be decoded")
 }
 
+// step executes one instruction; the package comment lists them.
 func (b *decoding) step() error {
 	op := b.rest[0]
 	b.rest = b.rest[1:]
@@ -74,13 +75,14 @@ func (b *decoding) step() error {
 	return b.set(op, number)
 }
 
+// set executes an instruction that changes the state and emits no sample.
 func (b *decoding) set(op byte, number uint64) error {
 	switch step := protowire.DecodeZigZag(number); op {
 	case opReset:
 		if number > uint64(b.Limit) {
 			return model.Errorf(model.KindExhausted, "received samples whose differences need more than the %d bytes of memory that were offered", b.Limit)
 		}
-		if len(b.into.Keys) > 0 { // or each sample could allocate a page
+		if len(b.into.Keys) > 0 { // a reset mid-batch would let each sample allocate a page
 			return errDamaged()
 		}
 		b.reset(int64(number))
@@ -119,6 +121,7 @@ func (b *decoding) setValue(size uint64) error {
 	return err
 }
 
+// emit appends count samples with consecutive keys.
 func (b *decoding) emit(count int) error {
 	s := b.into
 	if len(s.Keys)+count > proto.MaxSamples {

@@ -1,5 +1,5 @@
 // Package delta encodes batches of samples as their differences from earlier batches of the same
-// stream. It is lossless: every sample is still named, with its own value, quality and times. It does
+// stream. It is lossless: every sample is still sent, with its own value, quality and times. It does
 // not decide which batches to encode; package peering does.
 //
 // Both ends remember the next key, the owner time and two source times, and for each key its last value,

@@ -11,8 +11,8 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// Encoder is the sending end of a stream. All that it appends must reach one Decoder, in order. It
-// remembers no key before its first AppendReset.
+// Encoder is the sending end of a stream. All its output must reach one Decoder, in order. It stores
+// no per-key state before its first AppendReset.
 type Encoder struct {
 	memory
 	runEnd int // the length of the output after the latest opSame of this batch
@@ -37,7 +37,8 @@ func (e *Encoder) MostlyUnused() bool {
 	return 2*unused >= len(e.pages)
 }
 
-// Append appends a batch as proto.Samples.Decode gives it, with boxed values of at most MaxValueBytes.
+// Append appends a batch in the form that proto.Samples.Decode produces. Its boxed values must not
+// exceed MaxValueBytes.
 func (e *Encoder) Append(to []byte, s *proto.Samples) []byte {
 	boxed := s.Boxed
 	e.runEnd = -1
@@ -56,7 +57,7 @@ func (e *Encoder) Append(to []byte, s *proto.Samples) []byte {
 			to = e.appendPlace(to, key, s.Owner[i])
 		}
 
-		// Most samples are numbers that differ from their cell in nothing but their bits.
+		// Fast path: most samples are numbers whose quality and source time match the stored state.
 		if p, at := e.page(), key%pageKeys; !isBoxed && p.isPlain(at) {
 			if p.quality[at] == quality && e.sources[p.clock[at]] == s.Source[i] {
 				to = e.appendBits(to, int64(s.Bits[i]-p.bits[at]))
@@ -114,8 +115,8 @@ func (e *Encoder) appendPlace(to []byte, key uint32, owner model.Time) []byte {
 	return to
 }
 
-// appendSource uses source time 0 for what a poll has just read, and 1 for the columns in between that
-// are read less often.
+// appendSource encodes a sample's source time. Clock 0 is for values from the latest poll, and clock
+// 1 for older values, such as table columns that are polled less often.
 func (e *Encoder) appendSource(to []byte, c *cell, source, newest model.Time) []byte {
 	if source == e.sources[c.clock] {
 		return to
@@ -144,7 +145,8 @@ func (c *cell) appendChanges(to []byte, quality uint16, value model.Value) []byt
 	return to
 }
 
-// appendDifference leaves out the high zero bytes, as of a counter, and the low ones, as of a round float.
+// appendDifference omits the high zero bytes, typical of counters, and the low zero bytes, typical of
+// round floats.
 func appendDifference(to []byte, difference int64) []byte {
 	low := bits.TrailingZeros64(uint64(difference)) / 8
 	rest := protowire.EncodeZigZag(difference >> (8 * low))

@@ -2,6 +2,7 @@ package delta
 
 import "banyan/model"
 
+// Memory costs in bytes. Both ends must agree on what fits, so these are part of the format.
 const (
 	pageKeys  = 256
 	pageCost  = 13*pageKeys + 128
@@ -22,7 +23,7 @@ func (b *box) cost() int64 {
 	return int64(b.size)
 }
 
-// cell is what is remembered of one key.
+// cell is the stored state of one key.
 type cell struct {
 	bits    uint64
 	quality uint16
@@ -30,19 +31,20 @@ type cell struct {
 	box
 }
 
+// page holds the state of pageKeys consecutive keys, by column.
 type page struct {
 	bits    [pageKeys]uint64
 	quality [pageKeys]uint16
 	clock   [pageKeys]uint8
 	boxAt   [pageKeys]uint16 // 1 + the index in boxes, or 0
 	boxes   []box
-	used    bool // since Encoder.MostlyUnused
+	used    bool // a key has had a sample since the last Encoder.MostlyUnused
 }
 
 // isPlain reports whether a key is remembered, and has never had a box. p may be nil.
 func (p *page) isPlain(at uint32) bool { return p != nil && p.boxAt[at] == 0 }
 
-// memory is the state that is equal at both ends.
+// memory is the state that both ends keep in sync.
 type memory struct {
 	key     uint32
 	owner   model.Time
