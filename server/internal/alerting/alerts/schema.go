@@ -22,6 +22,9 @@ const (
 // Root is the folder of the built-in definitions, and the usual place for others.
 var Root = model.MustPath("/alerts")
 
+// deviceDownPath is the built-in definition that reports devices that are down.
+var deviceDownPath = model.MustPath("/alerts/device-down")
+
 // Settings that the code refers to in several places.
 const (
 	settingEnabled     = "enabled"
