@@ -118,7 +118,8 @@ func checkNothingDropped(c *tree.Context, secrets []string, to *model.Schema) er
 			continue
 		}
 		migrated := to.Kind == controller.KindExport && s.Name == controller.SettingLink
-		if stored := i < len(c.Settings) && !c.Settings[i].IsNone(); stored && !migrated || slices.Contains(secrets, s.Name) {
+		stored := i < len(c.Settings) && !c.Settings[i].IsNone()
+		if stored && !migrated || slices.Contains(secrets, s.Name) {
 			return &model.Error{
 				Kind: model.KindUnsupported, Op: "start", Path: c.Path, Name: s.Name,
 				Detail: "a newer version of banyan stored this setting, and this version would drop it",

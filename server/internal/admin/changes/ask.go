@@ -48,7 +48,9 @@ func (s *Service) gather(ctx context.Context, who access.Principal, q *query) (*
 
 	var below answer
 	for _, a := range s.askMounts(ctx, v, q) {
-		below.Rows, below.Gaps, below.Next = append(below.Rows, a.Rows...), append(below.Gaps, a.Gaps...), max(below.Next, a.Next)
+		below.Rows = append(below.Rows, a.Rows...)
+		below.Gaps = append(below.Gaps, a.Gaps...)
+		below.Next = max(below.Next, a.Next)
 	}
 	v.passOn(&below, q)
 	if q.Do == doPlan {

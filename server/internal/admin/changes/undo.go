@@ -169,7 +169,8 @@ func refusalOf(plan *answer, id string) error {
 func notFound(id string, gaps []gap) error {
 	e := &model.Error{Kind: model.KindNotFound, Detail: "there is no change " + id, Remedy: "it may have expired; `banyan changes` lists the others"}
 	if at := slices.IndexFunc(gaps, func(g gap) bool { return g.Cause == causeUnreachable }); at >= 0 {
-		e.Kind, e.Detail, e.Remedy = model.KindUnavailable, "no node that has answered has the change "+id, gaps[at].text()
+		e.Kind, e.Remedy = model.KindUnavailable, gaps[at].text()
+		e.Detail = "no node that has answered has the change " + id
 	} else if len(gaps) > 0 {
 		e.Detail, e.Remedy = "the change "+id+" was not found", "it may have expired, or belong to a node that cannot be asked: "+gaps[0].text()
 	}
@@ -194,7 +195,8 @@ func byOwner(rows []row) (owners [][]*row) {
 
 // send has one owner check or make its steps.
 func (s *Service) send(ctx context.Context, who access.Principal, q *query, steps []*row, request router.Request) error {
-	request.Op, request.Document, request.Direct = controller.OpApply, documentOf(q), true
+	request.Op, request.Direct = controller.OpApply, true
+	request.Document = documentOf(q)
 	for _, r := range steps {
 		request.Edits = append(request.Edits, editOf(r, func(it *item) model.Value {
 			if it.Secret {

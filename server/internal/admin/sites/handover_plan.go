@@ -207,7 +207,9 @@ func (h *handover) planDevice(ctx context.Context) error {
 	h.create = h.copyOf(device, h.move.To)
 	h.create.Settings = slices.DeleteFunc(h.create.Settings, func(a model.Argument) bool {
 		target, isRef := h.cfg.Router.Shown(h.who, a.Value).Ref()
-		if c, there := h.cfg.Tree.Lookup(target.Path); a.Value.Type() != model.TypeRef || isRef && there && h.cfg.History.Owner(&c).Node == h.heir.Node {
+		c, there := h.cfg.Tree.Lookup(target.Path)
+		targetAtHeir := isRef && there && h.cfg.History.Owner(&c).Node == h.heir.Node
+		if a.Value.Type() != model.TypeRef || targetAtHeir {
 			return false
 		}
 		h.note(device, references.Note{Setting: a.Name, Outcome: references.NotRewritten, Detail: "it refers to a context that the new node lacks, and is left unset"})
@@ -287,7 +289,8 @@ func (h *handover) copyOf(c *tree.Context, at model.Path) router.Edit {
 
 func (h *handover) addSecrets() error {
 	given, schema := h.q.GetSecrets(), h.cfg.Kinds[h.create.Kind].Schema
-	if len(h.secrets) > 0 && len(given) == 0 && !h.q.GetNoSecrets() && !h.q.GetDryRun() {
+	answered := len(given) > 0 || h.q.GetNoSecrets()
+	if len(h.secrets) > 0 && !answered && !h.q.GetDryRun() {
 		return &model.Error{
 			Kind: model.KindInvalid, Detail: "secrets cannot be read from the old node, and the device may have " + strings.Join(h.secrets, ", "),
 			Remedy: "give those that it has, or say that it has none",
@@ -319,13 +322,15 @@ func (h *handover) checkCreate(ctx context.Context) error {
 		return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(err.Error(), name) })
 	}
 	code, _ := model.CodeOf(err)
-	switch given := slices.Collect(maps.Keys(h.q.GetSecrets())); {
+	given := slices.Collect(maps.Keys(h.q.GetSecrets()))
+	secretsComeLater := h.q.GetDryRun() && len(given) == 0
+	switch {
 	case namesOne(given) && (code == model.CodeUnknownSetting || model.KindOf(err) == model.KindNotFound):
 		return &model.Error{
 			Kind: model.KindDenied, Detail: "secrets cannot be written to the new node", Remedy: "set secrets to true in each export on the way to it",
 		}
-	case h.q.GetDryRun() && len(given) == 0 && model.KindOf(err) == model.KindInvalid && namesOne(h.secrets):
-		return nil // it will have them
+	case secretsComeLater && model.KindOf(err) == model.KindInvalid && namesOne(h.secrets):
+		return nil
 	}
 	return &model.Error{Kind: model.KindOf(err), Detail: "the new node refuses it", Err: err}
 }

@@ -198,7 +198,8 @@ func (n *System) reachable(ctx context.Context, what, address string) doctor.Fin
 // here returns the address at which this machine reaches one of its own listeners.
 func here(address string) string {
 	host, port, err := net.SplitHostPort(address)
-	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
+	anyInterface := host == "" || net.ParseIP(host).IsUnspecified()
+	if err == nil && anyInterface {
 		return net.JoinHostPort("localhost", port)
 	}
 	return address

@@ -78,7 +78,9 @@ func (s *Service) chooseWorker(ctx context.Context, p *controller.Proposal) erro
 func (s *Service) reachable(worker string) bool {
 	point, err := isolation.Workers.Child(worker)
 	overlay, stale := s.Tree.Staleness(point)
-	return err == nil && s.Router.Forward.Mounted(point) && (!stale || overlay.Before != 0) && hasAnything(s.Tree, point)
+	connected := !stale || overlay.Before != 0
+	mounted := err == nil && s.Router.Forward.Mounted(point)
+	return mounted && connected && hasAnything(s.Tree, point)
 }
 
 // unplaced is the refusal for a tenant that its worker does not have, with the cause.

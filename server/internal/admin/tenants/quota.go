@@ -186,7 +186,8 @@ func (a *account) eventsAt(now time.Time) int64 {
 func (s *Service) trimAll(ctx context.Context) {
 	s.each(func(tenant *tree.Context, a *account) {
 		limit := tenant.SettingNamed(settingMaxStorage).Int64()
-		if homeOf(tenant) != tenant.Path || a.trimmedTo == limit && time.Since(a.trimmedAt) < time.Minute || ctx.Err() != nil {
+		trimmedLately := a.trimmedTo == limit && time.Since(a.trimmedAt) < time.Minute
+		if homeOf(tenant) != tenant.Path || trimmedLately || ctx.Err() != nil {
 			return
 		}
 		size, err := s.History.Trim(ctx, tenant.Path, limit)

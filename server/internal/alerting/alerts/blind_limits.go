@@ -88,7 +88,8 @@ func highestSeverity(hasCritical bool) model.Severity {
 func (e *engine) showVariables(d *definition) {
 	limit := d.limitOf()
 	for _, in := range d.instances {
-		ofUser := in.check == nil && d.builtin == "" && !(in.device && slices.Contains(reachability, in.variable))
+		watchesReachability := in.device && slices.Contains(reachability, in.variable)
+		ofUser := in.check == nil && d.builtin == "" && !watchesReachability
 		if !in.bound || !ofUser && !e.checkMayBeBlind(in) {
 			continue
 		}
@@ -114,7 +115,8 @@ func (e *engine) showVariables(d *definition) {
 // alert of a lost part tells of those that are gone or unreadable.
 func (e *engine) checkMayBeBlind(in *instance) bool {
 	c := in.check
-	if c == nil || !c.Enabled || !c.memo.Expected || c.presence == lost || c.yields != nil {
+	applies := c != nil && c.Enabled && c.memo.Expected
+	if !applies || c.presence == lost || c.yields != nil {
 		return false
 	}
 	pushed := strings.HasPrefix(in.kind, "mqtt.") || slices.Contains(blind.PushingKinds, in.kind)

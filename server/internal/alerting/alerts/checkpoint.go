@@ -67,7 +67,8 @@ func (e *engine) runCheckpoints(ctx context.Context) error {
 
 // timerState returns the state to store for an instance, or the zero value.
 func (e *engine) timerState(in *instance, stopping, stored bool) (t timerState) {
-	if in.timing() && e.mayResume(in) && (stopping || !e.changedLately(in)) {
+	resumable := in.timing() && e.mayResume(in)
+	if resumable && (stopping || !e.changedLately(in)) {
 		t.Timer = in.Timer
 		t.Critical = in.critical
 		t.Previous = in.held

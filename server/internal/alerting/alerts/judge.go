@@ -67,7 +67,8 @@ func (e *engine) judge(in *instance) {
 // restsOnLastReport reports whether an active alert is as certain as it was before a restart, like that of
 // a nightly job. The restored value may be older than the last report, so it can raise or clear nothing.
 func (e *engine) restsOnLastReport(in *instance) bool {
-	return in.Active() && !in.cut && !in.missing && e.AwaitsReport(model.Address{Path: in.path, Name: in.variable}, e.now)
+	inputReachable := !in.cut && !in.missing
+	return in.Active() && inputReachable && e.AwaitsReport(model.Address{Path: in.path, Name: in.variable}, e.now)
 }
 
 // unchangedBy reports whether a verdict only repeats what the instance knows. Most samples do.

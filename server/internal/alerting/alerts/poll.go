@@ -115,7 +115,8 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 	began := time.Now()
 	o, err := p.Observe(ctx, clock, followed)
 	var inputs []query.Input
-	relist := mayGoBlind && err == nil && (!listedLately || o.Selected != selected)
+	observed := mayGoBlind && err == nil
+	relist := observed && (!listedLately || o.Selected != selected)
 	if relist {
 		inputs = e.listInputs(p)
 	}

@@ -167,7 +167,8 @@ func (q *queue) postponed(l *lane, sent *delivery, reason string, now time.Time)
 	}
 	for i, d := range parts {
 		d.Attempts++
-		d.Outcome, d.Detail, d.Updated, d.NotBefore = outcomeRetrying, l.describe(reason), now.UTC(), l.notBefore
+		d.Outcome, d.Detail = outcomeRetrying, l.describe(reason)
+		d.Updated, d.NotBefore = now.UTC(), l.notBefore
 		if i == 0 || d.Attempts == 1 {
 			q.journal[d.key] = marshal(d)
 		}

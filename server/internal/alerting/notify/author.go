@@ -96,7 +96,9 @@ func (d *dispatcher) reauthorize(ctx context.Context, now time.Time) {
 		for id, a := range d.open {
 			known := r.tracker.Entry(id)
 			taken, allowed := known != nil && !known.Closed, d.sightOf(r.route, a) != sightHidden
-			if taken && !allowed || !taken && allowed && a.Active {
+			nowHidden := taken && !allowed
+			nowVisible := !taken && allowed && a.Active
+			if nowHidden || nowVisible {
 				r.offer(d.observedOf(a, false), true, now)
 			}
 		}

@@ -161,8 +161,8 @@ func (s *Service) deliveries(ctx context.Context, path string, given controller.
 	for _, prefix := range []string{queuePrefix, logPrefix} {
 		err := s.cfg.Store.Records(ctx, space, prefix, func(_ string, value []byte) error {
 			d := &delivery{}
-			if json.Unmarshal(value, d) == nil && d.Channel == path && d.Tenant == tenant &&
-				slices.ContainsFunc(d.AlertIDs, func(id string) bool { return strings.HasPrefix(id, alert) }) {
+			ofChannel := json.Unmarshal(value, d) == nil && d.Channel == path && d.Tenant == tenant
+			if ofChannel && slices.ContainsFunc(d.AlertIDs, func(id string) bool { return strings.HasPrefix(id, alert) }) {
 				d.Alerts, found[d.ID+d.Recipient] = nil, d
 			}
 			return nil

@@ -173,7 +173,8 @@ func (d *dispatcher) addAlerts(review *labelcheck.Review, r *route, c *labelCove
 
 	for _, a := range d.open {
 		matches := r.labels.Matches(a.Labels)
-		if !r.takesFrom(a.Definition) || !matches && !review.Learns(a.Labels) || d.sightOf(r, a) != sightVisible {
+		relevant := r.takesFrom(a.Definition) && (matches || review.Learns(a.Labels))
+		if !relevant || d.sightOf(r, a) != sightVisible {
 			continue
 		}
 		if matches { // it may have been raised before its rule changed

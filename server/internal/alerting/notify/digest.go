@@ -32,10 +32,12 @@ func parseRateLimit(text string) (rateLimit, error) {
 	before, after, _ := strings.Cut(text, "/")
 	count, badCount := strconv.Atoi(strings.TrimSpace(before))
 	period, badPeriod := time.ParseDuration(strings.TrimSpace(after))
+	countInRange := count >= 1 && count <= maxRate
+	periodInRange := period >= time.Second && period <= 24*time.Hour
 	switch {
 	case badCount != nil || badPeriod != nil:
 		return rateLimit{}, invalid.Setting(settingRateLimit, "write it like 10/1m or 30/1h", "%.40q is not a number of messages and a period", text)
-	case count < 1 || count > maxRate || period < time.Second || period > 24*time.Hour:
+	case !countInRange || !periodInRange:
 		return rateLimit{}, invalid.Setting(settingRateLimit, "use 1 to 1000 messages in 1s to 24h", "%.40q is out of range", text)
 	}
 	return rateLimit{count, period}, nil
@@ -93,7 +95,8 @@ func (t thread) latest() mention { return t[len(t)-1] }
 
 // news reports whether the receiver hears of the occurrence for the first time.
 func (m mention) news() bool {
-	return m.event() == eventRaised && m.alert.Was == "" || m.Untold || m.alert.Missed
+	firstRaise := m.event() == eventRaised && m.alert.Was == ""
+	return firstRaise || m.Untold || m.alert.Missed
 }
 
 // event is the alert's own in a digest, and else that of the delivery.
@@ -148,10 +151,13 @@ func (t thread) present() []Alert {
 		a := *m.alert
 		i, seen := at[a.ID]
 		if !seen {
-			i, at[a.ID], news[a.ID], all = len(all), len(all), m.news(), append(all, Alert{})
+			i = len(all)
+			at[a.ID], news[a.ID] = i, m.news()
+			all = append(all, Alert{})
 		}
 		a.Event, a.Missed = m.event(), news[a.ID] && m.over()
-		if !m.over() && a.AcknowledgedBy == "" && (news[a.ID] || all[i].Event == eventRaised) {
+		needsAttention := !m.over() && a.AcknowledgedBy == ""
+		if needsAttention && (news[a.ID] || all[i].Event == eventRaised) {
 			a.Event, a.Was = eventRaised, cmp.Or(all[i].Was, a.Was)
 		}
 		if news[a.ID] {
@@ -194,7 +200,9 @@ func (l *lane) merge(threads []thread, present bool) *delivery {
 			entries = t.transitions
 		}
 		for _, a := range entries() {
-			d.Alerts, d.AlertIDs, d.size = append(d.Alerts, a), append(d.AlertIDs, a.ID), d.size+len(marshal(&a))
+			d.Alerts = append(d.Alerts, a)
+			d.AlertIDs = append(d.AlertIDs, a.ID)
+			d.size += len(marshal(&a))
 		}
 		for _, m := range t {
 			d.covers[m.alert.ID], parts = m.order(), append(parts, m.alert.ID, m.ID)

@@ -161,7 +161,8 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 			}
 		}
 	}
-	if len(d.routes) > 0 || hasRemote || len(d.queue.journal) > 0 || d.changed.Load() {
+	mayDeliver := len(d.routes) > 0 || hasRemote
+	if mayDeliver || len(d.queue.journal) > 0 || d.changed.Load() {
 		sooner(d.scanAt)
 	}
 	d.publish(now)
@@ -235,7 +236,8 @@ func (d *dispatcher) firing(path string) []Alert {
 
 // refresh posts the active alerts to Alertmanager again, when it is time and the queue is empty.
 func (d *dispatcher) refresh(path string, l *lane, now time.Time) {
-	if l.channel == nil || l.channel.kind != KindAlertmanager || len(l.waiting) > 0 || now.Before(l.refreshAt) {
+	isAlertmanager := l.channel != nil && l.channel.kind == KindAlertmanager
+	if !isAlertmanager || len(l.waiting) > 0 || now.Before(l.refreshAt) {
 		return
 	}
 	l.refreshAt = now.Add(refreshInterval)

@@ -15,7 +15,9 @@ func (q *queue) fallBack(l *lane, first *delivery, now time.Time) {
 	if fallback == "" {
 		return
 	}
-	chain, series, overtaken := []*delivery{first}, first.series(), map[string]bool{}
+	chain := []*delivery{first}
+	series := first.series()
+	overtaken := map[string]bool{}
 	for _, d := range l.after(first) {
 		switch {
 		case d.Route != first.Route || !d.about(series):
@@ -58,7 +60,8 @@ func (q *queue) clearFallback(l *lane, d *delivery) {
 	}
 	for _, e := range all {
 		e.Fallback, e.FallbackAt = "", time.Time{}
-		if slices.Contains(l.waiting, e) || e != d || l.parent != nil && slices.Contains(l.parent.waiting, e) { // not a part of one
+		queued := slices.Contains(l.waiting, e) || l.parent != nil && slices.Contains(l.parent.waiting, e)
+		if queued || e != d { // otherwise it is only a part of a stored delivery
 			q.journal[e.key] = marshal(e)
 		}
 	}

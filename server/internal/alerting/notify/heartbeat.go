@@ -101,8 +101,9 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 		for _, text := range h.routes {
 			path, _ := model.ParsePath(text) // the root if it is none
 			r, there := p.Tree.Lookup(path)
-			if !there || r.Schema.Kind != KindRoute || !controller.Own(&r) ||
-				!p.Rights.Decide(access.Question{Principal: p.By, Entity: access.Entity{Path: path, Kind: KindRoute}, Need: model.RightView}).Visible {
+			isOwnRoute := there && r.Schema.Kind == KindRoute && controller.Own(&r)
+			question := access.Question{Principal: p.By, Entity: access.Entity{Path: path, Kind: KindRoute}, Need: model.RightView}
+			if !isOwnRoute || !p.Rights.Decide(question).Visible {
 				return invalid.Setting(settingRoute, "write the full path of a route of this node, like /routes/all", "there is no route %.80s", text)
 			}
 		}
@@ -174,7 +175,9 @@ func (s *Service) runHeartbeat(ctx context.Context, c *tree.Context) {
 			next = time.Now().Add(retry.Exact(failures))
 			show(stateFailing, err.Error())
 		default:
-			failures, delivered, last = 0, delivered+1, model.Instant(model.TimeOf(s.cfg.Now()))
+			failures = 0
+			delivered++
+			last = model.Instant(model.TimeOf(s.cfg.Now()))
 			show(stateOK, "")
 		}
 		if !backoff.Sleep(ctx, time.Until(next)) {

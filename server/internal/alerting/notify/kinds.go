@@ -22,7 +22,11 @@ const (
 )
 
 func isChannel(kind string) bool {
-	return kind == KindWebhook || kind == KindEmail || kind == KindAlertmanager || kind == KindXMPP
+	switch kind {
+	case KindWebhook, KindEmail, KindAlertmanager, KindXMPP:
+		return true
+	}
+	return false
 }
 
 // Settings of channels.

@@ -19,7 +19,8 @@ func (s *Service) ConsoleURL() string {
 
 func isReachable(host string) bool {
 	ip, _ := netip.ParseAddr(host) // a name gives the zero address
-	return host != "" && host != "localhost" && !ip.IsLoopback() && !ip.IsUnspecified()
+	isLocal := host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+	return host != "" && !isLocal
 }
 
 // ifReachable drops the address of a console that only its own host can open, as is usual for a probe.

@@ -192,7 +192,8 @@ func (s *Service) nodeLabel(root model.Path) (string, bool) {
 func (s *Service) addCurrent(list []Alert) {
 	for i := range list {
 		path, err := model.ParsePath(list[i].Path)
-		if err != nil || list[i].Variable == "" || list[i].Active && list[i].Value == "" {
+		raisedWithoutValue := list[i].Active && list[i].Value == ""
+		if err != nil || list[i].Variable == "" || raisedWithoutValue {
 			continue
 		}
 		r, there := s.cfg.Tree.Read(model.Address{Path: path, Name: list[i].Variable})
@@ -207,7 +208,8 @@ func (s *Service) ended(a *Alert) bool {
 	at, _ := model.ParsePath(a.Key)
 	end, known := s.cfg.Alerts.EndAt(a.ID, at)
 	if known = known && (a.Key == "" || a.Key == end.Context.String()); known {
-		a.Active, a.Unknown, a.Reason, a.Ended = end.Withdrawn, false, end.Reason, end.At.Std().UTC()
+		a.Active, a.Unknown = end.Withdrawn, false
+		a.Reason, a.Ended = end.Reason, end.At.Std().UTC()
 	}
 	return known
 }
@@ -217,12 +219,14 @@ func (d *dispatcher) closeMissing(now time.Time) {
 	mayReturn := func(a *Alert) bool {
 		path, _ := model.ParsePath(a.Definition)
 		overlay, stale := d.cfg.Tree.Staleness(path)
+		unreachable := stale && overlay.Before == 0
 		if gone, seen := d.vanished[a.ID]; seen {
 			a.Reason = gone.reason
-			return now.Sub(gone.at) < vanishGrace || stale && overlay.Before == 0
+			return now.Sub(gone.at) < vanishGrace || unreachable
 		}
 		a.Reason = alerts.ReasonUnseen
-		return a.Node != d.cfg.Name && now.Sub(d.cfg.Started) < mirrorGrace || stale && overlay.Before == 0
+		awaitsMirror := a.Node != d.cfg.Name && now.Sub(d.cfg.Started) < mirrorGrace
+		return awaitsMirror || unreachable
 	}
 	d.missing = false
 	for _, r := range d.routes {

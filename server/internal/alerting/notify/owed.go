@@ -42,7 +42,9 @@ func (q *queue) owe(l *lane, failed *delivery) {
 		if before != nil {
 			d.Untold = before.Untold
 		}
-		if d.Untold && d.Over() && (l.channel == nil || len(l.owed) > maxQueued) && !l.mentions(a.ID, failed.key) {
+		endedUnreported := d.Untold && d.Over()
+		cannotKeep := l.channel == nil || len(l.owed) > maxQueued
+		if endedUnreported && cannotKeep && !l.mentions(a.ID, failed.key) {
 			q.settleDebt(l, a.ID)
 			continue
 		}
@@ -83,8 +85,10 @@ func (q *queue) settleDebt(l *lane, id string) {
 func (l *lane) debtsIn(sent *delivery) []*delivery {
 	var debts []*delivery
 	series := sent.series()
+	mixesOccurrences := l.channel != nil && !l.channel.stateful
 	for id, d := range l.owed {
-		older := d.Of < sent.key && d.about(series) && (slices.Contains(sent.AlertIDs, id) || l.channel != nil && !l.channel.stateful)
+		earlier := d.Of < sent.key && d.about(series)
+		older := earlier && (slices.Contains(sent.AlertIDs, id) || mixesOccurrences)
 		if older || sent.carries(d, id) {
 			debts = append(debts, d)
 		}

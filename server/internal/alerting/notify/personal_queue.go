@@ -66,7 +66,8 @@ func (q *queue) hold(l *lane, now time.Time) {
 			continue
 		}
 		d.Held = true
-		d.Outcome, d.Detail, d.Updated = outcomeQueued, l.describe("it waits for the end of quiet hours"), now.UTC()
+		d.Outcome, d.Updated = outcomeQueued, now.UTC()
+		d.Detail = l.describe("it waits for the end of quiet hours")
 		q.journal[d.key] = marshal(d)
 		q.report(d)
 	}

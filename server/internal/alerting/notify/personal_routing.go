@@ -24,12 +24,13 @@ func isRota(target string) bool {
 // recipient returns whom a target of a route stands for. The route may be nil if it was removed.
 func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time) paging.Recipient {
 	to := paging.Recipient{Target: target}
-	outlived := r != nil && r.route != nil && d.outlived(r.route)
+	hasRoute := r != nil && r.route != nil
+	outlived := hasRoute && d.outlived(r.route)
 	if outlived && d.stopped(r.route, target) && !d.isOwnFailure(r.route, a) {
 		return paging.Recipient{Target: target, Problem: problemStopped}
 	}
 	if d.channels[target] != nil {
-		if r != nil && r.route != nil && d.isForPrograms(target) && r.route.isOnlyForPeople(a) {
+		if hasRoute && d.isForPrograms(target) && r.route.isOnlyForPeople(a) {
 			to.Problem = problemOnlyPeople
 		} else if remote := d.readerAt(target); remote != nil && !d.shows(*remote, a, r.hasTold(to, a.ID)) {
 			to.Problem = problemNotExported

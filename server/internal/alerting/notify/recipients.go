@@ -112,7 +112,8 @@ func (q *queue) passOn(l *lane, deliveries []*delivery, later map[string]string,
 			copied.Recipient = recipient
 			copied.Of = ""
 			copied.Untold = false
-			copied.Outcome, copied.Attempts, copied.Updated, copied.NotBefore = outcomeRetrying, max(d.Attempts, 1), now.UTC(), own.notBefore
+			copied.Outcome, copied.Attempts = outcomeRetrying, max(d.Attempts, 1)
+			copied.Updated, copied.NotBefore = now.UTC(), own.notBefore
 			copied.Detail = own.describe(own.problem)
 			q.report(&copied)
 			q.push(own, &copied, now)

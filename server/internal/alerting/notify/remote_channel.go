@@ -32,7 +32,8 @@ type reader struct {
 // The user who sets its destination over a link becomes its author.
 func (s *Service) signRemote(p *controller.Proposal) error {
 	_, ofTenant := isolation.Above(p.Tree, p.Path)
-	signs := p.By.Link != "" && !ofTenant && (p.At == nil || redirects(p))
+	fromAbove := p.By.Link != "" && !ofTenant
+	signs := fromAbove && (p.At == nil || redirects(p))
 	switch {
 	case !signs && runas.LinkOf(p.After) == "":
 		return nil

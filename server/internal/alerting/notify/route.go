@@ -185,7 +185,8 @@ func (r *route) admits(o *observed) bool {
 	if o.Mounted && lifecycle.IsCutOffDrill(o.Alert.ID, o.Alert.Labels) { // it would not have got here
 		return false
 	}
-	return r.within.Contains(o.definition) && o.severity >= r.severity && selects(r.definitions, o.definition) && r.labels.Matches(o.Alert.Labels)
+	takesDefinition := r.within.Contains(o.definition) && selects(r.definitions, o.definition)
+	return takesDefinition && o.severity >= r.severity && r.labels.Matches(o.Alert.Labels)
 }
 
 func (r *route) matches(o *observed) bool {

@@ -110,7 +110,8 @@ type tally struct {
 
 // worsen keeps the first path of the worst level, so that the cause is the same in every answer.
 func (t *tally) worsen(l level, cause model.Path) {
-	if l > t.level || l == t.level && l != levelOK && cause.Compare(t.cause) < 0 {
+	asBad := l == t.level && l != levelOK
+	if l > t.level || asBad && cause.Compare(t.cause) < 0 {
 		t.level, t.cause = l, cause
 	}
 }

@@ -84,7 +84,9 @@ func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 	} else if l > at.outside && (s.Unreachable != 0 || !o.isPlanned(c)) { // a device's maintenance does not make its site known
 		at.outside = l
 	}
-	if (r == roleDevice || r == roleLink) && (l == levelDown || l == levelUnknown) && s.Unreachable == 0 {
+	isEquipment := r == roleDevice || r == roleLink
+	isFailing := l == levelDown || l == levelUnknown
+	if isEquipment && isFailing && s.Unreachable == 0 {
 		o.problems = append(o.problems, problem{*c, r, l, s.State})
 	}
 	if c.Schema.Kind == controller.KindMount && s.State == "stale" && s.Unreachable == 0 {

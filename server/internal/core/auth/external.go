@@ -118,7 +118,8 @@ func (e *External) SignIn(ctx context.Context, id *Identity, address string) (to
 	p := proof{how: "through " + b.Provider, lifetime: id.Lifetime}
 	switch {
 	case len(found) > 0:
-		p.user, p.name, err = found[0].ID, found[0].Path.Base(), e.update(ctx, &found[0], id, address)
+		p.user, p.name = found[0].ID, found[0].Path.Base()
+		err = e.update(ctx, &found[0], id, address)
 	case len(id.Roles) > 0:
 		p.user, p.name, err = e.create(ctx, b, id, address)
 	}

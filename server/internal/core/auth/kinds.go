@@ -127,7 +127,8 @@ func rulesOf(v model.Value) ([]access.Rule, error) {
 			right = i
 		}
 	}
-	if len(table.Rows) > 0 && (pattern < 0 || right < 0 || len(table.Columns) != known) {
+	wellFormed := pattern >= 0 && right >= 0 && len(table.Columns) == known
+	if len(table.Rows) > 0 && !wellFormed {
 		return nil, model.Errorf(model.KindInvalid, "rules are a table of the columns pattern and right, both strings, and optionally related, a bool")
 	}
 	var rules []access.Rule

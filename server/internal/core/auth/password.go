@@ -161,12 +161,15 @@ func decodeHash(text string) (c cost, salt, hash []byte, err error) {
 	if _, err := fmt.Sscanf(parts[3], "m=%d,t=%d,p=%d", &c.memory, &c.time, &c.threads); err != nil {
 		return c, nil, nil, damaged
 	}
-	if c.time < 1 || c.time > maxCost.time || c.memory < 8 || c.memory > maxCost.memory || c.threads < 1 || c.threads > maxCost.threads {
+	tooCheap := c.time < 1 || c.memory < 8 || c.threads < 1
+	tooCostly := c.time > maxCost.time || c.memory > maxCost.memory || c.threads > maxCost.threads
+	if tooCheap || tooCostly {
 		return c, nil, nil, damaged
 	}
 	salt, errSalt := unpadded.DecodeString(parts[4])
 	hash, errHash := unpadded.DecodeString(parts[5])
-	if errSalt != nil || errHash != nil || len(salt) < 8 || len(hash) < 16 || len(hash) > 64 {
+	plausibleLengths := len(salt) >= 8 && len(hash) >= 16 && len(hash) <= 64
+	if errSalt != nil || errHash != nil || !plausibleLengths {
 		return c, nil, nil, damaged
 	}
 	return c, salt, hash, nil

@@ -119,7 +119,7 @@ func (p *Policies) For(view controller.View, who access.Principal) *access.Decid
 	if who.Link != "" {
 		p.readForeign(view, &cfg)
 	} else if path, err := controller.UsersPath.Child(who.Chain.Person.Name); err == nil {
-		if c, there := view.Lookup(path); there && controller.Own(&c) && c.Schema.Kind == controller.KindUser && c.SettingNamed(SettingEnabled).Bool() {
+		if c, there := view.Lookup(path); there && isEnabledUser(&c) {
 			roles := map[string][]access.Rule{}
 			for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
 				roles[name], _ = p.role(view, name)

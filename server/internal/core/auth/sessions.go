@@ -174,7 +174,9 @@ func (s *sessions) begin(ctx context.Context, p proof, address string) (token st
 	}
 	// A password change ends only the sessions that it finds open. Check again after opening, so
 	// that either the change sees this session or this check sees the change.
-	if again, still, err := s.find(ctx, name); err != nil || again != user || still != hash || p.how == "" && s.factors.mayExist(ctx, user) {
+	currentUser, currentHash, err := s.find(ctx, name)
+	changed := err != nil || currentUser != user || currentHash != hash
+	if changed || p.how == "" && s.factors.mayExist(ctx, user) {
 		s.EndWhere(func(one *Session) bool { return one == opened })
 		return "", 0, cmp.Or(err, error(model.Errorf(model.KindConflict, "the user was changed during the login: try again")))
 	}
@@ -240,10 +242,14 @@ func EnabledUser(t *tree.Tree, name string) (tree.Context, bool) {
 		return tree.Context{}, false
 	}
 	c, there := t.Lookup(path)
-	if !there || !controller.Own(&c) || c.Schema.Kind != controller.KindUser || !c.SettingNamed(SettingEnabled).Bool() {
+	if !there || !isEnabledUser(&c) {
 		return tree.Context{}, false
 	}
 	return c, true
+}
+
+func isEnabledUser(c *tree.Context) bool {
+	return controller.Own(c) && c.Schema.Kind == controller.KindUser && c.SettingNamed(SettingEnabled).Bool()
 }
 
 // Caller returns the caller for a session token. address is empty when an open stream rechecks its

@@ -92,9 +92,13 @@ func (s *sessions) load(ctx context.Context, commits *controller.Commits, cluste
 
 func (s *sessions) resume(ctx context.Context, key string, r *sessionRecord) error {
 	user, hash, err := s.find(ctx, r.User)
-	raw, _ := hex.DecodeString(key)
-	if err != nil || user.IsZero() || !bytes.Equal(passwordDigest(hash), r.Password) || len(raw) != len(TokenHash{}) {
+	if err != nil {
 		return err
+	}
+	raw, _ := hex.DecodeString(key)
+	samePassword := !user.IsZero() && bytes.Equal(passwordDigest(hash), r.Password)
+	if !samePassword || len(raw) != len(TokenHash{}) {
+		return nil
 	}
 	token := TokenHash(raw)
 	s.mu.Lock()

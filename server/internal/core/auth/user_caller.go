@@ -15,7 +15,8 @@ func (a *Auth) UserCaller(name, address, proof string, expires model.Time) (Call
 	id := user.ID
 	alive := func() bool {
 		now, still := EnabledUser(t.tree, name)
-		return still && now.ID == id && (expires == 0 || !t.Expired(expires))
+		expired := expires != 0 && t.Expired(expires)
+		return still && now.ID == id && !expired
 	}
 	if !enabled || !alive() {
 		return Caller{}, false

@@ -27,7 +27,8 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpCreate && p.Path.Parent() != controller.UsersPath {
 		return controller.Misplaced(controller.KindUser, controller.UsersPath)
 	}
-	if p.By.Link == "" && p.By.Chain.Person.Name == name && (p.Op == controller.OpRemove || !p.After(SettingEnabled).Bool()) {
+	isCaller := p.By.Link == "" && p.By.Chain.Person.Name == name
+	if isCaller && (p.Op == controller.OpRemove || !p.After(SettingEnabled).Bool()) {
 		return model.Errorf(model.KindUnsupported, "you cannot remove or disable your own user: ask another administrator")
 	}
 	if p.Op == controller.OpRemove {

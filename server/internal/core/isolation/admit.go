@@ -140,7 +140,8 @@ func admitLoad(p *controller.Proposal, tenant *tree.Context) error {
 	_, given := p.Given(devices.SettingPollInterval)
 	interval := p.After(devices.SettingPollInterval)
 	least := tenant.SettingNamed(SettingMinPollInterval).Duration()
-	if (given || p.Op == controller.OpCreate) && !interval.IsNone() && interval.Duration() < least {
+	setsInterval := (given || p.Op == controller.OpCreate) && !interval.IsNone()
+	if setsInterval && interval.Duration() < least {
 		return &model.Error{Kind: model.KindInvalid, Name: devices.SettingPollInterval, Detail: "the tenant's minimum poll_interval is " + least.String()}
 	}
 	if p.Schema.Kind == "simulator" {

@@ -29,7 +29,9 @@ func IsWorker(in controller.View, root model.Path) bool {
 // their subtree, which would be unconfined if the worker had lost the tenant, as after a restore.
 func admitOutside(p *controller.Proposal) error {
 	place, found := PlaceOf(p.Path)
-	if !found || place == p.Path || p.Op != controller.OpCreate || p.By.Link == "" || !IsWorker(p.Tree, model.Root) {
+	belowTenant := found && place != p.Path
+	createdOverLink := p.Op == controller.OpCreate && p.By.Link != ""
+	if !belowTenant || !createdOverLink || !IsWorker(p.Tree, model.Root) {
 		return nil
 	}
 	return &model.Error{Kind: model.KindUnavailable, Detail: "this node has no tenant " + place.Base(), Remedy: "add it at the front node"}

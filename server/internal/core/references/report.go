@@ -67,7 +67,8 @@ func TagChanges(about Note, before, after model.Tags) (notes []Note) {
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		if before[key] != after[key] {
-			about.Outcome, about.Before, about.After, about.Detail = TagChange, text(before, key), text(after, key), "it is inherited"
+			about.Outcome, about.Detail = TagChange, "it is inherited"
+			about.Before, about.After = text(before, key), text(after, key)
 			notes = append(notes, about)
 		}
 	}

@@ -136,7 +136,8 @@ func (n *Node) EarlierDefaults(kind string) (sets []map[string]model.Value) {
 	var newer Release
 	for i := len(n.rows) - 1; i >= 0; i-- {
 		r := &n.rows[i]
-		if r.Effect != KeptByContext || !slices.Contains(r.Kinds, kind) || r.Imposed && !n.keeps(r) {
+		appliesToKind := r.Effect == KeptByContext && slices.Contains(r.Kinds, kind)
+		if !appliesToKind || r.Imposed && !n.keeps(r) {
 			continue
 		}
 

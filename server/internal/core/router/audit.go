@@ -73,7 +73,8 @@ func endText(err error) string {
 // response time does not tell them apart.
 func (r *Router) refused(ctx context.Context, who access.Principal, q *Request, err error) {
 	kind := model.KindOf(err)
-	if q.audited || q.unaudited || kind != model.KindDenied && kind != model.KindNotFound {
+	isRefusal := kind == model.KindDenied || kind == model.KindNotFound
+	if q.audited || q.unaudited || !isRefusal {
 		return
 	}
 	r.audit.Refused(ctx, r.auditRow(ctx, who, q, audit.FailedText(err)))

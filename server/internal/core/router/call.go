@@ -92,7 +92,8 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 	run := func(ctx context.Context) ([]model.Argument, error) {
 		return kind.Controller.Call(withBatch(ctx, q), &c, q.Name, q.Arguments, by)
 	}
-	if calls, has := kind.Controller.(atomicCalls); has && calls.Atomic(q.Name) && (q.kept != nil || !q.generatedID) {
+	mayBeRepeated := q.kept != nil || !q.generatedID
+	if calls, has := kind.Controller.(atomicCalls); has && calls.Atomic(q.Name) && mayBeRepeated {
 		return r.callAtomic(ctx, who, q, run)
 	}
 	secret := slices.ContainsFunc(f.Results, func(result model.Field) bool { return result.Secret })
@@ -144,11 +145,13 @@ func (r *Router) Once(
 		Time: now, Start: &store.RequestStart{ID: q.ID, Digest: r.digest(who, q), Expiry: max(now, q.Until) + model.Time(RequestMemory)},
 		Changes: append(r.auditRows(ctx, who, q, audit.OutcomeBegun), kept...),
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return Response{}, err
-	case begun.Replayed && !begun.Done && q.kept != nil && idempotent: // the call was started before a restart, and is safe to run again
-	case begun.Replayed && !begun.Done:
+	}
+	interrupted := begun.Replayed && !begun.Done
+	switch {
+	case interrupted && q.kept != nil && idempotent: // the call was started before a restart, and is safe to run again
+	case interrupted:
 		return Response{}, unknownFate()
 	case begun.Replayed:
 		return replay(begun.Recorded)

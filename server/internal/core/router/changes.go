@@ -27,7 +27,8 @@ type Changes interface {
 
 // asksAboutChanges reports whether a call is for Changes.Serve. A declared function takes precedence.
 func (r *Router) asksAboutChanges(who access.Principal, q *Request) bool {
-	if q.Name != FunctionChanges || who.Link == "" || q.Until != 0 || !q.Direct {
+	directFromPeer := who.Link != "" && q.Until == 0 && q.Direct
+	if q.Name != FunctionChanges || !directFromPeer {
 		return false
 	}
 	c, there := r.tree.Lookup(q.Path)

@@ -174,7 +174,9 @@ func (r *Router) checkPlace(path model.Path, manager model.ContextID) error {
 		if !there {
 			continue
 		}
-		if kind, known := r.Kinds[c.Schema.Kind]; !known || kind.Whole && (manager == model.ContextID{} || c.ID != manager) { // what a batch creates has no ID yet
+		kind, known := r.Kinds[c.Schema.Kind]
+		isManager := manager != model.ContextID{} && c.ID == manager // what a batch creates has no ID yet
+		if !known || kind.Whole && !isManager {
 			return model.Errorf(model.KindUnsupported, "%s creates the contexts below it by itself", above)
 		}
 	}

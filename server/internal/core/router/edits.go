@@ -104,7 +104,9 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 			e.To, err = root.Join(e.To)
 		}
 	case *linkv1.Edit_Remove:
-		e.Op, e.Expected, e.Below = controller.OpRemove, proto.ToPosition(operation.Remove.GetExpected()), operation.Remove.GetBelow()
+		e.Op = controller.OpRemove
+		e.Expected = proto.ToPosition(operation.Remove.GetExpected())
+		e.Below = operation.Remove.GetBelow()
 	default:
 		return e, model.Errorf(model.KindUnsupported, "received an edit that this version does not know")
 	}

@@ -210,7 +210,9 @@ func (l *ledger) with(q *Request, fate model.Fate, err error) []store.Change {
 		return nil
 	}
 	row := *q.kept
-	row.Fate, row.Since, row.Problem = fate, model.TimeOf(l.now()), problemBytes(err)
+	row.Fate = fate
+	row.Since = model.TimeOf(l.now())
+	row.Problem = problemBytes(err)
 	return []store.Change{row}
 }
 
@@ -244,7 +246,9 @@ func (l *ledger) restarted(ctx context.Context) error {
 		if err != nil || known.repeatable {
 			continue // Sweep ends the request unless it is sent again
 		}
-		row.Fate, row.Since, row.Problem = model.FateUnknown, model.TimeOf(l.now()), problemBytes(unknownFate())
+		row.Fate = model.FateUnknown
+		row.Since = model.TimeOf(l.now())
+		row.Problem = problemBytes(unknownFate())
 		if known.succeeded() {
 			row.Fate, row.Problem = model.FateDone, nil
 		}

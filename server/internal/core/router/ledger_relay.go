@@ -73,8 +73,10 @@ func (l *ledger) recordRelayed(ctx context.Context, row store.Ledger, h *attempt
 		l.log.Warn("the outcome of a relayed request could not be read", "request", IDText(row.ID), "error", err)
 		return
 	}
-	if there && (now.Fate.Ended() && !fate.Ended() || now.Fate == fate) || fate == model.FatePending && h.owner.IsZero() && h.handed {
-		return // nothing new, or the owner could not be asked
+	nothingNew := now.Fate == fate || now.Fate.Ended() && !fate.Ended()
+	ownerNotAsked := fate == model.FatePending && h.owner.IsZero() && h.handed
+	if there && nothingNew || ownerNotAsked {
+		return
 	}
 	row.Fate, row.Since, row.Problem = fate, model.TimeOf(l.now()), nil
 	if fate.Ended() && fate != model.FateDone {
@@ -120,7 +122,8 @@ func (l *ledger) AccountOf(ctx context.Context, who access.Principal) (string, e
 func (l *ledger) IsOf(row *store.Ledger, name string) bool {
 	user, _, _ := strings.Cut(row.Account, " ")
 	c, enabled := auth.EnabledUser(l.tree, name)
-	return row.Link == "" && row.Person == name && enabled && c.ID.String() == user
+	sameName := row.Link == "" && row.Person == name
+	return sameName && enabled && c.ID.String() == user
 }
 
 // PrincipalOf returns the author of a request, with their current rights.

@@ -126,7 +126,9 @@ func (l *ledger) Try(ctx context.Context, id store.RequestID) {
 	if next == actionSend {
 		c = c.sending()
 		row := k.Ledger
-		row.Fate, row.Since, row.Doubt, row.Owner, row.Attempts = c.fate, model.TimeOf(l.now()), true, c.owner, c.attempts
+		row.Fate, row.Doubt = c.fate, true
+		row.Since = model.TimeOf(l.now())
+		row.Owner, row.Attempts = c.owner, c.attempts
 		if !l.advance(ctx, &row) {
 			return
 		}
@@ -195,7 +197,8 @@ func (l *ledger) sendOnce(ctx context.Context, who access.Principal, q *Request)
 // restart: its newest contexts may not have been on disk.
 func (l *ledger) temporaryIfStale(err error, h *attemptResult, q *Request) error {
 	_, stale := l.tree.Staleness(q.Path)
-	if model.KindOf(err) != model.KindNotFound || h.handed || !stale && l.router.Forward.Mounted(q.Path) {
+	missingHere := model.KindOf(err) == model.KindNotFound && !h.handed
+	if !missingHere || !stale && l.router.Forward.Mounted(q.Path) {
 		return err
 	}
 	return model.Errorf(model.KindUnavailable, "the mount has not reconnected yet")

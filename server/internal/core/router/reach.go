@@ -91,7 +91,8 @@ func (r *Router) reachOfCall(who access.Principal, q *Request) model.Right {
 	listed := slices.ContainsFunc(ownPathFunctions, func(f string) bool { return f == kind+":"+q.Name || f == kind+":*" || f == "*:"+q.Name })
 	author := c.SettingNamed(runas.SettingAuthor).Text()
 	// A task runs for others only if it is shared, and shows its output only to its author.
-	anothersTask := kind == "task" && q.Name != "test" && author != "" && !strings.HasPrefix(author, who.Chain.Person.Name+"@")
+	byAnother := author != "" && !strings.HasPrefix(author, who.Chain.Person.Name+"@")
+	anothersTask := kind == "task" && q.Name != "test" && byAnother
 	if listed || anothersTask || r.ofDevice(c.Schema) {
 		return model.RightNone
 	}
@@ -101,7 +102,8 @@ func (r *Router) reachOfCall(who access.Principal, q *Request) model.Right {
 // ofDevice reports whether a schema is that of a device, or of something that a device has discovered.
 func (r *Router) ofDevice(s *model.Schema) bool {
 	_, registered := r.Kinds[s.Kind]
-	return !runas.Has(s) && (s.FunctionIndex("poll_now") >= 0 || !registered && len(s.Settings) == 0)
+	discovered := !registered && len(s.Settings) == 0
+	return !runas.Has(s) && (s.FunctionIndex("poll_now") >= 0 || discovered)
 }
 
 // reachOfEdit returns the right that an edit may use beyond its own path.

@@ -38,7 +38,9 @@ func (r *Router) LockRequest(ctx context.Context, id store.RequestID) (unlock fu
 // is a repeat: what it removed is gone, or what it created is in its way. Otherwise it returns the
 // refusal.
 func (r *Router) repeated(ctx context.Context, who access.Principal, q *Request, refusal error) (Response, error) {
-	if q.generatedID || q.audited || q.Op == controller.OpCall || q.Op == controller.OpApply || model.KindOf(refusal) == model.KindDenied {
+	isSingleEdit := q.Op != controller.OpCall && q.Op != controller.OpApply
+	mayBeRepeat := isSingleEdit && !q.generatedID && !q.audited
+	if !mayBeRepeat || model.KindOf(refusal) == model.KindDenied {
 		return Response{}, refusal
 	}
 	earlier, err := r.stored(ctx, q.ID)

@@ -285,7 +285,8 @@ func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Re
 func (r *Router) ownerTimeout(err error, q *Request) error {
 	var told *model.Error
 	c, there := r.tree.Lookup(q.Path)
-	if errors.As(err, &told) && told.Node != "" || !there || controller.Own(&c) {
+	namesNode := errors.As(err, &told) && told.Node != ""
+	if namesNode || !there || controller.Own(&c) {
 		return err
 	}
 	owner := c.Route[len(c.Route)-1].Name

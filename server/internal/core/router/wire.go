@@ -81,7 +81,8 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 	}
 	switch operation := cmp.Or(wire.GetRestricted(), wire).GetOperation().(type) {
 	case *linkv1.ExecuteRequest_Set:
-		q.Op, q.Name, q.Expected = controller.OpSet, operation.Set.GetName(), proto.ToPosition(operation.Set.GetExpected())
+		q.Op, q.Name = controller.OpSet, operation.Set.GetName()
+		q.Expected = proto.ToPosition(operation.Set.GetExpected())
 		if q.Value, err = proto.ToValue(operation.Set.GetValue()); err != nil {
 			return q, err
 		}
@@ -95,17 +96,20 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 		q.Arguments = RelocateAll(q.Arguments, inward)
 		return q, model.CheckName(q.Name)
 	case *linkv1.ExecuteRequest_Create:
-		q.Op, q.Kind, q.Label = controller.OpCreate, operation.Create.GetKind(), operation.Create.GetLabel()
+		q.Op = controller.OpCreate
+		q.Kind, q.Label = operation.Create.GetKind(), operation.Create.GetLabel()
 		if q.Arguments, err = proto.ToArguments(operation.Create.GetSettings()); err != nil {
 			return q, err
 		}
 		q.Arguments = RelocateAll(q.Arguments, inward)
 		return q, model.CheckName(q.Kind)
 	case *linkv1.ExecuteRequest_Remove:
-		q.Op, q.Expected, q.Below = controller.OpRemove, proto.ToPosition(operation.Remove.GetExpected()), operation.Remove.GetBelow()
+		q.Op, q.Below = controller.OpRemove, operation.Remove.GetBelow()
+		q.Expected = proto.ToPosition(operation.Remove.GetExpected())
 		return q, nil
 	case *linkv1.ExecuteRequest_Apply:
-		q.Op, q.DryRun, q.Document = controller.OpApply, operation.Apply.GetDryRun(), wire.GetDocument()
+		q.Op, q.DryRun = controller.OpApply, operation.Apply.GetDryRun()
+		q.Document = wire.GetDocument()
 		if len(q.Document) > MostDocument {
 			return q, LongDocument()
 		}

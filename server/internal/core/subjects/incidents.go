@@ -45,7 +45,8 @@ func (a About) With(quotes ...Quote) About {
 
 // Mapped returns a copy with other paths.
 func (q Quote) Mapped(to func(model.Path) model.Path) Quote {
-	q.Path, q.Sites, q.Named = to(q.Path), slices.Clone(q.Sites), slices.Clone(q.Named)
+	q.Path = to(q.Path)
+	q.Sites, q.Named = slices.Clone(q.Sites), slices.Clone(q.Named)
 	if q.Kind == access.KindOpenAlert {
 		q.Subject = to(q.Subject)
 	}

@@ -88,9 +88,12 @@ func holdForDirectory(next http.Handler) http.Handler {
 // so that it does not time out in the middle of the next request.
 func closeUnauthenticated(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c := connOf(r.Context()); c != nil && !c.Inside() && c.Left() < doorstep.Within/2 {
+		c := connOf(r.Context())
+		unauthenticated := c != nil && !c.Inside()
+		largeBody := r.ContentLength < 0 || r.ContentLength > StrangersBody/2
+		if unauthenticated && c.Left() < doorstep.Within/2 {
 			w.Header().Set("Connection", "close")
-		} else if c != nil && !c.Inside() && r.ProtoMajor == 1 && (r.ContentLength < 0 || r.ContentLength > StrangersBody/2) {
+		} else if unauthenticated && r.ProtoMajor == 1 && largeBody {
 			// Unless the connection ends, net/http reads the body before it sends a refusal, and an unauthenticated
 			// client may not send that much: the answer would never come. admitConnection takes the header back.
 			w.Header().Set("Connection", "close")

@@ -60,7 +60,8 @@ func rounded(d time.Duration) string {
 // than it went stale. It is empty while the state of a hop is unknown.
 func lastConfirmed(r *model.Reading, fresh *apiv1.Freshness) string {
 	asOf := fresh.GetAsOf()
-	if at, err := model.ParseTime(asOf); err == nil && r.Sample.Quality.Reason == model.ReasonStale && r.Since != 0 && r.Since < at {
+	wentStale := r.Sample.Quality.Reason == model.ReasonStale && r.Since != 0
+	if at, err := model.ParseTime(asOf); err == nil && wentStale && r.Since < at {
 		asOf = r.Since.String()
 	}
 	return asOf

@@ -80,7 +80,8 @@ func (a *API) tracked(standard string, next http.Handler) http.Handler {
 		case answer.status == http.StatusSwitchingProtocols: // its messages were noted one by one
 			return
 		case request.Dropped != "":
-			outcome.Cause, outcome.Hint, outcome.Partial = request.Dropped, senders.HintFor(model.KindInvalid), !request.All
+			outcome.Cause, outcome.Hint = request.Dropped, senders.HintFor(model.KindInvalid)
+			outcome.Partial = !request.All
 		case text != "":
 			outcome.Cause, outcome.Hint = text, senders.HintFor(kind)
 		}

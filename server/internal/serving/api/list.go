@@ -115,7 +115,8 @@ func (a *API) freshness(e *apiv1.Entry, c *tree.Context) {
 	if variables == 0 {
 		return
 	}
-	e.Newest, e.Quality, e.Reason = f.Newest.String(), f.Quality.Level.String(), f.Quality.Reason.String()
+	e.Newest = f.Newest.String()
+	e.Quality, e.Reason = f.Quality.Level.String(), f.Quality.Reason.String()
 	if i := c.Schema.VariableIndex(controller.VariableStateName); i >= 0 && c.Schema.Variables[i].Type == model.TypeString {
 		if r, there := a.node.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName}); there {
 			e.State = r.Sample.Value.Text()

@@ -220,8 +220,11 @@ func (a *API) maySee(ctx context.Context, k *router.Kept) bool {
 		return true
 	}
 	path, err := model.ParsePath(k.Path)
+	if err != nil || path.IsRoot() {
+		return false
+	}
 	// A request that has ended may be from a former tenant of the same name.
-	if err != nil || path.IsRoot() || k.Fate.Ended() && isolation.InHome(a.node.Tree, path) {
+	if k.Fate.Ended() && isolation.InHome(a.node.Tree, path) {
 		return false
 	}
 	entity := access.Entity{Path: path}

@@ -104,7 +104,9 @@ func (a *API) sessionsOf(caller *auth.Caller) []*apiv1.Session {
 	var out []*apiv1.Session
 	name := caller.Principal.Chain.Person.Name
 	for _, p := range append(a.node.Auth.Sessions.Present(name), a.node.Auth.Tokens.Present(name)...) {
-		current := caller.Session != nil && p.ID == caller.Session.ID || caller.Token != nil && p.ID == caller.Token.Path.Base()
+		isOwnSession := caller.Session != nil && p.ID == caller.Session.ID
+		isOwnToken := caller.Token != nil && p.ID == caller.Token.Path.Base()
+		current := isOwnSession || isOwnToken
 		if caller.Principal.Scope != nil && !current {
 			continue
 		}
@@ -129,7 +131,9 @@ func (a *API) Info(ctx context.Context, _ *apiv1.InfoRequest) (*apiv1.InfoRespon
 		return out, nil
 	}
 	contexts, _ := a.node.Tree.Count()
-	out.Version, out.Epoch, out.Started = a.node.Version, n.Store.Epoch().String(), model.TimeOf(n.Started).String()
+	out.Version = a.node.Version
+	out.Epoch = n.Store.Epoch().String()
+	out.Started = model.TimeOf(n.Started).String()
 	out.Contexts, out.ProcessId = int64(contexts), int64(os.Getpid())
 	return out, nil
 }

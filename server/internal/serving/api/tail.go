@@ -89,7 +89,8 @@ func (a *API) readOn(ctx context.Context, f *search.Filter, log *eventlog.Log, c
 	}
 	page, err = a.tailPage(ctx, f, log, q, behind)
 	if err == nil && held > 0 {
-		page.Reached, page.Full, again = min(page.Reached, held-1), false, time.After(eventlog.LookAgain)
+		page.Reached, page.Full = min(page.Reached, held-1), false
+		again = time.After(eventlog.LookAgain)
 	}
 	return page, again, err
 }

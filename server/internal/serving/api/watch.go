@@ -137,7 +137,8 @@ func (w *Watch) Resolve() error {
 	for slot := range slots {
 		list = append(list, slot)
 	}
-	w.addresses, w.slots, w.told = addresses, slots, make([]model.Reading, len(addresses))
+	w.addresses, w.slots = addresses, slots
+	w.told = make([]model.Reading, len(addresses))
 	w.watcher, w.fresh = w.API.node.Tree.Watch(list), true
 	return nil
 }
@@ -213,7 +214,8 @@ func (w *Watch) Tell(to sink, all bool) error {
 		if err != nil {
 			return err
 		}
-		if !all && !w.fresh && !r.Setting && !sameSample(&r.Sample, &w.told[i].Sample) {
+		undelivered := !r.Setting && !sameSample(&r.Sample, &w.told[i].Sample)
+		if undelivered && !all && !w.fresh {
 			continue
 		}
 		if all || !sameReading(&r, &w.told[i]) {
@@ -230,8 +232,10 @@ func (w *Watch) Tell(to sink, all bool) error {
 
 // sameReading reports whether two readings look the same to the client.
 func sameReading(a, b *model.Reading) bool {
-	return a.Path == b.Path && a.Name == b.Name && a.Sample.Value.Equal(b.Sample.Value) && a.Sample.Quality == b.Sample.Quality &&
-		a.Sample.Source == b.Sample.Source && a.Sample.Owner == b.Sample.Owner && a.Since == b.Since && a.Revision == b.Revision
+	sameAddress := a.Path == b.Path && a.Name == b.Name
+	sameContent := a.Sample.Value.Equal(b.Sample.Value) && a.Sample.Quality == b.Sample.Quality
+	sameAge := sameSample(&a.Sample, &b.Sample) && a.Since == b.Since && a.Revision == b.Revision
+	return sameAddress && sameContent && sameAge
 }
 
 // sameSample reports whether two samples are the same one, whatever their current quality.

@@ -205,7 +205,8 @@ func portsOf(s devices.Settings) ([]port, error) {
 		}
 		host, digits, err := net.SplitHostPort(p.address)
 		number, notNumber := strconv.ParseUint(digits, 10, 16)
-		if err != nil || notNumber != nil || host != "" && devices.CheckHost(p.setting, host) != nil {
+		badHost := host != "" && devices.CheckHost(p.setting, host) != nil
+		if err != nil || notNumber != nil || badHost {
 			return nil, devices.BadSetting(p.setting, "%.80q is not an address with a port, like 127.0.0.1:1883 or 0.0.0.0:8883", p.address)
 		}
 		if other := used[p.address]; other != "" && number != 0 {

@@ -106,7 +106,8 @@ func (v *valueFeed) reselect(ctx context.Context, d *access.Decider) error {
 	began := time.Now()
 	slots, watched, err := v.selected(d)
 	v.restUntil = time.Now().Add(min(10*time.Since(began), time.Second)) // a large selection is slow to work out
-	if err != nil || v.watcher != nil && slices.EqualFunc(slots, v.slots, func(a, b tree.Slot) bool { return a == b && watched[a] == v.watched[b] }) {
+	sameVariable := func(a, b tree.Slot) bool { return a == b && watched[a] == v.watched[b] }
+	if err != nil || v.watcher != nil && slices.EqualFunc(slots, v.slots, sameVariable) {
 		return err
 	}
 	old, oldSlots, oldWatched := v.watcher, v.slots, v.watched
@@ -224,7 +225,9 @@ func (v *valueFeed) reread(ctx context.Context, w *variable) error {
 	if err := v.to.Wait(ctx); err != nil {
 		return err
 	}
-	if now, there := v.broker.Tree.Read(w.address()); there && (w.ahead || w.known && sameSample(&now.Sample, &w.sent.Sample)) {
+	now, there := v.broker.Tree.Read(w.address())
+	alreadySent := w.known && sameSample(&now.Sample, &w.sent.Sample)
+	if there && (w.ahead || alreadySent) {
 		return v.send(w, &now)
 	}
 	return nil
@@ -243,7 +246,9 @@ func (v *valueFeed) send(w *variable, r *model.Reading) error {
 		return nil
 	}
 	r.Sample.Value = v.broker.Router.Shown(v.caller.Principal, r.Sample.Value)
-	if was := &w.sent.Sample; w.known && sameSample(was, &r.Sample) && was.Quality == r.Sample.Quality && was.Value.Equal(r.Sample.Value) {
+	was := &w.sent.Sample
+	alreadySent := w.known && sameSample(was, &r.Sample)
+	if alreadySent && was.Quality == r.Sample.Quality && was.Value.Equal(r.Sample.Value) {
 		return nil
 	}
 	current := w.current

@@ -149,12 +149,14 @@ func (c *Catalog) matches(who access.Principal, q *query) []model.Path {
 	c.cfg.Tree.Walk(q.path, func(at model.Path) bool { return decider.MayMatchBelow(who, at) }, func(at *tree.Context) bool {
 		wanted, known := ofKind[at.Schema]
 		if !known {
-			wanted = len(q.kinds) == 0 || slices.Contains(q.kinds, at.Schema.Kind) || slices.Contains(q.kinds, anyDevice) && c.isDevice(at.Schema)
+			namesKind := len(q.kinds) == 0 || slices.Contains(q.kinds, at.Schema.Kind)
+			wanted = namesKind || slices.Contains(q.kinds, anyDevice) && c.isDevice(at.Schema)
 			wanted = wanted && (q.devices == nil || c.isDevice(at.Schema))
 			ofKind[at.Schema] = wanted
 		}
 		wanted = wanted || q.mqtt[at.Path] != nil
-		if wanted && (!q.positioned || proto.LocationOf(at.Extra).Known) && hasWords(at, q.words) && controller.Sees(decider, who, at) {
+		wanted = wanted && (!q.positioned || proto.LocationOf(at.Extra).Known)
+		if wanted && hasWords(at, q.words) && controller.Sees(decider, who, at) {
 			paths = append(paths, at.Path)
 		}
 		return true

@@ -42,7 +42,9 @@ type client struct {
 // sign-in, so a provider that is down does not affect the node's start or its local users.
 func (s *SSO) clientOf(ctx context.Context, at *tree.Context) (*client, error) {
 	cached, _ := s.clients.Load(at.Path)
-	if c, is := cached.(*client); is && c.id == at.ID && c.revision == at.Version && s.cfg.Now().Before(c.expires) {
+	c, found := cached.(*client)
+	sameSettings := found && c.id == at.ID && c.revision == at.Version
+	if sameSettings && s.cfg.Now().Before(c.expires) {
 		return c, nil
 	}
 	c, err := s.discover(ctx, at)

@@ -125,7 +125,8 @@ func revokes(p *controller.Proposal) bool {
 func checkOIDC(p *controller.Proposal) error {
 	for _, name := range []string{settingIssuer, settingRedirect} {
 		u, err := url.Parse(p.After(name).Text())
-		if err != nil || !protected(u) || u.User != nil || strings.ContainsAny(p.After(name).Text(), "?# ") {
+		isBare := err == nil && u.User == nil && !strings.ContainsAny(p.After(name).Text(), "?# ")
+		if !isBare || !protected(u) {
 			return invalid.Setting(name, "", "expected an https:// URL without a query or fragment; http:// is for loopback addresses only")
 		}
 	}
@@ -166,7 +167,9 @@ func checkShared(p *controller.Proposal) error {
 // protected reports whether nobody on the network can read what is sent to a URL.
 func protected(u *url.URL) bool {
 	address, _ := netip.ParseAddr(u.Hostname())
-	return u.Scheme == "https" && u.Hostname() != "" || u.Scheme == "http" && (address.IsLoopback() || u.Hostname() == "localhost")
+	encrypted := u.Scheme == "https" && u.Hostname() != ""
+	local := u.Scheme == "http" && (address.IsLoopback() || u.Hostname() == "localhost")
+	return encrypted || local
 }
 
 type mapping struct{ group, role string }
@@ -195,8 +198,11 @@ func mappingsOf(v model.Value) (mappings []mapping, err error) {
 
 func hasRole(view controller.View, name string) bool {
 	path, err := controller.RolesPath.Child(name)
+	if err != nil {
+		return false
+	}
 	role, there := view.Lookup(path)
-	return err == nil && there && controller.Own(&role) && role.Schema.Kind == controller.KindRole
+	return there && controller.Own(&role) && role.Schema.Kind == controller.KindRole
 }
 
 // rolesFor returns the existing roles that a provider maps some groups to, in the mapping's order.

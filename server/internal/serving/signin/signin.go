@@ -185,7 +185,8 @@ func (s *SSO) match(at *tree.Context, encoded, query string) (*flow, string, err
 	f := &flow{}
 	sealed, _ := base64.RawURLEncoding.DecodeString(encoded) // what is damaged does not open
 	plain, err := s.cfg.Sealer.Open(sealed, at.ID, flowPurpose)
-	if err != nil || json.Unmarshal(plain, f) != nil || !s.cfg.Reached().Before(f.Expires) || f.Issuer != at.SettingNamed(settingIssuer).Text() {
+	readable := err == nil && json.Unmarshal(plain, f) == nil
+	if !readable || !s.cfg.Reached().Before(f.Expires) || f.Issuer != at.SettingNamed(settingIssuer).Text() {
 		return nil, "", errors.New("this sign-in has expired")
 	}
 	response, _ := url.ParseQuery(query) // other parameters may be malformed

@@ -176,7 +176,8 @@ func (m *Monitor) followOutage(r *review, c *condition) {
 func (q *equipment) watchedThroughOutage() (watched []*tracker) {
 	for _, g := range q.groups {
 		for _, t := range g.trackers {
-			if relies := g.check == "" && !g.ofModel; relies && !t.missingFor && t.WasGood {
+			relies := g.check == "" && !g.ofModel
+			if relies && !t.missingFor && t.WasGood {
 				watched = append(watched, t)
 			}
 		}

@@ -109,7 +109,11 @@ func (h *Handle) Silent() bool { return h.Tracked() && h.tracker.Told == causeSi
 
 // Waiting reports whether the value is stale until a report that is not overdue.
 func (h *Handle) Waiting() bool {
-	return h.Tracked() && h.tracker.WasGood && h.tracker.state == liveness.Waiting && h.tracker.Told == ""
+	if !h.Tracked() {
+		return false
+	}
+	t := h.tracker
+	return t.WasGood && t.state == liveness.Waiting && t.Told == ""
 }
 
 // Sample applies a sample of a Tracked value as it arrives.

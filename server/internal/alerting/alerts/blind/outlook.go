@@ -38,7 +38,8 @@ func (m *Monitor) Broken() (all []Watched) {
 		for _, g := range q.groups {
 			for _, t := range g.trackers {
 				isUnusual := t.state == liveness.Broken && (!t.WasGood || t.Bad.Length >= t.AllowedBad(0))
-				if counts := t.WasGood || !g.wildcard; t.Told != "" || counts && isUnusual {
+				counts := t.WasGood || !g.wildcard
+				if t.Told != "" || counts && isUnusual {
 					all = append(all, Watched{g.definition, t.at})
 				}
 			}

@@ -209,7 +209,9 @@ func (m *Monitor) sightUnseen(t *tracker) sighting {
 	g := t.group
 	r, exists := m.Tree.Read(t.at)
 	c, hasContext := m.Tree.Lookup(t.at.Path)
-	isAbsent := hasContext && c.Schema.Kind != archive.KindReceived && g.series && r.Sample.Quality == devices.QualityAbsent
+	isPolledSeries := g.series && hasContext && c.Schema.Kind != archive.KindReceived
+	isAbsent := isPolledSeries && r.Sample.Quality == devices.QualityAbsent
+	wasRemoved := !hasContext && (t.present || g.series)
 
 	switch {
 	case exists && !isAbsent:
@@ -221,8 +223,8 @@ func (m *Monitor) sightUnseen(t *tracker) sighting {
 	case g.wildcard && g.alive == m.look:
 		return forget
 
-	// Only a user or a retention removes what a running source has received.
-	case g.of.pushes && !hasContext && (t.present || g.series):
+		// Only a user or a retention removes what a running source has received.
+	case g.of.pushes && wasRemoved:
 		return forget
 	case g.of.pushes && !t.present:
 		return sighting{state: liveness.Waiting}

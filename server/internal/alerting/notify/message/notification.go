@@ -132,7 +132,11 @@ func (n *Notification) Urgent() bool {
 
 // AsksToAct reports whether an event calls for attention.
 func AsksToAct(event string) bool {
-	return event == EventRaised || event == EventEscalated || event == EventReminder || event == EventTest
+	switch event {
+	case EventRaised, EventEscalated, EventReminder, EventTest:
+		return true
+	}
+	return false
 }
 
 // More is the number of alerts after the first, for templates.
@@ -182,7 +186,9 @@ func Example(id, node, event, severity, message string, now time.Time) *Notifica
 	a.Current = "93"
 	a.Unit = "°C"
 	a.Limit = "value > 80"
-	a.Description, a.Runbook, a.Since = "The definition's description.", "https://wiki.example.com/runbook", a.Since.Add(-12*time.Minute)
+	a.Description = "The definition's description."
+	a.Runbook = "https://wiki.example.com/runbook"
+	a.Since = a.Since.Add(-12 * time.Minute)
 	switch event {
 	case EventAcknowledged:
 		a.Comment = "On my way"

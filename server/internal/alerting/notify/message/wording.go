@@ -64,8 +64,9 @@ func parseConsole(text string) (string, error) {
 		return text, nil
 	}
 	address, err := url.Parse(text)
+	isWeb := err == nil && (address.Scheme == "https" || address.Scheme == "http")
 	switch {
-	case err != nil || address.Scheme != "https" && address.Scheme != "http" || address.Hostname() == "" || len(text) > 200:
+	case !isWeb || address.Hostname() == "" || len(text) > 200:
 		return "", invalid.Setting(SettingConsoleURL, hint, "expected an http:// or https:// address of at most 200 bytes")
 	case address.User != nil || strings.ContainsAny(text, "?#"):
 		return "", invalid.Setting(SettingConsoleURL, hint, "every receiver gets this address, so it must have no credentials, query or fragment")
@@ -141,7 +142,9 @@ func (n *Notification) local() *Notification {
 	local.Time, local.Alerts = n.Time.In(zone), slices.Clone(n.Alerts)
 	for i := range local.Alerts {
 		a := &local.Alerts[i]
-		a.Since, a.Ended, a.CurrentAt = a.Since.In(zone), a.Ended.In(zone), a.CurrentAt.In(zone)
+		a.Since = a.Since.In(zone)
+		a.Ended = a.Ended.In(zone)
+		a.CurrentAt = a.CurrentAt.In(zone)
 		a.FlappingSince = a.FlappingSince.In(zone)
 	}
 	return &local

@@ -163,7 +163,11 @@ func (e *Endpoint) Post(ctx context.Context, body []byte, header http.Header) (s
 }
 
 func temporaryStatus(code int) bool {
-	return code >= 500 || code == http.StatusRequestTimeout || code == http.StatusTooEarly || code == http.StatusTooManyRequests
+	switch code {
+	case http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests:
+		return true
+	}
+	return code >= 500
 }
 
 // Probe connects to the server, or to the proxy if there is one, and makes no request.

@@ -283,7 +283,9 @@ func (t *conversation) post(room, nick, text string) {
 	t.say(room, "groupchat", text)
 	t.await(func(stanza any) bool {
 		message, ok := stanza.(xmpp.Chat)
-		return ok && (message.Type == "error" && strings.EqualFold(message.Remote, room) || message.Text != "" && strings.EqualFold(message.Remote, room+"/"+nick))
+		refused := message.Type == "error" && strings.EqualFold(message.Remote, room)
+		echoed := message.Text != "" && strings.EqualFold(message.Remote, room+"/"+nick)
+		return ok && (refused || echoed)
 	})
 }
 

@@ -87,7 +87,8 @@ func (r *Reader) ownerOf(topic *tree.Context, below model.Path) (broker, owner m
 	}
 
 	c, there := r.tree.Lookup(owner)
-	if listable := there && !owner.IsRoot() && below.Contains(owner); !listable || !controller.Sees(r.decider, r.who, &c) {
+	listable := there && !owner.IsRoot() && below.Contains(owner)
+	if !listable || !controller.Sees(r.decider, r.who, &c) {
 		return broker, topic.Path
 	}
 	return broker, owner

@@ -29,7 +29,8 @@ var preferred = []string{
 func keyVariables(s *model.Schema) []string {
 	names := slices.DeleteFunc(slices.Clone(preferred), func(name string) bool { return s.VariableIndex(name) < 0 })
 	for _, v := range s.Variables {
-		measured := v.Type == model.TypeFloat64 && v.Unit != "" && v.Unit != "1/s" && !v.Writable
+		hasMeasuredUnit := v.Unit != "" && v.Unit != "1/s"
+		measured := v.Type == model.TypeFloat64 && hasMeasuredUnit && !v.Writable
 		if measured && len(names) < maxCandidates && !slices.Contains(preferred, v.Name) {
 			names = append(names, v.Name)
 		}
@@ -68,7 +69,10 @@ func (r *Reader) Summary(device model.Path) *apiv1.DeviceSummary {
 func (r *Reader) ofWhole(device model.Path, fields []field, of role) (text string) {
 	var from model.Path
 	for _, f := range fields {
-		if f.role != of || text != "" && f.Path.Compare(from) >= 0 || f.Path != device && r.text(f.Path, "class") != "chassis" {
+		if f.role != of || text != "" && f.Path.Compare(from) >= 0 {
+			continue
+		}
+		if f.Path != device && r.text(f.Path, "class") != "chassis" {
 			continue
 		}
 		if value := firstLine(r.text(f.Path, f.Name)); value != "" {
