@@ -392,18 +392,18 @@ func TestGivenUp(t *testing.T) {
 	<-asked
 	began := time.Now()
 	cancel()
-	if err := <-ended; model.KindOf(err) != model.KindCanceled || time.Since(began) > defaultTry/2 {
+	if err := <-ended; model.KindOf(err) != model.KindCanceled || time.Since(began) > defaultAttemptTimeout/2 {
 		t.Errorf("cancelled, it ended after %s with %v", time.Since(began), err)
 	}
 	if err := d.session.connect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	d.session.wire.begin()
-	d.session.wire.cancel()
-	if err := d.session.wire.SetDeadline(time.Now().Add(time.Hour)); err != nil {
+	d.session.conn.begin()
+	d.session.conn.cancel()
+	if err := d.session.conn.SetDeadline(time.Now().Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.session.wire.Read(make([]byte, 10)); err == nil {
+	if _, err := d.session.conn.Read(make([]byte, 10)); err == nil {
 		t.Error("a read after the request was cancelled got something")
 	}
 }

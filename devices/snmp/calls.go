@@ -36,7 +36,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		{Name: "oid", Type: model.TypeString}, {Name: "type", Type: model.TypeString}, {Name: "value", Type: model.TypeString},
 		{Name: "name", Type: model.TypeString},
 	}}}
-	if err := d.list(ctx, list); err != nil {
+	if err := d.walkInto(ctx, list); err != nil {
 		return nil, err
 	}
 	return []model.Argument{
@@ -44,8 +44,8 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	}, nil
 }
 
-// list walks the subtree. If that is empty, it gets the root itself, which may be a single object.
-func (d *device) list(ctx context.Context, list *listing) error {
+// walkInto walks the subtree. If that is empty, it gets the root itself, which may be a single object.
+func (d *device) walkInto(ctx context.Context, list *listing) error {
 	errs, err := d.session.walkColumns(ctx, []oid{list.root}, "", list)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return err
@@ -57,7 +57,7 @@ func (d *device) list(ctx context.Context, list *listing) error {
 	if err := d.session.get(ctx, []oid{list.root}, answer); err != nil {
 		return err
 	}
-	if answer[0].there() {
+	if answer[0].present() {
 		list.add(list.root, answer[0])
 	}
 	return nil
@@ -78,7 +78,7 @@ const maxListingBytes = model.MaxValueBytes / 2
 
 func (*listing) stamp(reading, time.Time) {}
 
-func (l *listing) take(_ int, index string, r reading) bool {
+func (l *listing) collect(_ int, index string, r reading) bool {
 	if len(l.table.Rows) == l.limit || l.bytes > maxListingBytes {
 		l.full = true
 		return false
@@ -88,10 +88,10 @@ func (l *listing) take(_ int, index string, r reading) bool {
 }
 
 func (l *listing) add(o oid, r reading) {
-	const most = 4096 // bytes per value
-	text := latin(r.plain())
-	if len(text) > most {
-		text = clip.Prefix(text, most) + "..."
+	const maxValueBytes = 4096 // bytes per value
+	text := decodeText(r.plain())
+	if len(text) > maxValueBytes {
+		text = clip.Prefix(text, maxValueBytes) + "..."
 	}
 	name := ""
 	if l.mibs != nil {

@@ -25,7 +25,7 @@ func parseCharset(name string) (charset, error) {
 	return charset{e}, nil
 }
 
-// decode converts to UTF-8 the octets of a point that is shown as text.
+// decode converts a reading to UTF-8, if it has octets and its point is shown as text.
 func (c charset) decode(p *point, r reading) reading {
 	if c.encoding != nil && r.form == octets && p.as == asText {
 		if text, err := c.encoding.NewDecoder().String(r.text); err == nil {
@@ -35,7 +35,7 @@ func (c charset) decode(p *point, r reading) reading {
 	return r
 }
 
-// encode is the reverse, for writing.
+// encode converts a text to the device's encoding, for writing.
 func (c charset) encode(p *point, v model.Value) (model.Value, error) {
 	writesText := v.Type() == model.TypeString && p.as == asText && p.set != "hex"
 	if c.encoding == nil || !writesText {

@@ -9,7 +9,8 @@ import (
 
 const oidEntity oid = ".1.3.6.1.2.1.47.1.1.1.1" // entPhysicalEntry
 
-// readChassis reads what ENTITY-MIB says about the device as a whole, in the order of nameplate.
+// readChassis reads the model, serial number and software version of the whole device from
+// ENTITY-MIB, in the order of nameplate.
 func readChassis(ctx context.Context, s *session) (*[len(nameplate)]reading, error) {
 	var search chassisSearch
 	errs, err := s.walkColumns(ctx, []oid{oidEntity + ".5", oidEntity + ".4"}, "", &search)
@@ -35,23 +36,24 @@ func readChassis(ctx context.Context, s *session) (*[len(nameplate)]reading, err
 	return &fields, nil
 }
 
-// Values of entPhysicalClass. Those above classChassis are parts.
+// Values of entPhysicalClass. Those above classChassis, except classStack, are components.
 const (
 	classChassis = 3
 	classStack   = 11
 )
 
-// chassisSearch walks entPhysicalClass and entPhysicalContainedIn up to the first chassis.
+// chassisSearch is a collector that walks entPhysicalClass (column 0) and entPhysicalContainedIn
+// (column 1) until it finds the first chassis.
 type chassisSearch struct {
-	chassis string
-	roots   []string // the rows that nothing contains
-	parts   []string // the rows that are known not to be a whole device
-	seen    int
+	chassis string   // index of the first chassis; empty until it is found
+	roots   []string // indexes of the rows that are not contained in another
+	parts   []string // indexes of the rows that are known to be components
+	seen    int      // number of objects received
 }
 
 func (*chassisSearch) stamp(reading, time.Time) {}
 
-func (c *chassisSearch) take(column int, index string, r reading) bool {
+func (c *chassisSearch) collect(column int, index string, r reading) bool {
 	switch {
 	case c.chassis != "" || !r.numeric():
 	case column == 0 && r.number == classChassis:

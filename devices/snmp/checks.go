@@ -11,20 +11,21 @@ import (
 
 var _ devices.Checked = (*device)(nil)
 
-// candidate is a check that the profiles of a plan have. Whether it applies depends on what the
-// device answers.
+// candidate is an alert check that one of the plan's profiles defines. Whether it applies depends
+// on what the device answers. A fallback candidate, typically from a standard MIB, applies only if
+// no preferred candidate of the same name has values; see selectChecks.
 type candidate struct {
 	profiles.DeviceCheck
-	source  int             // index in the plan's sources; -1 for one from a checks section
-	summary bool            // it watches the health variable, because its source is not shown
+	source  int             // index in the plan's health sources; -1 for a check from a checks section
+	summary bool            // it checks the health variable, because the source's own point is not published
 	table   *profiles.Table // nil for a point
-	value   ref
+	value   ref             // the point or column that it checks
 
-	separate bool // it displaces no fallback
+	separate bool // it never replaces a fallback
 }
 
-// gatherChecks lists the candidates of a plan, fallbacks last. A check on a point or table that
-// another profile's has replaced is left out.
+// gatherChecks lists the candidates of a plan, fallbacks last. It omits checks on a point or table
+// that was replaced by one of the same name from another profile.
 func (pl *plan) gatherChecks() {
 	shown := func(p *profiles.Point) bool {
 		at, read := pl.pointAt[p]
@@ -47,6 +48,7 @@ func (pl *plan) gatherChecks() {
 		}
 		pl.candidates = append(pl.candidates, c)
 	}
+
 	for _, part := range pl.parts {
 		for _, check := range part.Checks {
 			c := candidate{DeviceCheck: check, source: -1}
@@ -64,17 +66,19 @@ func (pl *plan) gatherChecks() {
 			}
 		}
 	}
+
 	pl.keepNotifying()
 	preferred := slices.DeleteFunc(slices.Clone(pl.candidates), func(c candidate) bool { return c.Fallback })
 	pl.candidates = append(preferred, slices.DeleteFunc(pl.candidates, func(c candidate) bool { return !c.Fallback })...)
 }
 
-// keepNotifying takes the mark Added from the checks on a table that has replaced one with a released
-// check of the same name. Otherwise an upgrade would silence what has notified before.
+// keepNotifying clears Added on the checks of a table that replaces another profile's table, if
+// that table had a previously released check of the same name. Otherwise an upgrade would silence
+// alerts that have sent notifications before.
 func (pl *plan) keepNotifying() {
 	for _, part := range pl.parts {
 		declared := slices.Clone(part.Checks)
-		for _, s := range part.Driver.(*extras).health {
+		for _, s := range part.Driver.(*profileData).health {
 			if s.check != nil {
 				declared = append(declared, *s.check)
 			}
@@ -91,19 +95,20 @@ func (pl *plan) keepNotifying() {
 	}
 }
 
-// watch selects the checks of one device. Only polls use it, apart from checks.
-type watch struct {
+// checkSelector holds the state from which the checks of one device are selected. Only polls use
+// it, except for the field checks.
+type checkSelector struct {
 	plan     *plan
 	states   []candidateState
-	outcomes []bool // what the present checks were made from
+	outcomes []bool // the decisions from which checks was built
 	checks   atomic.Pointer[[]profiles.DeviceCheck]
 }
 
 // candidateState is what polls have found out about a candidate.
 type candidateState struct {
-	valued bool // its variable has had a value
-	alone  int  // consecutive polls in which a fallback has shown a fault that no other source has
-	hold   int  // polls for which a fallback still applies because of such a fault
+	hasValue         bool // its variable has had a value
+	unexplainedPolls int  // consecutive polls in which a fallback has shown a fault that no other source has
+	holdPolls        int  // remaining polls for which a fallback still applies because of such a fault
 }
 
 // confirmPolls is how many polls a fallback source must report a fault that no other source explains
@@ -112,42 +117,42 @@ const confirmPolls = 2
 
 // Checks returns the checks as of the last complete poll.
 func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
-	if list := d.watch.checks.Load(); list != nil {
+	if list := d.selector.checks.Load(); list != nil {
 		return *list, true
 	}
 	return nil, false
 }
 
-func (w *watch) begin(p *plan) {
+func (w *checkSelector) begin(p *plan) {
 	w.plan = p
 	w.states = make([]candidateState, len(p.candidates))
 	w.outcomes = nil
 	for i := range w.states {
-		w.states[i].alone = confirmPolls - 1 // an alert from before a restart needs its check at once
+		w.states[i].unexplainedPolls = confirmPolls - 1 // an alert from before a restart needs its check at once
 	}
 }
 
-// see notes which candidates of the checks sections have a value in a row, or with a nil table in
-// the device's points.
-func (w *watch) see(t *tableState, row []devices.Update, get getter) {
+// observe records which candidates from checks sections have a value in a row. With a nil table it
+// does so for the device's points.
+func (w *checkSelector) observe(t *tableState, row []devices.Update, get getter) {
 	for i := range w.states {
 		c, s := &w.plan.candidates[i], &w.states[i]
-		if s.valued || c.source >= 0 || c.summary {
+		if s.hasValue || c.source >= 0 || c.summary {
 			continue
 		}
 		onPoints := t == nil && c.table == nil
 		if onPoints || row != nil && c.table == t.declared {
 			_, q := get(c.value)
-			s.valued = q.Level != model.Bad
+			s.hasValue = q.Level != model.Bad
 		}
 	}
 }
 
-// selectChecks updates the device's checks after a poll, and reports whether a check of a profile
-// has found a value. Of the fallbacks of one name, only those apply that have no predecessor with
-// values, or that show a fault which the predecessors do not.
+// selectChecks updates the device's checks after a poll, and reports whether any hardware check of
+// a profile has had a value. A fallback applies only if no earlier candidate of the same name has
+// values, or if it shows a fault that the earlier ones do not.
 func (d *device) selectChecks(p *plan) (valued bool) {
-	w := &d.watch
+	w := &d.selector
 	points := func(r ref) (model.Value, model.Quality) {
 		u := &d.current[p.pointAt[r.point]]
 		return u.Value, u.Quality
@@ -158,16 +163,18 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 		c, s, fault := &p.candidates[i], &w.states[i], false
 		if c.source >= 0 {
 			t := &d.tallies[c.source]
-			s.valued, fault = s.valued || t.count > 0, t.levels != nil && t.worst > 0
+			s.hasValue, fault = s.hasValue || t.count > 0, t.levels != nil && t.worst > 0
 			outcomes = t.pointClauses(outcomes, points)
 		}
-		s.note(fault, faulty[c.Name])
-		outcomes[i] = !c.Fallback || !covered[c.Name] || s.hold > 0
+		s.recordFault(fault, faulty[c.Name])
+		outcomes[i] = !c.Fallback || !covered[c.Name] || s.holdPolls > 0
 		if outcomes[i] && !c.separate {
-			covered[c.Name], faulty[c.Name] = covered[c.Name] || s.valued, faulty[c.Name] || fault
+			covered[c.Name], faulty[c.Name] = covered[c.Name] || s.hasValue, faulty[c.Name] || fault
 		}
-		valued = valued || s.valued && !slices.Contains(notHardware, c.Name)
+		valued = valued || s.hasValue && !slices.Contains(notHardware, c.Name)
 	}
+
+	// Rebuild the list only if a decision has changed. The extra element forces the first build.
 	if outcomes = append(outcomes, true); !slices.Equal(outcomes, w.outcomes) {
 		list := d.listChecks(p, outcomes, points)
 		w.outcomes = outcomes
@@ -176,25 +183,29 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 	return valued
 }
 
-// notHardware are the checks of profiles that say nothing about the health of the device itself.
+// notHardware lists the profile checks that say nothing about the health of the device itself.
 var notHardware = []string{"access-point", "bgp-peer", "licence", "link-monitor", "ospf-neighbour", "virtual-server", "vpn-tunnel", "process", "windows-service"}
 
-func (s *candidateState) note(fault, explained bool) {
-	s.alone++
+// recordFault updates the counters after a poll. explained means that an earlier candidate of the
+// same name shows a fault too.
+func (s *candidateState) recordFault(fault, explained bool) {
+	s.unexplainedPolls++
 	if !fault || explained {
-		s.alone = 0
+		s.unexplainedPolls = 0
 	}
-	if s.hold = max(0, s.hold-1); s.alone >= confirmPolls || fault && s.hold > 0 {
-		s.hold = confirmPolls + 1
+	if s.holdPolls = max(0, s.holdPolls-1); s.unexplainedPolls >= confirmPolls || fault && s.holdPolls > 0 {
+		s.holdPolls = confirmPolls + 1
 	}
 }
 
-// listChecks makes the checks: those of the profiles first, so that they can replace the driver's.
+// listChecks builds the list of checks. Those of the profiles come first, so that they can replace
+// the driver's own.
 func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.DeviceCheck {
+	// A check that replaces a previously released fallback with values must notify as that one did.
+	displaced := map[string]bool{}
 	var list []profiles.DeviceCheck
-	displaced := map[string]bool{} // released fallbacks with values: what applies in their place must notify as they did
 	for i, c := range p.candidates {
-		if !applies[i] && !c.Added && d.watch.states[i].valued {
+		if !applies[i] && !c.Added && d.selector.states[i].hasValue {
 			displaced[c.Name] = true
 		}
 	}
@@ -202,21 +213,22 @@ func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.D
 		switch c.Added = c.Added && !displaced[c.Name]; {
 		case !applies[i]:
 		case c.source >= 0 && !c.summary:
-			list = widen(list, p.sources[c.source].conditioned(c.DeviceCheck, points))
+			list = appendOrMerge(list, p.sources[c.source].withConditions(c.DeviceCheck, points))
 		default:
 			list = append(list, c.DeviceCheck)
 		}
 	}
 	for i := range list {
-		d.watchLoss(&list[i])
+		d.alertOnLoss(&list[i])
 	}
+
 	for _, c := range deviceChecks() {
 		// A profile's own point may have the name of a health variable, and mean something else.
 		if at := p.schema.VariableIndex(c.Variable); at >= 0 && (at < ownVariables || at >= p.firstHealth) {
 			list = append(list, c)
 		}
 	}
-	if slices.ContainsFunc(d.tables, func(t *tableState) bool { return t.usage }) {
+	if slices.ContainsFunc(d.tables, func(t *tableState) bool { return t.isInterfaces }) {
 		list = append(list, portChecks()...)
 	}
 	if len(d.processes.names) > 0 {
@@ -225,9 +237,9 @@ func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.D
 	return list
 }
 
-// widen appends a check, or adds its rows to an earlier one that differs in nothing else. Of two
-// checks of one name on one variable, only the first would count.
-func widen(list []profiles.DeviceCheck, c profiles.DeviceCheck) []profiles.DeviceCheck {
+// appendOrMerge appends a check. If an earlier one differs only in the rows that it applies to, it
+// extends that one instead, because only the first of two such checks would count.
+func appendOrMerge(list []profiles.DeviceCheck, c profiles.DeviceCheck) []profiles.DeviceCheck {
 	for i, earlier := range list {
 		if earlier.Where, earlier.Fallback = c.Where, c.Fallback; earlier == c && c.Where != "" && list[i].Where != "" {
 			list[i].Where = profiles.Any(list[i].Where, c.Where)

@@ -7,13 +7,13 @@ import (
 	"banyan/profiles"
 )
 
-// partChecks names the check that each part of a health source gets. The other health variables
-// describe the whole device, and are checked as such.
+// partChecks names the check that is made for each sensor, fan or power supply of a health source.
+// The other health variables describe the whole device, and are checked directly.
 var partChecks = map[int]string{healthTemperature: "temperature", healthFans: "fan", healthPowerSupplies: "power-supply"}
 
-// derive sets the check that follows from a health source, without the conditions that depend on
-// the device's points.
-func (src *source) derive(p *profiles.Profile, s *profiles.Source, keys *sourceKeys) {
+// deriveCheck builds the check of a health source. Conditions that depend on the device's points are
+// added later, by withConditions.
+func (src *source) deriveCheck(p *profiles.Profile, s *profiles.Source, keys *sourceKeys) {
 	name, checked := partChecks[src.variable]
 	switch {
 	case !checked && (len(keys.Check) > 0 || keys.Fallback):
@@ -58,8 +58,8 @@ func stateLevels(c *profiles.DeviceCheck, declared *profiles.Point, keys *source
 	c.OKWhen(profiles.Any(known...))
 }
 
-// expression returns a condition as CEL for a row. The expression of a row cannot read the device's
-// points, so clauses on those are decided here.
+// expression returns a condition as a CEL expression for a row. Such an expression cannot read the
+// device's points, so clauses on points are evaluated here.
 func (c condition) expression(t *profiles.Table, points getter) string {
 	var all []string
 	for _, one := range c {
@@ -76,7 +76,7 @@ func (c condition) expression(t *profiles.Table, points getter) string {
 	return profiles.All(all...)
 }
 
-// pointClauses appends the outcome of each clause on a point.
+// pointClauses appends the current result of each clause that refers to a point.
 func (src *source) pointClauses(outcomes []bool, points getter) []bool {
 	for _, c := range []condition{src.guard.where, src.guard.unless, src.fahrenheit} {
 		for i := range c {
@@ -89,8 +89,8 @@ func (src *source) pointClauses(outcomes []bool, points getter) []bool {
 	return outcomes
 }
 
-// conditioned adds the conditions of a source to its check.
-func (src *source) conditioned(c profiles.DeviceCheck, points getter) profiles.DeviceCheck {
+// withConditions adds the conditions of a source to its check.
+func (src *source) withConditions(c profiles.DeviceCheck, points getter) profiles.DeviceCheck {
 	c.Where = profiles.All(src.guard.where.expression(src.table, points), c.Where)
 	if unless := src.guard.unless.expression(src.table, points); unless != "" {
 		c.Where = profiles.All("!("+unless+")", c.Where)

@@ -6,14 +6,14 @@ import (
 	"banyan/profiles"
 )
 
-// physicalPort leaves out interfaces that only follow the state and the traffic of others, so that
-// one cable gives one alert. The numbers are ifTypes without a name in builtin.yaml: sub-interfaces,
-// aggregates and dial-up lines.
+// physicalPort is a CEL condition that excludes interfaces that only mirror the state and traffic of
+// others, so that one cable gives one alert. The numbers are ifTypes that have no name in
+// builtin.yaml: sub-interfaces, aggregates and dial-up lines.
 const physicalPort = `!(has(vars.type) && vars.type in ["softwareLoopback", "propVirtual", "propMultiplexor", "l2vlan", "l3ipvlan", "ieee8023adLag", "bridge", ` +
 	`"mpls", "atmSubInterface", "aal5", "ds0", "lapd", "ipForward", "137", "222", "246", "247", "258", "272"])`
 
-// aggregate holds for a link aggregate, but not for its sub-interfaces. It can fail while its members
-// keep their links. Many makers give it a general type, so that only its name tells.
+// aggregate holds for a link aggregate, but not for its sub-interfaces. An aggregate can fail while
+// its members keep their links. Many vendors give it a generic type, so it is also matched by name.
 const aggregate = `vars.type in ["ieee8023adLag", "propVirtual", "propMultiplexor"] && has(vars.name) && vars.name != null && ` +
 	`(vars.type == "ieee8023adLag" && !vars.name.contains(".") || ` +
 	`vars.name.matches(r"(?i)^(po|port-?channel|ae|reth|trk|eth-trunk|lag|bagg|bridge-aggregation|bundle-ether)[ -]?\d+$"))`
@@ -26,9 +26,10 @@ const guestPort = `has(vars.name) && vars.name != null && vars.name.matches(` +
 const transientPort = `vars.type in ["ppp", "tunnel", "mplsTunnel", "slip", "other", "ieee80211", "wwanPP", "wwanPP2"] || vars.name.matches(` +
 	`r"(?i)^(veth|tap|tun|ppp|br-|macv|usb|enx|ovpn|wg|vi\d|virtual-access|<)")`
 
-// share is the percentage of packets in the worse direction that a counter such as "error" counts. Below
-// a minimum rate it is 0, because a single one is a large share on an idle port.
-func share(counter string, minimum float64) string {
+// packetShare returns a CEL expression for the percentage of packets that a counter such as "error"
+// counts, in the worse direction. It is 0 below a minimum rate, because a single packet is a large
+// share on an idle port.
+func packetShare(counter string, minimum float64) string {
 	in := func(direction string) string {
 		rate := func(name string) string {
 			return fmt.Sprintf("(vars.%[1]s_%[2]s_rate == null ? 0.0 : vars.%[1]s_%[2]s_rate)", direction, name)
@@ -62,10 +63,10 @@ func portChecks() []profiles.DeviceCheck {
 	busy.Where = profiles.All(physicalPort, `!(vars.type in ["tunnel", "mplsTunnel", "other", "ieee80211"])`)
 
 	faulty := port("port-errors", "in_error_rate")
-	faulty.Measure = share("error", 0.1)
+	faulty.Measure = packetShare("error", 0.1)
 
 	dropping := port("port-discards", "out_discard_rate")
-	dropping.Measure, dropping.Steady = share("discard", 10), true
+	dropping.Measure, dropping.Steady = packetShare("discard", 10), true
 
 	// The speeds of radio and DSL links vary by nature. A port that is down reports any speed.
 	slow := port("port-speed", "speed")

@@ -17,7 +17,7 @@ const fallbackProfile = "generic-snmp"
 // their objects some time after the master agent first answers.
 const settledAfter = 10 * time.Minute
 
-// identity is what a device says about itself.
+// identity is what a device reports in the system group.
 type identity struct {
 	description string
 	objectID    string
@@ -50,12 +50,12 @@ func identify(ctx context.Context, s *session) (identity, error) {
 	return id, nil
 }
 
-// presence records which subtrees of a device are not empty.
+// presence is a collector that records which subtrees of a device are not empty.
 type presence []bool
 
 func (presence) stamp(reading, time.Time) {}
 
-func (p presence) take(column int, _ string, _ reading) bool {
+func (p presence) collect(column int, _ string, _ reading) bool {
 	p[column] = true
 	return false
 }
@@ -65,8 +65,8 @@ func (p presence) take(column int, _ string, _ reading) bool {
 func choose(ctx context.Context, s *session, id identity, all []*profiles.Profile) (fitting []*profiles.Profile, sure bool, err error) {
 	var subtrees []oid
 	for _, p := range all {
-		for _, o := range p.Driver.(*extras).match.has {
-			enlist(o, &subtrees)
+		for _, o := range p.Driver.(*profileData).match.has {
+			indexOrAppend(o, &subtrees)
 		}
 	}
 	has := make(presence, len(subtrees))
@@ -75,7 +75,7 @@ func choose(ctx context.Context, s *session, id identity, all []*profiles.Profil
 		return nil, false, err
 	}
 	for _, p := range all {
-		m := &p.Driver.(*extras).match
+		m := &p.Driver.(*profileData).match
 		if _, fits := m.fits(id); fits && !slices.ContainsFunc(m.has, func(o oid) bool { return !has[slices.Index(subtrees, o)] }) {
 			fitting = append(fitting, p)
 		}
@@ -91,13 +91,13 @@ func choose(ctx context.Context, s *session, id identity, all []*profiles.Profil
 // prefix, then by the number of conditions, then by name.
 func rank(list []*profiles.Profile, id identity) {
 	slices.SortFunc(list, func(a, b *profiles.Profile) int {
-		x, _ := a.Driver.(*extras).match.fits(id)
-		y, _ := b.Driver.(*extras).match.fits(id)
+		x, _ := a.Driver.(*profileData).match.fits(id)
+		y, _ := b.Driver.(*profileData).match.fits(id)
 		return cmp.Or(y.compare(x), cmp.Compare(a.Name, b.Name))
 	})
 }
 
-// score says how well a profile fits: the first difference decides.
+// score says how well a profile fits. The fields are compared in order.
 type score struct{ priority, objectID, conditions int }
 
 func (a score) compare(b score) int {
@@ -127,7 +127,7 @@ func (m *match) fits(id identity) (score, bool) {
 	return got, named
 }
 
-// catalog is all profiles from which to choose.
+// catalog returns all SNMP profiles that are available.
 func (dr Driver) catalog() []*profiles.Profile {
 	if dr.Profiles == nil {
 		return nil
@@ -142,11 +142,11 @@ const redetectPolls = 3
 // have been replaced; once more when it has started fully; after a failed detection; and when
 // profile files have changed.
 func (d *device) dueToDetect() bool {
-	if d.fixed {
+	if d.fixedProfile {
 		return false
 	}
-	finishedStarting := d.early && tickDuration(d.clock.ticks) >= settledAfter
-	retryDue := d.unsure && d.polls%redetectPolls == 0
+	finishedStarting := d.detectedEarly && tickDuration(d.clock.ticks) >= settledAfter
+	retryDue := d.detectionIncomplete && d.polls%redetectPolls == 0
 	if d.restarted || finishedStarting || retryDue {
 		return true
 	}
@@ -159,7 +159,7 @@ func (d *device) detectProfiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	catalog, before := d.driver.catalog(), d.planned()
+	catalog, before := d.driver.catalog(), d.currentPlan()
 	chosen, sure, err := choose(ctx, d.session, id, catalog)
 	if err != nil {
 		return err
@@ -167,19 +167,19 @@ func (d *device) detectProfiles(ctx context.Context) error {
 	if before != nil && id.objectID == d.objectID {
 		chosen = keepFitting(chosen, before.chosen, catalog, id)
 	}
-	made, err := newPlan(chosen, d.driver.named)
+	made, err := newPlan(chosen, d.driver.profileByName)
 	if err != nil {
 		return err
 	}
 	uptime := max(id.uptime, tickDuration(d.clock.ticks)) // the clock's value includes wraps
 	d.objectID = id.objectID
 	d.catalog = catalog
-	d.unsure = !sure
-	d.restarted, d.early = false, uptime > 0 && uptime < settledAfter
+	d.detectionIncomplete = !sure
+	d.restarted, d.detectedEarly = false, uptime > 0 && uptime < settledAfter
 	if before != nil && slices.Equal(made.parts, before.parts) && slices.Equal(made.problems, before.problems) {
 		return nil
 	}
-	d.use(made)
+	d.usePlan(made)
 	return devices.ErrReshaped
 }
 
@@ -188,7 +188,7 @@ func (d *device) detectProfiles(ctx context.Context) error {
 // remove its variables.
 func keepFitting(chosen, had, catalog []*profiles.Profile, id identity) []*profiles.Profile {
 	for _, p := range had {
-		if _, fits := p.Driver.(*extras).match.fits(id); fits && slices.Contains(catalog, p) && !slices.Contains(chosen, p) {
+		if _, fits := p.Driver.(*profileData).match.fits(id); fits && slices.Contains(catalog, p) && !slices.Contains(chosen, p) {
 			chosen = append(slices.DeleteFunc(chosen, func(other *profiles.Profile) bool { return other.Name == fallbackProfile }), p)
 		}
 	}

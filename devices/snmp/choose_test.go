@@ -80,7 +80,7 @@ func TestProfileOfAPartThatIsLate(t *testing.T) {
 	w.uses(t, fallbackProfile)
 	w.pass(time.Minute)
 	w.uses(t, "ups")
-	if w.d.early {
+	if w.d.detectedEarly {
 		t.Error("it will be asked again, though it has been up for long enough")
 	}
 }

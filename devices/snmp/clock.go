@@ -36,7 +36,7 @@ func (c *clock) observe(low uint32, engineTime, engineBoots int64, wall time.Tim
 	switch {
 	case !c.known:
 		ticks += wrapsIn(low, engineTime)
-	case engineBoots > 0 && c.boots > 0 && engineBoots != c.boots, c.isBack(low, wall):
+	case engineBoots > 0 && c.boots > 0 && engineBoots != c.boots, c.fellBehind(low, wall):
 		restarted = true
 		c.restarts++
 		ticks += wrapsIn(low, engineTime)
@@ -53,9 +53,9 @@ func (c *clock) observe(low uint32, engineTime, engineBoots int64, wall time.Tim
 	return restarted
 }
 
-// isBack reports whether an uptime is lower than the elapsed time implies. Neither a frozen clock
+// fellBehind reports whether an uptime is lower than the elapsed time implies. Neither a frozen clock
 // nor a wrap counts as a restart.
-func (c *clock) isBack(low uint32, wall time.Time) bool {
+func (c *clock) fellBehind(low uint32, wall time.Time) bool {
 	if low == uint32(c.ticks) {
 		return false
 	}

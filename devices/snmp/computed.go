@@ -12,7 +12,8 @@ import (
 	"banyan/profiles"
 )
 
-// checkComputed reads the keys no_value, preprocess, compute and suffix. all are the point and its siblings.
+// checkComputed parses the keys no_value, preprocess, compute and suffix. all has the point and its
+// siblings.
 func checkComputed(p *profiles.Point, o *object, keys *pointKeys, all []profiles.Point) {
 	o.steps, o.compute = profiles.ReadSteps(p, keys.Preprocess), profiles.ReadCompute(p, keys.Compute, all)
 	for _, text := range keys.NoValue {
@@ -42,14 +43,14 @@ func checkComputed(p *profiles.Point, o *object, keys *pointKeys, all []profiles
 	}
 }
 
-// prepared applies a point's no_value and steps to a reading. It also reads a counter that is sent as text or
-// as a float, which would otherwise be shown as its own rate.
-func (p *point) prepared(r reading) reading {
+// preprocess applies a point's no_value list and preprocessing steps to a reading. It also converts a
+// counter that is sent as text or as a float, whose raw value would otherwise be shown as the rate.
+func (p *point) preprocess(r reading) reading {
 	if r.numeric() && slices.Contains(p.noValue, int64(r.number)) {
 		return reading{form: absent}
 	}
 	usableAsIs := len(p.steps) == 0 && (!p.declared.Rate || r.numeric())
-	if usableAsIs || !r.there() {
+	if usableAsIs || !r.present() {
 		return r
 	}
 	text := r.plain()

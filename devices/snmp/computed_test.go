@@ -14,7 +14,7 @@ func TestACounterOfAnotherTypeIsNotItsOwnRate(t *testing.T) {
 		{form: float, number: math.Float64bits(3e9)}: {form: counter64, number: 3e9},
 		{form: float, number: math.Float64bits(0.5)}: {form: broken},
 	} {
-		if got := p.prepared(given); got != want {
+		if got := p.preprocess(given); got != want {
 			t.Errorf("%v gives %v, want %v", given, got, want)
 		}
 	}

@@ -91,7 +91,7 @@ func (c condition) holds(get getter) (holds, known bool) {
 	return known && len(c) > 0, known
 }
 
-// guard is the keys where and unless of a table, a column or a health source.
+// guard holds the conditions where and unless of a table, a column or a health source.
 type guard struct {
 	where, unless condition
 	filter        *profiles.Expression // of a table only
@@ -103,6 +103,8 @@ func (sc scope) guard(s *profiles.Source, where, unless map[string]string) guard
 
 func (g *guard) empty() bool { return len(g.where)+len(g.unless) == 0 && g.filter == nil }
 
+// admits reports whether a row passes the guard. known is false if the result depends on a value
+// that could not be read.
 func (g *guard) admits(get getter) (admits, known bool) {
 	if g.filter != nil {
 		if holds, known := g.filter.Holds(func(i int) (model.Value, model.Quality) { return get(ref{column: i}) }); !holds {

@@ -8,23 +8,24 @@ import (
 	"banyan/model"
 )
 
-// first returns the first useful answer among a point's OIDs. It skips empty strings and zero
-// counters if there is an alternative, because some agents have 64-bit counters that never count.
-func (p *point) first(answers []reading) (r reading, which int) {
+// firstUseful returns the first useful answer among a point's OIDs, and the position of that OID or
+// -1. It skips empty strings and zero counters if there is an alternative, because some agents
+// have 64-bit counters that never count.
+func (p *point) firstUseful(answers []reading) (r reading, which int) {
 	which = -1
 	for i, at := range p.from {
 		switch a := answers[at]; {
-		case !a.there():
+		case !a.present():
 			if which < 0 && a.form > r.form {
 				r = a // keep the reason why there is no value
 			}
 		case !a.blank():
-			return p.prepared(a), i
+			return p.preprocess(a), i
 		case which < 0:
 			r, which = a, i
 		}
 	}
-	return p.prepared(r), which
+	return p.preprocess(r), which
 }
 
 // blank reports whether a reading is a placeholder: an empty string or a zero counter.
@@ -39,7 +40,7 @@ func (p *point) convert(r reading) (model.Value, model.Quality) {
 	switch {
 	case r.form == broken:
 		return model.Value{}, qualityFailed
-	case !r.there():
+	case !r.present():
 		return model.Value{}, qualityUnsupported
 	}
 	v, q, ok := model.Value{}, model.QualityGood, false
@@ -127,9 +128,9 @@ func amount(r reading) (float64, bool) {
 	return float64(n), r.numeric()
 }
 
-// related computes a value from other columns of its row, for times and percent_of.
-func (p *point) related(r reading, cells []reading, points []point) (model.Value, model.Quality) {
-	if !r.there() {
+// relative computes a value from other columns of its row, for the keys times and percent_of.
+func (p *point) relative(r reading, cells []reading, points []point) (model.Value, model.Quality) {
+	if !r.present() {
 		return p.convert(r)
 	}
 	f, ok := amount(r)
@@ -137,7 +138,7 @@ func (p *point) related(r reading, cells []reading, points []point) (model.Value
 		if column < 0 {
 			return 1
 		}
-		o, _ := points[column].first(cells)
+		o, _ := points[column].firstUseful(cells)
 		n, known := amount(o)
 		ok = ok && known
 		return n
@@ -171,7 +172,7 @@ func (p *point) duration(r reading) (model.Value, model.Quality, bool) {
 	return model.Value{}, model.Quality{}, false
 }
 
-// instant is a DateAndTime, or a number of seconds since 1970.
+// instant converts a DateAndTime, or a number of seconds since 1970.
 func instant(r reading) (model.Value, bool) {
 	if r.form == octets {
 		t, ok := dateAndTime(r.text)

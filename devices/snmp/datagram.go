@@ -105,6 +105,7 @@ func isolateBadValues(varbinds []byte) {
 	}
 }
 
+// decodable reports whether the content is valid for its tag, so that gosnmp decodes it correctly.
 func decodable(tag byte, content []byte) bool {
 	n := len(content)
 	switch tag {
@@ -145,8 +146,8 @@ func validOID(content []byte) bool {
 // usmStats is the encoded OID 1.3.6.1.6.3.15.1.1.N.0 up to N, with its tag and length.
 var usmStats = []byte{tagOID, 10, 0x2b, 6, 1, 6, 3, 15, 1, 1}
 
-// reportedCounter is the N of the usmStats counter in an unencrypted report, or 0. Reports about
-// credentials are not authenticated, so this only words an error and never decides anything.
+// reportedCounter returns the N of the usmStats counter in an unencrypted report, or 0. Reports about
+// credentials are not authenticated, so the result must only be used for error messages.
 func reportedCounter(datagram []byte) byte {
 	if _, after, found := bytes.Cut(datagram, usmStats); found && len(after) > 0 {
 		return after[0]

@@ -10,11 +10,11 @@ import (
 	"banyan/profiles"
 )
 
-// derivedKeys are the keys of columns that are computed from other rows, for checks.
+// derivedKeys holds the keys of columns that are computed from other rows, for use in checks.
 type derivedKeys struct {
-	listedIn []string // tables in which a row of the same label makes it true
-	sizeIn   []string // tables in which a row of the same label has the true size
-	sameAs   []int    // columns that make it true if an earlier row has the same values in all
+	listedIn []string // the column is true if one of these tables has a row with the same label
+	sizeIn   []string // tables in which the row with the same label has the correct size
+	sameAs   []int    // the column is true if an earlier row has the same values in all these columns
 	limit    int      // 1 + the index in limitNames; 0 for none
 }
 
@@ -55,25 +55,26 @@ func checkDerived(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Tab
 	}
 }
 
-// alike remembers which values the rows of one poll have had in their same_as columns.
-type alike struct {
+// seenValues records which values the rows of one poll have had in their same_as columns.
+type seenValues struct {
 	poll int64
 	seen map[string]bool
 }
 
-// compare fills in the columns of a row that have listed_in or same_as. Rows must come in order.
-func (t *tableState) compare(d *device, w *row, batch []devices.Update) {
+// fillComparisons fills in a row's columns that have listed_in or same_as. Rows must come in order.
+func (t *tableState) fillComparisons(d *device, w *row, batch []devices.Update) {
 	for i := range t.points {
 		if p := &t.points[i]; p.compares() {
 			repeated := len(p.sameAs) > 0 && t.repeats(i, batch)
-			batch[i].Value, batch[i].Quality = model.Bool(repeated || d.lists(p.listedIn, w.label)), model.QualityGood
+			batch[i].Value, batch[i].Quality = model.Bool(repeated || d.listsRow(p.listedIn, w.label)), model.QualityGood
 		}
 	}
 }
 
+// repeats reports whether an earlier row of this poll had the same values in a column's same_as columns.
 func (t *tableState) repeats(column int, batch []devices.Update) bool {
-	if t.alike.poll != t.polls {
-		t.alike = alike{t.polls, map[string]bool{}}
+	if t.seenValues.poll != t.polls {
+		t.seenValues = seenValues{t.polls, map[string]bool{}}
 	}
 	key := strconv.Itoa(column)
 	for _, at := range t.points[column].sameAs {
@@ -82,13 +83,13 @@ func (t *tableState) repeats(column int, batch []devices.Update) bool {
 		}
 		key += "\x00" + batch[at].Value.String()
 	}
-	before := t.alike.seen[key]
-	t.alike.seen[key] = true
+	before := t.seenValues.seen[key]
+	t.seenValues.seen[key] = true
 	return before
 }
 
-// lists reports whether one of the tables shows a row of this label.
-func (d *device) lists(tables []string, label string) bool {
+// listsRow reports whether one of the tables shows a row with this label.
+func (d *device) listsRow(tables []string, label string) bool {
 	return slices.ContainsFunc(d.tables, func(t *tableState) bool {
 		return slices.Contains(tables, t.declared.Name) && slices.ContainsFunc(t.order, func(w *row) bool { return !w.hidden && w.label == label })
 	})
@@ -104,14 +105,15 @@ const (
 	thresholdNotInUse = -32768 // entSensorThresholdValue
 )
 
-// sensorLimit picks one limit of a sensor from a walk of entSensorThresholdEntry, whose keys are
-// COLUMN.SENSOR.NUMBER. Of several that fit, the one that is reached first counts.
+// sensorLimit picks one limit of a sensor from a walk of entSensorThresholdEntry. limit is an index
+// in limitNames. The keys of entries are COLUMN.SENSOR.NUMBER, where column 2 is the severity, 3 the
+// relation and 4 the value. If several thresholds fit, the one that would be reached first is used.
 func sensorLimit(entries map[string]reading, sensor string, limit int) reading {
 	if failed, there := entries[""]; there {
 		return failed
 	}
 	var fitting, unranked []reading
-	inUse := map[uint64]bool{} // by severity: IOS XR gives 0 for all limits of one that it does not use
+	inUse := map[uint64]bool{} // by severity; IOS XR reports 0 for all limits of an unused severity
 	for n := 1; n <= maxThresholds; n++ {
 		index := "." + sensor + "." + strconv.Itoa(n)
 		if entries["4"+index].number != 0 {
@@ -136,6 +138,7 @@ func sensorLimit(entries map[string]reading, sensor string, limit int) reading {
 			fitting = append(fitting, value)
 		}
 	}
+
 	ascending := func(a, b reading) int {
 		x, _ := a.signed()
 		y, _ := b.signed()

@@ -77,8 +77,8 @@ func (dr Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, &model.Error{Kind: model.KindInvalid, Name: "profile", Err: err}
 	}
-	d.fixed = true
-	d.use(made)
+	d.fixedProfile = true
+	d.usePlan(made)
 	return d, nil
 }
 
@@ -87,58 +87,58 @@ func (dr Driver) planOf(list []string) (*plan, error) {
 	chosen := make([]*profiles.Profile, len(list))
 	for i, name := range list {
 		var err error
-		if chosen[i], err = dr.named(strings.TrimSpace(name)); err != nil {
+		if chosen[i], err = dr.profileByName(strings.TrimSpace(name)); err != nil {
 			return nil, err
 		}
 	}
-	return newPlan(chosen, dr.named)
+	return newPlan(chosen, dr.profileByName)
 }
 
-func (dr Driver) named(name string) (*profiles.Profile, error) {
+func (dr Driver) profileByName(name string) (*profiles.Profile, error) {
 	return dr.Profiles.Profile(Kind, name)
 }
 
 // device is one opened device.
 type device struct {
-	driver  Driver
-	session *session
-	filter  filter
-	charset charset
-	maxRows int
-	fixed   bool // the settings name the profile
+	driver       Driver
+	session      *session
+	filter       filter
+	charset      charset
+	maxRows      int
+	fixedProfile bool // the settings name the profile
 
-	interval time.Duration // poll_interval at the start, for polls that no manager paces
+	interval time.Duration // initial poll_interval, for polls outside a manager
 	writes   atomic.Int64  // writes to rows
 
 	// The fields below are used only by Poll, which never runs concurrently.
-	polls    int64
-	thorough int64 // polls that had to read the static columns
-	clock    clock
-	answers  []reading
-	counters []counter        // counter state of each point, in the plan's order
-	current  []devices.Update // current value of each point, in the plan's order
-	tallies  []tally          // one tally for each health source in the plan
-	tables   []*tableState
-	lookups  map[oid]map[string]reading // columns of other tables, cached for the current poll
+	polls     int64
+	fullPolls int64 // polls that were not routine, and so had to read the static columns
+	clock     clock
+	answers   []reading
+	counters  []counter        // counter state of each point, in the plan's order
+	current   []devices.Update // current value of each point, in the plan's order
+	tallies   []tally          // one tally for each health source in the plan
+	tables    []*tableState
+	lookups   map[oid]map[string]reading // columns of other tables, cached for the current poll
 
-	objectID  string              // sysObjectID when the profiles were chosen
-	restarted bool                // the device has restarted since the profiles were chosen
-	early     bool                // the device had just started when the profiles were chosen
-	unsure    bool                // profile detection was incomplete
-	catalog   []*profiles.Profile // the profiles that were available to choose from
+	objectID            string              // sysObjectID when the profiles were chosen
+	restarted           bool                // the device has restarted since the profiles were chosen
+	detectedEarly       bool                // the device had just started when the profiles were chosen
+	detectionIncomplete bool                // profile detection was incomplete
+	catalog             []*profiles.Profile // the profiles that were available to choose from
 
 	plate     plateState
-	watch     watch
+	selector  checkSelector
 	processes processes
 	services  []string // the setting watch_services
 
-	mu     sync.Mutex // guards the fields below
-	plan   *plan      // nil until it is known
-	places map[string]map[string]place
+	mu        sync.Mutex                        // guards the fields below
+	plan      *plan                             // nil until it is known
+	locations map[string]map[string]rowLocation // by table name, then by path segment
 }
 
-// place locates the table row behind a child, for writes.
-type place struct {
+// rowLocation identifies the table row behind a child, for writes.
+type rowLocation struct {
 	table *tablePlan
 	index string
 	label string
@@ -146,31 +146,31 @@ type place struct {
 
 // Shape returns the plan's schema, or nil until the profiles have been detected.
 func (d *device) Shape() *model.Schema {
-	if p := d.planned(); p != nil {
+	if p := d.currentPlan(); p != nil {
 		return p.schema
 	}
 	return nil
 }
 
-func (d *device) planned() *plan {
+func (d *device) currentPlan() *plan {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.plan
 }
 
-// use switches the device to a plan.
-func (d *device) use(p *plan) {
+// usePlan switches the device to a plan, and resets the state that belongs to the previous one.
+func (d *device) usePlan(p *plan) {
 	d.mu.Lock()
-	d.plan, d.places = p, map[string]map[string]place{}
+	d.plan, d.locations = p, map[string]map[string]rowLocation{}
 	d.mu.Unlock()
 	d.answers, d.plate = make([]reading, len(p.objects)), plateState{}
 	d.counters = make([]counter, len(p.points))
 	d.current = make([]devices.Update, len(p.points))
 	d.tallies = make([]tally, len(p.sources))
-	d.watch.begin(p)
+	d.selector.begin(p)
 	d.tables = nil
 	for _, t := range p.tables {
-		if !t.usage || !d.filter.none() {
+		if !t.isInterfaces || !d.filter.none() {
 			state := newTable(t, &d.clock, d.maxRows)
 			state.missing.states = p.stateVariables(t)
 			d.tables = append(d.tables, state)
@@ -182,22 +182,24 @@ func (d *device) use(p *plan) {
 // bad, and failures are listed in problems. The poll itself fails if the device does not answer.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if !devices.PaceOf(ctx).Routine() {
-		d.thorough++
+		d.fullPolls++
 	}
 	if err := d.session.beginPoll(ctx); err != nil {
 		return err
 	}
-	if err := d.session.measure(ctx); err != nil {
+	if err := d.session.measureLatency(ctx); err != nil {
 		return err
 	}
-	p := d.planned()
+
+	p := d.currentPlan()
 	if p == nil {
 		return d.detectProfiles(ctx)
 	}
 	d.polls++
-	if d.fixed && p.outdated(d.driver.named) {
+	if d.fixedProfile && p.outdated(d.driver.profileByName) {
 		return d.replan(p)
 	}
+
 	if err := d.session.getAny(ctx, p.objects, d.answers); err != nil {
 		return err
 	}
@@ -207,15 +209,17 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 			return err
 		}
 	}
+
 	if err := d.refreshNameplate(ctx, p); err != nil {
 		return err
 	}
-	batch := d.values(p, now)
+	batch := d.pointUpdates(p, now)
 	plate, err := d.nameplate(ctx, p)
 	if err != nil {
 		return err
 	}
 	publish.Publish(append(batch, plate...))
+
 	for i, s := range p.sources {
 		d.tallies[i] = tally{source: s}
 	}
@@ -224,9 +228,10 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err != nil {
 		return err
 	}
+
 	at := model.TimeOf(now.wall)
-	told := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(append(d.pointProblems(p), problems...))), Source: at}
-	publish.Publish(d.health([]devices.Update{told, d.actualInterval(ctx, at)}, p, at))
+	problemsUpdate := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(append(d.pointProblems(p), problems...))), Source: at}
+	publish.Publish(d.appendHealth([]devices.Update{problemsUpdate, d.actualInterval(ctx, at)}, p, at))
 	return nil
 }
 
@@ -239,7 +244,7 @@ func (d *device) replan(p *plan) error {
 	if err != nil {
 		return err
 	}
-	d.use(made)
+	d.usePlan(made)
 	return devices.ErrReshaped
 }
 
@@ -261,8 +266,8 @@ func (d *device) observe() *moment {
 	return d.clock.at(uptime, wall)
 }
 
-// values returns the updates of the device's own variables.
-func (d *device) values(p *plan, now *moment) []devices.Update {
+// pointUpdates returns the updates of the device's own variables.
+func (d *device) pointUpdates(p *plan, now *moment) []devices.Update {
 	at := model.TimeOf(now.wall)
 	batch := make([]devices.Update, 0, len(p.schema.Variables))
 	add := func(variable int, v model.Value, q model.Quality) {
@@ -287,7 +292,7 @@ func (d *device) values(p *plan, now *moment) []devices.Update {
 	for i := range p.points {
 		pt := &p.points[i]
 		u := devices.Update{Variable: pt.variable, Source: at}
-		if r, which := pt.first(d.answersFor(pt)); pt.declared.Rate && r.numeric() {
+		if r, which := pt.firstUseful(d.answersFor(pt)); pt.declared.Rate && r.numeric() {
 			u.Value, u.Quality = pt.rate(&d.counters[i], r, which, now, 0)
 		} else if pt.compute != nil {
 			u.Value, u.Quality = pt.computed(d.current[:i])
@@ -301,7 +306,7 @@ func (d *device) values(p *plan, now *moment) []devices.Update {
 	return batch
 }
 
-// pollTables reads and publishes one table after the other.
+// pollTables reads and publishes the tables in order.
 func (d *device) pollTables(ctx context.Context, publish devices.Publisher) (problems []string, err error) {
 	clear(d.lookups)
 	var keep []string
@@ -324,7 +329,7 @@ func (d *device) pollTables(ctx context.Context, publish devices.Publisher) (pro
 }
 
 func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.Publisher) (problems []string, err error) {
-	if err := t.recall(d, publish); err != nil {
+	if err := t.restoreExpected(d, publish); err != nil {
 		return nil, err
 	}
 	t.scratch = scratches.Get().(*scratch)
@@ -344,26 +349,26 @@ func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.P
 	if err := t.publish(d, publish); err != nil {
 		return nil, err
 	}
-	d.remember(t)
+	d.recordLocations(t)
 	if t.partial {
 		d.tallyRow(t, nil)
 	}
 	return problems, nil
 }
 
-// remember records which row is behind each child, for writes.
-func (d *device) remember(t *tableState) {
+// recordLocations records which row is behind each child, for writes.
+func (d *device) recordLocations(t *tableState) {
 	if !t.moved {
 		return
 	}
-	rows := make(map[string]place, len(t.order))
+	rows := make(map[string]rowLocation, len(t.order))
 	for _, w := range t.order {
 		if !w.hidden {
-			rows[t.children.SegmentOf(w.label)] = place{table: t.tablePlan, index: w.index, label: w.label}
+			rows[t.children.SegmentOf(w.label)] = rowLocation{table: t.tablePlan, index: w.index, label: w.label}
 		}
 	}
 	d.mu.Lock()
-	d.places[t.declared.Name] = rows
+	d.locations[t.declared.Name] = rows
 	d.mu.Unlock()
 }
 
@@ -376,7 +381,7 @@ func (d *device) lookUp(ctx context.Context, t *tableState) error {
 		if _, done := d.lookups[column]; done {
 			continue
 		}
-		found := &lookup{values: map[string]reading{}, most: maxRowsLimit}
+		found := &lookup{values: map[string]reading{}, limit: maxRowsLimit}
 		errs, err := d.session.walkColumns(ctx, []oid{column}, "", found)
 		if err != nil {
 			return err
@@ -392,14 +397,14 @@ func (d *device) lookUp(ctx context.Context, t *tableState) error {
 // lookup collects a column of another table.
 type lookup struct {
 	values map[string]reading
-	most   int
+	limit  int
 }
 
 func (*lookup) stamp(reading, time.Time) {}
 
-func (l *lookup) take(_ int, index string, r reading) bool {
+func (l *lookup) collect(_ int, index string, r reading) bool {
 	l.values[index] = r
-	return len(l.values) < l.most
+	return len(l.values) < l.limit
 }
 
 // Close closes the socket.

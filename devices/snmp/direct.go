@@ -18,21 +18,22 @@ import (
 type buffers struct {
 	in         [1 << 16]byte
 	out, names []byte
-	ends       []int // of each name in names
+	ends       []int // end offset of each name in names
 }
 
 var exchangeBuffers = sync.Pool{New: func() any { return new(buffers) }}
 
-// decoded is a decoded answer, whose memory the next one reuses. Each Value is a *reading.
+// decoded holds the last decoded response; the next one reuses its memory. The Value of each
+// variable in packet is a *reading.
 type decoded struct {
 	packet   gosnmp.SnmpPacket
 	readings []reading
 }
 
-// direct exchanges a reading request of version 1 or 2c, with the client's timeout and retries. It
-// does what gosnmp would, without its dozen allocations for each value, which were half the cost of
-// a poll. The answer is valid until the next request.
-func (s *session) direct(ctx context.Context, kind gosnmp.PDUType, list []oid, nonRepeaters, repetitions int) (answer *gosnmp.SnmpPacket, err error) {
+// exchangeDirect sends an SNMP v1 or v2c read request and waits for the response, with the client's
+// timeout and retries. It bypasses gosnmp, whose dozen allocations per value were half the cost of
+// a poll. The response is valid until the next request.
+func (s *session) exchangeDirect(ctx context.Context, kind gosnmp.PDUType, list []oid, nonRepeaters, repetitions int) (answer *gosnmp.SnmpPacket, err error) {
 	b := exchangeBuffers.Get().(*buffers)
 	defer exchangeBuffers.Put(b)
 	first := 1<<24 + rand.Uint32N(1<<31-1<<25) // every ID has four octets
@@ -44,11 +45,11 @@ func (s *session) direct(ctx context.Context, kind gosnmp.PDUType, list []oid, n
 		if end, limited := ctx.Deadline(); limited && end.Before(deadline) {
 			deadline, last = end, true
 		}
-		if err := s.wire.SetDeadline(deadline); err != nil {
+		if err := s.conn.SetDeadline(deadline); err != nil {
 			return nil, err
 		}
 		b.out = s.target.appendRequest(b.out[:0], kind, id, list, nonRepeaters, repetitions)
-		for _, err = s.wire.Write(b.out); err == nil; {
+		for _, err = s.conn.Write(b.out); err == nil; {
 			answer, err = s.receive(b)
 			if err != nil {
 				break
@@ -58,16 +59,16 @@ func (s *session) direct(ctx context.Context, kind gosnmp.PDUType, list []oid, n
 				return answer, nil
 			}
 		}
-		if last && silent(err) {
+		if last && isTimeout(err) {
 			break
 		}
 	}
 	return nil, err
 }
 
-// receive reads one datagram. Anything but a plain answer is left to gosnmp.
+// receive reads one datagram. Anything but a plain response is decoded by gosnmp.
 func (s *session) receive(b *buffers) (answer *gosnmp.SnmpPacket, err error) {
-	n, err := s.wire.Read(b.in[:])
+	n, err := s.conn.Read(b.in[:])
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +83,8 @@ func (s *session) receive(b *buffers) (answer *gosnmp.SnmpPacket, err error) {
 	return s.client.SnmpDecodePacket(bytes.Clone(b.in[:n]))
 }
 
+// appendRequest appends the BER encoding of a v1 or v2c request to b, which must be empty. Each
+// element is opened with a length of 0, which closeElement fills in.
 func (t *target) appendRequest(b []byte, kind gosnmp.PDUType, id uint32, list []oid, nonRepeaters, repetitions int) []byte {
 	b = append(b, tagSequence, 0, tagInteger, 1, byte(t.version), tagOctets, byte(len(t.community)))
 	b = append(append(b, t.community...), byte(kind), 0)
@@ -118,6 +121,7 @@ func closeElement(b []byte, from int) []byte {
 	return b
 }
 
+// appendArcs appends the BER content of an OID: the first two arcs combined, each in base 128.
 func appendArcs(b []byte, o oid) []byte {
 	top, rest := nextArc(string(o))
 	for top *= 40; rest != ""; top = 0 {
@@ -158,6 +162,7 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 	if !wellFormed || !usualHeader {
 		return false
 	}
+
 	r.readings = r.readings[:0]
 	b.names = b.names[:0]
 	b.ends = b.ends[:0]
@@ -174,6 +179,7 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 		}
 		r.readings, b.ends = append(r.readings, value), append(b.ends, len(b.names))
 	}
+
 	r.packet = gosnmp.SnmpPacket{PDUType: gosnmp.GetResponse, RequestID: binary.BigEndian.Uint32(id), Variables: r.packet.Variables[:0]}
 	names, from := string(b.names), 0
 	for i, end := range b.ends {

@@ -16,8 +16,8 @@ import (
 	"banyan/profiles"
 )
 
-// discoverTry is how long Discover waits for one answer.
-const discoverTry = time.Second
+// discoverTimeout is how long Discover waits for one answer.
+const discoverTimeout = time.Second
 
 // Discover probes for an SNMP agent. Unless the hints set a version, it tries v3 if they have a
 // user, and otherwise v2c and then v1.
@@ -53,14 +53,14 @@ func (dr Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Sett
 			return devices.Found{}, false, err
 		}
 		to.retries = 0
-		if found, chosen, ok := dr.look(ctx, to); ok {
+		if found, chosen, ok := dr.probe(ctx, to); ok {
 			found.Settings = devices.Settings{"address": given["address"], "version": given["version"]}
 			if port == defaultPort {
 				found.Settings["address"] = model.String(at.String())
 			}
 			if len(chosen) > 0 {
 				found.Profile = chosen[0].Name
-				found.Settings["profile"] = model.String(strings.Join(names(dr.essential(chosen)), ","))
+				found.Settings["profile"] = model.String(strings.Join(names(dr.withoutIncluded(chosen)), ","))
 			}
 			return found, true, nil
 		}
@@ -71,9 +71,9 @@ func (dr Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Sett
 	return devices.Found{}, false, nil
 }
 
-// look probes one target.
-func (dr Driver) look(ctx context.Context, to target) (devices.Found, []*profiles.Profile, bool) {
-	try, cancel := context.WithTimeout(ctx, discoverTry)
+// probe identifies one target and detects its profiles. It returns false if there is no answer.
+func (dr Driver) probe(ctx context.Context, to target) (devices.Found, []*profiles.Profile, bool) {
+	try, cancel := context.WithTimeout(ctx, discoverTimeout)
 	defer cancel()
 	s := newSession(to, defaultOIDs, defaultRepetitions)
 	defer s.close()
@@ -85,7 +85,7 @@ func (dr Driver) look(ctx context.Context, to target) (devices.Found, []*profile
 	if found.Name == "" {
 		found.Name = to.host
 	}
-	more, cancelMore := context.WithTimeout(ctx, 3*discoverTry)
+	more, cancelMore := context.WithTimeout(ctx, 3*discoverTimeout)
 	defer cancelMore()
 	// After a failure no profile is set, so that the device chooses when it is polled.
 	chosen, sure, _ := choose(more, s, id, dr.catalog())
@@ -95,12 +95,12 @@ func (dr Driver) look(ctx context.Context, to target) (devices.Found, []*profile
 	return found, chosen, true
 }
 
-// essential drops the profiles that an earlier one already includes.
-func (dr Driver) essential(chosen []*profiles.Profile) (list []*profiles.Profile) {
+// withoutIncluded drops the profiles that an earlier one already includes.
+func (dr Driver) withoutIncluded(chosen []*profiles.Profile) (list []*profiles.Profile) {
 	var covered []*profiles.Profile
 	for _, p := range chosen {
 		if !slices.Contains(covered, p) {
-			parts, _ := gather(p, dr.named, nil) // opening the device reports what is wrong with it
+			parts, _ := withIncluded(p, dr.profileByName, nil) // opening the device reports what is wrong with it
 			list, covered = append(list, p), append(covered, parts...)
 		}
 	}
@@ -109,10 +109,10 @@ func (dr Driver) essential(chosen []*profiles.Profile) (list []*profiles.Profile
 
 // oneLine shortens a possibly multi-line description to one line.
 func oneLine(text string) string {
-	const most = 200
+	const maxBytes = 200
 	line := strings.Join(strings.Fields(text), " ")
-	if len(line) > most {
-		line = clip.Prefix(line, most) + "..."
+	if len(line) > maxBytes {
+		line = clip.Prefix(line, maxBytes) + "..."
 	}
 	return line
 }

@@ -35,11 +35,11 @@ func (s *session) failure(ctx context.Context, err error) error {
 	}
 	// gosnmp reports a timeout after resynchronizing with an engine as a failure to resynchronize.
 	resynchronized := errors.Is(err, gosnmp.ErrNotInTimeWindow) || errors.Is(err, gosnmp.ErrUnknownEngineID)
-	if silent(err) || resynchronized && s.wire.answers == 0 {
-		return s.silence()
+	if isTimeout(err) || resynchronized && s.conn.answers == 0 {
+		return s.noAnswerError()
 	}
-	if s.wire != nil && reported[s.wire.report] != nil {
-		err = reported[s.wire.report]
+	if s.conn != nil && reportErrors[s.conn.report] != nil {
+		err = reportErrors[s.conn.report]
 	}
 	if refused := refusal(err); refused != "" {
 		return &model.Error{Kind: model.KindUnauthenticated, Detail: refused, Remedy: "check that user, protocols and passwords match those on the device"}
@@ -51,8 +51,8 @@ func (s *session) failure(ctx context.Context, err error) error {
 	return model.Errorf(model.KindCorrupt, "the device sent a malformed response: %.200s", text)
 }
 
-// silent reports whether an error of gosnmp means that no answer came in time.
-func silent(err error) bool {
+// isTimeout reports whether an error of gosnmp means that no answer came in time.
+func isTimeout(err error) bool {
 	if errors.Is(err, gosnmp.ErrMaxRetriesExceeded) || errors.Is(err, context.DeadlineExceeded) {
 		return true
 	}
@@ -60,25 +60,26 @@ func silent(err error) bool {
 	return errors.As(err, &late) && late.Timeout() || strings.Contains(err.Error(), "timeout")
 }
 
-// reported are the errors that usmStats counters stand for. gosnmp discards unauthenticated reports
-// once it knows the engine, and then only says that the answer is not authentic.
-var reported = map[byte]error{
+// reportErrors maps usmStats counters to errors. gosnmp discards unauthenticated reports once it
+// knows the engine, and then only says that the answer is not authentic.
+var reportErrors = map[byte]error{
 	1: gosnmp.ErrUnknownSecurityLevel, 3: gosnmp.ErrUnknownUsername, 5: gosnmp.ErrWrongDigest, 6: gosnmp.ErrDecryption,
 }
 
 // reportUnknownEngine is the usmStats counter in the answer to an engine discovery.
 const reportUnknownEngine = 4
 
-func (s *session) silence() error {
+// noAnswerError explains a timeout, using what was received before it.
+func (s *session) noAnswerError() error {
 	e := &model.Error{Kind: model.KindTimeout, Detail: "no answer from " + s.target.String()}
 	v3 := s.target.version == gosnmp.Version3
 	switch {
-	case s.wire != nil && s.wire.answers > 0 && s.wire.report != reportUnknownEngine:
+	case s.conn != nil && s.conn.answers > 0 && s.conn.report != reportUnknownEngine:
 		e.Detail = "the device responds, but the request IDs do not match"
 	case s.answered > 0:
 		e.Detail = fmt.Sprintf("%s stopped answering after %d requests of this poll", s.target.String(), s.answered)
 		e.Remedy = "if the device is slow, raise the setting timeout"
-	case v3 && s.wire != nil && s.wire.total > 0:
+	case v3 && s.conn != nil && s.conn.total > 0:
 		e.Detail = s.target.String() + " answers the engine discovery and ignores the request"
 		e.Remedy = "check context_name and the user's access rights"
 		if s.target.priv != gosnmp.NoPriv {

@@ -10,12 +10,12 @@ import (
 
 const (
 	flapWindow = 10 * time.Minute
-	maxFlaps   = 1000 // changes that are remembered for one port
+	maxFlaps   = 1000 // the maximum number of changes that are stored for one port
 )
 
 // flaps counts how often a port's link has recently gone up or down.
 type flaps struct {
-	at      *moment // of the previous reading; nil if there is none to compare with
+	at      *moment // time of the previous reading; nil if there is none
 	up      bool
 	changes []model.Time
 }
@@ -23,13 +23,13 @@ type flaps struct {
 // add appends recent_changes to the updates of a port. Shutting the port down, or restarting the
 // device, starts the count again.
 func (f *flaps) add(batch []devices.Update, now *moment) []devices.Update {
-	oper, last := batch[usage.oper], batch[usage.lastChange]
+	oper, last := batch[ifColumns.oper], batch[ifColumns.lastChange]
 	at, up := model.TimeOf(now.wall), oper.Value.Text() == "up"
 	if oper.Quality != model.QualityGood {
-		return append(batch, devices.Update{Variable: usage.changes, Quality: oper.Quality, Source: at})
+		return append(batch, devices.Update{Variable: ifColumns.changes, Quality: oper.Quality, Source: at})
 	}
 	switch {
-	case f.at == nil || f.at.restart != now.restart || batch[usage.admin].Value.Text() == "down":
+	case f.at == nil || f.at.restart != now.restart || batch[ifColumns.admin].Value.Text() == "down":
 		f.changes = nil
 	case up != f.up:
 		f.changes = append(f.changes, at)
@@ -39,7 +39,7 @@ func (f *flaps) add(batch []devices.Update, now *moment) []devices.Update {
 	f.at, f.up = now, up
 	f.changes = slices.DeleteFunc(f.changes, func(t model.Time) bool { return now.wall.Sub(t.Std()) >= flapWindow })
 	f.changes = f.changes[max(0, len(f.changes)-maxFlaps):]
-	return append(batch, devices.Update{Variable: usage.changes, Value: model.Int64(int64(len(f.changes))), Source: at})
+	return append(batch, devices.Update{Variable: ifColumns.changes, Value: model.Int64(int64(len(f.changes))), Source: at})
 }
 
 // changedBetween reports whether ifLastChange lies between two readings. It leaves out the last

@@ -13,35 +13,35 @@ import (
 // lacks is absent, and one that fails is broken. An error means that the device did not answer at
 // all.
 func (s *session) get(ctx context.Context, list []oid, to []reading) error {
-	_, err := s.getNoting(ctx, list, to)
+	_, err := s.getWithCause(ctx, list, to)
 	return err
 }
 
 // getAny is like get, but fails with the cause if some objects are broken and none could be read.
 func (s *session) getAny(ctx context.Context, list []oid, to []reading) error {
-	damage, err := s.getNoting(ctx, list, to)
-	if err != nil || slices.ContainsFunc(to, reading.there) {
+	cause, err := s.getWithCause(ctx, list, to)
+	if err != nil || slices.ContainsFunc(to, reading.present) {
 		return err
 	}
-	return damage
+	return cause
 }
 
-// getNoting is get, and also returns why the last broken object is broken.
-func (s *session) getNoting(ctx context.Context, list []oid, to []reading) (damage, err error) {
+// getWithCause is like get, and also returns why the last broken object could not be read.
+func (s *session) getWithCause(ctx context.Context, list []oid, to []reading) (cause, err error) {
 	for len(list) > 0 {
-		if err := s.take(ctx); err != nil {
+		if err := s.acquire(ctx); err != nil {
 			return nil, err
 		}
-		s.damage = damage
+		s.lastCause = cause
 		n, err := s.getFirst(ctx, list, to)
-		damage = s.damage
+		cause = s.lastCause
 		s.release()
 		if err != nil {
 			return nil, err
 		}
 		list, to = list[n:], to[n:]
 	}
-	return damage, nil
+	return cause, nil
 }
 
 // getFirst reads as many objects from the start of the list as the device accepts in one request.
@@ -75,7 +75,7 @@ func (s *session) getSome(ctx context.Context, list []oid, to []reading) error {
 	case err != nil && (model.KindOf(err) != model.KindCorrupt || ctx.Err() != nil):
 		return err
 	case err != nil && len(list) == 1:
-		to[0], s.damage = reading{form: broken}, err
+		to[0], s.lastCause = reading{form: broken}, err
 		return nil
 	case len(list) == 1:
 		to[0] = s.failedAt(answer.Error)
@@ -99,7 +99,7 @@ func (s *session) failedAt(e gosnmp.SNMPError) reading {
 	if e == gosnmp.NoSuchName {
 		return reading{form: absent}
 	}
-	s.damage = s.refusedRead(e)
+	s.lastCause = s.refusedRead(e)
 	return reading{form: broken, text: status(e)}
 }
 

@@ -52,7 +52,7 @@ type tally struct {
 	invalid     bool    // a value was out of range, or an unknown state
 }
 
-// add takes in one row, or the device's points.
+// add accumulates one row, or the device's points.
 func (t *tally) add(get getter) {
 	cached, known := t.reclaimable.holds(get)
 	admitted, sure := t.guard.admits(get)
@@ -72,7 +72,7 @@ func (t *tally) add(get getter) {
 	}
 }
 
-// read returns a value if it is good and not to be ignored, and notes why it is not.
+// read returns a value if it is good and not to be ignored. Otherwise it records the reason.
 func (t *tally) read(get getter, r ref) (model.Value, bool) {
 	v, q := get(r)
 	switch {
@@ -113,7 +113,7 @@ func (t *tally) addNumber(get getter) {
 	if fahrenheit {
 		n = celsius(n)
 	}
-	t.note(n)
+	t.record(n)
 }
 
 func (t *tally) addState(get getter) {
@@ -123,7 +123,7 @@ func (t *tally) addState(get getter) {
 			level = 1 // true takes precedence, so that false can be ".*"
 		}
 		t.incomplete = t.incomplete || level < 0 // a part in an unknown state may be a failed one
-		t.note(float64(level))
+		t.record(float64(level))
 	}
 }
 
@@ -151,13 +151,13 @@ func (t *tally) addMemory(get getter) {
 	case t.source.used == nil:
 		used = total - free
 	}
-	if complete && total > 0 && t.note(100*used/total) {
+	if complete && total > 0 && t.record(100*used/total) {
 		t.used, t.total = used, total
 	}
 }
 
-// note counts a number, and reports whether it is the worst so far.
-func (t *tally) note(n float64) bool {
+// record counts a number, and reports whether it is the worst so far.
+func (t *tally) record(n float64) bool {
 	h := &healthVariables[t.variable]
 	if !(n >= h.low && n <= h.high) {
 		t.invalid = true
@@ -184,7 +184,7 @@ func (t *tally) result() float64 {
 	return t.worst
 }
 
-// summarize is the value of a health variable. A result from incomplete readings is uncertain,
+// summarize returns the value of a health variable. A result from incomplete readings is uncertain,
 // unless nothing that is missing could make it worse.
 func summarize(variable int, tallies []tally) (model.Value, model.Quality) {
 	h := &healthVariables[variable]
@@ -224,8 +224,8 @@ func summarize(variable int, tallies []tally) (model.Value, model.Quality) {
 	return model.Float64(math.Round(n*100) / 100), quality
 }
 
-// tallyRow feeds a row of a table, or with a nil table the device's points, to the sources that read it.
-// A nil row of a table stands for rows that could not be read.
+// tallyRow feeds a table row to the health sources that read it. With a nil table it feeds the
+// device's points instead. A table with a nil row stands for rows that could not be read.
 func (d *device) tallyRow(t *tableState, row []devices.Update) {
 	get := func(r ref) (model.Value, model.Quality) {
 		if r.point == nil {
@@ -234,7 +234,7 @@ func (d *device) tallyRow(t *tableState, row []devices.Update) {
 		u := &d.current[d.plan.pointAt[r.point]]
 		return u.Value, u.Quality
 	}
-	d.watch.see(t, row, get)
+	d.selector.observe(t, row, get)
 	for i := range d.tallies {
 		one := &d.tallies[i]
 		readsPoints := t == nil && one.table == nil
@@ -253,8 +253,8 @@ var healthNote = model.Variable{Name: "health_note", Type: model.TypeString, Des
 
 const noHealth = "No profile gives health values for this device, so its hardware is not checked. Add a profile for it, or check the agent's view."
 
-// health appends the health variables and selects the checks, once all tables have been read.
-func (d *device) health(batch []devices.Update, p *plan, at model.Time) []devices.Update {
+// appendHealth appends the health variables and selects the checks, once all tables have been read.
+func (d *device) appendHealth(batch []devices.Update, p *plan, at model.Time) []devices.Update {
 	note := noHealth
 	if d.selectChecks(p) {
 		note = ""
@@ -266,7 +266,7 @@ func (d *device) health(batch []devices.Update, p *plan, at model.Time) []device
 		}
 		batch = append(batch, devices.Update{Variable: p.firstHealth + i, Value: v, Quality: q, Source: at})
 	}
-	if p.noted {
+	if p.hasHealthNote {
 		batch = append(batch, devices.Update{Variable: p.firstHealth + len(p.health), Value: model.String(note), Source: at})
 	}
 	return batch

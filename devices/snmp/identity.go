@@ -10,12 +10,13 @@ import (
 	"banyan/internal/lazyregexp"
 )
 
-// part is a row as it is, or was, shown.
+// part is the physical or logical component behind a table row, such as a port or a fan. It keeps
+// its child context even when the device changes the row's index or name.
 type part struct {
-	index string // empty if unknown, as for most rows from before the node's start
-	name  string // what the device calls it
-	label string // the name, with the index appended where another row has the same
-	row   *row   // nil for one from before the node's start
+	index string // empty if unknown, as for most parts restored after a restart of the node
+	name  string // the name that the device reports
+	label string // the name, with the index appended if another row has the same name
+	row   *row   // nil for a part restored after a restart of the node
 
 	lost time.Time // when the device stopped listing it; see missingParts
 }
@@ -23,6 +24,7 @@ type part struct {
 // indexSuffix matches what is appended to tell two rows with one name apart.
 var indexSuffix = lazyregexp.New(`^(.+) \(([0-9.]+)\)$`)
 
+// storedPart restores a part from its child context, after a restart of the node.
 func storedPart(child devices.StoredChild) part {
 	if m := indexSuffix.FindStringSubmatch(child.Label); m != nil {
 		return part{index: m[2], name: m[1], label: child.Label}
@@ -30,15 +32,17 @@ func storedPart(child devices.StoredChild) part {
 	return part{name: child.Label, label: child.Label}
 }
 
-// identify gives each shown row its label, and the child that the same part had before. A row's path
-// comes from its first label, and stays when the label changes.
-func (t *tableState) identify(d *device, to devices.Publisher) error {
+// matchParts gives each shown row its label, and the child that the same part had before. A row's
+// path comes from its first label, and stays the same when the label changes.
+func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 	restarted := t.restarts != t.clock.restarts
 	t.restarts = t.clock.restarts
-	recalls := t.recallsMissing(to)
-	if !recalls && t.sameParts() && !slices.ContainsFunc(t.missing.parts, func(p part) bool { return expired(p, d.session.now()) }) {
+	hasStored := t.hasStoredParts(to)
+	if !hasStored && t.sameParts() && !slices.ContainsFunc(t.missing.parts, func(p part) bool { return expired(p, d.session.now()) }) {
 		return nil
 	}
+
+	// List the current parts, and the earlier ones that they may match.
 	var now []part
 	for _, w := range t.order {
 		if !w.hidden {
@@ -46,7 +50,7 @@ func (t *tableState) identify(d *device, to devices.Publisher) error {
 		}
 	}
 	before := slices.Concat(t.parts, t.missing.parts)
-	if (len(now) > 0 || recalls) && t.children == nil {
+	if (len(now) > 0 || hasStored) && t.children == nil {
 		children := &devices.Rows{Segment: t.declared.Name, Label: t.declared.Title}
 		stored, err := children.Adopt(to)
 		if err != nil {
@@ -57,12 +61,14 @@ func (t *tableState) identify(d *device, to devices.Publisher) error {
 			before = append(before, storedPart(child))
 		}
 	}
-	m := matching{before: before, now: now, named: t.usage, hardware: d.isHardware(t), restarted: restarted}
+
+	// Give each part a unique label.
+	m := matching{before: before, now: now, interfaces: t.isInterfaces, hardware: d.isHardware(t), restarted: restarted}
 	names, taken := make(map[string]string, len(now)), make(map[string]bool, len(now))
 	for i, was := range m.match() {
 		p := &now[i]
 		suffix := " (" + p.index + ")"
-		// The suffix stays, because it is all that tells the twins apart after a restart of the node.
+		// Keep an existing suffix: after a restart of the node, only it tells equal names apart.
 		if p.label = p.name; was != nil && was.label == was.name+suffix && was.label != p.name {
 			p.label += suffix
 		}
@@ -76,6 +82,7 @@ func (t *tableState) identify(d *device, to devices.Publisher) error {
 			p.row.counters, p.row.flaps = nil, flaps{} // they may be those of the part that had this index
 		}
 	}
+
 	t.keepMissing(d, &m, taken)
 	for _, p := range t.missing.parts {
 		names[p.label] = p.label
@@ -102,31 +109,31 @@ func (t *tableState) sameParts() bool {
 }
 
 // isHardware reports whether a table lists sensors, fans or power supplies. The index of such a row
-// stands for a place in the device, whereas that of a process or a file system is soon reused.
+// stands for a fixed position in the device, whereas that of a process or a file system is soon reused.
 func (d *device) isHardware(t *tableState) bool {
-	return slices.ContainsFunc(d.planned().sources, func(s *source) bool {
+	return slices.ContainsFunc(d.currentPlan().sources, func(s *source) bool {
 		return s.table == t.declared && slices.Contains([]string{"temperature", "fan_status", "power_supply_status"}, healthVariables[s.variable].Name)
 	})
 }
 
-// matching finds out which rows of two polls are the same parts. Neither the index nor the name can
+// matching determines which rows of two polls are the same parts. Neither the index nor the name can
 // be trusted alone: devices renumber their rows, and write states into descriptions.
 type matching struct {
 	before, now []part
-	named       bool // the rows are interfaces, whose names never describe a state
+	interfaces  bool // the rows are interfaces, whose names never describe a state
 	hardware    bool // see isHardware
 	restarted   bool // the device has restarted in between
 
-	was  []*part // the result, for each of now
-	used map[*part]bool
+	was  []*part        // the result: for each part in now, the earlier part or nil
+	used map[*part]bool // the earlier parts that have been matched
 }
 
-// match returns the earlier part for each present one, or nil for a new one. The strongest evidence
-// goes first.
+// match returns the earlier part for each current one, or nil for a new one. It tries the strongest
+// evidence first.
 func (m *matching) match() []*part {
 	m.was, m.used = make([]*part, len(m.now)), map[*part]bool{}
-	indexAndStem := func(p *part) string { return both(p.index, stem(p.name)) }
-	m.pair(func(p *part) string { return both(p.index, p.name) }, nil)
+	indexAndStem := func(p *part) string { return joinKey(p.index, withoutStateWords(p.name)) }
+	m.pair(func(p *part) string { return joinKey(p.index, p.name) }, nil)
 	if m.hardware && !m.restarted {
 		m.pair(indexAndStem, nil)
 	}
@@ -135,27 +142,27 @@ func (m *matching) match() []*part {
 		twins[p.name]++
 	}
 	m.pair(func(p *part) string { return p.name }, func(a, _ *part) bool { return twins[a.name] == 1 })
-	if !m.named {
+	if !m.interfaces {
 		m.pair(indexAndStem, nil)
 	}
 	m.pairLabels()
-	if !m.named {
-		m.pair(func(p *part) string { return stem(p.name) }, func(a, _ *part) bool { return m.hardware || m.restarted || a.row == nil })
+	if !m.interfaces {
+		m.pair(func(p *part) string { return withoutStateWords(p.name) }, func(a, _ *part) bool { return m.hardware || m.restarted || a.row == nil })
 	}
 	if m.restarted || m.renumbered() {
 		return m.was
 	}
-	m.pair(func(p *part) string { return p.index }, m.alike)
+	m.pair(func(p *part) string { return p.index }, m.namesCompatible)
 	if m.hardware {
-		m.pair(func(p *part) string { return both("#", strings.Join(numbersIn(p.name), " ")) }, func(a, b *part) bool {
+		m.pair(func(p *part) string { return joinKey("#", strings.Join(numbersIn(p.name), " ")) }, func(a, b *part) bool {
 			return a.row == nil && shareWord(a.name, b.name)
 		})
 	}
 	return m.was
 }
 
-// pair matches the remaining parts whose key is not empty and occurs once on each side, if fits is
-// nil or agrees.
+// pair matches the unmatched parts whose key is not empty and occurs once on each side. If fits is
+// not nil, it must also accept the pair.
 func (m *matching) pair(key func(*part) string, fits func(before, now *part) bool) {
 	type group struct{ before, now []int }
 	groups := map[string]*group{}
@@ -184,7 +191,7 @@ func (m *matching) pair(key func(*part) string, fits func(before, now *part) boo
 	}
 }
 
-// pairLabels gives a remaining label to the first row that has it as its name.
+// pairLabels matches each unmatched earlier part with the first row whose name equals its label.
 func (m *matching) pairLabels() {
 	free := map[string]*part{}
 	for i := range m.before {
@@ -207,8 +214,9 @@ func (m *matching) renumbered() bool {
 	return false
 }
 
-// alike reports whether two names at one index can be those of one part. "Disk 1" and "Disk 2" cannot.
-func (m *matching) alike(a, b *part) bool {
+// namesCompatible reports whether two names at the same index can belong to one part. "Disk 1" and
+// "Disk 2" cannot.
+func (m *matching) namesCompatible(a, b *part) bool {
 	if a.row == nil {
 		return false // its index is a guess
 	}
@@ -220,7 +228,8 @@ func (m *matching) alike(a, b *part) bool {
 	return slices.Equal(x[:n], y[:n]) && (m.hardware || shareWord(a.name, b.name))
 }
 
-func both(a, b string) string {
+// joinKey joins two texts to a matching key, which is empty if either text is.
+func joinKey(a, b string) string {
 	if a == "" || b == "" {
 		return ""
 	}
@@ -231,8 +240,8 @@ func both(a, b string) string {
 var stateWords = strings.Fields(`absent alarm amber bad critical down error exist fail failed failure fault faulty functioning good green
 	is major minor missing normal not notexist notfunctioning notpresent off ok on present red shutdown unknown up warning yellow`)
 
-// stem returns the words of a name that tell no state. It is empty if there are no others.
-func stem(name string) string {
+// withoutStateWords returns a name in lower case, without punctuation and stateWords.
+func withoutStateWords(name string) string {
 	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return slices.Contains(stateWords, w) }), " ")
 }
@@ -246,6 +255,6 @@ func numbersIn(name string) []string {
 func shareWord(a, b string) bool {
 	words := strings.Fields(strings.ToLower(a))
 	return slices.ContainsFunc(strings.Fields(strings.ToLower(b)), func(w string) bool {
-		return slices.Contains(words, w) && strings.ContainsFunc(stem(w), unicode.IsLetter)
+		return slices.Contains(words, w) && strings.ContainsFunc(withoutStateWords(w), unicode.IsLetter)
 	})
 }

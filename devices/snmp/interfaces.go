@@ -10,10 +10,10 @@ import (
 	"banyan/profiles"
 )
 
-// usage holds the indexes of the interface table's derived columns and of their inputs.
-var usage struct {
+// ifColumns holds the indexes of the interface table's derived columns and of their inputs.
+var ifColumns struct {
 	name, inRate, outRate, ifSpeed, highSpeed, discontinuity int // columns in builtin.yaml
-	admin, oper, lastChange                                  int // more of them
+	admin, oper, lastChange                                  int // also columns in builtin.yaml
 	speed, in, out, changes                                  int // derived columns, appended to those
 }
 
@@ -22,20 +22,20 @@ var usage struct {
 func withUsage(p *profiles.Profile) *profiles.Profile {
 	t := &p.Tables[0]
 	at := func(name string) int { return t.Schema(Kind).VariableIndex(name) }
-	usage.name = at("name")
-	usage.inRate = at("in_rate")
-	usage.outRate = at("out_rate")
-	usage.ifSpeed = at("if_speed")
-	usage.highSpeed = at("if_high_speed")
-	usage.discontinuity = at("discontinuity")
-	usage.admin = at("admin_status")
-	usage.oper = at("oper_status")
-	usage.lastChange = at("last_change")
+	ifColumns.name = at("name")
+	ifColumns.inRate = at("in_rate")
+	ifColumns.outRate = at("out_rate")
+	ifColumns.ifSpeed = at("if_speed")
+	ifColumns.highSpeed = at("if_high_speed")
+	ifColumns.discontinuity = at("discontinuity")
+	ifColumns.admin = at("admin_status")
+	ifColumns.oper = at("oper_status")
+	ifColumns.lastChange = at("last_change")
 	kept := t.Driver.(*table)
-	usage.speed = len(kept.schema.Variables)
-	usage.in = usage.speed + 1
-	usage.out = usage.speed + 2
-	usage.changes = usage.speed + 3
+	ifColumns.speed = len(kept.schema.Variables)
+	ifColumns.in = ifColumns.speed + 1
+	ifColumns.out = ifColumns.speed + 2
+	ifColumns.changes = ifColumns.speed + 3
 	kept.schema.Variables = append(kept.schema.Variables,
 		model.Variable{Name: "speed", Type: model.TypeInt64, Unit: "bit/s", Description: "Interface speed, including speeds above the limit of ifSpeed."},
 		model.Variable{Name: "in_utilization", Type: model.TypeFloat64, Unit: "%", Rate: true, Description: "Inbound traffic as a percentage of the interface speed."},
@@ -80,10 +80,10 @@ func addUsage(batch []devices.Update, speed int64, at model.Time) []devices.Upda
 		}
 		batch = append(batch, devices.Update{Variable: variable, Value: v, Quality: q, Source: at})
 	}
-	add(usage.speed, model.Int64(speed), known)
-	for variable, rate := range [...]devices.Update{batch[usage.inRate], batch[usage.outRate]} {
+	add(ifColumns.speed, model.Int64(speed), known)
+	for variable, rate := range [...]devices.Update{batch[ifColumns.inRate], batch[ifColumns.outRate]} {
 		share := rate.Value.Float64() * 8 / float64(max(speed, 1)) * 100
-		add(usage.in+variable, model.Float64(share), rate.Quality.Worse(known))
+		add(ifColumns.in+variable, model.Float64(share), rate.Quality.Worse(known))
 	}
 	return batch
 }

@@ -6,13 +6,13 @@ import (
 	"banyan/profiles"
 )
 
-// merge adds the points, tables and health sources of the plan's parts. Of two points or tables
-// with one name, that of the earlier part is shown.
+// merge adds the points, tables and health sources of all profiles in the plan. If two points or
+// tables have the same name, the one from the earlier profile is published.
 func (pl *plan) merge() {
 	merged := &profiles.Profile{Title: pl.chosen[0].Title}
 	pl.pointAt = map[*profiles.Point]int{}
 	for _, part := range pl.parts {
-		sources := part.Driver.(*extras).health
+		sources := part.Driver.(*profileData).health
 		computes := slices.ContainsFunc(part.Points, func(p profiles.Point) bool { return p.Driver.(*object).compute != nil })
 		for i := range part.Points {
 			declared, variable := &part.Points[i], -1
@@ -39,6 +39,7 @@ func (pl *plan) merge() {
 	pl.sources = slices.DeleteFunc(pl.sources, func(s *source) bool {
 		return s.table != nil && !slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == s.table })
 	})
+
 	pl.schema = merged.Schema(driverSchema())
 	pl.addNameplate(merged)
 	pl.firstHealth = len(pl.schema.Variables)
@@ -50,8 +51,9 @@ func (pl *plan) merge() {
 		}
 	}
 	if _, taken := merged.Point(healthNote.Name); !taken {
-		pl.noted, pl.schema.Variables = true, append(pl.schema.Variables, healthNote)
+		pl.hasHealthNote, pl.schema.Variables = true, append(pl.schema.Variables, healthNote)
 	}
+
 	pl.gatherChecks()
 	pl.schema.Layout = pl.layout().Encoded()
 }
@@ -66,7 +68,8 @@ func (pl *plan) addPoint(declared *profiles.Point, variable int) {
 	pl.points = append(pl.points, p)
 }
 
-// layout combines the layouts of the parts. A part that lays out no tables shows those that it checks.
+// layout combines the layouts of the plan's profiles. For a profile whose layout lists no tables, it
+// shows the tables that have checks.
 func (pl *plan) layout() *profiles.Layout {
 	all := &profiles.Layout{}
 	for _, part := range pl.parts {

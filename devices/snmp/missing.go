@@ -14,10 +14,10 @@ const (
 	// missingAfter is how long a part may be unlisted before it counts as missing. Agents leave out
 	// rows for a moment while they rebuild a table.
 	missingAfter = time.Minute
-	// missingAfterStart is that time for a part that the device has not listed since the node started.
+	// missingAfterStart replaces it for a part that the device has not listed since the node started.
 	missingAfterStart = 15 * time.Second
-	// startingFor is the uptime below which no part counts as missing: stack members and line cards
-	// start later than the agent.
+	// startingFor is the uptime below which no part counts as missing, because stack members and
+	// line cards start later than the agent.
 	startingFor = 10 * time.Minute
 
 	stateMissing = "missing"
@@ -26,7 +26,7 @@ const (
 	isAbsent = `(value in ["` + stateMissing + `", "notPresent", "notpresent", "absent", "entityAbsent", "fault_absent", "empty", "noDisk"])`
 )
 
-// removable are the checks on parts whose loss is a fault.
+// removable names the checks on parts whose loss is a fault.
 var removable = []string{"fan", "power-supply", "disk", "raid"}
 
 // redundancy is the check on the members of a stack or a cluster, whose loss is a fault too.
@@ -37,18 +37,18 @@ const redundancy = "redundancy"
 // many come and go in normal operation.
 var slotAndPort = lazyregexp.New(`^(?:(?:\d*[A-Za-z-]+ ?)?\d+(?:/[A-Za-z]{0,3}\d+)+(?::\d+)?|\d+(?::\d+)+|(?i:unit):? ?\d+.* (?i:port):? ?\d+.*)$`)
 
-// missingParts are the rows of hardware that the device no longer lists. They keep their children,
-// and so their alerts and what checks have learned, for vanishedFor.
+// missingParts holds the hardware parts that the device no longer lists. For vanishedFor they keep
+// their children, and with them their alerts and what their checks have learned.
 type missingParts struct {
-	states   []int // the variables that show the loss; empty if the table keeps no rows
+	states   []int // the variables that show the loss; empty if the table does not keep missing parts
 	parts    []part
-	recalled bool // the children from before the node's start have been looked for
+	recalled bool // the children stored before the node's start have been looked up
 }
 
-// stateVariables returns the variables of a table that tell the state of a removable part.
+// stateVariables returns the variables of a table that hold the state of a removable part.
 func (pl *plan) stateVariables(t *tablePlan) (states []int) {
-	if t.usage {
-		return []int{usage.oper}
+	if t.isInterfaces {
+		return []int{ifColumns.oper}
 	}
 	var members []int
 	for _, c := range pl.candidates {
@@ -60,20 +60,23 @@ func (pl *plan) stateVariables(t *tablePlan) (states []int) {
 			members = append(members, at)
 		}
 	}
-	if len(states) == 0 { // one check is enough to tell of a loss
+	if len(states) == 0 { // one check is enough to report a loss
 		return members[:min(len(members), 1)]
 	}
 	return states
 }
 
-// watchLoss makes a check on a removable part fail when a part that was installed is absent. Other
-// checks on the same variable must not take the loss for a state that the device reports.
-func (d *device) watchLoss(c *profiles.DeviceCheck) {
-	c.Replaceable = slices.ContainsFunc(d.tables, func(t *tableState) bool { return !t.usage && t.declared.Name == c.Table && len(t.missing.states) > 0 })
+// alertOnLoss changes a check on a removable part, so that it fails when a part that was installed
+// is absent. Other checks on the same variable are changed to ignore the state "missing", which
+// does not come from the device.
+func (d *device) alertOnLoss(c *profiles.DeviceCheck) {
+	c.Replaceable = slices.ContainsFunc(d.tables, func(t *tableState) bool {
+		return !t.isInterfaces && t.declared.Name == c.Table && len(t.missing.states) > 0
+	})
 	switch {
 	case !slices.ContainsFunc(d.tables, func(t *tableState) bool {
-		return !t.usage && t.declared.Name == c.Table && slices.Contains(t.missing.states, t.schema.VariableIndex(c.Variable))
-	}):
+		return !t.isInterfaces && t.declared.Name == c.Table && slices.Contains(t.missing.states, t.schema.VariableIndex(c.Variable))
+	}): // the check is not on a state variable
 	case c.Name == redundancy || slices.Contains(removable, c.Name) && c.Learn != "":
 		c.Learn, c.Critical.When = profiles.All("!"+isMissing, c.Learn), profiles.Any(isMissing, c.Critical.When)
 		if c.Where != "" {
@@ -98,9 +101,9 @@ func (d *device) watchLoss(c *profiles.DeviceCheck) {
 	}
 }
 
-// recallsMissing reports, once, whether the table has children from before the node's start that may
-// be missing parts.
-func (t *tableState) recallsMissing(to devices.Publisher) bool {
+// hasStoredParts reports whether the table has children from before the node's start, which may be
+// missing parts. Only its first call can return true.
+func (t *tableState) hasStoredParts(to devices.Publisher) bool {
 	if t.missing.recalled || len(t.missing.states) == 0 {
 		return false
 	}
@@ -110,16 +113,16 @@ func (t *tableState) recallsMissing(to devices.Publisher) bool {
 
 func expired(p part, now time.Time) bool { return !p.lost.IsZero() && now.Sub(p.lost) > vanishedFor }
 
-// keepMissing decides which of the parts without a row stay. Each new row is taken as the replacement
-// for one of them, because a part may come back under any name. A new port replaces only one that
-// went in the same poll, as when a port is split.
+// keepMissing decides which of the parts without a row are kept. Each new row counts as the
+// replacement for one of them, because a part may come back under any name. A new port replaces only
+// a port that disappeared in the same poll, as when a port is split.
 func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) {
 	now := d.session.now()
 	stays := func(p part) bool {
 		if len(t.missing.states) == 0 {
 			return false
 		}
-		return !t.usage || slotAndPort.MatchString(p.name) && d.filter.shows(p.name)
+		return !t.isInterfaces || slotAndPort.MatchString(p.name) && d.filter.shows(p.name)
 	}
 	added := 0
 	for i, was := range m.was {
@@ -132,10 +135,10 @@ func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) 
 		present := m.used[&m.before[i]] || taken[p.label]
 		switch {
 		case present || !stays(p) || expired(p, now):
-		case added > 0 && (p.lost.IsZero() || !t.usage):
+		case added > 0 && (p.lost.IsZero() || !t.isInterfaces):
 			added--
 		case len(missing) < t.maxRows:
-			if p.lost.IsZero() && p.row == nil { // it may have an alert from before the node's start, which is unknown meanwhile
+			if p.lost.IsZero() && p.row == nil { // restored after a restart: an existing alert is unknown until then, so wait less
 				p.lost = now.Add(missingAfterStart - missingAfter)
 			} else if p.lost.IsZero() {
 				p.lost = now
@@ -146,7 +149,7 @@ func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) 
 	t.missing.parts = missing
 }
 
-// missingBatch returns the updates for a missing part. Until its loss is certain, nothing is known.
+// missingBatch returns the updates for a missing part. Until its loss is certain, all values are bad.
 func (t *tableState) missingBatch(p part, now time.Time) []devices.Update {
 	batch := t.failedBatch()
 	deviceStarting := t.clock.ticks > 0 && tickDuration(t.clock.ticks) < startingFor
@@ -157,7 +160,7 @@ func (t *tableState) missingBatch(p part, now time.Time) []devices.Update {
 		switch {
 		case !slices.Contains(t.missing.states, i):
 			batch[i].Quality = qualityUnsupported
-		case t.usage:
+		case t.isInterfaces:
 			batch[i].Value, batch[i].Quality = model.String("notPresent"), model.QualityGood
 		default:
 			batch[i].Value, batch[i].Quality = model.String(stateMissing), model.QualityGood

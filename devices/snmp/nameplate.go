@@ -25,8 +25,8 @@ var nameplate = [...]struct {
 // placeholder matches what devices send in place of a text that they do not have.
 var placeholder = lazyregexp.New(`(?i)^([-0 .]*|n/?a|none|null|unknown|not (available|specified|set|applicable)|default string|to be filled.*|system (serial number|product name))$`)
 
-// nameplateField returns the index in nameplate for which a point is a source, or -1. A point of such
-// a name that is not a read-only text stays an ordinary point.
+// nameplateField returns the index of the nameplate variable that a point is a source for, or -1. A
+// point with such a name stays an ordinary point unless it is a read-only string.
 func nameplateField(p *profiles.Point) int {
 	for i := range nameplate {
 		if p.Name == nameplate[i].Name && p.Type == model.TypeString && !p.Writable {
@@ -36,15 +36,16 @@ func nameplateField(p *profiles.Point) int {
 	return -1
 }
 
-// pointOperatingSystem is the last resort for the version: what an appliance runs on is not its software.
+// pointOperatingSystem is the last resort for software_version, because the operating system of an
+// appliance is not its application software.
 const pointOperatingSystem = "operating_system"
 
-// platePlan is where one variable of the nameplate comes from.
+// platePlan lists the sources of one nameplate variable.
 type platePlan struct {
 	field      int   // index in nameplate
 	variable   int   // index in the schema
 	points     []int // indexes in the plan's points, the best profile's first
-	lastResort []int // the same, for those that count after the chassis
+	lastResort []int // like points, but tried only after the chassis
 }
 
 // addNameplate finds or adds the nameplate's variables. merged has the points that are shown.
@@ -97,7 +98,7 @@ func (d *device) refreshNameplate(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// answersFor returns the answers among which a point of the device finds its own.
+// answersFor returns the answers that a point's from indexes refer to.
 func (d *device) answersFor(p *point) []reading {
 	if p.onNameplate {
 		return d.plate.answers
@@ -112,12 +113,12 @@ func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update
 	for i, plate := range p.nameplate {
 		u := &batch[i]
 		*u = devices.Update{Variable: plate.variable, Quality: qualityUnsupported, Source: model.TimeOf(d.plate.at)}
-		fromPoint := func(n int) bool { return offer(u, d.current[n].Value, d.current[n].Quality) }
+		fromPoint := func(n int) bool { return setIfMeaningful(u, d.current[n].Value, d.current[n].Quality) }
 		if slices.ContainsFunc(plate.points, fromPoint) {
 			continue
 		}
 
-		if d.plate.chassis == nil && len(d.tables) == 0 { // its agent may answer nothing but GET
+		if d.plate.chassis == nil && len(d.tables) == 0 { // the agent may support nothing but GET
 			d.plate.chassis = new([len(nameplate)]reading)
 		} else if d.plate.chassis == nil {
 			if d.plate.chassis, err = readChassis(ctx, d.session); err != nil {
@@ -125,7 +126,7 @@ func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update
 			}
 		}
 		text := &point{object: &object{as: asText}, declared: &profiles.Point{Type: model.TypeString}}
-		if v, q := text.convert(d.charset.decode(text, d.plate.chassis[plate.field])); offer(u, v, q) {
+		if v, q := text.convert(d.charset.decode(text, d.plate.chassis[plate.field])); setIfMeaningful(u, v, q) {
 			continue
 		}
 		for _, n := range plate.lastResort {
@@ -135,9 +136,9 @@ func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update
 	return batch, nil
 }
 
-// offer puts a text into an update unless it is a placeholder, and reports whether it has. A source
-// that fails leaves its quality, because the device may well have the value.
-func offer(u *devices.Update, v model.Value, q model.Quality) bool {
+// setIfMeaningful puts a text into an update unless it is a placeholder, and reports whether it did.
+// If the source failed, the update gets its quality, because the device may well have the value.
+func setIfMeaningful(u *devices.Update, v model.Value, q model.Quality) bool {
 	if q.Level == model.Bad {
 		if q != qualityUnsupported {
 			u.Quality = q

@@ -37,7 +37,7 @@ tables:
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := fmt.Sprintln(p.Driver.(*extras).match.has, p.Points[0].Driver.(*object).oids, p.Points[0].Description, p.Tables[0].Columns[0].Driver.(*object).oids)
+	got := fmt.Sprintln(p.Driver.(*profileData).match.has, p.Points[0].Driver.(*object).oids, p.Points[0].Description, p.Tables[0].Columns[0].Driver.(*object).oids)
 	if want := "[1.3.6.1.2.1.1.5] [1.3.6.1.2.1.1.5.0] sysName.0 [1.3.6.1.9 1.3.6.1.2.1.1.5]\n"; got != want {
 		t.Errorf("got %sexpected %s", got, want)
 	}

@@ -59,7 +59,7 @@ func isText(s string) bool {
 func show(raw, as string) (string, bool) {
 	switch as {
 	case asText:
-		return latin(strings.TrimRight(raw, "\x00")), true
+		return decodeText(strings.TrimRight(raw, "\x00")), true
 	case asHex:
 		return hex.EncodeToString([]byte(raw)), true
 	case asMAC:
@@ -75,9 +75,9 @@ func show(raw, as string) (string, bool) {
 	return showOctets(raw), true
 }
 
-// latin decodes text as UTF-8 if it is valid, and otherwise as Latin-1. Control characters become
+// decodeText decodes text as UTF-8 if it is valid, and otherwise as Latin-1. Control characters become
 // spaces, so that a device cannot send escape sequences to a terminal.
-func latin(raw string) string {
+func decodeText(raw string) string {
 	if !utf8.ValidString(raw) {
 		runes := make([]rune, len(raw))
 		for i := range len(raw) {

@@ -8,10 +8,11 @@ import (
 	"banyan/model"
 )
 
-// doubtOverflows makes a row's sizes uncertain, and the share of them, if a count of allocation units
-// has overflowed in the agent. Some agents stop at the largest number. Others let it wrap, which shows
-// if the share is out of range, or if another table has a size that the count cannot reach.
-func (t *tableState) doubtOverflows(d *device, w *row, batch []devices.Update) {
+// markOverflows marks a row's sizes and its percentage as uncertain if a count of allocation units
+// has overflowed in the agent. Some agents clamp the count at the largest Integer32. Others let it
+// wrap, which is detected if the percentage is out of range, or if another table reports a size
+// that a 32-bit count cannot reach.
+func (t *tableState) markOverflows(d *device, w *row, batch []devices.Update) {
 	for i := range t.points {
 		if t.points[i].percentOf < 0 {
 			continue
@@ -21,7 +22,7 @@ func (t *tableState) doubtOverflows(d *device, w *row, batch []devices.Update) {
 			continue
 		}
 
-		count, _ := total.first(t.cells(w))
+		count, _ := total.firstUseful(t.cells(w))
 		unit := goodNumber(batch[total.times])
 		unreachable := unit > 0 && d.sizeIn(total.sizeIn, w.label) >= unit*(1<<32)
 		if batch[i].Quality != qualityRange && count.number != math.MaxInt32 && !unreachable {

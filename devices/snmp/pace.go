@@ -15,10 +15,10 @@ var (
 	_ devices.Addressed = (*device)(nil)
 )
 
-// Paces marks the device as one whose timeout limits silence.
+// Paces marks the device as one whose timeout limits the time between answers.
 func (*device) Paces() {}
 
-// Address returns the agent's address. That of a host name is known once a poll has looked it up.
+// Address returns the agent's address. For a host name it is known once a poll has resolved it.
 func (d *device) Address() netip.Addr {
 	if peer := d.session.peer.Load(); peer != nil {
 		return *peer
@@ -28,23 +28,23 @@ func (d *device) Address() netip.Addr {
 
 func (s *session) notePeer(address netip.Addr) { s.peer.Store(new(address.Unmap().WithZone(""))) }
 
-// actualInterval is the update of that variable at the end of a poll.
+// actualInterval returns the update of the variable actual_interval at the end of a poll.
 func (d *device) actualInterval(ctx context.Context, at model.Time) devices.Update {
 	return devices.Update{Variable: variableInterval, Value: model.Duration(cmp.Or(devices.PaceOf(ctx).Interval(), d.interval)), Source: at}
 }
 
-// measure asks a device that has never answered for one object, with the whole timeout. A larger
-// request would be given up early for a smaller one, before a very slow device could answer it.
-func (s *session) measure(ctx context.Context) error {
+// measureLatency asks a device that has never answered for one object, with the whole timeout. A
+// larger request would be abandoned early for a smaller one, before a very slow device could answer.
+func (s *session) measureLatency(ctx context.Context) error {
 	if s.measured || devices.PaceOf(ctx) == nil {
 		return nil
 	}
 	err := s.get(ctx, []oid{oidUptime + ".0"}, make([]reading, 1))
 	if s.measured = err == nil; s.measured {
-		if err := s.take(ctx); err != nil {
+		if err := s.acquire(ctx); err != nil {
 			return err
 		}
-		s.patient = false // silence to a single object was no evidence about sizes
+		s.waitInFull = false // a timeout for a single object says nothing about request sizes
 		s.release()
 	}
 	return err
@@ -55,5 +55,5 @@ type latency [2]time.Duration
 
 func (l *latency) add(took time.Duration) { l[0], l[1] = took, l[0] }
 
-// usual is the shorter of the two, because a time that includes a resent request says little.
-func (l *latency) usual() time.Duration { return min(l[0], cmp.Or(l[1], l[0])) }
+// typical returns the shorter of the two, because the longer may include a retransmission.
+func (l *latency) typical() time.Duration { return min(l[0], cmp.Or(l[1], l[0])) }

@@ -21,11 +21,11 @@ type plan struct {
 	nameplate    []platePlan
 	plateObjects []oid // like objects, for the points that are onNameplate
 
-	sources     []*source
-	health      []int // the healthVariables in the schema
-	firstHealth int   // index of the first of them in the schema
-	noted       bool  // the schema has healthNote after them
-	candidates  []candidate
+	sources       []*source
+	health        []int // the healthVariables in the schema
+	firstHealth   int   // index of the first of them in the schema
+	hasHealthNote bool  // the schema has healthNote after them
+	candidates    []candidate
 }
 
 // point is a variable and where its value comes from.
@@ -42,13 +42,13 @@ type point struct {
 // tablePlan is a table of a plan.
 type tablePlan struct {
 	*table
-	declared *profiles.Table
-	columns  []oid // without duplicates
-	points   []point
-	lookups  []oid // columns of other tables, without duplicates
-	rates    bool
-	usage    bool // the table has the derived columns of the interface table
-	rowsFrom []int
+	declared     *profiles.Table
+	columns      []oid // without duplicates
+	points       []point
+	lookups      []oid // columns of other tables, without duplicates
+	rates        bool  // at least one column is a rate
+	isInterfaces bool  // the table has the derived columns of the interface table
+	rowsFrom     []int // indexes in columns of the OIDs that define which rows exist
 }
 
 // The objects that every poll begins with.
@@ -68,17 +68,18 @@ const (
 // maxWith limits the number of profiles that one profile combines, itself included.
 const maxWith = 16
 
-// newPlan makes a plan for a device with these profiles, the best fit first.
-func newPlan(chosen []*profiles.Profile, named func(name string) (*profiles.Profile, error)) (*plan, error) {
+// newPlan makes a plan for a device with these profiles, the best fit first. byName looks up the
+// profiles that they include.
+func newPlan(chosen []*profiles.Profile, byName func(name string) (*profiles.Profile, error)) (*plan, error) {
 	made := &plan{chosen: chosen, schema: driverSchema(), objects: []oid{
 		objectUptime: oidUptime + ".0", objectEngineTime: ".1.3.6.1.6.3.10.2.1.3.0", objectEngineBoots: ".1.3.6.1.6.3.10.2.1.2.0",
 	}}
 	made.points = made.newPoints(builtin().Points, ownVariables)
-	if !slices.ContainsFunc(chosen, func(p *profiles.Profile) bool { return !p.Driver.(*extras).interfaces }) {
+	if !slices.ContainsFunc(chosen, func(p *profiles.Profile) bool { return !p.Driver.(*profileData).interfaces }) {
 		made.tables = append(made.tables, newTablePlan(&builtin().Tables[0], true))
 	}
 	for i, p := range chosen {
-		parts, err := gather(p, named, nil)
+		parts, err := withIncluded(p, byName, nil)
 		if err != nil && i == 0 {
 			return nil, err
 		}
@@ -97,16 +98,16 @@ func newPlan(chosen []*profiles.Profile, named func(name string) (*profiles.Prof
 	return made, nil
 }
 
-// outdated reports whether the file of a part has changed since the plan was made.
-func (pl *plan) outdated(named func(name string) (*profiles.Profile, error)) bool {
+// outdated reports whether the file of one of the plan's profiles has changed since the plan was made.
+func (pl *plan) outdated(byName func(name string) (*profiles.Profile, error)) bool {
 	return slices.ContainsFunc(pl.parts, func(part *profiles.Profile) bool {
-		now, err := named(part.Name)
+		now, err := byName(part.Name)
 		return err == nil && now != part
 	})
 }
 
-// gather lists a profile, followed by all that it includes, without duplicates.
-func gather(p *profiles.Profile, named func(name string) (*profiles.Profile, error), have []*profiles.Profile) ([]*profiles.Profile, error) {
+// withIncluded appends a profile and all that it includes to have, without duplicates.
+func withIncluded(p *profiles.Profile, byName func(name string) (*profiles.Profile, error), have []*profiles.Profile) ([]*profiles.Profile, error) {
 	if slices.Contains(have, p) {
 		return have, nil
 	}
@@ -114,12 +115,12 @@ func gather(p *profiles.Profile, named func(name string) (*profiles.Profile, err
 	if len(have) > maxWith {
 		return nil, model.Errorf(model.KindInvalid, "the profile %s includes more than %d profiles", have[0].Name, maxWith)
 	}
-	for _, name := range p.Driver.(*extras).with {
-		part, err := named(name)
+	for _, name := range p.Driver.(*profileData).with {
+		part, err := byName(name)
 		if err != nil {
 			return nil, model.Errorf(model.KindInvalid, "the profile %s includes %s: %w", p.Name, name, err)
 		}
-		if have, err = gather(part, named, have); err != nil {
+		if have, err = withIncluded(part, byName, have); err != nil {
 			return nil, err
 		}
 	}
@@ -135,8 +136,8 @@ func (pl *plan) newPoints(declared []profiles.Point, first int) []point {
 	return points
 }
 
-func newTablePlan(declared *profiles.Table, usage bool) *tablePlan {
-	t := &tablePlan{table: declared.Driver.(*table), declared: declared, usage: usage}
+func newTablePlan(declared *profiles.Table, isInterfaces bool) *tablePlan {
+	t := &tablePlan{table: declared.Driver.(*table), declared: declared, isInterfaces: isInterfaces}
 	for i := range declared.Columns {
 		t.points = append(t.points, newPoint(&declared.Columns[i], i, &t.columns, &t.lookups))
 		t.rates = t.rates || declared.Columns[i].Rate
@@ -150,17 +151,17 @@ func newTablePlan(declared *profiles.Table, usage bool) *tablePlan {
 func newPoint(declared *profiles.Point, variable int, objects, lookups *[]oid) point {
 	p := point{object: declared.Driver.(*object), declared: declared, variable: variable, lookup: -1}
 	if p.by >= 0 || p.suffix != "" {
-		p.lookup = enlist(p.oids[0], lookups)
+		p.lookup = indexOrAppend(p.oids[0], lookups)
 		return p
 	}
 	for _, o := range p.oids {
-		p.from = append(p.from, enlist(o, objects))
+		p.from = append(p.from, indexOrAppend(o, objects))
 	}
 	return p
 }
 
-// enlist returns the index of an OID in a list, and appends it if it is missing.
-func enlist(o oid, list *[]oid) int {
+// indexOrAppend returns the index of an OID in a list, and appends it if it is missing.
+func indexOrAppend(o oid, list *[]oid) int {
 	if at := slices.Index(*list, o); at >= 0 {
 		return at
 	}

@@ -30,11 +30,11 @@ func joinProblems(all []string) string {
 // pointProblems lists the profiles that were left out and the points that could not be read.
 func (d *device) pointProblems(p *plan) []string {
 	problems := slices.Clone(p.problems)
-	if !slices.ContainsFunc(d.answers, reading.there) {
+	if !slices.ContainsFunc(d.answers, reading.present) {
 		problems = append(problems, "the device shows none of the system objects; check the view of the community or user")
 	}
 	for i := range p.points {
-		if r, _ := p.points[i].first(d.answersFor(&p.points[i])); r.form == broken {
+		if r, _ := p.points[i].firstUseful(d.answersFor(&p.points[i])); r.form == broken {
 			problems = append(problems, p.points[i].declared.Name+": "+r.cause())
 		}
 	}

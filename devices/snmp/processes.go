@@ -27,16 +27,16 @@ func (d *device) pollProcesses(ctx context.Context, publish devices.Publisher, k
 	if len(p.names) == 0 {
 		return keep, nil
 	}
-	found := &lookup{values: map[string]reading{}, most: maxRowsLimit}
+	found := &lookup{values: map[string]reading{}, limit: maxRowsLimit}
 	errs, err := d.session.walkColumns(ctx, []oid{oidProcessName}, "", found)
 	if err != nil {
 		return nil, err
 	}
 	quality := model.QualityGood
-	incomplete := errs != nil || len(found.values) == 0 || len(found.values) >= found.most
+	incomplete := errs != nil || len(found.values) == 0 || len(found.values) >= found.limit
 	isBroken := func(r reading) bool { return r.form == broken }
 	if incomplete || slices.ContainsFunc(slices.Collect(maps.Values(found.values)), isBroken) {
-		quality = qualityFailed // an agent that lists no process, not even itself, does not tell
+		quality = qualityFailed // an agent always lists at least itself, so an empty list is a failure too
 	}
 	running := make([]string, 0, len(found.values))
 	for _, r := range found.values {

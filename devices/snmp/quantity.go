@@ -9,11 +9,11 @@ import (
 	"banyan/model"
 )
 
-// quantity is a number followed by an optional unit, and perhaps by the same in another unit:
-// "41 degree Celsius", "0,52 A", "41 C/105 F". Other digits make it no number: "3 days 4 hours".
+// quantity matches a number with an optional unit, perhaps followed by the same value in another
+// unit: "41 degree Celsius", "0,52 A", "41 C/105 F". It rejects other digits: "3 days 4 hours".
 var quantity = lazyregexp.New(`^([+-]?(?:\d+[.,]?\d*|\.\d+)(?:[eE][+-]?\d+)?)\s*(?:([\pL%°℃℉][^\d(]*?)\s*(?:/\s*[+-]?\d.*|\(.*)?)?$`)
 
-// grouped is a number whose comma may separate thousands as well as decimals.
+// grouped matches an ambiguous number such as 1,234, whose comma may separate thousands or decimals.
 var grouped = lazyregexp.New(`^[+-]?[1-9]\d{0,2},\d{3}$`)
 
 var fahrenheitUnit = lazyregexp.New(`(?i)^(?:℉|(?:°|deg(?:rees?|\.)?)?\s*f(?:ahrenheit)?)$`)
@@ -23,7 +23,7 @@ var unitPrefixes = map[string]int{"µ": -6, "u": -6, "m": -3, "k": 3, "K": 3, "M
 // parseQuantity reads a number that an agent sends as text. If the text has the wanted unit with
 // another SI prefix, or is in Fahrenheit where °C is wanted, the number is converted.
 func parseQuantity(text, want string) (float64, bool) {
-	parts := quantity.FindStringSubmatch(strings.TrimSpace(latin(strings.TrimRight(text, "\x00"))))
+	parts := quantity.FindStringSubmatch(strings.TrimSpace(decodeText(strings.TrimRight(text, "\x00"))))
 	if parts == nil || grouped.MatchString(parts[1]) || strings.HasPrefix(parts[0], "0x") {
 		return 0, false
 	}
@@ -74,13 +74,13 @@ const (
 	scaleYotta     = 17
 )
 
-// sensor is a value whose number of decimals and SI scale stand in other columns of its row.
+// sensor converts a value whose number of decimals and SI scale are in other columns of its row.
 func (p *point) sensor(r reading, cells []reading, points []point) (model.Value, model.Quality) {
 	quality := model.QualityGood
 	whole := func(r reading) int64 {
-		if r.form == broken || r.there() && !r.numeric() {
+		if r.form == broken || r.present() && !r.numeric() {
 			quality = qualityFailed
-		} else if !r.there() {
+		} else if !r.present() {
 			quality = quality.Worse(qualityUnsupported)
 		}
 		n, _ := r.signed()
@@ -90,7 +90,7 @@ func (p *point) sensor(r reading, cells []reading, points []point) (model.Value,
 		if at < 0 {
 			return otherwise
 		}
-		other, _ := points[at].first(cells)
+		other, _ := points[at].firstUseful(cells)
 		return whole(other)
 	}
 	n := whole(r)

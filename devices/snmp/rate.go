@@ -18,8 +18,8 @@ type counter struct {
 	started bool
 	rate    float64
 	quality model.Quality
-	rated   bool
-	which   int // which of the point's OIDs was read
+	rated   bool // rate and quality are valid
+	which   int  // which of the point's OIDs was read
 }
 
 // The qualities of missing or doubtful values.
@@ -30,12 +30,12 @@ var (
 	qualityRange       = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
 )
 
-// next records a counter reading and returns its increase per second. most is the highest plausible
-// rate, or 0 if unknown. The rate is never negative. A 32-bit counter that decreased has wrapped,
-// unless that gives an impossible rate; then, as for a 64-bit counter, it was reset and the rate
-// starts over. An increase is always accepted, because loopback interfaces report 10 Mbit/s and
+// next records a counter reading and returns its increase per second. maxRate is the highest
+// plausible rate, or 0 if unknown. The rate is never negative. A 32-bit counter that decreased has
+// wrapped, unless that gives an impossible rate; then, as for a 64-bit counter, it was reset and the
+// rate starts over. An increase is always accepted, because loopback interfaces report 10 Mbit/s and
 // carry a thousand times that.
-func (c *counter) next(r reading, at *moment, most float64) (rate float64, quality model.Quality) {
+func (c *counter) next(r reading, at *moment, maxRate float64) (rate float64, quality model.Quality) {
 	before := *c
 	if before.started && before.at.restart == at.restart && at.wall.Sub(before.at.wall) < minRateSpan {
 		return c.last()
@@ -51,15 +51,15 @@ func (c *counter) next(r reading, at *moment, most float64) (rate float64, quali
 	if !(passed > 0) {
 		return c.last()
 	}
-	risen, ok := rise(r, before.value)
+	risen, ok := increase(r, before.value)
 	rate = float64(risen) / passed
 	wrapped := r.number < before.value
-	implausible := most > 0 && rate > 1.25*most
+	implausible := maxRate > 0 && rate > 1.25*maxRate
 	if !ok || wrapped && implausible {
 		return c.last()
 	}
 	c.rate, c.quality, c.rated = rate, model.QualityGood, true
-	if r.form == counter32 && most > 0 && most*passed > math.MaxUint32 {
+	if r.form == counter32 && maxRate > 0 && maxRate*passed > math.MaxUint32 {
 		c.quality = qualityRange // it may have wrapped more than once
 	}
 	if r.number < before.value && !before.nearWrap(passed) {
@@ -68,8 +68,8 @@ func (c *counter) next(r reading, at *moment, most float64) (rate float64, quali
 	return c.last()
 }
 
-// nearWrap reports whether a 32-bit counter would reach its end within some seconds at four times its
-// last rate, or has almost reached it.
+// nearWrap reports whether a 32-bit counter is almost at its maximum, or would reach it in the given
+// time at four times its last rate.
 func (c *counter) nearWrap(seconds float64) bool {
 	left := float64(math.MaxUint32 - uint32(c.value))
 	return left < 1<<24 || c.rated && left < 4*c.rate*seconds
@@ -82,9 +82,9 @@ func (c *counter) last() (float64, model.Quality) {
 	return c.rate, c.quality
 }
 
-// rise returns a counter's increase, or false if it was reset. A decrease counts as a wrap only for
-// a 32-bit counter, and only if the implied increase is below half of its range.
-func rise(r reading, before uint64) (uint64, bool) {
+// increase returns a counter's increase, or false if it was reset. A decrease counts as a wrap only
+// for a 32-bit counter, and only if the implied increase is below half of its range.
+func increase(r reading, before uint64) (uint64, bool) {
 	if r.number >= before {
 		return r.number - before, true
 	}

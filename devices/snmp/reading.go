@@ -35,15 +35,16 @@ type reading struct {
 	text   string // octets, OID or address; if broken, the error status, if any
 }
 
-func (r reading) there() bool { return r.form > nothing && r.form < absent }
+// present reports whether the reading has a value.
+func (r reading) present() bool { return r.form > nothing && r.form < absent }
 
 // numeric reports whether the reading is a whole number.
 func (r reading) numeric() bool { return r.form >= integer && r.form <= ticks }
 
-// read converts a value that gosnmp has decoded. It copies octets, because gosnmp's point into the
-// receive buffer.
+// read converts a value that gosnmp has decoded. It copies octets, because gosnmp's slices point
+// into the receive buffer.
 func read(v *gosnmp.SnmpPDU) reading {
-	if r, ok := v.Value.(*reading); ok { // see direct
+	if r, ok := v.Value.(*reading); ok { // see exchangeDirect
 		return *r
 	}
 	switch v.Type {
@@ -52,13 +53,13 @@ func read(v *gosnmp.SnmpPDU) reading {
 			return reading{form: integer, number: uint64(int64(n))}
 		}
 	case gosnmp.Gauge32, gosnmp.Uinteger32:
-		return whole(unsigned, v.Value)
+		return integerReading(unsigned, v.Value)
 	case gosnmp.Counter32:
-		return whole(counter32, v.Value)
+		return integerReading(counter32, v.Value)
 	case gosnmp.TimeTicks:
-		return whole(ticks, v.Value)
+		return integerReading(ticks, v.Value)
 	case gosnmp.Counter64:
-		return whole(counter64, v.Value)
+		return integerReading(counter64, v.Value)
 	case gosnmp.OctetString, gosnmp.BitString:
 		if b, ok := v.Value.([]byte); ok {
 			return reading{form: octets, text: string(b)}
@@ -111,7 +112,7 @@ func opaque(b []byte) reading {
 // cause says why a broken reading is broken.
 func (r reading) cause() string { return cmp.Or(r.text, "the value cannot be decoded") }
 
-func whole(s form, value any) reading {
+func integerReading(s form, value any) reading {
 	switch n := value.(type) {
 	case uint:
 		return reading{form: s, number: uint64(n)}

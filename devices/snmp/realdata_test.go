@@ -218,7 +218,7 @@ func (r *result) comparePoints(d *device) {
 		if p.onNameplate {
 			from = r.expect(d.plan.plateObjects, "")
 		}
-		want, which := p.first(from)
+		want, which := p.firstUseful(from)
 		if p.onNameplate {
 			if want.text = strings.TrimSpace(want.text); placeholder.MatchString(want.plain()) {
 				continue // another source gives the value; see TestNameplate
@@ -357,9 +357,9 @@ func (r *result) compareCell(d *device, t *tableState, index string, p *point, c
 		r.compareLookup(name, t, index, p, cells, u)
 		return
 	}
-	want, which := p.first(cells)
+	want, which := p.firstUseful(cells)
 	for _, at := range p.from {
-		if cells[at].there() {
+		if cells[at].present() {
 			r.covered++
 		}
 	}
@@ -370,7 +370,7 @@ func (r *result) compareCell(d *device, t *tableState, index string, p *point, c
 		value, quality := p.sensor(want, cells, t.points)
 		r.equal(name, u, value, quality)
 	case p.times >= 0 || p.percentOf >= 0:
-		value, quality := p.related(want, cells, t.points)
+		value, quality := p.relative(want, cells, t.points)
 		r.equal(name, u, value, quality)
 	default:
 		r.compare(name, p, want, u)
@@ -387,14 +387,14 @@ func (r *result) compareLookup(name string, t *tableState, index string, p *poin
 		parts, _ := decodeIndex(t.index, index)
 		key = "." + parts[p.by].arcs
 	default:
-		by, _ := t.points[p.by-len(t.index)].first(cells)
+		by, _ := t.points[p.by-len(t.index)].firstUseful(cells)
 		key = "." + by.plain()
 	}
 	want := r.objects[p.oids[0]+oid(key+p.suffix)]
-	if want.there() {
+	if want.present() {
 		r.covered++
 	}
-	value, quality := p.convert(p.prepared(want))
+	value, quality := p.convert(p.preprocess(want))
 	r.equal(name, u, value, quality)
 }
 
@@ -426,7 +426,7 @@ type everything struct {
 
 func (*everything) stamp(reading, time.Time) {}
 
-func (e *everything) take(column int, index string, r reading) bool {
+func (e *everything) collect(column int, index string, r reading) bool {
 	e.objects[e.roots[column]+oid("."+index)] = r
 	return true
 }

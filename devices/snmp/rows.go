@@ -19,30 +19,30 @@ const maxLabel = 200
 
 // row is the state of a table row that is kept between polls.
 type row struct {
-	index    string
-	seen     int64
-	missed   int // consecutive polls that read other rows but could not confirm this one
-	line     int // its line in the scratch buffer
-	at       *moment
-	kept     []reading  // its static cells; see statics
-	keptAt   model.Time // when they were read; 0 if they are not kept
-	name     string     // what the device calls it
-	label    string     // the name, made unique; set while the row is shown
-	gone     string     // its name, if the device no longer lists it and its index is made up; see vanishing
-	size     float64    // its column size, for size_in; 0 if that is not good
-	hidden   bool
-	counters []counter // counter state for rates, by point
-	began    uint64    // ifCounterDiscontinuityTime
-	flaps    flaps
+	index         string
+	seenInPoll    int64      // the last poll that found the row
+	missed        int        // consecutive polls that read other rows but could not confirm this one
+	line          int        // its line in the scratch buffer
+	at            *moment    // when it was last read
+	cached        []reading  // its cached static cells; see staticCache
+	cachedAt      model.Time // when those were read; 0 if none are cached
+	name          string     // the name that the device reports
+	label         string     // the name, made unique; set while the row is shown
+	gone          string     // its name, if the device no longer lists it and its index is synthetic; see vanishing
+	size          float64    // the value of its column called size, for size_in; 0 if that is not good
+	hidden        bool
+	counters      []counter // counter state for rates, by point
+	discontinuity uint64    // ifCounterDiscontinuityTime
+	flaps         flaps
 }
 
-// forget removes missing rows. If sure is set, the list of rows is complete and they go at once.
-// Otherwise they stay for goneAfter polls, as long as maxRows allows. A poll that read no rows does
-// not count.
-func (t *tableState) forget(sure bool) {
+// removeMissing removes the rows that this poll has not found. If sure is set, the list of rows is
+// complete and they are removed at once. Otherwise they stay for goneAfter polls, as long as maxRows
+// allows. A poll that read no rows does not count.
+func (t *tableState) removeMissing(sure bool) {
 	var missing []*row
 	for index, w := range t.rows {
-		if w.seen == t.polls {
+		if w.seenInPoll == t.polls {
 			continue
 		}
 		if t.scratch.lines > 0 {
@@ -55,15 +55,17 @@ func (t *tableState) forget(sure bool) {
 		}
 	}
 	if over := len(t.rows) - t.maxRows; over > 0 {
-		slices.SortFunc(missing, func(a, b *row) int { return cmp.Or(cmp.Compare(a.seen, b.seen), oid(b.index).compare(oid(a.index))) })
+		slices.SortFunc(missing, func(a, b *row) int {
+			return cmp.Or(cmp.Compare(a.seenInPoll, b.seenInPoll), oid(b.index).compare(oid(a.index)))
+		})
 		for _, w := range missing[:over] {
 			delete(t.rows, w.index)
 		}
 	}
 }
 
-// settle sorts the rows, and stops requesting columns that are not needed.
-func (t *tableState) settle(failed bool) {
+// finishRead sorts the rows, and stops requesting columns that are not needed.
+func (t *tableState) finishRead(failed bool) {
 	known := len(t.order)
 	stays := func(w *row) bool { return t.rows[w.index] == w }
 	same := known == len(t.rows)
@@ -78,21 +80,21 @@ func (t *tableState) settle(failed bool) {
 		}
 		slices.SortFunc(t.order, func(a, b *row) int { return oid(a.index).compare(oid(b.index)) })
 	}
-	if !failed && !t.cut {
-		t.rest()
+	if !failed && !t.truncated {
+		t.chooseSkippedColumns()
 	}
 }
 
-// name finds out what the device calls each row, and whether it is shown.
-func (t *tableState) name(d *device) {
+// nameRows determines the name of each row, and whether it is shown.
+func (t *tableState) nameRows(d *device) {
 	column := t.labelColumn()
 	for _, w := range t.order {
 		name := w.name
-		if w.seen == t.polls {
+		if w.seenInPoll == t.polls {
 			name = t.nameOf(d, w, column)
 		}
 		if t.guard.empty() || w.gone != "" {
-			w.hidden = t.usage && !d.filter.shows(name)
+			w.hidden = t.isInterfaces && !d.filter.shows(name)
 		} else if w.hidden = t.excludes(d, w); w.hidden {
 			continue
 		}
@@ -121,7 +123,7 @@ func (t *tableState) hideRepeats() {
 // excludes reports whether the table's conditions hide a row. If they cannot be evaluated, an
 // existing row keeps its visibility and a new one is hidden.
 func (t *tableState) excludes(d *device, w *row) bool {
-	if w.seen == t.polls {
+	if w.seenInPoll == t.polls {
 		if admitted, known := t.guard.admits(t.getter(d, w)); known {
 			return !admitted
 		}
@@ -143,12 +145,12 @@ func (t *tableState) nameOf(d *device, w *row, column int) string {
 				return w.name
 			}
 		}
-		label = strings.TrimSpace(latin(v.String()))
+		label = strings.TrimSpace(decodeText(v.String()))
 		if v.IsNone() {
 			label = ""
 		}
 	}
-	if label == "" && t.usage {
+	if label == "" && t.isInterfaces {
 		label = "if" + w.index
 	}
 	if label == "" {

@@ -18,13 +18,13 @@ import (
 
 // Limits of one request.
 const (
-	maxOIDs             = 128
-	defaultOIDs         = 32
-	maxRepetitions      = 200
-	defaultRepetitions  = 24
-	defaultTry          = 2 * time.Second // timeout of one attempt if there is no deadline
-	least               = 50 * time.Millisecond
-	bulkValuesPerObject = 2 // values in a bulk response per allowed OID: about one datagram
+	maxOIDs               = 128
+	defaultOIDs           = 32
+	maxRepetitions        = 200
+	defaultRepetitions    = 24
+	defaultAttemptTimeout = 2 * time.Second       // timeout of one attempt if there is no deadline
+	minAttemptTimeout     = 50 * time.Millisecond // the shortest timeout of one attempt
+	bulkValuesPerObject   = 2                     // values in a bulk response per allowed OID: about one datagram
 )
 
 // session exchanges requests with one device, one at a time. It adapts their size and timeout to
@@ -33,21 +33,21 @@ type session struct {
 	target   target
 	now      func() time.Time
 	peer     atomic.Pointer[netip.Addr] // the agent's address; nil until its name has been looked up
-	measured bool                       // see measure; only polls use it
+	measured bool                       // see measureLatency; only polls use it
 	turn     chan struct{}              // holds a token while a request is under way; guards all fields below
 
-	client  *gosnmp.GoSNMP // v3: its own, which caches the engine; otherwise borrowed per request
-	wire    *wire          // nil while there is no socket
-	names   []string       // reused
-	decoded decoded        // reused
-	damage  error          // why the last single object could not be read
+	client    *gosnmp.GoSNMP // v3: its own, which caches the engine; otherwise borrowed per request
+	conn      *udpConn       // nil while there is no socket
+	names     []string       // reused
+	decoded   decoded        // reused
+	lastCause error          // why the last single object could not be read
 
-	size     sizing
-	answered int           // requests answered in this poll
-	slowest  time.Duration // longest response time in this poll
-	latency  latency
-	accepted bool // the device has answered with these credentials, so silence is not their fault
-	patient  bool // wait for a large request instead of trying a smaller one; see request
+	size       sizing
+	answered   int           // requests answered in this poll
+	slowest    time.Duration // longest response time in this poll
+	latency    latency
+	accepted   bool // the device has answered with these credentials, so silence is not their fault
+	waitInFull bool // wait for a large request instead of trying a smaller one; see request
 }
 
 func newSession(t target, oids, repetitions int) *session {
@@ -63,7 +63,7 @@ func newSession(t target, oids, repetitions int) *session {
 
 // beginPoll resets the per-poll statistics, and enlarges requests if that is due.
 func (s *session) beginPoll(ctx context.Context) error {
-	if err := s.take(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
 	defer s.release()
@@ -75,32 +75,34 @@ func (s *session) beginPoll(ctx context.Context) error {
 // errTrySmaller says that a request went unanswered, and that there is time left for a smaller one.
 var errTrySmaller = errors.New("no answer to a request of this size")
 
-// request sends one request and returns what the device answered to it, which may be an error status. The caller holds the turn.
+// request sends one request and returns the device's response, which may have an error status. The
+// caller must have acquired the session.
 //
-// Some agents and firewalls drop what is too large, so a request that could be smaller gets only a
-// third of the remaining time. That starves an agent that is merely slow, so each poll that ends in
-// silence switches between this strategy and waiting for the whole time.
+// Some agents and firewalls silently drop large messages, so a request that could be smaller gets
+// only a third of the remaining time. That starves an agent that is merely slow, so each poll that
+// ends in a timeout switches between this strategy and waiting for the whole time.
 func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, nonRepeaters, repetitions int) (*gosnmp.SnmpPacket, error) {
 	s.names = s.names[:0]
 	for _, o := range list {
 		s.names = append(s.names, string(o))
 	}
 	began, left := time.Now(), s.timeLeft(ctx)
-	needed := max(4*s.slowest, least) // enough time if the device stays as fast as it has been
+	needed := max(4*s.slowest, minAttemptTimeout) // enough time if the device stays as fast as it has been
 	pace := devices.PaceOf(ctx)
 	if pace != nil {
-		usual := s.latency.usual() // known from earlier polls too; a steady device needs less margin
-		needed = max(3*usual, 4*(s.slowest-usual), least)
+		usual := s.latency.typical() // known from earlier polls too; a steady device needs less margin
+		needed = max(3*usual, 4*(s.slowest-usual), minAttemptTimeout)
 	}
 	couldBeSmaller := len(list) > 1 || kind == gosnmp.GetBulkRequest
-	brief := !s.patient && left/3 > needed && couldBeSmaller
+	shortTimeout := !s.waitInFull && left/3 > needed && couldBeSmaller
+
 	answer, err := s.send(ctx, func() (*gosnmp.SnmpPacket, error) {
-		if brief {
+		if shortTimeout {
 			s.client.Retries = min(s.target.retries, 1)
 			s.client.Timeout = left / 3 / time.Duration(s.client.Retries+1)
 		}
 		if s.target.version != gosnmp.Version3 {
-			return s.direct(ctx, kind, list, nonRepeaters, repetitions)
+			return s.exchangeDirect(ctx, kind, list, nonRepeaters, repetitions)
 		}
 		switch kind {
 		case gosnmp.GetBulkRequest:
@@ -110,6 +112,7 @@ func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, 
 		}
 		return s.client.Get(s.names)
 	})
+
 	switch {
 	case err == nil:
 		s.answered++
@@ -119,13 +122,13 @@ func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, 
 		pace.Answered()
 	case model.KindOf(err) == model.KindCorrupt:
 		pace.Answered()
-	case model.KindOf(err) != model.KindTimeout:
-	case brief && ctx.Err() == nil:
+	case model.KindOf(err) != model.KindTimeout: // any other failure is returned as it is
+	case shortTimeout && ctx.Err() == nil:
 		return nil, errTrySmaller
 	case pace == nil && s.answered > 0 && left <= needed:
 		return nil, s.outOfTime()
 	default:
-		s.patient = !s.patient
+		s.waitInFull = !s.waitInFull
 	}
 	return answer, err
 }
@@ -140,21 +143,21 @@ func (s *session) send(ctx context.Context, exchange func() (*gosnmp.SnmpPacket,
 	if err := s.connect(ctx); err != nil {
 		return nil, s.failure(ctx, err)
 	}
-	if peer := s.peer.Load(); peer == nil || *peer != s.wire.peer.Addr() {
-		s.notePeer(s.wire.peer.Addr())
+	if peer := s.peer.Load(); peer == nil || *peer != s.conn.peer.Addr() {
+		s.notePeer(s.conn.peer.Addr())
 	}
-	if err := s.borrow(); err != nil {
+	if err := s.borrowClient(); err != nil {
 		return nil, s.failure(ctx, err)
 	}
-	s.client.Conn = s.wire
+	s.client.Conn = s.conn
 	s.client.Context = ctx
 	s.client.Timeout = s.attemptTimeout(ctx)
 	s.client.Retries = s.target.retries
-	s.wire.begin()
-	unwatch := context.AfterFunc(ctx, s.wire.cancel)
+	s.conn.begin()
+	unwatch := context.AfterFunc(ctx, s.conn.cancel)
 	answer, err := exchange()
 	unwatch()
-	s.giveBack()
+	s.returnClient()
 	if err == nil && answer.PDUType != gosnmp.GetResponse {
 		err = errNotAnswer
 	}
@@ -167,22 +170,22 @@ func (s *session) send(ctx context.Context, exchange func() (*gosnmp.SnmpPacket,
 }
 
 // attemptTimeout returns the timeout of one attempt, such that all retries fit in the remaining time.
-// A slow device gets fewer, because it would work through each repeated request before the next one.
+// A slow device gets fewer retries, because it would process each duplicate before the next request.
 func (s *session) attemptTimeout(ctx context.Context) time.Duration {
 	left := s.timeLeft(ctx)
-	return max(left/time.Duration(s.target.retries+1), min(5*s.latency.usual()/2, left), least)
+	return max(left/time.Duration(s.target.retries+1), min(5*s.latency.typical()/2, left), minAttemptTimeout)
 }
 
 func (s *session) timeLeft(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		return time.Until(deadline)
 	}
-	return defaultTry * time.Duration(s.target.retries+1)
+	return defaultAttemptTimeout * time.Duration(s.target.retries+1)
 }
 
 // connect opens the socket. Nothing is sent.
 func (s *session) connect(ctx context.Context) error {
-	if s.wire != nil {
+	if s.conn != nil {
 		return nil
 	}
 	if s.target.version != gosnmp.Version3 {
@@ -190,7 +193,7 @@ func (s *session) connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.wire, err = newWire(conn)
+		s.conn, err = newUDPConn(conn)
 		return err
 	}
 	c := s.target.client()
@@ -199,15 +202,15 @@ func (s *session) connect(ctx context.Context) error {
 	if err := c.Connect(); err != nil {
 		return err
 	}
-	w, err := newWire(c.Conn)
-	s.client, s.wire = c, w
+	w, err := newUDPConn(c.Conn)
+	s.client, s.conn = c, w
 	return err
 }
 
 func (s *session) disconnect() {
-	if s.wire != nil {
-		_ = s.wire.Close() // closing a UDP socket loses nothing
-		s.client, s.wire = nil, nil
+	if s.conn != nil {
+		_ = s.conn.Close() // closing a UDP socket loses nothing
+		s.client, s.conn = nil, nil
 	}
 }
 
@@ -215,8 +218,8 @@ func (s *session) disconnect() {
 // devices should not hold between polls.
 var clients sync.Pool
 
-// borrow takes a client from the pool for one request, unless the session has its own.
-func (s *session) borrow() error {
+// borrowClient takes a client from the pool for one request, unless the session has its own.
+func (s *session) borrowClient() error {
 	if s.target.version == gosnmp.Version3 {
 		return nil
 	}
@@ -237,7 +240,7 @@ func (s *session) borrow() error {
 	return nil
 }
 
-func (s *session) giveBack() {
+func (s *session) returnClient() {
 	if s.target.version == gosnmp.Version3 {
 		return
 	}
@@ -247,8 +250,8 @@ func (s *session) giveBack() {
 	clients.Put(c)
 }
 
-// take waits for exclusive use of the session.
-func (s *session) take(ctx context.Context) error {
+// acquire waits for exclusive use of the session.
+func (s *session) acquire(ctx context.Context) error {
 	select {
 	case s.turn <- struct{}{}:
 		return nil

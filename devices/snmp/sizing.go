@@ -6,8 +6,8 @@ const (
 	maxGrowthDelay = 192
 )
 
-// sizing adapts the size of requests to one device, in both directions. A refusal (tooBig, or
-// silence to a request that is answered once it is smaller) shrinks requests at once. Larger ones
+// sizing adapts the size of requests to one device, in both directions. A refusal (tooBig, or no
+// answer to a request that is answered once it is smaller) shrinks requests at once. Larger ones
 // are tried again after a delay that doubles with each poll in which they are refused.
 type sizing struct {
 	maxOIDs, maxRepetitions int // the settings; maxRepetitions is 0 where GETBULK is ruled out
@@ -16,14 +16,14 @@ type sizing struct {
 	bulk     bool // GETBULK is in use
 	bulkSeen bool // the device has answered a GETBULK
 
-	good   int  // values in the last poll without a refusal
-	silent bool // the last refusal was a timeout, which is costly, so grow the size gradually
-	quiet  int  // polls since the last refusal
-	delay  int  // polls to wait before increasing the request size
+	good              int  // values in the last poll without a refusal
+	timedOut          bool // the last refusal was a timeout, which is costly, so grow the size gradually
+	pollsSinceRefusal int  // polls since the last refusal
+	delay             int  // polls to wait before increasing the request size
 }
 
 func newSizing(oids, repetitions int) sizing {
-	return sizing{maxOIDs: oids, maxRepetitions: repetitions, values: oids * bulkValuesPerObject, bulk: repetitions > 0, quiet: 1}
+	return sizing{maxOIDs: oids, maxRepetitions: repetitions, values: oids * bulkValuesPerObject, bulk: repetitions > 0, pollsSinceRefusal: 1}
 }
 
 // oids is how many objects one request may name.
@@ -36,31 +36,32 @@ func (z *sizing) rows(width, fixed int) int {
 
 // nextPoll lets requests grow when that is due.
 func (z *sizing) nextPoll() {
-	if z.quiet > 0 {
+	if z.pollsSinceRefusal > 0 {
 		z.good = z.values
 	}
-	z.quiet++
-	if z.quiet < z.delay {
+	z.pollsSinceRefusal++
+	if z.pollsSinceRefusal < z.delay {
 		return
 	}
 	full := z.maxOIDs * bulkValuesPerObject
 	z.bulk = z.maxRepetitions > 0
-	if z.values = min(2*z.values, full); !z.silent {
+	if z.values = min(2*z.values, full); !z.timedOut {
 		z.values = full
 	}
-	if z.quiet > 4*z.delay {
+	if z.pollsSinceRefusal > 4*z.delay {
 		z.delay = 0
 	}
 }
 
-func (z *sizing) refused(silent bool) {
-	if z.quiet > 0 {
+func (z *sizing) refused(timedOut bool) {
+	if z.pollsSinceRefusal > 0 {
 		z.delay = min(max(2*z.delay, minGrowthDelay), maxGrowthDelay)
 	}
-	z.quiet, z.silent = 0, silent
+	z.pollsSinceRefusal, z.timedOut = 0, timedOut
 }
 
-// tooBig halves requests after one for n values was refused. It reports false if there is no smaller one.
+// tooBig halves the request size after the device refused a request for n values. It returns false
+// if no smaller request is possible.
 func (z *sizing) tooBig(n int, bulk bool) bool {
 	switch {
 	case n > 1:
@@ -74,8 +75,8 @@ func (z *sizing) tooBig(n int, bulk bool) bool {
 	return true
 }
 
-// unanswered shrinks requests after silence to one for n values. Each attempt costs a timeout, so
-// the steps are large, and GETBULK is given up early if the device has never answered one.
+// unanswered shrinks requests after a request for n values timed out. Each attempt costs a timeout,
+// so the steps are large, and GETBULK is given up early if the device has never answered one.
 func (z *sizing) unanswered(n int, bulk bool) {
 	smallEnough := n <= 4 || n <= 16 && !z.bulkSeen
 	switch {
@@ -93,6 +94,6 @@ func (z *sizing) unanswered(n int, bulk bool) {
 func (z *sizing) bulkRefused() {
 	if !z.bulkSeen {
 		z.bulk = false
-		z.refused(z.silent)
+		z.refused(z.timedOut)
 	}
 }

@@ -145,7 +145,7 @@ func open(t testing.TB, dr Driver, given devices.Settings) *device {
 // polled polls until the shape is known, and once more.
 func polled(t testing.TB, d *device) *devicetest.Recorder {
 	t.Helper()
-	if d.planned() == nil {
+	if d.currentPlan() == nil {
 		if err := poll(t, d, devicetest.NewRecorder(driverSchema())); !errors.Is(err, devices.ErrReshaped) {
 			t.Fatalf("the first poll: %v", err)
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // reportICMPErrors makes reads on an unconnected socket fail when the port or host is unreachable.
-// If the option cannot be set, that shows as silence.
+// If the option cannot be set, such a request times out instead.
 func reportICMPErrors(socket *net.UDPConn, v4 bool) {
 	raw, err := socket.SyscallConn()
 	if err != nil {

@@ -4,5 +4,5 @@ package snmp
 
 import "net"
 
-// reportICMPErrors does nothing here: an unreachable port shows as silence.
+// reportICMPErrors does nothing here, so a request to an unreachable port times out.
 func reportICMPErrors(*net.UDPConn, bool) {}

@@ -8,10 +8,10 @@ import (
 	"banyan/profiles"
 )
 
-// staticFor is how long static columns go unread while nothing suggests that they have changed.
+// staticFor is how long static columns are cached while nothing suggests that they have changed.
 const staticFor = 10 * time.Minute
 
-// checkStatic reads the key static of a point. in is its table, or nil.
+// checkStatic parses the key static of a point. in is its table, or nil.
 func checkStatic(p *profiles.Point, o *object, static bool, in *table) {
 	o.static = static || in != nil && in.static
 	switch {
@@ -22,36 +22,37 @@ func checkStatic(p *profiles.Point, o *object, static bool, in *table) {
 	}
 }
 
-// epoch counts the events after which static columns are read again.
+// epoch counts the events that invalidate cached static columns.
 type epoch struct {
-	restarts int64
-	writes   int64
-	thorough int64 // polls that were called for, or that followed a failure
+	restarts  int64
+	writes    int64
+	fullPolls int64 // polls that were requested, or that followed a failure
 }
 
-func (d *device) epoch() epoch { return epoch{d.clock.restarts, d.writes.Load(), d.thorough} }
+func (d *device) epoch() epoch { return epoch{d.clock.restarts, d.writes.Load(), d.fullPolls} }
 
-// statics is what a table remembers of its last complete reading.
-type statics struct {
-	columns []int // those that rows keep: the static ones, and those of the label
+// staticCache describes a table's last complete read, whose static columns later polls reuse. The
+// cached cells themselves are in the rows.
+type staticCache struct {
+	columns []int // the cached columns: the static ones, and those of the label
 
 	live    []bool // per column: a point that is not static needs it
-	asked   []bool // per column: the last complete reading included it
-	rows    int
+	asked   []bool // per column: the last complete read included it
+	rows    int    // the number of rows in that read
 	epoch   epoch
-	at      time.Time // when that reading ended; zero if there is none to go by
-	lookups map[oid]map[string]reading
+	at      time.Time                  // when that read ended; zero if the cache is invalid
+	lookups map[oid]map[string]reading // cached static columns of other tables
 
-	usable bool // this poll may go by that reading
-	reused bool // it does
+	usable bool // this poll may use the cache
+	reused bool // this poll has used it
 }
 
-// newStatics returns nil for a table without static columns.
-func newStatics(p *tablePlan) *statics {
+// newStaticCache returns nil for a table without static columns.
+func newStaticCache(p *tablePlan) *staticCache {
 	if !slices.ContainsFunc(p.points, func(pt point) bool { return pt.static }) {
 		return nil
 	}
-	s := &statics{live: make([]bool, len(p.columns)), asked: make([]bool, len(p.columns))}
+	s := &staticCache{live: make([]bool, len(p.columns)), asked: make([]bool, len(p.columns))}
 	for _, pt := range p.points {
 		if pt.static || pt.declared.Name == p.declared.Label {
 			s.columns = append(s.columns, pt.from...)
@@ -62,8 +63,8 @@ func newStatics(p *tablePlan) *statics {
 	return s
 }
 
-// begin decides whether this poll may go by the last complete reading.
-func (s *statics) begin(e epoch, now time.Time) {
+// begin decides whether this poll may use the cache.
+func (s *staticCache) begin(e epoch, now time.Time) {
 	if s == nil {
 		return
 	}
@@ -72,50 +73,52 @@ func (s *statics) begin(e epoch, now time.Time) {
 	}
 }
 
-// split takes the columns that can wait out of a list. One column is always read, to see whether the
-// rows have changed; defined says that another list has it.
-func (s *statics) split(columns []int, defined bool) (now, waiting []int) {
+// split divides columns into those to read now and those that may come from the cache. At least one
+// column must be read, to see whether the rows have changed. rowsKnown means that the caller has
+// already read one.
+func (s *staticCache) split(columns []int, rowsKnown bool) (now, deferred []int) {
 	if s == nil || !s.usable {
 		return columns, nil
 	}
 	for _, i := range columns {
 		if s.asked[i] && !s.live[i] {
-			waiting = append(waiting, i)
+			deferred = append(deferred, i)
 		} else {
 			now = append(now, i)
 		}
 	}
-	if !defined && len(now) == 0 && len(waiting) > 0 {
-		return waiting[:1], waiting[1:]
+	if !rowsKnown && len(now) == 0 && len(deferred) > 0 {
+		return deferred[:1], deferred[1:]
 	}
-	return now, waiting
+	return now, deferred
 }
 
-// reuse fills the waiting columns from the last complete reading. It reports false, and fills
-// nothing, if rows have come or gone since then, or if a label or a static value is seen to differ.
-func (t *tableState) reuse(read, waiting []int) bool {
+// fillFromCache fills the deferred columns from the cache. It returns false, and fills nothing, if
+// rows were added or removed since the last complete read, or if a label or static value that was
+// read differs from the cached one.
+func (t *tableState) fillFromCache(read, deferred []int) bool {
 	s := t.statics
 	if s == nil || !s.usable || t.scratch.lines != s.rows {
 		return false
 	}
 	for _, w := range t.rows {
-		if w.seen != t.polls {
+		if w.seenInPoll != t.polls {
 			continue
 		}
-		if w.keptAt == 0 {
+		if w.cachedAt == 0 {
 			return false
 		}
 		for k, i := range s.columns {
-			if t.cells(w)[i] != w.kept[k] && slices.Contains(read, i) {
+			if t.cells(w)[i] != w.cached[k] && slices.Contains(read, i) {
 				return false
 			}
 		}
 	}
 	for _, w := range t.rows {
-		if w.seen == t.polls {
+		if w.seenInPoll == t.polls {
 			for k, i := range s.columns {
-				if slices.Contains(waiting, i) {
-					t.cells(w)[i] = w.kept[k]
+				if slices.Contains(deferred, i) {
+					t.cells(w)[i] = w.cached[k]
 				}
 			}
 		}
@@ -124,9 +127,9 @@ func (t *tableState) reuse(read, waiting []int) bool {
 	return true
 }
 
-// keepStatics remembers a reading of the columns that were asked. One with a flaw is not kept, so
-// that the next poll tries again.
-func (t *tableState) keepStatics(asked []int, flawed bool, now time.Time) {
+// cacheStatics caches the static cells after a complete read of the requested columns. A read that
+// had failures is not cached, so that the next poll tries again.
+func (t *tableState) cacheStatics(asked []int, flawed bool, now time.Time) {
 	s := t.statics
 	if s == nil || s.reused {
 		return
@@ -142,18 +145,18 @@ func (t *tableState) keepStatics(asked []int, flawed bool, now time.Time) {
 		s.asked[i] = true
 	}
 	for _, w := range t.rows {
-		if w.kept, w.keptAt = w.kept[:0], 0; w.seen != t.polls {
+		if w.cached, w.cachedAt = w.cached[:0], 0; w.seenInPoll != t.polls {
 			continue
 		}
 		cells := t.cells(w)
 		for _, i := range s.columns {
-			w.kept = append(w.kept, cells[i])
+			w.cached = append(w.cached, cells[i])
 		}
-		w.keptAt = model.TimeOf(w.at.wall)
+		w.cachedAt = model.TimeOf(w.at.wall)
 		for _, p := range t.points {
 			for _, i := range p.from {
 				s.live[i] = s.live[i] || !p.static
-				if cells[i].there() && !cells[i].blank() {
+				if cells[i].present() && !cells[i].blank() {
 					break
 				}
 			}
@@ -161,16 +164,16 @@ func (t *tableState) keepStatics(asked []int, flawed bool, now time.Time) {
 	}
 }
 
-// sourceOf returns the time at which a row's point was read, where the row was read at now.
-func (t *tableState) sourceOf(w *row, p *point, now model.Time) model.Time {
+// sourceTime returns the time at which a row's point was read: now, unless it comes from the cache.
+func (t *tableState) sourceTime(w *row, p *point, now model.Time) model.Time {
 	if p.static && t.statics.reused {
-		return w.keptAt
+		return w.cachedAt
 	}
 	return now
 }
 
-// lendLookups puts the static columns of other tables, as this table read them last, into the poll's
-// lookups. The function that it returns takes them out again, and keeps those that were read anew.
+// lendLookups adds this table's cached columns of other tables to the poll's lookups. The function
+// that it returns removes them again, and caches the static ones that the poll has read.
 func (t *tableState) lendLookups(poll map[oid]map[string]reading) (done func()) {
 	s := t.statics
 	if s == nil || len(t.lookups) == 0 {

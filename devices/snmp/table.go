@@ -14,51 +14,51 @@ import (
 // retryColumnPolls is the number of polls after which a column that the device lacked is requested again.
 const retryColumnPolls = 30
 
-// tableState is a table of one device as it was read last.
+// tableState is one table of one device, with the results of its last read.
 type tableState struct {
 	*tablePlan
-	polls    int64
-	rows     map[string]*row // by index
-	order    []*row          // by index, as in a walk
-	absent   []int64         // per column that the device lacks: the poll in which to retry it
-	unused   []bool          // per column: it is only a fallback, and is not needed now
-	children *devices.Rows
-	shown    bool // it has rows that are shown
-	moved    bool // rows were added, removed or renamed in this poll
+	polls       int64
+	rows        map[string]*row // by index
+	order       []*row          // by index, as in a walk
+	retryInPoll []int64         // per column that the device lacks: the poll in which to retry it
+	unused      []bool          // per column: it is only a fallback, and is not needed now
+	children    *devices.Rows
+	shown       bool // it has rows that are shown
+	moved       bool // rows were added, removed or renamed in this poll
 
-	statics  *statics // nil if no column is static
-	parts    []part   // the rows that have children
-	restarts int64    // the device's restarts when they were last identified
+	statics  *staticCache // nil if no column is static
+	parts    []part       // the rows that have children
+	restarts int64        // the device's restarts when they were last identified
 
-	scratch *scratch // set while the table is read
-	clock   *clock
-	now     *moment
-	maxRows int
-	cut     bool // there are more rows than allowed
-	partial bool // rows may be missing
-	bad     int  // values that could not be decoded
-	badAt   oid  // OID of the first undecodable value
-	only    bool // ignore rows that this poll has not seen yet
-	origin  []int
+	scratch       *scratch // set while the table is read
+	clock         *clock
+	now           *moment // the time of the response that is being collected
+	maxRows       int
+	truncated     bool  // there are more rows than allowed
+	partial       bool  // rows may be missing
+	badValues     int   // values that could not be decoded
+	badAt         oid   // OID of the first undecodable value
+	knownRowsOnly bool  // ignore rows that this poll has not seen yet
+	walkedColumns []int // maps the columns of the running walk to indexes in columns
 
-	alike   alike
-	roster  roster
-	missing missingParts
+	seenValues seenValues
+	expected   expectedRows
+	missing    missingParts
 }
 
 // scratch is the buffer for one table's answers. It is pooled across polls and devices, because it
 // is large and needed only briefly.
 type scratch struct {
-	cells []reading
-	when  []*moment
-	lines int
+	cells []reading // one line for each row, with one cell for each column
+	when  []*moment // the time of each cell
+	lines int       // lines in use
 	batch []devices.Update
 }
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }}
 
 func newTable(p *tablePlan, clock *clock, maxRows int) *tableState {
-	return &tableState{tablePlan: p, rows: map[string]*row{}, absent: make([]int64, len(p.columns)), unused: make([]bool, len(p.columns)), clock: clock, maxRows: maxRows, statics: newStatics(p)}
+	return &tableState{tablePlan: p, rows: map[string]*row{}, retryInPoll: make([]int64, len(p.columns)), unused: make([]bool, len(p.columns)), clock: clock, maxRows: maxRows, statics: newStaticCache(p)}
 }
 
 // read walks the table. Failures of single columns are returned in problems; an error means that
@@ -66,69 +66,76 @@ func newTable(p *tablePlan, clock *clock, maxRows int) *tableState {
 func (t *tableState) read(ctx context.Context, d *device) (problems []string, err error) {
 	s := d.session
 	t.polls++
-	t.cut, t.moved, t.bad = false, false, 0
+	t.truncated, t.moved, t.badValues = false, false, 0
 	t.scratch.lines = 0
+
+	// The columns that define the rows are read before the others.
 	var first, rest []int
 	for i := range t.columns {
 		switch {
-		case t.absent[i] > t.polls || t.unused[i]:
+		case t.retryInPoll[i] > t.polls || t.unused[i]:
 		case slices.Contains(t.rowsFrom, i):
 			first = append(first, i)
 		default:
 			rest = append(rest, i)
 		}
 	}
+
 	failed := false
 	walk := func(columns []int) error {
-		t.origin = columns
+		t.walkedColumns = columns
 		errs, err := s.walkColumns(ctx, pick(t.columns, columns), t.clockObject(), t)
 		for i, e := range errs {
 			if e != nil {
 				failed = true
 				problems = append(problems, t.declared.Name+": "+e.Error())
 				if err == nil {
-					err = t.fillIn(ctx, s, columns[i])
+					err = t.getSkipped(ctx, s, columns[i])
 				}
-				t.mark(columns[i])
+				t.markBroken(columns[i])
 			}
 		}
 		return err
 	}
-	t.only = false
+
+	t.knownRowsOnly = false
 	if len(first) > 0 {
 		if err := walk(first); err != nil {
 			return problems, err
 		}
-		t.only = true
+		t.knownRowsOnly = true
 	}
-	sure := t.only && !failed // other columns may fail: they do not define rows
-	if !t.only || len(t.rows) > 0 {
-		now, waiting := t.statics.split(rest, t.only)
+	sure := t.knownRowsOnly && !failed // other columns may fail: they do not define rows
+	if !t.knownRowsOnly || len(t.rows) > 0 {
+		now, deferred := t.statics.split(rest, t.knownRowsOnly)
 		if err := walk(now); err != nil {
 			return problems, err
 		}
-		if failed || t.cut || !t.reuse(slices.Concat(first, now), waiting) {
-			if err := walk(waiting); err != nil {
+		if failed || t.truncated || !t.fillFromCache(slices.Concat(first, now), deferred) {
+			if err := walk(deferred); err != nil {
 				return problems, err
 			}
 		}
 	}
-	t.keepStatics(slices.Concat(first, rest), failed || t.cut || t.bad > 0, s.now())
-	if t.cut {
+	t.cacheStatics(slices.Concat(first, rest), failed || t.truncated || t.badValues > 0, s.now())
+
+	if t.truncated {
 		problems = append(problems, fmt.Sprintf("%s: there are more than %d rows; see the setting max_rows", t.declared.Name, t.maxRows))
 	}
-	if t.bad > 0 {
-		problems = append(problems, fmt.Sprintf("%s: undecodable values: %d, the first at %s", t.declared.Name, t.bad, t.badAt))
+	if t.badValues > 0 {
+		problems = append(problems, fmt.Sprintf("%s: undecodable values: %d, the first at %s", t.declared.Name, t.badValues, t.badAt))
 	}
-	t.partial = t.cut || failed && !sure
+
+	t.partial = t.truncated || failed && !sure
 	if !t.partial {
-		t.retain(d)
+		t.addVanished(d)
 	}
-	t.forget(sure || !failed)
-	t.settle(failed)
+	t.removeMissing(sure || !failed)
+	t.finishRead(failed)
 	return problems, nil
 }
 
+// clockObject returns the OID of sysUpTime if the table needs it for rates, and otherwise "".
 func (t *tableState) clockObject() oid {
 	if t.rates {
 		return oidUptime
@@ -147,37 +154,37 @@ func pick(list []oid, places []int) []oid {
 // stamp records the time of the answers that follow.
 func (t *tableState) stamp(clock reading, wall time.Time) { t.now = t.clock.at(clock, wall) }
 
-// take puts an answer into its cell.
-func (t *tableState) take(column int, index string, r reading) bool {
+// collect puts an answer into its cell, and adds the row if it is new.
+func (t *tableState) collect(column int, index string, r reading) bool {
 	w := t.rows[index]
-	if w == nil || w.seen != t.polls {
-		if t.only {
+	if w == nil || w.seenInPoll != t.polls {
+		if t.knownRowsOnly {
 			return true
 		}
 		if t.scratch.lines >= t.maxRows {
-			t.cut = true
+			t.truncated = true
 			return false
 		}
 		if w == nil {
 			w = &row{index: strings.Clone(index)} // it is part of a whole response
 			t.rows[w.index] = w
 		}
-		w.seen, w.missed, w.line = t.polls, 0, t.scratch.line(len(t.columns))
+		w.seenInPoll, w.missed, w.line = t.polls, 0, t.scratch.addLine(len(t.columns))
 	}
-	at := w.line*len(t.columns) + t.origin[column]
+	at := w.line*len(t.columns) + t.walkedColumns[column]
 	t.scratch.cells[at], t.scratch.when[at] = r, t.now
 	w.at = t.now
 	if r.form == broken {
-		t.bad++
-		if t.bad == 1 {
-			t.badAt = t.columns[t.origin[column]] + oid("."+index)
+		t.badValues++
+		if t.badValues == 1 {
+			t.badAt = t.columns[t.walkedColumns[column]] + oid("."+index)
 		}
 	}
 	return true
 }
 
-// line allocates a line for one row.
-func (s *scratch) line(width int) int {
+// addLine allocates a line for one row, and returns its number.
+func (s *scratch) addLine(width int) int {
 	from := s.lines * width
 	if need := from + width; need > len(s.cells) {
 		s.cells = slices.Grow(s.cells, width)[:need]
@@ -194,13 +201,13 @@ func (t *tableState) cells(w *row) []reading {
 	return t.scratch.cells[w.line*n : (w.line+1)*n]
 }
 
-// fillIn gets, by their indexes, the cells that a failed walk of a column did not reach, so that one
-// bad value does not spoil the rows after it. It gives up when a whole batch fails.
-func (t *tableState) fillIn(ctx context.Context, s *session, column int) error {
+// getSkipped reads with GET the cells that a failed walk of a column did not reach, so that one bad
+// value does not spoil the rows after it. It gives up when a whole batch fails.
+func (t *tableState) getSkipped(ctx context.Context, s *session, column int) error {
 	const batch = 8
 	var missing []*row
 	for _, w := range t.rows {
-		if w.seen == t.polls && t.cells(w)[column].form == nothing {
+		if w.seenInPoll == t.polls && t.cells(w)[column].form == nothing {
 			missing = append(missing, w)
 		}
 	}
@@ -225,10 +232,10 @@ func (t *tableState) fillIn(ctx context.Context, s *session, column int) error {
 	return nil
 }
 
-// mark marks the missing cells of a column as broken, after its walk failed.
-func (t *tableState) mark(column int) {
+// markBroken marks the missing cells of a column as broken, after its walk failed.
+func (t *tableState) markBroken(column int) {
 	for _, w := range t.rows {
-		if w.seen == t.polls {
+		if w.seenInPoll == t.polls {
 			if cell := &t.cells(w)[column]; cell.form == nothing {
 				cell.form = broken
 			}
@@ -236,11 +243,12 @@ func (t *tableState) mark(column int) {
 	}
 }
 
-// rest decides which columns to skip in the next polls: those that the device lacks, for retryColumnPolls
-// polls, and fallback columns that are not needed. An empty table, such as an alarm table, skips
-// nothing, because the next poll may find rows. Nor does one whose rows have all vanished.
-func (t *tableState) rest() {
-	if len(t.order) == 0 || t.vanishing != nil && t.roster.listed == 0 {
+// chooseSkippedColumns decides which columns to skip in the next polls: those that the device lacks,
+// for retryColumnPolls polls, and fallback columns that are not needed. An empty table, such as an
+// alarm table, skips nothing, because the next poll may find rows. Nor does a table whose rows have
+// all vanished.
+func (t *tableState) chooseSkippedColumns() {
+	if len(t.order) == 0 || t.vanishing != nil && t.expected.listed == 0 {
 		t.requestAllColumns()
 		return
 	}
@@ -253,15 +261,15 @@ func (t *tableState) rest() {
 		for _, p := range t.points {
 			for _, at := range p.from {
 				needed[at] = true
-				if c := cells[at]; c.there() && !c.blank() {
+				if c := cells[at]; c.present() && !c.blank() {
 					break
 				}
 			}
 		}
 	}
 	for i := range t.columns {
-		if asked := t.absent[i] <= t.polls && !t.unused[i]; asked && !there[i] {
-			t.absent[i] = t.polls + retryColumnPolls
+		if asked := t.retryInPoll[i] <= t.polls && !t.unused[i]; asked && !there[i] {
+			t.retryInPoll[i] = t.polls + retryColumnPolls
 		}
 		t.unused[i] = !needed[i]
 	}
@@ -269,14 +277,14 @@ func (t *tableState) rest() {
 
 // requestAllColumns requests all columns again, because the device or its rows may have changed.
 func (t *tableState) requestAllColumns() {
-	clear(t.absent)
+	clear(t.retryInPoll)
 	clear(t.unused)
 }
 
 // publish updates the children and publishes the rows' values to them.
 func (t *tableState) publish(d *device, to devices.Publisher) error {
-	t.name(d)
-	if err := t.identify(d, to); err != nil {
+	t.nameRows(d)
+	if err := t.matchParts(d, to); err != nil {
 		return err
 	}
 	children, err := t.place(to)
@@ -288,7 +296,7 @@ func (t *tableState) publish(d *device, to devices.Publisher) error {
 		switch {
 		case w.hidden:
 			continue
-		case w.seen == t.polls:
+		case w.seenInPoll == t.polls:
 			batch := t.batch(d, w)
 			children[i].Publish(batch)
 			d.tallyRow(t, batch)
@@ -304,7 +312,8 @@ func (t *tableState) publish(d *device, to devices.Publisher) error {
 	return nil
 }
 
-// place ensures that each visible row and then each missing part has a child, and returns their publishers.
+// place creates any missing children, and returns the publishers of the visible rows, followed by
+// those of the missing parts.
 func (t *tableState) place(to devices.Publisher) ([]devices.Publisher, error) {
 	list := make([]devices.Row, 0, len(t.order))
 	for _, w := range t.order {

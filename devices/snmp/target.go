@@ -63,7 +63,7 @@ func targetOf(s devices.Settings) (target, error) {
 		return t, err
 	}
 	if t.version == gosnmp.Version3 {
-		return t, t.identify(s)
+		return t, t.readV3Credentials(s)
 	}
 	if n := len(t.community); n > maxCommunity {
 		return t, devices.BadSetting("community", "it has %d bytes, and can have %d", n, maxCommunity)
@@ -71,8 +71,8 @@ func targetOf(s devices.Settings) (target, error) {
 	return t, nil
 }
 
-// identify reads the SNMPv3 credentials.
-func (t *target) identify(s devices.Settings) (err error) {
+// readV3Credentials reads the SNMPv3 credentials from the settings.
+func (t *target) readV3Credentials(s devices.Settings) (err error) {
 	if t.auth, err = oneOf("auth_protocol", strings.ToLower(s["auth_protocol"].Text()), authProtocols); err != nil {
 		return err
 	}

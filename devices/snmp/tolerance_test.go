@@ -124,7 +124,7 @@ func TestUnsortedRows(t *testing.T) {
 	for _, row := range []string{"1", "3", "2", "4"} {
 		answers = append(answers, text(ifDescr+"."+row, "port"))
 	}
-	open, found := []cursor{{root: "." + ifDescr, last: "." + ifDescr}}, &lookup{values: map[string]reading{}, most: 10}
+	open, found := []cursor{{root: "." + ifDescr, last: "." + ifDescr}}, &lookup{values: map[string]reading{}, limit: 10}
 	advance(open, answers, found)
 	if len(found.values) != 4 || open[0].err != nil {
 		t.Errorf("%d rows, %v", len(found.values), open[0].err)

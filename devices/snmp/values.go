@@ -13,21 +13,21 @@ func (t *tableState) batch(d *device, w *row) []devices.Update {
 	cells := t.cells(w)
 	source := model.TimeOf(w.at.wall)
 	speed := int64(0)
-	if t.usage {
-		ifSpeed := cells[t.points[usage.ifSpeed].from[0]]
-		speed = speedOf(ifSpeed, cells[t.points[usage.highSpeed].from[0]])
-		t.notice(w, cells)
+	if t.isInterfaces {
+		ifSpeed := cells[t.points[ifColumns.ifSpeed].from[0]]
+		speed = speedOf(ifSpeed, cells[t.points[ifColumns.highSpeed].from[0]])
+		t.checkDiscontinuity(w, cells)
 	}
 	rates := 0
 	for i := range t.points {
 		p := &t.points[i]
-		u := devices.Update{Variable: i, Source: t.sourceOf(w, p, source)}
+		u := devices.Update{Variable: i, Source: t.sourceTime(w, p, source)}
 		if p.declared.Rate {
-			most := 0.0
-			if t.usage && (i == usage.inRate || i == usage.outRate) {
-				most = float64(speed) / 8
+			maxRate := 0.0
+			if t.isInterfaces && (i == ifColumns.inRate || i == ifColumns.outRate) {
+				maxRate = float64(speed) / 8
 			}
-			u.Value, u.Quality = t.rate(w, p, rates, most)
+			u.Value, u.Quality = t.rate(w, p, rates, maxRate)
 			rates++
 		} else if p.compute != nil {
 			u.Value, u.Quality = p.computed(batch)
@@ -39,9 +39,9 @@ func (t *tableState) batch(d *device, w *row) []devices.Update {
 		}
 		batch = append(batch, u)
 	}
-	t.doubtOverflows(d, w, batch)
-	t.compare(d, w, batch)
-	if t.usage {
+	t.markOverflows(d, w, batch)
+	t.fillComparisons(d, w, batch)
+	if t.isInterfaces {
 		batch = w.flaps.add(addUsage(batch, speed, source), w.at)
 	}
 	t.scratch.batch = batch
@@ -58,11 +58,11 @@ func (t *tableState) failedBatch() []devices.Update {
 	return batch
 }
 
-// notice discards an interface's counters if its ifCounterDiscontinuityTime has changed.
-func (t *tableState) notice(w *row, cells []reading) {
-	began := cells[t.points[usage.discontinuity].from[0]]
-	if began.form == ticks && began.number != w.began {
-		w.began, w.counters = began.number, nil
+// checkDiscontinuity discards an interface's counters if its ifCounterDiscontinuityTime has changed.
+func (t *tableState) checkDiscontinuity(w *row, cells []reading) {
+	began := cells[t.points[ifColumns.discontinuity].from[0]]
+	if began.form == ticks && began.number != w.discontinuity {
+		w.discontinuity, w.counters = began.number, nil
 	}
 }
 
@@ -88,7 +88,7 @@ func (t *tableState) getter(d *device, w *row) getter {
 func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.Quality) {
 	switch {
 	case w.gone != "":
-		return t.ofGone(w, p)
+		return t.vanishedValue(w, p)
 	case p.part >= 0:
 		parts, err := decodeIndex(t.index, w.index)
 		if err != nil {
@@ -96,7 +96,7 @@ func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.
 		}
 		return p.convert(d.charset.decode(p, parts[p.part].value))
 	case p.lookup >= 0:
-		key, ok := t.key(w, p)
+		key, ok := t.lookupKey(w, p)
 		if !ok {
 			return model.Value{}, qualityUnsupported
 		}
@@ -107,12 +107,12 @@ func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.
 		if !found {
 			r = d.lookups[p.oids[0]][""]
 		}
-		return p.convert(d.charset.decode(p, p.prepared(r)))
+		return p.convert(d.charset.decode(p, p.preprocess(r)))
 	}
 	cells := t.cells(w)
-	r, _ := p.first(cells)
+	r, _ := p.firstUseful(cells)
 	if p.times >= 0 || p.percentOf >= 0 {
-		return p.related(r, cells, t.points)
+		return p.relative(r, cells, t.points)
 	}
 	if p.decimals >= 0 || p.siScale >= 0 {
 		return p.sensor(r, cells, t.points)
@@ -120,8 +120,8 @@ func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.
 	return p.convert(d.charset.decode(p, r))
 }
 
-// key is the index by which a row finds its entry in another table.
-func (t *tableState) key(w *row, p *point) (string, bool) {
+// lookupKey returns the index by which a row finds its entry in another table.
+func (t *tableState) lookupKey(w *row, p *point) (string, bool) {
 	if p.by < 0 { // suffix alone
 		return "", true
 	} else if p.by < len(t.index) {
@@ -139,7 +139,7 @@ func (t *tableState) key(w *row, p *point) (string, bool) {
 		}
 		return parts[by.part].arcs, true
 	}
-	r, _ := by.first(t.cells(w))
+	r, _ := by.firstUseful(t.cells(w))
 	kind := indexInteger
 	switch r.form {
 	case octets:
@@ -153,9 +153,9 @@ func (t *tableState) key(w *row, p *point) (string, bool) {
 }
 
 // rate returns the rate of a row's counter. number is its index among the row's counters.
-func (t *tableState) rate(w *row, p *point, number int, most float64) (model.Value, model.Quality) {
+func (t *tableState) rate(w *row, p *point, number int, maxRate float64) (model.Value, model.Quality) {
 	cells := t.cells(w)
-	r, which := p.first(cells)
+	r, which := p.firstUseful(cells)
 	if !r.numeric() {
 		return p.convert(r)
 	}
@@ -163,16 +163,16 @@ func (t *tableState) rate(w *row, p *point, number int, most float64) (model.Val
 		w.counters = append(w.counters, counter{})
 	}
 	at := t.scratch.when[w.line*len(t.columns)+p.from[which]]
-	return p.rate(&w.counters[number], r, which, at, most)
+	return p.rate(&w.counters[number], r, which, at, maxRate)
 }
 
 // rate returns the scaled rate of a counter.
-func (p *point) rate(c *counter, r reading, which int, at *moment, most float64) (model.Value, model.Quality) {
+func (p *point) rate(c *counter, r reading, which int, at *moment, maxRate float64) (model.Value, model.Quality) {
 	if c.started && c.which != which {
 		c.drop() // the value now comes from another OID
 	}
 	c.which = which
-	perSecond, quality := c.next(r, at, most)
+	perSecond, quality := c.next(r, at, maxRate)
 	if !c.rated {
 		return model.Value{}, quality
 	}

@@ -18,20 +18,20 @@ const vanishedFor = 30 * 24 * time.Hour
 // tableServices is the table whose rows the setting watch_services names.
 const tableServices = "services"
 
-// vanishing is for tables that list only what works, such as running services: a row that
-// disappears stays, in a state of its own, so that a check can see it.
+// vanishing configures a table that lists only what works, such as running services. A row that
+// disappears is kept with a given state, so that a check can alert on it.
 type vanishing struct {
-	column int
-	state  reading
-	labels *regexp.Regexp // the rows that stay; nil for all
+	column int            // the column that holds the state
+	state  reading        // its value in a vanished row
+	labels *regexp.Regexp // the rows that are kept; nil for all
 
-	// indexed says that the label is the first part of the index. Otherwise a row that is gone has
-	// nothing but its label and its state.
+	// indexed means that the label is the first part of the index. Otherwise a vanished row has
+	// only its label and its state.
 	indexed bool
 }
 
 // checkVanished reads the keys vanished and vanished_labels of a table.
-func checkVanished(t *profiles.Table, kept *table, keys *tableKeys) {
+func checkVanished(t *profiles.Table, parsed *table, keys *tableKeys) {
 	if len(keys.Vanished) == 0 && keys.VanishedLabels == "" {
 		return
 	}
@@ -40,7 +40,7 @@ func checkVanished(t *profiles.Table, kept *table, keys *tableKeys) {
 		t.Source.Fault("vanished", "give one COLUMN: STATE, and label the rows by a column of text", "rows that vanish cannot be shown")
 		return
 	}
-	indexed := label.Driver.(*object).part == 0 && slices.Contains([]string{indexString, indexIP}, kept.index[0].kind)
+	indexed := label.Driver.(*object).part == 0 && slices.Contains([]string{indexString, indexIP}, parsed.index[0].kind)
 	for name, state := range keys.Vanished {
 		at := columnOf(&t.Source, "vanished", name, t)
 		if at < 0 {
@@ -48,27 +48,27 @@ func checkVanished(t *profiles.Table, kept *table, keys *tableKeys) {
 		}
 		for number, text := range t.Columns[at].Values {
 			if o := t.Columns[at].Driver.(*object); text == state && len(o.oids) > 0 && o.by < 0 {
-				kept.vanishing = &vanishing{column: at, state: reading{form: integer, number: uint64(number)}, indexed: indexed}
+				parsed.vanishing = &vanishing{column: at, state: reading{form: integer, number: uint64(number)}, indexed: indexed}
 			}
 		}
 	}
-	if kept.vanishing == nil {
+	if parsed.vanishing == nil {
 		t.Source.Fault("vanished", "name one of the values of a column that has an oid", "there is no such state")
 	} else if keys.VanishedLabels != "" {
-		kept.vanishing.labels = pattern(&t.Source, "vanished_labels", keys.VanishedLabels)
+		parsed.vanishing.labels = pattern(&t.Source, "vanished_labels", keys.VanishedLabels)
 	}
 }
 
-// roster is the rows that a table expects, by their names.
-type roster struct {
+// expectedRows lists, by name, the rows that a table with vanishing should have.
+type expectedRows struct {
 	seen   map[string]time.Time // when the device last listed each
-	named  []string             // those that the settings name
+	named  []string             // the rows that the settings name
 	listed int                  // how many rows the device listed in the last complete reading
 }
 
-// recall starts the roster with the rows from before a restart of the node.
-func (t *tableState) recall(d *device, publish devices.Publisher) error {
-	if t.vanishing == nil || t.roster.seen != nil {
+// restoreExpected initializes expectedRows with the children from before a restart of the node.
+func (t *tableState) restoreExpected(d *device, publish devices.Publisher) error {
+	if t.vanishing == nil || t.expected.seen != nil {
 		return nil
 	}
 	seen := map[string]time.Time{}
@@ -89,9 +89,9 @@ func (t *tableState) recall(d *device, publish devices.Publisher) error {
 			}
 		}
 	}
-	t.roster.seen = seen
+	t.expected.seen = seen
 	if t.declared.Name == tableServices {
-		t.roster.named = d.services
+		t.expected.named = d.services
 	}
 	return nil
 }
@@ -100,29 +100,29 @@ func (t *tableState) expects(label string) bool {
 	return t.vanishing.labels == nil || t.vanishing.labels.MatchString(label)
 }
 
-// retain adds the expected rows that a complete reading has not found.
-func (t *tableState) retain(d *device) {
+// addVanished adds the expected rows that a complete read has not found.
+func (t *tableState) addVanished(d *device) {
 	if t.vanishing == nil {
 		return
 	}
-	t.roster.listed = t.scratch.lines
+	t.expected.listed = t.scratch.lines
 	now, there := d.session.now(), map[string]bool{}
 	for _, w := range t.rows {
 		if label, listed := t.listedAs(d, w); listed {
 			if there[strings.ToLower(label)] = true; t.expects(label) {
-				t.roster.seen[label] = now
+				t.expected.seen[label] = now
 			}
 		}
 	}
-	maps.DeleteFunc(t.roster.seen, func(_ string, at time.Time) bool { return now.Sub(at) > vanishedFor })
+	maps.DeleteFunc(t.expected.seen, func(_ string, at time.Time) bool { return now.Sub(at) > vanishedFor })
 
-	t.only = false
-	t.origin = t.points[t.vanishing.column].from[:1]
+	t.knownRowsOnly = false
+	t.walkedColumns = t.points[t.vanishing.column].from[:1]
 	t.now = t.clock.at(reading{}, now)
-	for _, label := range slices.Concat(slices.Sorted(maps.Keys(t.roster.seen)), t.roster.named) {
-		if index, valid := t.indexOfGone(label); valid && !there[strings.ToLower(label)] {
+	for _, label := range slices.Concat(slices.Sorted(maps.Keys(t.expected.seen)), t.expected.named) {
+		if index, valid := t.vanishedIndex(label); valid && !there[strings.ToLower(label)] {
 			there[strings.ToLower(label)] = true
-			if t.take(0, index, t.vanishing.state) && !t.vanishing.indexed {
+			if t.collect(0, index, t.vanishing.state) && !t.vanishing.indexed {
 				t.rows[index].gone = label
 			}
 		}
@@ -131,7 +131,7 @@ func (t *tableState) retain(d *device) {
 
 // listedAs returns the name under which this poll has found a row.
 func (t *tableState) listedAs(d *device, w *row) (name string, listed bool) {
-	if w.seen != t.polls {
+	if w.seenInPoll != t.polls {
 		return "", false
 	}
 	if !t.vanishing.indexed {
@@ -144,8 +144,8 @@ func (t *tableState) listedAs(d *device, w *row) (name string, listed bool) {
 	return strings.TrimSpace(parts[0].value.text), true
 }
 
-// indexOfGone makes up an index for a row that the device no longer lists.
-func (t *tableState) indexOfGone(label string) (index string, valid bool) {
+// vanishedIndex returns a synthetic index for a row that the device no longer lists.
+func (t *tableState) vanishedIndex(label string) (index string, valid bool) {
 	if !t.vanishing.indexed {
 		return "4294967295." + dotted(label), true
 	}
@@ -157,8 +157,8 @@ func (t *tableState) indexOfGone(label string) (index string, valid bool) {
 	return index + strings.Repeat(".0", len(t.index)-1), valid
 }
 
-// ofGone returns a value of a row that is known only by its name.
-func (t *tableState) ofGone(w *row, p *point) (model.Value, model.Quality) {
+// vanishedValue returns a value of a row that is known only by its name.
+func (t *tableState) vanishedValue(w *row, p *point) (model.Value, model.Quality) {
 	switch p {
 	case &t.points[t.vanishing.column]:
 		return p.convert(t.vanishing.state)

@@ -14,9 +14,9 @@ type collector interface {
 	// stamp receives the time of each response, with the device's uptime if that was requested.
 	stamp(clock reading, wall time.Time)
 
-	// take receives each object: its column, its OID suffix and its value. It returns false to stop
-	// walking the column.
-	take(column int, index string, r reading) bool
+	// collect receives each object: its column, its OID suffix and its value. It returns false to
+	// stop walking the column.
+	collect(column int, index string, r reading) bool
 }
 
 // cursor is the position of a walk in one column.
@@ -34,22 +34,22 @@ type cursor struct {
 // object, the walk narrows its own requests until it finds the column. That says nothing about the
 // sizes that the device accepts, so the session does not remember it.
 type walk struct {
-	clock  oid
-	take   collector
-	noBulk bool
-	width  int // at most this many columns in a request; 0 for no limit
+	clock     oid // the uptime object that every request also reads; empty for none
+	collector collector
+	noBulk    bool
+	width     int // at most this many columns in a request; 0 for no limit
 }
 
 // walkColumns walks several columns in parallel, with as many per request as fit, each to its end.
 // A column on which the device loops or fails gets an error in errs, which is nil if there are
 // none. err means that the device did not answer. If clock is set, every request reads that object
 // too, so that counters carry the device's own time.
-func (s *session) walkColumns(ctx context.Context, columns []oid, clock oid, take collector) (errs []error, err error) {
+func (s *session) walkColumns(ctx context.Context, columns []oid, clock oid, to collector) (errs []error, err error) {
 	var open []cursor
 	for i, root := range columns {
 		open = append(open, cursor{column: i, root: root, last: root})
 	}
-	w := &walk{clock: clock, take: take}
+	w := &walk{clock: clock, collector: to}
 	for len(open) > 0 {
 		if err := s.step(ctx, w, open); err != nil {
 			return errs, err
@@ -80,7 +80,7 @@ type query struct {
 
 func (q *query) values() int { return q.fixed + len(q.columns)*max(q.rows, 1) }
 
-// query is the largest request for the first open columns that the device is expected to answer.
+// query returns the largest request for the first open columns that the device is expected to answer.
 func (w *walk) query(size *sizing, open []cursor) query {
 	var q query
 	if w.clock != "" && size.oids() > 1 && w.width != 1 {
@@ -100,14 +100,14 @@ func (w *walk) query(size *sizing, open []cursor) query {
 // step advances the first open columns by one response, or ends one of them. An ended column has an
 // empty last.
 func (s *session) step(ctx context.Context, w *walk, open []cursor) error {
-	if err := s.take(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
 	defer s.release()
 	before := s.size
 	for {
 		q := w.query(&s.size, open)
-		answer, err := s.ask(ctx, w.clock, &q)
+		answer, err := s.sendQuery(ctx, w.clock, &q)
 		switch {
 		case err == errTrySmaller: //nolint:errorlint // never wrapped
 			s.size.unanswered(q.values(), q.rows > 0)
@@ -116,7 +116,7 @@ func (s *session) step(ctx context.Context, w *walk, open []cursor) error {
 			return err
 		case err != nil:
 			if !w.narrow(&q) {
-				w.blame(&open[0], "the answer cannot be decoded")
+				w.failColumn(&open[0], "the answer cannot be decoded")
 				return nil
 			}
 		case answer.Error != gosnmp.NoError:
@@ -127,13 +127,13 @@ func (s *session) step(ctx context.Context, w *walk, open []cursor) error {
 			s.accept(w, &q, answer.Variables)
 			return nil
 		case !w.narrow(&q):
-			w.blame(&open[0], "the answer is empty")
+			w.failColumn(&open[0], "the answer is empty")
 			return nil
 		}
 	}
 }
 
-func (s *session) ask(ctx context.Context, clock oid, q *query) (*gosnmp.SnmpPacket, error) {
+func (s *session) sendQuery(ctx context.Context, clock oid, q *query) (*gosnmp.SnmpPacket, error) {
 	list := make([]oid, 0, q.fixed+len(q.columns))
 	if q.fixed > 0 {
 		list = append(list, clock)
@@ -147,6 +147,7 @@ func (s *session) ask(ctx context.Context, clock oid, q *query) (*gosnmp.SnmpPac
 	return s.request(ctx, gosnmp.GetBulkRequest, list, q.fixed, q.rows)
 }
 
+// accept passes a successful response to the collector.
 func (s *session) accept(w *walk, q *query, answers []gosnmp.SnmpPDU) {
 	if q.rows > 0 {
 		s.size.bulkSeen = true
@@ -157,8 +158,8 @@ func (s *session) accept(w *walk, q *query, answers []gosnmp.SnmpPDU) {
 	if q.fixed > 0 {
 		now = clockOf(&answers[0], w.clock)
 	}
-	w.take.stamp(now, s.now())
-	advance(q.columns, answers[q.fixed:], w.take)
+	w.collector.stamp(now, s.now())
+	advance(q.columns, answers[q.fixed:], w.collector)
 }
 
 // handleErrorStatus handles an error status. It reports whether a column has ended; if not, it has adjusted
@@ -180,7 +181,7 @@ func (s *session) handleErrorStatus(w *walk, q *query, answer *gosnmp.SnmpPacket
 		q.columns[at].last = ""
 		return true
 	}
-	w.blame(&q.columns[at], status(answer.Error))
+	w.failColumn(&q.columns[at], status(answer.Error))
 	return true
 }
 
@@ -197,18 +198,18 @@ func (w *walk) narrow(q *query) bool {
 	return true
 }
 
-// blame ends the column that caused a failure; the others go on at full size.
-func (w *walk) blame(c *cursor, cause string) {
+// failColumn ends the column that caused a failure. The others continue at full request size.
+func (w *walk) failColumn(c *cursor, cause string) {
 	c.err = model.Errorf(model.KindCorrupt, "the device fails at %s: %s", c.last, cause)
 	w.noBulk, w.width = false, 0
 }
 
 // advance distributes the values of a response over the columns in turn. What did not fit is
 // requested again.
-func advance(open []cursor, answers []gosnmp.SnmpPDU, take collector) {
+func advance(open []cursor, answers []gosnmp.SnmpPDU, to collector) {
 	for i := range answers {
 		if c := &open[i%len(open)]; c.last != "" && c.err == nil {
-			c.take(&answers[i], take)
+			c.advance(&answers[i], to)
 		}
 	}
 }
@@ -222,8 +223,8 @@ func clockOf(v *gosnmp.SnmpPDU, asked oid) reading {
 	return reading{}
 }
 
-// take moves the cursor on by one answer.
-func (c *cursor) take(v *gosnmp.SnmpPDU, take collector) {
+// advance moves the cursor on by one answer.
+func (c *cursor) advance(v *gosnmp.SnmpPDU, to collector) {
 	index, inside := oid(v.Name).below(c.root)
 	r := reading{}
 	if inside {
@@ -236,7 +237,7 @@ func (c *cursor) take(v *gosnmp.SnmpPDU, take collector) {
 		c.err = model.Errorf(model.KindCorrupt, "the device's walk loops: %s comes after %s", oid(v.Name), c.last)
 	default:
 		c.last = oid(v.Name)
-		if !take.take(c.column, index, r) {
+		if !to.collect(c.column, index, r) {
 			c.last = ""
 		}
 	}

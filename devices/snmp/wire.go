@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// wire is the socket that gosnmp uses. It interrupts a read when the request's context is
-// cancelled, which gosnmp itself notices only when it next sends. It also counts datagrams, to tell
-// silence from mismatched responses.
+// udpConn is the socket that gosnmp uses. It interrupts a read when the request's context is
+// cancelled, which gosnmp itself notices only when it next sends. It also counts datagrams, to
+// distinguish no response from mismatched responses.
 //
 // The socket is not connected, because routers and clusters may answer from another address than
 // the one queried. Such a response must have the ID and community of a pending request.
-type wire struct {
+type udpConn struct {
 	net.Conn // the socket; gosnmp must not see it as a PacketConn
 	socket   *net.UDPConn
 	peer     netip.AddrPort
@@ -27,15 +27,15 @@ type wire struct {
 	total     int      // datagrams received since begin was called
 	report    byte     // the report in the last datagram; see reportedCounter
 
-	mu   sync.Mutex // guards over, and the order of deadlines
-	over bool       // the request is cancelled, so new deadlines are ignored
+	mu        sync.Mutex // guards cancelled, and the order of deadlines
+	cancelled bool       // the request is cancelled, so new deadlines are ignored
 }
 
 var past = time.Unix(1, 0)
 
-// newWire replaces a dialled socket, which has resolved the peer and the route, with an unconnected
-// one, and closes it.
-func newWire(dialled net.Conn) (*wire, error) {
+// newUDPConn replaces a dialled socket, which has resolved the peer and the route, with an
+// unconnected one, and closes the dialled one.
+func newUDPConn(dialled net.Conn) (*udpConn, error) {
 	local := *dialled.LocalAddr().(*net.UDPAddr)
 	peer := dialled.RemoteAddr().(*net.UDPAddr).AddrPort()
 	_ = dialled.Close() // nothing was sent
@@ -45,40 +45,40 @@ func newWire(dialled net.Conn) (*wire, error) {
 		return nil, err
 	}
 	reportICMPErrors(socket, local.IP.To4() != nil)
-	return &wire{Conn: socket, socket: socket, peer: netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port())}, nil
+	return &udpConn{Conn: socket, socket: socket, peer: netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port())}, nil
 }
 
 // begin prepares for the next request.
-func (w *wire) begin() {
+func (w *udpConn) begin() {
 	w.pending = w.pending[:0]
 	w.answers = 0
 	w.total = 0
 	w.report = 0
 	w.mu.Lock()
-	w.over = false
+	w.cancelled = false
 	w.mu.Unlock()
 }
 
 // cancel ends the request that is under way.
-func (w *wire) cancel() {
+func (w *udpConn) cancel() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.over = true
+	w.cancelled = true
 	_ = w.Conn.SetDeadline(past) // a closed socket ends the read as well
 }
 
 // SetDeadline sets the socket's deadline, unless the request is cancelled.
-func (w *wire) SetDeadline(t time.Time) error {
+func (w *udpConn) SetDeadline(t time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.over {
+	if w.cancelled {
 		t = past
 	}
 	return w.Conn.SetDeadline(t)
 }
 
 // Write sends a request to the device.
-func (w *wire) Write(request []byte) (int, error) {
+func (w *udpConn) Write(request []byte) (int, error) {
 	e := openEnvelope(request)
 	w.community = append(w.community[:0], e.community...)
 	w.pending = append(w.pending, string(e.id))
@@ -87,7 +87,7 @@ func (w *wire) Write(request []byte) (int, error) {
 }
 
 // Read returns the next answer, without padding and with undecodable values isolated.
-func (w *wire) Read(to []byte) (int, error) {
+func (w *udpConn) Read(to []byte) (int, error) {
 	for {
 		n, from, err := w.socket.ReadFromUDPAddrPort(to)
 		if err != nil {

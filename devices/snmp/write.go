@@ -19,7 +19,7 @@ import (
 
 // Write sets an object, reads it back and publishes the result.
 func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
-	p := d.planned()
+	p := d.currentPlan()
 	if p == nil {
 		return model.Errorf(model.KindUnavailable, "the device's profile has not been detected yet")
 	}
@@ -33,9 +33,9 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 // WriteChild sets an object of a row of a table.
 func (d *device) WriteChild(ctx context.Context, at []string, variable string, value model.Value, publish devices.Publisher) error {
 	d.mu.Lock()
-	var row place
+	var row rowLocation
 	if len(at) == 2 {
-		row = d.places[at[0]][at[1]]
+		row = d.locations[at[0]][at[1]]
 	}
 	d.mu.Unlock()
 	if row.table == nil {
@@ -68,7 +68,7 @@ func (d *device) write(ctx context.Context, p *point, suffix string, value model
 	if err := d.session.get(ctx, list, answers); err != nil {
 		return err
 	}
-	at := slices.IndexFunc(answers, reading.there)
+	at := slices.IndexFunc(answers, reading.present)
 	if at < 0 && p.set == "" {
 		return model.Errorf(model.KindUnsupported, "the device does not have %s", list[0])
 	}
@@ -94,7 +94,7 @@ func (d *device) write(ctx context.Context, p *point, suffix string, value model
 	switch {
 	case err != nil:
 		return model.Errorf(model.KindUnknownFate, "the value was sent, but could not be read back: %w", err)
-	case seen.State == command.Unseen && !answers[at].there():
+	case seen.State == command.Unseen && !answers[at].present():
 		command.Unverifiable(ctx, "the object can be written but not read")
 		return nil
 	}
@@ -121,7 +121,7 @@ func (d *device) readBack(ctx context.Context, p *point, sent *gosnmp.SnmpPDU, b
 // set sends a SET request and explains a refusal. It does not retry after a timeout, because the
 // first request may have taken effect.
 func (s *session) set(ctx context.Context, v gosnmp.SnmpPDU) error {
-	if err := s.take(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
 	defer s.release()
@@ -178,14 +178,14 @@ func (p *point) encode(at oid, as form, value model.Value) (gosnmp.SnmpPDU, erro
 		}
 		return v, nil
 	}
-	n, err := p.raw(as, value)
+	n, err := p.rawInteger(as, value)
 	if err != nil {
 		return v, err
 	}
-	least, most := int64(0), int64(math.MaxUint32)
+	minimum, maximum := int64(0), int64(math.MaxUint32)
 	switch as {
 	case integer:
-		least, most = math.MinInt32, math.MaxInt32
+		minimum, maximum = math.MinInt32, math.MaxInt32
 		v.Type, v.Value = gosnmp.Integer, int(n)
 	case unsigned:
 		v.Type, v.Value = gosnmp.Gauge32, uint32(n)
@@ -194,14 +194,14 @@ func (p *point) encode(at oid, as form, value model.Value) (gosnmp.SnmpPDU, erro
 	default:
 		return v, model.Errorf(model.KindUnsupported, "an object of the type %s cannot be set", reading{form: as}.typeName())
 	}
-	if n < least || n > most {
+	if n < minimum || n > maximum {
 		return v, model.Errorf(model.KindInvalid, "%d is outside the range of the object's type", n)
 	}
 	return v, nil
 }
 
-// raw converts a value to the integer to send.
-func (p *point) raw(as form, value model.Value) (int64, error) {
+// rawInteger converts a value to the integer to send.
+func (p *point) rawInteger(as form, value model.Value) (int64, error) {
 	if value.Type() == model.TypeBool {
 		if value.Bool() {
 			return p.on, nil
@@ -226,7 +226,7 @@ func (p *point) raw(as form, value model.Value) (int64, error) {
 
 // octets converts a value to the bytes to send.
 func (p *point) octets(value model.Value) ([]byte, error) {
-	const most = 65535 // RFC 2578, 7.1.2
+	const maxOctets = 65535 // RFC 2578, 7.1.2
 	raw := value.Bytes()
 	switch {
 	case value.Type() == model.TypeBytes:
@@ -246,7 +246,7 @@ func (p *point) octets(value model.Value) ([]byte, error) {
 	default:
 		raw = []byte(value.String())
 	}
-	if len(raw) > most {
+	if len(raw) > maxOctets {
 		return nil, model.Errorf(model.KindInvalid, "%d bytes are more than an object can have", len(raw))
 	}
 	return raw, nil

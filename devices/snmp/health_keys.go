@@ -48,7 +48,7 @@ type sourceKeys struct {
 	Separate bool              `profile:"separate"`
 }
 
-// source says how one health variable follows from points, or from the rows of a table.
+// source defines how one health variable is computed from points, or from the rows of a table.
 type source struct {
 	profile  *profiles.Profile
 	variable int             // index in healthVariables
@@ -57,15 +57,15 @@ type source struct {
 
 	value, used, total *ref
 	free               []ref
-	reclaimable        condition // rows whose used memory is cache, and counted in another row as well
+	reclaimable        condition // rows whose used memory is cache, and is also counted in another row
 	fahrenheit         condition
 	average            bool
-	separate           bool // no other source shows its parts, so it displaces no fallback
+	separate           bool // no other source covers its components, so it never replaces a fallback
 
 	ignore *regexp.Regexp
 	levels []*regexp.Regexp // ok, warning, failed; or false, true. Nil for one that cannot occur.
 
-	check *profiles.DeviceCheck // for each of its parts; nil if only the health variable is checked
+	check *profiles.DeviceCheck // applied to each component; nil if only the health variable is checked
 }
 
 func checkHealth(p *profiles.Profile) []*source {
@@ -120,7 +120,7 @@ func checkSource(p *profiles.Profile, variable int, s *profiles.Source) *source 
 	made.reclaimable, made.fahrenheit = sc.condition(s, "reclaimable", keys.Reclaimable), sc.condition(s, "fahrenheit_if", keys.FahrenheitIf)
 	made.checkOperands(s)
 	made.checkLevels(s, &keys, want)
-	made.derive(p, s, &keys)
+	made.deriveCheck(p, s, &keys)
 	return made
 }
 

@@ -35,7 +35,7 @@ type pointKeys struct {
 
 	Preprocess []profiles.Source `profile:"preprocess"`
 	Compute    string            `profile:"compute"`
-	Suffix     string            `profile:"suffix"` // arcs after the key of by
+	Suffix     string            `profile:"suffix"` // arcs that are appended to the lookup key from by
 
 	Index string `profile:"index"` // take the value from this part of the row's index
 	By    string `profile:"by"`    // look oid up in another table, by this index part or column
@@ -53,7 +53,7 @@ type pointKeys struct {
 	SameAs   []string `profile:"same_as"`
 	Limit    string   `profile:"limit"`
 
-	Static bool `profile:"static"` // it rarely changes, so most polls skip it
+	Static bool `profile:"static"` // the value rarely changes, so most polls skip it
 }
 
 // tableKeys are the SNMP keys of a table.
@@ -80,8 +80,8 @@ type match struct {
 	priority     int
 }
 
-// extras is the driver's parsed data for a whole profile.
-type extras struct {
+// profileData is the driver's parsed data for a whole profile.
+type profileData struct {
 	match      match
 	interfaces bool // show the table of interfaces
 	with       []string
@@ -90,13 +90,13 @@ type extras struct {
 
 // object is the driver's parsed data for a point: its OIDs and how to format its value.
 type object struct {
-	oids    []oid // alternative OIDs; the first one that the device has is used
-	as      string
-	set     string
-	on      int64
-	noValue []int64
-	part    int // position in the table's index; -1 for none
-	by      int // lookup key: index parts first, then columns; -1 for none
+	oids    []oid   // alternative OIDs; the first one that the device has is used
+	as      string  // display format, such as asText
+	set     string  // SNMP type for writing, a key of setForms; empty for the type that the device reports
+	on      int64   // the raw number that means true
+	noValue []int64 // raw numbers that stand for no value
+	part    int     // position in the table's index; -1 for none
+	by      int     // lookup key: index parts first, then columns; -1 for none
 
 	times, percentOf  int // columns of the table; -1 for none
 	decimals, siScale int // also columns of the table; -1 for none
@@ -108,7 +108,7 @@ type object struct {
 	steps    profiles.Steps
 	suffix   string // with its leading dot
 	compute  *profiles.Expression
-	position int // among the points of its profile, or the columns of its table
+	position int // index among the points of its profile, or the columns of its table
 }
 
 // table is the driver's parsed data for a table.
@@ -130,36 +130,36 @@ var setForms = map[string]form{
 
 // Check parses and validates the SNMP keys of a profile.
 func Check(p *profiles.Profile) {
-	kept := &extras{interfaces: true}
+	parsed := &profileData{interfaces: true}
 	var m matchKeys
 	if p.Match.Decode(&m) {
-		kept.match = checkMatch(&p.Match, &m)
+		parsed.match = checkMatch(&p.Match, &m)
 	}
 	var options optionKeys
 	p.Options.Decode(&options)
 	if options.Interfaces != "" {
-		kept.interfaces = strings.EqualFold(options.Interfaces, "true")
-		if !kept.interfaces && !strings.EqualFold(options.Interfaces, "false") {
+		parsed.interfaces = strings.EqualFold(options.Interfaces, "true")
+		if !parsed.interfaces && !strings.EqualFold(options.Interfaces, "false") {
 			p.Options.Fault("interfaces", "write true or false", "interfaces is %.20q", options.Interfaces)
 		}
 	}
-	kept.with = options.With
+	parsed.with = options.With
 	for i := range p.Points {
 		checkPoint(p.Points, i, nil, nil)
 	}
 	for i := range p.Tables {
 		t := &p.Tables[i]
 		checkTable(t)
-		if kept.interfaces && t.Name == tableInterfaces && p.Name != builtinName {
+		if parsed.interfaces && t.Name == tableInterfaces && p.Name != builtinName {
 			t.Source.Fault("", "give it another name, or set options: interfaces: false", "every device has a table of this name already")
 		}
 	}
-	kept.health = checkHealth(p)
-	p.Driver = kept
+	parsed.health = checkHealth(p)
+	p.Driver = parsed
 }
 
 func checkMatch(s *profiles.Source, m *matchKeys) match {
-	kept := match{
+	parsed := match{
 		objectIDs: checkOIDs(s, "sys_object_id", m.ObjectIDs), has: checkOIDs(s, "has", m.Has), priority: m.Priority,
 	}
 	for _, text := range m.Descriptions {
@@ -168,9 +168,9 @@ func checkMatch(s *profiles.Source, m *matchKeys) match {
 			s.Fault("sys_descr", "write a regular expression, like ^APC ", "%v", err)
 			continue
 		}
-		kept.descriptions = append(kept.descriptions, expression)
+		parsed.descriptions = append(parsed.descriptions, expression)
 	}
-	return kept
+	return parsed
 }
 
 func checkOIDs(s *profiles.Source, key string, texts []string) []oid {
@@ -186,14 +186,19 @@ func checkOIDs(s *profiles.Source, key string, texts []string) []oid {
 	return list
 }
 
-// checkPoint reads a point, or a column of a table.
-func checkPoint(all []profiles.Point, position int, t *profiles.Table, kept *table) {
+// checkPoint parses all[position], which is a point or a column. t and parsed are nil for a point.
+func checkPoint(all []profiles.Point, position int, t *profiles.Table, parsed *table) {
 	p, keys := &all[position], pointKeys{On: 1}
 	p.Source.Decode(&keys)
-	o := &object{as: keys.As, set: keys.Set, on: keys.On, unsigned: keys.Unsigned, part: -1, by: -1, times: -1, percentOf: -1, decimals: -1, siScale: -1, oids: checkOIDs(&p.Source, "oid", keys.OIDs)}
+	o := &object{
+		oids: checkOIDs(&p.Source, "oid", keys.OIDs),
+		as:   keys.As, set: keys.Set, on: keys.On, unsigned: keys.Unsigned,
+		part: -1, by: -1, times: -1, percentOf: -1, decimals: -1, siScale: -1,
+	}
 	p.Driver, o.position = o, position
 	checkComputed(p, o, &keys, all)
-	checkStatic(p, o, keys.Static, kept)
+	checkStatic(p, o, keys.Static, parsed)
+
 	hasColumnKeys := keys.Index+keys.By+keys.Suffix+keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale != "" ||
 		len(keys.Where)+len(keys.Unless) > 0
 	if t == nil && hasColumnKeys {
@@ -206,17 +211,19 @@ func checkPoint(all []profiles.Point, position int, t *profiles.Table, kept *tab
 		o.percentOf = columnOf(&p.Source, "percent_of", keys.PercentOf, t)
 		checkScaling(p, o, &keys, t)
 	}
+
 	if keys.Index != "" {
-		if o.part = slices.IndexFunc(kept.index, func(part indexPart) bool { return part.name == keys.Index }); o.part < 0 {
+		if o.part = slices.IndexFunc(parsed.index, func(part indexPart) bool { return part.name == keys.Index }); o.part < 0 {
 			p.Source.Fault("index", "name a part of the table's index", "the index has no part %.80q", keys.Index)
 		}
 	}
 	if keys.By != "" {
-		o.by = byOf(keys.By, t, kept)
+		o.by = lookupKeyIndex(keys.By, t, parsed)
 		if o.by < 0 {
 			p.Source.Fault("by", "name a part of the table's index, or a column", "there is no %.80q by which to look it up", keys.By)
 		}
 	}
+
 	derived := o.compares() || keys.Compute != ""
 	switch {
 	case len(keys.OIDs) == 0 && keys.Index == "" && !derived:
@@ -229,7 +236,8 @@ func checkPoint(all []profiles.Point, position int, t *profiles.Table, kept *tab
 	checkForm(p, o)
 }
 
-// checkScaling reads the keys with which a sensor's value depends on other columns.
+// checkScaling parses the keys that make a sensor's value depend on other columns: decimals,
+// si_scale, where and unless.
 func checkScaling(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Table) {
 	o.decimals, o.siScale = columnOf(&p.Source, "decimals", keys.Decimals, t), columnOf(&p.Source, "si_scale", keys.SIScale, t)
 	o.guard = scope{table: t}.guard(&p.Source, keys.Where, keys.Unless)
@@ -256,12 +264,14 @@ func columnOf(s *profiles.Source, key, name string, t *profiles.Table) int {
 	return at
 }
 
-func byOf(name string, t *profiles.Table, kept *table) int {
-	if at := slices.IndexFunc(kept.index, func(part indexPart) bool { return part.name == name }); at >= 0 {
+// lookupKeyIndex returns the value of object.by for a name, or -1 if the table has no such index
+// part or column.
+func lookupKeyIndex(name string, t *profiles.Table, parsed *table) int {
+	if at := slices.IndexFunc(parsed.index, func(part indexPart) bool { return part.name == name }); at >= 0 {
 		return at
 	}
 	if at := slices.IndexFunc(t.Columns, func(c profiles.Point) bool { return c.Name == name }); at >= 0 {
-		return len(kept.index) + at
+		return len(parsed.index) + at
 	}
 	return -1
 }
@@ -293,8 +303,8 @@ func checkForm(p *profiles.Point, o *object) {
 func checkTable(t *profiles.Table) {
 	var keys tableKeys
 	t.Source.Decode(&keys)
-	kept := &table{rows: -1, static: keys.Static, distinct: keys.Distinct}
-	t.Driver = kept
+	parsed := &table{rows: -1, static: keys.Static, distinct: keys.Distinct}
+	t.Driver = parsed
 	for i, text := range keys.Index {
 		name, kind, given := strings.Cut(text, ":")
 		if !given {
@@ -307,19 +317,19 @@ func checkTable(t *profiles.Table) {
 		if (kind == indexImplied || kind == indexRest) && i < len(keys.Index)-1 {
 			t.Source.Fault("index", "put it last", "nothing can come after a part of the kind %s", kind)
 		}
-		kept.index = append(kept.index, indexPart{name: name, kind: kind})
+		parsed.index = append(parsed.index, indexPart{name: name, kind: kind})
 	}
 	for i := range t.Columns {
-		checkPoint(t.Columns, i, t, kept)
+		checkPoint(t.Columns, i, t, parsed)
 	}
 	if keys.Rows != "" {
-		kept.rows = slices.IndexFunc(t.Columns, func(c profiles.Point) bool { return c.Name == keys.Rows })
-		if kept.rows < 0 {
+		parsed.rows = slices.IndexFunc(t.Columns, func(c profiles.Point) bool { return c.Name == keys.Rows })
+		if parsed.rows < 0 {
 			t.Source.Fault("rows", "name one of its columns", "there is no column %.80q", keys.Rows)
 		}
 	}
-	kept.guard = scope{table: t}.guard(&t.Source, keys.Where, keys.Unless)
-	kept.guard.filter = profiles.ReadFilter(t, keys.Filter)
-	checkVanished(t, kept, &keys)
-	kept.schema = t.Schema(Kind)
+	parsed.guard = scope{table: t}.guard(&t.Source, keys.Where, keys.Unless)
+	parsed.guard.filter = profiles.ReadFilter(t, keys.Filter)
+	checkVanished(t, parsed, &keys)
+	parsed.schema = t.Schema(Kind)
 }
