@@ -20,7 +20,7 @@ type bulkConns struct {
 	shared   *sharedConn
 	bulk     *peerConn   // the bulk connection in use
 	used     []*peerConn // every bulk connection used so far
-	replaced bool        // a new connection, waiting in link.extra, replaces the shared one
+	replaced bool        // a new connection, waiting in link.incoming, replaces the shared one
 }
 
 // open sets up the bulk connection when the provider requests it for a feed, by dialling or by
