@@ -7,17 +7,18 @@ import (
 	"banyan/model"
 )
 
-// The address of a channel can be all that is needed to read and forge its messages. A scope can
-// therefore hide where a node sends things, and every text that may quote that. The rules go by kind
-// and name, and by no mark in the schema, because the contexts of older providers would lack it.
+// Knowing a channel's address, such as a webhook URL, can be enough to read and forge its messages.
+// A scope can therefore hide a node's destinations, and every text that may quote one. The rules
+// use kinds and names rather than a flag in the schema, because older providers would not set it.
 
-// destinationKinds are those whose settings say where, how or to whom a node sends. Of their
+// destinationKinds are the kinds whose settings say where, how or to whom a node sends. Of their
 // entries, only stateVariables are shown.
 var destinationKinds = set(strings.Fields(`
 	email webhook xmpp alertmanager heartbeat route desk remote-write kafka-sink nats-sink postgres-sink parquet-sink
 	user token foreign-user`))
 
-// stateVariables are the variables of destinations that quote nothing: numbers, times and the state.
+// stateVariables are the variables of destinations that cannot contain an address: numbers, times
+// and the state.
 var stateVariables = set(strings.Fields(`
 	state queued delivered failed last_delivery alerts notifications tickets failing
 	lag pending sent last_sent dropped last_drop_time last_error_time left_out set_aside
@@ -34,8 +35,8 @@ var addressEntries = map[string][]string{
 	"query-report":        {"to", "detail"},
 }
 
-// quotingEntries may repeat anything of other contexts. The settings are records as they are stored,
-// and the functions are answered by their owner, which knows only the rules of a scope.
+// quotingEntries may contain any text from other contexts. The settings are raw stored records. The
+// functions are answered by their owner, which receives only a scope's rules, not its address filter.
 var quotingEntries = map[string][]string{
 	KindOpenAlert:     {"state"},
 	KindIncident:      {"record"},
@@ -44,7 +45,7 @@ var quotingEntries = map[string][]string{
 	KindRule:          {"behind"},
 }
 
-// HoldsAddresses reports whether contexts of a kind say where a node sends something.
+// HoldsAddresses reports whether contexts of a kind contain a destination address.
 func HoldsAddresses(kind string) bool { return destinationKinds[kind] || addressEntries[kind] != nil }
 
 // AddressIndex finds the contexts that hold addresses. It is called during walks, so it must not
@@ -54,11 +55,12 @@ type AddressIndex interface {
 	MayHoldAddresses(path model.Path) bool
 }
 
-// WithoutAddresses returns a scope that also hides where a node sends things: the settings of
-// destinations, their error texts and their events, and the transitions, findings and incidents that
-// are about them. Their state and their open alerts stay visible; see HidesTextOf.
+// WithoutAddresses returns a scope that also hides destinations: their settings, error texts and
+// events, and the transitions, findings and incidents about them. Their state and their open alerts
+// stay visible; see HidesTextOf.
 //
-// A Restriction does not carry this. The node that has the scope applies it to all that it shows.
+// This filter is not forwarded in a Restriction. The node that has the scope applies it to
+// everything that it shows.
 func (s *Scope) WithoutAddresses(index AddressIndex) *Scope {
 	narrowed := *s
 	narrowed.addresses = index
@@ -80,21 +82,21 @@ func (s *Scope) HidesEntry(kind, name string) bool {
 }
 
 // HidesTextOf reports whether the message, the value and the labels of an alert may quote what the
-// scope hides. Whoever shows the alert must leave them out.
+// scope hides. If so, the caller must omit them.
 func (s *Scope) HidesTextOf(alert *Entity) bool {
 	if !s.HidesAddresses() {
 		return false
 	}
-	about := alert.Subject
-	if about == nil || about.every {
+	subject := alert.Subject
+	if subject == nil || subject.every {
 		return true
 	}
 	holds := s.addresses.MayHoldAddresses
-	return holds(about.Path) || slices.ContainsFunc(about.Named, holds) || reportsDestination(alert.Path)
+	return holds(subject.Path) || slices.ContainsFunc(subject.Named, holds) || reportsDestination(alert.Path)
 }
 
-// destinationAlerts are the built-in definitions that quote the error of a destination. They tell what
-// their subject is where it has been removed, or is not exported.
+// destinationAlerts are the built-in alert definitions that quote a destination's error. Their names
+// identify such alerts even if the destination has been removed or is not exported.
 var destinationAlerts = strings.Fields("channel-failing route-failing desk-failing pagerduty-failing report-failing")
 
 func reportsDestination(alert model.Path) bool {
@@ -105,16 +107,16 @@ func reportsDestination(alert model.Path) bool {
 func (s *Scope) hidesAsAddress(e *Entity) bool {
 	switch {
 	case e.Sort == model.EntryEvent && HoldsAddresses(e.Kind):
-		return true // it may record a change of a setting, or the answer to a delivery
+		return true // it may record a changed setting, or a delivery's response
 	case e.Sort == model.EntryEvent && (e.Kind == KindOpenAlert || e.Kind == KindRule):
-		return e.Subject != nil && s.HidesTextOf(e) // a search would find a word that was only masked
+		return e.Subject != nil && s.HidesTextOf(e) // masking is not enough, since a search would still match the text
 	case OfIncident(e.Kind) && e.Subject != nil && slices.ContainsFunc(e.Subject.Quotes, s.hidesQuote):
 		return true
 	}
 	return s.HidesEntry(e.Kind, e.Name)
 }
 
-// hidesQuote reports whether an incident or an entry may repeat an address with an alert or a command.
+// hidesQuote reports whether an alert or command quoted by an incident may contain an address.
 func (s *Scope) hidesQuote(quote Entity) bool {
 	if quote.Kind == KindOpenAlert {
 		return s.HidesTextOf(&quote)

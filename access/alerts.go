@@ -8,15 +8,16 @@ import (
 )
 
 // An alert is at ROOT/alerts/DEFINITION/SUBJECT/KEY, where ROOT is the root of its owner's tree.
-// It names its subject, so a rule that hides ROOT/SUBJECT has to hide the alert too. Where the
-// Subject is unknown, as for an alert that is gone, it is read from the path.
+// The path reveals its subject, so a rule that hides ROOT/SUBJECT has to hide the alert too. If the
+// Subject is unknown, as for a removed alert, it is parsed from the path.
 const (
 	alertsFolder   = "/alerts/"
 	alertKeyLength = 16 // hexadecimal digits
 )
 
 // hidesSubject reports whether text is the path of an alert whose subject is hidden by one of the
-// rules before an index, and returns that rule's number.
+// rules before the given index, and returns that rule's number. It tries each /alerts/ in the path,
+// since the owner's root is not known.
 func (p *Policy) hidesSubject(text string, before int) (rule int, hidden bool) {
 	leaf := len(text) - alertKeyLength - 1
 	if before == 0 || leaf < 0 {

@@ -59,24 +59,24 @@ type area struct {
 }
 
 func (a Area) compile() area {
-	made := area{kinds: set(a.Kinds)}
+	compiled := area{kinds: set(a.Kinds)}
 	for _, p := range a.Patterns {
-		made.matchers = append(made.matchers, compile(p))
+		compiled.matchers = append(compiled.matchers, compile(p))
 	}
-	return made
+	return compiled
 }
 
 func (a *area) contains(path model.Path, kind string) bool {
 	return a.kinds[kind] || matchesAny(a.matchers, textOf(path))
 }
 
-// touches reports whether the pattern may match a path in the area.
-func (a *area) touches(pattern model.Pattern) bool {
+// overlaps reports whether the pattern may match a path in the area.
+func (a *area) overlaps(pattern model.Pattern) bool {
 	return slices.ContainsFunc(a.matchers, func(m matcher) bool { return overlaps(m.pattern, pattern) })
 }
 
-// holds reports whether every path that the pattern matches is in the area.
-func (a *area) holds(pattern model.Pattern) bool {
+// covers reports whether every path that the pattern matches is in the area.
+func (a *area) covers(pattern model.Pattern) bool {
 	return slices.ContainsFunc(a.matchers, func(m matcher) bool { return covers(m.pattern, pattern) })
 }
 
@@ -90,9 +90,9 @@ func matchesAny(matchers []matcher, text string) bool {
 }
 
 func set(names []string) map[string]bool {
-	made := make(map[string]bool, len(names))
+	compiled := make(map[string]bool, len(names))
 	for _, name := range names {
-		made[name] = true
+		compiled[name] = true
 	}
-	return made
+	return compiled
 }

@@ -8,65 +8,67 @@ import (
 	"banyan/model"
 )
 
-// CodeChannel is the code of a denial of a channel over a link. If the export that falls short is of
-// the node that refuses, the subject is its name and the settings that it lacks, separated by spaces.
+// CodeChannel is the error code for denying changes to a notification channel over a link. If the
+// insufficient export belongs to the refusing node, the error's subject is the export's name followed
+// by the settings that it lacks, separated by spaces.
 const CodeChannel model.ErrorCode = "no-channels"
 
 const settingSecrets = "secrets"
 
-// IsRemoteChannel reports whether channels of a kind can be created over a link. The client of XMPP
-// dials by itself, so nothing could keep it from the node's own host.
+// IsRemoteChannel reports whether channels of a kind can be created over a link. XMPP is excluded:
+// its client library dials by itself, so it cannot be kept from connecting to the node's own host.
 func IsRemoteChannel(kind string) bool {
 	return kind == "email" || kind == "webhook" || kind == "alertmanager"
 }
 
-// Custody says whose channel a request over a link would redirect. The zero value is that of any
-// other entity, on which a link gives at most configure.
+// Custody says who controls a channel whose destination a request over a link would change. The zero
+// value is for all other entities, on which a link grants at most configure.
 type Custody uint8
 
-// The custodies of a channel.
+// The possible controllers of a channel.
 const (
-	ChannelOfNode   Custody = iota + 1 // it was created at its node, or over another link
-	ChannelOfCaller                    // it is new, or was created over the caller's link
-	ChannelMounted                     // its owner decides whose it is
+	ChannelOfNode   Custody = iota + 1 // created locally at its node, or over another link
+	ChannelOfCaller                    // new, or created over the caller's link
+	ChannelMounted                     // mounted from another node, which makes the decision
 )
 
-// ChannelLack is what a caller lacks to say where a channel sends.
+// ChannelLack is the set of requirements that a caller misses for changing a channel's destination.
 type ChannelLack uint8
 
 const (
 	channelLacksSupport ChannelLack = 1 << iota
 	channelLacksSecrets
 	channelLacksAdminister
-	channelLacksRules // a node on the way passes on no restriction
+	channelLacksRules // a node on the route does not forward restrictions
 	channelLacksCustody
 )
 
-// redirectsChannel reports whether the question is about a setting that says where a channel sends.
+// redirectsChannel reports whether the question is about changing a channel's destination over a link.
 func (q *Question) redirectsChannel() bool {
 	return q.Entity.Channel != 0 && q.Principal.Link != "" && q.Need == model.RightAdminister
 }
 
-// decideChannel applies the rules for channels to a caller whose exports give configure. Each node on
-// the way does so, and the owner also sees the exports of those before it in the restriction.
+// decideChannel applies the rules for channels to a caller whose exports grant configure. Every node
+// on the route does this. The owner also checks the earlier nodes' exports, which are in the
+// restriction.
 func (d *Decider) decideChannel(q *Question, out *Decision) {
 	e, who := &q.Entity, &q.Principal
 	lack, restricted := ChannelLack(0), false
 	grant := d.grantOf(who)
-	own := func(s *Selection) ChannelLack { return channelLackOf([]Filter{{selection: s}}, e) }
-	nearest := slices.MinFunc(grant.Exports, func(a, b *Selection) int { return int(own(a)) - int(own(b)) })
+	lackOf := func(s *Selection) ChannelLack { return channelLackOf([]Filter{{selection: s}}, e) }
+	closest := slices.MinFunc(grant.Exports, func(a, b *Selection) int { return int(lackOf(a)) - int(lackOf(b)) })
 
 	switch {
 	case e.Channel == ChannelOfNode:
 		lack = channelLacksCustody
-	case own(nearest) != 0:
-		lack = own(nearest)
-		out.Export = nearest.name
+	case lackOf(closest) != 0:
+		lack = lackOf(closest)
+		out.Export = closest.name
 	case !d.KnowsRules(*who):
 		lack = channelLacksRules
 	default:
 		lack, restricted = channelLacksRules, true
-		for _, filters := range d.waysOf(who) {
+		for _, filters := range d.alternativesOf(who) {
 			lack = min(lack, channelLackOf(filters, e))
 		}
 	}
@@ -77,13 +79,14 @@ func (d *Decider) decideChannel(q *Question, out *Decision) {
 	}
 }
 
+// channelLackOf returns the requirements for changing a channel that a list of filters misses.
 func channelLackOf(filters []Filter, e *Entity) (lack ChannelLack) {
 	for i := range filters {
 		f := &filters[i]
 		s := f.selection
 		switch {
 		case s == nil && e.Channel == ChannelMounted: // only the owner knows where its tree begins
-		case s == nil && f.least(model.Everything) < model.RightAdminister:
+		case s == nil && f.guaranteed(model.Everything) < model.RightAdminister:
 			lack |= channelLacksAdminister
 		case s == nil:
 		case s.rightOn(e) < model.RightConfigure:
@@ -105,7 +108,7 @@ func (s *Selection) channelLack() (lack ChannelLack) {
 	return lack
 }
 
-// settings returns those that an export must set to true.
+// settings returns the export settings that would have to be set to true.
 func (l ChannelLack) settings() (names []string) {
 	if l&channelLacksSupport != 0 {
 		names = append(names, SettingSupport)
@@ -144,7 +147,8 @@ func (d Decision) channelCode() (code model.ErrorCode, subject string) {
 	return CodeChannel, d.Export + " " + strings.Join(d.ChannelLacks.settings(), " ")
 }
 
-// ChannelHint says how a node would allow channels over a link. subject is that of a denial with CodeChannel.
+// ChannelHint tells the user how a node can allow channels over a link. subject comes from a denial
+// with CodeChannel.
 func ChannelHint(node, subject string) string {
 	export, settings, _ := strings.Cut(subject, " ")
 	var commands []string

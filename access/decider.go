@@ -25,7 +25,7 @@ type Config struct {
 	Grants  map[string]*Grant  // by link name
 	Areas   Areas              // protected regardless of rules; an empty area means the default
 
-	Authors  map[AuthorKey]*Restriction // of stored principals; one that is missing has no rights
+	Authors  map[AuthorKey]*Restriction // for stored principals; an unlisted one has no rights
 	Subjects Subjects                   // nil if only paths decide
 }
 
@@ -57,13 +57,13 @@ func (c *Config) validate() error {
 
 // Decider is the authorizer of one node. It is immutable.
 type Decider struct {
-	node              string
-	people            map[string]*Policy
-	foreign           map[Person]*Policy
-	grants            map[string]*Grant
-	authors           map[AuthorKey]*Restriction
-	links, users, own area
-	subjects          Subjects
+	node                  string
+	people                map[string]*Policy
+	foreign               map[Person]*Policy
+	grants                map[string]*Grant
+	authors               map[AuthorKey]*Restriction
+	links, users, ownNode area
+	subjects              Subjects
 }
 
 // New validates cfg and returns an authorizer.
@@ -74,7 +74,7 @@ func New(cfg Config) (*Decider, error) {
 	areas := cfg.Areas.orDefault()
 	return &Decider{
 		node: cfg.Node, people: maps.Clone(cfg.People), foreign: maps.Clone(cfg.Foreign), grants: maps.Clone(cfg.Grants),
-		links: areas.Links.compile(), users: areas.People.compile(), own: areas.Node.compile(), authors: maps.Clone(cfg.Authors),
+		links: areas.Links.compile(), users: areas.People.compile(), ownNode: areas.Node.compile(), authors: maps.Clone(cfg.Authors),
 		subjects: cfg.Subjects,
 	}, nil
 }
@@ -94,24 +94,25 @@ type Entity struct {
 	Severity model.Severity
 	// Cosmetic means that the action changes only the context's label or position.
 	Cosmetic bool
-	// Channel lets a request over a link say where a channel sends.
+	// Channel is set if a request over a link would change a notification channel's destination.
 	Channel Custody
 
 	lacksParts bool // see HasSummaries
 }
 
-// healthChecks reports whether the entity is a node's function doctor. It changes nothing, so peers may call it.
-func (e *Entity) healthChecks() bool {
+// isHealthCheck reports whether the entity is a node's function doctor. It changes nothing, so peers
+// may call it.
+func (e *Entity) isHealthCheck() bool {
 	return e.Sort == model.EntryFunction && e.Kind == "node" && e.Name == "doctor"
 }
 
-// namesNode reports whether the action only labels a node or places it on the map. Its tags are
-// another matter, since they select routes and fleet assignments.
-func (e *Entity) namesNode() bool { return e.Cosmetic && e.Kind == "node" && e.Name == "" }
+// labelsNode reports whether the action only changes a node's label or map position. Tags are
+// excluded, since they select routes and fleet assignments.
+func (e *Entity) labelsNode() bool { return e.Cosmetic && e.Kind == "node" && e.Name == "" }
 
-// offersRelease reports whether the entity is one of the functions that upgrade a node. They install only
-// what a key in the node's own configuration file has signed.
-func (e *Entity) offersRelease() bool {
+// upgradesNode reports whether the entity is one of the functions that upgrade a node. They install
+// only releases signed by a key from the node's own configuration file.
+func (e *Entity) upgradesNode() bool {
 	switch e.Name {
 	case "check_release", "receive_release", "forward_release", "install_release":
 		return e.Sort == model.EntryFunction && e.Kind == "node"
@@ -166,8 +167,8 @@ func (d *Decider) Decide(q Question) Decision {
 }
 
 // DecidesByName reports whether the right to view may differ between the variables of one context.
-// Only exports and scopes without addresses hide single variables, other than those for which IsSummary
-// holds. For anybody else, a listing need ask only once for a context.
+// Apart from summaries (see IsSummary), only exports and scopes that hide addresses can hide single
+// variables. For any other principal, a listing needs only one check per context.
 func (*Decider) DecidesByName(who Principal) bool {
 	return who.Link != "" || who.Scope.HidesAddresses()
 }
@@ -185,8 +186,8 @@ func (d *Decider) decideLocal(q *Question, out *Decision) {
 	}
 	out.Person.Node = "" // local users are shown without a node
 	out.Has, out.Rule = policy.MatchEntity(&q.Entity)
-	if left, rule := q.Principal.Scope.MatchEntity(&q.Entity); left < out.Has {
-		out.Has = left
+	if scoped, rule := q.Principal.Scope.MatchEntity(&q.Entity); scoped < out.Has {
+		out.Has = scoped
 		out.Rule = rule
 		out.Scope = q.Principal.Scope.Name
 	}
@@ -226,15 +227,16 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	if !q.Acting || !out.Visible {
 		return
 	}
+	// Actions have further limits, which depend on their target.
 	switch {
 	case e.Local:
 		out.Cause = CauseLocal
 		return
-	case e.healthChecks(), e.namesNode(), e.offersRelease(), e.isSupport():
+	case e.isHealthCheck(), e.labelsNode(), e.upgradesNode(), e.isSupport():
 		out.Need = model.RightConfigure // the highest right that a link gives on ordinary contexts
 	case e.enrolsProbe():
 		out.Need = model.RightAdminister
-	case d.links.contains(e.Path, e.Kind) || d.own.contains(e.Path, e.Kind):
+	case d.links.contains(e.Path, e.Kind) || d.ownNode.contains(e.Path, e.Kind):
 		out.Cause = CauseProtected
 		return
 	case d.users.contains(e.Path, e.Kind):
@@ -250,12 +252,12 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	if out.Need < model.RightOperate || out.Has < out.Need {
 		return
 	}
-	d.narrow(e, out)
+	d.applyForeignRules(e, out)
 }
 
-// narrow applies a foreign user's rules to what the grant allows. The rules can remove the right to
-// act, but never the right to view.
-func (d *Decider) narrow(e *Entity, out *Decision) {
+// applyForeignRules applies a foreign user's rules to what the grant allows. The rules can remove
+// the right to act, but never the right to view.
+func (d *Decider) applyForeignRules(e *Entity, out *Decision) {
 	if !out.Person.valid() {
 		out.Cause = CauseNobody
 		return

@@ -19,8 +19,8 @@ const (
 	CauseLocal                   // the entity can be used only on the node itself
 	CauseProtected               // an action over a link on links, exports, mounts or the node
 	CauseUndeclared              // the schema declares no right for it
-	CauseSupport                 // it is support, and something is lacking for that
-	CauseChannel                 // it says where a channel sends, and something is lacking for that
+	CauseSupport                 // a remote support function whose requirements are not met
+	CauseChannel                 // a change of a channel's destination whose requirements are not met
 )
 
 // Decision is the answer to a Question, with the reasons for it.
@@ -37,11 +37,11 @@ type Decision struct {
 	Has       model.Right // the right that the principal has
 	Need      model.Right // the required right, which may be higher than Question.Need
 
-	Restricted bool     // Has is what the request's restriction leaves
+	Restricted bool     // Has was lowered by the restriction that came with the request
 	Withheld   Withheld // what the action needs and Export withholds
-	Lacks      Lack     // with CauseSupport; it is of an earlier node's export if Restricted
+	Lacks      Lack     // for CauseSupport: what is missing; in an earlier node's export if Restricted
 
-	ChannelLacks ChannelLack // likewise, with CauseChannel
+	ChannelLacks ChannelLack // the same for CauseChannel
 }
 
 // Explain describes the decision for the audit log and for users who may see the entity. For
@@ -138,7 +138,7 @@ func (d Decision) compared(who string) string {
 	return fmt.Sprintf(": %s has %s, %s is needed", who, d.Has, d.Need)
 }
 
-// AsksLinkForAdminister reports whether a denial's text is that of an export whose right is below administer.
+// AsksLinkForAdminister reports whether a denial's text says that an export grants less than administer.
 func AsksLinkForAdminister(text string) bool {
 	return strings.Contains(text, ", export ") && strings.HasSuffix(text, ", administer is needed")
 }

@@ -16,20 +16,20 @@ import (
 // Pass all the rules that each affected user will have after the change, including those of roles,
 // because removing one rule can uncover another. Also call it before giving a user a new password
 // or token, which hands out all of that user's rights. Whether the grantor may edit users at all is
-// a separate Question. For mounted users their owner asks, with the caller's restriction.
+// a separate Question. For mounted users, their owner makes this check with the caller's restriction.
 func (d *Decider) CanGrant(who Principal, rules []Rule) error {
 	if len(rules) > MaxRules {
 		return model.Errorf(model.KindInvalid, "%d rules are to be granted, at most %d are allowed", len(rules), MaxRules)
 	}
 	for i, rule := range rules {
 		grantsRelated := rule.Related && rule.Right > model.RightNone
-		if grantsRelated && d.least(&who, rule.Pattern) >= rule.Right && !d.hasRelated(&who, rule) {
+		if grantsRelated && d.guaranteed(&who, rule.Pattern) >= rule.Right && !d.hasRelated(&who, rule) {
 			return &model.Error{
 				Kind: model.KindDenied, Node: d.node, Remedy: "give the rule without related",
 				Detail: fmt.Sprintf("denied by %s: rule %d includes the alerts, checks and maintenance of %s, which %s is not guaranteed", d.node, i+1, rule.Pattern, who.Chain.who()),
 			}
 		}
-		has := d.least(&who, rule.Pattern)
+		has := d.guaranteed(&who, rule.Pattern)
 		if rule.Right == model.RightNone || has >= rule.Right {
 			continue
 		}
@@ -41,44 +41,44 @@ func (d *Decider) CanGrant(who Principal, rules []Rule) error {
 	return nil
 }
 
-// least returns a lower bound on the principal's right over all paths that the pattern matches.
-func (d *Decider) least(who *Principal, pattern model.Pattern) model.Right {
+// guaranteed returns a lower bound on the principal's right over all paths that the pattern matches.
+func (d *Decider) guaranteed(who *Principal, pattern model.Pattern) model.Right {
 	if policy := d.policyOf(who); policy != nil {
-		return min(policy.least(pattern), who.Scope.least(pattern))
+		return min(policy.guaranteed(pattern), who.Scope.guaranteed(pattern))
 	}
 	grant := d.grantOf(who)
 	if grant == nil {
 		return model.RightNone
 	}
-	least := model.RightNone
+	lowest := model.RightNone
 	for _, s := range grant.Exports {
-		least = max(least, s.least(pattern))
+		lowest = max(lowest, s.guaranteed(pattern))
 	}
-	least = min(least, who.Scope.least(pattern), d.restrictionOf(who).least(grant, pattern))
-	if least >= model.RightOperate && !who.Chain.Person.valid() {
-		least = model.RightView
+	lowest = min(lowest, who.Scope.guaranteed(pattern), d.restrictionOf(who).guaranteed(grant, pattern))
+	if lowest >= model.RightOperate && !who.Chain.Person.valid() {
+		lowest = model.RightView
 	}
-	if policy := d.foreign[who.Chain.Person]; policy != nil && least >= model.RightOperate {
-		least = max(min(least, policy.least(pattern)), model.RightView)
+	if policy := d.foreign[who.Chain.Person]; policy != nil && lowest >= model.RightOperate {
+		lowest = max(min(lowest, policy.guaranteed(pattern)), model.RightView)
 	}
 	switch {
-	case d.links.touches(pattern) || d.own.touches(pattern):
-		return min(least, model.RightView)
-	case d.users.touches(pattern) && least < model.RightAdminister:
-		return min(least, model.RightView)
-	case !d.users.holds(pattern):
-		return min(least, model.RightConfigure)
+	case d.links.overlaps(pattern) || d.ownNode.overlaps(pattern):
+		return min(lowest, model.RightView)
+	case d.users.overlaps(pattern) && lowest < model.RightAdminister:
+		return min(lowest, model.RightView)
+	case !d.users.covers(pattern):
+		return min(lowest, model.RightConfigure)
 	}
-	return least
+	return lowest
 }
 
-// hasRelated reports whether a principal has all that Related adds to a rule: through a rule of the
-// same sort, or through rights on the folders that hold it.
+// hasRelated reports whether a principal has everything that Related adds to a rule, either through
+// a rule that is Related too, or through rights on the folders of the related contexts.
 func (d *Decider) hasRelated(who *Principal, rule Rule) bool {
 	added := addedBy(rule)
 	policy := d.policyOf(who)
 	if policy == nil {
-		return forAll(added, func(a Rule) bool { return d.least(who, a.Pattern) >= a.Right })
+		return forAll(added, func(a Rule) bool { return d.guaranteed(who, a.Pattern) >= a.Right })
 	}
 	return policy.hasRelated(rule, added) && (who.Scope == nil || who.Scope.policy.hasRelated(rule, added))
 }
@@ -90,11 +90,11 @@ func (p *Policy) hasRelated(rule Rule, added []Rule) bool {
 		}
 		return overlaps(r.pattern, rule.Pattern) || slices.ContainsFunc(added, func(a Rule) bool { return r.right < a.Right && overlaps(r.pattern, a.Pattern) })
 	})
-	return r.related && r.right >= rule.Right || forAll(added, func(a Rule) bool { return p.least(a.Pattern) >= a.Right })
+	return r.related && r.right >= rule.Right || forAll(added, func(a Rule) bool { return p.guaranteed(a.Pattern) >= a.Right })
 }
 
-// addedBy returns plain rules that give at least what Related adds to a rule. Any path above its
-// pattern may be the root of a node.
+// relatedRules returns plain rules that give at least what Related adds to a rule. It covers every
+// ancestor of the pattern, since any of them may be the root of a mounted node.
 func addedBy(rule Rule) (added []Rule) {
 	segments := segmentsOf(rule.Pattern)
 	for depth := range len(segments) + 1 {
@@ -104,7 +104,7 @@ func addedBy(rule Rule) (added []Rule) {
 			}
 			pattern, err := model.ParsePattern("/" + strings.Join(slices.Concat(segments[:depth], []string{folder, "**"}), "/"))
 			if err == nil { // otherwise nothing can be that deep
-				added = append(added, Rule{Pattern: pattern, Right: (&Entity{Subject: &Subject{Kind: kind}}).carried(rule.Right)})
+				added = append(added, Rule{Pattern: pattern, Right: (&Entity{Subject: &Subject{Kind: kind}}).rightFromSubject(rule.Right)})
 			}
 		}
 	}

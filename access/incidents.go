@@ -17,7 +17,8 @@ const (
 // OfIncident reports whether a kind is that of an incident or of one of its entries.
 func OfIncident(kind string) bool { return kind == KindIncident || kind == KindIncidentEntry }
 
-// onIncident decides for an incident or an entry whose quotes are visible.
+// onIncident evaluates the rules for an incident or a timeline entry whose quotes are all visible.
+// own is the verdict for its own path.
 func (rules ruleList) onIncident(e *Entity, own verdict) verdict {
 	s := e.Subject
 	if s.Unreadable {
@@ -29,11 +30,11 @@ func (rules ruleList) onIncident(e *Entity, own verdict) verdict {
 
 	best := own
 	for _, path := range append(slices.Clip(s.Sites), s.Path) {
-		r := rules.at(textOf(path))
-		if r.limitsToView(rules.at(textOf(e.Path)), path) {
+		r := rules.match(textOf(path))
+		if r.limitsToView(rules.match(textOf(e.Path)), path) {
 			return verdict{model.RightView, r.number}
 		}
-		best = best.or(r.carries(e))
+		best = best.or(r.relatedVerdict(e))
 	}
 	return best
 }

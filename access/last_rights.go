@@ -6,9 +6,9 @@ import (
 	"banyan/model"
 )
 
-// RightsOf returns a principal's own rights in a form that can be stored: a local user's rules, or the
-// restriction of another node's user. It is nil for a user who is removed or disabled. Another node
-// reports such a user as one who has no rights at all.
+// RightsOf returns a principal's own rights in a form that can be stored: a local user's rules, or
+// the restriction of another node's user. It is nil for a user who is removed or disabled, which
+// another node reports as a restriction without any rights.
 func (d *Decider) RightsOf(who Principal) []byte {
 	var rights any
 	if policy := d.policyOf(&who); policy != nil {
@@ -23,17 +23,17 @@ func (d *Decider) RightsOf(who Principal) []byte {
 	return encoded
 }
 
-// WithRights returns an authorizer for one principal, who has the rights that RightsOf once returned.
-// Their scope, and what this node now grants their link, still apply.
+// WithRights returns an authorizer that gives one principal the rights stored from RightsOf. The
+// principal's scope, and the current grant of their link, still apply.
 func (d *Decider) WithRights(who Principal, rights []byte) (*Decider, error) {
-	own := *d
+	narrowed := *d
 	if who.Link != "" {
 		r, err := ParseRestriction(rights, func(export string) (string, model.Path, bool) { return export, model.Root, true })
 		if err != nil {
 			return nil, err
 		}
-		own.authors = map[AuthorKey]*Restriction{{who.Link, who.Author}: r}
-		return &own, nil
+		narrowed.authors = map[AuthorKey]*Restriction{{who.Link, who.Author}: r}
+		return &narrowed, nil
 	}
 
 	var rules []Rule
@@ -44,6 +44,6 @@ func (d *Decider) WithRights(who Principal, rights []byte) (*Decider, error) {
 	if err != nil {
 		return nil, err
 	}
-	own.people = map[string]*Policy{who.Chain.Person.Name: policy}
-	return &own, nil
+	narrowed.people = map[string]*Policy{who.Chain.Person.Name: policy}
+	return &narrowed, nil
 }

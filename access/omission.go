@@ -86,7 +86,7 @@ func (s *Selection) OmitsEntity(kind string, sort model.EntrySort, name string, 
 // roles.
 func (d *Decider) MostOver(right model.Right, path model.Path, kind string) model.Right {
 	switch {
-	case d.links.contains(path, kind) || d.own.contains(path, kind):
+	case d.links.contains(path, kind) || d.ownNode.contains(path, kind):
 		return min(right, model.RightView)
 	case !d.users.contains(path, kind):
 		return min(right, model.RightConfigure)

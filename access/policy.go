@@ -123,17 +123,17 @@ func (r *policyRule) mayMatchBelow(path model.Path) bool {
 	return r.pattern.MayMatchBelow(path) || r.related && r.reachesRelated(path)
 }
 
-// least returns a lower bound on the policy's right over all paths that the pattern matches.
-func (p *Policy) least(pattern model.Pattern) model.Right {
-	least := model.RightAdminister
+// guaranteed returns a lower bound on the policy's right over all paths that the pattern matches.
+func (p *Policy) guaranteed(pattern model.Pattern) model.Right {
+	lowest := model.RightAdminister
 	for i := range p.rules {
 		r := &p.rules[i]
 		if !overlaps(r.pattern, pattern) {
 			continue
 		}
-		least = min(least, r.right)
+		lowest = min(lowest, r.right)
 		if covers(r.pattern, pattern) {
-			return least
+			return lowest
 		}
 	}
 	return model.RightNone

@@ -7,6 +7,10 @@ import (
 	"banyan/model"
 )
 
+// This file evaluates rules for entities that are about other contexts, such as an alert about a
+// device. Such an entity is hidden if its subject is, and a rule with Related extends its right on
+// the subject to the entity.
+
 // verdict is a right, and the number of the rule that gives it; 0 if no rule applies.
 type verdict struct {
 	right model.Right
@@ -39,18 +43,19 @@ func (rules ruleList) first(holds func(*policyRule) bool) *policyRule {
 
 var noRule policyRule
 
-func (rules ruleList) at(text string) *policyRule {
+// match returns the first rule that matches a path, or noRule.
+func (rules ruleList) match(text string) *policyRule {
 	return rules.first(func(r *policyRule) bool { return r.matches(text) })
 }
 
 func (r *policyRule) denies() bool { return r.number != 0 && r.right == model.RightNone }
 
-// carries returns what a rule for an entity's subject gives on the entity.
-func (r *policyRule) carries(e *Entity) verdict {
+// relatedVerdict returns the right that a rule matching an entity's subject gives on the entity.
+func (r *policyRule) relatedVerdict(e *Entity) verdict {
 	if !r.related {
 		return verdict{}
 	}
-	return verdict{e.carried(r.right), r.number}
+	return verdict{e.rightFromSubject(r.right), r.number}
 }
 
 // limitsToView reports whether a rule makes a subject a view-only exception to a later rule, which
@@ -86,7 +91,7 @@ func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
 }
 
 // decide evaluates a user's rules or an export's patterns for an entity that has a subject. own is
-// what they give on its path, and ahead are the rules that may add to that.
+// the verdict for the entity's own path, and ahead are the rules that may raise it.
 func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 	s := e.Subject
 	switch {
@@ -104,11 +109,11 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 		return ahead.onIncident(e, own)
 	case s.Kind == KindChecks, s.Kind == KindIncidents:
 		return own.or(ahead.onAnyBelow(e, s.Path))
-	case s.unborn:
+	case s.creating:
 		return own.or(ahead.onAnyBelow(e, s.Root))
 	}
 
-	// A window or an override names what it is about, so it is hidden with any of that.
+	// A maintenance window or an override names its targets, so it is hidden if any of them is.
 	for _, pattern := range s.Patterns {
 		r := rules.first(func(r *policyRule) bool { return r.includes(pattern) || !r.denies() && r.touches(pattern) })
 		if r.right == model.RightNone {
@@ -121,32 +126,34 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 // onAlert decides for an alert or one of its transitions.
 func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 	s := e.Subject
+	// The alert is hidden if any context that it names is.
 	for _, path := range s.Named {
-		if r := rules.atNamed(path); r.denies() || max(r.right, own.right) == model.RightNone {
+		if r := rules.matchNamed(path); r.denies() || max(r.right, own.right) == model.RightNone {
 			return verdict{rule: r.number}
 		}
 	}
 
-	subject := rules.at(textOf(s.Path))
-	best := own.or(subject.carries(e))
-	for _, watched := range s.Patterns { // it is about a definition, whose failure concerns those devices
+	subject := rules.match(textOf(s.Path))
+	best := own.or(subject.relatedVerdict(e))
+	for _, watched := range s.Patterns { // the alert is about a definition, whose failure concerns the devices it watches
 		best = best.or(rules.onPart(watched))
 	}
 	if subject.denies() {
 		best = verdict{rule: subject.number}
-	} else if subject.limitsToView(rules.at(textOf(e.Path)), s.Path) {
+	} else if subject.limitsToView(rules.match(textOf(e.Path)), s.Path) {
 		best = verdict{min(best.right, model.RightView), subject.number}
 	}
 
+	// A link-down alert is also about the sites that it reports as unreachable.
 	hidden := 0
 	for _, site := range s.Sites {
 		text := textOf(site)
-		r := rules.at(text)
+		r := rules.match(text)
 		if r.denies() {
 			hidden++
 		}
-		best = best.or(r.carries(e))
-		if len(s.Sites) == 1 && r.limitsToView(rules.at(textOf(e.Path)), site) {
+		best = best.or(r.relatedVerdict(e))
+		if len(s.Sites) == 1 && r.limitsToView(rules.match(textOf(e.Path)), site) {
 			best = verdict{min(best.right, model.RightView), r.number}
 		}
 
@@ -154,18 +161,18 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 
 		// A user who views a site sees that it is unreachable, unless a rule for the alert says otherwise.
 		for _, folder := range []string{"", "/alerts", "/devices"} {
-			if r := rules.at(text + folder); r.related || own.rule == 0 && !r.exported {
+			if r := rules.match(text + folder); r.related || own.rule == 0 && !r.exported {
 				best = best.or(verdict{min(r.right, model.RightView), r.number})
 			}
 		}
 	}
 	if hidden > 0 && hidden == len(s.Sites) && best == own {
-		return verdict{rule: rules.at(textOf(s.Sites[0])).number}
+		return verdict{rule: rules.match(textOf(s.Sites[0])).number}
 	}
 	return best
 }
 
-// onFinding decides for a finding of a correlation rule, which is hidden with anything that it names.
+// onFinding decides for a finding of a correlation rule. It is hidden if anything that it names is.
 func (rules ruleList) onFinding(s *Subject, own verdict) verdict {
 	if s.every {
 		r := rules.first(func(r *policyRule) bool {
@@ -174,7 +181,7 @@ func (rules ruleList) onFinding(s *Subject, own verdict) verdict {
 		return verdict{min(r.right, own.right), r.number}
 	}
 	for _, path := range s.Named {
-		if r := rules.atNamed(path); r.right == model.RightNone {
+		if r := rules.matchNamed(path); r.right == model.RightNone {
 			return verdict{rule: r.number}
 		}
 	}
@@ -189,12 +196,13 @@ func (rules ruleList) onEveryAlert(e *Entity) verdict {
 	return verdict{min(r.right, model.RightView), r.number}
 }
 
-// onAnyBelow returns the most that follows from a right on anything at or below path.
+// onAnyBelow returns the highest right on the entity that Related rules give through any context at
+// or below path.
 func (rules ruleList) onAnyBelow(e *Entity, path model.Path) (best verdict) {
 	for i := range rules {
 		r := &rules[i]
 		if r.related && r.pattern.MayMatchBelow(path) {
-			best = best.or(r.carries(e))
+			best = best.or(r.relatedVerdict(e))
 		}
 		if r.includesBelow(path) {
 			break
@@ -203,7 +211,7 @@ func (rules ruleList) onAnyBelow(e *Entity, path model.Path) (best verdict) {
 	return best
 }
 
-// onPart gives view if a rule with Related applies to some of what a pattern covers.
+// onPart gives view if a rule with Related matches part of what a pattern covers.
 func (rules ruleList) onPart(pattern model.Pattern) verdict {
 	r := rules.first(func(r *policyRule) bool {
 		if r.denies() {
@@ -214,13 +222,13 @@ func (rules ruleList) onPart(pattern model.Pattern) verdict {
 	return verdict{r.right, r.number}.viewOnly()
 }
 
-// onPatterns returns the least that follows from the rights on each of the subject's patterns.
-func (rules ruleList) onPatterns(e *Entity) (least verdict) {
+// onPatterns returns the lowest of the rights that follow from each of the subject's patterns.
+func (rules ruleList) onPatterns(e *Entity) (lowest verdict) {
 	for i, pattern := range e.Subject.Patterns {
-		v := rules.first(func(r *policyRule) bool { return r.includes(pattern) }).carries(e).or(rules.onPart(pattern))
-		if i == 0 || v.right < least.right {
-			least = v
+		v := rules.first(func(r *policyRule) bool { return r.includes(pattern) }).relatedVerdict(e).or(rules.onPart(pattern))
+		if i == 0 || v.right < lowest.right {
+			lowest = v
 		}
 	}
-	return least
+	return lowest
 }

@@ -39,8 +39,8 @@ func safeName(name string) string {
 	if model.CheckName(name) == nil {
 		return name
 	}
-	const most = 64
-	return strconv.QuoteToASCII(name[:min(len(name), most)])
+	const limit = 64
+	return strconv.QuoteToASCII(name[:min(len(name), limit)])
 }
 
 // Hop is a node that forwarded a request.

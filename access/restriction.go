@@ -21,7 +21,8 @@ type Restriction struct {
 	Partial bool `json:"partial,omitempty"`
 }
 
-// Way gives, on what one export of the receiver includes, the lowest right of all its filters.
+// Way is one alternative of a restriction. On what the receiver's named export includes, it gives
+// the lowest right of all its filters.
 type Way struct {
 	Export  string   `json:"export,omitempty"`
 	Filters []Filter `json:"filters"`
@@ -44,11 +45,11 @@ func (f *Filter) rightOn(e *Entity) model.Right {
 	return right
 }
 
-func (f *Filter) least(pattern model.Pattern) model.Right {
+func (f *Filter) guaranteed(pattern model.Pattern) model.Right {
 	if f.selection != nil {
-		return f.selection.least(pattern)
+		return f.selection.guaranteed(pattern)
 	}
-	return f.policy.least(pattern)
+	return f.policy.guaranteed(pattern)
 }
 
 var (
@@ -83,11 +84,13 @@ func (r *Restriction) rightOn(grant *Grant, e *Entity) model.Right {
 	return r.highest(grant, func(f Filter) model.Right { return f.rightOn(e) })
 }
 
-// least returns a lower bound on the right over all paths that the pattern matches.
-func (r *Restriction) least(grant *Grant, pattern model.Pattern) model.Right {
-	return r.highest(grant, func(f Filter) model.Right { return f.least(pattern) })
+// guaranteed returns a lower bound on the right over all paths that the pattern matches.
+func (r *Restriction) guaranteed(grant *Grant, pattern model.Pattern) model.Right {
+	return r.highest(grant, func(f Filter) model.Right { return f.guaranteed(pattern) })
 }
 
+// highest returns the highest right among the alternatives, each of which gives the lowest rightOf
+// its filters.
 func (r *Restriction) highest(grant *Grant, rightOf func(Filter) model.Right) model.Right {
 	if r.All {
 		return model.RightAdminister

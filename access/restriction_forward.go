@@ -19,16 +19,16 @@ func (d *Decider) Restrict(who Principal, mounts []Mount) *Restriction {
 	if who.Link != "" {
 		received := d.restrictionOf(&who)
 		out.Scoped, out.Partial = out.Scoped || received.Scoped, received.Partial
-	} else if d.least(&who, model.Everything) == model.RightAdminister {
+	} else if d.guaranteed(&who, model.Everything) == model.RightAdminister {
 		out.All = true
 		return out
 	}
 
-	for _, filters := range d.waysOf(&who) {
+	for _, filters := range d.alternativesOf(&who) {
 		for _, mount := range mounts {
 			way := Way{Export: mount.Export}
 			for _, f := range filters {
-				way.Filters = append(way.Filters, f.mapped(func(p model.Pattern) []model.Pattern { return below(p, mount.Path) }))
+				way.Filters = append(way.Filters, f.mapped(func(p model.Pattern) []model.Pattern { return relativeTo(p, mount.Path) }))
 			}
 			if !slices.ContainsFunc(way.Filters, Filter.allowsNothing) {
 				out.Ways = append(out.Ways, way)
@@ -43,11 +43,11 @@ func (d *Decider) Restrict(who Principal, mounts []Mount) *Restriction {
 func (d *Decider) Covers(who Principal, pattern model.Pattern, need model.Right) bool {
 	fallsShort := func(f Filter) bool {
 		if f.selection == nil || need == model.RightAdminister {
-			return f.least(pattern) < need
+			return f.guaranteed(pattern) < need
 		}
 		return f.selection.right < need || !f.selection.showsAll(pattern)
 	}
-	return slices.ContainsFunc(d.waysOf(&who), func(filters []Filter) bool { return !slices.ContainsFunc(filters, fallsShort) })
+	return slices.ContainsFunc(d.alternativesOf(&who), func(filters []Filter) bool { return !slices.ContainsFunc(filters, fallsShort) })
 }
 
 // showsAll reports whether the selection hides no kind and no entry where a pattern matches.
@@ -58,8 +58,9 @@ func (s *Selection) showsAll(pattern model.Pattern) bool {
 	})
 }
 
-// waysOf returns all that limits a principal at this node, as alternative lists of filters.
-func (d *Decider) waysOf(who *Principal) (ways [][]Filter) {
+// alternativesOf returns everything that limits a principal at this node, as alternative lists of
+// filters. An action is allowed if all filters of any one list allow it.
+func (d *Decider) alternativesOf(who *Principal) (ways [][]Filter) {
 	var common []Filter
 	if who.Scope != nil {
 		common = append(common, who.Scope.policy.filter())
@@ -108,10 +109,11 @@ func (p *Policy) orView() *Policy {
 	return policy
 }
 
+// filters returns the selection in the form that is forwarded in a restriction.
 func (s *Selection) filters(right model.Right) (filters []Filter) {
 	for _, p := range s.parts {
 		export := p.source
-		export.Name, export.Right = filterName(&export), right // its name is not the next node's business
+		export.Name, export.Right = filterName(&export), right // the real name is not revealed to the next node
 		export.Hide = nil
 		for _, h := range p.source.Hide {
 			export.Hide = append(export.Hide, Hidden{h.Kind, digestOf(h.Name)})
@@ -123,7 +125,7 @@ func (s *Selection) filters(right model.Right) (filters []Filter) {
 
 const digestPrefix = "sha256_"
 
-// digestOf stands for a hidden name in a restriction, because that name may be of another site.
+// digestOf replaces a hidden name in a restriction, because that name may belong to another site.
 func digestOf(name string) string { return digestPrefix + hash(name)[:32] }
 
 func (p *part) hides(kind, name string) bool {

@@ -75,8 +75,8 @@ func (f *Filter) compileAt(root model.Path) (err error) {
 	return err
 }
 
-// below returns patterns that together match, relative to base, what p matches at or below base.
-func below(p model.Pattern, base model.Path) (rests []model.Pattern) {
+// relativeTo returns patterns that together match, relative to base, what p matches at or below base.
+func relativeTo(p model.Pattern, base model.Path) (rests []model.Pattern) {
 	segments := segmentsOf(p)
 	for i := 0; i <= len(segments); i++ {
 		head := segments[:i]

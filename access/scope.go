@@ -58,11 +58,11 @@ func (s *Scope) mayMatchBelow(path model.Path) bool {
 	return s == nil || s.policy.MayMatchBelow(path, model.RightView)
 }
 
-func (s *Scope) least(pattern model.Pattern) model.Right {
+func (s *Scope) guaranteed(pattern model.Pattern) model.Right {
 	if s == nil {
 		return model.RightAdminister
 	}
-	return s.policy.least(pattern)
+	return s.policy.guaranteed(pattern)
 }
 
 // Within returns a scope that allows nothing that s or the bounds refuse. The patterns of the

@@ -26,12 +26,12 @@ type Selection struct {
 type part struct {
 	matchers []matcher // sorted by text; none covers another
 	rules    ruleList  // the same patterns, with the export's right
-	whole    bool      // they match every path
+	whole    bool      // the patterns match every path
 	kinds    map[string]bool
 	except   map[string]bool
 	without  [model.EntryEvent + 1]bool // indexed by sort; EntryUnknown is set if any other is
 	hidden   map[Hidden]bool
-	digests  bool // some of those are given by digestOf
+	digests  bool // some names in hidden are hashes; see digestOf
 	events   model.Severity
 	secrets  bool
 	people   *area // the area to omit; nil if the export includes users
@@ -180,14 +180,14 @@ func (s *Selection) ShowsEvent(kind, name string, severity model.Severity) bool 
 // LeastEvent returns the minimum severity of exported events, or a value above SeverityCritical if
 // none are exported.
 func (s *Selection) LeastEvent() model.Severity {
-	least := model.SeverityDebug
+	minimum := model.SeverityDebug
 	for _, p := range s.parts {
-		least = max(least, p.events)
+		minimum = max(minimum, p.events)
 		if p.without[model.EntryEvent] {
 			return model.SeverityCritical + 1
 		}
 	}
-	return least
+	return minimum
 }
 
 // ShowsAllEvents reports whether all events are exported, except possibly those of users, roles and
@@ -251,9 +251,9 @@ func (s *Selection) rightOn(e *Entity) model.Right {
 	return right
 }
 
-// least returns a lower bound on the right granted over all paths that the pattern matches. It is
+// guaranteed returns a lower bound on the right over all paths that the pattern matches. It is
 // RightNone if the selection hides anything.
-func (s *Selection) least(pattern model.Pattern) model.Right {
+func (s *Selection) guaranteed(pattern model.Pattern) model.Right {
 	for _, p := range s.parts {
 		hidesContexts := len(p.kinds)+len(p.except) > 0 || p.people != nil
 		hidesEntries := len(p.hidden) > 0 || p.without[model.EntryUnknown]

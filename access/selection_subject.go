@@ -6,14 +6,14 @@ import (
 	"banyan/model"
 )
 
-// In returns the selection as it applies to a tree with these subjects.
+// In returns the selection bound to the subjects of a tree.
 func (s *Selection) In(subjects Subjects) *Selection {
 	bound := *s
 	bound.subjects = subjects
 	return &bound
 }
 
-// Varies reports whether a change of its settings can hide a context of this kind.
+// Varies reports whether a context of this kind can become hidden when its settings change.
 func (s *Selection) Varies(kind string) bool {
 	if s.subjects != nil && OfIncident(kind) { // a quote can be hidden by its kind or name too
 		return !s.showsAll(model.Everything)
@@ -27,14 +27,15 @@ func (s *Selection) SelectsEntity(e *Entity) bool { return s.omits(e) == "" }
 // rightOn returns the right that the part's patterns give on an entity.
 func (p *part) rightOn(e *Entity) model.Right {
 	if e.Subject == nil || e.Subject.Kind == KindAlert {
-		return p.rules.at(textOf(e.Path)).right
+		return p.rules.match(textOf(e.Path)).right
 	}
 	// An export's patterns have no order, so none of them may end the search for the subject.
-	return p.rules.decide(e, p.rules, verdict{right: p.rules.at(textOf(e.Path)).right}).right
+	return p.rules.decide(e, p.rules, verdict{right: p.rules.match(textOf(e.Path)).right}).right
 }
 
-// Outlines reports whether a context is a definition that is not selected, although alerts of it
-// may be. A consumer gets its name and nothing else, because their transitions are its events.
+// Outlines reports whether a context is an alert definition that is not selected, although some of
+// its alerts may be. The consumer then gets only its name, which it needs because the transitions
+// of those alerts are events of the definition.
 func (s *Selection) Outlines(path model.Path, kind string) bool {
 	if kind != KindAlert || s.subjects == nil || s.Selects(path, kind) {
 		return false
@@ -45,6 +46,7 @@ func (s *Selection) Outlines(path model.Path, kind string) bool {
 	})
 }
 
+// maySelectAlerts reports whether the part may select any alert of a definition.
 func (p *part) maySelectAlerts(definition model.Path, watched *Subject) bool {
 	for _, pattern := range watched.Patterns {
 		subject := segmentsOf(pattern)
@@ -66,10 +68,11 @@ func (s *Selection) LeavesOutAlerts(root model.Path) bool {
 	return err != nil || !forAll(s.parts, func(p *part) bool { return p.hasAlertsOf(folder) })
 }
 
+// hasAlertsOf reports whether the part includes all alerts of the devices that it has in a folder.
 func (p *part) hasAlertsOf(folder model.Path) bool {
 	var devices []model.Pattern
 	for i := range p.rules {
-		devices = append(devices, below(p.rules[i].pattern, folder)...)
+		devices = append(devices, relativeTo(p.rules[i].pattern, folder)...)
 	}
 	switch {
 	case p.omitsKind(folder, KindOpenAlert) != "":

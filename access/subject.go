@@ -38,19 +38,20 @@ type Subject struct {
 	// Patterns are what a window covers, an override applies to or a definition watches. An alert
 	// about a definition has those of that definition.
 	Patterns []model.Pattern
-	// Named are further contexts whose paths stand in a finding, or in the message of an alert,
-	// and those from which an alert's value is computed. See also NameAllBelow.
+	// Named are further contexts whose paths appear in a finding or in the message of an alert, and
+	// those from which an alert's value is computed. See also NameAllBelow.
 	Named []model.Path
-	// Quotes are the alerts and commands that an incident or an entry repeats. It is hidden with any
-	// of them. Its Path and Sites are those of the alert whose related rights extend to it, if any.
-	// A transition quotes its own alert at the path to which its subject has moved since.
+	// Quotes are the alerts and commands that an incident or a timeline entry repeats. The incident
+	// is hidden if any of them is. Its Path and Sites are those of the alert, if any, whose related
+	// rights extend to it. A transition quotes its own alert, at the path to which its subject has
+	// since moved.
 	Quotes []Entity
-	// Unreadable means that the quotes are unknown, so that it is hidden from everyone.
+	// Unreadable means that the quotes are unknown, so the entity is hidden from everyone.
 	Unreadable bool
 
-	unborn bool // a window or override that is yet to be created; its controller asks again
-	every  bool // stands for all alerts of a definition, or all findings of a rule
-	whole  bool // stands for all that Patterns match
+	creating bool // a window or override that is being created; its controller checks again
+	every    bool // stands for all alerts of a definition, or all findings of a rule
+	whole    bool // stands for all that Patterns match
 }
 
 // Subjects finds the subjects of a tree's contexts. It is called during walks, so it must not call
@@ -76,23 +77,23 @@ func (e *Entity) resolve(subjects Subjects) {
 		return
 	}
 	if folder := e.Path.Parent(); relatedFolders[folder.Base()] == e.Kind {
-		e.Subject = &Subject{Kind: e.Kind, Root: folder.Parent(), unborn: true}
+		e.Subject = &Subject{Kind: e.Kind, Root: folder.Parent(), creating: true}
 	}
 }
 
-// relatedFolders are where a node keeps what is about its devices, with the kind of each.
+// relatedFolders maps the folders that hold contexts about a node's devices to the kind in each.
 var relatedFolders = map[string]string{
 	"alerts": KindAlert, "maintenance": KindMaintenance, "checks": KindOverride, "device-checks": KindOverride,
 	"incidents": KindIncident, "incident-log": KindIncident,
 }
 
-// carried returns the right on an entity that follows from a right on its subject.
-func (e *Entity) carried(right model.Right) model.Right {
+// rightFromSubject returns the right on an entity that follows from a right on its subject.
+func (e *Entity) rightFromSubject(right model.Right) model.Right {
 	switch kind := e.Subject.Kind; {
 	case kind == KindOpenAlert, kind == KindIncidents, OfIncident(kind):
 		return min(right, model.RightOperate)
 	case kind == KindMaintenance && right >= model.RightOperate:
-		return model.RightConfigure // a window does no more than shelving
+		return model.RightConfigure // a window is no more powerful than shelving an alert
 	case kind == KindChecks && e.Sort != model.EntryFunction:
 		return min(right, model.RightView) // its functions check each device, but its settings affect all
 	}

@@ -11,8 +11,8 @@ import (
 // lies below its own context. It is hidden from anyone who may not see all of those.
 func IsSummary(kind, variable string) bool { return slices.Contains(Summaries(kind), variable) }
 
-// Summaries lists those variables of a kind. They are not marked in the schema, because the contexts of
-// older providers would lack the mark.
+// Summaries lists the summary variables of a kind. They are not flagged in the schema, because older
+// providers would not set the flag.
 func Summaries(kind string) []string { return summaries[kind] }
 
 var summaries = map[string][]string{
@@ -38,8 +38,9 @@ func MayLackParts(kind string) bool {
 	return slices.Contains([]string{"amqp", "coap", "http", "mqtt", "push", "sql"}, kind)
 }
 
-// HasSummaries reports whether a context with this schema has summaries. A device that can have no
-// parts has none: those variables are about itself. See devices.WithParts for the mark.
+// HasSummaries reports whether a context with this schema has summaries. A device that cannot have
+// child contexts (parts) has none, since those variables then describe the device itself.
+// devices.WithParts marks the other devices by setting the variable's Right.
 func HasSummaries(s *model.Schema) bool {
 	names := Summaries(s.Kind)
 	if !MayLackParts(s.Kind) {
@@ -59,7 +60,7 @@ func (e *Entity) isSummary() bool {
 	return e.Sort == model.EntryVariable && !e.lacksParts && IsSummary(e.Kind, e.Name)
 }
 
-// resolveParts notes if the entity is a variable of a device that can have no parts.
+// resolveParts records whether the entity is a variable of a device that cannot have parts.
 func (e *Entity) resolveParts(subjects Subjects) {
 	if !e.isSummary() {
 		return
@@ -94,8 +95,8 @@ func EverythingBelow(path model.Path) Entity {
 	return Entity{Kind: KindOpenAlert, Subject: &Subject{Kind: KindOpenAlert, Patterns: []model.Pattern{patternBelow(path)}, whole: true}}
 }
 
-// anyChild is the last segment of a path in Subject.Named that stands for all below its parent. To
-// an older release it is an ordinary child, which only a rule with a wildcard matches.
+// anyChild is a last path segment in Subject.Named that means everything below the parent. An older
+// release treats it as an ordinary child, which only a rule with a wildcard matches.
 const anyChild = "_all_below"
 
 // NameAllBelow returns the entry of Subject.Named that stands for everything below a path.
@@ -107,16 +108,16 @@ func NameAllBelow(path model.Path) model.Path {
 	return child
 }
 
-// atNamed returns the rule that decides for an entry of Subject.Named.
-func (rules ruleList) atNamed(path model.Path) *policyRule {
+// matchNamed returns the rule that decides for an entry of Subject.Named.
+func (rules ruleList) matchNamed(path model.Path) *policyRule {
 	if path.Base() == anyChild {
-		return rules.atWhole(patternBelow(path.Parent()))
+		return rules.matchWhole(patternBelow(path.Parent()))
 	}
-	return rules.at(textOf(path))
+	return rules.match(textOf(path))
 }
 
-// atWhole returns the rule that matches all that a pattern does, or an earlier one that denies some of it.
-func (rules ruleList) atWhole(pattern model.Pattern) *policyRule {
+// matchWhole returns the first rule that covers the whole pattern or denies part of it.
+func (rules ruleList) matchWhole(pattern model.Pattern) *policyRule {
 	return rules.first(func(r *policyRule) bool {
 		return covers(r.pattern, pattern) || r.denies() && overlaps(r.pattern, pattern)
 	})
@@ -126,7 +127,7 @@ func (rules ruleList) atWhole(pattern model.Pattern) *policyRule {
 func (rules ruleList) onWhole(patterns []model.Pattern) verdict {
 	v := verdict{right: model.RightView}
 	for _, pattern := range patterns {
-		r := rules.atWhole(pattern)
+		r := rules.matchWhole(pattern)
 		if v.rule = r.number; r.right == model.RightNone {
 			return verdict{rule: r.number}
 		}
@@ -172,10 +173,10 @@ func MayBeBelow(kind, other string) bool {
 	return kind == "prometheus-targets" && other == "prometheus"
 }
 
-// kindDevices is that of the folder /devices.
+// kindDevices is the kind of the folder /devices.
 const kindDevices = "devices"
 
-// deviceKinds are those that it counts.
+// deviceKinds are the kinds that the summaries of /devices count.
 var deviceKinds = strings.Fields(`amqp bacnet coap dns exec flows host http kafka logfile modbus mqtt mqtt-broker nagios nats
 	opcua ping plant prometheus prometheus-targets push simulator snmp snmptrap sql syslog tcp zabbix`)
 

@@ -8,11 +8,11 @@ import (
 	"banyan/model"
 )
 
-// SettingSupport is the setting of an export that gives Export.Support.
+// SettingSupport is the export setting that turns on Export.Support.
 const SettingSupport = "allow_support"
 
-// The functions of a node that are support. They need administer on all of that node's tree, and
-// over a link also Export.Support and configure of every export on the way.
+// The remote support functions of a node. They need administer on all of that node's tree. Over a
+// link, every export on the route must also have Export.Support and grant configure.
 const (
 	FunctionReadLog       = "read_log"
 	FunctionRaiseLogLevel = "raise_log_level"
@@ -21,11 +21,11 @@ const (
 	FunctionCheckNetwork  = "check_network"
 )
 
-// CodeSupport is the code of a denial of support. Its subject is the export that lacks the grant, if
-// that is of the node that refuses.
+// CodeSupport is the error code for denying a support function. Its subject is the export that does
+// not allow support, if that belongs to the refusing node.
 const CodeSupport model.ErrorCode = "no-support"
 
-// IsSupport reports whether a function of a kind of context is support.
+// IsSupport reports whether a function of a kind of context is a remote support function.
 func IsSupport(kind, function string) bool {
 	switch function {
 	case FunctionReadLog, FunctionRaiseLogLevel, FunctionSupportBundle, FunctionRestart, FunctionCheckNetwork:
@@ -36,19 +36,20 @@ func IsSupport(kind, function string) bool {
 
 func (e *Entity) isSupport() bool { return e.Sort == model.EntryFunction && IsSupport(e.Kind, e.Name) }
 
-// Lack is what a caller lacks for support.
+// Lack is the requirement that a caller misses for a support function.
 type Lack uint8
 
-// In the order in which a user would mend them.
+// The requirements, in the order in which a user would fix them.
 const (
 	lacksNothing    Lack = iota
 	lacksGrant           // an export has no Support
 	lacksWholeTree       // an export leaves out a part of the node, which its log would name
-	lacksAdminister      // the user is confined
+	lacksAdminister      // the user does not administer the whole node
 )
 
-// decideSupport applies the rules for support to a function that its caller may otherwise call. Each
-// node on the way does so, and the owner also sees the exports of those before it in the restriction.
+// decideSupport applies the rules for support to a function that its caller may otherwise call.
+// Every node on the route does this. The owner also checks the earlier nodes' exports, which are in
+// the restriction.
 func (d *Decider) decideSupport(q *Question, out *Decision) {
 	site, err := model.ParsePattern(strings.TrimSuffix(q.Entity.Path.Parent().String(), "/") + "/**")
 	if err != nil {
@@ -58,9 +59,9 @@ func (d *Decider) decideSupport(q *Question, out *Decision) {
 		return
 	}
 
-	// The alternative that comes nearest is the one to mend.
-	furthest := lacksGrant
-	for _, filters := range d.waysOf(&q.Principal) {
+	// Report the alternative that comes closest to being allowed.
+	closest := lacksGrant
+	for _, filters := range d.alternativesOf(&q.Principal) {
 		first := lacksNothing
 		for i := range filters {
 			if lack := filters[i].lackFor(&q.Entity, site); lack != lacksNothing && (first == lacksNothing || lack < first) {
@@ -70,23 +71,24 @@ func (d *Decider) decideSupport(q *Question, out *Decision) {
 		if first == lacksNothing {
 			return
 		}
-		furthest = max(furthest, first)
+		closest = max(closest, first)
 	}
 
 	out.Allowed = false
 	out.Cause = CauseSupport
-	out.Lacks = furthest
-	if grant := d.grantOf(&q.Principal); grant != nil && furthest != lacksAdminister {
+	out.Lacks = closest
+	if grant := d.grantOf(&q.Principal); grant != nil && closest != lacksAdminister {
 		suffices := func(s *Selection) bool { return (&Filter{selection: s}).lackFor(&q.Entity, site) == lacksNothing }
 		out.Restricted = slices.ContainsFunc(grant.Exports, suffices)
 	}
 }
 
+// lackFor returns the first requirement for a support function that the filter misses.
 func (f *Filter) lackFor(e *Entity, site model.Pattern) Lack {
 	s := f.selection
 	namesAll := e.Name == FunctionReadLog || e.Name == FunctionSupportBundle
 	switch {
-	case s == nil && f.least(site) < model.RightAdminister:
+	case s == nil && f.guaranteed(site) < model.RightAdminister:
 		return lacksAdminister
 	case s == nil:
 		return lacksNothing

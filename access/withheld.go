@@ -7,9 +7,9 @@ import (
 	"banyan/model"
 )
 
-// Withheld is a set of the things that exports have granted only since a later release. An export from
-// before that withholds them until its owner agrees. Unlike a kind or a name that is left out, they
-// do not keep an export from counting as one of the whole tree, so it grants all that it did.
+// Withheld is a set of capabilities that were added to exports in a later release. An export created
+// before that withholds them until its owner opts in. Unlike an omitted kind or name, they do not
+// stop an export from counting as the whole tree, so it still grants everything that it did before.
 type Withheld uint8
 
 // What an export can withhold.
@@ -19,7 +19,7 @@ const (
 	WithheldLabel                          // changing the label and the position of a node
 )
 
-// Setting returns the setting of an export that allows w, which has one element.
+// Setting returns the export setting that allows w, which must be a single flag.
 func (w Withheld) Setting() string {
 	switch w {
 	case WithheldIncidents:
@@ -32,10 +32,10 @@ func (w Withheld) Setting() string {
 	return ""
 }
 
-// incidentCalls ends the path of the definition whose alerts call someone to an incident.
+// incidentCalls is the path suffix of the alert definition that pages someone for an incident.
 const incidentCalls = "/alerts/incident-waiting"
 
-// withholdsIncident reports whether a context is left out because it tells of incidents.
+// withholdsIncident reports whether a context is omitted because it reveals incidents.
 func (p *part) withholdsIncident(path model.Path, kind string) bool {
 	switch {
 	case p.source.Withheld&WithheldIncidents == 0:
@@ -52,7 +52,7 @@ func (s *Selection) withheldAction(e *Entity) Withheld {
 	switch {
 	case e.enrolsProbe():
 		needed = WithheldProbes
-	case e.namesNode():
+	case e.labelsNode():
 		needed = WithheldLabel
 	default:
 		return 0
@@ -64,8 +64,8 @@ func (s *Selection) withheldAction(e *Entity) Withheld {
 	return needed
 }
 
-// supportFlag stands for Export.Support in the number of a filter's name. It must fit into eight bits,
-// or older nodes would not read what is withheld.
+// supportFlag encodes Export.Support in the number in a filter's name. It must fit into eight bits,
+// or older nodes could not parse the withheld flags.
 const supportFlag = 1 << 7
 
 // filterName is the name of an export in a restriction, which also carries what it withholds and whether

@@ -31,9 +31,9 @@ func (v *View) takeEncoder() *encoder {
 	return e
 }
 
-// giveBack returns an encoder for reuse. It is discarded if contexts were dropped meanwhile,
+// releaseEncoder returns an encoder for reuse. It is discarded if contexts were dropped meanwhile,
 // because it may still hold their data.
-func (v *View) giveBack(e *encoder) {
+func (v *View) releaseEncoder(e *encoder) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if e.drops == v.drops && len(v.idle) < maxIdle {
@@ -51,13 +51,13 @@ func (e *encoder) join(run *tree.Run, reader *tree.Reader, through uint64) {
 	to.Slots, to.Bits = append(to.Slots[:0], run.Slots...), append(to.Bits[:0], run.Bits...)
 	to.Source, to.Owner = append(to.Source[:0], run.Source...), append(to.Owner[:0], run.Owner...)
 	to.Quality = append(to.Quality[:0], run.Quality...)
-	if next, some := reader.Next(); some && !next.Lapped && next.Boxed == nil {
+	if next, ok := reader.Next(); ok && !next.Lapped && next.Boxed == nil {
 		n := min(len(next.Slots), int(through-run.Next))
 		to.Slots, to.Bits = append(to.Slots, next.Slots[:n]...), append(to.Bits, next.Bits[:n]...)
 		to.Source, to.Owner = append(to.Source, next.Source[:n]...), append(to.Owner, next.Owner[:n]...)
 		to.Quality = append(to.Quality, next.Quality[:n]...)
 		run.Next += uint64(n)
-	} else if some {
+	} else if ok {
 		reader.Unread(&next)
 	}
 	reader.UnreadFrom(run.Next)

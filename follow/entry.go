@@ -51,7 +51,8 @@ func (v *View) entry(c *tree.Context) (Entry, bool) {
 	case m.schema == m.full:
 		entry.Extra = c.Extra
 	default:
-		entry.Extra = proto.LocationExtra(proto.LocationOf(c.Extra)) + proto.TagsExtra(proto.TagsOf(c.Extra).Encode()) // location and tags are as visible as the label
+		// Location and tags are as visible as the label.
+		entry.Extra = proto.LocationExtra(proto.LocationOf(c.Extra)) + proto.TagsExtra(proto.TagsOf(c.Extra).Encode())
 	}
 	if v.partial(c) && !proto.IsPartial(entry.Extra) {
 		entry.Extra += proto.PartialExtra()

@@ -26,19 +26,19 @@ var (
 // Key identifies the selection.
 func (e export) Key() string { return e.key }
 
-// Selects reports whether a context is sent, if only as an outline.
+// Selects reports whether a context is sent, in full or as an outline (its path and kind only).
 func (e export) Selects(path model.Path, kind string) bool {
 	return e.Selection.Selects(path, kind) || e.Selection.Outlines(path, kind)
 }
 
-// Outlines is true for every definition that is not exported itself. Unlike the question of whether
-// to send it, that does not depend on its settings, which may change at any moment.
+// Outlines is true for every alert definition that is not exported itself. Unlike Selects, it does
+// not depend on the definition's settings, which may change at any moment.
 func (e export) Outlines(path model.Path, kind string) bool {
 	return kind == access.KindAlert && !e.Selection.Selects(path, kind)
 }
 
-// Partial is true for the definitions that apply to every device, if alerts of devices are left out.
-// A consumer cannot see the export, and would take no alert for no fault.
+// Partial is true for the definitions that apply to every device, if the export omits alerts of
+// devices. A consumer cannot see the export, and would otherwise read a missing alert as healthy.
 func (e export) Partial(path model.Path, kind string) bool {
 	ofEveryDevice := kind == access.KindAlert && (path.Base() == "device-down" || path.Base() == "checks")
 	return ofEveryDevice && e.LeavesOutAlerts(path.Parent().Parent())

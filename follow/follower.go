@@ -17,50 +17,51 @@ import (
 // behind the ring gets the latest sample of each changed variable, flagged as conflated. A
 // variable's samples never go backwards.
 type Follower struct {
-	view   *View
-	reader *tree.Reader
-	at     uint64 // ring position up to which samples were sent
+	view     *View
+	reader   *tree.Reader
+	position uint64 // ring position up to which samples were sent
 
-	through uint64 // change number up to which changes were sent
-	shown   uint64 // like through, but counting only visible changes
-	acked   uint64 // change number up to which changes were acknowledged
-	settled uint64 // changes up to this number are acknowledged, and their latest samples were sent
-	owed    uint64 // ring position by which those latest samples are all sent
-	listed  uint64 // the initial listing has arrived once acked reaches this
-	began   uint64 // the tree's change number at the start
-	lost    bool   // tombstones expired before they were sent
-	told    []toldContext
-	fresh   map[tree.Index]bool // contexts whose latest samples must be sent
-	skipped map[tree.Index]bool // contexts with samples skipped while awaiting an acknowledgement
-	known   map[model.Path]Known
+	through     uint64               // change number up to which changes were sent
+	shown       uint64               // like through, but counting only visible changes
+	acked       uint64               // change number up to which changes were acknowledged
+	settled     uint64               // changes up to this number are acknowledged, and their latest samples were sent
+	latestDueAt uint64               // ring position by which those latest samples are all sent
+	listed      uint64               // the initial listing has arrived once acked reaches this
+	began       uint64               // the tree's change number at the start
+	lost        bool                 // tombstones expired before they were sent
+	unacked     []sentContext        // sent, but not yet acknowledged
+	fresh       map[tree.Index]bool  // contexts whose latest samples must be sent
+	skipped     map[tree.Index]bool  // contexts with samples skipped while awaiting an acknowledgement
+	known       map[model.Path]Known // the subscriber's list during a comparison; otherwise nil
 
-	// unneeded is the change number up to which the subscriber needs no removals, because it began
-	// with nothing or with a comparison.
-	unneeded uint64
+	// removalsFrom is the change number up to which the subscriber needs no removals, because it
+	// began with nothing or with a comparison.
+	removalsFrom uint64
 
-	drops    uint64       // View.drops when buffers were last cleared
-	overlays uint64       // generation of the overlays last sent
-	laid     []model.Path // tree paths of the overlays last sent
-	stale    []Stale      // the overlays last sent
-	anew     uint64       // View.withdrawn at the last schema reset
-	omitted  []model.Path // overlays omitted or sent without a hop, because nothing visible came over it
-	retell   bool         // visibility changed below an overlay: recompute them
-	stops    []uint64     // positions at which a batch must end
+	drops         uint64       // View.drops when buffers were last cleared
+	overlays      uint64       // generation of the overlays last sent
+	overlayPaths  []model.Path // tree paths of the overlays last sent
+	stale         []Stale      // the overlays last sent
+	withdrawals   uint64       // View.withdrawn at the last schema reset
+	omitted       []model.Path // overlays omitted or sent without a hop, because nothing visible came over it
+	overlaysDirty bool         // visibility changed below an overlay: recompute them
+	stops         []uint64     // positions at which a batch must end
 
-	ready []Batch // encoded, and sent before anything else
-	room  [1]Batch
-	// maxLatest is as in SplitLatest.
+	ready        []Batch  // encoded, and sent before anything else
+	readyStorage [1]Batch // backs ready, to avoid an allocation
+	// maxLatest is the limit set by SplitLatest.
 	maxLatest int
 
-	many     bool       // a large batch was sent since the last Gather
-	manyAt   model.Time // time of the previous Gather that followed a large batch
-	throttle *throttle  // rate limiting state; nil if everything is live
-	now      model.Time
-	reading  bool   // Samples was called
-	withheld uint64 // samples skipped under earlier rules
+	sentLarge   bool       // a large batch was sent since the last Gather
+	sentLargeAt model.Time // time of the previous Gather that followed a large batch
+	throttle    *throttle  // rate limiting state; nil if everything is live
+	now         model.Time
+	reading     bool   // Samples was called
+	withheld    uint64 // samples skipped under earlier rules
 }
 
-type toldContext struct {
+// sentContext is a context that was sent at a change number.
+type sentContext struct {
 	change uint64
 	index  tree.Index
 }
@@ -96,14 +97,14 @@ func (v *View) NewFollower(start Start) *Follower {
 		view: v, reader: v.tree.NewReaderOn(start.Wake), through: start.Changes, acked: start.Changes, settled: start.Changes, known: start.Known, shown: start.Changes,
 		fresh: make(map[tree.Index]bool), skipped: make(map[tree.Index]bool), overlays: never,
 	}
-	f.ready = f.room[:0]
+	f.ready = f.readyStorage[:0]
 	v.followers.Add(1)
 	v.mu.RLock()
-	f.drops, f.anew = v.drops, v.withdrawn
+	f.drops, f.withdrawals = v.drops, v.withdrawn
 	v.mu.RUnlock()
 	f.began = v.tree.ChangeHead()
 	if start.Changes == 0 || start.Known != nil {
-		f.unneeded = f.began
+		f.removalsFrom = f.began
 	}
 	f.listed = max(start.Changes, v.Head())
 	if f.known != nil {
@@ -115,7 +116,7 @@ func (v *View) NewFollower(start Start) *Follower {
 	case start.Changes > 0 || start.Samples > 0 || start.Known != nil:
 		f.reader.ReadFrom(start.Samples)
 	}
-	f.at = f.reader.Position()
+	f.position = f.reader.Position()
 	return f
 }
 
@@ -154,8 +155,8 @@ type Changes struct {
 	Anew    bool   // something was withdrawn: discard unused schemas
 }
 
-// Changes returns the next changes, with at most most contexts, or false if there are none.
-func (f *Follower) Changes(most int) (Changes, bool) {
+// Changes returns the next changes, with at most limit contexts, or false if there are none.
+func (f *Follower) Changes(limit int) (Changes, bool) {
 	v := f.view
 	if f.known == nil && f.through >= v.tree.ChangeHead() {
 		return Changes{}, false
@@ -163,18 +164,18 @@ func (f *Follower) Changes(most int) (Changes, bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.advance()
-	f.forget()
+	f.clearBuffers()
 	if f.through >= v.seen && f.known == nil {
 		return Changes{}, false
 	}
-	d := v.changesSince(f.through, most)
-	if f.through > 0 && max(f.through, f.unneeded)+1 < d.Horizon {
+	d := v.changesSince(f.through, limit)
+	if f.through > 0 && max(f.through, f.removalsFrom)+1 < d.Horizon {
 		f.lost = true
 		return Changes{}, false
 	}
 	if d.Head > v.seen {
 		v.advance() // the tree changed since the first advance; the view must cover d
-		f.forget()
+		f.clearBuffers()
 	}
 	changes := Changes{Through: d.Through, Head: d.Head}
 	for i := range d.Contexts {
@@ -184,7 +185,7 @@ func (f *Follower) Changes(most int) (Changes, bool) {
 		if below, _ := v.Root.Below(stone.Path); !(f.known != nil && f.coveredByComparison(&stone, below)) {
 			changes.Gone = append(changes.Gone, Gone{stone.ID, below, stone.Change, stone.Withdrawn})
 			changes.Last = max(changes.Last, stone.Change)
-			f.retell = f.retell || slices.ContainsFunc(f.laid, func(p model.Path) bool { return p.Contains(stone.Path) })
+			f.overlaysDirty = f.overlaysDirty || slices.ContainsFunc(f.overlayPaths, func(p model.Path) bool { return p.Contains(stone.Path) })
 		}
 	}
 	f.through = d.Through
@@ -192,29 +193,29 @@ func (f *Follower) Changes(most int) (Changes, bool) {
 		f.shown = max(f.shown, min(v.last, f.through))
 		changes.Last = max(changes.Last, f.shown)
 	}
-	if f.through >= d.Head && f.anew != v.withdrawn {
-		f.anew, changes.Anew = v.withdrawn, true
+	if f.through >= d.Head && f.withdrawals != v.withdrawn {
+		f.withdrawals, changes.Anew = v.withdrawn, true
 	}
 	if f.known != nil && f.through >= d.Head {
-		f.settle(&changes)
+		f.endComparison(&changes)
 	}
 	return changes, true
 }
 
-// forget clears buffers that may hold data of contexts the view has dropped. The caller holds
+// clearBuffers clears buffers that may hold data of contexts the view has dropped. The caller holds
 // View.mu.
-func (f *Follower) forget() {
+func (f *Follower) clearBuffers() {
 	if f.drops == f.view.drops {
 		return
 	}
 	f.drops = f.view.drops
 	if len(f.ready) == 0 {
-		f.room[0] = Batch{}
+		f.readyStorage[0] = Batch{}
 	}
 }
 
 // coveredByComparison reports whether a removal can be skipped during a comparison: it is old,
-// settle will send it, or the context exists again.
+// endComparison will send it, or the context exists again.
 func (f *Follower) coveredByComparison(stone *tree.Tombstone, below model.Path) bool {
 	if stone.Change <= f.began {
 		return true
@@ -222,8 +223,8 @@ func (f *Follower) coveredByComparison(stone *tree.Tombstone, below model.Path) 
 	if k, compared := f.known[below]; compared && k.ID == stone.ID {
 		return true
 	}
-	c, there := f.view.tree.Lookup(stone.Path)
-	return there && c.ID == stone.ID
+	c, exists := f.view.tree.Lookup(stone.Path)
+	return exists && c.ID == stone.ID
 }
 
 // addEntry adds a context to changes, unless the subscriber already has it unchanged. The caller
@@ -247,17 +248,17 @@ func (f *Follower) addEntry(changes *Changes, c *tree.Context) {
 		}
 	}
 	for _, path := range f.omitted {
-		f.retell = f.retell || path.Contains(c.Path)
+		f.overlaysDirty = f.overlaysDirty || path.Contains(c.Path)
 	}
 	changes.Entries = append(changes.Entries, entry)
 	at := max(c.Change, f.through)
-	f.told = append(f.told, toldContext{at, c.Index})
+	f.unacked = append(f.unacked, sentContext{at, c.Index})
 	changes.Last = max(changes.Last, at)
 }
 
-// settle ends a comparison: what the subscriber listed and the view lacks is sent as gone. The
-// caller holds View.mu.
-func (f *Follower) settle(changes *Changes) {
+// endComparison sends as gone what the subscriber listed and the view lacks. The caller holds
+// View.mu.
+func (f *Follower) endComparison(changes *Changes) {
 	changes.Gone = append(changes.Gone, f.view.Missing(f.known)...)
 	f.known, f.listed = nil, f.shown
 }
@@ -266,7 +267,7 @@ func (f *Follower) settle(changes *Changes) {
 func (v *View) Missing(known map[model.Path]Known) (gone []Gone) {
 	for below, k := range known {
 		if path, err := v.Root.Join(below); err == nil {
-			if c, there := v.tree.Lookup(path); there && c.ID == k.ID && v.shows(&c) {
+			if c, exists := v.tree.Lookup(path); exists && c.ID == k.ID && v.shows(&c) {
 				continue
 			}
 		}
@@ -283,12 +284,12 @@ func (f *Follower) Lost() bool { return f.lost }
 // Acknowledge records that everything sent up to a change number has arrived.
 func (f *Follower) Acknowledge(changes uint64) {
 	changes = min(changes, f.through)
-	if changes <= f.acked && len(f.told) == 0 && len(f.skipped) == 0 {
+	if changes <= f.acked && len(f.unacked) == 0 && len(f.skipped) == 0 {
 		return
 	}
 	f.acked = max(f.acked, changes)
-	kept := f.told[:0]
-	for _, t := range f.told {
+	kept := f.unacked[:0]
+	for _, t := range f.unacked {
 		if t.change <= changes {
 			delete(f.skipped, t.index)
 			f.fresh[t.index] = true
@@ -296,7 +297,7 @@ func (f *Follower) Acknowledge(changes uint64) {
 			kept = append(kept, t)
 		}
 	}
-	f.told = kept
+	f.unacked = kept
 	if f.acked < f.listed {
 		return // the initial listing is handled above; avoids scanning a million contexts on each call
 	}
@@ -323,7 +324,7 @@ func (f *Follower) active(m *member) bool {
 // Settled returns the change number up to which everything is acknowledged and its latest samples
 // have been sent.
 func (f *Follower) Settled() uint64 {
-	if len(f.fresh) == 0 && len(f.ready) == 0 && f.at >= f.owed {
+	if len(f.fresh) == 0 && len(f.ready) == 0 && f.position >= f.latestDueAt {
 		f.settled = f.acked
 	}
 	return f.settled
@@ -343,15 +344,15 @@ type Stale struct {
 func (f *Follower) Overlays() (stale []Stale, changes, samples uint64, changed bool) {
 	from := f.overlays
 	first := from == never
-	if f.retell {
+	if f.overlaysDirty {
 		from = never
 	}
 	all, generation, changes, samples := f.view.tree.OverlaysSince(from)
 	if generation == from {
 		return nil, 0, 0, false
 	}
-	f.overlays, f.retell = generation, false
-	f.stops, f.omitted, f.laid = f.stops[:0], nil, nil
+	f.overlays, f.overlaysDirty = generation, false
+	f.stops, f.omitted, f.overlayPaths = f.stops[:0], nil, nil
 	for _, o := range all {
 		at := o.Path
 		if at.Contains(f.view.Root) {
@@ -361,19 +362,19 @@ func (f *Follower) Overlays() (stale []Stale, changes, samples uint64, changed b
 		if !inside {
 			continue
 		}
-		told := Stale{below, o.Since, o.Hop, o.Nodes, o.Before}
-		switch some, over := f.view.MayShow(at, o.Nodes); {
+		marker := Stale{below, o.Since, o.Hop, o.Nodes, o.Before}
+		switch visible, viaHop := f.view.MayShow(at, o.Nodes); {
 		case fault.Planted(fault.HiddenStalenessTold):
-		case !some:
+		case !visible:
 			f.omitted = append(f.omitted, o.Path)
 			continue
-		case !over && !fault.Planted(fault.HiddenHopNamed):
+		case !viaHop && !fault.Planted(fault.HiddenHopNamed):
 			f.omitted = append(f.omitted, o.Path)
-			told.Hop, told.Nodes = "", tree.Ends{}
+			marker.Hop, marker.Nodes = "", tree.Ends{}
 		}
-		stale = append(stale, told)
-		f.laid = append(f.laid, o.Path)
-		if o.Before > f.at {
+		stale = append(stale, marker)
+		f.overlayPaths = append(f.overlayPaths, o.Path)
+		if o.Before > f.position {
 			f.stops = append(f.stops, o.Before)
 		}
 	}
@@ -396,16 +397,16 @@ const maxScanned = 1000
 
 // MayShow reports whether the view shows anything at or below path, and whether any of that came
 // over the hop. The staleness of hidden data, and where it arises, must stay hidden too.
-func (v *View) MayShow(path model.Path, hop tree.Ends) (some, over bool) {
+func (v *View) MayShow(path model.Path, hop tree.Ends) (visible, viaHop bool) {
 	left := maxScanned
 	v.tree.Walk(path, nil, func(c *tree.Context) bool {
 		if v.shows(c) {
-			some, over = true, hop.On(c.Route)
+			visible, viaHop = true, hop.On(c.Route)
 			left--
 		}
-		return !over && left > 0
+		return !viaHop && left > 0
 	})
-	return some, over
+	return visible, viaHop
 }
 
 // Through reports whether everything has been fetched, as of the last Look.
@@ -415,7 +416,7 @@ func (f *Follower) Through() bool {
 }
 
 // SamplesThrough returns the ring position up to which samples were sent.
-func (f *Follower) SamplesThrough() uint64 { return f.at }
+func (f *Follower) SamplesThrough() uint64 { return f.position }
 
 // ShownThrough returns the change number up to which visible changes were sent.
 func (f *Follower) ShownThrough() uint64 { return f.shown }

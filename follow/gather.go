@@ -17,14 +17,14 @@ const (
 // Gather returns how long to pause after sending everything. It is non-zero once after each large
 // batch that closely followed another, by the time passed to Advance.
 func (f *Follower) Gather() time.Duration {
-	if !f.many {
+	if !f.sentLarge {
 		return 0
 	}
-	before := f.manyAt
-	f.many, f.manyAt = false, f.now
-	moment := min(maxGather, max(minGather, time.Duration(f.view.followers.Load())*gatherEach))
-	if time.Duration(f.now-before) > 2*moment {
+	before := f.sentLargeAt
+	f.sentLarge, f.sentLargeAt = false, f.now
+	pause := min(maxGather, max(minGather, time.Duration(f.view.followers.Load())*gatherEach))
+	if time.Duration(f.now-before) > 2*pause {
 		return 0
 	}
-	return moment - time.Duration(f.now)%moment // aligned, so that followers wake together and share batches
+	return pause - time.Duration(f.now)%pause // aligned, so that followers wake together and share batches
 }

@@ -31,12 +31,12 @@ func (p Pace) Or(other Pace) Pace {
 	return Pace{min(p.Interval, other.Interval), min(p.Deadband, other.Deadband)}
 }
 
-// more reports whether p sends something that than does not.
-func (p Pace) more(than Pace) bool {
+// sendsMore reports whether p sends something that other does not.
+func (p Pace) sendsMore(other Pace) bool {
 	if p.Interval < 0 {
 		return false
 	}
-	return than.Interval < 0 || p.Interval < than.Interval || p.Deadband < than.Deadband
+	return other.Interval < 0 || p.Interval < other.Interval || p.Deadband < other.Deadband
 }
 
 // InterestRule requests a pace for the contexts that match a pattern. The last matching rule wins.
@@ -50,39 +50,39 @@ type InterestRule struct {
 // value at once.
 func (f *Follower) SetInterest(rules []InterestRule, now model.Time) {
 	f.now = now
-	was, is := f.throttle, newThrottle(rules)
-	if was == nil && is.live() {
+	previous, next := f.throttle, newThrottle(rules)
+	if previous == nil && next.live() {
 		return
 	}
-	for _, p := range is.paces {
-		if p.told = now; !f.reading {
-			p.told -= model.Time(p.Interval) // nothing was sent yet, so the first samples need not wait
+	for _, p := range next.paces {
+		if p.sentAt = now; !f.reading {
+			p.sentAt -= model.Time(p.Interval) // nothing was sent yet, so the first samples need not wait
 		}
-		if was != nil {
-			if i, there := was.find(p.Pace); there {
-				p.told = was.paces[i].told
+		if previous != nil {
+			if i, exists := previous.find(p.Pace); exists {
+				p.sentAt = previous.paces[i].sentAt
 			}
 		}
 	}
-	is.unsure = was == nil && f.reading
-	if was != nil {
-		is.unsure = was.unsure
-		is.pages, is.due, is.count = was.pages, was.due, was.count
-		is.members = make([]memberPace, len(was.members))
-		for i := range was.members {
-			is.members[i].definedAt = was.members[i].definedAt
+	next.unrecorded = previous == nil && f.reading
+	if previous != nil {
+		next.unrecorded = previous.unrecorded
+		next.pages, next.due, next.count = previous.pages, previous.due, previous.count
+		next.members = make([]memberPace, len(previous.members))
+		for i := range previous.members {
+			next.members[i].definedAt = previous.members[i].definedAt
 		}
 		f.view.mu.RLock()
-		f.hold(was, is)
+		f.moveWithheld(previous, next)
 		f.view.mu.RUnlock()
 	}
-	f.throttle = is
+	f.throttle = next
 	f.dropThrottle()
 }
 
-// hold moves withheld samples from the old rates to the new ones. The caller holds View.mu.
-func (f *Follower) hold(was, is *throttle) {
-	for i, p := range is.pages {
+// moveWithheld moves withheld samples from the old rates to the new ones. The caller holds View.mu.
+func (f *Follower) moveWithheld(previous, next *throttle) {
+	for i, p := range next.pages {
 		if p == nil {
 			continue
 		}
@@ -97,10 +97,10 @@ func (f *Follower) hold(was, is *throttle) {
 				p.state[s] = 0
 				continue
 			}
-			if pace := is.paceOf(index, m); pace.more(was.paceOf(index, m).Pace) {
-				is.due = append(is.due, slot)
+			if pace := next.paceOf(index, m); pace.sendsMore(previous.paceOf(index, m).Pace) {
+				next.due = append(next.due, slot)
 			} else if pace.Interval > 0 {
-				is.wait(pace, slot)
+				next.wait(pace, slot)
 			}
 		}
 	}
@@ -133,7 +133,7 @@ func (f *Follower) dropThrottle() {
 func (f *Follower) Advance(now model.Time) { f.now = now }
 
 // Due returns when the next withheld sample is due, and whether there is one.
-func (f *Follower) Due() (due model.Time, some bool) {
+func (f *Follower) Due() (due model.Time, ok bool) {
 	if f.throttle == nil {
 		return 0, false
 	}
@@ -141,11 +141,11 @@ func (f *Follower) Due() (due model.Time, some bool) {
 		return f.now, true
 	}
 	for _, p := range f.throttle.paces {
-		if at := p.told + model.Time(p.Interval); len(p.waiting) > 0 && (!some || at < due) {
-			due, some = at, true
+		if at := p.sentAt + model.Time(p.Interval); len(p.waiting) > 0 && (!ok || at < due) {
+			due, ok = at, true
 		}
 	}
-	return due, some
+	return due, ok
 }
 
 // Paced reports whether reduced rates apply, in which case Advance must be called regularly.
@@ -166,24 +166,24 @@ func (f *Follower) takeThrottled(run *tree.Run, oldest uint64) {
 	f.encode(&passing, f.cuts(&passing))
 	if !f.view.tree.Holds(oldest) {
 		f.ready = nil
-		f.throttle.mistaken(&passing)
+		f.throttle.undoPass(&passing)
 		f.reader.Unread(run)
 		return
 	}
-	f.conflated(run)
+	f.markConflated(run)
 }
 
 // filter returns a run without the withheld samples.
 func (f *Follower) filter(run *tree.Run) tree.Run {
 	v, h := f.view, f.throttle
-	kept := *run
-	kept.Lapped, kept.Boxed = true, nil
-	kept.Slots = nil
-	kept.Bits = nil
-	kept.Source = nil
-	kept.Owner = nil
-	kept.Quality = nil
-	kept.Versions = nil
+	passing := *run
+	passing.Lapped, passing.Boxed = true, nil
+	passing.Slots = nil
+	passing.Bits = nil
+	passing.Source = nil
+	passing.Owner = nil
+	passing.Quality = nil
+	passing.Versions = nil
 	v.refresh()
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -200,9 +200,9 @@ func (f *Follower) filter(run *tree.Run) tree.Run {
 		if f.active(m) && !h.admits(h.paceOf(index, m), slot, m.typeAt(slot), run.Bits[i], run.Quality[i], version) {
 			continue
 		}
-		appendSample(&kept, run, i, version)
+		appendSample(&passing, run, i, version)
 	}
-	return kept
+	return passing
 }
 
 // typeAt returns the type of the variable in one of the member's slots.
@@ -231,16 +231,16 @@ func appendSample(to, from *tree.Run, i int, version uint64) {
 func (f *Follower) takeDue() bool {
 	h := f.throttle
 	for _, p := range h.paces {
-		if len(p.waiting) == 0 || f.now < p.told+model.Time(p.Interval) {
+		if len(p.waiting) == 0 || f.now < p.sentAt+model.Time(p.Interval) {
 			continue
 		}
 		for _, slot := range p.waiting {
-			page, s := h.at(slot)
+			page, s := h.locate(slot)
 			page.state[s] &^= isListed
 		}
 		h.due = append(h.due, p.waiting...)
 		p.waiting = nil
-		p.told = f.now
+		p.sentAt = f.now
 	}
 	if len(h.due) == 0 {
 		return false
@@ -249,11 +249,11 @@ func (f *Follower) takeDue() bool {
 	h.due = h.due[len(part):]
 	if run := f.latestOf(part); len(run.Slots) > 0 {
 		head := run.Next
-		run.Lapped, run.First, run.Next = true, f.at, f.at
+		run.Lapped, run.First, run.Next = true, f.position, f.position
 		f.encode(&run, f.cuts(&run))
 		if !f.view.tree.Holds(head) {
 			f.ready = nil
-			h.mistaken(&run)
+			h.undoPass(&run)
 			h.count += uint64(len(run.Slots))
 			h.due = append(h.due, run.Slots...)
 		}
@@ -267,11 +267,11 @@ func (f *Follower) takeDue() bool {
 func (f *Follower) latestOf(slots []tree.Slot) tree.Run {
 	h := f.throttle
 	var contexts []tree.Index
-	paces := make(map[tree.Slot]*paced, len(slots))
+	paces := make(map[tree.Slot]*rateGroup, len(slots))
 	f.view.mu.RLock()
 	for _, slot := range slots {
 		index, m := f.memberAt(slot)
-		if p, s := h.at(slot); m != nil && f.active(m) && p.state[s]&(isPending|isOverdue) != 0 {
+		if p, s := h.locate(slot); m != nil && f.active(m) && p.state[s]&(isPending|isOverdue) != 0 {
 			contexts = appendNew(contexts, index)
 			paces[slot] = h.paceOf(index, m)
 		}
@@ -288,9 +288,9 @@ func (f *Follower) latestOf(slots []tree.Slot) tree.Run {
 		if pace == nil || m == nil {
 			continue
 		}
-		p, s := h.at(slot)
+		p, s := h.locate(slot)
 		switch {
-		case all.Versions[i] > f.at:
+		case all.Versions[i] > f.position:
 			h.expect(slot, all.Versions[i])
 		case p.state[s]&isKnown != 0 && all.Quality[i] == p.quality[s] && pace.within(m.typeAt(slot), all.Bits[i], p.bits[s]):
 		default:

@@ -20,7 +20,7 @@ type Batch struct {
 	Stop      bool // a staleness marker ends here: send Through even without samples
 
 	boxed  int  // how many of the samples are texts or tables
-	latest bool // it has the latest values of variables, and not a range of the ring
+	latest bool // holds the latest values of variables rather than a range of the ring
 }
 
 // Work estimates what the batch costs its subscriber, in about the bytes of a plain encoding. Unlike
@@ -48,8 +48,8 @@ func (f *Follower) Samples() (Batch, bool) {
 			continue
 		}
 		f.reader.StopAt(f.nextStop())
-		run, some := f.reader.Next()
-		if !some {
+		run, ok := f.reader.Next()
+		if !ok {
 			return Batch{}, false
 		}
 		if f.overlaysChanged() {
@@ -62,9 +62,9 @@ func (f *Follower) Samples() (Batch, bool) {
 	b := f.ready[0]
 	f.ready[0] = Batch{}
 	if f.ready = f.ready[1:]; len(f.ready) == 0 {
-		f.ready = f.room[:0]
+		f.ready = f.readyStorage[:0]
 	}
-	f.at, f.many = b.Through, f.many || b.Samples >= gatherFrom
+	f.position, f.sentLarge = b.Through, f.sentLarge || b.Samples >= gatherFrom
 	return b, true
 }
 
@@ -99,11 +99,11 @@ func (f *Follower) take(run *tree.Run) {
 		f.reader.Unread(run)
 		return
 	}
-	f.conflated(run)
+	f.markConflated(run)
 }
 
-// conflated flags all batches of a run in which earlier samples may have been skipped.
-func (f *Follower) conflated(run *tree.Run) {
+// markConflated flags all batches of a run in which earlier samples may have been skipped.
+func (f *Follower) markConflated(run *tree.Run) {
 	if !run.Skipped {
 		return
 	}
@@ -135,15 +135,15 @@ func (f *Follower) takeFresh() {
 	run := f.view.tree.LatestIn(contexts)
 	head := run.Next
 	if f.throttle != nil {
-		f.throttle.passFresh(&run, f.at)
+		f.throttle.passFresh(&run, f.position)
 	}
-	if keepUpTo(&run, f.at) {
-		f.owed = head
+	if keepUpTo(&run, f.position) {
+		f.latestDueAt = head
 	}
 	if len(run.Slots) == 0 {
 		return
 	}
-	run.Lapped, run.First, run.Next = true, f.at, f.at
+	run.Lapped, run.First, run.Next = true, f.position, f.position
 	f.encode(&run, f.cuts(&run))
 	if !f.view.tree.Holds(head) {
 		f.ready = nil
@@ -154,11 +154,11 @@ func (f *Follower) takeFresh() {
 }
 
 // keepUpTo removes the samples at or after position at, and reports whether there were any.
-func keepUpTo(run *tree.Run, at uint64) (some bool) {
+func keepUpTo(run *tree.Run, at uint64) (removed bool) {
 	n := 0
 	for i := range run.Slots {
 		if run.Versions[i] > at {
-			some = true
+			removed = true
 			continue
 		}
 		run.Slots[n] = run.Slots[i]
@@ -178,7 +178,7 @@ func keepUpTo(run *tree.Run, at uint64) (some bool) {
 	run.Owner = run.Owner[:n]
 	run.Quality, run.Versions = run.Quality[:n], run.Versions[:n]
 	run.Boxed = run.Boxed[:min(n, len(run.Boxed))]
-	return some
+	return removed
 }
 
 // cut marks the end of one batch within a run.
@@ -253,13 +253,15 @@ func ordered[T any](column []T, order []int) []T {
 
 // encode translates a run, assigning missing keys, and queues a batch for each cut. It returns the
 // view state used, and whether no sample was skipped for lack of an acknowledged definition.
-func (f *Follower) encode(run *tree.Run, cuts []cut) (by viewState, all bool) {
+func (f *Follower) encode(run *tree.Run, cuts []cut) (state viewState, all bool) {
 	e := f.view.takeEncoder()
-	defer f.view.giveBack(e)
+	defer f.view.releaseEncoder(e)
 	return f.encodeWith(e, run, cuts)
 }
 
-func (f *Follower) encodeWith(e *encoder, run *tree.Run, cuts []cut) (by viewState, all bool) {
+// encodeWith is encode with a given encoder. Keys can be assigned only under the write lock, so a part
+// with missing keys is translated again after assigning them.
+func (f *Follower) encodeWith(e *encoder, run *tree.Run, cuts []cut) (state viewState, all bool) {
 	v := f.view
 	v.refresh()
 	from := 0
@@ -273,8 +275,8 @@ func (f *Follower) encodeWith(e *encoder, run *tree.Run, cuts []cut) (by viewSta
 				e.columns.Reset()
 				missing, inactive = f.translate(run, from, c.end, &e.columns)
 			}
-			by = v.state()
-			all = len(inactive) == 0 && f.hasAll(by)
+			state = v.state()
+			all = len(inactive) == 0 && f.hasAll(state)
 			v.mu.RUnlock()
 			if len(missing) == 0 {
 				for _, index := range inactive {
@@ -301,7 +303,7 @@ func (f *Follower) encodeWith(e *encoder, run *tree.Run, cuts []cut) (by viewSta
 		})
 		from = c.end
 	}
-	return by, all
+	return state, all
 }
 
 // translateKeys is the fast path for when every sample is sent unchanged. It fills in only the
@@ -396,8 +398,8 @@ func (v *View) relativeRef(value model.Value) model.Value {
 // mayName reports whether an address may be revealed: it is visible, or it is the path of a missing
 // context that would be.
 func (v *View) mayName(to model.Address) bool {
-	c, there := v.tree.Lookup(to.Path)
-	if !there {
+	c, exists := v.tree.Lookup(to.Path)
+	if !exists {
 		return to.Name == "" && v.names(to.Path, "")
 	}
 	if !v.names(to.Path, c.Schema.Kind) {

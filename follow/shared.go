@@ -18,25 +18,27 @@ func (v *View) state() viewState { return viewState{v.newest, v.drops} }
 
 // hasAll reports whether the subscriber has all of the view's definitions, and so can use shared
 // batches.
-func (f *Follower) hasAll(of viewState) bool { return of.newest <= f.acked && f.acked >= f.listed }
+func (f *Follower) hasAll(state viewState) bool {
+	return state.newest <= f.acked && f.acked >= f.listed
+}
 
 // takeCached reuses a batch that another follower encoded from the same position, if this follower
 // can share it. It is the lock-free path that all but one of a group of followers take.
 func (f *Follower) takeCached() bool {
 	v, at := f.view, f.reader.Position()
-	k := v.batches.at(at).kept.Load()
-	if k == nil || k.first != at {
+	entry := v.batches.entry(at).cached.Load()
+	if entry == nil || entry.first != at {
 		return false
 	}
 	needsOwnBatch := f.throttle != nil || f.reader.Conflates() || f.overlaysChanged()
 	if needsOwnBatch {
 		return false
 	}
-	if now := v.shape.Load(); k.state != now.viewState || now.seen < v.tree.ChangeHead() || !f.mayShare(k.state, at, k.batch.Through) {
+	if now := v.snapshot.Load(); entry.state != now.viewState || now.seen < v.tree.ChangeHead() || !f.mayShare(entry.state, at, entry.batch.Through) {
 		return false
 	}
-	f.reader.UnreadFrom(k.batch.Through)
-	f.ready = append(f.ready, k.batch)
+	f.reader.UnreadFrom(entry.batch.Through)
+	f.ready = append(f.ready, entry.batch)
 	return true
 }
 
@@ -52,45 +54,45 @@ func (f *Follower) mayShare(state viewState, from, through uint64) bool {
 func (f *Follower) takeShared(run *tree.Run) bool {
 	v := f.view
 	v.refresh()
-	state := v.shape.Load().viewState
+	state := v.snapshot.Load().viewState
 	if !f.mayShare(state, run.First, run.Next) {
 		return false
 	}
-	s := v.batches.at(run.First)
+	s := v.batches.entry(run.First)
 	s.mu.Lock() // other followers wait here and reuse this encoding
 	defer s.mu.Unlock()
-	k := s.kept.Load()
-	cached := k != nil && k.first == run.First && k.state == state
-	if cached && f.mayShare(state, run.First, k.batch.Through) {
-		f.reader.UnreadFrom(k.batch.Through)
-		f.ready = append(f.ready, k.batch)
+	entry := s.cached.Load()
+	cached := entry != nil && entry.first == run.First && entry.state == state
+	if cached && f.mayShare(state, run.First, entry.batch.Through) {
+		f.reader.UnreadFrom(entry.batch.Through)
+		f.ready = append(f.ready, entry.batch)
 		return true
 	}
 	e := v.takeEncoder()
-	defer v.giveBack(e)
+	defer v.releaseEncoder(e)
 	head := v.tree.Head()
 	canExtend := len(run.Slots) < maxBatch && head > run.Next && head-run.First <= proto.MaxSamples
 	if canExtend && f.mayShare(state, run.First, head) {
 		e.join(run, f.reader, head)
 	}
-	by, all := f.encodeWith(e, run, []cut{{len(run.Slots), run.Next, false}})
+	encodedWith, all := f.encodeWith(e, run, []cut{{len(run.Slots), run.Next, false}})
 	if !v.tree.Holds(run.First) {
 		f.ready = nil
 		f.reader.Unread(run)
 		return true
 	}
 	if all {
-		v.keep(s, run.First, by, &f.ready[0])
+		v.cacheBatch(s, run.First, encodedWith, &f.ready[0])
 	}
 	return true
 }
 
-// keep caches a batch for other followers, unless contexts were dropped since it was built.
-func (v *View) keep(s *sharedBatch, first uint64, by viewState, b *Batch) {
+// cacheBatch caches a batch for other followers, unless contexts were dropped since it was built.
+func (v *View) cacheBatch(s *sharedBatch, first uint64, state viewState, b *Batch) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	if v.drops == by.drops {
-		s.kept.Store(&cachedBatch{first, by, *b})
+	if v.drops == state.drops {
+		s.cached.Store(&cachedBatch{first, state, *b})
 	}
 }
 
@@ -100,8 +102,8 @@ type batchCache [64]sharedBatch
 
 // sharedBatch is one entry of the cache.
 type sharedBatch struct {
-	mu   sync.Mutex // held while encoding
-	kept atomic.Pointer[cachedBatch]
+	mu     sync.Mutex // held while encoding
+	cached atomic.Pointer[cachedBatch]
 }
 
 // cachedBatch is the batch that starts at a position.
@@ -114,11 +116,11 @@ type cachedBatch struct {
 // clear empties the cache. The caller holds View.mu for writing.
 func (c *batchCache) clear() {
 	for i := range c {
-		c[i].kept.Store(nil)
+		c[i].cached.Store(nil)
 	}
 }
 
-// at returns the cache entry for a start position.
-func (c *batchCache) at(first uint64) *sharedBatch {
+// entry returns the cache entry for a start position, by Fibonacci hashing.
+func (c *batchCache) entry(first uint64) *sharedBatch {
 	return &c[first*0x9e3779b97f4a7c15>>58]
 }

@@ -6,9 +6,9 @@ import (
 	"banyan/proto"
 )
 
-// SplitLatest limits later batches of latest values to about so much Work, for a subscriber that is
-// slow; 0 lifts the limit. Batches from the ring stay whole, because a part of one would need its own
-// position, which counts hidden samples too.
+// SplitLatest limits the Work of later batches of latest values, for a slow subscriber; 0 removes the
+// limit. Batches from the ring are not split, because each part would need its own position, which
+// would reveal the number of hidden samples.
 func (f *Follower) SplitLatest(work int) { f.maxLatest = work }
 
 // splitFirst replaces the first ready batch by parts, if it is too large. Only the last one advances
@@ -19,15 +19,15 @@ func (f *Follower) splitFirst() {
 		return
 	}
 	var all proto.Samples
-	if all.Decode(whole.Encoded) != nil { // it was encoded here, so it is sent as it is
+	if all.Decode(whole.Encoded) != nil { // cannot happen for our own encoding; send it unsplit
 		return
 	}
 
 	var parts []Batch
 	size := max(1, whole.Samples/(whole.Work()/f.maxLatest+1))
 	for from := 0; from < whole.Samples; from += size {
-		some := sliceOf(&all, from, min(whole.Samples, from+size))
-		part := Batch{Encoded: some.Append(nil), Samples: len(some.Keys), Through: f.at, boxed: len(some.Boxed), latest: true}
+		slice := sliceOf(&all, from, min(whole.Samples, from+size))
+		part := Batch{Encoded: slice.Append(nil), Samples: len(slice.Keys), Through: f.position, boxed: len(slice.Boxed), latest: true}
 		if whole.Conflated > 0 {
 			part.Conflated = part.Samples
 		}

@@ -19,8 +19,8 @@ func (v *View) hidesSummaries(c *tree.Context) bool {
 	if !access.HasSummaries(c.Schema) {
 		return false
 	}
-	s, some := v.selection.(Summarizing)
-	return some && s.HidesSummaries(c.Path, c.Schema.Kind)
+	s, ok := v.selection.(Summarizing)
+	return ok && s.HidesSummaries(c.Path, c.Schema.Kind)
 }
 
 // schemaOf returns the visible part of a context's schema. The caller holds View.mu for writing.

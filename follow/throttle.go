@@ -15,27 +15,27 @@ import (
 // nothing looks better than it is. Withheld samples are only flagged, not stored: when one is due,
 // the newest value is read from the tree.
 type throttle struct {
-	rules   []InterestRule
-	paces   []*paced // the first is live, for contexts that match no rule
-	members []memberPace
-	pages   []*throttlePage
-	due     []tree.Slot // slots whose samples are due to be sent now
-	count   uint64      // samples withheld
-	unsure  bool        // was live until now, with no record kept: one more sample per variable passes
+	rules      []InterestRule
+	paces      []*rateGroup // the first is live, for contexts that match no rule
+	members    []memberPace
+	pages      []*throttlePage
+	due        []tree.Slot // slots whose samples are due to be sent now
+	count      uint64      // samples withheld
+	unrecorded bool        // was live until now, so the last sent values are unknown: each next sample passes
 }
 
-// paced is one update rate and the slots waiting for it. All its variables are sent together: at
+// rateGroup is one update rate and the slots waiting for it. All its variables are sent together: at
 // once after a quiet period, otherwise when the interval has elapsed.
-type paced struct {
+type rateGroup struct {
 	Pace
-	told    model.Time
+	sentAt  model.Time
 	waiting []tree.Slot
 }
 
 // memberPace caches a context's rate for one definition.
 type memberPace struct {
 	definedAt uint64
-	pace      *paced
+	pace      *rateGroup
 }
 
 // throttlePage holds the last sent values of one page of slots.
@@ -53,10 +53,10 @@ const (
 )
 
 func newThrottle(rules []InterestRule) *throttle {
-	h := &throttle{rules: rules, paces: []*paced{{}}}
+	h := &throttle{rules: rules, paces: []*rateGroup{{}}}
 	for _, r := range rules {
-		if _, there := h.find(r.Pace); !there {
-			h.paces = append(h.paces, &paced{Pace: r.Pace})
+		if _, exists := h.find(r.Pace); !exists {
+			h.paces = append(h.paces, &rateGroup{Pace: r.Pace})
 		}
 	}
 	return h
@@ -64,7 +64,7 @@ func newThrottle(rules []InterestRule) *throttle {
 
 // find returns the index of a rate.
 func (h *throttle) find(pace Pace) (int, bool) {
-	i := slices.IndexFunc(h.paces, func(p *paced) bool { return p.Pace == pace })
+	i := slices.IndexFunc(h.paces, func(p *rateGroup) bool { return p.Pace == pace })
 	return i, i >= 0
 }
 
@@ -80,14 +80,14 @@ func (h *throttle) live() bool {
 
 // paceOf returns a member's rate, and clears state left by a previous owner of its slots. The
 // caller holds View.mu.
-func (h *throttle) paceOf(index tree.Index, m *member) *paced {
+func (h *throttle) paceOf(index tree.Index, m *member) *rateGroup {
 	if n := int(index) + 1; n > len(h.members) {
 		h.members = append(h.members, make([]memberPace, n-len(h.members)+n/2)...)
 	}
 	d := &h.members[index]
 	if d.definedAt != m.definedAt {
 		for slot := m.slots.First; slot < m.slots.First+tree.Slot(m.slots.Count); slot++ {
-			p, s := h.at(slot)
+			p, s := h.locate(slot)
 			p.state[s] &= isListed
 		}
 		*d = memberPace{definedAt: m.definedAt}
@@ -108,8 +108,8 @@ func (h *throttle) decide(path model.Path) Pace {
 	return Pace{}
 }
 
-// at returns a slot's page and its index there.
-func (h *throttle) at(slot tree.Slot) (*throttlePage, int) {
+// locate returns a slot's page and its index there.
+func (h *throttle) locate(slot tree.Slot) (*throttlePage, int) {
 	page := int(slot >> pageBits)
 	for len(h.pages) <= page {
 		h.pages = append(h.pages, nil)
@@ -122,17 +122,17 @@ func (h *throttle) at(slot tree.Slot) (*throttlePage, int) {
 
 // pass records that a slot's sample is being sent.
 func (h *throttle) pass(slot tree.Slot, bits uint64, quality uint16) {
-	p, s := h.at(slot)
+	p, s := h.locate(slot)
 	p.bits[s], p.quality[s] = bits, quality
 	p.state[s] = p.state[s]&isListed | isKnown
 }
 
 // admits reports whether to send a new sample now, and otherwise flags it as withheld.
-func (h *throttle) admits(pace *paced, slot tree.Slot, kind model.Type, bits uint64, quality uint16, version uint64) bool {
-	p, s := h.at(slot)
+func (h *throttle) admits(pace *rateGroup, slot tree.Slot, kind model.Type, bits uint64, quality uint16, version uint64) bool {
+	p, s := h.locate(slot)
 	known, overdue := p.state[s]&isKnown != 0, p.state[s]&isOverdue != 0
 	qualityChanged := known && quality != p.quality[s]
-	firstMustPass := !known && (quality != 0 || h.unsure)
+	firstMustPass := !known && (quality != 0 || h.unrecorded)
 	switch {
 	case pace.Live(), overdue && version >= p.bits[s], qualityChanged, firstMustPass:
 		h.pass(slot, bits, quality)
@@ -150,8 +150,8 @@ func (h *throttle) admits(pace *paced, slot tree.Slot, kind model.Type, bits uin
 }
 
 // wait adds a slot to its rate's waiting list.
-func (h *throttle) wait(pace *paced, slot tree.Slot) {
-	p, s := h.at(slot)
+func (h *throttle) wait(pace *rateGroup, slot tree.Slot) {
+	p, s := h.locate(slot)
 	if p.state[s] |= isPending; p.state[s]&isListed == 0 {
 		p.state[s] |= isListed
 		pace.waiting = append(pace.waiting, slot)
@@ -160,22 +160,22 @@ func (h *throttle) wait(pace *paced, slot tree.Slot) {
 
 // within reports whether a number differs from the last one sent by less than the deadband. It is
 // false for other types.
-func (p Pace) within(kind model.Type, bits, told uint64) bool {
+func (p Pace) within(kind model.Type, bits, sent uint64) bool {
 	if p.Deadband <= 0 {
 		return false
 	}
 	switch kind {
 	case model.TypeInt64:
-		return math.Abs(float64(int64(bits))-float64(int64(told))) < p.Deadband
+		return math.Abs(float64(int64(bits))-float64(int64(sent))) < p.Deadband
 	case model.TypeFloat64:
-		return bits == told || math.Abs(math.Float64frombits(bits)-math.Float64frombits(told)) < p.Deadband
+		return bits == sent || math.Abs(math.Float64frombits(bits)-math.Float64frombits(sent)) < p.Deadband
 	default:
 		return false
 	}
 }
 
-// mistaken handles admitted samples that were not sent after all: their replacements pass too.
-func (h *throttle) mistaken(run *tree.Run) {
+// undoPass handles admitted samples that were not sent after all: their replacements pass too.
+func (h *throttle) undoPass(run *tree.Run) {
 	for _, slot := range run.Slots {
 		h.expect(slot, 0)
 	}
@@ -195,7 +195,7 @@ func (h *throttle) passFresh(run *tree.Run, at uint64) {
 
 // expect lets the sample with this version pass when it is read from the ring.
 func (h *throttle) expect(slot tree.Slot, version uint64) {
-	p, s := h.at(slot)
+	p, s := h.locate(slot)
 	p.bits[s] = version
 	p.state[s] = p.state[s]&isListed | isOverdue
 }

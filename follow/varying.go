@@ -9,8 +9,9 @@ import (
 	"banyan/tree"
 )
 
-// Varying is a Selection for which path and kind do not decide alone: a maintenance window is hidden
-// once it covers a hidden device. Its answer for a context may change only when that context does.
+// Varying is a Selection that depends on more than path and kind. For example, a maintenance window
+// is hidden once it covers a hidden device. Its answer for a context may change only when that
+// context does.
 type Varying interface {
 	Selection
 	// Varies reports whether the settings of contexts of this kind matter.
@@ -20,49 +21,49 @@ type Varying interface {
 // Outlining is a Selection that shows only the path and kind of some contexts that it selects.
 type Outlining interface {
 	Selection
-	// Outlines reports whether a context is one of those.
+	// Outlines reports whether only the path and kind of a context are shown.
 	Outlines(path model.Path, kind string) bool
 	// Partial reports whether a context is to be marked with proto.PartialExtra.
 	Partial(path model.Path, kind string) bool
 }
 
-// placed is a context at one of its paths.
-type placed struct {
+// contextAt is a context at one of its paths.
+type contextAt struct {
 	id   model.ContextID
 	path model.Path
 }
 
 func (v *View) varies(kind string) bool {
-	s, some := v.selection.(Varying)
-	return some && s.Varies(kind)
+	s, ok := v.selection.(Varying)
+	return ok && s.Varies(kind)
 }
 
 func (v *View) outlines(c *tree.Context) bool {
-	s, some := v.selection.(Outlining)
-	return some && s.Outlines(c.Path, c.Schema.Kind)
+	s, ok := v.selection.(Outlining)
+	return ok && s.Outlines(c.Path, c.Schema.Kind)
 }
 
 // partial reports whether this selection, or one on the context's way here, marks it as partial.
 func (v *View) partial(c *tree.Context) bool {
-	s, some := v.selection.(Outlining)
-	return some && (s.Partial(c.Path, c.Schema.Kind) || proto.IsPartial(c.Extra))
+	s, ok := v.selection.(Outlining)
+	return ok && (s.Partial(c.Path, c.Schema.Kind) || proto.IsPartial(c.Extra))
 }
 
-// remember notes that followers may have a context of a varying kind. Once it is changed or removed,
-// the selection can no longer tell. The caller holds View.mu for writing.
+// remember records that followers may have received a context of a varying kind. After it is changed
+// or removed, the selection cannot determine that. The caller holds View.mu for writing.
 func (v *View) remember(c *tree.Context) {
 	if !v.varies(c.Schema.Kind) {
 		return
 	}
-	if len(v.told) >= v.pruneAt {
-		maps.DeleteFunc(v.told, func(p placed, _ bool) bool {
-			there := len(v.tree.ByID(p.id)) > 0
+	if len(v.everShown) >= v.pruneAt {
+		maps.DeleteFunc(v.everShown, func(p contextAt, _ bool) bool {
+			exists := len(v.tree.ByID(p.id)) > 0
 			_, buried := v.tree.Removed(p.id)
-			return !there && !buried
+			return !exists && !buried
 		})
-		v.pruneAt = 2*len(v.told) + 1024
+		v.pruneAt = 2*len(v.everShown) + 1024
 	}
-	v.told[placed{c.ID, c.Path}] = true
+	v.everShown[contextAt{c.ID, c.Path}] = true
 }
 
 // Resumes reports whether the view can send all that changed after a change number. It cannot if
@@ -71,12 +72,12 @@ func (v *View) Resumes(after uint64) bool {
 	v.refresh()
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	if after == 0 || after >= v.born {
+	if after == 0 || after >= v.firstSeen {
 		return true
 	}
 	d := v.tree.ChangesOf(after, math.MaxInt32,
 		func(c *tree.Context) bool {
-			return v.varies(c.Schema.Kind) && v.Root.Contains(c.Path) && !v.told[placed{c.ID, c.Path}]
+			return v.varies(c.Schema.Kind) && v.Root.Contains(c.Path) && !v.everShown[contextAt{c.ID, c.Path}]
 		},
 		func(stone *tree.Tombstone) bool {
 			mayVary := stone.Kind == "" || v.varies(stone.Kind)
@@ -87,11 +88,11 @@ func (v *View) Resumes(after uint64) bool {
 
 // changesSince returns the changes that concern followers. A context that has become hidden is
 // among the tombstones, as withdrawn. The caller holds View.mu.
-func (v *View) changesSince(after uint64, most int) tree.Delta {
+func (v *View) changesSince(after uint64, limit int) tree.Delta {
 	var hidden []tree.Tombstone
-	d := v.tree.ChangesOf(after, most, func(c *tree.Context) bool {
+	d := v.tree.ChangesOf(after, limit, func(c *tree.Context) bool {
 		shown := v.shows(c)
-		if !shown && v.told[placed{c.ID, c.Path}] {
+		if !shown && v.everShown[contextAt{c.ID, c.Path}] {
 			hidden = append(hidden, tree.Tombstone{ID: c.ID, Path: c.Path, Change: c.Change, Withdrawn: true})
 		}
 		return shown

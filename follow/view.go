@@ -59,23 +59,23 @@ type View struct {
 	schemas   map[model.SchemaHash]*model.Schema // visible part of each schema
 	reduced   map[model.SchemaHash]*model.Schema // the same without summaries
 	idle      []*encoder                         // encoders not in use
-	told      map[placed]bool                    // contexts of varying kinds that were ever visible
-	pruneAt   int                                // size of told at which it is pruned
-	born      uint64                             // change number up to which the view read at first
+	everShown map[contextAt]bool                 // contexts of varying kinds that were ever visible
+	pruneAt   int                                // size of everShown at which it is pruned
+	firstSeen uint64                             // change number that the first advance reached
 
-	shape     atomic.Pointer[viewShape] // readable without mu
-	followers atomic.Int64              // open followers
+	snapshot  atomic.Pointer[viewSnapshot] // readable without mu
+	followers atomic.Int64                 // open followers
 }
 
-// viewShape is a snapshot for checking, without a lock, whether cached data is still valid.
-type viewShape struct {
+// viewSnapshot allows checking, without a lock, whether cached data is still valid.
+type viewSnapshot struct {
 	viewState
 	seen  uint64
 	bound int // number of key bindings
 }
 
-// reshape publishes the current viewShape. The caller holds View.mu for writing.
-func (v *View) reshape() { v.shape.Store(&viewShape{v.state(), v.seen, len(v.bindings)}) }
+// publishSnapshot publishes the current viewSnapshot. The caller holds View.mu for writing.
+func (v *View) publishSnapshot() { v.snapshot.Store(&viewSnapshot{v.state(), v.seen, len(v.bindings)}) }
 
 // member is a context as the view sees it. Its schema is nil if it is not visible.
 type member struct {
@@ -112,10 +112,10 @@ const (
 func NewView(t *tree.Tree, root model.Path, selection Selection) *View {
 	v := &View{
 		ID: viewID(root, selection), Root: root, tree: t, selection: selection, names: selection.Selects, nextKey: unbound + 1,
-		schemas: make(map[model.SchemaHash]*model.Schema), reduced: make(map[model.SchemaHash]*model.Schema), told: map[placed]bool{},
+		schemas: make(map[model.SchemaHash]*model.Schema), reduced: make(map[model.SchemaHash]*model.Schema), everShown: map[contextAt]bool{},
 	}
-	v.reshape()
-	if wider, some := selection.(Naming); some {
+	v.publishSnapshot()
+	if wider, ok := selection.(Naming); ok {
 		v.names = wider.Names
 	}
 	return v
@@ -148,22 +148,22 @@ func (v *View) advance() {
 			v.last = d.Head
 		}
 		horizon = d.Horizon
-		v.takeIn(&d)
+		v.applyDelta(&d)
 		if v.seen = d.Through; d.Through >= d.Head {
 			break
 		}
 	}
-	if v.born == 0 {
-		v.born = v.seen
+	if v.firstSeen == 0 {
+		v.firstSeen = v.seen
 	}
 	if v.drops != before {
-		v.forget()
+		v.eraseDropped()
 	}
-	v.reshape()
+	v.publishSnapshot()
 }
 
-// takeIn applies a group of changes. Removals go first, since a new context may reuse an index.
-func (v *View) takeIn(d *tree.Delta) {
+// applyDelta applies a group of changes. Removals go first, since a new context may reuse an index.
+func (v *View) applyDelta(d *tree.Delta) {
 	for i := range d.Tombstones {
 		if stone := &d.Tombstones[i]; v.selected(stone) {
 			v.last = max(v.last, stone.Change)
@@ -176,16 +176,16 @@ func (v *View) takeIn(d *tree.Delta) {
 		}
 	}
 	for i := range d.Contexts {
-		v.take(&d.Contexts[i])
+		v.update(&d.Contexts[i])
 	}
 }
 
-// forget erases what remains of dropped members: encoded samples, and schemas no longer in use.
-func (v *View) forget() {
+// eraseDropped erases what remains of dropped members: encoded samples, and unused schemas.
+func (v *View) eraseDropped() {
 	v.batches.clear()
 	v.idle = nil
 	for hash := range v.schemas {
-		if _, there := v.tree.Schema(hash); !there {
+		if _, exists := v.tree.Schema(hash); !exists {
 			delete(v.schemas, hash)
 			delete(v.reduced, hash)
 		}
@@ -195,12 +195,12 @@ func (v *View) forget() {
 // dropMissing drops members that are no longer in the tree and whose tombstones have expired. The
 // caller holds View.mu.
 func (v *View) dropMissing(contexts []tree.Context) {
-	there := make(map[tree.Index]model.ContextID, len(contexts))
+	present := make(map[tree.Index]model.ContextID, len(contexts))
 	for i := range contexts {
-		there[contexts[i].Index] = contexts[i].ID
+		present[contexts[i].Index] = contexts[i].ID
 	}
 	for i := range v.members {
-		if index := tree.Index(i); v.members[i].schema != nil && there[index] != v.members[i].id {
+		if index := tree.Index(i); v.members[i].schema != nil && present[index] != v.members[i].id {
 			v.drop(index)
 		}
 	}
@@ -208,7 +208,7 @@ func (v *View) dropMissing(contexts []tree.Context) {
 
 // refresh advances the view if the tree has changed.
 func (v *View) refresh() {
-	if v.shape.Load().seen >= v.tree.ChangeHead() {
+	if v.snapshot.Load().seen >= v.tree.ChangeHead() {
 		return
 	}
 	v.mu.Lock()
@@ -216,8 +216,8 @@ func (v *View) refresh() {
 	v.advance()
 }
 
-// take adds, updates or drops the member for a context.
-func (v *View) take(c *tree.Context) {
+// update adds, updates or drops the member for a context.
+func (v *View) update(c *tree.Context) {
 	for int(c.Index) >= len(v.members) {
 		v.members = append(v.members, make([]member, max(64, len(v.members)/2))...)
 	}
@@ -226,7 +226,7 @@ func (v *View) take(c *tree.Context) {
 		return
 	}
 	if !v.shows(c) {
-		if v.told[placed{c.ID, c.Path}] {
+		if v.everShown[contextAt{c.ID, c.Path}] {
 			v.last = max(v.last, c.Change)
 		}
 		v.drop(c.Index)
@@ -251,7 +251,7 @@ func (v *View) take(c *tree.Context) {
 		below, _ := v.Root.Below(c.Path)
 		*m = member{id: c.ID, path: below, schema: shown, full: c.Schema, slots: c.Slots, definedAt: c.Change, reduced: reduced}
 		v.newest = max(v.newest, c.Change)
-		v.mark(c.Index, m)
+		v.registerSlots(c.Index, m)
 		v.remember(c)
 	}
 	m.change = c.Change
@@ -280,7 +280,7 @@ func (v *View) selected(stone *tree.Tombstone) bool {
 	// A tombstone from before a restart has no kind, so it may be of one that varies.
 	kindUnknown := stone.Kind == "" && !stone.Withdrawn
 	if v.varies(stone.Kind) || kindUnknown && v.varies(access.KindMaintenance) {
-		return v.told[placed{stone.ID, stone.Path}]
+		return v.everShown[contextAt{stone.ID, stone.Path}]
 	}
 	return v.Root.Contains(stone.Path) && v.selection.Selects(stone.Path, stone.Kind)
 }
@@ -296,8 +296,8 @@ func (v *View) shownSchema(s *model.Schema) (*model.Schema, error) {
 	return shown, err
 }
 
-// mark registers the member's visible variables by slot.
-func (v *View) mark(index tree.Index, m *member) {
+// registerSlots registers the member's visible variables by slot.
+func (v *View) registerSlots(index tree.Index, m *member) {
 	for i := range m.full.Variables {
 		slot := m.slots.First + tree.Slot(i)
 		for len(v.pages) <= int(slot>>pageBits) {
@@ -344,7 +344,7 @@ func (v *View) bind(index tree.Index) {
 			next++
 		}
 	}
-	v.reshape()
+	v.publishSnapshot()
 }
 
 // Binding is a context and the key of its first variable.
@@ -356,17 +356,17 @@ type Binding struct {
 	Several bool       // the context is at several paths, so its ID is ambiguous
 }
 
-// Bindings returns up to most bindings in key order, skipping the first after. A context that has
+// Bindings returns up to limit bindings in key order, skipping the first after. A context that has
 // since been removed has no ID.
-func (v *View) Bindings(after, most int) []Binding {
+func (v *View) Bindings(after, limit int) []Binding {
 	if after >= v.Bound() {
 		return nil
 	}
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	most = min(most, len(v.bindings)-after)
-	list := make([]Binding, 0, most)
-	for _, index := range v.bindings[after : after+most] {
+	limit = min(limit, len(v.bindings)-after)
+	list := make([]Binding, 0, limit)
+	for _, index := range v.bindings[after : after+limit] {
 		m := &v.members[index]
 		list = append(list, Binding{m.id, m.key, m.definedAt, m.path, m.schema != nil && len(v.tree.ByID(m.id)) > 1})
 	}
@@ -374,7 +374,7 @@ func (v *View) Bindings(after, most int) []Binding {
 }
 
 // Bound returns the number of bindings.
-func (v *View) Bound() int { return v.shape.Load().bound }
+func (v *View) Bound() int { return v.snapshot.Load().bound }
 
 // Keys assigns keys to entries at once, for subscribers that receive definitions and keys together.
 // An entry without variables gets 0. So does one that has changed meanwhile; its new state is sent
