@@ -75,7 +75,7 @@ func (d *Decider) guaranteed(who *Principal, pattern model.Pattern) model.Right 
 // hasRelated reports whether a principal has everything that Related adds to a rule, either through
 // a rule that is Related too, or through rights on the folders of the related contexts.
 func (d *Decider) hasRelated(who *Principal, rule Rule) bool {
-	added := addedBy(rule)
+	added := impliedRules(rule)
 	policy := d.policyOf(who)
 	if policy == nil {
 		return forAll(added, func(a Rule) bool { return d.guaranteed(who, a.Pattern) >= a.Right })
@@ -93,9 +93,9 @@ func (p *Policy) hasRelated(rule Rule, added []Rule) bool {
 	return r.related && r.right >= rule.Right || forAll(added, func(a Rule) bool { return p.guaranteed(a.Pattern) >= a.Right })
 }
 
-// relatedRules returns plain rules that give at least what Related adds to a rule. It covers every
+// impliedRules returns plain rules that give at least what Related adds to a rule. It covers every
 // ancestor of the pattern, since any of them may be the root of a mounted node.
-func addedBy(rule Rule) (added []Rule) {
+func impliedRules(rule Rule) (added []Rule) {
 	segments := segmentsOf(rule.Pattern)
 	for depth := range len(segments) + 1 {
 		for folder, kind := range relatedFolders {

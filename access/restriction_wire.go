@@ -57,6 +57,7 @@ func ParseRestriction(encoded []byte, find func(export string) (name string, roo
 	return &r, nil
 }
 
+// compileAt moves the filter's patterns below root, and compiles it.
 func (f *Filter) compileAt(root model.Path) (err error) {
 	*f = f.mapped(func(p model.Pattern) []model.Pattern {
 		moved, failed := patternOf(append(slices.Collect(root.Segments()), segmentsOf(p)...))
@@ -86,7 +87,7 @@ func relativeTo(p model.Pattern, base model.Path) (rests []model.Pattern) {
 			continue // the previous split includes this one
 		}
 		if matchTail(head, textOf(base)) {
-			rest, _ := patternOf(segments[i:]) // the end of a pattern is a pattern
+			rest, _ := patternOf(segments[i:]) // a suffix of a valid pattern is valid
 			rests = append(rests, rest)
 		}
 	}
