@@ -8,17 +8,18 @@ import (
 	"banyan/model"
 )
 
-// apache reads the logs of Apache httpd, which those of many other web servers are like: error logs begin with a bracket, access logs do not.
-func (c *clock) apache(line string, e *model.Event, add *fields) bool {
+// apache parses the logs of Apache httpd, and of the many web servers with a similar format. Error
+// logs begin with a bracket, and access logs do not.
+func (c *lineParser) apache(line string, e *model.Event, out *fields) bool {
 	if strings.HasPrefix(line, "[") {
-		return c.apacheError(line, e, add)
+		return c.apacheError(line, e, out)
 	}
-	return c.apacheAccess(line, e, add)
+	return c.apacheAccess(line, e, out)
 }
 
 // apacheError parses "[Sun Dec 04 04:47:44.123456 2005] [module:level] [pid 1:tid 2] [client
 // 192.0.2.1:80] message". Only time and level are required.
-func (c *clock) apacheError(line string, e *model.Event, add *fields) bool {
+func (c *lineParser) apacheError(line string, e *model.Event, out *fields) bool {
 	stamp, rest, ok := bracketed(line)
 	if !ok {
 		return false
@@ -32,29 +33,29 @@ func (c *clock) apacheError(line string, e *model.Event, add *fields) bool {
 	}
 	if module, of, found := strings.Cut(level, ":"); found {
 		if level = of; module != "" {
-			add.add("module", model.String(module))
+			out.add("module", model.String(module))
 		}
 	}
 	if e.Severity = severity.OfWord(level); e.Severity == 0 {
 		return false
 	}
 	for {
-		text, behind, ok := bracketed(rest)
-		if !ok || !apacheDetail(text, add) {
+		text, following, ok := bracketed(rest)
+		if !ok || !apacheDetail(text, out) {
 			break
 		}
-		rest = behind
+		rest = following
 	}
 	if _, client, ok := strings.Cut(rest, ": [client "); ok && rest[0] == '(' { // "(13)Permission denied: [client 192.0.2.1:80] message"
 		if client, _, ok = strings.Cut(client, "] "); ok {
-			apacheDetail("client "+client, add)
+			apacheDetail("client "+client, out)
 		}
 	}
 	e.Message = rest
 	return true
 }
 
-// bracketed takes "[text] " off a line.
+// bracketed splits "[text] " off the start of a line.
 func bracketed(line string) (text, rest string, ok bool) {
 	end := strings.IndexByte(line, ']')
 	if end < 1 || line[0] != '[' {
@@ -65,9 +66,9 @@ func bracketed(line string) (text, rest string, ok bool) {
 
 // apacheDetail parses a bracketed item before the message. It returns false if the item belongs to
 // the message.
-func apacheDetail(text string, add *fields) bool {
+func apacheDetail(text string, out *fields) bool {
 	what, value, _ := strings.Cut(text, " ")
-	for _, f := range add.all() {
+	for _, f := range out.all() {
 		if f.Name == what {
 			return false
 		}
@@ -77,22 +78,22 @@ func apacheDetail(text string, add *fields) bool {
 		if value == "" {
 			return false
 		}
-		add.add("client", model.String(value))
+		out.add("client", model.String(value))
 		return true
 	case "pid":
 		process, thread, found := strings.Cut(value, ":tid ")
-		if !addNumber("pid", process, add) {
+		if !addNumber("pid", process, out) {
 			return false
 		}
-		return !found || addNumber("tid", thread, add)
+		return !found || addNumber("tid", thread, out)
 	case "tid":
-		return addNumber("tid", value, add)
+		return addNumber("tid", value, out)
 	}
 	return false
 }
 
-// addNumber adds a field where text is a number.
-func addNumber(name, text string, add *fields) bool {
+// addNumber adds a field if text is a number, and reports whether it is.
+func addNumber(name, text string, out *fields) bool {
 	if text == "" || len(text) > 18 {
 		return false
 	}
@@ -100,12 +101,12 @@ func addNumber(name, text string, add *fields) bool {
 	if n < 0 || text[0] == ' ' {
 		return false
 	}
-	add.set(name, model.Int64(int64(n))) // set, because the thread can appear both alone and after its process
+	out.set(name, model.Int64(int64(n))) // set, because the thread can appear both alone and after its process
 	return true
 }
 
 // apacheTime reads "Sun Dec 04 04:47:44 2005", with or without a fraction of the second.
-func (c *clock) apacheTime(text string) (model.Time, bool) {
+func (c *lineParser) apacheTime(text string) (model.Time, bool) {
 	if len(text) < 24 {
 		return 0, false
 	}
@@ -117,11 +118,12 @@ func (c *clock) apacheTime(text string) (model.Time, bool) {
 	if !ok || len(year) != 5 || year[0] != ' ' {
 		return 0, false
 	}
-	return c.at(minute{year: number(year[1:]), month: monthOf(text[4:7]), day: number(text[8:10]), hour: hour, minute: min}, second, nanoseconds, false)
+	return c.instant(minute{year: number(year[1:]), month: monthOf(text[4:7]), day: number(text[8:10]), hour: hour, minute: min}, second, nanoseconds, false)
 }
 
-// apacheAccess reads the common and the combined log format, also with the virtual host before it. The message is the whole line.
-func (c *clock) apacheAccess(line string, e *model.Event, add *fields) bool {
+// apacheAccess parses the common and the combined log format, with an optional virtual host before
+// it. The message is the whole line.
+func (c *lineParser) apacheAccess(line string, e *model.Event, out *fields) bool {
 	at := strings.Index(line, " [")
 	hasTime := at >= 0 && len(line) >= at+30 && line[at+28:at+30] == "] "
 	if !hasTime {
@@ -132,36 +134,36 @@ func (c *clock) apacheAccess(line string, e *model.Event, add *fields) bool {
 		return false
 	}
 	who, rest := line[:at], line[at+30:]
-	if host, behind, found := virtualHost(who); found {
-		e.Source, who = host, behind
+	if host, following, found := virtualHost(who); found {
+		e.Source, who = host, following
 	}
 	client, who, ok := strings.Cut(who, " ")
 	if !ok || client == "" {
 		return false
 	}
-	add.add("client", model.String(client))
+	out.add("client", model.String(client))
 	if _, user, _ := strings.Cut(who, " "); user != "-" && user != "" {
-		add.add("user", model.String(user))
+		out.add("user", model.String(user))
 	}
 	request, rest, ok := quoted(rest)
 	if !ok {
 		return false
 	}
-	addRequest(request, add)
+	addRequest(request, out)
 	status, rest, _ := strings.Cut(strings.TrimPrefix(rest, " "), " ")
-	if len(status) != 3 || !addNumber("status", status, add) {
+	if len(status) != 3 || !addNumber("status", status, out) {
 		return false
 	}
 	e.Severity = severityOfStatus(status)
 	bytes, rest, _ := strings.Cut(rest, " ")
-	addNumber("bytes", bytes, add) // Apache logs "-" when there is no byte count
+	addNumber("bytes", bytes, out) // Apache logs "-" when there is no byte count
 	for _, name := range [...]string{"referer", "user_agent"} {
-		text, behind, ok := quoted(rest)
+		text, following, ok := quoted(rest)
 		if !ok {
 			break
 		}
-		if rest = strings.TrimPrefix(behind, " "); text != "-" && text != "" {
-			add.add(name, model.String(text))
+		if rest = strings.TrimPrefix(following, " "); text != "-" && text != "" {
+			out.add(name, model.String(text))
 		}
 	}
 	return true
@@ -182,7 +184,7 @@ func virtualHost(text string) (host, rest string, ok bool) {
 }
 
 // accessTime reads "10/Oct/2000:13:55:36 -0700".
-func (c *clock) accessTime(text string) (model.Time, bool) {
+func (c *lineParser) accessTime(text string) (model.Time, bool) {
 	dateSeparated := text[2] == '/' && text[6] == '/'
 	timeSeparated := text[11] == ':' && text[20] == ' '
 	if !dateSeparated || !timeSeparated {
@@ -193,7 +195,7 @@ func (c *clock) accessTime(text string) (model.Time, bool) {
 	if !ok || !known {
 		return 0, false
 	}
-	t, ok := c.at(minute{year: number(text[7:11]), month: monthOf(text[3:6]), day: number(text[:2]), hour: hour, minute: min}, second, 0, true)
+	t, ok := c.instant(minute{year: number(text[7:11]), month: monthOf(text[3:6]), day: number(text[:2]), hour: hour, minute: min}, second, 0, true)
 	return t - model.Time(ahead)*1e9, ok
 }
 
@@ -215,18 +217,18 @@ func quoted(line string) (text, rest string, ok bool) {
 
 // addRequest parses "GET /index.html HTTP/1.1". The client controls this text, so it can be
 // anything.
-func addRequest(text string, add *fields) {
+func addRequest(text string, out *fields) {
 	method, rest, ok := strings.Cut(text, " ")
 	at := strings.LastIndexByte(rest, ' ')
 	if !ok || at < 1 || !strings.HasPrefix(rest[at+1:], "HTTP/") {
 		if text != "-" && text != "" {
-			add.add("request", model.String(text))
+			out.add("request", model.String(text))
 		}
 		return
 	}
-	add.add("method", model.String(method))
-	add.add("path", model.String(rest[:at]))
-	add.add("protocol", model.String(rest[at+1:]))
+	out.add("method", model.String(method))
+	out.add("path", model.String(rest[:at]))
+	out.add("protocol", model.String(rest[at+1:]))
 }
 
 // severityOfStatus maps an HTTP status to a severity: 5xx is the server's fault, 4xx the client's.

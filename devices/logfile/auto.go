@@ -10,37 +10,37 @@ import (
 )
 
 // auto parses each line with the first format that matches. Stricter formats are tried first.
-func (c *clock) auto(line string, e *model.Event, add *fields) bool {
+func (c *lineParser) auto(line string, e *model.Event, out *fields) bool {
 	if line == "" {
 		return false
 	}
-	return c.container(line, e, add) || c.content(line, e, add)
+	return c.container(line, e, out) || c.autoUnwrapped(line, e, out)
 }
 
-// content is auto for a line that is not wrapped by a container runtime.
-func (c *clock) content(line string, e *model.Event, add *fields) bool {
+// autoUnwrapped is like auto, for a line without the wrapping of a container runtime.
+func (c *lineParser) autoUnwrapped(line string, e *model.Event, out *fields) bool {
 	before := *e
-	for _, parse := range [...]parser{c.json, c.apache, c.syslogAlone, c.logfmt, c.preamble} {
-		if parse(line, e, add) {
+	for _, parse := range [...]parser{c.json, c.apache, c.strictSyslog, c.logfmt, c.preamble} {
+		if parse(line, e, out) {
 			return true
 		}
-		add.drop()
+		out.drop()
 		*e, c.unknownTime = before, false
 	}
 	return false
 }
 
-// syslogAlone detects syslog lines for the format auto. Many logs begin with an RFC 3339 time, so
+// strictSyslog detects syslog lines for the format auto. Many logs begin with an RFC 3339 time, so
 // such a line counts as syslog only if a host and a program follow.
-func (c *clock) syslogAlone(line string, e *model.Event, add *fields) bool {
-	if !c.syslog(line, e, add) {
+func (c *lineParser) strictSyslog(line string, e *model.Event, out *fields) bool {
+	if !c.syslog(line, e, out) {
 		return false
 	}
 	hostIsLevel := len(e.Source) > 2 && e.Source == strings.ToUpper(e.Source) && severity.OfWord(strings.Trim(e.Source, "[]:")) != 0
 	if hostIsLevel {
 		return false
 	}
-	noProgram := len(add.all()) == 0
+	noProgram := len(out.all()) == 0
 	if numericTime := line[0] <= '9'; numericTime {
 		if noProgram || e.Source[0] == '[' || dialect.IsZone(e.Source) {
 			return false

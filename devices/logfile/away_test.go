@@ -62,7 +62,7 @@ func (a *away) follow() *follower {
 func (a *away) round(f *follower, want string) {
 	a.t.Helper()
 	now := time.Now()
-	f.look(now)
+	f.scan(now)
 	for range 10 {
 		if !f.collect(now) {
 			break
@@ -165,8 +165,8 @@ func TestLookWithoutFolder(t *testing.T) {
 		write(t, path, "1\nhalf")
 		f := a.follow()
 		a.round(f, "1")
-		f.trails[0].now.changed = time.Time{} // long ago: of a file that is gone, this would be the last line
-		f.trails[0].now.drained = false
+		f.trails[0].current.changed = time.Time{} // long ago: of a file that is gone, this would be the last line
+		f.trails[0].current.drained = false
 		back := a.goes(a.file)
 		a.round(f, "1")
 		back()

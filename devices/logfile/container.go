@@ -8,11 +8,11 @@ import (
 	"banyan/model"
 )
 
-// wrapped is one line of a container's log, as its runtime writes it:
+// containerLine is one line of a container's log, as its runtime writes it:
 //
 //	2026-01-15T13:10:01.000000001Z stderr F content                      CRI; P marks a partial line
 //	{"log":"content\n","stream":"stderr","time":"2026-01-15T13:10:01Z"}  Docker's json-file
-type wrapped struct {
+type containerLine struct {
 	time, stream, content string
 	attributes            string // Docker's labels: a JSON object and whatever follows it
 	header                int    // bytes before the content
@@ -24,17 +24,17 @@ const (
 	dockerPiece = 16 << 10 // Docker splits lines at this length
 )
 
-// wrapping takes a line apart; is tells whether a runtime wrote it.
-func wrapping(line string) (w wrapped, is bool) {
+// parseContainerLine splits a line into its parts. It returns false if no container runtime wrote it.
+func parseContainerLine(line string) (w containerLine, isWrapped bool) {
 	if strings.HasPrefix(line, dockerStart) {
-		return dockerWrapping(line)
+		return parseDockerLine(line)
 	}
 	stream, partial, header := criHeader(line)
 	if header == 0 {
 		return w, false
 	}
 	stamp, _, _ := strings.Cut(line, " ")
-	return wrapped{time: stamp, stream: streams[stream], content: line[header:], header: header, partial: partial}, true
+	return containerLine{time: stamp, stream: streams[stream], content: line[header:], header: header, partial: partial}, true
 }
 
 var streams = [...]string{"stdout", "stderr"}
@@ -65,7 +65,7 @@ func criHeader[T string | []byte](line T) (stream int, partial bool, header int)
 	return stream, rest[8] == 'P', min(at+10, len(line))
 }
 
-func dockerWrapping(line string) (w wrapped, is bool) {
+func parseDockerLine(line string) (w containerLine, isWrapped bool) {
 	r := jsonReader{text: line, at: len(dockerStart) - 1}
 	content, ok := r.string()
 	rest, found := strings.CutPrefix(line[r.at:], `,"stream":"`)
@@ -87,38 +87,39 @@ func dockerWrapping(line string) (w wrapped, is bool) {
 	return w, true
 }
 
-// openStreams says for stdout and stderr whether the last line was partial.
+// openStreams records, for stdout and stderr, whether the last line was partial.
 type openStreams [len(streams)]bool
 
 func (o *openStreams) any() bool { return o[0] || o[1] }
 
-// note takes account of the next line and returns its stream.
-func (o *openStreams) note(line []byte) (stream int) {
+// track updates the state with the next line, and returns that line's stream.
+func (o *openStreams) track(line []byte) (stream int) {
 	stream, partial, header := criHeader(line)
 	if header == 0 && bytes.HasPrefix(line, []byte(dockerStart)) {
 		if bytes.Contains(line, []byte(`","stream":"stderr"`)) {
 			stream = 1
 		}
 		if len(line) >= dockerPiece {
-			w, _ := dockerWrapping(string(line))
+			w, _ := parseDockerLine(string(line))
 			partial = w.partial
 		}
 	} else if header == 0 {
-		*o = openStreams{} // not a runtime's line: nothing waits for its continuation any more
+		*o = openStreams{} // not a runtime's line, so no continuation isWrapped expected any more
 	}
 	o[stream] = partial
 	return stream
 }
 
-// separate divides a unit in which stdout and stderr take turns into one unit per event. It returns
-// nil for a unit of one stream. They are recorded together, since a mark cannot lie between them.
+// separate splits a unit in which stdout and stderr are interleaved into one unit per event. It
+// returns nil for a unit of one stream. The results must be recorded together, because the read
+// position cannot lie between them.
 func (f *framing) separate(unit []byte) (units [][]byte) {
-	if !f.containers || f.line(unit) == len(unit) {
+	if !f.containers || f.lineLength(unit) == len(unit) {
 		return nil
 	}
 	var open, seen openStreams
 	for line := range bytes.Lines(unit) {
-		seen[open.note(line)] = true
+		seen[open.track(line)] = true
 	}
 	if !seen[0] || !seen[1] {
 		return nil
@@ -127,7 +128,7 @@ func (f *framing) separate(unit []byte) (units [][]byte) {
 	last := [...]int{-1, -1} // index in units of each stream's last entry
 	for line := range bytes.Lines(unit) {
 		continued := open
-		stream := open.note(line)
+		stream := open.track(line)
 		if last[stream] < 0 || !continued[stream] && f.starts(line) {
 			last[stream], units = len(units), append(units, nil)
 		}
@@ -136,11 +137,11 @@ func (f *framing) separate(unit []byte) (units [][]byte) {
 	return units
 }
 
-// unwrap returns what the container wrote in the lines of one event, and the first of those lines.
-func unwrap(text string) (content string, first wrapped, is bool) {
+// unwrap joins the contents of the container lines of one event. It also returns the first line.
+func unwrap(text string) (content string, first containerLine, isWrapped bool) {
 	line, rest, more := strings.Cut(text, "\n")
-	if first, is = wrapping(line); !is || !more {
-		return first.content, first, is
+	if first, isWrapped = parseContainerLine(line); !isWrapped || !more {
+		return first.content, first, isWrapped
 	}
 	var joined strings.Builder
 	joined.WriteString(first.content)
@@ -149,18 +150,18 @@ func unwrap(text string) (content string, first wrapped, is bool) {
 			joined.WriteByte('\n')
 		}
 		line, rest, more = strings.Cut(rest, "\n")
-		if w, is = wrapping(line); !is {
-			w = wrapped{content: line}
+		if w, isWrapped = parseContainerLine(line); !isWrapped {
+			w = containerLine{content: line}
 		}
 	}
 	return joined.String(), first, true
 }
 
-// container reads the lines of a container runtime, and their content as auto does. The runtime's
-// time counts, since the program's own may lack a zone.
-func (c *clock) container(text string, e *model.Event, add *fields) bool {
-	content, w, is := unwrap(text)
-	if !is {
+// container parses the lines of a container runtime, and their content as auto does. It uses the
+// runtime's time, because the program's own may lack a zone.
+func (c *lineParser) container(text string, e *model.Event, out *fields) bool {
+	content, w, isWrapped := unwrap(text)
+	if !isWrapped {
 		return false
 	}
 	at, ok := c.iso(w.time)
@@ -169,12 +170,12 @@ func (c *clock) container(text string, e *model.Event, add *fields) bool {
 	}
 	e.Message = dialect.Plain(strings.TrimSuffix(content, "\r"))
 	if e.Message != "" {
-		c.content(e.Message, e, add)
+		c.autoUnwrapped(e.Message, e, out)
 	}
 	e.Time = at
-	add.set("stream", model.String(w.stream))
+	out.set("stream", model.String(w.stream))
 	if strings.HasPrefix(w.attributes, "{") {
-		r := newJSONReader(w.attributes, add)
+		r := newJSONReader(w.attributes, out)
 		r.object("attrs.", 0)
 	}
 	return true

@@ -24,15 +24,15 @@ var _ devices.Streamer = (*device)(nil)
 
 // counts are the stream's counters, which Poll publishes.
 type counts struct {
-	received, kept, unparsed, files, waiting, truncated, lost atomic.Int64
-	unknownTime, unknownEncoding                              atomic.Int64
+	received, stored, unparsed, files, waiting, truncated, lost atomic.Int64
+	unknownTime, unknownEncoding                                atomic.Int64
 
-	trouble atomic.Pointer[error] // why events cannot be stored now; nil if they can
+	storeErr atomic.Pointer[error] // why events cannot be stored now; nil if they can
 }
 
 func (c *counts) publish(to devices.Publisher) {
 	to.PublishScalars(variableReceived, model.TimeOf(time.Now()), []uint64{
-		variableReceived: uint64(c.received.Load()), variableKept: uint64(c.kept.Load()), variableUnparsed: uint64(c.unparsed.Load()),
+		variableReceived: uint64(c.received.Load()), variableKept: uint64(c.stored.Load()), variableUnparsed: uint64(c.unparsed.Load()),
 		variableFiles: uint64(c.files.Load()), variableWaiting: uint64(c.waiting.Load()),
 		variableTruncated: uint64(c.truncated.Load()), variableLost: uint64(c.lost.Load()),
 		variableUnknownTime: uint64(c.unknownTime.Load()), variableUnknownEncoding: uint64(c.unknownEncoding.Load()),
@@ -42,8 +42,8 @@ func (c *counts) publish(to devices.Publisher) {
 // Poll publishes the counters and says whether the files can be read.
 func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 	d.counts.publish(publish)
-	if trouble := d.counts.trouble.Load(); trouble != nil {
-		return model.Errorf(model.KindUnavailable, "reading is paused, because events cannot be stored: %w", *trouble)
+	if storeErr := d.counts.storeErr.Load(); storeErr != nil {
+		return model.Errorf(model.KindUnavailable, "reading is paused, because events cannot be stored: %w", *storeErr)
 	}
 	return d.readable()
 }
@@ -55,7 +55,7 @@ func (*device) Repeatable() bool { return true }
 func (d *device) readable() error {
 	o := &d.options
 	names := []string{o.name}
-	if o.several() {
+	if o.hasWildcard() {
 		all, err := entries(o.folder, func(name string) bool { return matches(o.name, name) && !compressed(name) })
 		if err != nil {
 			return explain(o.folder, err)
@@ -73,7 +73,7 @@ func (d *device) readable() error {
 			f.close()
 			continue
 		}
-		if !errors.Is(err, fs.ErrNotExist) || d.counts.files.Load() == 0 && !o.several() {
+		if !errors.Is(err, fs.ErrNotExist) || d.counts.files.Load() == 0 && !o.hasWildcard() {
 			return explain(filepath.Join(o.folder, name), err)
 		}
 	}
@@ -100,19 +100,19 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	}
 	d.counts.publish(publish) // publishing clears the stream's previous failure
 	ctx, cancel := context.WithCancel(ctx)
-	told := make(chan folderChange, 1)
-	var beside sync.WaitGroup
-	defer beside.Wait()
+	changes := make(chan folderChange, 1)
+	var background sync.WaitGroup
+	defer background.Wait()
 	defer cancel()
-	beside.Go(func() {
-		watch(ctx, d.options.folder, func(name string) bool { return matches(d.options.name, name) }, told)
+	background.Go(func() {
+		watch(ctx, d.options.folder, func(name string) bool { return matches(d.options.name, name) }, changes)
 	})
-	beside.Go(func() { d.tell(ctx, publish) })
-	return f.run(ctx, told)
+	background.Go(func() { d.publishChanges(ctx, publish) })
+	return f.run(ctx, changes)
 }
 
-// tell publishes the counters once a second while they change.
-func (d *device) tell(ctx context.Context, publish devices.Publisher) {
+// publishChanges publishes the counters once a second while they change.
+func (d *device) publishChanges(ctx context.Context, publish devices.Publisher) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for before := int64(0); ; {
@@ -121,7 +121,7 @@ func (d *device) tell(ctx context.Context, publish devices.Publisher) {
 		case <-ctx.Done():
 			return
 		}
-		if now := d.counts.kept.Load(); now != before {
+		if now := d.counts.stored.Load(); now != before {
 			before = now
 			d.counts.publish(publish)
 		}

@@ -77,14 +77,14 @@ func summary(e *model.Event) string {
 	return fmt.Sprintf("%s %s %s", cmpOr(at, "-"), e.Severity, e.Message)
 }
 
-func readWith(t *testing.T, o options, zone, line string) (string, *maker) {
+func readWith(t *testing.T, o options, zone, line string) (string, *eventBuilder) {
 	t.Helper()
 	var err error
 	if o.zone, err = time.LoadLocation(zone); err != nil {
 		t.Fatal(err)
 	}
-	m := newMaker(&o)
-	m.clock.writtenBy(time.Date(2026, 3, 20, 0, 0, 0, 0, time.UTC))
+	m := newEventBuilder(&o)
+	m.parser.setModTime(time.Date(2026, 3, 20, 0, 0, 0, 0, time.UTC))
 	e := fuzzed(t, m, line)
 	return summary(&e), m
 }

@@ -24,12 +24,12 @@ func linksOf(info os.FileInfo) uint64 {
 	return uint64(info.Sys().(*syscall.Stat_t).Nlink) //nolint:unconvert // its type differs from system to system
 }
 
-// edge is how many bytes at each end of the part already read are checksummed, to detect a reused
-// inode.
-const edge = 256
+// checksumBytes is how many bytes at each end of the part already read are checksummed, to detect a
+// reused inode.
+const checksumBytes = 256
 
-// fingerprint fingerprints a file that was read up to offset: checksums of up to 256 bytes at its
-// start and before offset.
+// fingerprint identifies the content of a file that was read up to offset, by checksums of up to 256
+// bytes at its start and before offset.
 type fingerprint struct {
 	offset     int64 // the end of the last event that was read
 	head, tail uint32
@@ -39,10 +39,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func sum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
 
-// holds reports whether a file matches the fingerprint, as the original or a copy.
-func (v fingerprint) holds(file io.ReaderAt) bool {
-	n := min(v.offset, edge)
-	var buffer [edge]byte
+// matches reports whether a file matches the fingerprint, as the original or a copy.
+func (v fingerprint) matches(file io.ReaderAt) bool {
+	n := min(v.offset, checksumBytes)
+	var buffer [checksumBytes]byte
 	if _, err := file.ReadAt(buffer[:n], 0); err != nil && !errors.Is(err, io.EOF) || sum(buffer[:n]) != v.head {
 		return false
 	}
@@ -54,8 +54,8 @@ func (v fingerprint) holds(file io.ReaderAt) bool {
 // fingerprintAt computes a file's fingerprint for a read position.
 func fingerprintAt(file io.ReaderAt, offset int64) (fingerprint, error) {
 	v := fingerprint{offset: offset}
-	n := min(offset, edge)
-	var buffer [edge]byte
+	n := min(offset, checksumBytes)
+	var buffer [checksumBytes]byte
 	if _, err := file.ReadAt(buffer[:n], 0); err != nil {
 		return v, err
 	}
@@ -71,18 +71,18 @@ type file struct {
 	handle *os.File
 	id     identity
 	fingerprint
-	start   []byte      // the first bytes read, up to edge
-	part    int64       // parts already read of an unfinished overlong text; otherwise 0
-	first   model.Event // time, source and severity of the first part
-	written int64       // modification time, in nanoseconds
-	size    int64
-	proven  int64 // its size when it last matched its fingerprint
+	start        []byte      // the first bytes read, up to checksumBytes
+	part         int64       // parts already read of an unfinished overlong text; otherwise 0
+	first        model.Event // time, source and severity of the first part
+	modTime      int64       // modification time, in nanoseconds
+	size         int64
+	verifiedSize int64 // its size when it last matched its fingerprint
 
-	changed time.Time // when it was last seen to change
-	links   uint64    // number of hard links; 0 if deleted
-	listed  bool      // the file has a name that matches the path setting
-	drained bool      // no complete event is left to read
-	handled flushMode // the mode in which it was drained
+	changed     time.Time // when it was last seen to change
+	links       uint64    // number of hard links; 0 if deleted
+	listed      bool      // the file has a name that matches the path setting
+	drained     bool      // no complete event is left to read
+	drainedWith flushMode // the mode in which it was drained
 }
 
 // openFile opens a regular file for reading. It does not block on a named pipe.
@@ -101,7 +101,7 @@ func openFile(path string) (*file, error) {
 		return nil, err
 	}
 	f.id = identityOf(info)
-	f.written = info.ModTime().UnixNano()
+	f.modTime = info.ModTime().UnixNano()
 	f.size = info.Size()
 	f.links = linksOf(info)
 	return f, nil
@@ -120,19 +120,20 @@ func (f *file) refresh(now time.Time) error {
 	}
 	written, size := info.ModTime().UnixNano(), info.Size()
 	f.links = linksOf(info)
-	if written != f.written || size != f.size {
+	if written != f.modTime || size != f.size {
 		f.changed, f.drained = now, false
 	}
 	if size < f.offset {
 		return errReplaced
 	}
-	f.written, f.size = written, size
+	f.modTime, f.size = written, size
 	return nil
 }
 
-// read returns the next chunk in a new buffer, preceded by up to edge bytes that were already read.
+// read returns the next chunk in a new buffer, preceded by up to checksumBytes that were already
+// read. before is their number.
 func (f *file) read() (data []byte, before int, err error) {
-	before = int(min(f.offset, edge))
+	before = int(min(f.offset, checksumBytes))
 	data = make([]byte, before+int(min(f.size-f.offset, chunkBytes)))
 	n, err := f.handle.ReadAt(data, f.offset-int64(before))
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -141,24 +142,24 @@ func (f *file) read() (data []byte, before int, err error) {
 	if n < before || sum(data[:before]) != f.tail {
 		return nil, 0, errReplaced
 	}
-	if f.offset > edge {
-		var head [edge]byte
+	if f.offset > checksumBytes {
+		var head [checksumBytes]byte
 		if _, err := f.handle.ReadAt(head[:], 0); err != nil || sum(head[:]) != f.head {
 			return nil, 0, errReplaced
 		}
 	}
-	f.proven = f.size
+	f.verifiedSize = f.size
 	return data[:n], before, nil
 }
 
 // advance consumes the n bytes of data that follow the first before bytes.
 func (f *file) advance(data []byte, before, n int) {
-	if f.offset < edge {
-		f.start = bytes.Clone(data[:min(before+n, edge)])
+	if f.offset < checksumBytes {
+		f.start = bytes.Clone(data[:min(before+n, checksumBytes)])
 		f.head = sum(f.start)
 	}
 	f.offset += int64(n)
-	f.tail = sum(data[before+n-int(min(f.offset, edge)) : before+n])
+	f.tail = sum(data[before+n-int(min(f.offset, checksumBytes)) : before+n])
 }
 
 // skipToEnd moves the read position to the end of the last complete line.
@@ -180,7 +181,7 @@ func (f *file) skipToEnd() error {
 
 // adopt sets the read position from a fingerprint that the file matches.
 func (f *file) adopt(read fingerprint) error {
-	f.fingerprint, f.start = read, make([]byte, min(read.offset, edge))
+	f.fingerprint, f.start = read, make([]byte, min(read.offset, checksumBytes))
 	_, err := f.handle.ReadAt(f.start, 0)
 	return err
 }

@@ -321,14 +321,14 @@ func TestFullDisk(t *testing.T) {
 	marked(t, r)
 	r.Refuse(model.Errorf(model.KindExhausted, "the disk is full"))
 	write(t, path, "1\n")
-	waittest.Until(t, "trouble", func() bool { return d.counts.trouble.Load() != nil })
+	waittest.Until(t, "trouble", func() bool { return d.counts.storeErr.Load() != nil })
 	if err := d.Poll(t.Context(), r); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "the disk is full") {
 		t.Errorf("a poll says %v", err)
 	}
 	write(t, path, "2\n")
 	r.Refuse(nil)
 	expect(t, r, "1|2")
-	waittest.Until(t, "no trouble", func() bool { return d.counts.trouble.Load() == nil })
+	waittest.Until(t, "no trouble", func() bool { return d.counts.storeErr.Load() == nil })
 }
 
 // TestManyNames: files that were moved away make room for others.

@@ -13,7 +13,7 @@ import (
 type entry struct {
 	name, path    string
 	id            identity
-	written, size int64
+	modTime, size int64
 }
 
 // matches reports whether a name matches a pattern in which * matches any text except a leading
@@ -112,7 +112,7 @@ func entryAt(folder, name string) (entry, error) {
 	if !info.Mode().IsRegular() {
 		return entry{}, os.ErrInvalid
 	}
-	return entry{name: name, path: path, id: identityOf(info), written: info.ModTime().UnixNano(), size: info.Size()}, nil
+	return entry{name: name, path: path, id: identityOf(info), modTime: info.ModTime().UnixNano(), size: info.Size()}, nil
 }
 
 // stableEntries lists a folder until two listings agree. A single listing can miss a file that is
@@ -142,9 +142,9 @@ func dangles(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// home returns a file's real folder and name. It follows symlinks, because rotation renames the
-// target.
-func home(folder, name string) (string, string) {
+// realLocation returns a file's real folder and name. It follows symlinks, because rotation renames
+// the target.
+func realLocation(folder, name string) (string, string) {
 	path, err := filepath.EvalSymlinks(filepath.Join(folder, name))
 	if err != nil {
 		return folder, name

@@ -25,7 +25,7 @@ import (
 )
 
 // quick is a pace for tests, which do not wait for seconds.
-var quick = pace{look: 20 * time.Millisecond, settle: 50 * time.Millisecond, last: 100 * time.Millisecond}
+var quick = intervals{scan: 20 * time.Millisecond, multiline: 50 * time.Millisecond, partialLine: 100 * time.Millisecond}
 
 func settingsOf(path string, more ...any) devices.Settings {
 	s := devices.Settings{"path": model.String(path)}
@@ -50,7 +50,7 @@ func opened(t testing.TB, s devices.Settings) *device {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.(*device).options.pace = quick
+	d.(*device).options.intervals = quick
 	return d.(*device)
 }
 

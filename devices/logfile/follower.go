@@ -21,16 +21,16 @@ import (
 type follower struct {
 	options *options
 	counts  *counts
-	maker   *maker
+	builder *eventBuilder
 	events  devices.EventRecorder
 
-	trails  []*trail
-	looked  time.Time // when the folder was last scanned
-	scanned int64     // the same time, comparable with modification times
-	first   bool      // first start with this path: the existing files are old
-	stale   bool      // the folder has changed since the last scan
-	dirty   bool      // the read position (mark) has changed
-	turn    int       // which trail is read first
+	trails   []*trail
+	lastScan time.Time // when the folder was last scanned
+	scanned  int64     // the same time, comparable with modification times
+	first    bool      // first start with this path: the existing files predate the device
+	stale    bool      // the folder has changed since the last scan
+	dirty    bool      // the read position (mark) has changed
+	turn     int       // which trail is read first
 
 	batch []model.Event
 	bytes int // size of batch
@@ -53,7 +53,7 @@ func (f *follower) known() map[identity]*file {
 
 // matching returns the files that match the path, or none if the folder does not exist yet.
 func (f *follower) matching() (all []entry, err error) {
-	if f.options.several() {
+	if f.options.hasWildcard() {
 		all, err = entries(f.options.folder, func(name string) bool { return matches(f.options.name, name) && !compressed(name) })
 	} else {
 		all = make([]entry, 1)
@@ -65,10 +65,10 @@ func (f *follower) matching() (all []entry, err error) {
 	return all, err
 }
 
-// look scans the folder to see which file has which name. If that fails, the last result stays in
+// scan lists the folder to see which file has which name. If that fails, the last result stays in
 // use.
-func (f *follower) look(now time.Time) {
-	f.looked, f.stale = now, false
+func (f *follower) scan(now time.Time) {
+	f.lastScan, f.stale = now, false
 	found, err := f.matching()
 	if err != nil {
 		return // Poll reports the error
@@ -79,18 +79,19 @@ func (f *follower) look(now time.Time) {
 		p.listed = false
 	}
 	for _, t := range f.trails {
-		t.here = identity{}
+		t.atName = identity{}
 	}
+
 	for _, e := range found {
 		at := slices.IndexFunc(f.trails, func(t *trail) bool { return t.name == e.name })
 		if p := known[e.id]; p != nil {
 			p.listed = true
-			if at >= 0 && f.trails[at].now == p {
-				f.trails[at].here = e.id
+			if at >= 0 && f.trails[at].current == p {
+				f.trails[at].atName = e.id
 			}
 			continue
 		}
-		if f.options.several() && f.isCopy(e, now) {
+		if f.options.hasWildcard() && f.isCopy(e, now) {
 			continue
 		}
 		if at < 0 {
@@ -98,24 +99,25 @@ func (f *follower) look(now time.Time) {
 				continue // too many files; Poll reports this
 			}
 			at = len(f.trails)
-			f.trails = append(f.trails, f.begin(e.name))
+			f.trails = append(f.trails, f.newTrail(e.name))
 			f.dirty = true
 		}
-		f.trails[at].here = e.id
+		f.trails[at].atName = e.id
 	}
+
 	for _, t := range f.trails {
 		f.prune(t)
 	}
 	f.trails = slices.DeleteFunc(f.trails, func(t *trail) bool {
-		noFiles := t.now == nil && len(t.past) == 0 && t.here == (identity{})
-		return noFiles && f.options.several()
+		noFiles := t.current == nil && len(t.past) == 0 && t.atName == (identity{})
+		return noFiles && f.options.hasWildcard()
 	})
 	f.dirty = f.dirty || f.first
 	f.first, f.scanned = false, scanned
 }
 
-// begin creates the trail for a name that is not followed yet.
-func (f *follower) begin(name string) *trail {
+// newTrail creates the trail for a name that is not followed yet.
+func (f *follower) newTrail(name string) *trail {
 	t := &trail{name: name, since: f.scanned}
 	if f.first {
 		t.since = fromEnd
@@ -126,14 +128,14 @@ func (f *follower) begin(name string) *trail {
 	return t
 }
 
-// collect reads what is there until the batch is full, and says whether there may be more.
+// collect reads from all files until the batch is full, and reports whether there may be more.
 func (f *follower) collect(now time.Time) (more bool) {
 	for i := range f.trails {
 		t := f.trails[(f.turn+i)%len(f.trails)]
 		for _, p := range t.files() {
-			busy, err := f.take(t, p, now)
+			busy, err := f.readChunk(t, p, now)
 			if err != nil {
-				busy = f.replaced(t, p)
+				busy = f.handleReplaced(t, p)
 			}
 			more = more || busy
 		}
@@ -141,7 +143,7 @@ func (f *follower) collect(now time.Time) (more bool) {
 			f.turn = (f.turn + i + 1) % len(f.trails)
 			return true
 		}
-		if t.ended(f.options.begins != nil) && f.proceed(t) {
+		if t.ended(f.options.eventStart != nil) && f.switchToNext(t) {
 			more = true
 		}
 	}
@@ -150,17 +152,17 @@ func (f *follower) collect(now time.Time) (more bool) {
 
 func (f *follower) full() bool { return len(f.batch) >= maxEvents || f.bytes >= maxBatch }
 
-// take reads one chunk of a file, and reports whether there is more. It returns only errReplaced;
-// other errors are retried, and Poll reports them.
-func (f *follower) take(t *trail, p *file, now time.Time) (more bool, err error) {
+// readChunk reads one chunk of a file, and reports whether there is more. The only error that it
+// returns is errReplaced; other errors are retried, and Poll reports them.
+func (f *follower) readChunk(t *trail, p *file, now time.Time) (more bool, err error) {
 	if f.full() {
 		return true, nil
 	}
 	if err := p.refresh(now); err != nil {
 		return false, replacedOnly(err)
 	}
-	how := f.flushMode(p, t.left(p), now)
-	if p.drained && p.handled >= how {
+	mode := f.flushMode(p, t.rotatedAway(p), now)
+	if p.drained && p.drainedWith >= mode {
 		return false, nil
 	}
 	data, before, err := p.read()
@@ -170,16 +172,17 @@ func (f *follower) take(t *trail, p *file, now time.Time) (more bool, err error)
 	rest := data[before:]
 	whole := p.offset+int64(len(rest)) >= p.size
 	if !whole {
-		how = flushNothing
+		mode = flushNothing
 	}
-	used := f.cut(t, p, rest, how)
+	used := f.addEvents(t, p, rest, mode)
 	if used > 0 {
 		p.advance(data, before, used)
 	}
-	p.drained, p.handled = used == 0 || whole && !f.full(), how
+	p.drained, p.drainedWith = used == 0 || whole && !f.full(), mode
 	return !p.drained, nil
 }
 
+// replacedOnly returns errReplaced if err means that the file was replaced, and otherwise nil.
 func replacedOnly(err error) error {
 	if errors.Is(err, errReplaced) || errors.Is(err, syscall.ESTALE) {
 		return errReplaced
@@ -188,44 +191,44 @@ func replacedOnly(err error) error {
 }
 
 // flushMode decides how to treat a file's incomplete end, from how long the file has been unchanged.
-func (f *follower) flushMode(p *file, left bool, now time.Time) flushMode {
+func (f *follower) flushMode(p *file, rotatedAway bool, now time.Time) flushMode {
 	quiet := now.Sub(p.changed)
 	switch {
-	case left && quiet >= f.options.pace.last:
+	case rotatedAway && quiet >= f.options.intervals.partialLine:
 		return flushAll
-	case f.options.begins != nil && quiet >= f.options.pace.settle:
+	case f.options.eventStart != nil && quiet >= f.options.intervals.multiline:
 		return flushMultiline
 	}
 	return flushNothing
 }
 
-// cut converts a file's next data to events, and returns the number of bytes consumed.
-func (f *follower) cut(t *trail, p *file, data []byte, how flushMode) (used int) {
+// addEvents converts a file's next data to events, and returns the number of bytes consumed.
+func (f *follower) addEvents(t *trail, p *file, data []byte, mode flushMode) (used int) {
 	text := string(data)
-	f.maker.clock.writtenBy(time.Unix(0, p.written))
-	of := piece{first: &p.first}
-	if f.options.several() {
-		of.path = filepath.Join(f.options.folder, t.name)
+	f.builder.parser.setModTime(time.Unix(0, p.modTime))
+	origin := textOrigin{first: &p.first}
+	if f.options.hasWildcard() {
+		origin.path = filepath.Join(f.options.folder, t.name)
 	}
 	frame := f.options.framing(p, data)
-	of.charset = frame.charset
+	origin.charset = frame.charset
 	for !f.full() {
 		used += frame.padding(data[used:], p.offset+int64(used), p.part == 0)
-		size, whole := frame.next(data[used:], how)
+		size, whole := frame.next(data[used:], mode)
 		if size == 0 {
 			return used
 		}
-		if of.part = 0; !whole || p.part > 0 {
-			of.part = int(p.part) + 1
+		if origin.part = 0; !whole || p.part > 0 {
+			origin.part = int(p.part) + 1
 		}
 		if units := frame.separate(data[used : used+size]); units != nil {
 			for _, unit := range units {
-				f.emit(p, &frame, unit, string(unit), of)
+				f.emit(p, &frame, unit, string(unit), origin)
 			}
 		} else {
-			f.emit(p, &frame, data[used:used+size], text[used:used+size], of)
+			f.emit(p, &frame, data[used:used+size], text[used:used+size], origin)
 		}
-		if p.part = int64(of.part); whole {
+		if p.part = int64(origin.part); whole {
 			p.part = 0
 		}
 		used += size
@@ -234,15 +237,15 @@ func (f *follower) cut(t *trail, p *file, data []byte, how flushMode) (used int)
 }
 
 // emit adds the event of one unit, given as bytes and as a string, to the batch.
-func (f *follower) emit(p *file, frame *framing, data []byte, text string, of piece) {
+func (f *follower) emit(p *file, frame *framing, data []byte, text string, origin textOrigin) {
 	end := len(data) - frame.lineEnd(data)
-	if end == 0 || of.part == 0 && frame.blank(text[:end]) { // an empty line does not become an event
+	if end == 0 || origin.part == 0 && frame.blank(text[:end]) { // an empty line does not become an event
 		return
 	}
 	f.batch = append(f.batch, model.Event{})
 	e := &f.batch[len(f.batch)-1]
-	f.bytes += f.maker.event(e, data[:end:end], text[:end], of)
-	if of.part == 1 {
+	f.bytes += f.builder.event(e, data[:end:end], text[:end], origin)
+	if origin.part == 1 {
 		p.first = model.Event{Time: e.Time, Source: strings.Clone(e.Source), Severity: e.Severity}
 	}
 }

@@ -24,7 +24,7 @@ var formats = []string{formatLine, formatAuto, formatSyslog, formatApache, forma
 // discarded.
 type parser func(text string, e *model.Event, add *fields) bool
 
-func (o *options) parser(c *clock) parser {
+func (o *options) parser(c *lineParser) parser {
 	switch o.format {
 	case formatAuto:
 		return c.auto
@@ -40,9 +40,9 @@ func (o *options) parser(c *clock) parser {
 	return func(string, *model.Event, *fields) bool { return true }
 }
 
-// maker converts texts to events. The events share buffers, which are never overwritten.
-type maker struct {
-	clock      clock
+// eventBuilder converts texts to events. The events share buffers, which are never overwritten.
+type eventBuilder struct {
+	parser     lineParser
 	parse      parser
 	source     string
 	containers bool // lines may be wrapped by a container runtime
@@ -52,15 +52,15 @@ type maker struct {
 	unparsed, unknownTime, unknownEncoding int64
 }
 
-func newMaker(o *options) *maker {
-	m := &maker{clock: clock{zone: o.zone, order: o.order}, source: o.source, containers: o.format == formatAuto, pattern: o.format == formatPattern}
-	m.clock.shipperFormats = o.shipperFormats
-	m.parse = o.parser(&m.clock)
+func newEventBuilder(o *options) *eventBuilder {
+	m := &eventBuilder{parser: lineParser{zone: o.zone, order: o.order}, source: o.source, containers: o.format == formatAuto, pattern: o.format == formatPattern}
+	m.parser.shipperFormats = o.shipperFormats
+	m.parse = o.parser(&m.parser)
 	return m
 }
 
-// piece describes where a text comes from.
-type piece struct {
+// textOrigin describes where a text comes from.
+type textOrigin struct {
 	path  string       // the file, if the path has a wildcard; otherwise empty
 	part  int          // number of the part of an overlong text, from 1; 0 if whole
 	first *model.Event // time, source and severity of the first part
@@ -70,31 +70,32 @@ type piece struct {
 
 // event builds an event from a text without its line end, given both as bytes and as a string, and
 // returns its size. The result never exceeds the limits of an event.
-func (m *maker) event(e *model.Event, raw []byte, text string, of piece) (size int) {
-	written, sure := of.charset.Decode(text)
+func (m *eventBuilder) event(e *model.Event, raw []byte, text string, origin textOrigin) (size int) {
+	written, sure := origin.charset.Decode(text)
 	if !sure {
 		m.unknownEncoding++
 	}
 	written = strings.TrimSuffix(strings.TrimPrefix(written, byteOrderMark), "\r")
 	line := dialect.Plain(written)
-	m.plain(e, line)
+	m.reset(e, line)
 	m.fields.begin()
-	if of.part > 1 {
-		if of.first.Severity != 0 {
-			e.Time = of.first.Time
-			e.Source = of.first.Source
-			e.Severity = of.first.Severity
+	if origin.part > 1 {
+		if origin.first.Severity != 0 {
+			e.Time = origin.first.Time
+			e.Source = origin.first.Source
+			e.Severity = origin.first.Severity
 		}
 		if m.containers {
 			if content, _, wrapped := unwrap(line); wrapped {
 				e.Message = content
 			}
 		}
-		return m.finish(e, raw, text, of)
+		return m.finish(e, raw, text, origin)
 	}
-	parsed := m.try(line, e)
+
+	parsed := m.tryParse(line, e)
 	if !parsed && m.pattern && len(line) != len(written) {
-		parsed = m.try(written, e) // the pattern may match the colour escape codes explicitly
+		parsed = m.tryParse(written, e) // the pattern may match the colour escape codes explicitly
 	}
 	if parsed {
 		if len(e.Source) > model.MaxEventSource || e.Source == "" {
@@ -103,41 +104,42 @@ func (m *maker) event(e *model.Event, raw []byte, text string, of piece) (size i
 		if len(e.Message) != len(line) {
 			e.Message = dialect.Plain(e.Message) // JSON encodes colour escape codes as \u001b
 		}
-		if size = m.finish(e, raw, text, of); e.Validate() == nil {
-			if m.clock.unknownTime && e.Time == 0 {
+		if size = m.finish(e, raw, text, origin); e.Validate() == nil {
+			if m.parser.unknownTime && e.Time == 0 {
 				m.unknownTime++
 			}
 			return size // an invalid event would block the file, so one that is too large stays unparsed
 		}
 	}
+
 	m.unparsed++
 	m.fields.drop()
-	m.plain(e, line)
-	return m.finish(e, raw, text, of)
+	m.reset(e, line)
+	return m.finish(e, raw, text, origin)
 }
 
 const byteOrderMark = "\uFEFF"
 
-// try parses a line from a clean start.
-func (m *maker) try(line string, e *model.Event) bool {
+// tryParse resets the event and its fields, and parses a line.
+func (m *eventBuilder) tryParse(line string, e *model.Event) bool {
 	m.fields.drop()
-	m.plain(e, line)
-	m.clock.unknownTime = false
+	m.reset(e, line)
+	m.parser.unknownTime = false
 	return m.parse(line, e, &m.fields)
 }
 
-// plain resets e to an unparsed event.
-func (m *maker) plain(e *model.Event, line string) {
+// reset makes e an unparsed event.
+func (m *eventBuilder) reset(e *model.Event, line string) {
 	*e = model.Event{Name: "line", Source: m.source, Severity: model.SeverityNotice, Message: line}
 }
 
-// finish adds what every event has.
-func (m *maker) finish(e *model.Event, raw []byte, text string, of piece) (size int) {
-	if of.part > 0 {
-		m.fields.add("part", model.Int64(int64(of.part)))
+// finish adds the fields that do not come from the log format, and returns the event's size.
+func (m *eventBuilder) finish(e *model.Event, raw []byte, text string, origin textOrigin) (size int) {
+	if origin.part > 0 {
+		m.fields.add("part", model.Int64(int64(origin.part)))
 	}
-	if of.path != "" {
-		m.fields.add("log.file.path", model.String(of.path))
+	if origin.path != "" {
+		m.fields.add("log.file.path", model.String(origin.path))
 	}
 	e.Fields = m.fields.end()
 	if e.Message != text {
@@ -159,6 +161,7 @@ const (
 
 func (f *fields) begin() { f.from = len(f.slab) }
 
+// drop discards the current event's fields.
 func (f *fields) drop() { f.slab = f.slab[:f.from] }
 
 func (f *fields) all() []model.Argument { return f.slab[f.from:] }

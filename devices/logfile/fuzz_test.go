@@ -29,9 +29,9 @@ func seeds(f *testing.F, format string) {
 }
 
 // fuzzed makes an event of any text, which has to be valid and to have all of its bytes.
-func fuzzed(t *testing.T, m *maker, line string) model.Event {
+func fuzzed(t *testing.T, m *eventBuilder, line string) model.Event {
 	var e model.Event
-	size := m.event(&e, []byte(line), line, piece{path: "/var/log/x"})
+	size := m.event(&e, []byte(line), line, textOrigin{path: "/var/log/x"})
 	if err := e.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -107,8 +107,8 @@ func FuzzPattern(f *testing.F) {
 	seeds(f, formatPattern)
 	f.Fuzz(func(t *testing.T, line string) {
 		for _, layout := range []string{"", "Jan 2 15:04", "2006/01/02 MST"} {
-			o := options{format: formatPattern, pattern: regexp.MustCompile(`(?s)(?P<time>[\d. :,/TZ+-]+)(?P<severity>\w*)(?P<a>(?P<b>(?P<source>\S*)(?P<message>.*)))`), layout: layout, zone: makerOf(formatLine).clock.zone}
-			fuzzed(t, newMaker(&o), line)
+			o := options{format: formatPattern, pattern: regexp.MustCompile(`(?s)(?P<time>[\d. :,/TZ+-]+)(?P<severity>\w*)(?P<a>(?P<b>(?P<source>\S*)(?P<message>.*)))`), layout: layout, zone: makerOf(formatLine).parser.zone}
+			fuzzed(t, newEventBuilder(&o), line)
 		}
 	})
 }
@@ -122,7 +122,7 @@ func FuzzUnits(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, more int, how uint8) {
 		data = append(bytes.Repeat([]byte("x"), min(max(more, 0), 2*maxText)), data...)
 		for _, begins := range []*regexp.Regexp{nil, regexp.MustCompile(`^\d`)} {
-			frame := (&options{format: formatAuto, begins: begins}).framing(&file{}, data)
+			frame := (&options{format: formatAuto, eventStart: begins}).framing(&file{}, data)
 			for rest := data; ; {
 				size, whole := frame.next(rest, flushMode(how%3))
 				if size == 0 {
@@ -144,7 +144,7 @@ func FuzzUnits(f *testing.F) {
 }
 
 func FuzzMark(f *testing.F) {
-	m := mark{path: "/var/log/a*", scanned: 5, trails: []markedTrail{{name: "a", since: 1, now: true, files: []markedFile{{id: identity{1, 2}, fingerprint: fingerprint{3, 4, 5}, part: 1, written: 7}}}}}
+	m := mark{path: "/var/log/a*", scanned: 5, trails: []markedTrail{{name: "a", since: 1, hasCurrent: true, files: []markedFile{{id: identity{1, 2}, fingerprint: fingerprint{3, 4, 5}, part: 1, modTime: 7}}}}}
 	f.Add(m.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := decodeMark(data)

@@ -148,14 +148,14 @@ func quoteJSON(text string) string {
 	return string(quoted)
 }
 
-func makerOf(format string) *maker {
+func makerOf(format string) *eventBuilder {
 	o := options{format: format, zone: time.UTC}
 	if format == formatPattern {
 		o.pattern = regexp.MustCompile(`^(?P<time>\S+ \S+) (?P<severity>\w+) (?P<source>\S+) \[(?P<thread>[^\]]*)\] (?P<message>.*)$`)
 		o.layout = "02.01.2006 15:04:05.000"
 	}
-	m := newMaker(&o)
-	m.clock.writtenBy(time.Date(2025, 12, 30, 0, 0, 0, 0, time.UTC))
+	m := newEventBuilder(&o)
+	m.parser.setModTime(time.Date(2025, 12, 30, 0, 0, 0, 0, time.UTC))
 	return m
 }
 
@@ -178,10 +178,10 @@ func TestGenerated(t *testing.T) {
 }
 
 // compare reads a line, and looks whether the event has all that the line was made of, and nothing else.
-func (want *drawn) compare(t *testing.T, m *maker, line string) {
+func (want *drawn) compare(t *testing.T, m *eventBuilder, line string) {
 	t.Helper()
 	var e model.Event
-	m.event(&e, []byte(line), line, piece{})
+	m.event(&e, []byte(line), line, textOrigin{})
 	if err := e.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -220,14 +220,14 @@ func BenchmarkFormats(b *testing.B) {
 				line, _ := generators[format](d)
 				data = append(append(data, line...), '\n')
 			}
-			f := follower{options: &options{}, maker: makerOf(format)}
-			t, p := &trail{}, &file{written: time.Date(2025, 12, 31, 0, 0, 0, 0, time.UTC).UnixNano()}
+			f := follower{options: &options{}, builder: makerOf(format)}
+			t, p := &trail{}, &file{modTime: time.Date(2025, 12, 31, 0, 0, 0, 0, time.UTC).UnixNano()}
 			b.ReportAllocs()
 			b.SetBytes(int64(len(data) / lines))
 			before := processor(b)
 			for done := 0; done < b.N; {
 				for used := 0; used < len(data) && done < b.N; {
-					used += f.cut(t, p, data[used:], flushNothing)
+					used += f.addEvents(t, p, data[used:], flushNothing)
 					done += len(f.batch)
 					f.batch, f.bytes = f.batch[:0], 0
 				}

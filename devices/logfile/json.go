@@ -20,8 +20,8 @@ const (
 	roles
 )
 
-// roleOf is what common loggers mean by a key, in any case. The lowest rank counts where a line has
-// several keys for one role. A key that matches only when case is ignored has a rank of folded or more.
+// roleOf returns what common loggers mean by a key, ignoring case. If a line has several keys for
+// one role, the lowest rank wins.
 func roleOf(key string) (what role, rank int) {
 	if what, rank = roleOfExact(key); what != roleNone || len(key) < 2 {
 		return what, rank
@@ -37,10 +37,11 @@ func roleOf(key string) (what role, rank int) {
 		return roleNone, 0
 	}
 	what, rank = roleOfExact(string(lower[:len(key)]))
-	return what, rank + folded
+	return what, rank + foldedRank
 }
 
-const folded = 5
+// foldedRank is added to the rank of a key that matches only when case is ignored.
+const foldedRank = 5
 
 func roleOfExact(key string) (what role, rank int) {
 	switch key {
@@ -74,12 +75,13 @@ func roleOfExact(key string) (what role, rank int) {
 	return roleNone, 0
 }
 
-// json reads one object. Keys that have a role (see roleOf) fill the event, all others are fields; those of objects in it are called "outer.inner",
-// arrays are their JSON text, and what is null is left out.
-func (c *clock) json(line string, e *model.Event, add *fields) bool {
-	r := newJSONReader(line, add)
-	r.space()
-	if !r.object("", 0) || r.space() != 0 || r.at != len(line) {
+// json parses one JSON object. Keys that have a role (see roleOf) fill the event, and all others
+// become fields. Keys of nested objects are named "outer.inner", arrays are stored as JSON text, and
+// null values are omitted.
+func (c *lineParser) json(line string, e *model.Event, out *fields) bool {
+	r := newJSONReader(line, out)
+	r.skipSpace()
+	if !r.object("", 0) || r.skipSpace() != 0 || r.at != len(line) {
 		return false
 	}
 	c.assign(&r, e, line)
@@ -88,9 +90,9 @@ func (c *clock) json(line string, e *model.Event, add *fields) bool {
 
 // assign fills the event from the keys that have a role, and leaves the others as fields. Each role
 // uses its best-ranked key with a valid value. A level's name beats its number, whose scale varies.
-// object is the line if that is JSON.
-func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
-	all := r.add.all()
+// object is the whole line if that is JSON, and otherwise empty.
+func (c *lineParser) assign(r *jsonReader, e *model.Event, object string) {
+	all := r.out.all()
 	var best [roles]struct{ field, rank int } // field counts from 1
 	var filled [roles]bool
 	var timed, compact bool
@@ -104,10 +106,10 @@ func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
 		compact = compact || f.Name == "@t"
 		value := f.Value
 		if what == roleSeverity && value.Type() == model.TypeInt64 {
-			if rank >= folded {
+			if rank >= foldedRank {
 				continue // Windows and .NET count their levels in other ways
 			}
-			if rank += 2 * folded; f.Name == "levelno" {
+			if rank += 2 * foldedRank; f.Name == "levelno" {
 				value = model.Int64(value.Int64() + 10) // Python's level numbers are 10 lower than Bunyan's
 			} else if f.Name == "severity_number" {
 				value = model.String(model.SeverityOfTelemetry(int(value.Int64())).String())
@@ -118,13 +120,15 @@ func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
 			filled[what] = true
 		}
 	}
+
 	if c.shipperFormats && object != "" {
-		c.takeShipperKeys(e, all, object, filled)
+		c.applyShipperKeys(e, all, object, filled)
 	}
 	c.unknownTime = timed && e.Time == 0
 	if compact && best[roleSeverity].field == 0 {
 		e.Severity = model.SeverityInfo // Serilog's compact format leaves that level out
 	}
+
 	kept := all[:0]
 	consumed := [...]int{best[roleTime].field, best[roleSeverity].field, best[roleSource].field, best[roleMessage].field}
 	for i := range all {
@@ -132,18 +136,18 @@ func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
 			kept = append(kept, all[i])
 		}
 	}
-	r.add.slab = r.add.slab[:r.add.from+len(kept)]
+	r.out.slab = r.out.slab[:r.out.from+len(kept)]
 }
 
 // fill sets the event's attribute for a role. It returns false if the value does not suit the role,
 // so that it stays a field.
-func (c *clock) fill(e *model.Event, what role, v model.Value) (ok bool) {
+func (c *lineParser) fill(e *model.Event, what role, v model.Value) (ok bool) {
 	switch what {
 	case roleTime:
 		var t model.Time
 		switch v.Type() {
 		case model.TypeString:
-			t, ok = c.stamp(v.Text())
+			t, ok = c.parseTime(v.Text())
 		case model.TypeInt64:
 			t, ok = sinceEpoch(float64(v.Int64()))
 		case model.TypeFloat64:

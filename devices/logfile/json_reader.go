@@ -15,18 +15,18 @@ const maxDepth = 32
 // jsonReader parses RFC 8259 JSON in one pass, straight into fields. That takes a quarter of the
 // time of decoding into maps.
 type jsonReader struct {
-	text  string
-	at    int
-	add   *fields
-	quiet int // above 0 inside an array, which is only validated
+	text       string
+	at         int
+	out        *fields
+	arrayDepth int // above 0 inside an array, which is only validated
 }
 
-func newJSONReader(text string, add *fields) jsonReader {
-	return jsonReader{text: text, add: add}
+func newJSONReader(text string, out *fields) jsonReader {
+	return jsonReader{text: text, out: out}
 }
 
-// space skips whitespace and returns the next byte, or 0 at the end.
-func (r *jsonReader) space() byte {
+// skipSpace skips whitespace and returns the next byte, or 0 at the end.
+func (r *jsonReader) skipSpace() byte {
 	for ; r.at < len(r.text); r.at++ {
 		switch b := r.text[r.at]; b {
 		case ' ', '\t', '\n', '\r':
@@ -37,8 +37,8 @@ func (r *jsonReader) space() byte {
 	return 0
 }
 
-// take consumes b if it is the next byte.
-func (r *jsonReader) take(b byte) bool {
+// consume skips b if it is the next byte.
+func (r *jsonReader) consume(b byte) bool {
 	if r.at < len(r.text) && r.text[r.at] == b {
 		r.at++
 		return true
@@ -46,29 +46,29 @@ func (r *jsonReader) take(b byte) bool {
 	return false
 }
 
-// object reads an object whose keys get a prefix.
+// object parses an object, and puts prefix before the name of each field.
 func (r *jsonReader) object(prefix string, depth int) bool {
-	if depth > maxDepth || !r.take('{') {
+	if depth > maxDepth || !r.consume('{') {
 		return false
 	}
-	if r.space() == '}' {
+	if r.skipSpace() == '}' {
 		r.at++
 		return true
 	}
 	for {
-		r.space()
+		r.skipSpace()
 		key, ok := r.string()
-		r.space()
-		if !ok || !r.take(':') {
+		r.skipSpace()
+		if !ok || !r.consume(':') {
 			return false
 		}
-		if prefix != "" && r.quiet == 0 {
+		if prefix != "" && r.arrayDepth == 0 {
 			key = prefix + key
 		}
 		if !r.value(key, depth) {
 			return false
 		}
-		switch r.space() {
+		switch r.skipSpace() {
 		case ',':
 			r.at++
 		case '}':
@@ -80,12 +80,12 @@ func (r *jsonReader) object(prefix string, depth int) bool {
 	}
 }
 
-// array checks an array.
+// array validates an array.
 func (r *jsonReader) array(depth int) bool {
-	if depth > maxDepth || !r.take('[') {
+	if depth > maxDepth || !r.consume('[') {
 		return false
 	}
-	if r.space() == ']' {
+	if r.skipSpace() == ']' {
 		r.at++
 		return true
 	}
@@ -93,7 +93,7 @@ func (r *jsonReader) array(depth int) bool {
 		if !r.value("", depth) {
 			return false
 		}
-		switch r.space() {
+		switch r.skipSpace() {
 		case ',':
 			r.at++
 		case ']':
@@ -107,17 +107,17 @@ func (r *jsonReader) array(depth int) bool {
 
 // value parses the value of a key.
 func (r *jsonReader) value(key string, depth int) bool {
-	switch r.space() {
+	switch r.skipSpace() {
 	case '{':
-		if r.quiet == 0 && len(key) < model.MaxEventSource {
+		if r.arrayDepth == 0 && len(key) < model.MaxEventSource {
 			key += "."
 		}
 		return r.object(key, depth+1)
 	case '[':
 		from := r.at
-		r.quiet++
+		r.arrayDepth++
 		ok := r.array(depth + 1)
-		r.quiet--
+		r.arrayDepth--
 		return ok && r.field(key, model.String(r.text[from:r.at]))
 	case '"':
 		text, ok := r.string()
@@ -142,8 +142,8 @@ func (r *jsonReader) word(word string) bool {
 
 // field adds a field. It always returns true, so that it can end a chain of conditions.
 func (r *jsonReader) field(key string, v model.Value) bool {
-	if r.quiet == 0 {
-		r.add.set(key, v)
+	if r.arrayDepth == 0 {
+		r.out.set(key, v)
 	}
 	return true
 }
@@ -161,19 +161,19 @@ func (r *jsonReader) digits() bool {
 // text.
 func (r *jsonReader) number(key string) bool {
 	from := r.at
-	r.take('-')
-	if !r.take('0') && !r.digits() {
+	r.consume('-')
+	if !r.consume('0') && !r.digits() {
 		return false
 	}
 	whole := true
-	if r.take('.') {
+	if r.consume('.') {
 		if whole = false; !r.digits() {
 			return false
 		}
 	}
-	if r.take('e') || r.take('E') {
-		if whole = false; !r.take('+') {
-			r.take('-')
+	if r.consume('e') || r.consume('E') {
+		if whole = false; !r.consume('+') {
+			r.consume('-')
 		}
 		if !r.digits() {
 			return false
@@ -193,7 +193,7 @@ func (r *jsonReader) number(key string) bool {
 
 // string reads a string. One without escapes shares the line's memory.
 func (r *jsonReader) string() (string, bool) {
-	if !r.take('"') {
+	if !r.consume('"') {
 		return "", false
 	}
 	from := r.at
@@ -256,7 +256,7 @@ func (r *jsonReader) character() (rune, bool) {
 		return c, ok
 	}
 	before := r.at
-	if r.take('\\') && r.take('u') {
+	if r.consume('\\') && r.consume('u') {
 		second, ok := r.hex()
 		if !ok {
 			return 0, false

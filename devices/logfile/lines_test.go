@@ -46,7 +46,7 @@ func TestLines(t *testing.T) {
 				t.Fatal(err)
 			}
 			o := options{format: format, zone: time.FixedZone("", 3600)}
-			var m *maker
+			var m *eventBuilder
 			var out strings.Builder
 			lines, number := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n"), 0
 			for i, line := range lines {
@@ -57,8 +57,8 @@ func TestLines(t *testing.T) {
 					}
 				}
 				if m == nil {
-					m = newMaker(&o)
-					m.clock.writtenBy(time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC))
+					m = newEventBuilder(&o)
+					m.parser.setModTime(time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC))
 				}
 				if strings.HasPrefix(line, "# ") {
 					fmt.Fprintln(&out, line)
@@ -69,7 +69,7 @@ func TestLines(t *testing.T) {
 				}
 				number++
 				var e model.Event
-				m.event(&e, []byte(line), line, piece{})
+				m.event(&e, []byte(line), line, textOrigin{})
 				if err := e.Validate(); err != nil {
 					t.Error(err)
 				}

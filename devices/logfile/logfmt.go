@@ -9,10 +9,10 @@ import (
 
 // logfmt parses key=value lines, as Go loggers and some firewalls write them: level=info msg="it is
 // open" port=443. An unquoted value is an integer or a string. Keys have the same roles as in JSON.
-func (c *clock) logfmt(line string, e *model.Event, add *fields) bool {
-	r := newJSONReader(line, add)
+func (c *lineParser) logfmt(line string, e *model.Event, out *fields) bool {
+	r := newJSONReader(line, out)
 	pairs := 0
-	for ; r.space() != 0; pairs++ {
+	for ; r.skipSpace() != 0; pairs++ {
 		key, rest, found := strings.Cut(line[r.at:], "=")
 		if !found || !isKey(key) {
 			return false
@@ -40,7 +40,7 @@ func (c *clock) logfmt(line string, e *model.Event, add *fields) bool {
 	c.assign(&r, e, "")
 	if e.Time == 0 {
 		day, clock, zone := "", "", ""
-		for _, f := range add.all() {
+		for _, f := range out.all() {
 			switch f.Name {
 			case "date":
 				day = f.Value.Text()
@@ -50,7 +50,7 @@ func (c *clock) logfmt(line string, e *model.Event, add *fields) bool {
 				zone = " " + f.Value.Text()
 			}
 		}
-		if t, ok := c.stamp(day + " " + clock + zone); ok {
+		if t, ok := c.parseTime(day + " " + clock + zone); ok {
 			e.Time, c.unknownTime = t, false
 		}
 	}

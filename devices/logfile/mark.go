@@ -6,8 +6,8 @@ import (
 	"banyan/model"
 )
 
-// mark holds the read positions of all files, and is stored with the events. Its maximum size (100
-// names of 255 bytes, with 2 former files each) is about 45 KB.
+// mark is the checkpoint that is stored with the events: the read positions of all files. Its
+// maximum size (100 names of 255 bytes, with 2 former files each) is about 45 KB.
 type mark struct {
 	path    string // value of the path setting; the positions apply only to it
 	scanned int64  // time of the last scan, in nanoseconds; newer files are unseen
@@ -16,18 +16,18 @@ type mark struct {
 
 // markedTrail is the stored state of one file name.
 type markedTrail struct {
-	name  string
-	since int64
-	files []markedFile // oldest first, in the order in which the files had this name
-	now   bool         // the last of them is the current file
+	name       string
+	since      int64
+	files      []markedFile // oldest first, in the order in which the files had this name
+	hasCurrent bool         // the last of them is the current file
 }
 
-// markedFile is one file.
+// markedFile is the stored read position of one file.
 type markedFile struct {
 	id identity
 	fingerprint
 	part    int64
-	written int64
+	modTime int64
 }
 
 const markVersion = 1
@@ -49,9 +49,9 @@ func (m *mark) encode() []byte {
 			b = binary.BigEndian.AppendUint32(b, f.head)
 			b = binary.BigEndian.AppendUint32(b, f.tail)
 			b = binary.AppendVarint(b, f.part)
-			b = binary.AppendVarint(b, f.written)
+			b = binary.AppendVarint(b, f.modTime)
 		}
-		if t.now {
+		if t.hasCurrent {
 			b = append(b, 1)
 		} else {
 			b = append(b, 0)
@@ -114,11 +114,11 @@ func decodeMark(data []byte) (*mark, error) {
 			f := markedFile{id: identity{r.uint(), r.uint()}}
 			f.offset = r.int()
 			f.head, f.tail = binary.BigEndian.Uint32(r.take(4)), binary.BigEndian.Uint32(r.take(4))
-			f.part, f.written = r.int(), r.int()
+			f.part, f.modTime = r.int(), r.int()
 			r.bad = r.bad || f.offset < 0 || f.part < 0
 			t.files = append(t.files, f)
 		}
-		t.now = r.take(1)[0] == 1 && len(t.files) > 0
+		t.hasCurrent = r.take(1)[0] == 1 && len(t.files) > 0
 		m.trails = append(m.trails, t)
 	}
 	if r.bad || len(r.rest) > 0 {

@@ -12,14 +12,14 @@ type pattern struct {
 	expression *regexp.Regexp
 	names      []string // names of the capture groups; empty for unnamed ones
 	layout     string
-	clock      *clock
+	parser     *lineParser
 }
 
-func newPattern(e *regexp.Regexp, layout string, c *clock) *pattern {
-	return &pattern{expression: e, names: e.SubexpNames(), layout: layout, clock: c}
+func newPattern(e *regexp.Regexp, layout string, c *lineParser) *pattern {
+	return &pattern{expression: e, names: e.SubexpNames(), layout: layout, parser: c}
 }
 
-func (p *pattern) parse(line string, e *model.Event, add *fields) bool {
+func (p *pattern) parse(line string, e *model.Event, out *fields) bool {
 	found := p.expression.FindStringSubmatchIndex(line)
 	if found == nil {
 		return false
@@ -33,7 +33,7 @@ func (p *pattern) parse(line string, e *model.Event, add *fields) bool {
 		switch name {
 		case "time":
 			if e.Time, known = p.time(text); !known {
-				e.Time, p.clock.unknownTime = 0, true
+				e.Time, p.parser.unknownTime = 0, true
 			}
 		case "severity":
 			level := severity.OfLevel(text)
@@ -51,7 +51,7 @@ func (p *pattern) parse(line string, e *model.Event, add *fields) bool {
 			known = false
 		}
 		if !known {
-			add.set(name, model.String(text))
+			out.set(name, model.String(text))
 		}
 	}
 	return true
@@ -59,7 +59,7 @@ func (p *pattern) parse(line string, e *model.Event, add *fields) bool {
 
 func (p *pattern) time(text string) (model.Time, bool) {
 	if p.layout != "" {
-		return p.clock.layout(p.layout, text)
+		return p.parser.parseLayout(p.layout, text)
 	}
-	return p.clock.stamp(text)
+	return p.parser.parseTime(text)
 }

@@ -16,31 +16,32 @@ import (
 //	[2026-01-10T12:00:00,123][ERROR][o.e.s.Till] no paper
 //
 // A time, a severity, or a name followed by a colon certainly belongs to the prefix. A number or a
-// bracketed item could also begin the message, so it counts only if something certain follows.
+// bracketed item could also begin the message, so it stays tentative until something certain follows.
 type preamble struct {
-	clock *clock
-	event *model.Event
-	add   *fields
-	text  string
-	at    int // scan position
-	end   int // end of what certainly belongs to the prefix
-	marks int // offset after the timestamp, where a program's own level marker may be
+	parser     *lineParser
+	event      *model.Event
+	out        *fields
+	text       string
+	at         int // scan position
+	end        int // end of what certainly belongs to the prefix
+	afterStamp int // offset after the timestamp, where a program's own level marker may be
 
 	time, weak, severity, logger bool             // which parts were found; a weak (doubtful) time also needs a severity
 	closed                       bool             // a colon or dash followed the last certain item; with time and severity, it ends the prefix
-	waiting                      []model.Argument // tentative fields, until something certain follows
+	tentative                    []model.Argument // tentative fields, until something certain follows
 }
 
-// maxWaiting limits the tentative items before the prefix is taken to have ended.
-const maxWaiting = 6
+// maxTentative limits the tentative items before the prefix is taken to have ended.
+const maxTentative = 6
 
-func (c *clock) preamble(line string, e *model.Event, add *fields) bool {
-	p := preamble{clock: c, event: e, add: add, text: line}
-	p.kubernetes()
+// preamble is the parser for such lines. It fails unless it finds a severity or a certain time.
+func (c *lineParser) preamble(line string, e *model.Event, out *fields) bool {
+	p := preamble{parser: c, event: e, out: out, text: line}
+	p.klog()
 	for p.next() {
 	}
 	if !p.severity {
-		if s := cmp.Or(markedSeverity(line[p.marks:]), markedSeverity(line[p.end:]), leadingSeverity(line[p.marks:])); s != 0 {
+		if s := cmp.Or(markedSeverity(line[p.afterStamp:]), markedSeverity(line[p.end:]), leadingSeverity(line[p.afterStamp:])); s != 0 {
 			e.Severity, p.severity = s, true
 		}
 	}
@@ -51,17 +52,18 @@ func (c *clock) preamble(line string, e *model.Event, add *fields) bool {
 	return true
 }
 
-// kubernetes reads how lines of klog and glog begin, "E0110 12:00:00.123456    1234 pods.go:12] message": a letter for the severity, and a day without a year.
-func (p *preamble) kubernetes() {
+// klog parses the start of a klog or glog line, "E0110 12:00:00.123456    1234 pods.go:12] message":
+// a letter for the severity, and a date without a year.
+func (p *preamble) klog() {
 	if len(p.text) < 14 || strings.IndexByte("IWEF", p.text[0]) < 0 {
 		return
 	}
 	if hasDate := number(p.text[1:5]) >= 0 && p.text[5] == ' '; !hasDate {
 		return
 	}
-	if f := p.clock.find(p.text[1:3] + "-" + p.text[3:]); f.length > 0 && p.judge(p.text[:1]) {
+	if f := p.parser.findTime(p.text[1:3] + "-" + p.text[3:]); f.length > 0 && p.trySeverity(p.text[:1]) {
 		p.event.Time, p.time = f.at, true
-		p.certain(f.length)
+		p.commit(f.length)
 	}
 }
 
@@ -72,13 +74,13 @@ func (p *preamble) next() bool {
 	rest := strings.TrimLeft(p.text[p.at:], " \t-|,")
 	p.at = len(p.text) - len(rest)
 	complete := p.time && p.severity && (p.logger || p.closed)
-	if rest == "" || len(p.waiting) == maxWaiting || complete {
+	if rest == "" || len(p.tentative) == maxTentative || complete {
 		return false
 	}
-	if f := p.clock.find(rest); f.length > 0 && !p.time {
+	if f := p.parser.findTime(rest); f.length > 0 && !p.time {
 		p.event.Time, p.time, p.weak = f.at, true, f.weak
-		p.certain(f.length)
-		p.marks = p.end
+		p.commit(f.length)
+		p.afterStamp = p.end
 		return true
 	}
 	if opening := strings.IndexByte("[(<", rest[0]); opening >= 0 {
@@ -87,13 +89,13 @@ func (p *preamble) next() bool {
 	return p.word(rest)
 }
 
-// certain accepts length bytes as part of the prefix, with all tentative items and the separators
-// that follow.
-func (p *preamble) certain(length int) bool {
-	for _, w := range p.waiting {
-		p.add.set(w.Name, w.Value)
+// commit accepts length bytes as part of the prefix, with all tentative items and the separators
+// that follow. It always returns true.
+func (p *preamble) commit(length int) bool {
+	for _, w := range p.tentative {
+		p.out.set(w.Name, w.Value)
 	}
-	p.waiting = p.waiting[:0]
+	p.tentative = p.tentative[:0]
 	p.at += length
 	rest := strings.TrimLeft(p.text[p.at:], ":|]")
 	for {
@@ -110,15 +112,15 @@ func (p *preamble) certain(length int) bool {
 	return true
 }
 
-// maybe holds a tentative item until something certain follows.
-func (p *preamble) maybe(name string, value model.Value, length int) bool {
-	p.waiting = append(p.waiting, model.Argument{Name: name, Value: value})
+// addTentative holds an item until something certain follows. It always returns true.
+func (p *preamble) addTentative(name string, value model.Value, length int) bool {
+	p.tentative = append(p.tentative, model.Argument{Name: name, Value: value})
 	p.at += length
 	return true
 }
 
-// judge accepts a word as the severity, if it is one.
-func (p *preamble) judge(word string) bool {
+// trySeverity accepts a word as the severity, if it is one.
+func (p *preamble) trySeverity(word string) bool {
 	level := severity.OfWord(word)
 	if level == 0 {
 		return false
@@ -149,44 +151,47 @@ func (p *preamble) brackets(rest string, opening, closing byte) bool {
 	if depth > 0 || inner == "" {
 		return false
 	}
-	if f := p.clock.find(inner); f.length > 0 && !p.time {
+
+	if f := p.parser.findTime(inner); f.length > 0 && !p.time {
 		p.event.Time, p.time, p.weak = f.at, true, f.weak
-		p.beside(strings.TrimLeft(inner[f.length:], " :,-|"))
-		p.certain(end)
-		p.marks = p.end
+		p.afterTime(strings.TrimLeft(inner[f.length:], " :,-|"))
+		p.commit(end)
+		p.afterStamp = p.end
 		return true
 	}
-	if level, name := shoutedSeverity(inner); !p.severity && p.judge(level) {
-		p.add.set("logger", model.String(name))
-		return p.certain(end)
+	if level, name := joinedSeverity(inner); !p.severity && p.trySeverity(level) {
+		p.out.set("logger", model.String(name))
+		return p.commit(end)
 	}
-	if (len(inner) > 1 || inner < "a") && p.judge(inner) {
-		return p.certain(end)
+	if (len(inner) > 1 || inner < "a") && p.trySeverity(inner) {
+		return p.commit(end)
 	}
-	behind, chained := rest[end:], p.at > 0 && p.text[p.at-1] == ']'
-	sure := chained || strings.HasPrefix(behind, ":") || strings.HasPrefix(behind, " - ")
+
+	following, chained := rest[end:], p.at > 0 && p.text[p.at-1] == ']'
+	sure := chained || strings.HasPrefix(following, ":") || strings.HasPrefix(following, " - ")
 	loggerExpected := !p.logger && (sure || p.severity)
 	switch n := number(inner); {
 	case n >= 0 && len(inner) < 10:
-		p.maybe("pid", model.Int64(int64(n)), end)
+		p.addTentative("pid", model.Int64(int64(n)), end)
 	case loggerExpected && isName(inner):
 		p.logger, sure = true, true
-		p.maybe("logger", model.String(inner), end)
+		p.addTentative("logger", model.String(inner), end)
 	default:
-		p.maybe("thread", model.String(inner), end)
+		p.addTentative("thread", model.String(inner), end)
 	}
-	return !sure || p.certain(0)
+	return !sure || p.commit(0)
 }
 
-// beside reads what shares its brackets with the time: "ERROR/MainProcess", "ERR" or "ERROR shop::till".
-func (p *preamble) beside(text string) {
+// afterTime parses the text that follows the time within the same brackets: "ERROR/MainProcess",
+// "ERR" or "ERROR shop::till".
+func (p *preamble) afterTime(text string) {
 	word, name, _ := strings.Cut(text, " ")
-	if level, joined := shoutedSeverity(word); level != "" {
+	if level, joined := joinedSeverity(word); level != "" {
 		word, name = level, joined
 	}
-	if name = strings.TrimSpace(name); len(word) > 1 && p.judge(word) && name != "" {
+	if name = strings.TrimSpace(name); len(word) > 1 && p.trySeverity(word) && name != "" {
 		p.logger = true
-		p.add.set("logger", model.String(name))
+		p.out.set("logger", model.String(name))
 	}
 }
 
@@ -203,92 +208,102 @@ func isName(word string) bool {
 	return letters && at > 0 && at < len(word)-1
 }
 
+// word parses an item without brackets: a severity, a process ID, a user, a logger name, or a prefix
+// before the time. It returns false if the word begins the message.
 func (p *preamble) word(rest string) bool {
 	end := strings.IndexAny(rest, " \t|")
 	if end < 0 {
 		end = len(rest)
 	}
-	said, behind := rest[:end], rest[end:]
-	word := strings.TrimRight(said, ":,")
-	if strings.HasSuffix(said, "]") && strings.IndexByte(said, '[') < 0 { // klog ends its header with an unmatched "]"
-		word = said[:len(said)-1]
+	token, following := rest[:end], rest[end:]
+	word := strings.TrimRight(token, ":,")
+	if strings.HasSuffix(token, "]") && strings.IndexByte(token, '[') < 0 { // klog ends its header with an unmatched "]"
+		word = token[:len(token)-1]
 	}
-	punctuated := len(word) < len(said)
-	closesHeader := punctuated && said[len(word)] == ']'
-	colonFollows := strings.HasSuffix(said, ":") || strings.HasPrefix(strings.TrimLeft(behind, " "), ": ")
-	named := colonFollows || closesHeader || strings.HasPrefix(behind, "|")
-	gapFollows := strings.HasPrefix(behind, " - ") || strings.HasPrefix(behind, "  ") || strings.HasPrefix(behind, "\t")
+
+	// The punctuation after the word shows whether it is a field of the prefix.
+	punctuated := len(word) < len(token)
+	closesHeader := punctuated && token[len(word)] == ']'
+	colonFollows := strings.HasSuffix(token, ":") || strings.HasPrefix(strings.TrimLeft(following, " "), ": ")
+	named := colonFollows || closesHeader || strings.HasPrefix(following, "|")
+	gapFollows := strings.HasPrefix(following, " - ") || strings.HasPrefix(following, "  ") || strings.HasPrefix(following, "\t")
 	apart := named || punctuated || gapFollows
-	waited := len(p.waiting)
+
+	// name[pid]:
+	pending := len(p.tentative)
 	if name, process, found := strings.Cut(strings.TrimSuffix(word, "]"), "["); found && named && isProcessID(process) {
-		p.waiting = append(p.waiting, model.Argument{Name: "pid", Value: model.Int64(int64(number(process)))})
+		p.tentative = append(p.tentative, model.Argument{Name: "pid", Value: model.Int64(int64(number(process)))})
 		word = name
 	}
-	delimited := named || strings.HasSuffix(said, "]")
-	mayBeLevel := !p.severity && len(p.waiting) == waited && delimited
-	if level, name := shoutedSeverity(strings.TrimSuffix(said, ":")); mayBeLevel && p.judge(level) {
-		if said[len(level)] != '[' {
+
+	// A severity, alone or joined to a name.
+	delimited := named || strings.HasSuffix(token, "]")
+	mayBeLevel := !p.severity && len(p.tentative) == pending && delimited
+	if level, name := joinedSeverity(strings.TrimSuffix(token, ":")); mayBeLevel && p.trySeverity(level) {
+		if token[len(level)] != '[' {
 			p.logger = true
-			p.add.set("logger", model.String(name))
+			p.out.set("logger", model.String(name))
 		}
-		return p.certain(len(said))
+		return p.commit(len(token))
 	}
 	first, _, _ := strings.Cut(word, ":") // Python's format is WARNING:root:text
-	shouted := first == strings.ToUpper(first)
-	pythonStyle := shouted && len(first) > 2 && first != word
+	upperCase := first == strings.ToUpper(first)
+	pythonStyle := upperCase && len(first) > 2 && first != word
 	switch {
 	case word == "":
 		return false
-	case len(word) == 1 && !nameFollows(behind):
-	case pythonStyle && p.judge(first):
-		return p.certain(len(first))
-	case word == "V" && waited == 2 && p.judge("verbose"): // logcat, after process and thread; elsewhere V is a unit
-		return p.certain(len(word))
-	case (apart || shouted) && p.judge(word):
-		return p.certain(len(word))
+	case len(word) == 1 && !nameFollows(following):
+	case pythonStyle && p.trySeverity(first):
+		return p.commit(len(first))
+	case word == "V" && pending == 2 && p.trySeverity("verbose"): // logcat, after process and thread; elsewhere V is a unit
+		return p.commit(len(word))
+	case (apart || upperCase) && p.trySeverity(word):
+		return p.commit(len(word))
 	}
+
 	inHeader := p.time || p.severity
 	if process, _, _ := strings.Cut(word, "#"); inHeader && len(process) < 10 && number(process) >= 0 { // nginx appends the thread
-		p.maybe(p.numbered(), model.Int64(int64(number(process))), len(word))
-		return !named || p.certain(0)
+		p.addTentative(p.numberField(), model.Int64(int64(number(process))), len(word))
+		return !named || p.commit(0)
 	}
 	if strings.IndexByte(word, '@') > 0 && p.time && !p.severity {
-		return p.maybe("user", model.String(word), end)
+		return p.addTentative("user", model.String(word), end)
 	}
-	if p.isLoggerName(word, behind, named) {
+	if p.isLoggerName(word, following, named) {
 		p.logger = true
-		return p.maybe("logger", model.String(word), len(word)) && p.certain(0)
+		return p.addTentative("logger", model.String(word), len(word)) && p.commit(0)
 	}
-	if after := strings.TrimLeft(behind, " |"); p.at == 0 {
-		if f := p.clock.find(after); f.length > 0 && !f.weak {
-			p.add.set("prefix", model.String(word))
-			return p.certain(len(rest) - len(after))
+	if after := strings.TrimLeft(following, " |"); p.at == 0 {
+		if f := p.parser.findTime(after); f.length > 0 && !f.weak {
+			p.out.set("prefix", model.String(word))
+			return p.commit(len(rest) - len(after))
 		}
 	}
 	return false
 }
 
-// numbered returns the field name for a number: first pid, then tid.
-func (p *preamble) numbered() string {
-	if len(p.waiting) > 0 && p.waiting[len(p.waiting)-1].Name == "pid" {
+// numberField returns the field name for a number: first pid, then tid.
+func (p *preamble) numberField() string {
+	if len(p.tentative) > 0 && p.tentative[len(p.tentative)-1].Name == "pid" {
 		return "tid"
 	}
 	return "pid"
 }
 
-// isLoggerName reports whether a word is the logger's name. Before the severity, a following dash shows
-// that; after it, a column of its own does. A class name may also be followed by brackets.
-func (p *preamble) isLoggerName(word, behind string, named bool) bool {
-	dash := strings.HasPrefix(behind, " - ")
+// isLoggerName reports whether a word is the logger's name. Before the severity, it is if a dash
+// follows; after the severity, if it is padded like a column. A class name may also be followed by
+// brackets.
+func (p *preamble) isLoggerName(word, following string, named bool) bool {
+	dash := strings.HasPrefix(following, " - ")
 	switch {
 	case p.logger, p.severity && p.closed:
 		return false
 	case named, dash && p.time && !p.severity:
 		return true
 	case isName(word):
-		return dash || strings.HasPrefix(strings.TrimLeft(behind, " "), "[")
+		return dash || strings.HasPrefix(strings.TrimLeft(following, " "), "[")
 	}
-	return p.severity && (strings.HasPrefix(behind, "\t") || strings.HasPrefix(behind, "   "))
+	return p.severity && (strings.HasPrefix(following, "\t") || strings.HasPrefix(following, "   "))
 }
 
 // nameFollows reports whether the next word is followed by a colon or several spaces, as logger

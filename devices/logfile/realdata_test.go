@@ -62,7 +62,7 @@ func followed(t *testing.T, text string) []model.Event {
 		}
 	}
 	d, stop := start(t, settingsOf(path, "format", formatAuto, "from_beginning", true, "timezone", "UTC"), record)
-	waittest.Until(t, "all of the file", func() bool { return d.counts.kept.Load() >= int64(len(lines)) && d.counts.waiting.Load() == 0 })
+	waittest.Until(t, "all of the file", func() bool { return d.counts.stored.Load() >= int64(len(lines)) && d.counts.waiting.Load() == 0 })
 	stop()
 	events := record.Events()
 	var kept []string

@@ -16,13 +16,13 @@ import (
 // storeBackoff spaces the attempts to store events.
 var storeBackoff = backoff.Policy{First: 250 * time.Millisecond, Max: 10 * time.Second}
 
-// run follows the files until ctx ends. told signals changes in the folder.
-func (f *follower) run(ctx context.Context, told <-chan folderChange) error {
+// run follows the files until ctx ends. changes signals changes in the folder.
+func (f *follower) run(ctx context.Context, changes <-chan folderChange) error {
 	defer f.close()
 	for ctx.Err() == nil {
 		now := time.Now()
-		if f.stale || now.Sub(f.looked) >= f.options.pace.look {
-			f.look(now)
+		if f.stale || now.Sub(f.lastScan) >= f.options.intervals.scan {
+			f.scan(now)
 		}
 		more := f.collect(now)
 		for more && !f.full() {
@@ -32,7 +32,7 @@ func (f *follower) run(ctx context.Context, told <-chan folderChange) error {
 			return err
 		}
 		if !more {
-			f.wait(ctx, told)
+			f.wait(ctx, changes)
 		}
 	}
 	return ctx.Err()
@@ -45,7 +45,7 @@ func (f *follower) close() {
 }
 
 // wait waits until there may be something to read.
-func (f *follower) wait(ctx context.Context, told <-chan folderChange) {
+func (f *follower) wait(ctx context.Context, changes <-chan folderChange) {
 	files, waiting := int64(0), int64(0)
 	for _, t := range f.trails {
 		for _, p := range t.files() {
@@ -55,14 +55,14 @@ func (f *follower) wait(ctx context.Context, told <-chan folderChange) {
 	}
 	f.counts.files.Store(files)
 	f.counts.waiting.Store(waiting)
-	pause := f.options.pace.look
+	pause := f.options.intervals.scan
 	if waiting > 0 {
 		pause /= 4 // a line or an event that is not complete yet
 	}
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	select {
-	case n := <-told:
+	case n := <-changes:
 		f.stale = f.stale || n == changeNames
 	case <-timer.C:
 	case <-ctx.Done():
@@ -76,12 +76,12 @@ func (f *follower) record(ctx context.Context) error {
 		return nil
 	}
 	f.counts.received.Add(int64(len(f.batch)))
-	f.counts.unparsed.Add(f.maker.unparsed)
-	f.counts.unknownTime.Add(f.maker.unknownTime)
-	f.counts.unknownEncoding.Add(f.maker.unknownEncoding)
-	f.maker.unparsed = 0
-	f.maker.unknownTime = 0
-	f.maker.unknownEncoding = 0
+	f.counts.unparsed.Add(f.builder.unparsed)
+	f.counts.unknownTime.Add(f.builder.unknownTime)
+	f.counts.unknownEncoding.Add(f.builder.unknownEncoding)
+	f.builder.unparsed = 0
+	f.builder.unknownTime = 0
+	f.builder.unknownEncoding = 0
 	mark := f.mark().encode()
 	for failures := 1; ; failures++ {
 		err := f.events.Record(ctx, f.batch, mark)
@@ -91,13 +91,13 @@ func (f *follower) record(ctx context.Context) error {
 		if kind := model.KindOf(err); ctx.Err() != nil || kind != model.KindExhausted && kind != model.KindUnavailable {
 			return err // the stored mark shows the next run whether they were stored
 		}
-		f.counts.trouble.Store(&err)
+		f.counts.storeErr.Store(&err)
 		if !storeBackoff.Wait(ctx, failures) {
 			return ctx.Err()
 		}
 	}
-	f.counts.trouble.Store(nil)
-	f.counts.kept.Add(int64(len(f.batch)))
+	f.counts.storeErr.Store(nil)
+	f.counts.stored.Add(int64(len(f.batch)))
 	clear(f.batch)
 	f.batch, f.bytes, f.dirty = f.batch[:0], 0, false
 	return nil
@@ -107,9 +107,9 @@ func (f *follower) record(ctx context.Context) error {
 func (f *follower) mark() *mark {
 	m := &mark{path: filepath.Join(f.options.folder, f.options.name), scanned: f.scanned}
 	for _, t := range f.trails {
-		marked := markedTrail{name: t.name, since: t.since, now: t.now != nil}
+		marked := markedTrail{name: t.name, since: t.since, hasCurrent: t.current != nil}
 		for _, p := range t.files() {
-			marked.files = append(marked.files, markedFile{id: p.id, fingerprint: p.fingerprint, part: p.part, written: p.written})
+			marked.files = append(marked.files, markedFile{id: p.id, fingerprint: p.fingerprint, part: p.part, modTime: p.modTime})
 		}
 		m.trails = append(m.trails, marked)
 	}
@@ -118,12 +118,12 @@ func (f *follower) mark() *mark {
 
 // newFollower creates a follower that resumes at the stored mark.
 func newFollower(ctx context.Context, o *options, c *counts, events devices.EventRecorder) (*follower, error) {
-	f := &follower{options: o, counts: c, events: events, maker: newMaker(o), first: true, stale: true}
-	kept, err := events.Mark(ctx)
-	if err != nil || kept == nil {
+	f := &follower{options: o, counts: c, events: events, builder: newEventBuilder(o), first: true, stale: true}
+	stored, err := events.Mark(ctx)
+	if err != nil || stored == nil {
 		return f, err
 	}
-	m, err := decodeMark(kept)
+	m, err := decodeMark(stored)
 	if err != nil {
 		return nil, err
 	}
@@ -152,11 +152,11 @@ var errEmpty = errors.New("the files are gone; their file system may not be moun
 func (f *follower) restore(marked markedTrail) error {
 	t := &trail{name: marked.name, since: marked.since}
 	f.trails = append(f.trails, t)
-	folder, _ := home(f.options.folder, t.name)
+	folder, _ := realLocation(f.options.folder, t.name)
 	all, err := stableEntries(folder, func(string) bool { return true })
-	danglingLink := func() bool { return !f.options.several() && dangles(filepath.Join(f.options.folder, t.name)) }
+	danglingLink := func() bool { return !f.options.hasWildcard() && dangles(filepath.Join(f.options.folder, t.name)) }
 	switch {
-	case errors.Is(err, fs.ErrPermission) && f.options.several():
+	case errors.Is(err, fs.ErrPermission) && f.options.hasWildcard():
 		err = nil // one unreadable file must not block the others
 	case err == nil && (len(all) == 0 || danglingLink()):
 		err = errEmpty
@@ -165,14 +165,14 @@ func (f *follower) restore(marked markedTrail) error {
 		return explain(folder, err)
 	}
 	for i, m := range marked.files {
-		last := marked.now && i == len(marked.files)-1
+		last := marked.hasCurrent && i == len(marked.files)-1
 		if last {
-			t.since = m.written
+			t.since = m.modTime
 		}
 		if last && m.offset == 0 {
 			continue // it will be picked up as a new file
 		}
-		p, err := f.find(t, m, all)
+		p, err := f.reopen(t, m, all)
 		switch {
 		case err != nil:
 			return explain(folder, err)
@@ -180,7 +180,7 @@ func (f *follower) restore(marked markedTrail) error {
 			f.counts.truncated.Add(1)
 		case p == nil: // it was read to its end, and is deleted or compressed now
 		case last:
-			t.now = p
+			t.current = p
 		default:
 			t.past = append(t.past, p)
 		}
@@ -188,7 +188,8 @@ func (f *follower) restore(marked markedTrail) error {
 	return nil
 }
 
-func (f *follower) find(t *trail, m markedFile, all []entry) (*file, error) {
+// reopen finds the file of a stored read position, or a copy of it. It returns nil if there is none.
+func (f *follower) reopen(t *trail, m markedFile, all []entry) (*file, error) {
 	for _, e := range all {
 		if e.id != m.id || e.size < m.offset {
 			continue
@@ -198,7 +199,7 @@ func (f *follower) find(t *trail, m markedFile, all []entry) (*file, error) {
 			return nil, err
 		}
 		if p != nil {
-			if m.holds(p.handle) && p.adopt(m.fingerprint) == nil {
+			if m.matches(p.handle) && p.adopt(m.fingerprint) == nil {
 				p.part = m.part
 				return p, nil
 			}

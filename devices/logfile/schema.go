@@ -94,41 +94,42 @@ var schema = &model.Schema{
 	},
 }
 
-func configure(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func configure(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
-// options are the settings in Go's types.
+// options are the parsed settings.
 type options struct {
 	folder, name  string // the two parts of the path setting; name may contain *
 	format        string
 	pattern       *regexp.Regexp // nil unless the format is pattern
 	layout        string
-	begins        *regexp.Regexp // first line of an event; nil where each line is one
+	eventStart    *regexp.Regexp // matches the first line of an event; nil if each line is one
 	fromBeginning bool
 	zone          *time.Location
 	source        string
 	charset       dialect.Charset
 	order         string // order of day, month and year in dates; empty if unknown
-	pace          pace
+	intervals     intervals
 
 	shipperFormats bool
 }
 
-// pace holds the follower's intervals.
-type pace struct {
-	look   time.Duration // interval between folder scans when there are no change notifications
-	settle time.Duration // idle time after which a multi-line event is complete
-	last   time.Duration // idle time after which a rotated file's unterminated line is read
+// intervals holds the follower's timing.
+type intervals struct {
+	scan        time.Duration // interval between folder scans when there are no change notifications
+	multiline   time.Duration // idle time after which a multi-line event is complete
+	partialLine time.Duration // idle time after which a rotated file's unterminated line is read
 }
 
-var normalPace = pace{look: time.Second, settle: time.Second, last: 5 * time.Second}
+var defaultIntervals = intervals{scan: time.Second, multiline: time.Second, partialLine: 5 * time.Second}
 
-func (o *options) several() bool { return strings.Contains(o.name, "*") }
+// hasWildcard reports whether the path can match several files.
+func (o *options) hasWildcard() bool { return strings.Contains(o.name, "*") }
 
 func parseOptions(s devices.Settings) (options, error) {
 	path := s["path"].Text()
-	o := options{format: s["format"].Text(), layout: s["time_layout"].Text(), fromBeginning: s["from_beginning"].Bool(), source: s["source"].Text(), pace: normalPace}
+	o := options{format: s["format"].Text(), layout: s["time_layout"].Text(), fromBeginning: s["from_beginning"].Bool(), source: s["source"].Text(), intervals: defaultIntervals}
 	o.shipperFormats = s[shipper.SettingName].Bool()
 	o.folder, o.name = filepath.Split(path)
 	wellFormed := len(path) <= maxPath && !strings.ContainsRune(path, 0)
@@ -157,7 +158,7 @@ func parseOptions(s devices.Settings) (options, error) {
 	if o.pattern != nil && !slices.ContainsFunc(o.pattern.SubexpNames(), func(name string) bool { return name != "" }) {
 		return o, devices.BadSetting("pattern", "it has no named group, like (?P<message>.*)")
 	}
-	if o.begins, err = expression("multiline", s); err != nil {
+	if o.eventStart, err = expression("multiline", s); err != nil {
 		return o, err
 	}
 	if o.charset, err = dialect.CharsetNamed(s["encoding"].Text()); err != nil {

@@ -28,8 +28,8 @@ var levelMarks = [...]struct {
 	{"SUCCESS ", model.SeverityInfo}, // Loguru
 }
 
-// markedSeverity is the level that a message begins with in a form that leaves no doubt:
-// "error: ", "[error]", "<error>", "level=error" or one of levelMarks. Else it is 0.
+// markedSeverity returns the severity that a message begins with in an unambiguous form: "error: ",
+// "[error]", "<error>", "level=error" or one of levelMarks. Otherwise it returns 0.
 func markedSeverity(message string) model.Severity {
 	for i := range levelMarks {
 		if strings.HasPrefix(message, levelMarks[i].prefix) {
@@ -52,9 +52,9 @@ func markedSeverity(message string) model.Severity {
 	return 0
 }
 
-// shoutedSeverity finds a level in capitals that is joined to a name: ERROR/MainProcess (Celery),
-// production.ERROR (Monolog), ERRO[0000] (logrus). name is what it is joined to.
-func shoutedSeverity(word string) (level, name string) {
+// joinedSeverity finds an upper-case level that is joined to a name: ERROR/MainProcess (Celery),
+// production.ERROR (Monolog), ERRO[0000] (logrus). It returns both parts.
+func joinedSeverity(word string) (level, name string) {
 	if at := strings.IndexAny(word, "/["); at > 2 {
 		level, name = word[:at], strings.Trim(word[at:], "/[]")
 	} else if at := strings.LastIndexByte(word, '.'); at > 0 {
@@ -66,9 +66,9 @@ func shoutedSeverity(word string) (level, name string) {
 	return level, name
 }
 
-// leadingSeverity finds a level in capitals among the first words of a text, if none before it is prose:
-// "1:10PM ERR" (zerolog), "[Nest] 12 - 01/15/2026, 1:10:01 PM ERROR". It also reads the <3> of systemd and
-// SQL Server's "Error: 18456, Severity: 14".
+// leadingSeverity finds an upper-case level among the first words of a text, if only times, numbers
+// and bracketed items precede it: "1:10PM ERR" (zerolog), "[Nest] 12  - 01/15/2026, 1:10:01 PM   ERROR".
+// It also reads the <3> of systemd and SQL Server's "Error: 18456, Severity: 14".
 func leadingSeverity(text string) model.Severity {
 	if len(text) > 3 && text[0] == '<' && text[2] == '>' {
 		return model.SeverityOfSyslog(int(text[1] - '0'))

@@ -6,14 +6,14 @@ import (
 	"banyan/model"
 )
 
-// takeShipperKeys adds to an event what the keys of log shippers say. They stay fields. filled has the
-// roles that common keys have filled.
-func (c *clock) takeShipperKeys(e *model.Event, all []model.Argument, line string, filled [roles]bool) {
-	c.takeParts(e, shipper.Fallback(all), filled)
-	c.takeParts(e, shipper.Definite(all, line), [roles]bool{})
+// applyShipperKeys fills an event from the JSON keys that log shippers add. The keys also stay as
+// fields. filled has the roles that common keys have already filled.
+func (c *lineParser) applyShipperKeys(e *model.Event, all []model.Argument, line string, filled [roles]bool) {
+	c.applyParts(e, shipper.Fallback(all), filled)
+	c.applyParts(e, shipper.Definite(all, line), [roles]bool{})
 }
 
-func (c *clock) takeParts(e *model.Event, p shipper.Parts, except [roles]bool) {
+func (c *lineParser) applyParts(e *model.Event, p shipper.Parts, except [roles]bool) {
 	if !except[roleTime] {
 		c.fill(e, roleTime, p.Time)
 	}
@@ -29,7 +29,7 @@ func (c *clock) takeParts(e *model.Event, p shipper.Parts, except [roles]bool) {
 }
 
 // unescaped returns the message of a syslog line without rsyslog's escapes.
-func (c *clock) unescaped(message string) string {
+func (c *lineParser) unescaped(message string) string {
 	if !c.shipperFormats {
 		return message
 	}

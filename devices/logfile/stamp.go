@@ -8,81 +8,81 @@ import (
 	"banyan/model"
 )
 
-// found is a timestamp found in a line.
-type found struct {
+// timeMatch is a timestamp found in a line.
+type timeMatch struct {
 	at     model.Time // 0 if the timestamp has no date, or is ambiguous
 	length int        // length in bytes; 0 if there is no timestamp
 	weak   bool       // the digits might not be a timestamp
 }
 
-// find parses a timestamp at the start of a text, in any common form: a date in one of the usual
+// findTime parses a timestamp at the start of a text, in any common form: a date in one of the usual
 // orders, a time of day, a fraction and a zone.
-func (c *clock) find(text string) found {
+func (c *lineParser) findTime(text string) timeMatch {
 	if len(text) < 8 {
-		return found{}
+		return timeMatch{}
 	}
 	r := stampReader{text: text}
 	if !r.date(c) {
-		return c.findOther(text)
+		return c.findEpochOrClock(text)
 	}
-	behind := r.at
-	if r.at = behind + strings.IndexFunc(text[behind:], func(c rune) bool { return !strings.ContainsRune(" \tTt-:,", c) }); r.at <= behind || !r.clock() {
-		return found{}
+	following := r.at
+	if r.at = following + strings.IndexFunc(text[following:], func(c rune) bool { return !strings.ContainsRune(" \tTt-:,", c) }); r.at <= following || !r.clock() {
+		return timeMatch{}
 	}
 	if r.day.year == 0 && r.worded {
-		r.yearBehind()
+		r.trailingYear()
 	}
 	z := r.zone(c.zone)
 	if r.day.year == 0 && r.worded && z != (zone{}) { // date(1) and Java put the year last
-		r.yearBehind()
+		r.trailingYear()
 	}
 	if r.at < len(text) && isWordByte(text[r.at]) {
-		return found{}
+		return timeMatch{}
 	}
 	weak := r.day.year == 0 && !r.worded || r.short
 	if r.ambiguous {
 		c.unknownTime = true
-		return found{length: r.at}
+		return timeMatch{length: r.at}
 	}
 	if r.day.year == 0 {
 		r.day.year = c.yearOf(r.day.month, r.day.day)
 	}
-	t, ok := c.in(r.day, r.second, r.nanoseconds, z)
+	t, ok := c.instantIn(r.day, r.second, r.nanoseconds, z)
 	if !ok {
-		return found{}
+		return timeMatch{}
 	}
-	return found{at: t, length: r.at, weak: weak}
+	return timeMatch{at: t, length: r.at, weak: weak}
 }
 
-// findOther parses a Unix time, or a time of day without a date, which gives no instant.
-func (c *clock) findOther(text string) found {
+// findEpochOrClock parses a Unix time, or a time of day without a date, which gives no instant.
+func (c *lineParser) findEpochOrClock(text string) timeMatch {
 	r := stampReader{text: text}
 	if r.clock() && (r.at == len(text) || !isWordByte(text[r.at])) {
-		return found{length: r.at, weak: true}
+		return timeMatch{length: r.at, weak: true}
 	}
 	end := len(text) - len(strings.TrimLeft(text, "0123456789"))
 	if end != 10 && end != 13 || text[0] == '0' {
-		return found{}
+		return timeMatch{}
 	}
 	if _, rest := fraction(text[end:]); len(rest) < len(text)-end {
 		end = len(text) - len(rest)
 	}
 	if end < len(text) && isWordByte(text[end]) {
-		return found{}
+		return timeMatch{}
 	}
 	n, _ := strconv.ParseFloat(strings.Replace(text[:end], ",", ".", 1), 64) // digits only
 	t, ok := sinceEpoch(n)
 	if !ok {
-		return found{}
+		return timeMatch{}
 	}
-	return found{at: t, length: end}
+	return timeMatch{at: t, length: end}
 }
 
 func isWordByte(c byte) bool {
 	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_'
 }
 
-// stampReader reads a time from left to right.
+// stampReader parses a timestamp from left to right.
 type stampReader struct {
 	text        string
 	at          int
@@ -95,29 +95,29 @@ type stampReader struct {
 	ambiguous   bool // day, month and year can be read in several orders
 }
 
-// digits consumes a number of least to most digits.
-func (r *stampReader) digits(least, most int) (n int, ok bool) {
+// digits consumes a number of minDigits to maxDigits digits.
+func (r *stampReader) digits(minDigits, maxDigits int) (n int, ok bool) {
 	start := r.at
-	for r.at < len(r.text) && r.at-start <= most && r.text[r.at]-'0' <= 9 {
+	for r.at < len(r.text) && r.at-start <= maxDigits && r.text[r.at]-'0' <= 9 {
 		r.at++
 	}
-	if length := r.at - start; length < least || length > most {
+	if length := r.at - start; length < minDigits || length > maxDigits {
 		r.at = start
 		return 0, false
 	}
 	return number(r.text[start:r.at]), true
 }
 
-// sign consumes one of the given characters.
-func (r *stampReader) sign(of string) byte {
-	if r.at >= len(r.text) || strings.IndexByte(of, r.text[r.at]) < 0 {
+// oneOf consumes and returns one of the given characters, or returns 0.
+func (r *stampReader) oneOf(characters string) byte {
+	if r.at >= len(r.text) || strings.IndexByte(characters, r.text[r.at]) < 0 {
 		return 0
 	}
 	r.at++
 	return r.text[r.at-1]
 }
 
-// month takes the first three letters of a month.
+// month consumes the first three letters of a month's name.
 func (r *stampReader) month() bool {
 	if r.at+3 > len(r.text) {
 		return false
@@ -131,9 +131,9 @@ func (r *stampReader) month() bool {
 	return true
 }
 
-func (r *stampReader) date(c *clock) (ok bool) {
+func (r *stampReader) date(c *lineParser) (ok bool) {
 	if first := r.text[0]; first > '9' || first < '0' {
-		return r.datedByWords(c)
+		return r.wordedDate(c)
 	}
 	if n, is := r.digits(8, 8); is { // 20260110
 		r.day.year = n / 10000
@@ -151,27 +151,28 @@ func (r *stampReader) date(c *clock) (ok bool) {
 		return true
 	}
 	if r.day.year, ok = r.digits(4, 4); ok { // 2026-01-10
-		between := r.sign("-/.")
+		separator := r.oneOf("-/.")
 		var is [2]bool
 		r.day.month, is[0] = r.digits(1, 2)
-		again := r.sign("-/.")
+		again := r.oneOf("-/.")
 		r.day.day, is[1] = r.digits(1, 2)
-		sameSeparator := between != 0 && again == between
+		sameSeparator := separator != 0 && again == separator
 		return sameSeparator && is[0] && is[1]
 	}
 	return r.shortDate(c)
 }
 
-// shortDate begins with one or two digits: 10.01.2026, 10-Jan-2026, 10 Jan 2026, 1/10/2026, 26/01/10, 01-10.
-func (r *stampReader) shortDate(c *clock) bool {
+// shortDate parses a date that begins with one or two digits: 10.01.2026, 10-Jan-2026, 10 Jan 2026,
+// 1/10/2026, 26/01/10, 01-10.
+func (r *stampReader) shortDate(c *lineParser) bool {
 	first, ok := r.digits(1, 2)
-	between := r.sign("-/. ")
-	if !ok || between == 0 {
+	separator := r.oneOf("-/. ")
+	if !ok || separator == 0 {
 		return false
 	}
 	if r.month() {
 		r.day.day = first
-		if r.sign("-/ ") == 0 {
+		if r.oneOf("-/ ") == 0 {
 			return false
 		}
 		r.day.year, ok = r.digits(4, 4)
@@ -179,24 +180,24 @@ func (r *stampReader) shortDate(c *clock) bool {
 	}
 	start := r.at
 	second, ok := r.digits(1, 2)
-	if !ok || between == ' ' {
+	if !ok || separator == ' ' {
 		return false
 	}
-	if again := r.sign("-/."); again == 0 && between == '-' && r.at == start+2 {
+	if again := r.oneOf("-/."); again == 0 && separator == '-' && r.at == start+2 {
 		r.day.month, r.day.day = first, second
 		return true
-	} else if again != between {
+	} else if again != separator {
 		return false
 	}
 	third, ok := r.digits(4, 4)
 	if !ok {
 		third, ok = r.digits(2, 2)
 	}
-	return ok && r.order(c, first, second, third, between)
+	return ok && r.resolveOrder(c, first, second, third, separator)
 }
 
-// order decides which number of a date is the day, the month and the year.
-func (r *stampReader) order(c *clock, first, second, third int, between byte) bool {
+// resolveOrder decides which number of a date is the day, the month and the year.
+func (r *stampReader) resolveOrder(c *lineParser, first, second, third int, separator byte) bool {
 	var ymd dialect.Date
 	if third < 100 {
 		ymd, third = dialect.Date{Year: 2000 + first, Month: second, Day: third}, 2000+third
@@ -209,9 +210,9 @@ func (r *stampReader) order(c *clock, first, second, third int, between byte) bo
 		date = ymd
 	case c.order == "mdy":
 		date = mdy
-	case c.order == "dmy", between == '.' && !ymd.Valid() && dmy.Valid():
+	case c.order == "dmy", separator == '.' && !ymd.Valid() && dmy.Valid():
 		date = dmy
-	case between == '.' && dmy.Valid():
+	case separator == '.' && dmy.Valid():
 		date, _ = dialect.Choose(c.now, dmy, ymd)
 	default:
 		date, _ = dialect.Choose(c.now, dmy, mdy, ymd)
@@ -223,8 +224,8 @@ func (r *stampReader) order(c *clock, first, second, third int, between byte) bo
 	return dmy.Valid() || mdy.Valid() || ymd.Valid()
 }
 
-// datedByWords reads "Sat Jan 10" and "Jan 10, 2026", whose year may also come behind the clock.
-func (r *stampReader) datedByWords(c *clock) (ok bool) {
+// wordedDate parses "Sat Jan 10" and "Jan 10, 2026". The year may also follow the time of day.
+func (r *stampReader) wordedDate(c *lineParser) (ok bool) {
 	if !r.month() {
 		if at := strings.IndexByte(r.text[:min(len(r.text), 5)], ' '); at < 3 || !strings.Contains("Mon Tue Wed Thu Fri Sat Sun ", r.text[:3]+" ") {
 			return false
@@ -234,18 +235,18 @@ func (r *stampReader) datedByWords(c *clock) (ok bool) {
 			return false
 		}
 	}
-	if r.sign(" ") == 0 {
+	if r.oneOf(" ") == 0 {
 		return false
 	}
-	r.sign(" ")
+	r.oneOf(" ")
 	if r.day.day, ok = r.digits(1, 2); !ok {
 		return false
 	}
 	before := r.at
-	r.sign(",")
-	r.sign(" ")
-	year, told := r.digits(4, 4)
-	if !told {
+	r.oneOf(",")
+	r.oneOf(" ")
+	year, hasYear := r.digits(4, 4)
+	if !hasYear {
 		r.at = before
 	}
 	r.day.year = year
@@ -265,16 +266,16 @@ func (r *stampReader) clock() (ok bool) {
 	}
 	var is [3]bool
 	r.day.hour, is[0] = r.digits(1, 2)
-	first := r.sign(":")
+	first := r.oneOf(":")
 	r.day.minute, is[1] = r.digits(2, 2)
-	second := r.sign(":")
+	second := r.oneOf(":")
 	r.second, is[2] = r.digits(2, 2)
 	allNumbers := is[0] && is[1] && is[2]
 	if !allNumbers || first == 0 || second == 0 {
 		return false
 	}
 	start := r.at
-	if r.sign(".,:") != 0 {
+	if r.oneOf(".,:") != 0 {
 		if _, ok := r.digits(1, 9); ok {
 			r.nanoseconds, _ = fraction("." + r.text[start+1:r.at])
 		} else {
@@ -292,9 +293,10 @@ func (r *stampReader) clock() (ok bool) {
 	return r.day.hour < 24 && r.day.minute < 60 && r.second <= 60
 }
 
-func (r *stampReader) yearBehind() {
+// trailingYear consumes a year that follows the time of day, if there is one.
+func (r *stampReader) trailingYear() {
 	start := r.at
-	if r.sign(" ") != 0 {
+	if r.oneOf(" ") != 0 {
 		year, ok := r.digits(4, 4)
 		endsWord := r.at == len(r.text) || !isWordByte(r.text[r.at])
 		if ok && year >= 1970 && endsWord {

@@ -6,12 +6,13 @@ import (
 	"banyan/model"
 )
 
-// syslog reads what syslogd writes into files: "TIME HOST TAG[PID]: MESSAGE", with a time of RFC 3164 or of RFC 3339. Some messages have no tag.
-func (c *clock) syslog(line string, e *model.Event, add *fields) bool {
+// syslog parses the lines that syslogd writes into files: "TIME HOST TAG[PID]: MESSAGE", with an RFC
+// 3164 or RFC 3339 time. Some messages have no tag.
+func (c *lineParser) syslog(line string, e *model.Event, out *fields) bool {
 	var ok bool
 	rest := ""
 	if len(line) > 16 && line[15] == ' ' && line[3] == ' ' {
-		e.Time, ok = c.traditional(line[:15])
+		e.Time, ok = c.rfc3164Time(line[:15])
 		rest = line[16:]
 	} else if at := strings.IndexByte(line, ' '); at > 0 {
 		e.Time, ok = c.iso(line[:at])
@@ -31,9 +32,9 @@ func (c *clock) syslog(line string, e *model.Event, add *fields) bool {
 		return true
 	}
 	e.Message = c.unescaped(message)
-	add.add("app_name", model.String(name))
+	out.add("app_name", model.String(name))
 	if process != "" {
-		add.add("proc_id", model.String(process))
+		out.add("proc_id", model.String(process))
 	}
 	return true
 }

@@ -8,8 +8,9 @@ import (
 	"banyan/model"
 )
 
-// clock parses log timestamps. It caches the last minute, which consecutive lines usually share.
-type clock struct {
+// lineParser holds the state that parsing lines and their timestamps needs. Each log format is one
+// of its methods. It caches the last minute, which consecutive lines usually share.
+type lineParser struct {
 	zone *time.Location // for timestamps without a zone
 	now  time.Time      // the file's modification time, from which missing years are inferred
 
@@ -19,15 +20,16 @@ type clock struct {
 	order       string // the setting date_order
 	unknownTime bool   // the current line has a time that could not be interpreted
 
-	shipperFormats bool // the setting
+	shipperFormats bool // the setting of that name
 
-	layoutOf     string // the last layout, and whether it names a day
+	lastLayout   string // the last layout, and whether it names a day
 	layoutHasDay bool
 }
 
-func (c *clock) writtenBy(t time.Time) { c.now, c.day = t, minute{} }
+// setModTime sets the modification time of the file whose lines follow.
+func (c *lineParser) setModTime(t time.Time) { c.now, c.day = t, minute{} }
 
-// minute is a minute of the calendar, and when it began.
+// minute is a calendar minute, with its start as a Unix time.
 type minute struct {
 	year, month, day, hour, minute int
 	unix                           int64
@@ -39,8 +41,8 @@ const (
 	lastYear  = 2261
 )
 
-// at converts a calendar time to an instant. ok is false if the date or time is invalid.
-func (c *clock) at(m minute, second int, nanoseconds int, utc bool) (t model.Time, ok bool) {
+// instant converts a calendar time to an instant. ok is false if the date or time is invalid.
+func (c *lineParser) instant(m minute, second int, nanoseconds int, utc bool) (t model.Time, ok bool) {
 	last, zone := &c.minutes[1], c.zone
 	if utc {
 		last, zone = &c.minutes[0], time.UTC
@@ -69,7 +71,7 @@ func isLeapYear(year int) bool { return year%4 == 0 && (year%100 != 0 || year%40
 
 // yearOf infers the year of a date: the latest in which it is not in the future, allowing a day for
 // clock skew.
-func (c *clock) yearOf(month, day int) int {
+func (c *lineParser) yearOf(month, day int) int {
 	if c.day.month == month && c.day.day == day {
 		return c.day.year
 	}
@@ -87,7 +89,7 @@ func (c *clock) yearOf(month, day int) int {
 
 const months = "JanFebMarAprMayJunJulAugSepOctNovDec"
 
-// monthOf is the number of an English month's first three letters, 0 for others.
+// monthOf returns the number of a month from its first three letters in English, or 0.
 func monthOf(text string) int {
 	if len(text) != 3 {
 		return 0
@@ -100,7 +102,7 @@ func monthOf(text string) int {
 	return 0
 }
 
-// number reads text that is all digits, the first of which may be a space; -1 for others.
+// number parses a text of digits, the first of which may be a space. It returns -1 for other text.
 func number(text string) int {
 	n := 0
 	for i := range len(text) {
@@ -125,7 +127,7 @@ func timeOfDay(text string) (hour, minute, second int, ok bool) {
 	return hour, minute, second, hour >= 0 && minute >= 0 && second >= 0
 }
 
-// fraction reads ".123456" or ",123" and returns what is behind it.
+// fraction parses ".123456" or ",123", and returns the rest of the text.
 func fraction(text string) (nanoseconds int, rest string) {
 	hasPoint := len(text) >= 2 && (text[0] == '.' || text[0] == ',')
 	if !hasPoint || text[1]-'0' > 9 {
@@ -139,7 +141,7 @@ func fraction(text string) (nanoseconds int, rest string) {
 	return nanoseconds, text[i:]
 }
 
-// offset reads what a zone is ahead of UTC: "Z", "+02:00", "+0200" or "+02".
+// offset parses a UTC offset, "Z", "+02:00", "+0200" or "+02", as seconds east of UTC.
 func offset(text string) (seconds int, ok bool) {
 	if text == "Z" || text == "z" {
 		return 0, true
@@ -163,8 +165,8 @@ func offset(text string) (seconds int, ok bool) {
 	return seconds, true
 }
 
-// traditional reads "Jan  2 15:04:05", the time of RFC 3164, which has 15 bytes and no year.
-func (c *clock) traditional(text string) (model.Time, bool) {
+// rfc3164Time parses "Jan  2 15:04:05", which has 15 bytes and no year.
+func (c *lineParser) rfc3164Time(text string) (model.Time, bool) {
 	if len(text) != 15 || text[3] != ' ' || text[6] != ' ' {
 		return 0, false
 	}
@@ -173,11 +175,12 @@ func (c *clock) traditional(text string) (model.Time, bool) {
 	if !ok || month == 0 || day < 1 {
 		return 0, false
 	}
-	return c.at(minute{year: c.yearOf(month, day), month: month, day: day, hour: hour, minute: min}, second, 0, false)
+	return c.instant(minute{year: c.yearOf(month, day), month: month, day: day, hour: hour, minute: min}, second, 0, false)
 }
 
-// iso reads ISO 8601 as RFC 3339 has it and as it is written otherwise: with a space for the T, a comma before the fraction, slashes in the date, or no zone.
-func (c *clock) iso(text string) (model.Time, bool) {
+// iso parses RFC 3339 and common variants: a space for the T, a comma before the fraction, slashes in
+// the date, or no zone.
+func (c *lineParser) iso(text string) (model.Time, bool) {
 	if len(text) < 19 {
 		return 0, false
 	}
@@ -200,13 +203,13 @@ func (c *clock) iso(text string) (model.Time, bool) {
 	}
 	m := minute{year: year, month: month, day: day, hour: hour, minute: min}
 	if zone == "" {
-		return c.at(m, second, nanoseconds, false)
+		return c.instant(m, second, nanoseconds, false)
 	}
 	ahead, ok := offset(zone)
 	if !ok {
 		return 0, false
 	}
-	t, ok := c.at(m, second, nanoseconds, true)
+	t, ok := c.instant(m, second, nanoseconds, true)
 	return t - model.Time(ahead)*1e9, ok
 }
 
@@ -226,12 +229,12 @@ func sinceEpoch(n float64) (model.Time, bool) {
 	return model.Time(n*microseconds+0.5) * 1000, true // a float64 is too coarse for nanoseconds
 }
 
-// stamp reads a time that may be written in several ways: ISO 8601, a number since 1970, or any that find knows.
-func (c *clock) stamp(text string) (model.Time, bool) {
+// parseTime parses a text that is only a time: ISO 8601, a Unix time, or any form that findTime knows.
+func (c *lineParser) parseTime(text string) (model.Time, bool) {
 	if t, ok := c.iso(text); ok {
 		return t, true
 	}
-	if t, ok := c.traditional(text); ok {
+	if t, ok := c.rfc3164Time(text); ok {
 		return t, true
 	}
 	if inner, is := strings.CutPrefix(text, "/Date("); is { // .NET: milliseconds in UTC, whatever offset follows
@@ -242,6 +245,6 @@ func (c *clock) stamp(text string) (model.Time, bool) {
 			return sinceEpoch(n)
 		}
 	}
-	f := c.find(text)
+	f := c.findTime(text)
 	return f.at, f.at != 0 && f.length == len(text)
 }

@@ -14,10 +14,10 @@ import (
 // the next one starts. Former files are still watched, because their writer may continue until it
 // reopens the log.
 type trail struct {
-	name string
-	here identity // the file that now has this name; zero if none, or if another trail has it
-	now  *file    // nil before the first file, and after a truncation
-	past []*file
+	name    string
+	atName  identity // the file that now has this name; zero if none, or if another trail has it
+	current *file    // nil before the first file, and after a truncation
+	past    []*file
 	// since is the modification time of the last file that is gone. Older files were already read,
 	// or are not wanted. While there is a current file, its written field is used instead.
 	since int64
@@ -37,24 +37,25 @@ const maxPast = 2
 // files returns the rotated files and the current one, oldest first.
 func (t *trail) files() []*file {
 	all := slices.Clone(t.past)
-	if t.now != nil {
-		all = append(all, t.now)
+	if t.current != nil {
+		all = append(all, t.current)
 	}
 	return all
 }
 
-// left reports whether a file no longer has the trail's name.
-func (t *trail) left(f *file) bool { return f != t.now || t.here != f.id }
+// rotatedAway reports whether a file no longer has the trail's name.
+func (t *trail) rotatedAway(f *file) bool { return f != t.current || t.atName != f.id }
 
-// ended reports whether to move on to the next file. It waits for a multi-line event to complete.
-func (t *trail) ended(several bool) bool {
-	now := t.now
-	if now == nil {
+// ended reports whether to move on to the next file. With multiline, it waits for the last event to
+// complete.
+func (t *trail) ended(multiline bool) bool {
+	current := t.current
+	if current == nil {
 		return true
 	}
-	replaced := now.drained && t.here != now.id
-	flushed := now.offset == now.size || now.handled >= flushMultiline
-	return replaced && (!several || flushed)
+	replaced := current.drained && t.atName != current.id
+	flushed := current.offset == current.size || current.drainedWith >= flushMultiline
+	return replaced && (!multiline || flushed)
 }
 
 // next opens the next file of a trail whose current file has ended, or returns nil if there is none
@@ -62,12 +63,12 @@ func (t *trail) ended(several bool) bool {
 // than the last file read.
 func (f *follower) next(t *trail) (*file, error) {
 	since := t.since
-	if t.now != nil {
-		since = t.now.written
+	if t.current != nil {
+		since = t.current.modTime
 	}
 	if since < fromEnd {
 		known := f.known()
-		folder, base := home(f.options.folder, t.name)
+		folder, base := realLocation(f.options.folder, t.name)
 		missed, err := stableEntries(folder, func(name string) bool {
 			if !rotated(base, name) || compressed(name) {
 				return false
@@ -78,15 +79,15 @@ func (f *follower) next(t *trail) (*file, error) {
 		if err != nil {
 			return nil, err
 		}
-		missed = slices.DeleteFunc(missed, func(e entry) bool { return e.written < since || known[e.id] != nil })
+		missed = slices.DeleteFunc(missed, func(e entry) bool { return e.modTime < since || known[e.id] != nil })
 		if len(missed) > 0 {
-			return f.open(slices.MinFunc(missed, func(a, b entry) int { return cmp.Compare(a.written, b.written) }))
+			return f.open(slices.MinFunc(missed, func(a, b entry) int { return cmp.Compare(a.modTime, b.modTime) }))
 		}
 	}
-	if t.here == (identity{}) {
+	if t.atName == (identity{}) {
 		return nil, nil
 	}
-	return f.open(entry{path: filepath.Join(f.options.folder, t.name), id: t.here})
+	return f.open(entry{path: filepath.Join(f.options.folder, t.name), id: t.atName})
 }
 
 // open opens a file if it is still the one that was listed. Otherwise it returns nil and requests a
@@ -107,30 +108,30 @@ func (f *follower) open(e entry) (*file, error) {
 	return nil, err
 }
 
-// proceed switches a trail to its next file, and reports whether there is one.
-func (f *follower) proceed(t *trail) bool {
+// switchToNext switches a trail to its next file, and reports whether there is one.
+func (f *follower) switchToNext(t *trail) bool {
 	next, err := f.next(t)
 	if err != nil || next == nil {
 		return false // Poll reports the error
 	}
-	if t.now == nil && t.since == fromEnd {
+	if t.current == nil && t.since == fromEnd {
 		if err := next.skipToEnd(); err != nil {
 			next.close()
 			return false
 		}
 	}
-	if t.now != nil {
-		t.past = append(t.past, t.now)
+	if t.current != nil {
+		t.past = append(t.past, t.current)
 	}
-	t.now, t.since = next, next.written
+	t.current, t.since = next, next.modTime
 	f.dirty = true
 	return true
 }
 
-// replaced handles a file that no longer contains what was read from it. Truncation usually follows
-// a copy (copytruncate), so the rest is read from that. It returns false if the search for a copy
-// failed; the file is then kept for another attempt.
-func (f *follower) replaced(t *trail, old *file) bool {
+// handleReplaced handles a file that no longer contains what was read from it. Truncation usually
+// follows a copy (copytruncate), so the rest is read from that. It returns false if the search for a
+// copy failed; the file is then kept for another attempt.
+func (f *follower) handleReplaced(t *trail, old *file) bool {
 	rest, err := f.copyOf(t, old.fingerprint, old)
 	if err != nil {
 		return false
@@ -142,11 +143,11 @@ func (f *follower) replaced(t *trail, old *file) bool {
 	} else {
 		f.counts.truncated.Add(1)
 	}
-	f.counts.lost.Add(max(0, old.proven-seen)) // written after the copy was made, and never read
+	f.counts.lost.Add(max(0, old.verifiedSize-seen)) // written after the copy was made, and never read
 	old.close()
 	f.dirty, f.stale = true, true
-	if old == t.now {
-		t.now, t.since = rest, old.written
+	if old == t.current {
+		t.current, t.since = rest, old.modTime
 		return true
 	}
 	t.past = slices.DeleteFunc(t.past, func(p *file) bool { return p == old })
@@ -163,7 +164,7 @@ func (f *follower) copyOf(t *trail, read fingerprint, old *file) (*file, error) 
 	if read.offset == 0 {
 		return nil, nil
 	}
-	folder, base := home(f.options.folder, t.name)
+	folder, base := realLocation(f.options.folder, t.name)
 	all, err := stableEntries(folder, func(name string) bool { return (name == base || rotated(base, name)) && !compressed(name) })
 	if err != nil {
 		return nil, err
@@ -172,7 +173,7 @@ func (f *follower) copyOf(t *trail, read fingerprint, old *file) (*file, error) 
 	if old != nil {
 		delete(known, old.id) // a network file system may require reopening it
 	}
-	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(b.written, a.written) })
+	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(b.modTime, a.modTime) })
 	for _, e := range all {
 		truncatedOriginal := old != nil && e.id == old.id && e.size < read.offset
 		if e.size == 0 || known[e.id] != nil || truncatedOriginal {
@@ -185,7 +186,7 @@ func (f *follower) copyOf(t *trail, read fingerprint, old *file) (*file, error) 
 		if found == nil {
 			continue
 		}
-		if found.size >= read.offset && read.holds(found.handle) && found.adopt(read) == nil {
+		if found.size >= read.offset && read.matches(found.handle) && found.adopt(read) == nil {
 			return found, nil
 		}
 		if found.size < read.offset && old != nil && old.startsLike(found) {
@@ -201,7 +202,7 @@ func (f *follower) copyOf(t *trail, read fingerprint, old *file) (*file, error) 
 // prune closes files that are no longer written. Those that match the path stay open while they
 // exist, or they would be taken for new ones.
 func (f *follower) prune(t *trail) {
-	crowded := t.here == (identity{}) && len(f.trails) >= maxFiles // other names need the slot
+	crowded := t.atName == (identity{}) && len(f.trails) >= maxFiles // other names need the slot
 	unlisted := 0
 	for _, p := range t.past {
 		if !p.listed {
@@ -222,18 +223,18 @@ func (f *follower) prune(t *trail) {
 		return true
 	})
 	dispensable := func(p *file) bool { return p.links == 0 || crowded && !p.listed }
-	nameGone := t.here == (identity{})
-	if now := t.now; now != nil && nameGone {
-		if now.idle() && dispensable(now) {
-			t.now, t.since = nil, now.written
-			now.close()
+	nameGone := t.atName == (identity{})
+	if current := t.current; current != nil && nameGone {
+		if current.idle() && dispensable(current) {
+			t.current, t.since = nil, current.modTime
+			current.close()
 			f.dirty = true
 		}
 	}
 }
 
 // idle reports whether a rotated file was read to its end and has stopped changing.
-func (f *file) idle() bool { return f.drained && f.handled == flushAll }
+func (f *file) idle() bool { return f.drained && f.drainedWith == flushAll }
 
 // copyWithin is how long after its last write a prefix of another file counts as a copy in
 // progress.
@@ -257,12 +258,12 @@ func (f *follower) isCopy(e entry, now time.Time) bool {
 		return false
 	}
 	defer other.close()
-	grows := now.UnixNano()-other.written < int64(copyWithin)
+	grows := now.UnixNano()-other.modTime < int64(copyWithin)
 	for _, original := range originals {
 		if original.offset == 0 {
 			continue
 		}
-		fullCopy := other.size >= original.offset && original.holds(other.handle)
+		fullCopy := other.size >= original.offset && original.matches(other.handle)
 		copyInProgress := other.size < original.offset && grows && original.startsLike(other)
 		if fullCopy || copyInProgress {
 			return true

@@ -19,9 +19,9 @@ const (
 	flushAll                        // an unterminated line is complete, as the file was rotated
 )
 
-// framing says how the bytes of one file divide into units, each of which becomes an event.
+// framing splits the bytes of one file into units. A unit is the line or lines of one event.
 type framing struct {
-	begins     *regexp.Regexp // the first line of an event; nil where each line is one
+	eventStart *regexp.Regexp // matches the first line of an event; nil if each line is one
 	charset    dialect.Charset
 	newline    string // two bytes in UTF-16; empty in all other encodings
 	containers bool   // lines that a container runtime has split are joined
@@ -29,7 +29,7 @@ type framing struct {
 
 // framing returns the framing of a file whose next bytes are data.
 func (o *options) framing(p *file, data []byte) framing {
-	f := framing{begins: o.begins, charset: o.charset}
+	f := framing{eventStart: o.eventStart, charset: o.charset}
 	start := p.start
 	if p.offset == 0 {
 		start = data
@@ -89,8 +89,8 @@ func (f *framing) padding(data []byte, offset int64, between bool) (n int) {
 	return n
 }
 
-// line is the length of the first line of data with its end; 0 where it has none.
-func (f *framing) line(data []byte) int {
+// lineLength returns the length of the first line of data including its end, or 0 if it has no end.
+func (f *framing) lineLength(data []byte) int {
 	if f.newline == "" {
 		return bytes.IndexByte(data, '\n') + 1
 	}
@@ -102,7 +102,7 @@ func (f *framing) line(data []byte) int {
 	return 0
 }
 
-// lineEnd is the length of the line end that data ends with; 0 where it has none.
+// lineEnd returns the length of the line end that data ends with, or 0 if there is none.
 func (f *framing) lineEnd(data []byte) int {
 	if end := cmp.Or(f.newline, "\n"); len(data) >= len(end) && string(data[len(data)-len(end):]) == end {
 		return len(end)
@@ -119,23 +119,24 @@ func (f *framing) blank(text string) bool {
 	return strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\r") == ""
 }
 
-// starts reports whether a line begins an event. The pattern sees it decoded, without colours and
-// without a container runtime's header; one that spells those out works as well.
+// starts reports whether a line begins an event. The pattern is matched against the decoded line,
+// without colour codes and without a container runtime's header. A pattern that includes those
+// works as well.
 func (f *framing) starts(line []byte) bool {
-	if f.begins == nil {
+	if f.eventStart == nil {
 		return true
 	}
 	text, _ := f.charset.Decode(string(line[:len(line)-f.lineEnd(line)]))
 	text = strings.TrimPrefix(text, byteOrderMark)
 	if f.containers {
-		if w, is := wrapping(text); is {
-			at := f.begins.FindStringIndex(text)
+		if w, is := parseContainerLine(text); is {
+			at := f.eventStart.FindStringIndex(text)
 			matchesWithHeader := at != nil && at[0] == 0 && at[1] > w.header
-			return matchesWithHeader || f.begins.MatchString(dialect.Plain(w.content))
+			return matchesWithHeader || f.eventStart.MatchString(dialect.Plain(w.content))
 		}
 	}
 	plain := dialect.Plain(text)
-	return f.begins.MatchString(plain) || len(plain) != len(text) && f.begins.MatchString(text)
+	return f.eventStart.MatchString(plain) || len(plain) != len(text) && f.eventStart.MatchString(text)
 }
 
 // next returns the length of the next unit in data, including its line end, or 0 if it is
@@ -144,11 +145,11 @@ func (f *framing) next(data []byte, p flushMode) (size int, whole bool) {
 	var open openStreams
 	limit := maxText + max(len(f.newline), 1)
 	for lines := 0; ; {
-		end := size + f.line(data[size:min(len(data), limit)])
+		end := size + f.lineLength(data[size:min(len(data), limit)])
 		flushesPartialLine := p == flushAll && len(data) > size
 		continues := func() bool { return size == 0 || open.any() || !f.starts(data[size:]) }
 		switch {
-		case end > size:
+		case end > size: // a complete line
 		case len(data) >= limit && size > 0:
 			return size, !open.any() // adding the next line would make the event too long
 		case len(data) >= limit:
@@ -164,11 +165,11 @@ func (f *framing) next(data []byte, p flushMode) (size int, whole bool) {
 			return size, true
 		}
 		if f.containers {
-			open.note(data[size:end])
+			open.track(data[size:end])
 		}
 		size = end
 		lines++
-		if !open.any() && (f.begins == nil || lines >= maxLines) {
+		if !open.any() && (f.eventStart == nil || lines >= maxLines) {
 			return size, true
 		}
 	}

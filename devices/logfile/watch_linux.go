@@ -12,7 +12,7 @@ import (
 // watch reports changes to a folder's wanted files, and returns when ctx ends. It reports nothing
 // if inotify does not work, as on network file systems, or has reached its limit. The periodic scan
 // still finds all changes.
-func watch(ctx context.Context, folder string, wanted func(name string) bool, tell chan<- folderChange) {
+func watch(ctx context.Context, folder string, wanted func(name string) bool, changes chan<- folderChange) {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		return
@@ -48,7 +48,7 @@ func watch(ctx context.Context, folder string, wanted func(name string) bool, te
 			continue
 		}
 		select {
-		case tell <- found: // meanwhile the kernel coalesces identical events
+		case changes <- found: // meanwhile the kernel coalesces identical events
 		case <-ctx.Done():
 			return
 		}

@@ -10,37 +10,37 @@ import (
 	"banyan/model"
 )
 
-// zone is what a line says about its time zone. The zero value says nothing.
+// zone is the time zone of a timestamp. The zero value means that it names none.
 type zone struct {
-	name    string         // a time zone abbreviation without an offset
-	ahead   int            // seconds east of UTC
-	numeric bool           // ahead is set
-	place   *time.Location // a time zone named in full, as PHP writes it
+	name     string         // a time zone abbreviation without an offset
+	offset   int            // seconds east of UTC
+	numeric  bool           // ahead is set
+	location *time.Location // a time zone named in full, as PHP writes it
 }
 
 // zone reads Z, an offset or an abbreviation, and combinations like GMT+1 and "+0100 CET".
 func (r *stampReader) zone(local *time.Location) (z zone) {
 	start := r.at
-	spaced := r.sign(" ") != 0
-	if r.sign("Z") != 0 || !spaced && r.sign("z") != 0 {
+	spaced := r.oneOf(" ") != 0
+	if r.oneOf("Z") != 0 || !spaced && r.oneOf("z") != 0 {
 		if r.wordEnds(r.at) {
 			return zone{numeric: true}
 		}
 		r.at--
 	}
-	if z.place = r.place(); z.place != nil {
+	if z.location = r.location(); z.location != nil {
 		return z
 	}
 	if z.name = r.abbreviation(); z.name != "" {
 		if z.name != "UTC" && z.name != "GMT" {
 			return z
 		}
-		if r.wordFollows(" +") {
+		if r.digitFollows(" +") {
 			r.at++
 		}
 		ahead, n := dialect.CutOffset(r.text[r.at:])
 		r.at += n
-		return zone{ahead: ahead, numeric: true}
+		return zone{offset: ahead, numeric: true}
 	}
 	ahead, n := dialect.CutOffset(r.text[r.at:])
 	rest := r.text[r.at+n:]
@@ -58,18 +58,18 @@ func (r *stampReader) zone(local *time.Location) (z zone) {
 		return zone{}
 	}
 	r.at += n
-	if start = r.at; r.sign(" ") == 0 || r.abbreviation() == "" {
+	if start = r.at; r.oneOf(" ") == 0 || r.abbreviation() == "" {
 		r.at = start
 	}
-	return zone{ahead: ahead, numeric: true}
+	return zone{offset: ahead, numeric: true}
 }
 
-// places caches the zones that lines have named in full. Only names that exist are stored, so it is
+// locations caches the zones that lines have named in full. Only names that exist are stored, so it is
 // no larger than the time zone database.
-var places sync.Map
+var locations sync.Map
 
-// place takes a name like Europe/Berlin, or nothing.
-func (r *stampReader) place() *time.Location {
+// location consumes a zone name like Europe/Berlin, or returns nil.
+func (r *stampReader) location() *time.Location {
 	name := r.text[r.at:min(len(r.text), r.at+40)]
 	if end := strings.IndexAny(name, " ]:,"); end >= 0 {
 		name = name[:end]
@@ -79,19 +79,19 @@ func (r *stampReader) place() *time.Location {
 	default:
 		return nil
 	}
-	known, is := places.Load(name)
+	known, is := locations.Load(name)
 	if !is {
 		place, err := time.LoadLocation(name)
 		if err != nil || path.Clean(name) != name {
 			return nil
 		}
-		known, _ = places.LoadOrStore(strings.Clone(name), place)
+		known, _ = locations.LoadOrStore(strings.Clone(name), place)
 	}
 	r.at += len(name)
 	return known.(*time.Location)
 }
 
-// abbreviation takes a known name of a zone, or nothing.
+// abbreviation consumes a known zone abbreviation, or returns "".
 func (r *stampReader) abbreviation() string {
 	end := r.at
 	for end < len(r.text) && r.text[end] >= 'A' && r.text[end] <= 'Z' {
@@ -107,40 +107,40 @@ func (r *stampReader) abbreviation() string {
 
 func (r *stampReader) wordEnds(at int) bool { return at == len(r.text) || !isWordByte(r.text[at]) }
 
-// wordFollows reports whether prefix and then a digit come next.
-func (r *stampReader) wordFollows(prefix string) bool {
+// digitFollows reports whether prefix and then a digit come next.
+func (r *stampReader) digitFollows(prefix string) bool {
 	rest, found := strings.CutPrefix(r.text[r.at:], prefix)
 	return found && rest != "" && rest[0]-'0' <= 9
 }
 
-// in is the instant of a clock reading in a zone. ok is false if the calendar has no such time. If
-// the zone is ambiguous, the instant is 0 and the line is marked.
-func (c *clock) in(m minute, second, nanoseconds int, z zone) (t model.Time, ok bool) {
-	if t, ok = c.at(m, second, nanoseconds, z != zone{}); !ok {
+// instantIn converts a calendar time in a zone to an instant. ok is false if there is no such time.
+// If the zone is ambiguous, the instant is 0 and unknownTime is set.
+func (c *lineParser) instantIn(m minute, second, nanoseconds int, z zone) (t model.Time, ok bool) {
+	if t, ok = c.instant(m, second, nanoseconds, z != zone{}); !ok {
 		return 0, false
 	}
-	if z.place != nil {
-		return model.TimeOf(time.Date(m.year, time.Month(m.month), m.day, m.hour, m.minute, second, nanoseconds, z.place)), true
+	if z.location != nil {
+		return model.TimeOf(time.Date(m.year, time.Month(m.month), m.day, m.hour, m.minute, second, nanoseconds, z.location)), true
 	}
 	if z.name != "" {
-		if z.ahead, ok = dialect.Offset(z.name, int64(t)/1e9, c.zone); !ok {
+		if z.offset, ok = dialect.Offset(z.name, int64(t)/1e9, c.zone); !ok {
 			c.unknownTime = true
 			return 0, true
 		}
 	}
-	return t - model.Time(z.ahead)*1e9, true
+	return t - model.Time(z.offset)*1e9, true
 }
 
-// layout reads a time by a Go layout. The standard library takes an abbreviation that the location
-// does not use for UTC, so abbreviations are resolved here.
-func (c *clock) layout(layout, text string) (model.Time, bool) {
+// parseLayout parses a time with a Go layout. The standard library treats an abbreviation that the
+// location does not use as UTC, so abbreviations are resolved here.
+func (c *lineParser) parseLayout(layout, text string) (model.Time, bool) {
 	t, err := time.ParseInLocation(layout, text, time.UTC)
 	if err != nil {
 		return 0, false
 	}
-	if c.layoutOf != layout {
+	if c.lastLayout != layout {
 		one := time.Date(2001, 2, 3, 0, 0, 0, 0, time.UTC)
-		c.layoutOf, c.layoutHasDay = layout, one.Format(layout) != one.AddDate(0, 0, 7).Format(layout)
+		c.lastLayout, c.layoutHasDay = layout, one.Format(layout) != one.AddDate(0, 0, 7).Format(layout)
 	}
 	if !c.layoutHasDay {
 		return 0, false
@@ -148,10 +148,10 @@ func (c *clock) layout(layout, text string) (model.Time, bool) {
 	var z zone
 	switch name, ahead := t.Zone(); {
 	case strings.Contains(layout, "-07") || strings.Contains(layout, "Z07"):
-		z = zone{ahead: ahead, numeric: true}
+		z = zone{offset: ahead, numeric: true}
 	case strings.Contains(layout, "MST"):
 		t = t.UTC() // for GMT+3, Go invents a zone but leaves the clock reading in UTC
-		if z.ahead, _ = dialect.CutOffset(strings.TrimPrefix(name, "GMT")); strings.ContainsAny(name, "+-") {
+		if z.offset, _ = dialect.CutOffset(strings.TrimPrefix(name, "GMT")); strings.ContainsAny(name, "+-") {
 			z.numeric = true
 		} else {
 			z.name = name
@@ -161,6 +161,6 @@ func (c *clock) layout(layout, text string) (model.Time, bool) {
 	if m.year == 0 {
 		m.year = c.yearOf(m.month, m.day)
 	}
-	at, ok := c.in(m, t.Second(), t.Nanosecond(), z)
+	at, ok := c.instantIn(m, t.Second(), t.Nanosecond(), z)
 	return at, ok && at != 0
 }
