@@ -24,9 +24,9 @@ const (
 // read. Losses then happen in the kernel, which counts them, and the oldest messages survive, which
 // show how an incident began.
 type backlog struct {
-	most  int           // maximum bytes per event
-	ready chan struct{} // capacity 1: datagrams are queued
-	room  chan struct{} // capacity 1: space was freed
+	maxSize int           // maximum bytes per event
+	ready   chan struct{} // capacity 1: datagrams are queued
+	freed   chan struct{} // capacity 1: space was freed
 
 	mu     sync.Mutex // guards the rest
 	chunks []*chunk   // in order; the last one is being filled
@@ -39,18 +39,18 @@ type backlog struct {
 type chunk struct {
 	memory  []byte   // never reallocated, so that messages can point into it
 	ends    []uint32 // end offset of each datagram in memory
-	senders []sentBy
+	senders []senderRun
 	done    func()
 }
 
-// sentBy gives the sender of a chunk's datagrams from index first up to the next entry.
-type sentBy struct {
+// senderRun gives the sender of a chunk's datagrams from index first up to the next entry.
+type senderRun struct {
 	first int
 	from  netip.Addr
 }
 
-// messages appends the chunk's messages, split into pieces of at most most bytes.
-func (c *chunk) messages(to []message, most int) []message {
+// messages appends the chunk's messages, split into pieces of at most maxSize bytes.
+func (c *chunk) messages(to []message, maxSize int) []message {
 	begin, senders := uint32(0), c.senders
 	for i, end := range c.ends {
 		if len(senders) > 1 && senders[1].first == i {
@@ -58,11 +58,11 @@ func (c *chunk) messages(to []message, most int) []message {
 		}
 		text := c.memory[begin:end]
 		var joined *split
-		if len(text) > most {
+		if len(text) > maxSize {
 			joined = &split{}
 		}
 		for len(text) > 0 {
-			n := cut(text, most)
+			n := cut(text, maxSize)
 			to = append(to, message{text: text[:n:n], from: senders[0].from, split: joined})
 			text = text[n:]
 		}
@@ -71,8 +71,8 @@ func (c *chunk) messages(to []message, most int) []message {
 	return to
 }
 
-func newBacklog(most int) *backlog {
-	return &backlog{most: most, ready: make(chan struct{}, 1), room: make(chan struct{}, 1)}
+func newBacklog(maxSize int) *backlog {
+	return &backlog{maxSize: maxSize, ready: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
 }
 
 // put copies a datagram into the backlog. It blocks while that is full.
@@ -84,17 +84,17 @@ func (b *backlog) put(datagram []byte, from netip.Addr) {
 	defer b.mu.Unlock()
 	for b.full(len(datagram)) {
 		if len(b.chunks) < maxChunks {
-			b.chunks = append(b.chunks, b.fresh())
+			b.chunks = append(b.chunks, b.newChunk())
 			break
 		}
 		b.mu.Unlock()
 		b.wake()
-		<-b.room
+		<-b.freed
 		b.mu.Lock()
 	}
 	c := b.chunks[len(b.chunks)-1]
 	if n := len(c.senders); n == 0 || c.senders[n-1].from != from {
-		c.senders = append(c.senders, sentBy{len(c.ends), from})
+		c.senders = append(c.senders, senderRun{len(c.ends), from})
 	}
 	c.memory = append(c.memory, datagram...)
 	c.ends = append(c.ends, uint32(len(c.memory)))
@@ -109,14 +109,14 @@ func (b *backlog) full(bytes int) bool {
 	return len(c.memory)+bytes > cap(c.memory) || len(c.ends) >= chunkMessages
 }
 
-func (b *backlog) fresh() *chunk {
+func (b *backlog) newChunk() *chunk {
 	if n := len(b.spare); n > 0 {
 		c := b.spare[n-1]
 		b.spare = b.spare[:n-1]
 		return c
 	}
 	c := &chunk{memory: make([]byte, 0, chunkBytes)}
-	c.done = func() { b.giveBack(c) }
+	c.done = func() { b.recycle(c) }
 	return c
 }
 
@@ -141,15 +141,16 @@ func (b *backlog) take() delivery {
 		b.wake()
 	}
 	select {
-	case b.room <- struct{}{}:
+	case b.freed <- struct{}{}:
 	default:
 	}
 	clear(b.taken)
-	b.taken = c.messages(b.taken[:0], b.most)
+	b.taken = c.messages(b.taken[:0], b.maxSize)
 	return delivery{messages: b.taken, done: c.done}
 }
 
-func (b *backlog) giveBack(c *chunk) {
+// recycle keeps a chunk for reuse, once its messages are stored.
+func (b *backlog) recycle(c *chunk) {
 	c.memory = c.memory[:0]
 	c.ends = c.ends[:0]
 	c.senders = c.senders[:0]

@@ -62,9 +62,9 @@ func BenchmarkReceive(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			s.until(b, func() bool { return s.counts.kept.Load()+s.kernel.now() == sent })
+			s.until(b, func() bool { return s.counts.stored.Load()+s.kernel.current() == sent })
 			b.ReportMetric(float64(processorTime(b)-began)/float64(sent), "cpu-ns/op")
-			b.ReportMetric(100*float64(s.kernel.now())/float64(sent), "%lost")
+			b.ReportMetric(100*float64(s.kernel.current())/float64(sent), "%lost")
 		})
 	}
 }

@@ -78,7 +78,7 @@ func TestGeneratedCarried(t *testing.T) {
 		{"TCP by lines", oneLine, stream(func(m string) string { return m + "\n" }, plain)},
 		{"TCP by bytes", prioritized, stream(counted, plain)},
 		{"TLS by bytes", prioritized, stream(counted, func(s *server) net.Conn {
-			return tls.Client(dial(t, "tcp", s.sockets.safe.Addr()), &tls.Config{RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{known}})
+			return tls.Client(dial(t, "tcp", s.sockets.encrypted.Addr()), &tls.Config{RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{known}})
 		})},
 	} {
 		t.Run(way.name, func(t *testing.T) { compareCarried(t, given, way.fits, way.put) })

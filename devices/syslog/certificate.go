@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// hasExpired reports whether a handshake failed for a client certificate that was valid until it expired.
-// Verification checks the time before the issuer, so its error alone would also fit any client's own.
+// hasExpired reports whether a handshake failed only because the client's certificate, from a trusted
+// CA, has expired. It verifies the chain again, because crypto/x509 checks the time before the issuer,
+// and so gives the same error for an expired self-signed certificate.
 func hasExpired(handshake error, authorities *x509.CertPool) bool {
 	var failed *tls.CertificateVerificationError
 	if !errors.As(handshake, &failed) || len(failed.UnverifiedCertificates) == 0 {

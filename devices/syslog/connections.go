@@ -10,15 +10,15 @@ import (
 // Limits of connections.
 const (
 	maxConnections = 1000
-	maxOfSource    = 100 // maximum connections per IPv4 address or IPv6 /64
+	maxPerSource   = 100 // maximum connections per IPv4 address or IPv6 /64
 	idleAfter      = 10 * time.Minute
 )
 
 // session is an accepted connection.
 type session struct {
 	net.Conn
-	source string
-	quiet  atomic.Int64 // start of the current read, in Unix nanoseconds; 0 while messages are processed
+	source    string
+	idleSince atomic.Int64 // start of the current read, in Unix nanoseconds; 0 while messages are processed
 }
 
 // connections tracks and limits open connections. An idle connection is normally left open, because its
@@ -26,20 +26,20 @@ type session struct {
 // limit, a connection that has been idle for idleAfter makes way for a new one. Otherwise the new
 // one is refused.
 type connections struct {
-	mu   sync.Mutex // guards the rest
-	open map[*session]bool
-	of   map[string]int
+	mu        sync.Mutex // guards the rest
+	open      map[*session]bool
+	perSource map[string]int
 }
 
-// enter registers a connection, or returns nil if a limit is reached.
-func (p *connections) enter(source string, conn net.Conn) *session {
+// add registers a connection, or returns nil if a limit is reached.
+func (p *connections) add(source string, conn net.Conn) *session {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.open == nil {
-		p.open, p.of = map[*session]bool{}, map[string]int{}
+		p.open, p.perSource = map[*session]bool{}, map[string]int{}
 	}
-	if ofSource := p.of[source] >= maxOfSource; ofSource || len(p.open) >= maxConnections {
-		idle := p.idlest(source, ofSource)
+	if sourceFull := p.perSource[source] >= maxPerSource; sourceFull || len(p.open) >= maxConnections {
+		idle := p.idlest(source, sourceFull)
 		if idle == nil {
 			return nil
 		}
@@ -48,17 +48,18 @@ func (p *connections) enter(source string, conn net.Conn) *session {
 	}
 	s := &session{Conn: conn, source: source}
 	p.open[s] = true
-	p.of[source]++
+	p.perSource[source]++
 	return s
 }
 
-// idlest returns the connection that has been idle for longest, if that is at least idleAfter.
-func (p *connections) idlest(source string, ofSource bool) *session {
+// idlest returns the connection that has been idle for longest, if that is at least idleAfter. With
+// sameSource it considers only the connections from source.
+func (p *connections) idlest(source string, sameSource bool) *session {
 	var idlest *session
 	since := time.Now().Add(-idleAfter).UnixNano()
 	for s := range p.open {
-		eligible := !ofSource || s.source == source
-		if quiet := s.quiet.Load(); eligible && quiet > 0 && quiet < since {
+		eligible := !sameSource || s.source == source
+		if quiet := s.idleSince.Load(); eligible && quiet > 0 && quiet < since {
 			idlest, since = s, quiet
 		}
 	}
@@ -76,13 +77,13 @@ func (p *connections) remove(s *session) {
 		return // it was evicted
 	}
 	delete(p.open, s)
-	p.of[s.source]--
-	if p.of[s.source] == 0 {
-		delete(p.of, s.source)
+	p.perSource[s.source]--
+	if p.perSource[s.source] == 0 {
+		delete(p.perSource, s.source)
 	}
 }
 
-func (p *connections) taken() int {
+func (p *connections) count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.open)

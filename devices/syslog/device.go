@@ -31,11 +31,11 @@ var _ devices.Streamer = (*device)(nil)
 
 // counts are the counters since the device was opened.
 type counts struct {
-	received, kept, unparsed, split, lost, refused atomic.Int64
-	unknownTime, unknownEncoding, expired          atomic.Int64
+	received, stored, unparsed, split, lost, refused atomic.Int64
+	unknownTime, unknownEncoding, expired            atomic.Int64
 
 	listenErr atomic.Pointer[error] // why it cannot listen; nil, or a pointer to nil, if it can
-	refusal   atomic.Pointer[error] // why the last events were not stored; nil, or a pointer to nil, if they were
+	storeErr  atomic.Pointer[error] // why the last events were not stored; nil, or a pointer to nil, if they were
 }
 
 // Poll publishes the counters, and fails if the server cannot listen or store events.
@@ -44,7 +44,7 @@ func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 	if err := d.counts.listenErr.Load(); err != nil && *err != nil {
 		return *err
 	}
-	if err := d.counts.refusal.Load(); err != nil && *err != nil {
+	if err := d.counts.storeErr.Load(); err != nil && *err != nil {
 		return fmt.Errorf("events cannot be stored at the moment, and are queued: %w", *err)
 	}
 	return nil
@@ -54,12 +54,12 @@ func (d *device) report(publish devices.Publisher) {
 	now := model.TimeOf(time.Now())
 	values := [...]int64{
 		variableReceived:        d.counts.received.Load(),
-		variableKept:            d.counts.kept.Load(),
+		variableKept:            d.counts.stored.Load(),
 		variableUnparsed:        d.counts.unparsed.Load(),
 		variableSplit:           d.counts.split.Load(),
 		variableLost:            d.counts.lost.Load(),
-		variableLostByKernel:    d.kernel.now(),
-		variableConnections:     int64(d.connections.taken()),
+		variableLostByKernel:    d.kernel.current(),
+		variableConnections:     int64(d.connections.count()),
 		variableRefused:         d.counts.refused.Load(),
 		variableUnknownTime:     d.counts.unknownTime.Load(),
 		variableUnknownEncoding: d.counts.unknownEncoding.Load(),
@@ -87,7 +87,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 }
 
 func (d *device) listen(ctx context.Context) (sockets, error) {
-	if c := d.options.secure; d.options.tls != "" && c.GetCertificate == nil && len(c.Certificates) == 0 {
+	if c := d.options.tlsConfig; d.options.tls != "" && c.GetCertificate == nil && len(c.Certificates) == 0 {
 		return sockets{}, model.Errorf(model.KindUnavailable, "this node has no certificate for TLS: give one in the settings certificate and key")
 	}
 	return listen(ctx, &d.options)
@@ -98,16 +98,17 @@ func (d *device) run(ctx context.Context, open sockets, publish devices.Publishe
 	defer open.close()
 	d.kernel.watch(open.datagrams)
 	defer d.kernel.watch(nil)
-	d.counts.refusal.Store(nil)
+	d.counts.storeErr.Store(nil)
 	d.report(publish) // publishing clears the stream's previous failure
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	keeping, stop := context.WithCancel(context.WithoutCancel(ctx))
+	// Storing continues for shutdownTimeout after receiving has stopped.
+	storeCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(shutdownTimeout, stop) })()
 
-	datagrams := newBacklog(d.options.most)
+	datagrams := newBacklog(d.options.maxSize)
 	streams := make(chan delivery)
 	failures := make(chan error, 3)
 	var inputs sync.WaitGroup
@@ -125,17 +126,18 @@ func (d *device) run(ctx context.Context, open sockets, publish devices.Publishe
 	if open.plain != nil {
 		input(func() error { return d.accept(ctx, open.plain, nil, streams) })
 	}
-	if open.safe != nil {
-		input(func() error { return d.accept(ctx, open.safe, d.options.secure, streams) })
+	if open.encrypted != nil {
+		input(func() error { return d.accept(ctx, open.encrypted, d.options.tlsConfig, streams) })
 	}
 	ended := make(chan struct{})
 	go func() {
 		inputs.Wait()
 		close(ended)
 	}()
+
 	parser := Parser{Zone: d.options.zone, charset: d.options.charset, unescape: d.options.unescape, counts: &d.counts}
-	r := recording{parser: parser, counts: &d.counts, publish: publish, report: d.report}
-	r.run(keeping, datagrams, streams, ended)
+	r := recorder{parser: parser, counts: &d.counts, publish: publish, report: d.report}
+	r.run(storeCtx, datagrams, streams, ended)
 	d.report(publish) // includes the losses at shutdown
 	close(failures)
 	return <-failures

@@ -15,7 +15,7 @@ func epochTime(text string) (at model.Time, n int) {
 	return model.Time(seconds*1e9 + int64(nanosecond)), 10 + n
 }
 
-// clock reads 22:14:15. A minute may have a second 60.
+// clock parses 22:14:15. It allows a leap second.
 func clock(text string) (hour, minute, second int, ok bool) {
 	if len(text) < 8 || text[2] != ':' || text[5] != ':' {
 		return 0, 0, 0, false

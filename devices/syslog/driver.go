@@ -83,19 +83,19 @@ var schema = &model.Schema{
 	},
 }
 
-func configure(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Description: description, Default: standard, Right: model.RightConfigure}
+func configure(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 func counter(name, description string) model.Variable {
 	return model.Variable{Name: name, Type: model.TypeInt64, Description: description}
 }
 
-// options are the settings in Go's types.
+// options are the parsed settings.
 type options struct {
 	udp, tcp, tls string // HOST:PORT, empty for none
-	secure        *tls.Config
-	most          int // maximum bytes of a message per event
+	tlsConfig     *tls.Config
+	maxSize       int // maximum bytes of a message per event
 	zone          *time.Location
 	charset       dialect.Charset
 	unescape      bool                                       // see Parser
@@ -104,7 +104,7 @@ type options struct {
 
 // Open makes a device.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
-	o := options{most: int(s["max_message"].Int64()), unescape: s[shipper.SettingName].Bool(), listen: d.Listen}
+	o := options{maxSize: int(s["max_message"].Int64()), unescape: s[shipper.SettingName].Bool(), listen: d.Listen}
 	given := false
 	for _, l := range []struct {
 		name string
@@ -135,7 +135,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if name := o.charset.Name(); name == dialect.UTF16LE || name == dialect.UTF16BE {
 		return nil, devices.BadSetting("encoding", "syslog cannot be sent in UTF-16")
 	}
-	if o.secure, err = d.secureOf(s); err != nil {
+	if o.tlsConfig, err = d.tlsConfig(s); err != nil {
 		return nil, err
 	}
 	return &device{options: o}, nil
@@ -152,8 +152,8 @@ func zoneOf(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// secureOf returns the TLS configuration: RFC 5425, with TLS 1.2 or later.
-func (d Driver) secureOf(s devices.Settings) (*tls.Config, error) {
+// tlsConfig returns the TLS configuration: RFC 5425, with TLS 1.2 or later.
+func (d Driver) tlsConfig(s devices.Settings) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: d.Certificate, SessionTicketsDisabled: true}
 	certificate, key := s["certificate"].Text(), s["key"].Text()
 	switch {

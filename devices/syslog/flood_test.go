@@ -39,12 +39,12 @@ func TestFlood(t *testing.T) {
 			flood(t, s.sockets.datagrams.LocalAddr(), sent)
 			if opens {
 				close(disk.open)
-				s.until(t, func() bool { return s.counts.kept.Load()+s.kernel.now() == sent })
+				s.until(t, func() bool { return s.counts.stored.Load()+s.kernel.current() == sent })
 			}
 			if err := s.stop(); err != nil {
 				t.Fatal(err)
 			}
-			kept, lost, kernel := s.counts.kept.Load(), s.counts.lost.Load(), s.kernel.now()
+			kept, lost, kernel := s.counts.stored.Load(), s.counts.lost.Load(), s.kernel.current()
 			t.Logf("%d sent = %d kept + %d lost + %d lost by the kernel", sent, kept, lost, kernel)
 			if kept+lost+kernel != sent || kept != int64(len(s.Events())) || kernel == 0 || opens != (lost == 0) || opens != (kept > 0) {
 				t.Errorf("%d were sent: %d kept, %d events, %d lost, %d lost by the kernel", sent, kept, len(s.Events()), lost, kernel)

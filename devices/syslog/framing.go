@@ -21,27 +21,27 @@ type split struct {
 	first *model.Event // the first piece's event, once it exists
 }
 
-// cut returns how many bytes of a text go into one event: at most most, without splitting a UTF-8
+// cut returns how many bytes of a text go into one event: at most maxSize, without splitting a UTF-8
 // character.
-func cut(text []byte, most int) int {
-	if len(text) <= most {
+func cut(text []byte, maxSize int) int {
+	if len(text) <= maxSize {
 		return len(text)
 	}
-	for n := most; n > most-utf8.UTFMax; n-- {
+	for n := maxSize; n > maxSize-utf8.UTFMax; n-- {
 		if utf8.RuneStart(text[n]) {
 			return n
 		}
 	}
-	return most
+	return maxSize
 }
 
 // framing splits a stream into messages. It detects the two methods of RFC 6587 for each message:
 // one that begins with a number, a space and < uses octet counting, and any other ends with its
 // line. The < is required because a line without a priority may also begin with a number.
 type framing struct {
-	most  int    // maximum bytes per piece
-	count int    // remaining bytes of an octet-counted message
-	split *split // set while in the middle of a split message
+	maxSize int    // maximum bytes per piece
+	count   int    // remaining bytes of an octet-counted message
+	split   *split // set while in the middle of a split message
 }
 
 // maxDigits limits an octet count to 999,999,999. Only one piece of such a message is in memory at
@@ -53,7 +53,7 @@ const maxDigits = 9
 // to be skipped.
 func (f *framing) next(data []byte, ended bool) (m message, n int) {
 	if f.count == 0 && f.split == nil {
-		length, n, wait := counted(data)
+		length, n, wait := octetCount(data)
 		if wait && !ended {
 			return message{}, 0
 		}
@@ -65,11 +65,11 @@ func (f *framing) next(data []byte, ended bool) (m message, n int) {
 	if f.count == 0 {
 		return f.line(data, ended)
 	}
-	if len(data) < min(f.count, f.most+1) && !ended {
+	if len(data) < min(f.count, f.maxSize+1) && !ended {
 		return message{}, 0
 	}
 	text := data[:min(len(data), f.count)]
-	n = cut(text, f.most)
+	n = cut(text, f.maxSize)
 	f.count -= n
 	if ended && n == len(data) {
 		f.count = 0
@@ -88,10 +88,10 @@ func (f *framing) line(data []byte, ended bool) (m message, n int) {
 	if zero := bytes.IndexByte(text, 0); zero >= 0 && (zero+1 == len(data) || data[zero+1] == '<') {
 		text, delimited = data[:zero], true
 	}
-	if !delimited && !ended && len(data) <= f.most {
+	if !delimited && !ended && len(data) <= f.maxSize {
 		return message{}, 0
 	}
-	n = cut(text, f.most)
+	n = cut(text, f.maxSize)
 	more := n < len(text) || !delimited && !ended
 	m = f.piece(text[:n], more)
 	if !more && delimited {
@@ -111,9 +111,9 @@ func (f *framing) piece(text []byte, more bool) message {
 	return m
 }
 
-// counted parses an octet count. n is its length including the space, or 0 if there is none. wait
+// octetCount parses an octet count. n is its length including the space, or 0 if there is none. wait
 // means that more data is needed to decide.
-func counted(data []byte) (length, n int, wait bool) {
+func octetCount(data []byte) (length, n int, wait bool) {
 	for n < len(data) && n <= maxDigits && isDigit(data[n]) {
 		length = 10*length + int(data[n]-'0')
 		n++

@@ -15,7 +15,7 @@ import (
 // framed are the messages in a stream that comes in parts of these sizes, pieces joined by "+".
 func framed(t testing.TB, stream string, most int, part func() int) []string {
 	t.Helper()
-	f := framing{most: most}
+	f := framing{maxSize: most}
 	var found []string
 	var last *split
 	var buffer []byte

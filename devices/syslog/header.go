@@ -44,16 +44,16 @@ func (h *header) priority(text string) string {
 	return text
 }
 
-// current parses an RFC 5424 header, starting at its version. Without a priority before it, the
+// rfc5424 parses an RFC 5424 header, starting at its version. Without a priority before it, the
 // header needs a timestamp to be recognised.
-func (h *header) current(text string, zone *time.Location, now time.Time, prioritized bool) (structured, message string, ok bool) {
+func (h *header) rfc5424(text string, zone *time.Location, now time.Time, prioritized bool) (structured, message string, ok bool) {
 	rest, versioned := strings.CutPrefix(text, "1 ")
 	if !versioned {
 		return "", "", false
 	}
-	var r reading
-	if d := (date{text: rest, strict: true}); len(rest) >= 19 && rest[4] == '-' && d.takeNumeric(now) {
-		r = d.in(zone, now)
+	var r parsedTime
+	if d := (dateParser{text: rest, strict: true}); len(rest) >= 19 && rest[4] == '-' && d.takeNumeric(now) {
+		r = d.resolve(zone, now)
 	}
 	n := r.n
 	if n == 0 && prioritized && strings.HasPrefix(rest, "-") {
@@ -62,6 +62,8 @@ func (h *header) current(text string, zone *time.Location, now time.Time, priori
 	if n == 0 || n >= len(rest) || rest[n] != ' ' {
 		return "", "", false
 	}
+
+	// HOSTNAME, APP-NAME, PROCID and MSGID.
 	rest = rest[n:]
 	var words [4]string
 	for i := range words {
@@ -78,6 +80,7 @@ func (h *header) current(text string, zone *time.Location, now time.Time, priori
 		}
 		rest = rest[end:]
 	}
+
 	h.time, h.unclear = r.at, r.unclear
 	if utf8.ValidString(words[0]) {
 		h.host = words[0]
@@ -90,9 +93,9 @@ func (h *header) current(text string, zone *time.Location, now time.Time, priori
 // observed practice, and every vendor differs.
 func (h *header) legacy(text string, zone *time.Location, now time.Time, prioritized bool) (message string, ok bool) {
 	rest := strings.TrimLeft(text, " ")
-	r := stamp(rest, zone, now, false)
+	r := parseTime(rest, zone, now, false)
 	if r.n == 0 && strings.HasPrefix(rest, "1 ") { // a version, but otherwise not RFC 5424
-		if r = stamp(rest[2:], zone, now, false); r.n > 0 {
+		if r = parseTime(rest[2:], zone, now, false); r.n > 0 {
 			r.n += 2
 		}
 	}
@@ -126,7 +129,7 @@ func (h *header) origin(text string) string {
 		return strings.TrimLeft(after, " ") // Cisco's format, whose header ends at this colon
 	}
 	rest := strings.TrimLeft(text, " ")
-	if after, nobody := strings.CutPrefix(rest, ": "); nobody {
+	if after, noHost := strings.CutPrefix(rest, ": "); noHost {
 		return after
 	}
 	if after, relayed := strings.CutPrefix(rest, "Message forwarded from "); relayed { // AIX
@@ -174,7 +177,7 @@ func (h *header) cisco(text string, zone *time.Location, now time.Time, relayed 
 			h.host = host
 			return rest, true
 		}
-		if r := stamp(rest, zone, now, true); r.n > 0 && strings.HasPrefix(rest[r.n:], ":") {
+		if r := parseTime(rest, zone, now, true); r.n > 0 && strings.HasPrefix(rest[r.n:], ":") {
 			message = strings.TrimLeft(rest[r.n+1:], " ")
 			if _, _, behind := cutTag(message); relayed && codeOf(behind) == "" {
 				return "", false
@@ -240,6 +243,8 @@ func (h *header) tag(text string) string {
 	return rest
 }
 
+// cutTag splits a leading "NAME:" or "NAME[PROCESS]:" off a text. Without a tag it returns the whole
+// text as rest.
 func cutTag(text string) (name, process, rest string) {
 	for i := 0; i < len(text) && i < maxWord; i++ {
 		switch c := text[i]; {
@@ -317,8 +322,8 @@ func codeOf(text string) string {
 	return code
 }
 
-// huaweiCodeOf is MODULE/SEVERITY/NAME at the beginning of a message of Huawei or H3C, like
-// %%01IFNET/4/LINK_STATE(l)[0]:, and empty where there is none.
+// huaweiCodeOf returns the MODULE/SEVERITY/NAME at the start of a Huawei or H3C message, like
+// %%01IFNET/4/LINK_STATE(l)[0]:, or "".
 func huaweiCodeOf(text string) string {
 	if len(text) < 8 || text[:2] != "%%" {
 		return ""

@@ -16,8 +16,8 @@ const receiveBuffer = 16 << 20
 
 // sockets are a device's listening sockets. Unused ones are nil.
 type sockets struct {
-	datagrams   *net.UDPConn
-	plain, safe net.Listener
+	datagrams        *net.UDPConn
+	plain, encrypted net.Listener
 }
 
 // listen opens all sockets, or none.
@@ -39,7 +39,7 @@ func listen(ctx context.Context, o *options) (s sockets, err error) {
 	for _, l := range []struct {
 		name, address string
 		to            *net.Listener
-	}{{"tcp", o.tcp, &s.plain}, {"tls", o.tls, &s.safe}} {
+	}{{"tcp", o.tcp, &s.plain}, {"tls", o.tls, &s.encrypted}} {
 		if l.address == "" {
 			continue
 		}
@@ -59,7 +59,7 @@ func (s *sockets) close() {
 	if s.datagrams != nil {
 		_ = s.datagrams.Close()
 	}
-	for _, l := range []net.Listener{s.plain, s.safe} {
+	for _, l := range []net.Listener{s.plain, s.encrypted} {
 		if l != nil {
 			_ = l.Close()
 		}

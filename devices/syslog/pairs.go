@@ -9,7 +9,7 @@ import (
 	"banyan/model"
 )
 
-// maxPairsText is how far into a message the pairs that name its time and host are looked for.
+// maxPairsText is how far into a message to search for the pairs with its time and host.
 const maxPairsText = 512
 
 // pairs reads the time and the host of firewalls that send name=value pairs in place of a header:
@@ -19,14 +19,14 @@ const maxPairsText = 512
 //	device_name="SFW" timestamp="2026-01-15T14:10:01+0100"                                Sophos
 //	id=firewall sn=0017C5 time="2026-01-15 13:10:01 UTC"                                  SonicWall
 //
-// It reports whether the message is one of these. What a header has said stays.
+// It reports whether the message is one of these. A time or host from the header takes precedence.
 func (h *header) pairs(text string, zone *time.Location, now time.Time) bool {
 	switch first, _, _ := strings.Cut(text[:min(len(text), len("device_name="))], "="); first {
 	case "date", "time", "logver", "devname", "device", "device_name", "id":
 	default:
 		return false
 	}
-	var day, clock, named, epoch, host string
+	var day, clock, zoneName, epoch, host string
 	for rest := text; rest != "" && len(text)-len(rest) < maxPairsText; {
 		var name, value string
 		switch name, value, rest = cutPair(rest); name {
@@ -35,9 +35,9 @@ func (h *header) pairs(text string, zone *time.Location, now time.Time) bool {
 		case "time", "timestamp":
 			clock = value
 		case "tz", "timezone":
-			named = strings.TrimPrefix(value, "UTC")
-			if named == "" {
-				named = value
+			zoneName = strings.TrimPrefix(value, "UTC")
+			if zoneName == "" {
+				zoneName = value
 			}
 		case "eventtime":
 			epoch = value
@@ -45,9 +45,10 @@ func (h *header) pairs(text string, zone *time.Location, now time.Time) bool {
 			host = value
 		}
 	}
-	r := pairedTime(day, clock, named, zone, now)
-	if at := epochOfAnyUnit(epoch); at != 0 && (named == "" || r.at == 0) {
-		r = reading{at: at, n: len(epoch)}
+
+	r := pairedTime(day, clock, zoneName, zone, now)
+	if at := epochOfAnyUnit(epoch); at != 0 && (zoneName == "" || r.at == 0) {
+		r = parsedTime{at: at, n: len(epoch)}
 	}
 	if r.n == 0 {
 		return false
@@ -61,7 +62,7 @@ func (h *header) pairs(text string, zone *time.Location, now time.Time) bool {
 	return true
 }
 
-// cutPair takes name=value or name="value" and the blank or comma behind it.
+// cutPair splits name=value or name="value" off a text, with the spaces or commas that follow.
 func cutPair(text string) (name, value, rest string) {
 	name, rest, _ = strings.Cut(text, "=")
 	if inner, quoted := strings.CutPrefix(rest, `"`); quoted {
@@ -74,32 +75,34 @@ func cutPair(text string) (name, value, rest string) {
 	return name, value, strings.TrimLeft(rest, " ,")
 }
 
-func pairedTime(day, clock, named string, zone *time.Location, now time.Time) reading {
+// pairedTime combines the values of the date, time and zone pairs. Without a day, clock must be a
+// whole timestamp.
+func pairedTime(day, clock, zoneName string, zone *time.Location, now time.Time) parsedTime {
 	if day == "" {
-		if r := stamp(clock, zone, now, false); r.n == len(clock) {
+		if r := parseTime(clock, zone, now, false); r.n == len(clock) {
 			return r
 		}
-		return reading{}
+		return parsedTime{}
 	}
-	d := date{text: clock}
+	d := dateParser{text: clock}
 	if len(day) != 10 || !d.takeClock() {
-		return reading{}
+		return parsedTime{}
 	}
 	d.year, _ = digits(day[:4])
 	d.month, _ = digits(day[5:7])
 	d.day, _ = digits(day[8:])
 	if d.year < 1970 || d.year > 2200 {
-		return reading{}
+		return parsedTime{}
 	}
-	if ahead, n := dialect.CutOffset(named); n > 0 {
-		d.ahead, d.numeric = ahead, true
+	if ahead, n := dialect.CutOffset(zoneName); n > 0 {
+		d.offset, d.numeric = ahead, true
 	} else {
-		d.zone = named
+		d.zone = zoneName
 	}
-	return d.in(zone, now)
+	return d.resolve(zone, now)
 }
 
-// epochOfAnyUnit reads 10, 13, 16 or 19 digits: seconds to nanoseconds since 1970. Else it is 0.
+// epochOfAnyUnit parses a Unix time of 10, 13, 16 or 19 digits (seconds to nanoseconds), or returns 0.
 func epochOfAnyUnit(text string) model.Time {
 	validLength := len(text) >= 10 && len(text) <= 19 && len(text)%3 == 1
 	if !validLength || text[0] < '1' || text[0] > '8' {

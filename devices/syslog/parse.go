@@ -61,7 +61,7 @@ func (p Parser) parse(message []byte, from string, now time.Time, memory *scratc
 	rest := h.priority(text)
 	prioritized := len(rest) < len(text)
 
-	structured, body, understood := h.current(rest, p.Zone, now, prioritized)
+	structured, body, understood := h.rfc5424(rest, p.Zone, now, prioritized)
 	if !understood {
 		body, understood = h.legacy(rest, p.Zone, now, prioritized)
 	}
@@ -133,7 +133,7 @@ func trimEnd(text string) string {
 
 // fields returns the header's fields, with capacity for more.
 func (h *header) fields(memory *scratch, source, from string, more int) []model.Argument {
-	fields := memory.room(headerFields + min(more, maxStructured))
+	fields := memory.allocFields(headerFields + min(more, maxStructured))
 	if h.facility > 0 {
 		fields = append(fields, model.Argument{Name: fieldFacility, Value: facilities[h.facility-1]})
 	}

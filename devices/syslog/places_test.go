@@ -13,10 +13,10 @@ import (
 func TestManyConnections(t *testing.T) {
 	s := start(t, nil, nil)
 	first := dial(t, "tcp", s.sockets.plain.Addr())
-	for range maxOfSource - 1 {
+	for range maxPerSource - 1 {
 		dial(t, "tcp", s.sockets.plain.Addr())
 	}
-	s.until(t, func() bool { return s.connections.taken() == maxOfSource })
+	s.until(t, func() bool { return s.connections.count() == maxPerSource })
 	over := dial(t, "tcp", s.sockets.plain.Addr())
 	if n, err := over.Read(make([]byte, 1)); err == nil {
 		t.Errorf("one more connection than there may be has %d bytes", n)
@@ -25,7 +25,7 @@ func TestManyConnections(t *testing.T) {
 	send(t, first, "<13>still here\n")
 	s.await(t, 1)
 	_ = first.Close()
-	s.until(t, func() bool { return s.connections.taken() == maxOfSource-1 })
+	s.until(t, func() bool { return s.connections.count() == maxPerSource-1 })
 	send(t, dial(t, "tcp", s.sockets.plain.Addr()), "<13>room again\n")
 	s.await(t, 2)
 }
@@ -35,7 +35,7 @@ func TestQuietConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer func() { _ = theirs.Close() }()
-		d, to, ended := &device{options: options{most: 8192}}, make(chan delivery), make(chan struct{})
+		d, to, ended := &device{options: options{maxSize: 8192}}, make(chan delivery), make(chan struct{})
 		go func() {
 			defer close(ended)
 			d.receive(&session{Conn: ours}, to)
@@ -61,7 +61,7 @@ func TestQuietConnection(t *testing.T) {
 // TestQuietConnectionMakesRoom: where there is no place left, the one that has been silent for longest goes, and only when that is long enough.
 func TestQuietConnectionMakesRoom(t *testing.T) {
 	s := start(t, nil, nil)
-	for i := range maxOfSource {
+	for i := range maxPerSource {
 		send(t, dial(t, "tcp", s.sockets.plain.Addr()), fmt.Sprintf("<13>m%d\n", i))
 		s.await(t, i+1)
 	}
@@ -70,7 +70,7 @@ func TestQuietConnectionMakesRoom(t *testing.T) {
 		defer s.connections.mu.Unlock()
 		for one := range s.connections.open {
 			quietest = one
-			one.quiet.Store(time.Now().Add(-long).UnixNano())
+			one.idleSince.Store(time.Now().Add(-long).UnixNano())
 			long += time.Second
 		}
 		return quietest
@@ -81,10 +81,10 @@ func TestQuietConnectionMakesRoom(t *testing.T) {
 	}
 	quietest := silent(idleAfter)
 	send(t, dial(t, "tcp", s.sockets.plain.Addr()), "<13>there is room\n")
-	s.await(t, maxOfSource+1)
+	s.await(t, maxPerSource+1)
 	s.connections.mu.Lock()
 	defer s.connections.mu.Unlock()
-	if s.connections.open[quietest] || len(s.connections.open) != maxOfSource || s.connections.of[quietest.source] != maxOfSource {
+	if s.connections.open[quietest] || len(s.connections.open) != maxPerSource || s.connections.perSource[quietest.source] != maxPerSource {
 		t.Errorf("%d are open, among them the one that was silent for longest: %v", len(s.connections.open), s.connections.open[quietest])
 	}
 }

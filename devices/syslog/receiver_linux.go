@@ -16,10 +16,10 @@ import (
 type receiver struct {
 	conn    syscall.RawConn
 	memory  []byte
-	headers [atOnce]mmsghdr
-	vectors [atOnce]unix.Iovec
-	senders [atOnce]unix.RawSockaddrInet6 // also large enough for IPv4
-	zones   map[uint32]string             // names of interfaces
+	headers [batchDatagrams]mmsghdr
+	vectors [batchDatagrams]unix.Iovec
+	senders [batchDatagrams]unix.RawSockaddrInet6 // also large enough for IPv4
+	zones   map[uint32]string                     // names of interfaces
 }
 
 // mmsghdr is the kernel's struct of this name.
@@ -30,7 +30,7 @@ type mmsghdr struct {
 
 func newReceiver(conn *net.UDPConn) (*receiver, error) {
 	raw, err := conn.SyscallConn()
-	r := &receiver{conn: raw, memory: make([]byte, atOnce*maxDatagram), zones: map[uint32]string{0: ""}}
+	r := &receiver{conn: raw, memory: make([]byte, batchDatagrams*maxDatagram), zones: map[uint32]string{0: ""}}
 	for i := range r.headers {
 		r.vectors[i].Base = &r.memory[i*maxDatagram]
 		r.vectors[i].SetLen(maxDatagram)
@@ -39,7 +39,7 @@ func newReceiver(conn *net.UDPConn) (*receiver, error) {
 	return r, err
 }
 
-// read passes up to atOnce datagrams to each, and returns their number. Their buffers are reused.
+// read passes up to batchDatagrams datagrams to each, and returns their number. Their buffers are reused.
 // Without wait it may return 0.
 func (r *receiver) read(wait bool, each func([]byte, netip.Addr)) (int, error) {
 	for i := range r.headers {
@@ -48,7 +48,7 @@ func (r *receiver) read(wait bool, each func([]byte, netip.Addr)) (int, error) {
 	var n uintptr
 	var errno unix.Errno
 	err := r.conn.Read(func(fd uintptr) bool {
-		n, _, errno = unix.Syscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers)), atOnce, unix.MSG_DONTWAIT, 0, 0)
+		n, _, errno = unix.Syscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers)), batchDatagrams, unix.MSG_DONTWAIT, 0, 0)
 		return errno != unix.EAGAIN || !wait
 	})
 	switch {

@@ -24,10 +24,10 @@ const manyEvents = 500
 // storeBackoff spaces the attempts to store events.
 var storeBackoff = backoff.Policy{First: 50 * time.Millisecond, Max: 5 * time.Second}
 
-// recording converts messages to events and stores them, in the order in which each sender sent
+// recorder converts messages to events and stores them, in the order in which each sender sent
 // them. It retries until storing succeeds. Meanwhile TCP senders are blocked, and datagrams queue
 // in the backlog and then in the kernel.
-type recording struct {
+type recorder struct {
 	parser  Parser
 	counts  *counts
 	publish devices.Publisher
@@ -47,7 +47,7 @@ type recording struct {
 
 // run records until ended is closed, which means that all inputs have stopped, and nothing is left.
 // Once ctx has ended, events that cannot be stored at once are lost.
-func (r *recording) run(ctx context.Context, datagrams *backlog, streams <-chan delivery, ended <-chan struct{}) {
+func (r *recorder) run(ctx context.Context, datagrams *backlog, streams <-chan delivery, ended <-chan struct{}) {
 	defer r.worker.Done()
 	for {
 		var d delivery
@@ -71,12 +71,13 @@ func (r *recording) run(ctx context.Context, datagrams *backlog, streams <-chan 
 			}
 		}
 		if d.done != nil {
-			r.take(ctx, d)
+			r.add(ctx, d)
 		}
 	}
 }
 
-func (r *recording) take(ctx context.Context, d delivery) {
+// add converts the messages of a delivery to events, and adds them to the batch.
+func (r *recorder) add(ctx context.Context, d delivery) {
 	r.now = time.Now()
 	r.counts.received.Add(int64(len(d.messages)))
 	if ctx.Err() != nil { // they cannot be stored any more, so skip parsing them
@@ -94,7 +95,7 @@ func (r *recording) take(ctx context.Context, d delivery) {
 	r.waiting = append(r.waiting, d.done)
 }
 
-func (r *recording) event(m *message) model.Event {
+func (r *recorder) event(m *message) model.Event {
 	if m.split != nil && m.split.first != nil {
 		return r.parser.continuation(m.split.first, m.text)
 	}
@@ -114,9 +115,9 @@ func (r *recording) event(m *message) model.Event {
 }
 
 // flush stores the batch and completes its deliveries.
-func (r *recording) flush(ctx context.Context) {
+func (r *recorder) flush(ctx context.Context) {
 	r.worker.Busy(len(r.events) >= manyEvents)
-	r.keep(ctx, r.events)
+	r.store(ctx, r.events)
 	r.scratch.reset()
 	clear(r.events)
 	r.events, r.bytes = r.events[:0], 0
@@ -131,20 +132,21 @@ func (r *recording) flush(ctx context.Context) {
 	}
 }
 
-func (r *recording) keep(ctx context.Context, events []model.Event) {
+// store records events, and retries until that succeeds or ctx ends.
+func (r *recorder) store(ctx context.Context, events []model.Event) {
 	for failures := 1; len(events) > 0; failures++ {
 		err := r.publish.Record(ctx, events, nil)
-		r.counts.refusal.Store(&err)
+		r.counts.storeErr.Store(&err)
 		switch {
 		case err == nil:
-			r.counts.kept.Add(int64(len(events)))
+			r.counts.stored.Add(int64(len(events)))
 			return
 		case ctx.Err() != nil, model.KindOf(err) == model.KindInvalid && len(events) == 1:
 			r.counts.lost.Add(int64(len(events)))
 			return
 		case model.KindOf(err) == model.KindInvalid: // split the batch, so that only the invalid event is lost
 			half := len(events) / 2
-			r.keep(ctx, events[:half])
+			r.store(ctx, events[:half])
 			events, failures = events[half:], 0
 			continue
 		}

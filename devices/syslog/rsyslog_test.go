@@ -32,7 +32,7 @@ func TestRsyslog(t *testing.T) {
 action(type="omfwd" target="127.0.0.1" protocol="tcp" port="%s" TCP_Framing="octet-counted" template="RSYSLOG_ForwardFormat")
 action(type="omfwd" target="127.0.0.1" protocol="tcp" port="%s" TCP_Framing="octet-counted" template="RSYSLOG_SyslogProtocol23Format"
   StreamDriver="gtls" StreamDriverMode="1" StreamDriverAuthMode="x509/name" StreamDriverPermittedPeers="localhost")
-`, port(s.sockets.datagrams.LocalAddr()), port(s.sockets.plain.Addr()), port(s.sockets.safe.Addr())))
+`, port(s.sockets.datagrams.LocalAddr()), port(s.sockets.plain.Addr()), port(s.sockets.encrypted.Addr())))
 
 	began := time.Now().Truncate(time.Second)
 	wanted, lines := seeded(t, began).lines(t, 1000)

@@ -21,8 +21,8 @@ type scratch struct {
 	names  []byte
 }
 
-// room returns an empty slice with capacity for this many fields.
-func (s *scratch) room(fields int) []model.Argument {
+// allocFields returns an empty slice with capacity for this many fields.
+func (s *scratch) allocFields(fields int) []model.Argument {
 	at := len(s.fields)
 	if at+fields > scratchFields {
 		return make([]model.Argument, 0, fields)

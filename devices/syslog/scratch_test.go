@@ -22,8 +22,8 @@ func (k keeper) Record(_ context.Context, events []model.Event, _ []byte) error 
 	return nil
 }
 
-func recordingFor(keep func([]model.Event)) *recording {
-	return &recording{parser: Parser{Zone: time.UTC}, counts: &counts{}, publish: keeper{keep: keep}, report: func(devices.Publisher) {}}
+func recordingFor(keep func([]model.Event)) *recorder {
+	return &recorder{parser: Parser{Zone: time.UTC}, counts: &counts{}, publish: keeper{keep: keep}, report: func(devices.Publisher) {}}
 }
 
 // TestFloodMakesNoGarbage between the socket and the log.
@@ -36,7 +36,7 @@ func TestFloodMakesNoGarbage(t *testing.T) {
 		for range each {
 			waiting.put(line, netip.IPv6Loopback())
 		}
-		r.take(t.Context(), waiting.take())
+		r.add(t.Context(), waiting.take())
 		r.flush(t.Context())
 	})
 	if made > 5 || kept != 10*each {
@@ -53,7 +53,7 @@ func TestPiecesOutliveTheFirst(t *testing.T) {
 		{text: []byte("<14>1 - gate filter - - - begin"), split: long}, {text: []byte("<22>1 - mail sender - - - other")}, {text: []byte("end"), split: long},
 	} {
 		m.text = append(memory, m.text...)
-		r.take(t.Context(), delivery{messages: []message{m}, done: func() {}})
+		r.add(t.Context(), delivery{messages: []message{m}, done: func() {}})
 		r.flush(t.Context())
 	}
 	if last.Source != "gate" || fieldOf(last, fieldAppName) != "filter" || last.Message != "end" {

@@ -47,7 +47,7 @@ func start(t testing.TB, given devices.Settings, between func(devices.Publisher)
 	}
 	s := &server{device: opened.(*device), Recorder: devicetest.NewRecorder(schema)}
 	s.options.udp, s.options.tcp = "127.0.0.1:0", "127.0.0.1:0"
-	if len(s.options.secure.Certificates) > 0 {
+	if len(s.options.tlsConfig.Certificates) > 0 {
 		s.options.tls = "127.0.0.1:0"
 	}
 	if s.sockets, err = s.listen(t.Context()); err != nil {
@@ -90,7 +90,7 @@ func (s *server) until(t testing.TB, holds func() bool) {
 	waittest.Eventually(t, func() error {
 		if !holds() {
 			return fmt.Errorf("%d events; received %d, kept %d, lost %d, by the kernel %d, refused %d", len(s.Events()),
-				s.counts.received.Load(), s.counts.kept.Load(), s.counts.lost.Load(), s.kernel.now(), s.counts.refused.Load())
+				s.counts.received.Load(), s.counts.stored.Load(), s.counts.lost.Load(), s.kernel.current(), s.counts.refused.Load())
 		}
 		return nil
 	})

@@ -21,11 +21,11 @@ const (
 	perDelivery = 1000 // maximum messages per delivery
 )
 
-// accept serves the connections of a listener until ctx ends; secure is nil for those without TLS.
-func (d *device) accept(ctx context.Context, l net.Listener, secure *tls.Config, to chan<- delivery) error {
+// accept serves the connections of a listener until ctx ends. tlsConfig is nil for plain TCP.
+func (d *device) accept(ctx context.Context, l net.Listener, tlsConfig *tls.Config, to chan<- delivery) error {
 	var sessions sync.WaitGroup
 	defer sessions.Wait()
-	if secure != nil {
+	if tlsConfig != nil {
 		l = doorstep.New(l, doorstep.Config{})
 	}
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
@@ -46,7 +46,7 @@ func (d *device) accept(ctx context.Context, l net.Listener, secure *tls.Config,
 		sessions.Go(func() {
 			defer func() { _ = conn.Close() }()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-			if !d.serve(ctx, conn, secure, to) {
+			if !d.serve(ctx, conn, tlsConfig, to) {
 				d.counts.refused.Add(1)
 			}
 		})
@@ -54,20 +54,20 @@ func (d *device) accept(ctx context.Context, l net.Listener, secure *tls.Config,
 }
 
 // serve receives from a connection until it ends. It returns false if the connection was refused.
-func (d *device) serve(ctx context.Context, conn net.Conn, secure *tls.Config, to chan<- delivery) bool {
+func (d *device) serve(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, to chan<- delivery) bool {
 	source := doorstep.Source(conn.RemoteAddr())
-	if step, stands := conn.(*doorstep.Conn); stands {
-		safe := tls.Server(conn, secure)
-		err := safe.HandshakeContext(ctx)
-		if hasExpired(err, secure.ClientCAs) {
+	if limited, isTLS := conn.(*doorstep.Conn); isTLS {
+		tlsConn := tls.Server(conn, tlsConfig)
+		err := tlsConn.HandshakeContext(ctx)
+		if hasExpired(err, tlsConfig.ClientCAs) {
 			d.counts.expired.Add(1)
 		}
-		if err != nil || !step.LetIn() {
+		if err != nil || !limited.LetIn() {
 			return ctx.Err() != nil
 		}
-		conn = safe
+		conn = tlsConn
 	}
-	s := d.connections.enter(source, conn)
+	s := d.connections.add(source, conn)
 	if s == nil {
 		return false
 	}
@@ -79,21 +79,21 @@ func (d *device) serve(ctx context.Context, conn net.Conn, secure *tls.Config, t
 // receive delivers a connection's messages, and does not read on until they are stored.
 func (d *device) receive(s *session, to chan<- delivery) {
 	from := addressOf(s.RemoteAddr())
-	cutting := framing{most: d.options.most}
-	kept := make(chan struct{}, 1)
-	done := func() { kept <- struct{}{} }
+	framer := framing{maxSize: d.options.maxSize}
+	stored := make(chan struct{}, 1)
+	done := func() { stored <- struct{}{} }
 	buffer, filled := make([]byte, firstBuffer), 0
 	var messages []message
 	for {
-		s.quiet.Store(time.Now().UnixNano())
+		s.idleSince.Store(time.Now().UnixNano())
 		n, err := s.Read(buffer[filled:])
-		s.quiet.Store(0)
+		s.idleSince.Store(0)
 		filled += n
 		at := 0
 		for more := true; more; {
 			messages = messages[:0]
 			for more && len(messages) < perDelivery {
-				m, n := cutting.next(buffer[at:filled], err != nil)
+				m, n := framer.next(buffer[at:filled], err != nil)
 				at, more = at+n, n > 0
 				if len(m.text) > 0 {
 					m.from = from
@@ -102,7 +102,7 @@ func (d *device) receive(s *session, to chan<- delivery) {
 			}
 			if len(messages) > 0 {
 				to <- delivery{messages: messages, done: done}
-				<-kept
+				<-stored
 			}
 		}
 		if err != nil {

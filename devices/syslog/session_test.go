@@ -199,7 +199,7 @@ func TestClientCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	connect := func(of ...cryptotls.Certificate) *cryptotls.Conn {
-		return cryptotls.Client(dial(t, "tcp", s.sockets.safe.Addr()), &cryptotls.Config{RootCAs: roots, ServerName: "localhost", Certificates: of})
+		return cryptotls.Client(dial(t, "tcp", s.sockets.encrypted.Addr()), &cryptotls.Config{RootCAs: roots, ServerName: "localhost", Certificates: of})
 	}
 	for i, refused := range []*cryptotls.Conn{connect(), connect(stranger)} {
 		_, _ = io.WriteString(refused, "<13>let me in\n")

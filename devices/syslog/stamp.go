@@ -8,59 +8,59 @@ import (
 	"banyan/model"
 )
 
-// reading is a timestamp parsed from a message.
-type reading struct {
+// parsedTime is a timestamp parsed from a message.
+type parsedTime struct {
 	at      model.Time // 0 if it could not be interpreted
 	n       int        // its length in bytes; 0 if there is no time
 	unclear bool       // its zone or its date could not be interpreted
 }
 
-// stamp reads a time at the beginning of a text. cisco says that it follows a sequence number or an
-// origin, where the operator may have given the zone any name.
+// parseTime parses a timestamp at the start of a text. cisco means that it follows a sequence number
+// or an origin, so that the zone can have any name that the operator chose.
 //
 //	Oct 11 22:14:15          RFC 3164; the day has one digit or two
-//	Oct 11 2026 22:14:15     Cisco, with a year; also before the month, and behind the time
-//	*Mar  1 00:00:00.123 CET Cisco, whose * and . say that the clock is not set by anybody
+//	Oct 11 2026 22:14:15     Cisco, with a year; also before the month, and after the time
+//	*Mar  1 00:00:00.123 CET Cisco; * and . mean that the clock is not set or not synchronized
 //	Sun Oct 11 22:14:15 2026
 //	2026-10-11T22:14:15.123+02:00, and with a blank, a comma, or no zone
 //	2026-1-5 22:14:15+08:00  Huawei
 //	2026:10:11-22:14:15      Sophos UTM
 //	10/11/2026:22:14:15 GMT  NetScaler, which also writes the day first
 //	1563249630.774247467     seconds since 1970
-func stamp(text string, zone *time.Location, now time.Time, cisco bool) (r reading) {
+func parseTime(text string, zone *time.Location, now time.Time, cisco bool) (r parsedTime) {
 	if len(text) < 10 {
-		return reading{}
+		return parsedTime{}
 	}
-	d := date{text: text, cisco: cisco}
+	d := dateParser{text: text, cisco: cisco}
 	switch numeric := text[0] >= '0' && text[0] <= '9' && text[4] != ' '; {
 	case numeric && d.takeNumeric(now), !numeric && d.takeWorded():
-		r = d.in(zone, now)
+		r = d.resolve(zone, now)
 	case numeric:
 		r.at, r.n = epochTime(text)
 	}
 	if r.n < len(text) && strings.IndexByte(" :\t", text[r.n]) < 0 {
-		return reading{}
+		return parsedTime{}
 	}
 	return r
 }
 
-// date is a timestamp that is being parsed.
-type date struct {
+// dateParser holds a timestamp while it is being parsed. Its take methods consume text.
+type dateParser struct {
 	text                                   string
-	n                                      int
+	n                                      int // bytes consumed
 	year, month, day, hour, minute, second int
 	nanosecond                             int
 	yearFirst, cisco                       bool
 	strict                                 bool // an RFC 5424 timestamp, which ends at a space
 
 	zone      string // the time zone's name, if any
-	ahead     int    // seconds east of UTC, if numeric
+	offset    int    // seconds east of UTC, if numeric
 	numeric   bool
 	ambiguous bool // day and month can be swapped
 }
 
-// takeNumeric reads a date of three numbers, a clock and a zone.
-func (d *date) takeNumeric(now time.Time) bool {
+// takeNumeric parses a date of three numbers, a time of day and a zone.
+func (d *dateParser) takeNumeric(now time.Time) bool {
 	first, _ := d.number(4)
 	if d.n != 4 && d.n != 2 || strings.IndexByte("-/:", d.text[d.n]) < 0 {
 		return false
@@ -98,16 +98,16 @@ func isRecent(d dialect.Date, now time.Time) bool {
 }
 
 // skip consumes one of the given bytes.
-func (d *date) skip(one string) bool {
-	if d.n >= len(d.text) || strings.IndexByte(one, d.text[d.n]) < 0 {
+func (d *dateParser) skip(candidates string) bool {
+	if d.n >= len(d.text) || strings.IndexByte(candidates, d.text[d.n]) < 0 {
 		return false
 	}
 	d.n++
 	return true
 }
 
-// takeWorded reads a date whose month is a word, a clock and a zone.
-func (d *date) takeWorded() bool {
+// takeWorded parses a date whose month is a word, a time of day and a zone.
+func (d *dateParser) takeWorded() bool {
 	d.cisco = d.skip("*.") || d.cisco
 	d.takeYear(0)
 	d.yearFirst = d.year != 0
@@ -151,7 +151,7 @@ func (d *date) takeWorded() bool {
 // takeYear parses a year followed by a space. before is 1 for a year after the time, which has a
 // space before it; what follows that one is not consumed. A colon after it must be followed by a
 // space, or it is part of an address like 2001:db8::7.
-func (d *date) takeYear(before int) {
+func (d *dateParser) takeYear(before int) {
 	rest := d.text[d.n:]
 	if d.year != 0 || len(rest) < before+5 {
 		return
@@ -174,7 +174,7 @@ func (d *date) takeYear(before int) {
 }
 
 // takeClock reads 22:14:15 with or without a fraction.
-func (d *date) takeClock() bool {
+func (d *dateParser) takeClock() bool {
 	var ok bool
 	if d.hour, d.minute, d.second, ok = clock(d.text[d.n:]); !ok {
 		return false
@@ -199,23 +199,23 @@ func yearFollows(text string) bool {
 
 // instant returns the time, or 0 for an invalid date. Without a year it chooses the one closest to
 // now, so that a December message received in January is from last year.
-func (d *date) instant(zone *time.Location, now time.Time) model.Time {
+func (d *dateParser) instant(zone *time.Location, now time.Time) model.Time {
 	if d.year != 0 {
-		return d.of(d.year, zone)
+		return d.inYear(d.year, zone)
 	}
 	year := now.In(zone).Year()
 	if d.month == 2 && d.day == 29 {
 		return d.leapDay(year, zone, now)
 	}
 	const nearlyHalf = 182 * 24 * time.Hour
-	if at := d.of(year, zone); now.Sub(at.Std()).Abs() < nearlyHalf {
+	if at := d.inYear(year, zone); now.Sub(at.Std()).Abs() < nearlyHalf {
 		return at
 	}
 	return d.nearest([]int{year - 1, year, year + 1}, zone, now)
 }
 
 // leapDay returns 29 February of the closest leap year.
-func (d *date) leapDay(year int, zone *time.Location, now time.Time) model.Time {
+func (d *dateParser) leapDay(year int, zone *time.Location, now time.Time) model.Time {
 	var years []int
 	for y := year - 8; y <= year+8; y++ {
 		if y%4 == 0 && (y%100 != 0 || y%400 == 0) {
@@ -225,26 +225,27 @@ func (d *date) leapDay(year int, zone *time.Location, now time.Time) model.Time 
 	return d.nearest(years, zone, now)
 }
 
-func (d *date) nearest(years []int, zone *time.Location, now time.Time) model.Time {
+func (d *dateParser) nearest(years []int, zone *time.Location, now time.Time) model.Time {
 	var best model.Time
-	least := time.Duration(1<<63 - 1)
+	shortest := time.Duration(1<<63 - 1)
 	for _, y := range years {
-		at := d.of(y, zone)
-		if distance := now.Sub(at.Std()).Abs(); distance < least {
-			best, least = at, distance
+		at := d.inYear(y, zone)
+		if distance := now.Sub(at.Std()).Abs(); distance < shortest {
+			best, shortest = at, distance
 		}
 	}
 	return best
 }
 
-func (d *date) of(year int, zone *time.Location) model.Time {
+// inYear returns the time in a given year, or 0 if that year has no such date.
+func (d *dateParser) inYear(year int, zone *time.Location) model.Time {
 	if !(dialect.Date{Year: year, Month: d.month, Day: d.day}).Valid() {
 		return 0
 	}
 	return model.Time(time.Date(year, time.Month(d.month), d.day, d.hour, d.minute, d.second, d.nanosecond, zone).UnixNano())
 }
 
-func (d *date) blanks() int {
+func (d *dateParser) blanks() int {
 	n := 0
 	for d.n < len(d.text) && d.text[d.n] == ' ' {
 		d.n++
@@ -253,9 +254,9 @@ func (d *date) blanks() int {
 	return n
 }
 
-// number reads one to most digits.
-func (d *date) number(most int) (value int, ok bool) {
-	for range most {
+// number parses one to maxLength digits.
+func (d *dateParser) number(maxLength int) (value int, ok bool) {
+	for range maxLength {
 		if d.n >= len(d.text) || d.text[d.n] < '0' || d.text[d.n] > '9' {
 			break
 		}

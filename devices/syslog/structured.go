@@ -73,7 +73,8 @@ func appendParameter(fields []model.Argument, own int, name, value string) []mod
 	return append(fields, model.Argument{Name: name, Value: model.String(value)})
 }
 
-// quoted reads a value up to its closing quote. A backslash escapes a quote, a bracket and itself; before anything else it is a backslash.
+// quoted parses a value up to its closing quote. A backslash escapes a quote, a bracket and itself.
+// Before any other character it is literal.
 func quoted(text string) (value, rest string, closed bool) {
 	end := strings.IndexAny(text, `"\`)
 	if end >= 0 && text[end] == '"' {

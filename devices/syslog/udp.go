@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxDatagram = 65507
-	atOnce      = 64 // datagrams per system call
+	maxDatagram    = 65507
+	batchDatagrams = 64 // datagrams per system call
 )
 
 // receiveDatagrams moves datagrams into the backlog until ctx ends, and then drains the kernel's buffer.
@@ -27,7 +27,7 @@ func receiveDatagrams(ctx context.Context, conn *net.UDPConn, to *backlog) error
 	take := func(wait bool) (int, error) {
 		n, err := in.read(wait, to.put)
 		to.wake()
-		worker.Busy(n == atOnce)
+		worker.Busy(n == batchDatagrams)
 		return n, err
 	}
 	for {
@@ -41,7 +41,7 @@ func receiveDatagrams(ctx context.Context, conn *net.UDPConn, to *backlog) error
 	if conn.SetReadDeadline(time.Time{}) != nil {
 		return nil
 	}
-	for n := atOnce; n == atOnce; {
+	for n := batchDatagrams; n == batchDatagrams; {
 		n, _ = take(false)
 	}
 	return nil
@@ -71,7 +71,7 @@ func (k *kernelLoss) watch(conn *net.UDPConn) {
 	k.conn, k.seen = conn, 0
 }
 
-func (k *kernelLoss) now() int64 {
+func (k *kernelLoss) current() int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.count()

@@ -8,8 +8,8 @@ import (
 	"banyan/model"
 )
 
-// takeZone reads what follows the clock, if it is a zone: Z, an offset, a name, or UTC+1.
-func (d *date) takeZone() {
+// takeZone parses the zone after the time of day, if there is one: Z, an offset, a name, or UTC+1.
+func (d *dateParser) takeZone() {
 	rest := d.text[d.n:]
 	if rest == "" || d.strict && rest[0] == ' ' {
 		return
@@ -29,7 +29,7 @@ func (d *date) takeZone() {
 	if strings.EqualFold(name, "UTC") || strings.EqualFold(name, "GMT") {
 		ahead, n := dialect.CutOffset(rest[end:])
 		if d.isZone("UTC", rest[end+n:]) {
-			d.n, d.ahead, d.numeric = d.n+end+n, ahead, true
+			d.n, d.offset, d.numeric = d.n+end+n, ahead, true
 			return
 		}
 	}
@@ -41,7 +41,7 @@ func (d *date) takeZone() {
 	}
 }
 
-func (d *date) takeOffset() {
+func (d *dateParser) takeOffset() {
 	if d.skip("Zz") {
 		d.numeric = true
 		return
@@ -53,35 +53,36 @@ func (d *date) takeOffset() {
 	if n == 0 || spaced > 0 && !standsAlone {
 		return
 	}
-	d.n, d.ahead, d.numeric = d.n+spaced+n, ahead, true
+	d.n, d.offset, d.numeric = d.n+spaced+n, ahead, true
 	if strings.HasPrefix(d.text[d.n:], " DST ") { // Huawei
 		d.n += len(" DST")
 	}
 }
 
-// isZone decides by what follows a word whether it names a zone, and not a host or a program.
-func (d *date) isZone(name, behind string) bool {
+// isZone reports whether a word names a zone rather than a host or a program, judging by the text
+// after it.
+func (d *dateParser) isZone(name, after string) bool {
 	known := dialect.IsZone(name)
 	switch {
-	case behind == "":
+	case after == "":
 		return known
-	case behind[0] == ':':
+	case after[0] == ':':
 		if known || d.cisco || d.yearFirst {
 			return true
 		}
 		// Without a sequence number, a word is a time zone only if it is in capitals and precedes a
 		// %CODE. CRON: and CEF: are not zones.
-		return isCapitals(name) && codeOf(strings.TrimLeft(behind[1:], " ")) != ""
-	case behind[0] != ' ':
+		return isCapitals(name) && codeOf(strings.TrimLeft(after[1:], " ")) != ""
+	case after[0] != ' ':
 		return false
-	case yearFollows(behind):
+	case yearFollows(after):
 		return known || d.yearFirst || isCapitals(name)
 	case !known && d.year == 0:
 		return false
 	}
-	host, rest, _ := strings.Cut(behind[1:], " ")
+	host, rest, _ := strings.Cut(after[1:], " ")
 	unlikelyHost := name == "UTC" || d.year != 0
-	if known && strings.HasPrefix(behind, " : ") && unlikelyHost {
+	if known && strings.HasPrefix(after, " : ") && unlikelyHost {
 		return true // a firewall without a device ID
 	}
 	if !isHost(host) {
@@ -104,10 +105,11 @@ func isCapitals(name string) bool {
 	return !strings.ContainsFunc(name, func(r rune) bool { return r < 'A' || r > 'Z' })
 }
 
-// in is the instant. local is the zone of senders that name none. A name that the operator made up is
-// read in local too, and counted unless it is local's own. An ambiguous abbreviation gives no time.
-func (d *date) in(local *time.Location, now time.Time) reading {
-	r := reading{n: d.n}
+// resolve converts the parsed timestamp to an instant. local is the zone for senders that name none.
+// An unknown zone name is read as local too, and marked as unclear unless it is a name of local. An
+// ambiguous abbreviation gives no time.
+func (d *dateParser) resolve(local *time.Location, now time.Time) parsedTime {
+	r := parsedTime{n: d.n}
 	if d.zone == "" && !d.numeric {
 		r.at = d.instant(local, now)
 	} else {
@@ -116,7 +118,7 @@ func (d *date) in(local *time.Location, now time.Time) reading {
 	if d.zone != "" && r.at != 0 {
 		var ok bool
 		name := strings.ToUpper(d.zone) // does not allocate for capitals
-		switch d.ahead, ok = dialect.Offset(name, int64(r.at)/1e9, local); {
+		switch d.offset, ok = dialect.Offset(name, int64(r.at)/1e9, local); {
 		case ok:
 		case dialect.IsZone(name):
 			r.at = 0
@@ -125,8 +127,8 @@ func (d *date) in(local *time.Location, now time.Time) reading {
 		}
 	}
 	if r.at == 0 || d.ambiguous {
-		return reading{n: d.n, unclear: true}
+		return parsedTime{n: d.n, unclear: true}
 	}
-	r.at -= model.Time(d.ahead) * 1e9
+	r.at -= model.Time(d.offset) * 1e9
 	return r
 }
