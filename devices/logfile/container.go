@@ -104,7 +104,7 @@ func (o *openStreams) track(line []byte) (stream int) {
 			partial = w.partial
 		}
 	} else if header == 0 {
-		*o = openStreams{} // not a runtime's line, so no continuation isWrapped expected any more
+		*o = openStreams{} // not a runtime's line, so no continuation is expected any more
 	}
 	o[stream] = partial
 	return stream
