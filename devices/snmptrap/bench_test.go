@@ -15,7 +15,7 @@ func BenchmarkEvent(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		copy(d.bytes, s.datagram)
-		if got := r.take(d); got.outcome != outcomeEvent {
+		if got := r.handle(d); got.outcome != outcomeEvent {
 			b.Fatal(got.event.Message)
 		}
 	}
@@ -29,7 +29,7 @@ func BenchmarkSecured(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		copy(d.bytes, raw)
-		if got := r.take(d); got.outcome != outcomeEvent {
+		if got := r.handle(d); got.outcome != outcomeEvent {
 			b.Fatal(got.refusal)
 		}
 	}

@@ -28,9 +28,9 @@ const (
 	tagInform      = 0xa6
 	tagTrapV2      = 0xa7
 	tagReport      = 0xa8
-	maxArcs        = 128 // maximum arcs in an object identifier: RFC 2578, section 3.5
-	moreOctets     = 0x80
-	octetsOfLength = 4
+	maxArcs        = 128  // maximum arcs in an object identifier: RFC 2578, section 3.5
+	moreOctets     = 0x80 // the high bit: in an arc, more octets follow; in a length, the long form
+	octetsOfLength = 4    // maximum octets of a long-form length
 )
 
 // next splits the first BER element off b, and returns its tag, its content and the rest. ok is
@@ -147,8 +147,8 @@ func appendArc(to []byte, n uint32) []byte {
 	return append(to, byte(n)&^moreOctets)
 }
 
-// contentOf encodes an OID of at least two arcs, without tag and length.
-func contentOf(arcs []uint32) []byte {
+// encodeOID encodes an OID of at least two arcs, without tag and length.
+func encodeOID(arcs []uint32) []byte {
 	b := appendArc(make([]byte, 0, len(arcs)+4), arcs[0]*40+arcs[1])
 	for _, n := range arcs[2:] {
 		b = appendArc(b, n)

@@ -16,7 +16,7 @@ func receiverWith(t testing.TB, dir string, given ...any) *receiver {
 	t.Helper()
 	r := open(t, dir, settings(given...)).receiver
 	f := folder{dir: dir, name: "mibs"}
-	l := f.look(t.Context())
+	l := f.reload(t.Context())
 	if len(l.problems) > 0 {
 		t.Errorf("problems: %s", l.problems)
 	}
@@ -62,7 +62,7 @@ func TestDatagrams(t *testing.T) {
 		t.Fatalf("there are only %d datagrams", len(all))
 	}
 	for _, s := range all {
-		got := r.take(from("198.51.100.1", s.datagram))
+		got := r.handle(from("198.51.100.1", s.datagram))
 		e := &got.event
 		if got.outcome != outcomeEvent {
 			t.Errorf("%s: it became %v, %s", s.message, got.outcome, e.Message)

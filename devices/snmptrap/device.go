@@ -25,11 +25,11 @@ type device struct {
 	folder   folder    // used only by Stream
 	inbox    *inbox
 
-	library atomic.Pointer[library] // nil until the folder was read
-	trouble atomic.Pointer[error]   // why events cannot be stored now; nil if they can
-	refusal atomic.Pointer[string]  // the most recent refusal
+	library  atomic.Pointer[library] // nil until the folder was read
+	storeErr atomic.Pointer[error]   // why events cannot be stored now; nil if they can
+	refusal  atomic.Pointer[string]  // the most recent refusal
 
-	received, kept, unparsed, repeated, refused, lost, lostByKernel atomic.Int64
+	received, stored, unparsed, repeated, refused, lost, lostByKernel atomic.Int64
 
 	mu     sync.Mutex // guards all fields below
 	socket *socket    // nil while not listening
@@ -69,8 +69,8 @@ func (d *device) cannotListen(err error) error {
 	return e
 }
 
-// shut closes a socket, and forgets it if it is still the current one.
-func (d *device) shut(s *socket) {
+// closeSocket closes a socket, and forgets it if it is still the current one.
+func (d *device) closeSocket(s *socket) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s.close()
@@ -86,15 +86,15 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err != nil {
 		return err
 	}
-	d.count(publish, s)
-	if trouble := d.trouble.Load(); trouble != nil {
-		return &model.Error{Kind: model.KindUnavailable, Detail: "traps cannot be stored and are queued", Err: *trouble}
+	d.publishCounters(publish, s)
+	if storeErr := d.storeErr.Load(); storeErr != nil {
+		return &model.Error{Kind: model.KindUnavailable, Detail: "traps cannot be stored and are queued", Err: *storeErr}
 	}
 	return nil
 }
 
-// count publishes the device's variables.
-func (d *device) count(publish devices.Publisher, s *socket) {
+// publishCounters publishes the device's variables.
+func (d *device) publishCounters(publish devices.Publisher, s *socket) {
 	now := model.TimeOf(time.Now())
 	batch := make([]devices.Update, 0, len(schema.Variables))
 	add := func(variable int, v model.Value) {
@@ -103,7 +103,7 @@ func (d *device) count(publish devices.Publisher, s *socket) {
 	add(variableAddress, model.String(s.address()))
 	add(variableEngineID, model.String(hex.EncodeToString(d.receiver.engine.id)))
 	add(variableReceived, model.Int64(d.received.Load()))
-	add(variableKept, model.Int64(d.kept.Load()))
+	add(variableKept, model.Int64(d.stored.Load()))
 	add(variableUnparsed, model.Int64(d.unparsed.Load()))
 	add(variableRepeated, model.Int64(d.repeated.Load()))
 	add(variableRefused, model.Int64(d.refused.Load()))
@@ -114,7 +114,7 @@ func (d *device) count(publish devices.Publisher, s *socket) {
 		refusal = *last
 	}
 	if l := d.library.Load(); l != nil {
-		modules, problems = l.modules, l.told()
+		modules, problems = l.modules, l.problemText()
 	}
 	add(variableLastRefused, model.String(refusal))
 	add(variableModules, model.Int64(int64(modules)))

@@ -44,13 +44,13 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &receiver{communities: map[string]bool{}, any: s["any_community"].Bool(), repeated: newRepeated()}
+	r := &receiver{communities: map[string]bool{}, anyCommunity: s["any_community"].Bool(), duplicates: newDuplicateFilter()}
 	for word := range strings.SplitSeq(s["communities"].Text(), ",") {
 		if word = strings.TrimSpace(word); word != "" {
 			r.communities[word] = true
 		}
 	}
-	if len(r.communities) == 0 && !r.any && len(users) == 0 {
+	if len(r.communities) == 0 && !r.anyCommunity && len(users) == 0 {
 		return nil, devices.BadSetting("communities", "no trap would be accepted: set communities, an SNMPv3 user, or any_community=true")
 	}
 	if r.severities, err = severitiesOf(s["severity"].Text()); err != nil {
@@ -96,9 +96,9 @@ func usersOf(s devices.Settings) (map[string][]*user, error) {
 	name := s["user"].Text()
 	auth, priv := s["auth_protocol"].Text(), s["priv_protocol"].Text()
 	if name != "" {
-		u, setting, wrong := newUser(name, auth, s["auth_password"].Text(), priv, s["priv_password"].Text())
-		if wrong != "" {
-			return nil, devices.BadSetting(setting, "%s", wrong)
+		u, setting, problem := newUser(name, auth, s["auth_password"].Text(), priv, s["priv_password"].Text())
+		if problem != "" {
+			return nil, devices.BadSetting(setting, "%s", problem)
 		}
 		users[name] = []*user{u}
 	} else if auth != "none" || priv != "none" {
@@ -112,12 +112,12 @@ func usersOf(s devices.Settings) (map[string][]*user, error) {
 			continue
 		}
 		words = append(words, slices.Repeat([]string{""}, 5)...)
-		u, setting, wrong := newUser(words[0], words[1], words[2], words[3], words[4])
+		u, setting, problem := newUser(words[0], words[1], words[2], words[3], words[4])
 		switch {
 		case words[5] != "":
 			return nil, devices.BadSetting("users", "line %d has more than five words", line)
-		case wrong != "":
-			return nil, devices.BadSetting("users", "line %d, %s: %s", line, setting, wrong)
+		case problem != "":
+			return nil, devices.BadSetting("users", "line %d, %s: %s", line, setting, problem)
 		case users[u.name] != nil && users[u.name][0].level() != u.level(): // the user with the weaker security level could impersonate the other
 			return nil, devices.BadSetting("users", "line %d: there is a user of this name with another security level", line)
 		case count == maxUsers:
@@ -131,7 +131,7 @@ func usersOf(s devices.Settings) (map[string][]*user, error) {
 
 // newUser validates a user. On failure it returns the setting and the problem, which never includes
 // a password.
-func newUser(name, auth, authPassword, priv, privPassword string) (u *user, setting, wrong string) {
+func newUser(name, auth, authPassword, priv, privPassword string) (u *user, setting, problem string) {
 	u = &user{name: name, authPassword: []byte(authPassword), privPassword: []byte(privPassword)}
 	var known bool
 	if len(name) > maxName {

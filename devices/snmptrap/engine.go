@@ -17,7 +17,7 @@ type engine struct {
 	began time.Time
 	now   func() time.Time
 	salt  uint64
-	stats [statistics]uint32
+	stats [statsCount]uint32
 }
 
 // The usmStats counters of RFC 3414 that reports carry, by the second-to-last arc of their OID.
@@ -28,13 +28,13 @@ const (
 	unknownEngine
 	wrongDigest
 	undecipherable
-	statistics
+	statsCount // the size of an array that is indexed by them
 )
 
-var usmStats = contentOf([]uint32{1, 3, 6, 1, 6, 3, 15, 1, 1})
+var usmStats = encodeOID([]uint32{1, 3, 6, 1, 6, 3, 15, 1, 1})
 
 // refusals explain each counter to users.
-var refusals = [statistics]string{
+var refusals = [statsCount]string{
 	unsupportedLevel: "its security level does not match its user's",
 	notInWindow:      "it is outside the time window, or its engine restarted without increasing engine boots",
 	unknownUser:      "its user is unknown",
@@ -74,7 +74,7 @@ type opened struct {
 
 // open authenticates and decrypts a message as in RFC 3414, section 3.2. If it is refused, problem
 // is the usmStats counter for the reason.
-func (e *engine) open(datagram []byte, s *secured) (o opened, problem int) {
+func (e *engine) open(datagram []byte, s *v3Header) (o opened, problem int) {
 	if len(s.engine) < 5 || len(s.engine) > 32 {
 		return o, unknownEngine
 	}
@@ -106,14 +106,14 @@ func (e *engine) open(datagram []byte, s *secured) (o opened, problem int) {
 }
 
 // openAs is like open, with the passwords of one user.
-func (e *engine) openAs(u *user, datagram []byte, s *secured) (o opened, problem int) {
+func (e *engine) openAs(u *user, datagram []byte, s *v3Header) (o opened, problem int) {
 	ours := string(s.engine) == string(e.id)
 	o.peer = e.peerOf(u, s.engine)
 	if u.auth != nil {
 		if !o.peer.authentic(datagram, s.mac) {
 			return o, wrongDigest
 		}
-		e.keep(o.peer, s.engine)
+		e.cachePeer(o.peer, s.engine)
 		var timely bool
 		if ours {
 			timely = e.inWindow(s)
@@ -135,7 +135,7 @@ func (e *engine) openAs(u *user, datagram []byte, s *secured) (o opened, problem
 }
 
 // inWindow reports whether a message for our engine is within the time window.
-func (e *engine) inWindow(s *secured) bool {
+func (e *engine) inWindow(s *v3Header) bool {
 	boots, seconds := e.clock()
 	off := s.time - int64(seconds)
 	return s.boots == int64(boots) && off >= -window && off <= window
@@ -143,7 +143,7 @@ func (e *engine) inWindow(s *secured) bool {
 
 // report builds a Report PDU with the problem and our engine ID and time. Only a time window report
 // is signed, because only then has the user been authenticated.
-func (e *engine) report(s *secured, p *peer, problem int) []byte {
+func (e *engine) report(s *v3Header, p *peer, problem int) []byte {
 	e.stats[problem]++
 	name := append(append([]byte(nil), usmStats...), byte(problem), 0)
 	variable := element(tagSequence, element(tagOID, name), number(tagCounter32, e.stats[problem]))
@@ -152,18 +152,18 @@ func (e *engine) report(s *secured, p *peer, problem int) []byte {
 	if problem != notInWindow {
 		p = &peer{user: &user{name: string(s.user)}}
 	}
-	return e.write(s.id, p, p.user.level()&flagAuth, scoped)
+	return e.encodeMessage(s.id, p, p.user.level()&flagAuth, scoped)
 }
 
 // respond builds the response to an inform, which echoes its varbinds.
-func (e *engine) respond(s *secured, o *opened, pdu []byte) []byte {
+func (e *engine) respond(s *v3Header, o *opened, pdu []byte) []byte {
 	scoped := element(tagSequence, element(tagOctets, o.engine), element(tagOctets, o.context), element(tagResponse, pdu))
-	return e.write(s.id, o.peer, o.peer.user.level(), scoped)
+	return e.encodeMessage(s.id, o.peer, o.peer.user.level(), scoped)
 }
 
-// write encodes a message from this engine, with the keys of user p.
-func (e *engine) write(id uint32, p *peer, flags byte, scoped []byte) []byte {
-	const most = 65507 // maximum UDP payload
+// encodeMessage encodes a message from this engine, with the keys of user p.
+func (e *engine) encodeMessage(id uint32, p *peer, flags byte, scoped []byte) []byte {
+	const maxMessageSize = 65507 // maximum UDP payload
 	boots, seconds := e.clock()
 	var salt, mac []byte
 	if flags&flagPriv != 0 {
@@ -177,7 +177,7 @@ func (e *engine) write(id uint32, p *peer, flags byte, scoped []byte) []byte {
 	salt = element(tagOctets, salt)
 	parameters := element(tagSequence, element(tagOctets, e.id), number(tagInteger, boots), number(tagInteger, seconds),
 		element(tagOctets, []byte(p.user.name)), element(tagOctets, mac), salt)
-	global := element(tagSequence, number(tagInteger, id), number(tagInteger, most), element(tagOctets, []byte{flags}), number(tagInteger, securityModelUser))
+	global := element(tagSequence, number(tagInteger, id), number(tagInteger, maxMessageSize), element(tagOctets, []byte{flags}), number(tagInteger, securityModelUser))
 	message := element(tagSequence, number(tagInteger, version3), global, element(tagOctets, parameters), scoped)
 	if len(mac) > 0 {
 		at := len(message) - len(scoped) - len(salt) - len(mac)

@@ -45,7 +45,7 @@ func (r *receiver) eventOf(n *notification, from origin) (e model.Event, ok bool
 	add("trap_oid", model.String(trap.oid))
 	add("trap", model.String(trap.name))
 	add("version", versionValues[from.version])
-	if ticks, told := unsigned(n.uptime.octets); told {
+	if ticks, ok := unsigned(n.uptime.octets); ok {
 		add("uptime", model.Duration(time.Duration(uint32(ticks))*tick))
 	}
 	if from.user != "" {
@@ -104,7 +104,7 @@ func (r *receiver) addVariable(e *model.Event, v *varbind, at int) bool {
 	e.Fields = append(e.Fields, model.Argument{Name: field, Value: v.value(l.object)})
 	if len(r.text) < maxMessage && l.name != "snmpTrapAddress" && l.name != "snmpTrapEnterprise" {
 		r.text = append(append(append(r.text, ' '), l.name...), '=')
-		r.text = r.names.appendShown(r.text, v, l.object)
+		r.text = r.names.appendFormatted(r.text, v, l.object)
 	}
 	return true
 }

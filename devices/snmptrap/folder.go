@@ -13,7 +13,7 @@ import (
 
 // Limits of the folder with MIB modules.
 const (
-	lookEvery     = 10 * time.Second
+	reloadEvery   = 10 * time.Second
 	maxFiles      = 20_000
 	maxFile       = 16 << 20  // octets
 	maxFolder     = 512 << 20 // octets of all files
@@ -27,50 +27,50 @@ type library struct {
 	modules  int // number of MIB modules loaded from files
 	problems []string
 
-	identifiers map[string][]identifier // by name; only for a folder with naming
+	identifiers map[string][]identifier // by name; only for a folder with indexNames
 }
 
 // folder loads MIB modules from files, and reloads them when a file changes.
 type folder struct {
-	dir, name string // the node's directory, and the folder's name in it
-	state     uint64 // fingerprint of the files when they were read
-	read      bool
-	naming    bool // names are translated to OIDs too
+	dir, name  string // the node's directory, and the folder's name in it
+	state      uint64 // fingerprint of the files when they were read
+	read       bool
+	indexNames bool // also build the index from names to OIDs
 }
 
-// look loads the files, or returns nil if none has changed since the last call.
-func (f *folder) look(ctx context.Context) *library {
+// reload loads the files, or returns nil if none has changed since the last call.
+func (f *folder) reload(ctx context.Context) *library {
 	if f.dir == "" || f.name == "" {
-		return f.made(emptyFolderID, nil, nil)
+		return f.build(emptyFolderID, nil, nil)
 	}
 	root, err := os.OpenRoot(f.dir) // so that no symbolic link leads out of it
 	if err != nil {
-		return f.made(emptyFolderID, nil, []string{"the node's directory cannot be read"})
+		return f.build(emptyFolderID, nil, []string{"the node's directory cannot be read"})
 	}
 	defer func() { _ = root.Close() }()
 	files, state, err := list(root.FS(), f.name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return f.made(emptyFolderID, nil, nil)
+		return f.build(emptyFolderID, nil, nil)
 	}
 	if err != nil {
-		return f.made(emptyFolderID, nil, []string{"the folder cannot be read: " + err.Error()})
+		return f.build(emptyFolderID, nil, []string{"the folder cannot be read: " + err.Error()})
 	}
 	if f.read && state == f.state {
 		return nil
 	}
 	modules, problems := readFiles(ctx, root.FS(), files)
-	return f.made(state, modules, problems)
+	return f.build(state, modules, problems)
 }
 
-// made builds a library, or returns nil if the state is unchanged.
-func (f *folder) made(state uint64, modules []*module, problems []string) *library {
+// build builds a library, or returns nil if the state is unchanged.
+func (f *folder) build(state uint64, modules []*module, problems []string) *library {
 	if f.read && state == f.state {
 		return nil
 	}
 	f.read, f.state = true, state
 	objects, unresolved := resolve(builtin(), modules)
 	l := &library{objects: objects, modules: len(modules), problems: append(problems, unresolved...)}
-	if f.naming {
+	if f.indexNames {
 		l.identifiers = identifiers(append([]*module{builtin()}, modules...))
 	}
 	return l
@@ -136,8 +136,8 @@ func readFile(in fs.FS, name string) ([]byte, error) {
 	return text, nil
 }
 
-// told formats the first few problems for users.
-func (l *library) told() string {
+// problemText formats the first few problems for users.
+func (l *library) problemText() string {
 	if more := len(l.problems) - shownProblems; more > 0 {
 		return fmt.Sprintf("%s; and %d more", strings.Join(l.problems[:shownProblems], "; "), more)
 	}

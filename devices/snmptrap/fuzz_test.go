@@ -34,7 +34,7 @@ func FuzzDatagram(f *testing.F) {
 	f.Add(securedTrap(f, "traps"))
 	f.Add(trapWith("1.3.6.1.2.1.2.2.1.2.3", "K\xfcche\x00"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		got := r.take(from("198.51.100.1", b))
+		got := r.handle(from("198.51.100.1", b))
 		if got.outcome == outcomeEvent || got.outcome == outcomeUndecoded {
 			got.event.Context = model.ContextID{}
 			if err := got.event.Validate(); err != nil {
@@ -73,7 +73,7 @@ func FuzzModule(f *testing.F) {
 			t.Error("there is neither a module nor an error")
 		}
 		objects, _ := resolve(builtin(), modules)
-		if o := objects[string(contentOf([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 5, 3}))]; o == nil || o.name != "linkDown" {
+		if o := objects[string(encodeOID([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 5, 3}))]; o == nil || o.name != "linkDown" {
 			t.Error("linkDown is something else")
 		}
 	})

@@ -167,7 +167,7 @@ func TestInvented(t *testing.T) {
 			t.Fatalf("number %d: %x", i, v.bytes)
 		}
 	}
-	if r.received.Load() != 1000 || r.kept.Load() != 1000 || r.lost.Load()+r.lostByKernel.Load()+r.unparsed.Load() != 0 {
-		t.Errorf("received %d, kept %d, lost %d", r.received.Load(), r.kept.Load(), r.lost.Load())
+	if r.received.Load() != 1000 || r.stored.Load() != 1000 || r.lost.Load()+r.lostByKernel.Load()+r.unparsed.Load() != 0 {
+		t.Errorf("received %d, kept %d, lost %d", r.received.Load(), r.stored.Load(), r.lost.Load())
 	}
 }

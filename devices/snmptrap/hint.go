@@ -8,20 +8,21 @@ import (
 // binary reports whether the object's display hint marks it as binary. Its octets are then never
 // shown as text, even if, as in some addresses, they are all letters.
 func (o *object) binary() bool {
-	f := hintPart(o.hint)
+	f := parseHint(o.hint)
 	return f.form != 0 && f.form != 'a' && f.form != 't'
 }
 
-// part is one specification of a DISPLAY-HINT for octets: RFC 2579, section 3.1.
-type part struct {
+// hintSpec is one specification of a DISPLAY-HINT for octets: RFC 2579, section 3.1.
+type hintSpec struct {
 	repeated              bool // the next octet is a repeat count
 	length                int  // octets
 	form                  byte // x, d, o, a or t; zero if the hint is invalid
 	separator, terminator string
-	rest                  string
+	rest                  string // the specifications that follow
 }
 
-func hintPart(hint string) (p part) {
+// parseHint parses the first specification of a hint.
+func parseHint(hint string) (p hintSpec) {
 	if hint != "" && hint[0] == '*' {
 		p.repeated, hint = true, hint[1:]
 	}
@@ -31,19 +32,19 @@ func hintPart(hint string) (p part) {
 	}
 	length, err := strconv.Atoi(hint[:digits])
 	if err != nil || digits == len(hint) || length > maxShown*2 {
-		return part{}
+		return hintSpec{}
 	}
 	p.length = length
 	p.form = hint[digits]
 	p.rest = hint[digits+1:]
-	if p.separator, p.rest = sign(p.rest); p.repeated {
-		p.terminator, p.rest = sign(p.rest)
+	if p.separator, p.rest = cutSeparator(p.rest); p.repeated {
+		p.terminator, p.rest = cutSeparator(p.rest)
 	}
 	return p
 }
 
-// sign splits a separator or terminator off a hint, if one comes before the next specification.
-func sign(hint string) (one, rest string) {
+// cutSeparator splits a separator or terminator off a hint, if one comes before the next specification.
+func cutSeparator(hint string) (one, rest string) {
 	if hint == "" || isDigit(hint[0]) || hint[0] == '*' {
 		return "", hint
 	}
@@ -55,7 +56,7 @@ func sign(hint string) (one, rest string) {
 func appendHinted(to []byte, hint string, octets []byte) (text []byte, ok bool) {
 	from := len(to)
 	for len(octets) > 0 {
-		p := hintPart(hint)
+		p := parseHint(hint)
 		times := 1
 		if p.repeated {
 			times, octets = int(octets[0]), octets[1:]

@@ -28,15 +28,15 @@ type inbox struct {
 func newInbox() *inbox { return &inbox{wake: make(chan struct{}, 1)} }
 
 // put queues datagrams, and returns how many did not fit.
-func (b *inbox) put(came []datagram) (lost int) {
+func (b *inbox) put(received []datagram) (lost int) {
 	b.mu.Lock()
-	for i := range came {
-		if len(b.waiting) >= maxWaiting || b.bytes+len(came[i].bytes) > maxWaitingBytes {
+	for i := range received {
+		if len(b.waiting) >= maxWaiting || b.bytes+len(received[i].bytes) > maxWaitingBytes {
 			lost++
 			continue
 		}
-		b.waiting = append(b.waiting, came[i])
-		b.bytes += len(came[i].bytes)
+		b.waiting = append(b.waiting, received[i])
+		b.bytes += len(received[i].bytes)
 	}
 	b.mu.Unlock()
 	select {

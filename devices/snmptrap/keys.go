@@ -38,9 +38,9 @@ var privProtocols = map[string]*privProtocol{
 	"aes192c": {key: 24, cisco: true}, "aes256c": {key: 32, cisco: true},
 }
 
-// master derives the engine-independent key from a password: the hash of the password repeated to a
+// masterKey derives the engine-independent key from a password: the hash of the password repeated to a
 // length of 1 MiB.
-func (a *authProtocol) master(password []byte) []byte {
+func (a *authProtocol) masterKey(password []byte) []byte {
 	const length = 1 << 20
 	h, block := a.hash(), make([]byte, 0, 64*len(password))
 	for range 64 {
@@ -54,8 +54,8 @@ func (a *authProtocol) master(password []byte) []byte {
 	return h.Sum(nil)
 }
 
-// local localizes a master key to one engine.
-func (a *authProtocol) local(master, engine []byte) []byte {
+// localize derives the key for one engine from a master key.
+func (a *authProtocol) localize(master, engine []byte) []byte {
 	h := a.hash()
 	h.Write(master)
 	h.Write(engine)
@@ -70,12 +70,12 @@ func (a *authProtocol) sign(key, message []byte) []byte {
 	return h.Sum(nil)[:a.mac]
 }
 
-// local derives the encryption key for one engine.
-func (p *privProtocol) local(a *authProtocol, master, engine []byte) []byte {
-	key := a.local(master, engine)
+// localize derives the encryption key for one engine, and extends it to the protocol's length.
+func (p *privProtocol) localize(a *authProtocol, master, engine []byte) []byte {
+	key := a.localize(master, engine)
 	for last := key; len(key) < p.key; {
 		if p.cisco {
-			last = a.local(a.master(last), engine)
+			last = a.localize(a.masterKey(last), engine)
 		} else {
 			h := a.hash()
 			h.Write(key)
@@ -101,7 +101,7 @@ func (p *privProtocol) decrypt(key []byte, boots, time uint32, salt, secret []by
 		cipher.NewCBCDecrypter(block, iv).CryptBlocks(plain, secret)
 		return plain, true
 	}
-	feedback(key, boots, time, salt, plain, secret, secret)
+	aesCFB(key, boots, time, salt, plain, secret, secret)
 	return plain, true
 }
 
@@ -115,7 +115,7 @@ func (p *privProtocol) encrypt(key []byte, boots, time uint32, salt, plain []byt
 		return padded
 	}
 	secret := make([]byte, len(plain))
-	feedback(key, boots, time, salt, secret, plain, secret)
+	aesCFB(key, boots, time, salt, secret, plain, secret)
 	return secret
 }
 
@@ -132,9 +132,9 @@ func desOf(key, salt []byte) (cipher.Block, []byte) {
 	return block, iv
 }
 
-// feedback implements AES in 128-bit CFB mode, which is deprecated in the standard library.
+// aesCFB implements AES in 128-bit CFB mode, which is deprecated in the standard library.
 // Encryption and decryption differ only in which buffer is passed as encrypted.
-func feedback(key []byte, boots, time uint32, salt, to, from, encrypted []byte) {
+func aesCFB(key []byte, boots, time uint32, salt, to, from, encrypted []byte) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
 		panic(err) // only for a wrong key length

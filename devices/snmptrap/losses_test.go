@@ -53,8 +53,8 @@ func TestLossesAreCounted(t *testing.T) {
 		events := record.Events()
 		return len(events) > 0 && events[len(events)-1].Message == all[8].message
 	})
-	waittest.Until(t, "way to account for every datagram", func() bool { return r.kept.Load()+r.lostByKernel.Load() == sent })
-	t.Logf("%d were kept, %d lost", r.kept.Load(), r.lostByKernel.Load())
+	waittest.Until(t, "way to account for every datagram", func() bool { return r.stored.Load()+r.lostByKernel.Load() == sent })
+	t.Logf("%d were kept, %d lost", r.stored.Load(), r.lostByKernel.Load())
 	if r.lostByKernel.Load() == 0 {
 		t.Error("nothing was lost: the flood was too small")
 	}
@@ -103,7 +103,7 @@ func TestUndecoded(t *testing.T) {
 		{"cut", ours[:60], outcomeUndecoded, "truncated"},
 	} {
 		d.receiver.communities = map[string]bool{"berry!": true}
-		got := d.receiver.take(from("198.51.100.1", c.raw))
+		got := d.receiver.handle(from("198.51.100.1", c.raw))
 		if got.outcome != c.want || !strings.Contains(got.event.Message, c.says) {
 			t.Errorf("%s: got %d, %q", c.name, got.outcome, got.event.Message)
 		}
@@ -126,7 +126,7 @@ func TestCommunityIsHidden(t *testing.T) {
 	r := receiverWith(t, "testdata", "any_community", true)
 	inform := wrap(0x30, "\x02\x01\x01"+wrap(4, "cloudberry")+wrap(0xa6, "\x02\x01\x07\x02\x01\x00\x02\x01\x00"+wrap(0x30,
 		wrap(0x30, wrapOID("1.3.6.1.6.3.1.1.4.1.0")+wrapOID(oidDemo))+wrap(0x30, wrapOID("1.3.6.1.6.3.18.1.4.0")+wrap(4, "crowberry")))))
-	got := r.take(from("198.51.100.1", []byte(inform)))
+	got := r.handle(from("198.51.100.1", []byte(inform)))
 	if got.outcome != outcomeEvent || bytes.Contains(got.event.Raw, []byte("berry")) || len(got.event.Fields) != 3 {
 		t.Errorf("got %+v", got.event)
 	}

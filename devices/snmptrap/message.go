@@ -14,11 +14,11 @@ type message struct {
 	version   int64
 	community []byte // SNMP v1 and v2c only
 	rest      []byte // the PDU, which follows the community
-	secured          // SNMP v3 only
+	v3Header         // SNMP v3 only
 }
 
-// secured is the header of an SNMPv3 message: RFC 3412, section 6, and RFC 3414, section 2.4.
-type secured struct {
+// v3Header is the header of an SNMPv3 message: RFC 3412, section 6, and RFC 3414, section 2.4.
+type v3Header struct {
 	id          uint32
 	flags       byte
 	engine      []byte // ID of the authoritative engine
@@ -28,7 +28,7 @@ type secured struct {
 	scoped      []byte // the scoped PDU as a BER element, possibly encrypted
 }
 
-// Bits of secured.flags.
+// Bits of v3Header.flags.
 const (
 	flagAuth       = 1
 	flagPriv       = 2
@@ -62,7 +62,7 @@ func readMessage(datagram []byte) (m message, err error) {
 		return m, errCut
 	}
 	if m.version == version3 {
-		return m, m.readSecured(content)
+		return m, m.readV3Header(content)
 	}
 	return m, nil
 }
@@ -82,7 +82,8 @@ func afterHeader(b []byte) []byte {
 	return b[at:]
 }
 
-func (s *secured) readSecured(b []byte) error {
+// readV3Header decodes the part of an SNMPv3 message that follows its version.
+func (s *v3Header) readV3Header(b []byte) error {
 	global, b, ok := nextOf(tagSequence, b)
 	if !ok {
 		return errNoMessage
@@ -98,6 +99,8 @@ func (s *secured) readSecured(b []byte) error {
 	if !globalOK || !supported || !valid {
 		return errNoMessage
 	}
+
+	// The security parameters of the user-based model.
 	s.id, s.flags, s.scoped = uint32(id), flags[0], scoped
 	if parameters, _, ok = nextOf(tagSequence, parameters); !ok {
 		return errNoMessage

@@ -8,18 +8,18 @@ import (
 // token is a token of a MIB module: a name or keyword, a number, a string without its quotes, or
 // punctuation.
 type token struct {
-	sort tokenSort
+	kind tokenKind
 	text string
 }
 
-type tokenSort uint8
+type tokenKind uint8
 
 const (
-	sortEnd tokenSort = iota
-	sortWord
-	sortNumber
-	sortQuoted
-	sortSign // one of ::= { } ( ) [ ] , ; | . or any other character
+	tokenEnd tokenKind = iota
+	tokenWord
+	tokenNumber
+	tokenQuoted
+	tokenPunctuation // one of ::= { } ( ) [ ] , ; | . or any other character
 )
 
 // scanner reads tokens.
@@ -42,17 +42,17 @@ func (s *scanner) scan() (token, error) {
 		s.word()
 		text := string(s.text[from:s.at])
 		if isNumber(text) {
-			return token{sortNumber, text}, nil
+			return token{tokenNumber, text}, nil
 		}
-		return token{sortWord, text}, nil
+		return token{tokenWord, text}, nil
 	case c == '"' || c == '\'':
 		return s.quoted(c)
 	case bytes.HasPrefix(s.text[from:], []byte("::=")):
 		s.at += len("::=")
-		return token{sortSign, "::="}, nil
+		return token{tokenPunctuation, "::="}, nil
 	}
 	s.at++
-	return token{sortSign, string(s.text[from:s.at])}, nil
+	return token{tokenPunctuation, string(s.text[from:s.at])}, nil
 }
 
 // skip skips whitespace and comments.
@@ -95,7 +95,7 @@ func (s *scanner) quoted(quote byte) (token, error) {
 	text := s.text[s.at+1:][:length]
 	s.line += bytes.Count(text, []byte{'\n'})
 	s.at += length + 2
-	return token{sortQuoted, string(text[:min(len(text), maxHint)])}, nil
+	return token{tokenQuoted, string(text[:min(len(text), maxHint)])}, nil
 }
 
 // maxHint is how many bytes of a quoted string are kept. Only display hints are needed, and those

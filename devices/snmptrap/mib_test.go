@@ -19,7 +19,7 @@ func writeFile(t *testing.T, dir, name, text string) {
 }
 
 func (l *library) at(oid ...uint32) string {
-	o := l.objects[string(contentOf(oid))]
+	o := l.objects[string(encodeOID(oid))]
 	if o == nil {
 		return ""
 	}
@@ -45,7 +45,7 @@ func TestBrokenModules(t *testing.T) {
 			writeFile(t, dir, "mibs/"+c.name, c.text)
 			writeFile(t, dir, "mibs/vendor/good.mib", good)
 			f := folder{dir: dir, name: "mibs"}
-			l := f.look(t.Context())
+			l := f.reload(t.Context())
 			if len(l.problems) != 1 || !strings.Contains(l.problems[0], c.says) {
 				t.Errorf("problems: %q, expected %q", l.problems, c.says)
 			}
@@ -60,19 +60,19 @@ func TestBrokenModules(t *testing.T) {
 func TestFolderChanges(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	f := folder{dir: dir, name: "mibs"}
-	if l := f.look(t.Context()); l == nil || l.at(1, 3, 6, 1, 6, 3, 1, 1, 5, 3) != "linkDown" || len(l.problems) > 0 {
+	if l := f.reload(t.Context()); l == nil || l.at(1, 3, 6, 1, 6, 3, 1, 1, 5, 3) != "linkDown" || len(l.problems) > 0 {
 		t.Fatalf("without a folder: %+v", l)
 	}
 	const text = "X DEFINITIONS ::= BEGIN x OBJECT IDENTIFIER ::= { enterprises 2 } END"
 	writeFile(t, dir, "mibs/x", text)
-	if l := f.look(t.Context()); l == nil || l.at(1, 3, 6, 1, 4, 1, 2) != "x" || l.modules != 1 {
+	if l := f.reload(t.Context()); l == nil || l.at(1, 3, 6, 1, 4, 1, 2) != "x" || l.modules != 1 {
 		t.Fatalf("with a file: %+v", l)
 	}
-	if l := f.look(t.Context()); l != nil {
+	if l := f.reload(t.Context()); l != nil {
 		t.Error("the folder was read again although nothing was changed")
 	}
 	writeFile(t, dir, "mibs/x", strings.Replace(text, "x OBJECT", "other OBJECT", 1))
-	if l := f.look(t.Context()); l == nil || l.at(1, 3, 6, 1, 4, 1, 2) != "other" {
+	if l := f.reload(t.Context()); l == nil || l.at(1, 3, 6, 1, 4, 1, 2) != "other" {
 		t.Fatalf("with a changed file: %+v", l)
 	}
 	if err := os.Remove(filepath.Join(dir, "mibs/x")); err != nil {
@@ -82,7 +82,7 @@ func TestFolderChanges(t *testing.T) {
 	if err := os.Symlink(filepath.Join(outside, "x"), filepath.Join(dir, "mibs/link")); err != nil {
 		t.Fatal(err)
 	}
-	if l := f.look(t.Context()); l == nil || l.modules != 0 {
+	if l := f.reload(t.Context()); l == nil || l.modules != 0 {
 		t.Fatalf("without the file: %+v", l)
 	}
 }
@@ -109,15 +109,15 @@ func TestHints(t *testing.T) {
 // TestNames: an address is one although its octets are letters, and a name needs a whole identifier.
 func TestNames(t *testing.T) {
 	n := newNames(receiverWith(t, "testdata", "any_community", true).names.objects)
-	mac := varbind{oid: contentOf([]uint32{1, 3, 6, 1, 2, 1, 2, 2, 1, 6, 300}), tag: tagOctets, octets: []byte("abcdef")}
+	mac := varbind{oid: encodeOID([]uint32{1, 3, 6, 1, 2, 1, 2, 2, 1, 6, 300}), tag: tagOctets, octets: []byte("abcdef")}
 	l, ok := n.label(mac.oid)
 	if !ok || l.field != "ifPhysAddress.300" || l.name != "ifPhysAddress" {
 		t.Errorf("got %+v", l)
 	}
-	if got := string(n.appendShown(nil, &mac, l.object)); got != "61:62:63:64:65:66" || string(mac.value(l.object).JSON()) != `"YWJjZGVm"` {
+	if got := string(n.appendFormatted(nil, &mac, l.object)); got != "61:62:63:64:65:66" || string(mac.value(l.object).JSON()) != `"YWJjZGVm"` {
 		t.Errorf("got %s, %s", got, mac.value(l.object).JSON())
 	}
-	if l, ok := n.label(contentOf([]uint32{1, 3, 6, 1, 2, 1, 2, 2, 1, 60})); !ok || l.field != "1.3.6.1.2.1.2.2.1.60" {
+	if l, ok := n.label(encodeOID([]uint32{1, 3, 6, 1, 2, 1, 2, 2, 1, 60})); !ok || l.field != "1.3.6.1.2.1.2.2.1.60" {
 		t.Errorf("got %+v", l)
 	}
 	if _, ok := n.label([]byte{0x2b, 0x86}); ok {

@@ -17,32 +17,32 @@ const defaultFolder = "mibs"
 // MIBs translates between names and OIDs for other drivers, with the modules in the default folder
 // of a node. It reads them when it is first used. It is safe for concurrent use.
 type MIBs struct {
-	mu       sync.Mutex // guards the rest
-	folder   folder
-	library  *library // nil until it is used
-	looked   time.Time
-	reported *library // the library at the last call of Changed
+	mu        sync.Mutex // guards the rest
+	folder    folder
+	library   *library // nil until it is used
+	checkedAt time.Time
+	reported  *library // the library at the last call of Changed
 }
 
 // NewMIBs returns the modules of a node's directory. If dir is empty, only the built-in names are
 // known.
 func NewMIBs(dir string) *MIBs {
-	return &MIBs{folder: folder{dir: dir, name: defaultFolder, naming: true}}
+	return &MIBs{folder: folder{dir: dir, name: defaultFolder, indexNames: true}}
 }
 
 // MIBsIn returns the modules of any folder.
 func MIBsIn(path string) *MIBs {
 	path, _ = filepath.Abs(path) // without a working directory, no module is found
-	return &MIBs{folder: folder{dir: filepath.Dir(path), name: filepath.Base(path), naming: true}}
+	return &MIBs{folder: folder{dir: filepath.Dir(path), name: filepath.Base(path), indexNames: true}}
 }
 
 // current returns the library, after reloading it if that is due. The caller holds mu.
 func (m *MIBs) current() *library {
-	if m.library == nil || time.Since(m.looked) >= lookEvery {
-		if l := m.folder.look(context.Background()); l != nil {
+	if m.library == nil || time.Since(m.checkedAt) >= reloadEvery {
+		if l := m.folder.reload(context.Background()); l != nil {
 			m.library = l
 		}
-		if m.looked = time.Now(); m.reported == nil {
+		if m.checkedAt = time.Now(); m.reported == nil {
 			m.reported = m.library
 		}
 	}
@@ -112,7 +112,7 @@ func (m *MIBs) Name(oid string) string {
 	m.mu.Lock()
 	known := names{objects: m.current().objects}
 	m.mu.Unlock()
-	if o, index := known.find(contentOf(arcs)); o != nil && o.sort == sortValue {
+	if o, index := known.find(encodeOID(arcs)); o != nil && o.kind == kindValue {
 		return o.name + indexText(index)
 	}
 	return ""
@@ -132,7 +132,7 @@ func identifiers(all []*module) map[string][]identifier {
 		for i := range m.definitions {
 			d := &m.definitions[i]
 			var texts []string
-			for _, arc := range r.place(m, d, 0) {
+			for _, arc := range r.oidOf(m, d, 0) {
 				texts = append(texts, decimal(uint64(arc)))
 			}
 			if len(texts) > 0 {

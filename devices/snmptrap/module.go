@@ -16,25 +16,25 @@ type module struct {
 // definition gives a name to an object identifier.
 type definition struct {
 	name   string
-	sort   objectSort
-	parent string // a name; empty where the numbers begin at the root
+	kind   objectKind
+	parent string // a name; empty if the arcs begin at the root
 	arcs   []uint32
 	syntax syntax
 }
 
-type objectSort uint8
+type objectKind uint8
 
 const (
-	sortNode         objectSort = iota // only a parent of other objects
-	sortValue                          // OBJECT-TYPE
-	sortNotification                   // NOTIFICATION-TYPE
-	sortTrap                           // TRAP-TYPE, whose parent is its enterprise
+	kindNode         objectKind = iota // only a parent of other objects
+	kindValue                          // OBJECT-TYPE
+	kindNotification                   // NOTIFICATION-TYPE
+	kindTrap                           // TRAP-TYPE, whose parent is its enterprise
 )
 
 // macros are the macros that assign an OID to a name.
-var macros = map[string]objectSort{
-	"OBJECT-TYPE": sortValue, "NOTIFICATION-TYPE": sortNotification, "TRAP-TYPE": sortTrap, "MODULE-IDENTITY": sortNode, "OBJECT-IDENTITY": sortNode,
-	"OBJECT-GROUP": sortNode, "NOTIFICATION-GROUP": sortNode, "MODULE-COMPLIANCE": sortNode, "AGENT-CAPABILITIES": sortNode,
+var macros = map[string]objectKind{
+	"OBJECT-TYPE": kindValue, "NOTIFICATION-TYPE": kindNotification, "TRAP-TYPE": kindTrap, "MODULE-IDENTITY": kindNode, "OBJECT-IDENTITY": kindNode,
+	"OBJECT-GROUP": kindNode, "NOTIFICATION-GROUP": kindNode, "MODULE-COMPLIANCE": kindNode, "AGENT-CAPABILITIES": kindNode,
 }
 
 // moduleReader parses the modules of a file. It recognises the definitions that it needs by their
@@ -61,11 +61,11 @@ func (r *moduleReader) fail(format string, args ...any) {
 
 // is reports whether the current token is this punctuation or keyword.
 func (r *moduleReader) is(text string) bool {
-	return r.token.text == text && (r.token.sort == sortSign || r.token.sort == sortWord)
+	return r.token.text == text && (r.token.kind == tokenPunctuation || r.token.kind == tokenWord)
 }
 
-// take consumes a required token.
-func (r *moduleReader) take(text string) {
+// expect consumes a required token.
+func (r *moduleReader) expect(text string) {
 	if !r.is(text) {
 		r.fail("line %d: found %.40q, expected %s", r.line, r.token.text, text)
 		return
@@ -78,14 +78,14 @@ func readModules(text []byte) ([]*module, error) {
 	r := &moduleReader{scanner: scanner{text: text, line: 1}}
 	var all []*module
 	last := ""
-	for r.advance(); r.token.sort != sortEnd; {
+	for r.advance(); r.token.kind != tokenEnd; {
 		switch {
 		case r.is("DEFINITIONS"):
 			if m := r.module(last); r.err == nil {
 				all = append(all, m)
 			}
 		case r.is("{"):
-			r.group()
+			r.skipBraces()
 		default:
 			last = r.token.text
 			r.advance()
@@ -97,26 +97,26 @@ func readModules(text []byte) ([]*module, error) {
 	return all, r.err
 }
 
-// module reads from DEFINITIONS to the END that belongs to it.
+// module parses from DEFINITIONS to the matching END.
 func (r *moduleReader) module(name string) *module {
 	m := &module{name: name, imports: map[string]string{}, types: map[string]syntax{}}
 	last := ""
 	for r.advance(); !r.is("END"); {
-		sort, macro := macros[r.token.text]
+		kind, macro := macros[r.token.text]
 		switch {
-		case r.token.sort == sortEnd:
+		case r.token.kind == tokenEnd:
 			r.fail("module %s has no END", name)
 			return m
 		case r.is("IMPORTS"):
 			r.imports(m)
 		case r.is("EXPORTS"):
-			r.until(";")
+			r.skipPast(";")
 		case r.is("MACRO"):
-			r.until("END")
-		case macro && r.token.sort == sortWord:
+			r.skipPast("END")
+		case macro && r.token.kind == tokenWord:
 			r.advance()
 			if !r.is("MACRO") {
-				r.macro(m, last, sort)
+				r.macro(m, last, kind)
 			}
 		case r.is("IDENTIFIER"):
 			r.advance()
@@ -128,9 +128,9 @@ func (r *moduleReader) module(name string) *module {
 			r.advance()
 			r.typeOf(m, last)
 		case r.is("{"):
-			r.group()
+			r.skipBraces()
 		default:
-			if r.token.sort == sortWord && !r.is("OBJECT") {
+			if r.token.kind == tokenWord && !r.is("OBJECT") {
 				last = r.token.text
 			}
 			r.advance()
@@ -140,17 +140,17 @@ func (r *moduleReader) module(name string) *module {
 	return m
 }
 
-// until skips past the next token that equals text.
-func (r *moduleReader) until(text string) {
-	for r.token.sort != sortEnd && !r.is(text) {
+// skipPast skips past the next token that equals text.
+func (r *moduleReader) skipPast(text string) {
+	for r.token.kind != tokenEnd && !r.is(text) {
 		r.advance()
 	}
 	r.advance()
 }
 
-// group skips past the brace that closes the current one.
-func (r *moduleReader) group() {
-	for depth := 0; r.token.sort != sortEnd; {
+// skipBraces skips past the brace that closes the current one.
+func (r *moduleReader) skipBraces() {
+	for depth := 0; r.token.kind != tokenEnd; {
 		switch {
 		case r.is("{"):
 			depth++
@@ -167,8 +167,8 @@ func (r *moduleReader) group() {
 // imports parses any number of "name, name FROM MODULE" clauses.
 func (r *moduleReader) imports(m *module) {
 	var names []string
-	for r.advance(); r.token.sort != sortEnd && !r.is(";"); r.advance() {
-		if r.token.sort != sortWord {
+	for r.advance(); r.token.kind != tokenEnd && !r.is(";"); r.advance() {
+		if r.token.kind != tokenWord {
 			continue
 		}
 		if !r.is("FROM") {
@@ -181,24 +181,24 @@ func (r *moduleReader) imports(m *module) {
 		}
 		names = names[:0]
 	}
-	r.take(";")
+	r.expect(";")
 	if r.err != nil {
 		r.err = fmt.Errorf("the imports of module %s do not end with a semicolon", m.name)
 	}
 }
 
 // macro parses a definition, from after its keyword up to and including its value.
-func (r *moduleReader) macro(m *module, name string, sort objectSort) {
-	d := definition{name: name, sort: sort}
+func (r *moduleReader) macro(m *module, name string, kind objectKind) {
+	d := definition{name: name, kind: kind}
 	for !r.is("::=") {
 		switch _, other := macros[r.token.text]; {
-		case r.token.sort == sortEnd, other && r.token.sort == sortWord:
+		case r.token.kind == tokenEnd, other && r.token.kind == tokenWord:
 			r.fail("line %d: %s has no value", r.line, name)
 			return
-		case r.is("SYNTAX") && d.syntax.of == "":
+		case r.is("SYNTAX") && d.syntax.base == "":
 			r.advance()
 			d.syntax = r.syntax()
-		case r.is("ENTERPRISE") && sort == sortTrap:
+		case r.is("ENTERPRISE") && kind == kindTrap:
 			r.advance()
 			if r.is("{") {
 				r.advance()
@@ -206,13 +206,13 @@ func (r *moduleReader) macro(m *module, name string, sort objectSort) {
 			d.parent = r.token.text
 			r.advance()
 		case r.is("{"):
-			r.group()
+			r.skipBraces()
 		default:
 			r.advance()
 		}
 	}
 	r.advance()
-	if sort != sortTrap {
+	if kind != kindTrap {
 		r.identifier(m, d)
 		return
 	}
@@ -220,10 +220,10 @@ func (r *moduleReader) macro(m *module, name string, sort objectSort) {
 	m.definitions = append(m.definitions, d)
 }
 
-// identifier reads the value of an object identifier: { parent 1 2 }, { iso org(3) 6 }.
+// identifier parses the value of an object identifier: { parent 1 2 }, { iso org(3) 6 }.
 func (r *moduleReader) identifier(m *module, d definition) {
-	for r.take("{"); r.token.sort != sortEnd && !r.is("}"); {
-		if r.token.sort == sortNumber {
+	for r.expect("{"); r.token.kind != tokenEnd && !r.is("}"); {
+		if r.token.kind == tokenNumber {
 			d.arcs = append(d.arcs, r.number())
 			continue
 		}
@@ -232,7 +232,7 @@ func (r *moduleReader) identifier(m *module, d definition) {
 		if r.is("(") {
 			r.advance()
 			d.arcs = append(d.arcs, r.number())
-			r.take(")")
+			r.expect(")")
 			continue
 		}
 		if d.parent != "" || len(d.arcs) > 0 {
@@ -240,7 +240,7 @@ func (r *moduleReader) identifier(m *module, d definition) {
 		}
 		d.parent = word
 	}
-	r.take("}")
+	r.expect("}")
 	if len(d.arcs) > maxArcs {
 		r.fail("line %d: %s has too many numbers", r.line, d.name)
 	}
@@ -249,7 +249,7 @@ func (r *moduleReader) identifier(m *module, d definition) {
 
 func (r *moduleReader) number() uint32 {
 	n, err := strconv.ParseUint(r.token.text, 10, 32)
-	if err != nil || r.token.sort != sortNumber {
+	if err != nil || r.token.kind != tokenNumber {
 		r.fail("line %d: found %.40q, expected a number", r.line, r.token.text)
 		return 0
 	}

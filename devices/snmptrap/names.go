@@ -67,7 +67,7 @@ func (n *names) label(oid []byte) (l label, ok bool) {
 		return l, false
 	}
 	l = label{field: string(text), name: string(text), object: unnamed}
-	if o, index := n.find(oid); o != nil && o.sort == sortValue {
+	if o, index := n.find(oid); o != nil && o.kind == kindValue {
 		l = label{field: o.name + indexText(index), name: o.name, object: o}
 	}
 	if len(l.field) > maxLabelBytes {
@@ -130,7 +130,7 @@ func (n *names) withoutZero(oid []byte) *object {
 	if last < 1 || oid[last-1] != 0 {
 		return nil
 	}
-	if o := n.objects[string(oid[:last-1])+string(oid[last:])]; o != nil && o.sort == sortNotification {
+	if o := n.objects[string(oid[:last-1])+string(oid[last:])]; o != nil && o.kind == kindNotification {
 		return o
 	}
 	return nil

@@ -87,8 +87,8 @@ func TestNetSNMP(t *testing.T) {
 			}
 		})
 	}
-	if r.kept.Load() != int64(count) || r.received.Load() != int64(count) || r.refused.Load() != 0 || r.repeated.Load() != 0 {
-		t.Errorf("received %d, kept %d, refused %d, repeated %d", r.received.Load(), r.kept.Load(), r.refused.Load(), r.repeated.Load())
+	if r.stored.Load() != int64(count) || r.received.Load() != int64(count) || r.refused.Load() != 0 || r.repeated.Load() != 0 {
+		t.Errorf("received %d, kept %d, refused %d, repeated %d", r.received.Load(), r.stored.Load(), r.refused.Load(), r.repeated.Load())
 	}
 }
 
@@ -153,7 +153,7 @@ func TestInformWaitsForTheDisk(t *testing.T) {
 	if err == nil || !strings.Contains(out, "Timeout") {
 		t.Errorf("it was answered although nothing was kept: %v, %s", err, out)
 	}
-	waittest.Until(t, "trouble", func() bool { return r.trouble.Load() != nil })
+	waittest.Until(t, "trouble", func() bool { return r.storeErr.Load() != nil })
 	if err := r.Poll(t.Context(), r.record); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "the disk is full") {
 		t.Errorf("the poll says %v", err)
 	}

@@ -17,12 +17,12 @@ var (
 
 // Encoded OIDs of the objects that describe the trap itself: RFC 3418 and RFC 2576.
 var (
-	oidUptime     = contentOf([]uint32{1, 3, 6, 1, 2, 1, 1, 3, 0})
-	oidTrap       = contentOf([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 4, 1, 0})
-	oidEnterprise = contentOf([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 4, 3, 0})
-	oidAddress    = contentOf([]uint32{1, 3, 6, 1, 6, 3, 18, 1, 3, 0})
-	oidCommunity  = contentOf([]uint32{1, 3, 6, 1, 6, 3, 18, 1, 4, 0})
-	oidTraps      = contentOf([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 5}) // parent of the generic traps
+	oidUptime     = encodeOID([]uint32{1, 3, 6, 1, 2, 1, 1, 3, 0})
+	oidTrap       = encodeOID([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 4, 1, 0})
+	oidEnterprise = encodeOID([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 4, 3, 0})
+	oidAddress    = encodeOID([]uint32{1, 3, 6, 1, 6, 3, 18, 1, 3, 0})
+	oidCommunity  = encodeOID([]uint32{1, 3, 6, 1, 6, 3, 18, 1, 4, 0})
+	oidTraps      = encodeOID([]uint32{1, 3, 6, 1, 6, 3, 1, 1, 5}) // parent of the generic traps
 )
 
 // varbind is a variable with its value. Its slices point into the datagram.

@@ -7,21 +7,21 @@ import (
 	"banyan/model"
 )
 
-// prompting are the traps after which a device's last poll is out of date.
-var prompting = map[string]bool{
+// promptingTraps are the traps after which a device's last poll is out of date.
+var promptingTraps = map[string]bool{
 	"1.3.6.1.6.3.1.1.5.1": true, // coldStart
 	"1.3.6.1.6.3.1.1.5.2": true, // warmStart
 	"1.3.6.1.6.3.1.1.5.3": true, // linkDown
 	"1.3.6.1.6.3.1.1.5.4": true, // linkUp
 }
 
-// changedAgents returns the addresses that have announced such a change. It has the sender as well
-// as the source, because an agent behind NAT names an address at which it is not polled.
+// changedAgents returns the addresses that have sent one of promptingTraps. It includes both the sender
+// and the source, because an agent behind NAT names an address at which it is not polled.
 func changedAgents(events []model.Event) map[netip.Addr]bool {
 	addresses := map[netip.Addr]bool{}
 	for i := range events {
 		e := &events[i]
-		if !prompting[devices.Argument(e.Fields, "trap_oid").Text()] {
+		if !promptingTraps[devices.Argument(e.Fields, "trap_oid").Text()] {
 			continue
 		}
 		for _, text := range []string{e.Source, devices.Argument(e.Fields, "network.peer.address").Text()} {

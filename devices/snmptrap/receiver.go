@@ -10,9 +10,9 @@ import (
 
 // datagram is a received datagram, copied out of the receive buffer.
 type datagram struct {
-	bytes  []byte
-	sender netip.AddrPort
-	path   []byte // control message with the local address, for sending the response from it
+	bytes        []byte
+	sender       netip.AddrPort
+	replyControl []byte // control message with the local address, for sending the response from it
 }
 
 // outcome says how a datagram is handled.
@@ -28,20 +28,20 @@ const (
 
 // receiver converts datagrams to events. It is not safe for concurrent use.
 type receiver struct {
-	communities map[string]bool
-	any         bool // accept any community
-	engine      *engine
-	severities  severities
-	names       *names
-	charset     encoding.Encoding // encoding of text values; nil to detect it
-	repeated    repeated
+	communities  map[string]bool
+	anyCommunity bool // accept any community
+	engine       *engine
+	severities   severities
+	names        *names
+	charset      encoding.Encoding // encoding of text values; nil to detect it
+	duplicates   duplicateFilter
 
 	notification notification // reused
 	text         []byte       // reused
 }
 
-// taken is the result of decoding a datagram.
-type taken struct {
+// result is the result of handling a datagram.
+type result struct {
 	outcome outcome
 	event   model.Event // for outcomeEvent and outcomeUndecoded
 	answer  []byte      // the response to send, or nil
@@ -51,22 +51,22 @@ type taken struct {
 // hidden replaces each byte of a community in an event's raw bytes.
 const hidden = '*'
 
-// take decodes a datagram. It overwrites secrets in the datagram, so that they do not reach the
+// handle decodes a datagram. It overwrites secrets in the datagram, so that they do not reach the
 // event.
-func (r *receiver) take(d *datagram) taken {
+func (r *receiver) handle(d *datagram) result {
 	sender := d.sender.Addr().Unmap()
 	m, err := readMessage(d.bytes)
-	if m.community != nil && !r.any && !r.communities[string(m.community)] {
-		return taken{outcome: outcomeRefused, refusal: "its community is not in the setting communities"}
+	if m.community != nil && !r.anyCommunity && !r.communities[string(m.community)] {
+		return result{outcome: outcomeRefused, refusal: "its community is not in the setting communities"}
 	}
-	var t taken
+	var t result
 	switch {
 	case err != nil:
-		t = taken{outcome: outcomeUndecoded, event: undecoded(sender, err)}
+		t = result{outcome: outcomeUndecoded, event: undecoded(sender, err)}
 	case m.version == version3:
-		t = r.takeSecured(d.bytes, &m, sender)
+		t = r.handleV3(d.bytes, &m, sender)
 	default:
-		t = r.takePDU(m.rest, origin{sender: sender, version: m.version}, func(pdu []byte) []byte {
+		t = r.handlePDU(m.rest, origin{sender: sender, version: m.version}, func(pdu []byte) []byte {
 			return element(tagSequence, number(tagInteger, uint32(m.version)), element(tagOctets, m.community), element(tagResponse, pdu))
 		})
 	}
@@ -88,17 +88,17 @@ func hide(secret []byte) {
 	}
 }
 
-// takePDU converts a PDU to an event. For an inform, respond builds the response.
-func (r *receiver) takePDU(element []byte, from origin, respond func(pdu []byte) []byte) taken {
+// handlePDU converts a PDU to an event. For an inform, respond builds the response.
+func (r *receiver) handlePDU(element []byte, from origin, respond func(pdu []byte) []byte) result {
 	tag, pdu, _, ok := next(element)
 	if !ok {
-		return taken{outcome: outcomeUndecoded, event: undecoded(from.sender, errPDU)}
+		return result{outcome: outcomeUndecoded, event: undecoded(from.sender, errPDU)}
 	}
 	isTrap := tag == tagTrapV2 || tag == tagTrapV1 && from.version == version1
 	if tag != tagInform && !isTrap {
-		return taken{outcome: outcomeRefused, refusal: "it is neither a trap nor an inform"}
+		return result{outcome: outcomeRefused, refusal: "it is neither a trap nor an inform"}
 	}
-	n, t := &r.notification, taken{outcome: outcomeEvent}
+	n, t := &r.notification, result{outcome: outcomeEvent}
 	err := n.read(tag, pdu)
 	if err == nil && n.inform {
 		t.answer = respond(pdu)
@@ -106,7 +106,7 @@ func (r *receiver) takePDU(element []byte, from origin, respond func(pdu []byte)
 	hide(n.community) // mask the community only now, because the response must echo the request
 	switch {
 	case err != nil:
-	case n.inform && r.repeated.seen(from.sender, pdu, r.engine.now()):
+	case n.inform && r.duplicates.seen(from.sender, pdu, r.engine.now()):
 		t.outcome = outcomeRepeated
 		return t
 	default:
@@ -120,10 +120,10 @@ func (r *receiver) takePDU(element []byte, from origin, respond func(pdu []byte)
 	return t
 }
 
-// takeSecured handles an SNMPv3 message. It sends a report only if the message has the reportable
+// handleV3 handles an SNMPv3 message. It sends a report only if the message has the reportable
 // flag, which traps do not.
-func (r *receiver) takeSecured(datagram []byte, m *message, sender netip.Addr) taken {
-	e, s := r.engine, &m.secured
+func (r *receiver) handleV3(datagram []byte, m *message, sender netip.Addr) result {
+	e, s := r.engine, &m.v3Header
 	ours := string(s.engine) == string(e.id)
 	o, problem := e.open(datagram, s)
 	if problem == 0 && !ours {
@@ -133,17 +133,17 @@ func (r *receiver) takeSecured(datagram []byte, m *message, sender netip.Addr) t
 	}
 	if problem == 0 {
 		from := origin{sender: sender, version: version3, user: o.peer.user.name, context: string(o.context)}
-		return r.takePDU(o.pdu, from, func(pdu []byte) []byte { return e.respond(s, &o, pdu) })
+		return r.handlePDU(o.pdu, from, func(pdu []byte) []byte { return e.respond(s, &o, pdu) })
 	}
-	t := taken{outcome: outcomeRefused, refusal: refusals[problem]}
+	t := result{outcome: outcomeRefused, refusal: refusals[problem]}
 	if s.flags&flagReportable == 0 {
 		return t
 	}
 	switch {
 	case problem == unknownEngine || !ours:
-		t = taken{outcome: outcomeDiscovery, answer: e.report(s, nil, unknownEngine)}
+		t = result{outcome: outcomeDiscovery, answer: e.report(s, nil, unknownEngine)}
 	case problem == notInWindow:
-		t = taken{outcome: outcomeDiscovery, answer: e.report(s, o.peer, notInWindow)}
+		t = result{outcome: outcomeDiscovery, answer: e.report(s, o.peer, notInWindow)}
 	default:
 		t.answer = e.report(s, nil, problem)
 	}

@@ -11,24 +11,27 @@ const (
 	maxRemembered = 500_000
 )
 
-// repeated detects informs that are resent because the response was lost or late. It compares the
-// sender's address and the whole PDU, including the request ID and uptime, because some senders use
-// the same ID for every inform.
-type repeated struct {
-	seed   maphash.Seed
-	young  map[uint64]struct{}
-	old    map[uint64]struct{}
-	turned time.Time
+// duplicateFilter detects informs that are resent because the response was lost or late. It compares
+// the sender's address and the whole PDU, including the request ID and uptime, because some senders
+// use the same ID for every inform. It keeps two generations of hashes, and drops the older one at
+// each rotation.
+type duplicateFilter struct {
+	seed      maphash.Seed
+	current   map[uint64]struct{}
+	previous  map[uint64]struct{}
+	rotatedAt time.Time
 }
 
-func newRepeated() repeated { return repeated{seed: maphash.MakeSeed(), young: map[uint64]struct{}{}} }
+func newDuplicateFilter() duplicateFilter {
+	return duplicateFilter{seed: maphash.MakeSeed(), current: map[uint64]struct{}{}}
+}
 
 // seen reports whether an inform is a duplicate, and remembers it.
-func (r *repeated) seen(sender netip.Addr, pdu []byte, now time.Time) bool {
-	if now.Sub(r.turned) > remembered || len(r.young) >= maxRemembered {
-		r.old = r.young
-		r.young = map[uint64]struct{}{}
-		r.turned = now
+func (r *duplicateFilter) seen(sender netip.Addr, pdu []byte, now time.Time) bool {
+	if now.Sub(r.rotatedAt) > remembered || len(r.current) >= maxRemembered {
+		r.previous = r.current
+		r.current = map[uint64]struct{}{}
+		r.rotatedAt = now
 	}
 	var h maphash.Hash
 	h.SetSeed(r.seed)
@@ -36,12 +39,12 @@ func (r *repeated) seen(sender netip.Addr, pdu []byte, now time.Time) bool {
 	_, _ = h.Write(at[:])
 	_, _ = h.Write(pdu)
 	sum := h.Sum64()
-	_, young := r.young[sum]
-	_, old := r.old[sum]
-	r.young[sum] = struct{}{}
+	_, young := r.current[sum]
+	_, old := r.previous[sum]
+	r.current[sum] = struct{}{}
 	return young || old
 }
 
 // forget clears the history, so that informs that could not be stored are accepted when they are
 // resent.
-func (r *repeated) forget() { r.old, r.young = nil, map[uint64]struct{}{} }
+func (r *duplicateFilter) forget() { r.previous, r.current = nil, map[uint64]struct{}{} }

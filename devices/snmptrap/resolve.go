@@ -10,17 +10,17 @@ import (
 // object is the MIB definition of an OID.
 type object struct {
 	name   string
-	sort   objectSort
+	kind   objectKind
 	hint   string           // DISPLAY-HINT: RFC 2579, section 3.1
 	values map[int64]string // enumeration labels
 }
 
 // resolver resolves the names in MIB modules to OIDs.
 type resolver struct {
-	modules map[string]*module
-	byName  map[string]map[string]*definition // by module, then by name
-	homes   map[string]string                 // a module that defines each name, for when the imports do not say
-	arcs    map[*definition][]uint32          // results so far; nil while one is being resolved
+	modules   map[string]*module
+	byName    map[string]map[string]*definition // by module, then by name
+	definedIn map[string]string                 // a module that defines each name, for when the imports do not say
+	arcs      map[*definition][]uint32          // results so far; nil while one is being resolved
 }
 
 // resolve builds the OID table of all modules. The first module takes precedence. problems has one
@@ -42,26 +42,26 @@ func resolve(first *module, others []*module) (objects map[string]*object, probl
 }
 
 func newResolver(all []*module) *resolver {
-	r := &resolver{modules: map[string]*module{}, byName: map[string]map[string]*definition{}, homes: map[string]string{}, arcs: map[*definition][]uint32{}}
+	r := &resolver{modules: map[string]*module{}, byName: map[string]map[string]*definition{}, definedIn: map[string]string{}, arcs: map[*definition][]uint32{}}
 	for _, m := range all {
 		if r.modules[m.name] == nil { // if two files have the same module, the first is used
-			r.enter(m)
+			r.register(m)
 		}
 	}
 	return r
 }
 
-func (r *resolver) enter(m *module) {
+func (r *resolver) register(m *module) {
 	names := map[string]*definition{}
 	for i := range m.definitions {
 		names[m.definitions[i].name] = &m.definitions[i]
 	}
 	r.modules[m.name], r.byName[m.name] = m, names
 	for name := range names {
-		r.homes[name] = cmp.Or(r.homes[name], m.name)
+		r.definedIn[name] = cmp.Or(r.definedIn[name], m.name)
 	}
 	for name := range m.types {
-		r.homes[name] = cmp.Or(r.homes[name], m.name)
+		r.definedIn[name] = cmp.Or(r.definedIn[name], m.name)
 	}
 }
 
@@ -70,16 +70,16 @@ func (r *resolver) enter(m *module) {
 func (r *resolver) add(m *module, objects map[string]*object) (missing string) {
 	for i := range m.definitions {
 		d := &m.definitions[i]
-		arcs := r.place(m, d, 0)
+		arcs := r.oidOf(m, d, 0)
 		if !encodable(arcs) {
 			if len(arcs) == 0 {
 				missing = cmp.Or(d.parent, d.name)
 			}
 			continue
 		}
-		o := &object{name: d.name, sort: d.sort}
+		o := &object{name: d.name, kind: d.kind}
 		r.fill(m, d.syntax, o, 0)
-		if key := string(contentOf(arcs)); o.replaces(objects[key]) {
+		if key := string(encodeOID(arcs)); o.replaces(objects[key]) {
 			objects[key] = o
 		}
 	}
@@ -105,27 +105,27 @@ func (o *object) replaces(before *object) bool {
 	if before == nil {
 		return true
 	}
-	definesNode := before.sort == sortNode && o.sort != sortNode
+	definesNode := before.kind == kindNode && o.kind != kindNode
 	addsLabels := before.name == o.name && before.values == nil && o.values != nil
 	return definesNode || addsLabels
 }
 
-// home returns the module that defines a name used in m.
-func (r *resolver) home(m *module, name string, has func(*module) bool) *module {
+// definingModule returns the module that defines a name used in m.
+func (r *resolver) definingModule(m *module, name string, has func(*module) bool) *module {
 	if has(m) {
 		return m
 	}
 	if from := r.modules[m.imports[name]]; from != nil && has(from) {
 		return from
 	}
-	if from := r.modules[r.homes[name]]; from != nil && has(from) {
+	if from := r.modules[r.definedIn[name]]; from != nil && has(from) {
 		return from
 	}
 	return nil
 }
 
-// place returns the OID of a definition, or nil if it is undefined or circular.
-func (r *resolver) place(m *module, d *definition, depth int) []uint32 {
+// oidOf returns the OID of a definition, or nil if it is undefined or circular.
+func (r *resolver) oidOf(m *module, d *definition, depth int) []uint32 {
 	if arcs, known := r.arcs[d]; known {
 		return arcs
 	}
@@ -141,15 +141,15 @@ func (r *resolver) place(m *module, d *definition, depth int) []uint32 {
 		}
 		return r.arcs[d]
 	}
-	from := r.home(m, d.parent, func(m *module) bool { return r.byName[m.name][d.parent] != nil })
+	from := r.definingModule(m, d.parent, func(m *module) bool { return r.byName[m.name][d.parent] != nil })
 	if from == nil {
 		return nil
 	}
-	above := r.place(from, r.byName[from.name][d.parent], depth+1)
+	above := r.oidOf(from, r.byName[from.name][d.parent], depth+1)
 	if above == nil || len(above)+len(d.arcs) > maxArcs {
 		return nil
 	}
-	if d.sort == sortTrap {
+	if d.kind == kindTrap {
 		r.arcs[d] = trapArcs(above, d.arcs[0])
 	} else {
 		r.arcs[d] = slices.Concat(above, d.arcs)
@@ -175,11 +175,11 @@ func (r *resolver) fill(m *module, s syntax, o *object, depth int) {
 	if o.values == nil {
 		o.values = s.values
 	}
-	if s.of == "" || depth > maxArcs {
+	if s.base == "" || depth > maxArcs {
 		return
 	}
-	from := r.home(m, s.of, func(m *module) bool { _, there := m.types[s.of]; return there })
+	from := r.definingModule(m, s.base, func(m *module) bool { _, there := m.types[s.base]; return there })
 	if from != nil {
-		r.fill(from, from.types[s.of], o, depth+1)
+		r.fill(from, from.types[s.base], o, depth+1)
 	}
 }

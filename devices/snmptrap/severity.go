@@ -9,12 +9,12 @@ import (
 
 // severities maps traps to severities.
 type severities struct {
-	rest  model.Severity // for traps that are not listed
-	named map[string]model.Severity
+	fallback model.Severity // for traps that are not listed
+	named    map[string]model.Severity
 }
 
-// usualSeverities are the defaults for the generic traps.
-var usualSeverities = map[string]model.Severity{
+// defaultSeverities are the defaults for the generic traps.
+var defaultSeverities = map[string]model.Severity{
 	"1.3.6.1.6.3.1.1.5.1": model.SeverityWarning, // coldStart
 	"1.3.6.1.6.3.1.1.5.2": model.SeverityNotice,  // warmStart
 	"1.3.6.1.6.3.1.1.5.3": model.SeverityWarning, // linkDown
@@ -24,7 +24,7 @@ var usualSeverities = map[string]model.Severity{
 
 // severitiesOf reads "notice, upsTrapOnBattery=error, 1.3.6.1.4.1.9.0.1=info".
 func severitiesOf(text string) (severities, error) {
-	s := severities{rest: model.SeverityNotice, named: map[string]model.Severity{}}
+	s := severities{fallback: model.SeverityNotice, named: map[string]model.Severity{}}
 	for part := range strings.SplitSeq(text, ",") {
 		if part = strings.TrimSpace(part); part == "" {
 			continue
@@ -40,7 +40,7 @@ func severitiesOf(text string) (severities, error) {
 		if named {
 			s.named[strings.TrimPrefix(strings.TrimSpace(trap), ".")] = severity
 		} else {
-			s.rest = severity
+			s.fallback = severity
 		}
 	}
 	return s, nil
@@ -54,8 +54,8 @@ func (s *severities) of(name, oid string) model.Severity {
 	if v := s.named[oid]; v != 0 {
 		return v
 	}
-	if v := usualSeverities[oid]; v != 0 {
+	if v := defaultSeverities[oid]; v != 0 {
 		return v
 	}
-	return s.rest
+	return s.fallback
 }

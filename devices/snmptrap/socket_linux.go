@@ -68,7 +68,7 @@ func prepare(network string, raw syscall.RawConn) error {
 
 // read waits for datagrams and returns copies of them, with the number that the kernel has dropped
 // since the last call.
-func (s *socket) read(into []datagram) (came []datagram, dropped int64, err error) {
+func (s *socket) read(into []datagram) (received []datagram, dropped int64, err error) {
 	n, err := s.batch.ReadBatch(s.slots, 0)
 	if err != nil {
 		return nil, 0, err
@@ -89,8 +89,8 @@ func (s *socket) read(into []datagram) (came []datagram, dropped int64, err erro
 		d := datagram{bytes: memory[at:len(memory):len(memory)], sender: from.AddrPort()}
 		at = len(memory)
 		var losses uint32
-		memory, losses = appendPath(memory, m.OOB[:m.NN])
-		d.path = memory[at:len(memory):len(memory)]
+		memory, losses = appendReplyControl(memory, m.OOB[:m.NN])
+		d.replyControl = memory[at:len(memory):len(memory)]
 		if losses != 0 {
 			dropped += int64(losses - s.losses) // correct even when the counter wraps
 			s.losses = losses
@@ -100,10 +100,10 @@ func (s *socket) read(into []datagram) (came []datagram, dropped int64, err erro
 	return into, dropped, nil
 }
 
-// appendPath extracts a datagram's local address from its control messages, in the form that sets
-// the source of a response, and returns the drop counter. Routing chooses the interface, except for
-// link-local addresses.
-func appendPath(to, control []byte) (path []byte, losses uint32) {
+// appendReplyControl extracts a datagram's local address from its control messages, in the form that
+// sets the source of a response, and returns the drop counter. Routing chooses the interface, except
+// for link-local addresses.
+func appendReplyControl(to, control []byte) (replyControl []byte, losses uint32) {
 	for len(control) > 0 {
 		head, data, rest, err := unix.ParseOneSocketControlMessage(control)
 		if err != nil {
@@ -129,7 +129,7 @@ func appendPath(to, control []byte) (path []byte, losses uint32) {
 
 // answer sends a response to a datagram's sender, from the address that it was sent to.
 func (s *socket) answer(d *datagram, message []byte) error {
-	_, _, err := s.conn.WriteMsgUDPAddrPort(message, d.path, d.sender)
+	_, _, err := s.conn.WriteMsgUDPAddrPort(message, d.replyControl, d.sender)
 	return err
 }
 

@@ -24,7 +24,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	if err != nil {
 		return err
 	}
-	defer d.shut(s)
+	defer d.closeSocket(s)
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -33,20 +33,22 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	defer others.Wait()
 	defer cancel()
 	defer context.AfterFunc(ctx, s.interrupt)()
-	var broken error
+
+	var readErr error
 	ended := make(chan struct{})
-	others.Go(func() { broken = d.read(ctx, s); close(ended) })
-	d.look(ctx) // load the MIBs first, so that the first event has names
+	others.Go(func() { readErr = d.read(ctx, s); close(ended) })
+	d.reloadMIBs(ctx) // load the MIBs first, so that the first event has names
 	others.Go(func() { d.watch(ctx) })
-	longer, end := outlasting(ctx, shutdownTimeout)
+
+	storeCtx, end := withGracePeriod(ctx, shutdownTimeout)
 	defer end()
-	d.keep(longer, ended, publish, s)
+	d.process(storeCtx, ended, publish, s)
 	<-ended
-	return broken
+	return readErr
 }
 
-// outlasting returns a context that ends a given time after ctx.
-func outlasting(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+// withGracePeriod returns a context that ends a given time after ctx.
+func withGracePeriod(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
 	longer, end := context.WithCancel(context.WithoutCancel(ctx))
 	unwatch := context.AfterFunc(ctx, func() { time.AfterFunc(by, end) })
 	return longer, func() { unwatch(); end() }
@@ -54,13 +56,13 @@ func outlasting(ctx context.Context, by time.Duration) (context.Context, context
 
 // read moves datagrams from the socket into the inbox until ctx ends, or the socket breaks.
 func (d *device) read(ctx context.Context, s *socket) error {
-	var came []datagram
+	var received []datagram
 	for {
 		var dropped int64
 		var err error
-		came, dropped, err = s.read(came[:0])
+		received, dropped, err = s.read(received[:0])
 		d.lostByKernel.Add(dropped)
-		if lost := int64(d.inbox.put(came)); lost > 0 {
+		if lost := int64(d.inbox.put(received)); lost > 0 {
 			d.received.Add(lost)
 			d.lost.Add(lost)
 		}
@@ -75,48 +77,48 @@ func (d *device) read(ctx context.Context, s *socket) error {
 
 // watch reloads the MIB folder when it changes.
 func (d *device) watch(ctx context.Context) {
-	ticker := time.NewTicker(lookEvery)
+	ticker := time.NewTicker(reloadEvery)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			d.look(ctx)
+			d.reloadMIBs(ctx)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (d *device) look(ctx context.Context) {
-	if l := d.folder.look(ctx); l != nil {
+func (d *device) reloadMIBs(ctx context.Context) {
+	if l := d.folder.reload(ctx); l != nil {
 		d.library.Store(l)
 	}
 }
 
-// keep converts queued datagrams to events and stores them, until reading has ended and the inbox
+// process converts queued datagrams to events and stores them, until reading has ended and the inbox
 // is empty, or ctx ends.
-func (d *device) keep(ctx context.Context, ended <-chan struct{}, publish devices.Publisher, s *socket) {
+func (d *device) process(ctx context.Context, ended <-chan struct{}, publish devices.Publisher, s *socket) {
 	var known *library
 	var counted time.Time
-	for over := false; ctx.Err() == nil; {
+	for readingEnded := false; ctx.Err() == nil; {
 		if l := d.library.Load(); l != known {
 			known, d.receiver.names = l, newNames(l.objects)
 		}
-		if came := d.inbox.take(); len(came) > 0 {
-			d.keepBatch(ctx, publish, s, came)
+		if received := d.inbox.take(); len(received) > 0 {
+			d.processBatch(ctx, publish, s, received)
 			if now := time.Now(); now.Sub(counted) >= countEvery {
 				counted = now
-				d.count(publish, s)
+				d.publishCounters(publish, s)
 			}
 			continue
 		}
-		if over {
+		if readingEnded {
 			return
 		}
 		select {
 		case <-d.inbox.wake:
 		case <-ended:
-			over = true
+			readingEnded = true
 		}
 	}
 }
@@ -127,8 +129,8 @@ type answer struct {
 	message []byte
 }
 
-func (d *device) keepBatch(ctx context.Context, publish devices.Publisher, s *socket, came []datagram) {
-	events, answers := d.decode(s, came)
+func (d *device) processBatch(ctx context.Context, publish devices.Publisher, s *socket, received []datagram) {
+	events, answers := d.decode(s, received)
 	devices.Prompt(publish, changedAgents(events))
 	if len(events) > 0 && !d.record(ctx, publish, events) {
 		return
@@ -140,12 +142,12 @@ func (d *device) keepBatch(ctx context.Context, publish devices.Publisher, s *so
 
 // decode converts datagrams to events, and returns the responses to send once they are stored. It
 // answers engine discovery and refused messages at once.
-func (d *device) decode(s *socket, came []datagram) (events []model.Event, answers []answer) {
-	events = make([]model.Event, 0, len(came))
+func (d *device) decode(s *socket, received []datagram) (events []model.Event, answers []answer) {
+	events = make([]model.Event, 0, len(received))
 	undecoded, last := 0, 0 // number of undecodable datagrams, and the index of the last one
-	for i := range came {
-		from := &came[i]
-		t := d.receiver.take(from)
+	for i := range received {
+		from := &received[i]
+		t := d.receiver.handle(from)
 		if t.outcome != outcomeDiscovery {
 			d.received.Add(1)
 		}
@@ -187,16 +189,16 @@ func (d *device) record(ctx context.Context, publish devices.Publisher, events [
 	for {
 		err := publish.Record(ctx, events, nil)
 		if err == nil {
-			d.trouble.Store(nil)
-			d.kept.Add(countOf(events))
+			d.storeErr.Store(nil)
+			d.stored.Add(countOf(events))
 			return true
 		}
 		if ctx.Err() != nil || model.KindOf(err) == model.KindInvalid {
 			d.lost.Add(countOf(events))
-			d.receiver.repeated.forget() // a resent inform must not count as a duplicate
+			d.receiver.duplicates.forget() // a resent inform must not count as a duplicate
 			return false
 		}
-		d.trouble.Store(&err)
+		d.storeErr.Store(&err)
 		backoff.Sleep(ctx, retryAfter)
 	}
 }

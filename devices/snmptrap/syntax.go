@@ -2,7 +2,7 @@ package snmptrap
 
 // syntax is an object's type: the name of its base type, with any refinements.
 type syntax struct {
-	of     string
+	base   string
 	hint   string           // DISPLAY-HINT
 	values map[int64]string // enumeration labels
 }
@@ -14,7 +14,7 @@ func (r *moduleReader) typeOf(m *module, name string) {
 		return
 	}
 	hint := ""
-	for r.advance(); r.token.sort != sortEnd && !r.is("SYNTAX"); r.advance() {
+	for r.advance(); r.token.kind != tokenEnd && !r.is("SYNTAX"); r.advance() {
 		if r.is("DISPLAY-HINT") {
 			r.advance()
 			hint = r.token.text
@@ -28,14 +28,14 @@ func (r *moduleReader) typeOf(m *module, name string) {
 
 // syntax parses a type's name, and its enumeration labels if it has any.
 func (r *moduleReader) syntax() syntax {
-	s := syntax{of: r.token.text}
+	s := syntax{base: r.token.text}
 	r.advance()
-	structured := s.of == "SEQUENCE" || s.of == "CHOICE" || s.of == "BITS"
+	structured := s.base == "SEQUENCE" || s.base == "CHOICE" || s.base == "BITS"
 	if !r.is("{") || structured {
 		return s
 	}
 	s.values = map[int64]string{}
-	for r.advance(); r.token.sort != sortEnd && !r.is("}"); {
+	for r.advance(); r.token.kind != tokenEnd && !r.is("}"); {
 		word := r.token.text
 		r.advance()
 		if !r.is("(") {
@@ -48,7 +48,7 @@ func (r *moduleReader) syntax() syntax {
 			r.advance()
 		}
 		s.values[sign*int64(r.number())] = word
-		r.take(")")
+		r.expect(")")
 	}
 	r.advance()
 	return s

@@ -12,7 +12,7 @@ import (
 	"banyan/devices"
 )
 
-// charsetOf is the encoding that the setting names; nil for auto.
+// charsetOf returns the encoding that the setting names, or nil for auto.
 func charsetOf(name string) (encoding.Encoding, error) {
 	if name == "" || name == "auto" {
 		return nil, nil
@@ -24,8 +24,8 @@ func charsetOf(name string) (encoding.Encoding, error) {
 	return e, nil
 }
 
-// asText returns octets that are text as UTF-8 without terminating NULs, and others unchanged.
-// Where no MIB says that an object is text, the octets must not look like an address.
+// asText converts octets that are text to UTF-8 without terminating NULs, and returns others
+// unchanged. Unless a MIB declares the object as text, octets that could be an address stay unchanged.
 func asText(octets []byte, o *object, charset encoding.Encoding) []byte {
 	if o.binary() || charset == nil && printable(octets) {
 		return octets

@@ -35,7 +35,7 @@ func TestTexts(t *testing.T) {
 		{"gbk", unknown, "\xbb\xfa\xb7\xbf01-a", "机房01-a"},
 		{"gbk", unknown, "\xc0\xa8\xc0\xa8", ""},
 	} {
-		e := receiverWith(t, "testdata", "any_community", true, "encoding", c.encoding).take(from("198.51.100.1", trapWith(c.oid, c.octets))).event
+		e := receiverWith(t, "testdata", "any_community", true, "encoding", c.encoding).handle(from("198.51.100.1", trapWith(c.oid, c.octets))).event
 		got := e.Fields[len(e.Fields)-1].Value
 		if c.want == "" && (got.Type() != model.TypeBytes || string(got.Bytes()) != c.octets) {
 			t.Errorf("%q at %s became %q, expected its bytes", c.octets, c.oid, got)
@@ -66,11 +66,11 @@ func TestUsersOfOneName(t *testing.T) {
 	for users, want := range map[string]outcome{right + others: outcomeEvent, others + right: outcomeEvent, others: outcomeRefused} {
 		r := receiverWith(t, "testdata", "users", users)
 		for seconds := range uint32(2) { // the second time the keys are known
-			if got := r.take(from("198.51.100.1", securedAt(t, "traps", 7, 1000+seconds))); got.outcome != want {
+			if got := r.handle(from("198.51.100.1", securedAt(t, "traps", 7, 1000+seconds))); got.outcome != want {
 				t.Errorf("%q: got %d (%s), expected %d", users, got.outcome, got.refusal, want)
 			}
 		}
-		if got := r.take(from("198.51.100.1", securedAt(t, "traps", 7, 1))); got.outcome != outcomeRefused {
+		if got := r.handle(from("198.51.100.1", securedAt(t, "traps", 7, 1))); got.outcome != outcomeRefused {
 			t.Errorf("%q: a replayed trap is not refused", users)
 		}
 	}

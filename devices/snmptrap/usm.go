@@ -55,14 +55,15 @@ func (e *engine) peerOf(u *user, engine []byte) *peer {
 	p := &peer{user: u}
 	if u.auth != nil {
 		if u.authMaster == nil {
-			u.authMaster = u.auth.master(u.authPassword)
+			u.authMaster = u.auth.masterKey(u.authPassword)
 		}
-		p.authKey = u.auth.local(u.authMaster, engine)
+		p.authKey = u.auth.localize(u.authMaster, engine)
 	}
 	return p
 }
 
-func (e *engine) keep(p *peer, engine []byte) {
+// cachePeer caches a peer. If the cache is full, it evicts an arbitrary one.
+func (e *engine) cachePeer(p *peer, engine []byte) {
 	key := peerKey{p.user, string(engine)}
 	if _, there := e.peers[key]; !there && len(e.peers) >= maxPeers {
 		for some := range e.peers {
@@ -78,12 +79,12 @@ func (p *peer) authentic(datagram, mac []byte) bool {
 	if len(mac) != p.user.auth.mac {
 		return false
 	}
-	var came [64]byte
-	n := copy(came[:], mac)
+	var received [64]byte
+	n := copy(received[:], mac)
 	clear(mac)
 	want := p.user.auth.sign(p.authKey, datagram)
-	copy(mac, came[:n])
-	return subtle.ConstantTimeCompare(want, came[:n]) == 1
+	copy(mac, received[:n])
+	return subtle.ConstantTimeCompare(want, received[:n]) == 1
 }
 
 // timely reports whether an authenticated message from an authoritative engine is within the time
@@ -94,12 +95,12 @@ func (p *peer) timely(boots, seconds int64, now time.Time) bool {
 	if newer || p.at.IsZero() {
 		p.boots, p.time, p.at = boots, seconds, now
 	}
-	there := p.time + int64(now.Sub(p.at)/time.Second)
-	return p.boots != math.MaxInt32 && boots == p.boots && seconds >= there-window
+	estimated := p.time + int64(now.Sub(p.at)/time.Second)
+	return p.boots != math.MaxInt32 && boots == p.boots && seconds >= estimated-window
 }
 
 // decrypt returns a message's scoped PDU, in a new buffer if it was encrypted.
-func (p *peer) decrypt(s *secured) (plain []byte, ok bool) {
+func (p *peer) decrypt(s *v3Header) (plain []byte, ok bool) {
 	if p.user.priv == nil {
 		return s.scoped, true
 	}
@@ -116,9 +117,9 @@ func (p *peer) key(engine []byte) []byte {
 	u := p.user
 	if p.privKey == nil {
 		if u.privMaster == nil {
-			u.privMaster = u.auth.master(u.privPassword)
+			u.privMaster = u.auth.masterKey(u.privPassword)
 		}
-		p.privKey = u.priv.local(u.auth, u.privMaster, engine)
+		p.privKey = u.priv.localize(u.auth, u.privMaster, engine)
 	}
 	return p.privKey
 }

@@ -56,7 +56,7 @@ func TestKeys(t *testing.T) {
 	engine, _ := hex.DecodeString("000000000000000000000002")
 	for protocol, want := range map[string]string{"md5": "526f5eed9fcce26f8964c2930787d82b", "sha": "6695febc9288e36282235fc7151f128497b38f3f"} {
 		a := authProtocols[protocol]
-		if got := hex.EncodeToString(a.local(a.master([]byte("maplesyrup")), engine)); got != want {
+		if got := hex.EncodeToString(a.localize(a.masterKey([]byte("maplesyrup")), engine)); got != want {
 			t.Errorf("%s: got %s, expected %s", protocol, got, want)
 		}
 	}
@@ -70,7 +70,7 @@ func TestKeys(t *testing.T) {
 				t.Fatal(err)
 			}
 			a, p := authProtocols[auth], privProtocols[priv]
-			got := p.local(a, a.master([]byte("maple-leaves")), engine)
+			got := p.localize(a, a.masterKey([]byte("maple-leaves")), engine)
 			if !bytes.Equal(got, other.PrivacyKey[:len(got)]) {
 				t.Errorf("%s with %s: got %x, gosnmp has %x", auth, priv, got, other.PrivacyKey)
 			}
@@ -85,7 +85,7 @@ func TestReplay(t *testing.T) {
 	r.engine.now = func() time.Time { return now }
 	try := func(what string, raw []byte, want outcome) {
 		t.Helper()
-		if got := r.take(from("198.51.100.1", raw)); got.outcome != want {
+		if got := r.handle(from("198.51.100.1", raw)); got.outcome != want {
 			t.Errorf("%s: got %d (%s), expected %d", what, got.outcome, got.refusal, want)
 		}
 	}

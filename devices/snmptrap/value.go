@@ -97,8 +97,8 @@ func printable(b []byte) bool {
 	return true
 }
 
-// appendShown formats a value for users: up(1), "a text", 3m20s.
-func (n *names) appendShown(to []byte, v *varbind, o *object) []byte {
+// appendFormatted formats a value for users: up(1), "a text", 3m20s.
+func (n *names) appendFormatted(to []byte, v *varbind, o *object) []byte {
 	switch v.tag {
 	case tagInteger:
 		if number, ok := signed(v.octets); ok {
