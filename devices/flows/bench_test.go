@@ -16,7 +16,7 @@ func benchmark(b *testing.B, datagrams [][]byte, records int) {
 	before := processor(b)
 	for b.Loop() {
 		for _, d := range datagrams {
-			c.take(router, d, at)
+			c.handle(router, d, at)
 		}
 	}
 	all := float64(b.N * records)

@@ -22,15 +22,15 @@ var formatNames = map[format]string{formatNetFlow5: "NetFlow v5", formatNetFlow9
 
 // Limits of data sets that wait for their template.
 const (
-	maxWaiting    = 500 // maximum data sets waiting for a template
-	maxWaitingOf  = 250 // maximum waiting sets per exporter
-	maxWaitFor    = time.Minute
-	maxWaitedSize = 16 << 20 // maximum bytes of all waiting sets
+	maxWaiting            = 500 // maximum data sets waiting for a template
+	maxWaitingPerExporter = 250 // maximum waiting sets per exporter
+	maxWaitFor            = time.Minute
+	maxWaitedSize         = 16 << 20 // maximum bytes of all waiting sets
 )
 
 // counts are the published counters.
 type counts struct {
-	received, kept, unparsed, refused, lost, lostByKernel, missed int64
+	received, stored, unparsed, refused, lost, lostByKernel, missed int64
 }
 
 // collector aggregates the flow records in datagrams. It is a pure state machine, without a socket
@@ -45,7 +45,7 @@ type collector struct {
 	waiting     []waitingSet
 	waitingSize int
 
-	record reading // reused for each record
+	record dataRecord // reused for each record
 }
 
 // waitingSet is a set of records whose template has not come yet.
@@ -62,16 +62,16 @@ func newCollector(by part, top int) *collector {
 	return &collector{window: newWindow(by, top), exporters: map[netip.Addr]*exporter{}}
 }
 
-// take processes one datagram. The caller may reuse the bytes afterwards.
-func (c *collector) take(from netip.Addr, datagram []byte, now model.Time) {
+// handle processes one datagram. The caller may reuse the bytes afterwards.
+func (c *collector) handle(from netip.Addr, datagram []byte, now model.Time) {
 	if len(datagram) < 4 {
-		c.unread(from, datagram, "it is too short")
+		c.countUnparsed(from, datagram, "it is too short")
 		return
 	}
 	f := format(binary.BigEndian.Uint16(datagram))
 	name, known := formatNames[f]
 	if !known || f == formatSFlow && binary.BigEndian.Uint32(datagram) != 5 {
-		c.unread(from, datagram, "it is neither NetFlow v5 or v9, nor IPFIX, nor sFlow v5")
+		c.countUnparsed(from, datagram, "it is neither NetFlow v5 or v9, nor IPFIX, nor sFlow v5")
 		return
 	}
 	e := c.exporterOf(from, now)
@@ -82,11 +82,11 @@ func (c *collector) take(from netip.Addr, datagram []byte, now model.Time) {
 	e.format = name
 	switch f {
 	case formatNetFlow5:
-		c.takeNetFlow5(e, datagram, now)
+		c.handleNetFlow5(e, datagram, now)
 	case formatSFlow:
-		c.takeSFlow(e, datagram, now)
+		c.handleSFlow(e, datagram, now)
 	default:
-		c.takeSets(e, f, datagram, now)
+		c.handleSets(e, f, datagram, now)
 	}
 }
 
@@ -106,23 +106,23 @@ func (c *collector) add(e *exporter, f *flow) {
 	e.records++
 }
 
-// follow records a datagram's sequence number.
-func (c *collector) follow(e *exporter, d *domain, at, count uint32) {
-	missing := d.sequence.take(at, count)
+// trackSequence records a datagram's sequence number, and counts what is missing.
+func (c *collector) trackSequence(e *exporter, d *domain, at, count uint32) {
+	missing := d.sequence.record(at, count)
 	e.missed += missing
 	c.missed += missing
 }
 
-// unread counts data that cannot be parsed.
-func (c *collector) unread(from netip.Addr, data []byte, why string) {
+// countUnparsed counts data that cannot be parsed.
+func (c *collector) countUnparsed(from netip.Addr, data []byte, why string) {
 	c.unparsed++
-	c.window.complain(from, data, why)
+	c.window.addUnparsed(from, data, why)
 }
 
-// wait keeps a set until its template comes.
-func (c *collector) wait(w waitingSet) {
-	if len(c.waiting) >= maxWaiting || w.exporter.waiting >= maxWaitingOf || c.waitingSize+len(w.data) > maxWaitedSize {
-		c.unread(w.exporter.address, w.data, "it has records without a template, and too many others are already waiting for one")
+// awaitTemplate queues a set until its template arrives.
+func (c *collector) awaitTemplate(w waitingSet) {
+	if len(c.waiting) >= maxWaiting || w.exporter.waiting >= maxWaitingPerExporter || c.waitingSize+len(w.data) > maxWaitedSize {
+		c.countUnparsed(w.exporter.address, w.data, "it has records without a template, and too many others are already waiting for one")
 		return
 	}
 	w.data = append([]byte(nil), w.data...)
@@ -132,13 +132,13 @@ func (c *collector) wait(w waitingSet) {
 	w.domain.waiting++
 }
 
-// release removes and returns the waiting sets that chosen selects, in order of arrival.
-func (c *collector) release(chosen func(*waitingSet) bool) []waitingSet {
+// release removes and returns the waiting sets that selected accepts, in order of arrival.
+func (c *collector) release(selected func(*waitingSet) bool) []waitingSet {
 	var out []waitingSet
 	kept := c.waiting[:0]
 	for i := range c.waiting {
 		w := &c.waiting[i]
-		if !chosen(w) {
+		if !selected(w) {
 			kept = append(kept, *w)
 			continue
 		}
@@ -152,22 +152,22 @@ func (c *collector) release(chosen func(*waitingSet) bool) []waitingSet {
 	return out
 }
 
-// giveUp counts the selected waiting sets as unparsed.
-func (c *collector) giveUp(chosen func(*waitingSet) bool) {
-	for _, w := range c.release(chosen) {
-		c.unread(w.exporter.address, w.data, "it has records whose template did not come")
+// discardWaiting removes the selected waiting sets, and counts them as unparsed.
+func (c *collector) discardWaiting(selected func(*waitingSet) bool) {
+	for _, w := range c.release(selected) {
+		c.countUnparsed(w.exporter.address, w.data, "it has records whose template did not come")
 	}
 }
 
 // tick expires sets that have waited too long for their template.
 func (c *collector) tick(now model.Time) {
 	if len(c.waiting) > 0 {
-		c.giveUp(func(w *waitingSet) bool { return now-w.origin.arrived > model.Time(maxWaitFor) })
+		c.discardWaiting(func(w *waitingSet) bool { return now-w.origin.arrived > model.Time(maxWaitFor) })
 	}
 }
 
-// next ends the window and returns it.
-func (c *collector) next() *window {
+// endWindow starts a new window, and returns the previous one.
+func (c *collector) endWindow() *window {
 	w := c.window
 	c.window = newWindow(w.by, w.top)
 	return w

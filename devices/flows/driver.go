@@ -37,7 +37,7 @@ type device struct {
 
 	mu        sync.Mutex // guards the rest
 	collector *collector // keeps templates and sampling rates when the stream restarts
-	broken    error      // why nothing can be received; nil if all is well
+	listenErr error      // why nothing can be received; nil while listening
 	published counts
 }
 
@@ -46,21 +46,21 @@ var _ devices.Streamer = (*device)(nil)
 // Poll publishes the counters, and fails while the port cannot be opened.
 func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 	d.mu.Lock()
-	broken := d.broken
+	listenErr := d.listenErr
 	c := d.collector.counts
 	table := d.collector.table()
 	d.published = c
 	d.mu.Unlock()
-	if broken != nil {
-		return broken
+	if listenErr != nil {
+		return listenErr
 	}
 	now := model.TimeOf(time.Now())
 	publish.Publish(append(c.updates(now), devices.Update{Variable: variableExporters, Value: model.TableValue(table), Source: now}))
 	return nil
 }
 
-// publishNews publishes the counters if they have changed.
-func (d *device) publishNews(publish devices.Publisher) {
+// publishChanges publishes the counters if they have changed.
+func (d *device) publishChanges(publish devices.Publisher) {
 	d.mu.Lock()
 	c := d.collector.counts
 	changed := c != d.published
@@ -73,7 +73,7 @@ func (d *device) publishNews(publish devices.Publisher) {
 
 func (c *counts) updates(now model.Time) []devices.Update {
 	values := [...]int64{
-		variableReceived: c.received, variableKept: c.kept, variableUnparsed: c.unparsed, variableRefused: c.refused, variableLost: c.lost,
+		variableReceived: c.received, variableKept: c.stored, variableUnparsed: c.unparsed, variableRefused: c.refused, variableLost: c.lost,
 		variableLostByKernel: c.lostByKernel, variableMissed: c.missed,
 	}
 	updates := make([]devices.Update, 0, len(values)+1)
@@ -98,7 +98,7 @@ func (c *collector) table() *model.Table {
 	t := &model.Table{Columns: exporterColumns, Rows: make([][]model.Value, len(all))}
 	for i, e := range all {
 		t.Rows[i] = []model.Value{
-			model.String(e.address.String()), model.String(e.format), model.Int64(e.records), model.Int64(e.missed), model.Int64(int64(e.templates)), model.Instant(e.heard),
+			model.String(e.address.String()), model.String(e.format), model.Int64(e.records), model.Int64(e.missed), model.Int64(int64(e.templates)), model.Instant(e.lastSeen),
 		}
 	}
 	return t

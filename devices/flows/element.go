@@ -13,7 +13,7 @@ import (
 type element uint8
 
 const (
-	notRead element = iota
+	notRead element = iota // a field that the collector skips
 	sourceAddress
 	destinationAddress
 	sourceAddress6
@@ -49,12 +49,12 @@ const (
 	startDelta
 	endDelta
 	observed
-	elements
+	elementCount
 )
 
-// numbers maps the IDs in IANA's registry of IPFIX Information Elements. Those up to 127 are also
+// elementByID maps the IDs in IANA's registry of IPFIX Information Elements. Those up to 127 are also
 // the field types of NetFlow v9.
-var numbers = map[uint16]element{
+var elementByID = map[uint16]element{
 	8: sourceAddress, 12: destinationAddress, 27: sourceAddress6, 28: destinationAddress6, 7: sourcePort, 11: destinationPort, 32: icmpType, 139: icmpType,
 	4: protocol, 10: input, 14: output, 3: flowCount,
 	1: octets, 85: octets, 23: octets, 231: octets, 2: packets, 86: packets, 24: packets, 298: packets,
@@ -64,19 +64,19 @@ var numbers = map[uint16]element{
 	154: startNTP, 155: endNTP, 156: startNTPNano, 157: endNTPNano, 158: startDelta, 159: endDelta, 323: observed,
 }
 
-// before lists, for each ID, the IDs that take precedence over it. Some exporters send the same
+// preferredIDs lists, for each ID, the IDs that take precedence over it. Some exporters send the same
 // count in two fields.
-var before = map[uint16][]uint16{85: {1}, 23: {1, 85}, 231: {1, 85, 23}, 86: {2}, 24: {2, 86}, 298: {2, 86, 24}}
+var preferredIDs = map[uint16][]uint16{85: {1}, 23: {1, 85}, 231: {1, 85, 23}, 86: {2}, 24: {2, 86}, 298: {2, 86, 24}}
 
-// reverse is the enterprise number of reverse-direction elements (RFC 5103, section 6.1).
-const reverse = 29305
+// reversePEN is the enterprise number of reverse-direction elements (RFC 5103, section 6.1).
+const reversePEN = 29305
 
 func elementOf(f *netflow.Field) element {
 	if !f.PenProvided {
-		return numbers[f.Type]
+		return elementByID[f.Type]
 	}
-	if f.Pen == reverse {
-		switch numbers[f.Type&^0x8000] {
+	if f.Pen == reversePEN {
+		switch elementByID[f.Type&^0x8000] {
 		case octets:
 			return reverseOctets
 		case packets:
@@ -86,34 +86,34 @@ func elementOf(f *netflow.Field) element {
 	return notRead
 }
 
-// reading is one NetFlow v9 or IPFIX record: a flow, or an options record about the exporter.
-type reading struct {
+// dataRecord is one NetFlow v9 or IPFIX record: a flow, or an options record about the exporter.
+type dataRecord struct {
 	flow
 	sampler                             uint64
-	names                               bool // the record has a sampler ID, even if that is 0
-	begun                               model.Time
+	hasSampler                          bool // the record has a sampler ID, even if that is 0
+	bootTime                            model.Time
 	interval, space, sample, population uint64
-	spaced                              bool // the record has a sampling space field
+	hasSpace                            bool // the record has a sampling space field
 }
 
-// told returns the sampling rate in the record itself, or 0. Without a sampling space the interval
+// ownRate returns the sampling rate in the record itself, or 0. Without a sampling space the interval
 // is the rate, which is how most exporters use it.
-func (r *reading) told() uint64 {
+func (r *dataRecord) ownRate() uint64 {
 	switch {
 	case r.rate != 0:
 		return r.rate
-	case r.interval != 0 && !r.spaced:
+	case r.interval != 0 && !r.hasSpace:
 		return r.interval
 	case r.interval != 0:
-		return plus(r.interval, r.space) / r.interval
+		return saturatingAdd(r.interval, r.space) / r.interval
 	case r.sample != 0:
 		return max(r.population/r.sample, 1)
 	}
 	return 0
 }
 
-// set takes the value of one field.
-func (r *reading) set(e element, value []byte, at *origin) {
+// set stores the value of one field.
+func (r *dataRecord) set(e element, value []byte, at *origin) {
 	switch e {
 	case sourceAddress, sourceAddress6:
 		r.setAddress(&r.source, partSource, value)
@@ -126,7 +126,7 @@ func (r *reading) set(e element, value []byte, at *origin) {
 
 // setAddress sets an address. If a template has both IPv4 and IPv6 fields, the unused one is zero
 // and is ignored.
-func (r *reading) setAddress(to *[16]byte, which part, value []byte) {
+func (r *dataRecord) setAddress(to *[16]byte, which part, value []byte) {
 	var a [16]byte
 	switch len(value) {
 	case 4:
@@ -144,7 +144,7 @@ func (r *reading) setAddress(to *[16]byte, which part, value []byte) {
 	*to, r.has = a, r.has|which
 }
 
-func (r *reading) setNumber(e element, n uint64, at *origin) {
+func (r *dataRecord) setNumber(e element, n uint64, at *origin) {
 	switch e {
 	case sourcePort:
 		r.sourcePort, r.has = uint16(n), r.has|partSourcePort
@@ -181,16 +181,16 @@ func (r *reading) setNumber(e element, n uint64, at *origin) {
 	}
 }
 
-func (r *reading) setSampling(e element, n uint64) {
+func (r *dataRecord) setSampling(e element, n uint64) {
 	switch e {
 	case samplingRate:
 		r.rate = n
 	case samplerID:
-		r.sampler, r.names = n, true
+		r.sampler, r.hasSampler = n, true
 	case samplingInterval:
 		r.interval = n
 	case samplingSpace:
-		r.space, r.spaced = n, true
+		r.space, r.hasSpace = n, true
 	case samplingSize:
 		r.sample = n
 	case samplingPopulation:
@@ -198,19 +198,19 @@ func (r *reading) setSampling(e element, n uint64) {
 	}
 }
 
-func (r *reading) setTime(e element, n uint64, at *origin) {
+func (r *dataRecord) setTime(e element, n uint64, at *origin) {
 	var t model.Time
 	switch e {
 	case startUptime, endUptime:
 		t = at.uptime(uint32(n))
 	case startSeconds, endSeconds:
-		t = since(0, n, time.Second)
+		t = addUnits(0, n, time.Second)
 	case startMilliseconds, endMilliseconds, observed:
-		t = since(0, n, time.Millisecond)
+		t = addUnits(0, n, time.Millisecond)
 	case startNTP, endNTP, startNTPNano, endNTPNano:
-		t = ofNTP(n)
+		t = fromNTP(n)
 	case startDelta, endDelta:
-		t = at.exported - since(0, n&(1<<32-1), time.Microsecond)
+		t = at.exported - addUnits(0, n&(1<<32-1), time.Microsecond)
 	}
 	if e == observed || (e-startUptime)%2 == 0 {
 		r.first = t

@@ -18,7 +18,7 @@ import (
 func (w *window) events() []model.Event {
 	w.shrink(w.top)
 	slices.SortFunc(w.groups, func(a, b group) int { return cmp.Or(cmp.Compare(b.bytes, a.bytes), cmp.Compare(b.packets, a.packets)) })
-	events := make([]model.Event, 0, len(w.groups)+len(w.others)+len(w.complaints))
+	events := make([]model.Event, 0, len(w.groups)+len(w.others)+len(w.unparsed))
 	for i := range w.groups {
 		g := &w.groups[i]
 		events = append(events, g.sum.event(eventFlow, address(g.exporter), g.text(), g.fields()))
@@ -30,8 +30,8 @@ func (w *window) events() []model.Event {
 		}
 		events = append(events, w.others[from].event(eventOther, source, "other traffic", nil))
 	}
-	for _, from := range slices.SortedFunc(maps.Keys(w.complaints), netip.Addr.Compare) {
-		events = append(events, w.complaints[from].event(from))
+	for _, from := range slices.SortedFunc(maps.Keys(w.unparsed), netip.Addr.Compare) {
+		events = append(events, w.unparsed[from].event(from))
 	}
 	return events
 }
@@ -59,7 +59,7 @@ func (s *sum) event(name, source, what string, fields []model.Argument) model.Ev
 	}
 }
 
-func (c *complaint) event(from netip.Addr) model.Event {
+func (c *unparsedData) event(from netip.Addr) model.Event {
 	source := ""
 	if from.IsValid() {
 		source = from.String()
@@ -73,7 +73,7 @@ func (c *complaint) event(from netip.Addr) model.Event {
 // text describes a group's key for users: "192.0.2.7 -> 198.51.100.9 tcp/443".
 func (k *key) text() string {
 	text := ""
-	say := func(before, what string) {
+	add := func(before, what string) {
 		if text != "" {
 			text += before
 		}
@@ -82,11 +82,11 @@ func (k *key) text() string {
 	icmp := k.protocol == protocolICMP || k.protocol == protocolICMPv6
 	switch {
 	case k.has&partSource != 0 && k.has&partSourcePort != 0 && !icmp:
-		say("", net.JoinHostPort(address(k.source), strconv.Itoa(int(k.sourcePort))))
+		add("", net.JoinHostPort(address(k.source), strconv.Itoa(int(k.sourcePort))))
 	case k.has&partSource != 0:
-		say("", address(k.source))
+		add("", address(k.source))
 	case k.has&partSourcePort != 0:
-		say("", fmt.Sprintf("from port %d", k.sourcePort))
+		add("", fmt.Sprintf("from port %d", k.sourcePort))
 	}
 	if k.has&partDestination != 0 {
 		if text == "" {
@@ -94,16 +94,16 @@ func (k *key) text() string {
 		} else {
 			text += " ->"
 		}
-		say(" ", address(k.destination))
+		add(" ", address(k.destination))
 	}
 	if service := k.service(); service != "" {
-		say(" ", service)
+		add(" ", service)
 	}
 	if k.has&partInput != 0 {
-		say(" ", fmt.Sprintf("in by interface %d", k.input))
+		add(" ", fmt.Sprintf("in by interface %d", k.input))
 	}
 	if k.has&partOutput != 0 {
-		say(" ", fmt.Sprintf("out by interface %d", k.output))
+		add(" ", fmt.Sprintf("out by interface %d", k.output))
 	}
 	if text == "" {
 		return "traffic"
@@ -111,7 +111,7 @@ func (k *key) text() string {
 	return text
 }
 
-// service is protocol and port: "tcp/443"; for ICMP type and code.
+// service formats the protocol and port, as in "tcp/443". For ICMP it gives the type and code.
 func (k *key) service() string {
 	port := k.has&partDestinationPort != 0
 	switch {
@@ -146,7 +146,7 @@ func (k *key) fields() []model.Argument {
 	return fields
 }
 
-// protocolNames are the keywords of IANA's registry of protocol numbers, in small letters.
+// protocolNames are the keywords of IANA's registry of protocol numbers, in lower case.
 var protocolNames = map[uint16]string{
 	protocolICMP: "icmp", 2: "igmp", 4: "ipv4", protocolTCP: "tcp", protocolUDP: "udp", protocolDCCP: "dccp", 41: "ipv6", 46: "rsvp", 47: "gre", 50: "esp", 51: "ah",
 	protocolICMPv6: "ipv6-icmp", 88: "eigrp", 89: "ospf", 103: "pim", 112: "vrrp", 115: "l2tp", protocolSCTP: "sctp",

@@ -24,7 +24,7 @@ type exporter struct {
 	address         netip.Addr
 	format          string // format of the exporter's last datagram
 	records, missed int64
-	heard           model.Time
+	lastSeen        model.Time
 	templates       int // number of templates over all its domains
 	waiting         int // sets that wait for a template
 	domains         map[domainKey]*domain
@@ -43,7 +43,7 @@ type domain struct {
 	templates map[uint16]*template
 	waiting   int // sets that wait for a template
 
-	begun    model.Time        // the exporter's boot time, from an options record; the base of uptimes
+	bootTime model.Time        // the exporter's boot time, from an options record; the base of uptimes
 	rate     uint64            // sampling rate of records without a sampler; 0 if unknown
 	samplers map[uint64]uint64 // sampling rates by sampler ID
 }
@@ -52,13 +52,13 @@ type domain struct {
 func (c *collector) exporterOf(from netip.Addr, now model.Time) *exporter {
 	e := c.exporters[from]
 	if e == nil {
-		if len(c.exporters) >= maxExporters && !c.makeRoom(now) {
+		if len(c.exporters) >= maxExporters && !c.evictExporter(now) {
 			return nil
 		}
 		e = &exporter{address: from, domains: map[domainKey]*domain{}}
 		c.exporters[from] = e
 	}
-	e.heard = now
+	e.lastSeen = now
 	return e
 }
 
@@ -68,13 +68,13 @@ func (e *exporter) evictsBefore(other *exporter) bool {
 	if unused := e.records == 0; unused != (other.records == 0) {
 		return unused
 	}
-	return e.heard < other.heard
+	return e.lastSeen < other.lastSeen
 }
 
-// makeRoom evicts the exporter that has been idle for longest: at once if it never sent a flow
+// evictExporter evicts the exporter that has been idle for longest: at once if it never sent a flow
 // record, otherwise after silentFor. A flood from spoofed addresses therefore cannot displace
 // active exporters.
-func (c *collector) makeRoom(now model.Time) bool {
+func (c *collector) evictExporter(now model.Time) bool {
 	if now < c.fullUntil {
 		return false
 	}
@@ -84,7 +84,7 @@ func (c *collector) makeRoom(now model.Time) bool {
 			oldest = e
 		}
 	}
-	if oldest.records > 0 && now-oldest.heard < model.Time(silentFor) {
+	if oldest.records > 0 && now-oldest.lastSeen < model.Time(silentFor) {
 		c.fullUntil = now + model.Time(time.Second) // scanning all exporters for each datagram would help a flood
 		return false
 	}
@@ -94,7 +94,7 @@ func (c *collector) makeRoom(now model.Time) bool {
 }
 
 func (c *collector) forget(e *exporter) {
-	c.giveUp(func(w *waitingSet) bool { return w.exporter == e })
+	c.discardWaiting(func(w *waitingSet) bool { return w.exporter == e })
 	c.templates -= e.templates
 	delete(c.exporters, e.address)
 }
@@ -111,11 +111,11 @@ func (e *exporter) domainOf(f format, id uint32) *domain {
 }
 
 // learn applies an options record: sampling rates and boot time.
-func (d *domain) learn(r *reading) {
-	if r.begun != 0 {
-		d.begun = r.begun
+func (d *domain) learn(r *dataRecord) {
+	if r.bootTime != 0 {
+		d.bootTime = r.bootTime
 	}
-	rate := r.told()
+	rate := r.ownRate()
 	switch {
 	case rate == 0:
 	case r.sampler == 0:
@@ -130,14 +130,14 @@ func (d *domain) learn(r *reading) {
 
 // rateOf returns a record's sampling rate: its own, else its sampler's, else the domain's. If a
 // domain has only one sampler, that applies to records that name none.
-func (d *domain) rateOf(r *reading) uint64 {
-	if rate := r.told(); rate != 0 {
+func (d *domain) rateOf(r *dataRecord) uint64 {
+	if rate := r.ownRate(); rate != 0 {
 		return rate
 	}
 	if rate := d.samplers[r.sampler]; rate != 0 {
 		return rate
 	}
-	if d.rate == 0 && len(d.samplers) == 1 && !r.names {
+	if d.rate == 0 && len(d.samplers) == 1 && !r.hasSampler {
 		for _, rate := range d.samplers {
 			return rate
 		}
@@ -145,15 +145,15 @@ func (d *domain) rateOf(r *reading) uint64 {
 	return max(d.rate, 1)
 }
 
-// room reports whether an exporter can add a template. At a limit, it first evicts templates that
-// the exporter no longer sends.
-func (c *collector) room(e *exporter, now model.Time) bool {
+// canAddTemplate reports whether an exporter can add a template. At a limit, it first evicts templates
+// that the exporter no longer sends.
+func (c *collector) canAddTemplate(e *exporter, now model.Time) bool {
 	if e.templates < maxTemplates && c.templates < maxAllTemplates {
 		return true
 	}
 	for _, d := range e.domains {
 		for id, t := range d.templates {
-			if now-t.told > model.Time(templateFor) {
+			if now-t.refreshed > model.Time(templateFor) {
 				delete(d.templates, id)
 				e.templates--
 				c.templates--

@@ -33,9 +33,9 @@ type key struct {
 	has                           part // the parts that the record had; the others are zero
 }
 
-// only clears all parts except those in by. The exporter always stays: two routers on one path
+// restrictTo clears all parts except those in by. The exporter always stays: two routers on one path
 // report the same traffic, which must not be added up.
-func (k *key) only(by part) {
+func (k *key) restrictTo(by part) {
 	if by&partSource == 0 {
 		k.source = [16]byte{}
 	}
@@ -82,8 +82,8 @@ type sum struct {
 
 func (s *sum) add(f *flow) {
 	s.merge(&sum{
-		records: 1, flows: f.flows, bytes: times(f.bytes, f.rate), packets: times(f.packets, f.rate), sampledBytes: f.bytes, sampledPackets: f.packets,
-		reverseBytes: times(f.reverseBytes, f.rate), reversePackets: times(f.reversePackets, f.rate), rate: f.rate, first: f.first, last: f.last,
+		records: 1, flows: f.flows, bytes: saturatingMul(f.bytes, f.rate), packets: saturatingMul(f.packets, f.rate), sampledBytes: f.bytes, sampledPackets: f.packets,
+		reverseBytes: saturatingMul(f.reverseBytes, f.rate), reversePackets: saturatingMul(f.reversePackets, f.rate), rate: f.rate, first: f.first, last: f.last,
 	})
 }
 
@@ -95,22 +95,22 @@ func (s *sum) merge(o *sum) {
 		s.last = o.last
 	}
 	s.records += o.records
-	s.flows = plus(s.flows, o.flows)
-	s.bytes, s.packets = plus(s.bytes, o.bytes), plus(s.packets, o.packets)
-	s.sampledBytes, s.sampledPackets = plus(s.sampledBytes, o.sampledBytes), plus(s.sampledPackets, o.sampledPackets)
-	s.reverseBytes, s.reversePackets = plus(s.reverseBytes, o.reverseBytes), plus(s.reversePackets, o.reversePackets)
+	s.flows = saturatingAdd(s.flows, o.flows)
+	s.bytes, s.packets = saturatingAdd(s.bytes, o.bytes), saturatingAdd(s.packets, o.packets)
+	s.sampledBytes, s.sampledPackets = saturatingAdd(s.sampledBytes, o.sampledBytes), saturatingAdd(s.sampledPackets, o.sampledPackets)
+	s.reverseBytes, s.reversePackets = saturatingAdd(s.reverseBytes, o.reverseBytes), saturatingAdd(s.reversePackets, o.reversePackets)
 	s.rate = max(s.rate, o.rate)
 }
 
-// plus and times saturate at the maximum of int64.
-func plus(a, b uint64) uint64 {
+// saturatingAdd and saturatingMul saturate at the maximum of int64.
+func saturatingAdd(a, b uint64) uint64 {
 	if c := a + b; c >= a && c <= math.MaxInt64 {
 		return c
 	}
 	return math.MaxInt64
 }
 
-func times(a, b uint64) uint64 {
+func saturatingMul(a, b uint64) uint64 {
 	if high, low := bits.Mul64(a, b); high == 0 && low <= math.MaxInt64 {
 		return low
 	}

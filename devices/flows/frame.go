@@ -30,9 +30,9 @@ const (
 // maxNested limits the VLAN tags, MPLS labels and extension headers that are skipped.
 const maxNested = 8
 
-// setFrame reads addresses, protocol and ports from the beginning of a packet, as far as it goes.
-func (f *flow) setFrame(begins uint32, b []byte) {
-	switch begins {
+// setFrame reads addresses, protocol and ports from a sampled packet header, which may be truncated.
+func (f *flow) setFrame(headerProtocol uint32, b []byte) {
+	switch headerProtocol {
 	case headerEthernet:
 		f.setEthernet(b)
 	case headerIPv4:
@@ -54,7 +54,7 @@ func (f *flow) setEthernet(b []byte) {
 		kind, b = binary.BigEndian.Uint16(b[2:]), b[4:]
 	}
 	if kind == etherMPLS {
-		kind, b = belowLabels(b)
+		kind, b = skipMPLSLabels(b)
 	}
 	switch kind {
 	case etherIPv4:
@@ -64,9 +64,9 @@ func (f *flow) setEthernet(b []byte) {
 	}
 }
 
-// belowLabels skips MPLS labels. They do not give the payload's type, so it is inferred from the IP
+// skipMPLSLabels skips MPLS labels. They do not give the payload's type, so it is inferred from the IP
 // version.
-func belowLabels(b []byte) (kind uint16, rest []byte) {
+func skipMPLSLabels(b []byte) (kind uint16, rest []byte) {
 	for range maxNested {
 		if len(b) < 5 {
 			break
@@ -103,7 +103,7 @@ func (f *flow) setIPv6(b []byte) {
 		return
 	}
 	next, rest := b[6], b[40:]
-	whole := true
+	firstFragment := true
 	for range maxNested {
 		length := 0
 		switch next {
@@ -113,7 +113,7 @@ func (f *flow) setIPv6(b []byte) {
 			}
 		case 44: // fragment
 			if length = 8; len(rest) >= 4 {
-				whole = binary.BigEndian.Uint16(rest[2:])&^7 == 0
+				firstFragment = binary.BigEndian.Uint16(rest[2:])&^7 == 0
 			}
 		case 51: // authentication
 			if len(rest) >= 2 {
@@ -126,7 +126,7 @@ func (f *flow) setIPv6(b []byte) {
 		next, rest = rest[0], rest[length:]
 	}
 	f.setIP(b[8:24], b[24:40], next)
-	if whole {
+	if firstFragment {
 		f.setTransport(next, rest)
 	}
 }

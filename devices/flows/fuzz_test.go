@@ -22,13 +22,13 @@ func FuzzDatagram(f *testing.F) {
 		c := newCollector(usual, 2)
 		at := model.TimeOf(now())
 		for _, d := range [][]byte{first, second, first} {
-			c.take(router, d, at)
+			c.handle(router, d, at)
 		}
 		c.tick(at + 2*model.Time(maxWaitFor))
 		if len(c.waiting)+c.waitingSize != 0 {
 			t.Errorf("%d sets wait", len(c.waiting))
 		}
-		events := c.next().events()
+		events := c.endWindow().events()
 		for i := range events {
 			if err := events[i].Validate(); err != nil {
 				t.Error(err)

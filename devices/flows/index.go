@@ -5,11 +5,11 @@ import (
 	"math/bits"
 )
 
-// index finds a window's groups by their keys, with open addressing. A map would hold each key a
-// second time, and miss the CPU's cache for most records.
+// index is an open-addressing hash table that finds a window's groups by their keys. A map would hold
+// each key a second time, and cause a CPU cache miss for most records.
 //
-// The low bits of an entry are 1 + the group's position, or 0 if it is free. The others are from the
-// key's hash, so that other groups are rarely read. The length is a power of two.
+// The low bits of an entry are 1 + the group's position, or 0 if the entry is free. The high bits are
+// from the key's hash, so that a lookup rarely reads other groups. The length is a power of two.
 type index []uint32
 
 const (
@@ -24,7 +24,7 @@ func (k *key) hash() uint64 { return maphash.Comparable(keySeed, *k) }
 
 // find returns the group with a key, or nil.
 func (x index) find(groups []group, k *key, hash uint64) *group {
-	for at := x.home(hash); x[at] != 0; at = x.after(at) {
+	for at := x.firstSlot(hash); x[at] != 0; at = x.nextSlot(at) {
 		if (x[at]^uint32(hash))&^positionMask != 0 {
 			continue
 		}
@@ -37,15 +37,15 @@ func (x index) find(groups []group, k *key, hash uint64) *group {
 
 // put adds a group that is not there yet.
 func (x index) put(position int, hash uint64) {
-	at := x.home(hash)
+	at := x.firstSlot(hash)
 	for x[at] != 0 {
-		at = x.after(at)
+		at = x.nextSlot(at)
 	}
 	x[at] = uint32(hash)&^positionMask | uint32(position+1)
 }
 
-func (x index) home(hash uint64) int { return int(hash>>32) & (len(x) - 1) }
-func (x index) after(at int) int     { return (at + 1) & (len(x) - 1) }
+func (x index) firstSlot(hash uint64) int { return int(hash>>32) & (len(x) - 1) }
+func (x index) nextSlot(at int) int       { return (at + 1) & (len(x) - 1) }
 
 // rebuilt returns an index of the groups that is less than half full, in the same memory if possible.
 func (x index) rebuilt(groups []group) index {

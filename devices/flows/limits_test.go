@@ -42,7 +42,7 @@ func TestSequence(t *testing.T) {
 		var s sequence
 		missed := int64(0)
 		for _, d := range c.comes {
-			missed += s.take(d.at, d.count)
+			missed += s.record(d.at, d.count)
 		}
 		if missed != c.missed {
 			t.Errorf("%s: %d are missed, expected %d", c.name, missed, c.missed)
@@ -63,7 +63,7 @@ func TestMissed(t *testing.T) {
 		collector := newCollector(usual, 10)
 		for i, d := range c.datagrams {
 			if i != 4 {
-				collector.take(router, d, model.TimeOf(now()))
+				collector.handle(router, d, model.TimeOf(now()))
 			}
 		}
 		if collector.missed != c.missed || collector.exporters[router].missed != c.missed {
@@ -78,21 +78,21 @@ func TestTemplatesLate(t *testing.T) {
 		at := model.TimeOf(now())
 		c := newCollector(usual, 10)
 		for _, d := range datagrams[1:] {
-			c.take(router, d, at)
+			c.handle(router, d, at)
 		}
 		if c.received != 0 || len(c.waiting) != 5 {
 			t.Errorf("%s: without templates %d records were read, %d sets wait", name, c.received, len(c.waiting))
 		}
 		c.tick(at + model.Time(30*time.Second))
-		c.take(router, datagrams[0], at+model.Time(31*time.Second))
+		c.handle(router, datagrams[0], at+model.Time(31*time.Second))
 		if c.received != 100 || c.unparsed != 0 || len(c.waiting)+c.waitingSize+c.exporters[router].waiting != 0 {
 			t.Errorf("%s: with templates: %+v", name, c.counts)
 		}
 
 		c = newCollector(usual, 10)
-		c.take(router, datagrams[1], at)
+		c.handle(router, datagrams[1], at)
 		c.tick(at + model.Time(61*time.Second))
-		events := c.next().events()
+		events := c.endWindow().events()
 		if c.unparsed != 1 || len(events) != 1 || events[0].Name != eventUnparsed || events[0].Source != router.String() || len(events[0].Raw) == 0 {
 			t.Errorf("%s: after a minute: %+v, %v", name, c.counts, events)
 		}
@@ -104,8 +104,8 @@ func TestWaitingIsBounded(t *testing.T) {
 	data := netFlow9(someFlows(seeded(t), 1, false))[1]
 	c := newCollector(usual, 10)
 	for i := range 3000 {
-		c.take(numbered(i%3), data, 1)
-		if len(c.waiting) > maxWaiting || c.exporters[numbered(0)].waiting > maxWaitingOf {
+		c.handle(numbered(i%3), data, 1)
+		if len(c.waiting) > maxWaiting || c.exporters[numbered(0)].waiting > maxWaitingPerExporter {
 			t.Fatalf("%d wait", len(c.waiting))
 		}
 	}
@@ -118,9 +118,9 @@ func TestWaitingIsBounded(t *testing.T) {
 func TestTemplatesAreBounded(t *testing.T) {
 	datagrams := netFlow9(someFlows(seeded(t), 10, false))
 	c := newCollector(usual, 10)
-	c.take(router, datagrams[0], 1)
+	c.handle(router, datagrams[0], 1)
 	one := func(id uint16, at model.Time) {
-		c.take(router, wire{}.u16(9, 1).u32(0, 0, 0, 9).u16(0, 12, id, 1, 1, 4), at)
+		c.handle(router, wire{}.u16(9, 1).u32(0, 0, 0, 9).u16(0, 12, id, 1, 1, 4), at)
 	}
 	for id := range uint16(5000) {
 		one(256+id, 1)
@@ -128,7 +128,7 @@ func TestTemplatesAreBounded(t *testing.T) {
 	if c.templates != maxTemplates || c.exporters[router].templates != maxTemplates || c.refused != 5000-maxTemplates+2 {
 		t.Errorf("%d templates, %+v", c.templates, c.counts)
 	}
-	c.take(router, datagrams[1], 1)
+	c.handle(router, datagrams[1], 1)
 	if c.received != 10 {
 		t.Errorf("%+v", c.counts)
 	}
@@ -148,11 +148,11 @@ func TestExportersAreBounded(t *testing.T) {
 	c := newCollector(usual, 10)
 	at := model.Time(time.Hour)
 	for i := range 10 {
-		c.take(numbered(i), good, at)
+		c.handle(numbered(i), good, at)
 	}
 	for i := range 50_000 {
 		at += model.Time(time.Millisecond)
-		c.take(numbered(1000+i), empty, at)
+		c.handle(numbered(1000+i), empty, at)
 	}
 	if len(c.exporters) != maxExporters || c.refused == 0 {
 		t.Errorf("%d exporters, %+v", len(c.exporters), c.counts)
@@ -164,15 +164,15 @@ func TestExportersAreBounded(t *testing.T) {
 	}
 	for i := range maxExporters {
 		at += model.Time(20 * time.Millisecond)
-		c.take(numbered(100_000+i), good, at)
+		c.handle(numbered(100_000+i), good, at)
 	}
 	at += model.Time(20 * time.Millisecond)
-	c.take(numbered(999_999), good, at)
+	c.handle(numbered(999_999), good, at)
 	if c.exporters[numbered(999_999)] != nil {
 		t.Error("a new exporter took the place of one that sends")
 	}
 	at += model.Time(silentFor)
-	c.take(numbered(999_999), good, at)
+	c.handle(numbered(999_999), good, at)
 	if c.exporters[numbered(999_999)] == nil || len(c.exporters) != maxExporters {
 		t.Error("a new exporter got no place of one that is silent")
 	}

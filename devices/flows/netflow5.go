@@ -14,16 +14,16 @@ const (
 	netFlow5Record = 48
 )
 
-// takeNetFlow5 processes a NetFlow v5 datagram. It checks the header's record count first, because
+// handleNetFlow5 processes a NetFlow v5 datagram. It checks the header's record count first, because
 // the decoder allocates that many records and returns empty ones for those that are missing.
-func (c *collector) takeNetFlow5(e *exporter, datagram []byte, now model.Time) {
+func (c *collector) handleNetFlow5(e *exporter, datagram []byte, now model.Time) {
 	if len(datagram) < netFlow5Header || len(datagram) < netFlow5Header+netFlow5Record*int(binary.BigEndian.Uint16(datagram[2:])) {
-		c.unread(e.address, datagram, "it is shorter than its header says")
+		c.countUnparsed(e.address, datagram, "it is shorter than its header says")
 		return
 	}
 	var p netflowlegacy.PacketNetFlowV5
 	if err := netflowlegacy.DecodeMessageVersion(bytes.NewBuffer(datagram), &p); err != nil {
-		c.unread(e.address, datagram, err.Error())
+		c.countUnparsed(e.address, datagram, err.Error())
 		return
 	}
 	d := e.domainOf(formatNetFlow5, uint32(p.EngineType)<<8|uint32(p.EngineId))
@@ -31,14 +31,14 @@ func (c *collector) takeNetFlow5(e *exporter, datagram []byte, now model.Time) {
 		c.refused++
 		return
 	}
-	c.follow(e, d, p.FlowSequence, uint32(len(p.Records)))
+	c.trackSequence(e, d, p.FlowSequence, uint32(len(p.Records)))
 	at := origin{arrived: now, exported: model.Time(p.UnixSecs)*1e9 + model.Time(min(p.UnixNSecs, 1e9-1)), up: p.SysUptime, hasUp: true}
 	rate := uint64(p.SamplingInterval & 0x3fff) // the top two bits hold the sampling mode
 	for i := range p.Records {
 		r := &p.Records[i]
 		f := flow{
 			key: key{
-				source: ofNumber(uint32(r.SrcAddr)), destination: ofNumber(uint32(r.DstAddr)), protocol: uint16(r.Proto),
+				source: ipv4FromNumber(uint32(r.SrcAddr)), destination: ipv4FromNumber(uint32(r.DstAddr)), protocol: uint16(r.Proto),
 				sourcePort: r.SrcPort, destinationPort: r.DstPort, input: uint32(r.Input), output: uint32(r.Output),
 				has: partSource | partDestination | partProtocol | partSourcePort | partDestinationPort | partInput | partOutput,
 			},
@@ -48,7 +48,7 @@ func (c *collector) takeNetFlow5(e *exporter, datagram []byte, now model.Time) {
 	}
 }
 
-func ofNumber(n uint32) [16]byte {
+func ipv4FromNumber(n uint32) [16]byte {
 	var a [4]byte
 	binary.BigEndian.PutUint32(a[:], n)
 	return mapped(a)

@@ -34,9 +34,9 @@ func TestNfdump(t *testing.T) {
 			theirs := nfdump(t, needs.Program(t, c.program), c.datagrams)
 			ours := newCollector(partSource|partDestination|partProtocol|partDestinationPort, maxTop)
 			for _, d := range c.datagrams {
-				ours.take(router, d, model.TimeOf(now()))
+				ours.handle(router, d, model.TimeOf(now()))
 			}
-			events := ours.next().events()
+			events := ours.endWindow().events()
 			for _, e := range events {
 				g := groupOf{field(&e, "source_address").Text(), field(&e, "destination_address").Text(), field(&e, "protocol").Text(), field(&e, "destination_port").Int64()}
 				if sum := (total{e.Count, number64(&e, "bytes"), number64(&e, "packets")}); theirs[g] != sum {

@@ -13,7 +13,7 @@ type origin struct {
 	exported model.Time // by the exporter's clock
 	up       uint32     // the exporter's uptime then, in milliseconds, if hasUp
 	hasUp    bool
-	begun    model.Time // its boot time, if reported separately; otherwise 0
+	bootTime model.Time // its boot time, if reported separately; otherwise 0
 }
 
 // uptime converts an uptime in milliseconds to an instant on the exporter's clock. Uptimes wrap
@@ -22,15 +22,15 @@ func (o *origin) uptime(ms uint32) model.Time {
 	switch {
 	case o.hasUp:
 		return o.exported - model.Time(int32(o.up-ms))*model.Time(time.Millisecond)
-	case o.begun != 0:
-		ran := (o.exported - o.begun) / model.Time(time.Millisecond)
+	case o.bootTime != 0:
+		ran := (o.exported - o.bootTime) / model.Time(time.Millisecond)
 		return o.exported - model.Time(int32(uint32(ran)-ms))*model.Time(time.Millisecond)
 	}
 	return o.exported
 }
 
-// since returns from plus n units, or 0 if that overflows.
-func since(from model.Time, n uint64, unit time.Duration) model.Time {
+// addUnits returns from plus n units, or 0 if that overflows.
+func addUnits(from model.Time, n uint64, unit time.Duration) model.Time {
 	if n > math.MaxInt64/uint64(unit) || n*uint64(unit) > uint64(math.MaxInt64-from) {
 		return 0
 	}
@@ -40,8 +40,8 @@ func since(from model.Time, n uint64, unit time.Duration) model.Time {
 // ntpEpoch is 1970 in the seconds of NTP, which count from 1900.
 const ntpEpoch = 2_208_988_800
 
-// ofNTP reads a time in the format of NTP: seconds, and a fraction of 32 bits.
-func ofNTP(n uint64) model.Time {
+// fromNTP converts an NTP timestamp: 32 bits of seconds, and a fraction of 32 bits.
+func fromNTP(n uint64) model.Time {
 	seconds, fraction := n>>32, n&(1<<32-1)
 	if seconds < ntpEpoch {
 		return 0

@@ -28,8 +28,8 @@ func TestRecords(t *testing.T) {
 				}
 				rows++
 				c := newCollector(^part(0), maxTop)
-				c.take(router, datagram(t, record), model.TimeOf(now()))
-				events := c.next().events()
+				c.handle(router, datagram(t, record), model.TimeOf(now()))
+				events := c.endWindow().events()
 				if len(events) != 1 || c.received != 1 || c.unparsed != 0 {
 					t.Errorf("%s gives %d events, %+v", record, len(events), c.counts)
 				} else if got := shown(&events[0]); got != want {
@@ -151,7 +151,7 @@ func recordOfSFlow(t testing.TB, text string) []byte {
 // A record is cut at every byte. Its boot time follows the uptime that needs it, and fields of
 // variable length in both forms.
 func TestRecordsThatAreCutShort(t *testing.T) {
-	template := wire{}.u16(2, 28, 256, 5, 21, 4, 82, variable, 83, variable, 160, 8, 1, 4)
+	template := wire{}.u16(2, 28, 256, 5, 21, 4, 82, variableSize, 83, variableSize, 160, 8, 1, 4)
 	boot := uint64(now().UnixMilli() - 5000)
 	record := append(wire{}.u32(5000).u8(0xff).u16(300), make([]byte, 300)...)
 	record = record.u8(2, 'u', 'p').u32(uint32(boot>>32), uint32(boot), 1500)
@@ -161,13 +161,13 @@ func TestRecordsThatAreCutShort(t *testing.T) {
 		datagram := wire{}.u16(10, uint16(20+len(template)+size)).u32(uint32(now().Unix())+60, 0, 0)
 		datagram = append(append(datagram, template...).u16(256, uint16(4+size)), record[:size]...)
 		c := newCollector(^part(0), maxTop)
-		c.take(router, datagram, model.TimeOf(now()))
+		c.handle(router, datagram, model.TimeOf(now()))
 
 		if size < len(record) {
 			if c.counts != (counts{unparsed: 1}) {
 				t.Fatalf("%d of %d bytes give %+v", size, len(record), c.counts)
 			}
-		} else if e := c.next().events()[0]; number64(&e, "bytes") != 1500 || e.Last != model.TimeOf(now()) {
+		} else if e := c.endWindow().events()[0]; number64(&e, "bytes") != 1500 || e.Last != model.TimeOf(now()) {
 			t.Errorf("the whole record gives %+v", e)
 		}
 	}

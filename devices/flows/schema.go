@@ -95,15 +95,15 @@ var sums = []model.Field{
 	{Name: "sampled_packets", Type: model.TypeInt64, Optional: true, Description: "Packets as reported, before multiplying by the sampling rate."},
 }
 
-func configure(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func configure(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 func counter(name, description string) model.Variable {
 	return model.Variable{Name: name, Type: model.TypeInt64, Description: description}
 }
 
-// options are the settings in Go's types.
+// options are the parsed settings.
 type options struct {
 	listen string
 	window time.Duration

@@ -6,10 +6,10 @@ const maxGap = 1 << 24
 
 // sequence detects loss from an exporter's sequence numbers. A number should count what was sent
 // before the datagram, but some IPFIX exporters, such as softflowd, include the datagram itself.
-// The convention shows as soon as two datagrams differ in their number of records.
+// The convention is detected as soon as two datagrams differ in their number of records.
 type sequence struct {
 	known       bool
-	after       bool
+	inclusive   bool   // the exporter's numbers include the datagram itself
 	last, count uint32 // sequence number and count of the last datagram
 
 	// The last gap, to which late datagrams are credited.
@@ -17,17 +17,17 @@ type sequence struct {
 	open     uint32 // how much of that gap is still missing
 }
 
-// take records a datagram with a sequence number and count items, and returns the change in the
+// record records a datagram with a sequence number and count items, and returns the change in the
 // number of missing items, which is negative for a late datagram. An earlier number that was not
 // missing means that the exporter restarted.
-func (s *sequence) take(number, count uint32) int64 {
+func (s *sequence) record(number, count uint32) int64 {
 	before, after := s.last+s.count, s.last+count
 	inOrder := number == before || number == after
 	if s.known && before != after && inOrder {
-		s.after = number == after
+		s.inclusive = number == after
 	}
 	at, next := number, s.last+s.count
-	if s.after {
+	if s.inclusive {
 		at, next = number-count, s.last
 	}
 	ahead := int32(at - next)
@@ -45,5 +45,5 @@ func (s *sequence) take(number, count uint32) int64 {
 	return missing
 }
 
-// lose forgets the expected number, for example after records that could not be counted.
-func (s *sequence) lose() { s.known = false }
+// reset forgets the expected number, for example after records that could not be counted.
+func (s *sequence) reset() { s.known = false }

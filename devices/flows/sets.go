@@ -14,11 +14,11 @@ const (
 	optionsIPFIX   = 3
 )
 
-// takeSets takes a datagram of NetFlow v9 or IPFIX: a header, and sets of templates or of records.
-func (c *collector) takeSets(e *exporter, f format, datagram []byte, now model.Time) {
+// handleSets processes a NetFlow v9 or IPFIX datagram: a header, then sets of templates or records.
+func (c *collector) handleSets(e *exporter, f format, datagram []byte, now model.Time) {
 	at, number, id, sets, ok := readHeader(f, datagram)
 	if !ok {
-		c.unread(e.address, datagram, "it is shorter than its header says")
+		c.countUnparsed(e.address, datagram, "it is shorter than its header says")
 		return
 	}
 	d := e.domainOf(f, id)
@@ -31,7 +31,7 @@ func (c *collector) takeSets(e *exporter, f format, datagram []byte, now model.T
 	for len(sets) >= 4 {
 		set, length := binary.BigEndian.Uint16(sets), int(binary.BigEndian.Uint16(sets[2:]))
 		if length < 4 || length > len(sets) {
-			c.unread(e.address, datagram, "it has a set that is cut short")
+			c.countUnparsed(e.address, datagram, "it has a set that is cut short")
 			sure = false
 			break
 		}
@@ -41,19 +41,19 @@ func (c *collector) takeSets(e *exporter, f format, datagram []byte, now model.T
 		ipfixTemplates := f == formatIPFIX && (set == templatesIPFIX || set == optionsIPFIX)
 		switch {
 		case set >= firstDataSet:
-			n, known := c.takeRecords(e, d, f, set, body, at)
+			n, known := c.handleRecords(e, d, f, set, body, at)
 			records, sure = records+n, sure && known
 		case netFlowTemplates, ipfixTemplates:
-			c.takeTemplates(e, d, f, body, set == options9 || set == optionsIPFIX, now)
+			c.handleTemplates(e, d, f, body, set == options9 || set == optionsIPFIX, now)
 		}
 	}
 	if f == formatNetFlow9 {
-		c.follow(e, d, number, 1)
+		c.trackSequence(e, d, number, 1)
 		return
 	}
-	c.follow(e, d, number, uint32(records)) // IPFIX sequence numbers count records, not datagrams
+	c.trackSequence(e, d, number, uint32(records)) // IPFIX sequence numbers count records, not datagrams
 	if !sure {
-		d.sequence.lose()
+		d.sequence.reset()
 	}
 }
 
@@ -77,19 +77,19 @@ func readHeader(f format, b []byte) (at origin, number, domain uint32, sets []by
 	return origin{exported: model.Time(word(4)) * 1e9}, word(8), word(12), b[16:length], true
 }
 
-// takeTemplates learns a set of templates, and takes the records that waited for them.
-func (c *collector) takeTemplates(e *exporter, d *domain, f format, set []byte, options bool, now model.Time) {
+// handleTemplates stores a set of templates, and processes the records that waited for them.
+func (c *collector) handleTemplates(e *exporter, d *domain, f format, set []byte, options bool, now model.Time) {
 	for len(set) > 0 {
 		id, t, rest, err := readTemplate(set, f, options)
 		if err != nil {
-			c.unread(e.address, set, "it has "+err.Error())
+			c.countUnparsed(e.address, set, "it has "+err.Error())
 		}
 		set = rest
 		if t == nil {
 			continue
 		}
 		if d.templates[id] == nil {
-			if !c.room(e, now) {
+			if !c.canAddTemplate(e, now) {
 				c.refused++
 				continue
 			}
@@ -99,35 +99,35 @@ func (c *collector) takeTemplates(e *exporter, d *domain, f format, set []byte, 
 			e.templates++
 			c.templates++
 		}
-		t.told = now
+		t.refreshed = now
 		d.templates[id] = t
 		if d.waiting > 0 {
 			for _, w := range c.release(func(w *waitingSet) bool { return w.domain == d && w.id == id }) {
-				c.takeRecords(e, d, f, id, w.data, w.origin)
+				c.handleRecords(e, d, f, id, w.data, w.origin)
 			}
 		}
 	}
 }
 
-// takeRecords processes a data set. Without its template, the set is queued and its number of
+// handleRecords processes a data set. Without its template, the set is queued and its number of
 // records is unknown.
-func (c *collector) takeRecords(e *exporter, d *domain, f format, id uint16, set []byte, at origin) (records int, known bool) {
+func (c *collector) handleRecords(e *exporter, d *domain, f format, id uint16, set []byte, at origin) (records int, known bool) {
 	t := d.templates[id]
 	if t == nil {
-		c.wait(waitingSet{exporter: e, domain: d, format: f, id: id, origin: at, data: set})
+		c.awaitTemplate(waitingSet{exporter: e, domain: d, format: f, id: id, origin: at, data: set})
 		return 0, false
 	}
-	for data := set; len(data) >= t.smallest; {
-		at.begun = d.begun
+	for data := set; len(data) >= t.minSize; {
+		at.bootTime = d.bootTime
 		r := &c.record
-		*r = reading{}
+		*r = dataRecord{}
 		var whole bool
 		if data, whole = t.read(r, data, &at); !whole {
-			c.unread(e.address, set, "it has a record that is cut short")
+			c.countUnparsed(e.address, set, "it has a record that is cut short")
 			return records, false
 		}
 		records++
-		if t.exporter {
+		if t.isOptions {
 			d.learn(r)
 			continue
 		}

@@ -9,17 +9,17 @@ import (
 	"banyan/model"
 )
 
-// takeSFlow processes an sFlow v5 datagram (sflow.org, sflow_version_5.txt): a header, followed by
+// handleSFlow processes an sFlow v5 datagram (sflow.org, sflow_version_5.txt): a header, followed by
 // packet or counter samples. Each sampled packet is a flow record. The samples are walked here, and
 // the decoder gets only the records that describe the packet, because it rejects a whole datagram
 // for one unknown record, and allocates as many records as an expanded sample claims to have.
-func (c *collector) takeSFlow(e *exporter, datagram []byte, now model.Time) {
+func (c *collector) handleSFlow(e *exporter, datagram []byte, now model.Time) {
 	address := 4
 	if len(datagram) >= 8 && binary.BigEndian.Uint32(datagram[4:]) == 2 {
 		address = 16
 	}
 	if len(datagram) < 8+address+16 {
-		c.unread(e.address, datagram, "it is shorter than its header")
+		c.countUnparsed(e.address, datagram, "it is shorter than its header")
 		return
 	}
 	header, samples := datagram[8+address:], datagram[8+address+16:]
@@ -28,11 +28,11 @@ func (c *collector) takeSFlow(e *exporter, datagram []byte, now model.Time) {
 		c.refused++
 		return
 	}
-	c.follow(e, d, binary.BigEndian.Uint32(header[4:]), 1)
+	c.trackSequence(e, d, binary.BigEndian.Uint32(header[4:]), 1)
 	for range binary.BigEndian.Uint32(header[12:]) {
-		kind, sample, rest, ok := piece(samples)
+		kind, sample, rest, ok := cutItem(samples)
 		if !ok {
-			c.unread(e.address, datagram, "it has a sample that is cut short")
+			c.countUnparsed(e.address, datagram, "it has a sample that is cut short")
 			return
 		}
 		samples = rest
@@ -42,15 +42,15 @@ func (c *collector) takeSFlow(e *exporter, datagram []byte, now model.Time) {
 		}
 		f := flow{first: now, last: now, packets: 1} // sFlow has no timestamps; samples are sent within a second
 		if !readSample(&f, sample, expanded) {
-			c.unread(e.address, datagram, "it has a sample that is cut short")
+			c.countUnparsed(e.address, datagram, "it has a sample that is cut short")
 			continue
 		}
 		c.add(e, &f)
 	}
 }
 
-// piece splits off an item with a format and length prefix: a sample, or a record in one.
-func piece(b []byte) (kind uint32, data, rest []byte, ok bool) {
+// cutItem splits off an item with a format and length prefix: a sample, or a record in one.
+func cutItem(b []byte) (kind uint32, data, rest []byte, ok bool) {
 	if len(b) < 8 {
 		return 0, nil, nil, false
 	}
@@ -95,7 +95,7 @@ func (f *flow) setInterfaces(inputFormat, in, outputFormat, out uint32) {
 // the exporter decoded.
 func (f *flow) setPacket(records uint32, b []byte) bool {
 	for range records {
-		kind, record, rest, ok := piece(b)
+		kind, record, rest, ok := cutItem(b)
 		if !ok {
 			return false
 		}

@@ -7,16 +7,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// buffer is the socket's receive buffer: half a second at 10,000 datagrams a second. Without the
+// receiveBuffer is the socket's buffer size: half a second at 10,000 datagrams a second. Without the
 // privilege to force it, the system may allow less.
-const buffer = 8 << 20
+const receiveBuffer = 8 << 20
 
 // prepare enlarges a socket's buffer and enables the drop counter, before it is bound.
 func prepare(_, _ string, conn syscall.RawConn) error {
 	var err error
 	failed := conn.Control(func(fd uintptr) {
-		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, buffer) != nil {
-			_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, buffer) // the kernel caps this at the system's maximum
+		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer) != nil {
+			_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, receiveBuffer) // the kernel caps this at the system's maximum
 		}
 		err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RXQ_OVFL, 1)
 	})
@@ -28,8 +28,8 @@ func prepare(_, _ string, conn syscall.RawConn) error {
 
 // dropped reads the socket's total of dropped datagrams from a control message, which the kernel
 // sends only after a drop.
-func dropped(beside []byte) (total uint32, told bool) {
-	all, err := unix.ParseSocketControlMessage(beside)
+func dropped(control []byte) (total uint32, ok bool) {
+	all, err := unix.ParseSocketControlMessage(control)
 	if err != nil {
 		return 0, false
 	}

@@ -7,4 +7,4 @@ import "syscall"
 // prepare does nothing: only Linux reports dropped datagrams.
 func prepare(string, string, syscall.RawConn) error { return nil }
 
-func dropped([]byte) (total uint32, told bool) { return 0, false }
+func dropped([]byte) (total uint32, ok bool) { return 0, false }

@@ -162,7 +162,7 @@ func TestSoftflowd(t *testing.T) {
 			}
 			waittest.Until(t, "all records have come", func() bool { return r.counts().received >= int64(len(conversations)) })
 			r.stop()
-			if c := r.counts(); c.received != int64(len(conversations)) || c.kept != c.received || c.unparsed+c.refused+c.lost+c.missed != 0 {
+			if c := r.counts(); c.received != int64(len(conversations)) || c.stored != c.received || c.unparsed+c.refused+c.lost+c.missed != 0 {
 				t.Errorf("%+v\n%s", c, out)
 			}
 			for _, e := range r.record.Events() {

@@ -16,7 +16,7 @@ import (
 const (
 	drainTimeout    = 20 * time.Millisecond // time to drain the socket when the stream ends
 	shutdownTimeout = 2 * time.Second       // time to store the last window
-	atOnce          = 2000                  // events per batch
+	batchEvents     = 2000                  // events per batch
 )
 
 // storeBackoff spaces the attempts to store events.
@@ -30,14 +30,14 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	socket, err := listening.ListenPacket(ctx, "udp", d.options.listen)
 	if err != nil {
 		err = model.Errorf(model.KindUnavailable, "cannot listen on UDP %s; choose another host or port with the setting listen, or stop the program that uses it: %w", d.options.listen, err)
-		d.setBroken(err)
+		d.setListenErr(err)
 		return err
 	}
-	d.setBroken(nil)
+	d.setListenErr(nil)
 	conn := socket.(*net.UDPConn)
 	defer func() { _ = conn.Close() }()
 
-	keeping, stop := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx by shutdownTimeout
+	storeCtx, stop := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx by shutdownTimeout
 	defer stop()
 	defer context.AfterFunc(ctx, func() {
 		_ = conn.SetReadDeadline(time.Now().Add(drainTimeout))
@@ -47,16 +47,16 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	var reading sync.WaitGroup
 	failed := make(chan error, 1)
 	reading.Go(func() { failed <- d.read(conn) })
-	err = d.recordWindows(ctx, keeping, publish, failed)
+	err = d.recordWindows(ctx, storeCtx, publish, failed)
 	_ = conn.SetReadDeadline(time.Now().Add(drainTimeout))
 	reading.Wait()
-	d.record(ctx, keeping, publish)
-	d.publishNews(publish)
+	d.record(ctx, storeCtx, publish)
+	d.publishChanges(publish)
 	return err
 }
 
-// recordWindows records each window at its end, until ctx ends or nothing can be read any more.
-func (d *device) recordWindows(ctx, keeping context.Context, publish devices.Publisher, failed <-chan error) error {
+// recordWindows records each window at its end, until ctx ends or reading fails.
+func (d *device) recordWindows(ctx, storeCtx context.Context, publish devices.Publisher, failed <-chan error) error {
 	window := time.NewTicker(d.options.window)
 	defer window.Stop()
 	second := time.NewTicker(time.Second)
@@ -70,25 +70,25 @@ func (d *device) recordWindows(ctx, keeping context.Context, publish devices.Pub
 				return nil
 			}
 			err = model.Errorf(model.KindUnavailable, "cannot read from UDP %s: %w", d.options.listen, err)
-			d.setBroken(err)
+			d.setListenErr(err)
 			return err
 		case <-window.C:
-			d.record(ctx, keeping, publish)
+			d.record(ctx, storeCtx, publish)
 		case now := <-second.C:
 			d.mu.Lock()
 			d.collector.tick(model.TimeOf(now))
 			d.mu.Unlock()
-			d.publishNews(publish)
+			d.publishChanges(publish)
 		}
 	}
 }
 
-// read takes datagrams until the socket's deadline comes.
+// read processes datagrams until the socket's deadline passes.
 func (d *device) read(conn *net.UDPConn) error {
-	space, beside := make([]byte, 1<<16), make([]byte, 64)
+	buffer, control := make([]byte, 1<<16), make([]byte, 64)
 	before := uint32(0)
 	for {
-		n, extra, _, from, err := conn.ReadMsgUDPAddrPort(space, beside)
+		n, extra, _, from, err := conn.ReadMsgUDPAddrPort(buffer, control)
 		if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) {
 			return nil
 		}
@@ -98,29 +98,29 @@ func (d *device) read(conn *net.UDPConn) error {
 		now := model.TimeOf(time.Now())
 		d.mu.Lock()
 		if extra > 0 {
-			if total, told := dropped(beside[:extra]); told {
+			if total, ok := dropped(control[:extra]); ok {
 				d.collector.lostByKernel += int64(total - before)
 				before = total
 			}
 		}
-		d.collector.take(from.Addr().Unmap().WithZone(""), space[:n], now)
+		d.collector.handle(from.Addr().Unmap().WithZone(""), buffer[:n], now)
 		d.mu.Unlock()
 	}
 }
 
 // record ends the window and stores it. It retries until ctx ends, and then once more.
-func (d *device) record(ctx, keeping context.Context, publish devices.Publisher) {
+func (d *device) record(ctx, storeCtx context.Context, publish devices.Publisher) {
 	d.mu.Lock()
-	window := d.collector.next()
+	window := d.collector.endWindow()
 	d.mu.Unlock()
 	events := window.events()
 	for len(events) > 0 {
-		some := events[:min(len(events), atOnce)]
+		some := events[:min(len(events), batchEvents)]
 		events = events[len(some):]
-		err := keep(ctx, keeping, publish, some)
+		err := store(ctx, storeCtx, publish, some)
 		d.mu.Lock()
 		if err == nil {
-			d.collector.kept += int64(len(some))
+			d.collector.stored += int64(len(some))
 		} else {
 			d.collector.lost += records(some)
 		}
@@ -128,10 +128,11 @@ func (d *device) record(ctx, keeping context.Context, publish devices.Publisher)
 	}
 }
 
-func keep(ctx, keeping context.Context, publish devices.Publisher, events []model.Event) error {
+// store records events. It retries until ctx ends, and then once more.
+func store(ctx, storeCtx context.Context, publish devices.Publisher, events []model.Event) error {
 	for failures := 1; ; failures++ {
 		last := ctx.Err() != nil
-		err := publish.Record(keeping, events, nil)
+		err := publish.Record(storeCtx, events, nil)
 		if err == nil || last || model.KindOf(err) == model.KindInvalid {
 			return err
 		}
@@ -139,8 +140,8 @@ func keep(ctx, keeping context.Context, publish devices.Publisher, events []mode
 	}
 }
 
-func (d *device) setBroken(err error) {
+func (d *device) setListenErr(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.broken = err
+	d.listenErr = err
 }

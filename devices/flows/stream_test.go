@@ -54,7 +54,7 @@ func TestEnd(t *testing.T) {
 	if took := time.Since(began); took > shutdownTimeout {
 		t.Errorf("it took %s", took)
 	}
-	if c := r.counts(); records(r.record.Events()) != 300 || c.kept != int64(len(r.record.Events())) || c.lost != 0 {
+	if c := r.counts(); records(r.record.Events()) != 300 || c.stored != int64(len(r.record.Events())) || c.lost != 0 {
 		t.Errorf("%d events, %+v", len(r.record.Events()), c)
 	}
 }

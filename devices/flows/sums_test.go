@@ -92,13 +92,13 @@ func collect(t *testing.T, datagrams [][]byte, top int, rate uint64) (groups map
 	t.Helper()
 	c := newCollector(partSource|partDestination|partProtocol|partDestinationPort, top)
 	for _, d := range datagrams {
-		c.take(router, d, model.TimeOf(now()))
+		c.handle(router, d, model.TimeOf(now()))
 	}
 	if c.unparsed+c.refused+c.missed != 0 {
 		t.Errorf("%+v", c.counts)
 	}
 	groups = map[groupOf]total{}
-	for _, e := range c.next().events() {
+	for _, e := range c.endWindow().events() {
 		if err := e.Validate(); err != nil {
 			t.Error(err)
 		}

@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	variable     = 0xffff // the length that marks a variable-length field
+	variableSize = 0xffff // the length that marks a variable-length field
 	maxFields    = 128    // per template, after adjacent unused fields are merged
 	firstDataSet = 256    // lower set IDs are for templates
 )
 
 // template is the layout of records. Adjacent unused fields are merged, and so skipped at once.
 type template struct {
-	fields   []netflow.Field
-	means    []element // the information element of each field
-	smallest int       // minimum size of a record; never 0
-	exporter bool      // an options template, whose records describe the exporter
-	begun    int       // index of the boot time field, the base of uptimes; -1 for none
-	told     model.Time
+	fields    []netflow.Field
+	elements  []element  // the information element of each field
+	minSize   int        // minimum size of a record; never 0
+	isOptions bool       // an options template, whose records describe the exporter
+	bootField int        // index of the boot time field, the base of uptimes; -1 for none
+	refreshed model.Time // when the exporter last sent it
 }
 
 var (
@@ -36,16 +36,16 @@ var (
 // compile builds a template from a list of fields. The first scopes fields use another numbering,
 // and are skipped.
 func compile(fields []netflow.Field, scopes int) (*template, error) {
-	t := &template{begun: -1}
+	t := &template{bootField: -1}
 	there := map[uint16]bool{}
 	for i := range fields {
 		there[fields[i].Type] = there[fields[i].Type] || !fields[i].PenProvided
 	}
-	var seen [elements]bool
+	var seen [elementCount]bool
 	for i := range fields {
 		f := fields[i]
 		e := elementOf(&f)
-		for _, better := range before[f.Type] {
+		for _, better := range preferredIDs[f.Type] {
 			if !f.PenProvided && there[better] {
 				e = notRead
 			}
@@ -54,24 +54,24 @@ func compile(fields []netflow.Field, scopes int) (*template, error) {
 			e = notRead
 		}
 		seen[e] = e != notRead
-		t.smallest += int(f.Length)
-		if f.Length == variable {
-			t.smallest -= variable - 1
+		t.minSize += int(f.Length)
+		if f.Length == variableSize {
+			t.minSize -= variableSize - 1
 		}
 		last := len(t.fields) - 1
-		skipped := e == notRead && f.Length != variable
-		followsSkipped := last >= 0 && t.means[last] == notRead && t.fields[last].Length != variable
-		if skipped && followsSkipped && int(f.Length)+int(t.fields[last].Length) < variable {
+		skipped := e == notRead && f.Length != variableSize
+		followsSkipped := last >= 0 && t.elements[last] == notRead && t.fields[last].Length != variableSize
+		if skipped && followsSkipped && int(f.Length)+int(t.fields[last].Length) < variableSize {
 			t.fields[last].Length += f.Length
 			continue
 		}
 		if e == systemInit {
-			t.begun = len(t.fields)
+			t.bootField = len(t.fields)
 		}
-		t.fields, t.means = append(t.fields, f), append(t.means, e)
+		t.fields, t.elements = append(t.fields, f), append(t.elements, e)
 	}
 	switch {
-	case t.smallest == 0:
+	case t.minSize == 0:
 		return nil, errNoBytes
 	case len(t.fields) > maxFields:
 		return nil, errManyFields
@@ -115,12 +115,12 @@ func readTemplate(set []byte, f format, options bool) (id uint16, t *template, r
 		t, err = compile(fields, scopes)
 	}
 	if t != nil {
-		t.exporter = options
+		t.isOptions = options
 	}
 	return id, t, set[size:], err
 }
 
-// templateSize is how many bytes the first template of a set has.
+// templateSize returns the size in bytes of the first template of a set.
 func templateSize(set []byte, f format, options bool) (int, error) {
 	at, count := 4, int(binary.BigEndian.Uint16(set[2:]))
 	if options {
@@ -150,24 +150,24 @@ func templateSize(set []byte, f format, options bool) (int, error) {
 	return at, nil
 }
 
-// read takes the next record from data, which has at least the template's smallest size, and returns
-// the rest. False means that it is cut short.
-func (t *template) read(r *reading, data []byte, at *origin) (rest []byte, whole bool) {
-	if t.begun >= 0 {
-		r.begun = t.bootTime(data)
-		at.begun = r.begun
+// read parses the next record from data, which has at least the template's minSize, and returns the
+// rest. It returns false if the record is truncated.
+func (t *template) read(r *dataRecord, data []byte, at *origin) (rest []byte, whole bool) {
+	if t.bootField >= 0 {
+		r.bootTime = t.bootTime(data)
+		at.bootTime = r.bootTime
 	}
 
-	for i, e := range t.means {
+	for i, e := range t.elements {
 		length := int(t.fields[i].Length)
-		if length == variable {
+		if length == variableSize {
 			length, data = variableLength(data)
 		}
 		if length > len(data) {
 			return nil, false
 		}
 
-		if e != notRead && i != t.begun {
+		if e != notRead && i != t.bootField {
 			r.set(e, data[:length], at)
 		}
 		data = data[length:]
@@ -175,12 +175,12 @@ func (t *template) read(r *reading, data []byte, at *origin) (rest []byte, whole
 	return data, true
 }
 
-// bootTime looks ahead for the field that the uptimes before it in the record need.
+// bootTime reads the boot time field ahead of the others, because uptime fields before it need it.
 func (t *template) bootTime(data []byte) model.Time {
 	var value []byte
-	for _, f := range t.fields[:t.begun+1] {
+	for _, f := range t.fields[:t.bootField+1] {
 		length := int(f.Length)
-		if length == variable {
+		if length == variableSize {
 			length, data = variableLength(data)
 		}
 		if length > len(data) {
@@ -188,7 +188,7 @@ func (t *template) bootTime(data []byte) model.Time {
 		}
 		value, data = data[:length], data[length:]
 	}
-	return since(0, number(value), time.Millisecond)
+	return addUnits(0, number(value), time.Millisecond)
 }
 
 // variableLength reads the prefix of a variable-length field (RFC 7011, section 7). If that is cut

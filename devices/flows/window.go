@@ -10,22 +10,22 @@ import (
 
 // Limits of a window, which can last long while events cannot be stored.
 const (
-	maxGroups     = 100_000 // each group takes about 170 bytes
-	maxOthers     = 10_000
-	maxComplaints = 1000
-	maxRaw        = 2048 // bytes kept of unparsed data
+	maxGroups   = 100_000 // each group takes about 170 bytes
+	maxOthers   = 10_000
+	maxUnparsed = 1000
+	maxRaw      = 2048 // bytes kept of unparsed data
 )
 
 // window holds the sums of one period. Each flow record is in exactly one sum, so they add up to
 // what was received. When there are too many groups, the smaller half is merged into each
 // exporter's other traffic.
 type window struct {
-	by         part
-	top        int
-	at         index
-	groups     []group
-	others     map[[16]byte]*sum // by exporter
-	complaints map[netip.Addr]*complaint
+	by       part
+	top      int
+	index    index
+	groups   []group
+	others   map[[16]byte]*sum // by exporter
+	unparsed map[netip.Addr]*unparsedData
 }
 
 type group struct {
@@ -34,8 +34,8 @@ type group struct {
 	sum
 }
 
-// complaint summarises one exporter's unparsed data.
-type complaint struct {
+// unparsedData summarises one exporter's unparsed data.
+type unparsedData struct {
 	times uint64
 	first string // the first reason
 	size  int
@@ -43,14 +43,14 @@ type complaint struct {
 }
 
 func newWindow(by part, top int) *window {
-	return &window{by: by, top: top, at: make(index, 2), others: map[[16]byte]*sum{}, complaints: map[netip.Addr]*complaint{}}
+	return &window{by: by, top: top, index: make(index, 2), others: map[[16]byte]*sum{}, unparsed: map[netip.Addr]*unparsedData{}}
 }
 
 func (w *window) add(f *flow) {
 	k := f.key
-	k.only(w.by | partExporter)
+	k.restrictTo(w.by | partExporter)
 	hash := k.hash()
-	if g := w.at.find(w.groups, &k, hash); g != nil {
+	if g := w.index.find(w.groups, &k, hash); g != nil {
 		g.sum.add(f)
 		return
 	}
@@ -59,18 +59,18 @@ func (w *window) add(f *flow) {
 		w.shrink(maxGroups / 2)
 	}
 	n := len(w.groups)
-	if 2*n >= len(w.at) { // double both; append alone would copy large tables five times over
-		w.at = w.at.rebuilt(w.groups)
-		w.groups = append(make([]group, 0, min(len(w.at)/2, maxGroups)), w.groups...)
+	if 2*n >= len(w.index) { // double both; append alone would copy large tables five times over
+		w.index = w.index.rebuilt(w.groups)
+		w.groups = append(make([]group, 0, min(len(w.index)/2, maxGroups)), w.groups...)
 	}
-	w.at.put(n, hash)
+	w.index.put(n, hash)
 	w.groups = append(w.groups, group{key: k, keyHash: hash})
 	w.groups[n].sum.add(f)
 }
 
 // threshold returns the smallest size among the count largest groups, and how many of them have it.
 // It sorts only the sizes of that order of magnitude, because it delays incoming datagrams.
-func (w *window) threshold(count int) (least uint64, equal int) {
+func (w *window) threshold(count int) (smallest uint64, equal int) {
 	var ofLength [65]int
 	sizes := make([]uint64, len(w.groups))
 	for i := range w.groups {
@@ -98,23 +98,24 @@ func (w *window) shrink(to int) {
 		return
 	}
 
-	least, equal := w.threshold(to)
+	smallest, equal := w.threshold(to)
 	kept := w.groups[:0]
 	for i := range w.groups {
 		g := &w.groups[i]
-		if g.bytes < least || g.bytes == least && equal == 0 {
-			w.other(g)
+		if g.bytes < smallest || g.bytes == smallest && equal == 0 {
+			w.mergeIntoOther(g)
 			continue
 		}
-		if g.bytes == least {
+		if g.bytes == smallest {
 			equal--
 		}
 		kept = append(kept, *g)
 	}
-	w.groups, w.at = kept, w.at.rebuilt(kept)
+	w.groups, w.index = kept, w.index.rebuilt(kept)
 }
 
-func (w *window) other(g *group) {
+// mergeIntoOther adds a group to its exporter's other traffic.
+func (w *window) mergeIntoOther(g *group) {
 	from := g.exporter
 	rest := w.others[from]
 	if rest == nil && len(w.others) >= maxOthers {
@@ -128,17 +129,17 @@ func (w *window) other(g *group) {
 	rest.merge(&g.sum)
 }
 
-// complain counts a datagram that could not be decoded, and keeps each sender's first one as an
+// addUnparsed counts a datagram that could not be decoded, and keeps each sender's first one as an
 // example.
-func (w *window) complain(from netip.Addr, data []byte, why string) {
-	c := w.complaints[from]
-	if c == nil && len(w.complaints) >= maxComplaints {
+func (w *window) addUnparsed(from netip.Addr, data []byte, why string) {
+	c := w.unparsed[from]
+	if c == nil && len(w.unparsed) >= maxUnparsed {
 		from = netip.Addr{}
-		c = w.complaints[from]
+		c = w.unparsed[from]
 	}
 	if c == nil {
-		c = &complaint{first: why, size: len(data), raw: slices.Clone(data[:min(len(data), maxRaw)])}
-		w.complaints[from] = c
+		c = &unparsedData{first: why, size: len(data), raw: slices.Clone(data[:min(len(data), maxRaw)])}
+		w.unparsed[from] = c
 	}
 	c.times++
 }
