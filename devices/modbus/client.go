@@ -17,7 +17,7 @@ type client struct {
 
 	requests, exceptions atomic.Int64
 
-	silentAt atomic.Pointer[time.Time] // when its last request timed out; nil if it was answered
+	timedOutAt atomic.Pointer[time.Time] // when its last request timed out; nil if it was answered
 }
 
 // options are a device's settings, apart from its profile.
@@ -58,7 +58,7 @@ var areas = map[string]area{
 	"input":    {"input", readInputRegisters, false, false},
 }
 
-// request is a PDU of a function, an address, and a count or a value.
+// request builds a PDU from a function code, an address, and a count or a value.
 func request(function byte, address, word uint16) []byte {
 	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16([]byte{function}, address), word)
 }
@@ -69,7 +69,7 @@ func (c *client) read(ctx context.Context, a area, first, count uint16) ([]byte,
 	if a.bits {
 		size = (int(count) + 7) / 8
 	}
-	return c.do(ctx, request(a.function, first, count), func(answer []byte) ([]byte, error) { return data(answer, size) })
+	return c.do(ctx, request(a.function, first, count), func(answer []byte) ([]byte, error) { return readData(answer, size) })
 }
 
 // writeCoil switches one coil.
@@ -81,7 +81,7 @@ func (c *client) writeCoil(ctx context.Context, at uint16, on bool) error {
 	return c.writeOne(ctx, request(writeSingleCoil, at, state), append(request(writeMultipleCoils, at, 1), 1, bit))
 }
 
-// writeRegisters sets registers that follow each other, in one request.
+// writeRegisters sets consecutive registers in one request.
 func (c *client) writeRegisters(ctx context.Context, first uint16, registers []byte) error {
 	multiple := append(append(request(writeMultipleRegisters, first, uint16(len(registers)/2)), byte(len(registers))), registers...)
 	if len(registers) > 2 {
@@ -106,7 +106,7 @@ func (c *client) writeOne(ctx context.Context, single, multiple []byte) error {
 
 var errOtherEcho = errors.New("the response does not repeat the request")
 
-// write sends a writing request, whose response repeats its first bytes.
+// write sends a write request, whose response must echo its first bytes.
 func (c *client) write(ctx context.Context, pdu []byte) error {
 	_, err := c.do(ctx, pdu, func(answer []byte) ([]byte, error) {
 		if !bytes.HasPrefix(answer, pdu[1:5]) {

@@ -31,9 +31,9 @@ type endpoint struct {
 
 func (e endpoint) isSerial() bool { return e.serial.baud != 0 }
 
-// connection is the one connection to a gateway or a serial port, shared by all devices behind it. Gateways
-// accept few connections and a bus carries one request at a time, so devices take turns in the order in
-// which they ask, with commands first.
+// connection is the one connection to a gateway or a serial port, shared by all devices behind it.
+// Gateways accept few connections and a bus carries one request at a time, so devices take turns in
+// order of arrival, with commands first.
 type connection struct {
 	users int // guarded by openConnections.mu
 
@@ -52,7 +52,8 @@ type connection struct {
 	echoes      bool // the adapter echoes what is sent, as some RS-485 adapters do
 }
 
-// openConnections are those in use, by address. They belong to the process because the ports do.
+// openConnections holds the connections in use, by address. It is global because a port can be opened
+// only once per process.
 var openConnections = struct {
 	mu        sync.Mutex
 	byAddress map[string]*connection
@@ -94,9 +95,9 @@ func (l *connection) isShared() bool {
 	return l.users > 1
 }
 
-// take waits for the turn. Units that were silent last time queue one at a time, so that several dead
-// ones delay a healthy one no more than a single one does.
-func (l *connection) take(ctx context.Context, suspect bool) (release func(), err error) {
+// acquire waits for the turn. Suspects, the units that timed out last time, queue one at a time, so
+// that several dead units delay a healthy one no more than a single one does.
+func (l *connection) acquire(ctx context.Context, suspect bool) (release func(), err error) {
 	if suspect {
 		select {
 		case l.suspects <- struct{}{}:
@@ -154,7 +155,7 @@ func (l *connection) drop() {
 	l.port, l.received = nil, nil
 }
 
-// readSlice bounds one read, and so how late an ended context or a waiting request is noticed.
+// readSlice limits one blocking read, so that a cancelled context or a waiting request is noticed soon.
 const readSlice = 25 * time.Millisecond
 
 // fill appends what arrives within wait to received, and reports whether anything did.
@@ -171,7 +172,7 @@ func (l *connection) fill(wait time.Duration) (bool, error) {
 	return n > 0, err
 }
 
-// drain discards input until the given time has come and the line is silent.
+// drain discards input until the given time has passed and no more arrives.
 func (l *connection) drain(ctx context.Context, until time.Time) error {
 	for ctx.Err() == nil {
 		some, err := l.fill(min(max(time.Until(until), time.Millisecond), readSlice))

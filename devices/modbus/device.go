@@ -69,7 +69,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		default:
 			s.refused = 0
 		}
-		d.take(s, data, model.TimeOf(time.Now()), found)
+		d.collect(s, data, model.TimeOf(time.Now()), found)
 	}
 	if refused == len(d.spans) && refused > 0 {
 		if whole := d.layout.plan(false); len(whole) < refused {
@@ -83,14 +83,14 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 // Repeatable is true: a poll only reads.
 func (*device) Repeatable() bool { return true }
 
-// split replaces a span that the device refuses with one request per value. This lasts, because the
-// device would refuse the span again.
+// split replaces a span that the device refuses with one request per value. The change persists across
+// polls, because the device would refuse the span again.
 func (d *device) split(at int) {
 	whole := d.spans[at]
-	parts := make([]span, 0, len(d.spans)+len(whole.places))
+	parts := make([]span, 0, len(d.spans)+len(whole.locations))
 	parts = append(parts, d.spans[:at]...)
-	for _, p := range whole.places {
-		parts = append(parts, span{area: p.area, first: p.first, count: p.count, places: []place{p}})
+	for _, p := range whole.locations {
+		parts = append(parts, span{area: p.area, first: p.first, count: p.count, locations: []location{p}})
 	}
 	d.spans = append(parts, d.spans[at+1:]...)
 }
@@ -109,7 +109,7 @@ func (d *device) rowCount() int {
 
 // rowAt returns the index under which a value's updates are collected: first the device's own, then
 // each row of each table.
-func (d *device) rowAt(p *place) int {
+func (d *device) rowAt(p *location) int {
 	if p.row == 0 {
 		return 0
 	}
@@ -120,10 +120,10 @@ func (d *device) rowAt(p *place) int {
 	return at
 }
 
-// take converts a span's data to updates. data is nil if the device refused the span.
-func (d *device) take(s *span, data []byte, now model.Time, found [][]devices.Update) {
-	for i := range s.places {
-		p := &s.places[i]
+// collect converts a span's data to updates. data is nil if the device refused the span.
+func (d *device) collect(s *span, data []byte, now model.Time, found [][]devices.Update) {
+	for i := range s.locations {
+		p := &s.locations[i]
 		u := devices.Update{Variable: p.column, Source: now, Quality: qualityRefused}
 		if p.row == 0 {
 			u.Variable += variablesOwn
@@ -138,8 +138,8 @@ func (d *device) take(s *span, data []byte, now model.Time, found [][]devices.Up
 	}
 }
 
-// value decodes a place out of the data of its span.
-func (p *place) value(s *span, data []byte) (model.Value, model.Quality, error) {
+// value decodes the value from the data of its span.
+func (p *location) value(s *span, data []byte) (model.Value, model.Quality, error) {
 	at := p.first - s.first
 	if s.area.bits {
 		return p.Convert(float64(data[at/8] >> (at % 8) & 1))
@@ -257,7 +257,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	}
 	data, err := d.read(ctx, a, int(first), int(count))
 	if err != nil {
-		return nil, kinded(err)
+		return nil, withKind(err)
 	}
 	values := model.Table{Columns: []model.Column{
 		{Name: "register", Type: model.TypeInt64}, {Name: "value", Type: model.TypeInt64}, {Name: "hex", Type: model.TypeString},
@@ -274,8 +274,8 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	return []model.Argument{{Name: "values", Value: model.TableValue(&values)}}, nil
 }
 
-// kinded gives a Modbus exception the matching error kind.
-func kinded(err error) error {
+// withKind gives a Modbus exception the matching error kind.
+func withKind(err error) error {
 	var exception *Exception
 	if errors.As(err, &exception) {
 		return model.Errorf(exception.kind(), "the device answers: %w", err)

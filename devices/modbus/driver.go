@@ -57,8 +57,8 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	return &device{FixedChecks: p.Checks, client: newClient(o), written: map[int]bool{}, shape: p.Schema(schema), layout: l, spans: l.plan(false)}, nil
 }
 
-// target completes HOST or HOST:PORT.
-func target(text string) (string, error) {
+// normalizeAddress validates HOST or HOST:PORT, and adds the default port.
+func normalizeAddress(text string) (string, error) {
 	if text == "" {
 		return "", devices.BadSetting("address", "it is missing: write HOST or HOST:PORT")
 	}

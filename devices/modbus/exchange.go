@@ -13,38 +13,38 @@ import (
 )
 
 const (
-	// freshFor is how long after an exchange a write trusts a TCP connection. Devices and firewalls
-	// drop idle ones, which a write would find out by being lost.
+	// freshFor is how long after an exchange a TCP connection is reused for a write. Devices and
+	// firewalls drop idle connections, and a write that is lost that way cannot be repeated.
 	freshFor = time.Second
 
 	// defaultWait is how long a request without a deadline waits for its response.
 	defaultWait = 30 * time.Second
 
-	// How long a silent unit may keep others waiting: any unit, and one that was silent last time too.
+	// How long an unresponsive unit may keep others waiting: any unit, and one that timed out last time too.
 	maxTurn     = 3 * time.Second
 	suspectTurn = time.Second
 
 	// An RTU response does not say which request it answers. After a timeout the unit is therefore not
-	// asked for lateWindow, and of the responses to the next read that follow each other within
-	// lateFollower, the last one counts.
+	// asked for lateWindow. If a second response to the next read arrives within lateFollower, it
+	// replaces the first.
 	lateWindow   = time.Second
 	lateFollower = 250 * time.Millisecond
 
 	maxForeign = 16 // responses to other requests that are skipped
 )
 
-var errSilent = errors.New("no response")
+var errNoResponse = errors.New("no response")
 
-// do sends a request and returns what check makes of the response. A write is sent at most once; if
-// its outcome is not known, the error is of the kind unknown-fate.
+// do sends a request, and returns the result of calling check on the response. A write is sent at most
+// once; if its outcome is not known, the error has the kind unknown-fate.
 func (c *client) do(ctx context.Context, pdu []byte, check func(answer []byte) ([]byte, error)) ([]byte, error) {
 	write := isWrite(pdu[0])
-	if silent := c.silentAt.Load(); silent != nil && c.rtu {
+	if silent := c.timedOutAt.Load(); silent != nil && c.rtu {
 		if err := sleep(ctx, time.Until(silent.Add(lateWindow))); err != nil {
 			return nil, err
 		}
 	}
-	release, err := c.connection.take(ctx, !write && c.silentAt.Load() != nil)
+	release, err := c.connection.acquire(ctx, !write && c.timedOutAt.Load() != nil)
 	if err != nil {
 		return nil, model.Errorf(model.KindTimeout, "other requests keep %s busy: %w", c.address, err)
 	}
@@ -65,7 +65,7 @@ func (c *client) do(ctx context.Context, pdu []byte, check func(answer []byte) (
 		}
 		switch {
 		case err == nil:
-			return c.answered(pdu, answer, check)
+			return c.checkResponse(pdu, answer, check)
 		case !sent && ctx.Err() != nil: // the connection stays, and is ready for the next poll
 			return nil, model.Errorf(model.KindTimeout, "the request could not be sent in time; timeout must cover connect_delay and request_pause: %w", err)
 		case !c.isSerial() || broken(err):
@@ -114,9 +114,9 @@ func (c *client) exchange(ctx context.Context, pdu []byte) ([]byte, error) {
 	answer, err := c.await(ctx, next)
 	rtuRead := c.rtu && !isWrite(pdu[0])
 	switch now := time.Now(); {
-	case errors.Is(err, errSilent):
-		c.silentAt.Store(&now)
-	case err == nil && c.silentAt.Swap(nil) != nil && rtuRead:
+	case errors.Is(err, errNoResponse):
+		c.timedOutAt.Store(&now)
+	case err == nil && c.timedOutAt.Swap(nil) != nil && rtuRead:
 		more, cancel := context.WithTimeout(ctx, lateFollower)
 		defer cancel()
 		if later, err := c.await(more, next); err == nil {
@@ -126,8 +126,8 @@ func (c *client) exchange(ctx context.Context, pdu []byte) ([]byte, error) {
 	return answer, err
 }
 
-// await reads until next finds a response. While other units wait for the line it gives
-// up after half of its time, so that a dead unit does not use up theirs.
+// await reads until next finds a response. While other units wait for the connection, it gives up
+// after at most half of its time, so that a dead unit does not use up their timeouts.
 func (c *client) await(ctx context.Context, next func() ([]byte, error)) ([]byte, error) {
 	began, limit := time.Now(), defaultWait
 	if deadline, set := ctx.Deadline(); set {
@@ -139,7 +139,7 @@ func (c *client) await(ctx context.Context, next func() ([]byte, error)) ([]byte
 		limit, contended = c.responseTimeout, c.responseTimeout
 	case !c.connection.isShared():
 		contended = limit
-	case c.silentAt.Load() != nil:
+	case c.timedOutAt.Load() != nil:
 		contended = min(contended, suspectTurn)
 	default:
 		contended = min(contended, maxTurn)
@@ -152,9 +152,9 @@ func (c *client) await(ctx context.Context, next func() ([]byte, error)) ([]byte
 		blocksOthers := waited > contended && c.connection.waiting.Load() > 0
 		if ctx.Err() != nil || waited > limit || blocksOthers {
 			if c.rtu && len(c.connection.received) > 0 {
-				return nil, fmt.Errorf("%w: %d bytes arrived but no valid frame from it; check the unit, baud rate, parity and wiring", errSilent, len(c.connection.received))
+				return nil, fmt.Errorf("%w: %d bytes arrived but no valid frame from it; check the unit, baud rate, parity and wiring", errNoResponse, len(c.connection.received))
 			}
-			return nil, errSilent
+			return nil, errNoResponse
 		}
 		if _, err := c.connection.fill(readSlice); err != nil {
 			return nil, err
@@ -162,8 +162,8 @@ func (c *client) await(ctx context.Context, next func() ([]byte, error)) ([]byte
 	}
 }
 
-// mbapReader returns a function that takes the current transaction's response out of what was
-// received; it answers nil while that is incomplete.
+// mbapReader returns a function that extracts the current transaction's response from the received
+// bytes. That function returns nil while the response is incomplete.
 func (c *client) mbapReader() func() ([]byte, error) {
 	l, foreign := c.connection, 0
 	return func() ([]byte, error) {
@@ -189,7 +189,7 @@ func (c *client) mbapReader() func() ([]byte, error) {
 	}
 }
 
-// rtuReader is mbapReader for RTU.
+// rtuReader is like mbapReader, for RTU framing.
 func (c *client) rtuReader(request []byte) func() ([]byte, error) {
 	l, write := c.connection, isWrite(request[1])
 	skipEcho := l.echoes || !write // a write's response can equal its request, but a read's response cannot
@@ -206,8 +206,8 @@ func (c *client) rtuReader(request []byte) func() ([]byte, error) {
 	}
 }
 
-// answered checks a response, and closes a TCP connection after a malformed one.
-func (c *client) answered(pdu, answer []byte, check func([]byte) ([]byte, error)) ([]byte, error) {
+// checkResponse checks a response, and closes a TCP connection after a malformed one.
+func (c *client) checkResponse(pdu, answer []byte, check func([]byte) ([]byte, error)) ([]byte, error) {
 	answer, err := payload(pdu, answer)
 	if err == nil {
 		answer, err = check(answer)
@@ -221,18 +221,19 @@ func (c *client) answered(pdu, answer []byte, check func([]byte) ([]byte, error)
 	return answer, err
 }
 
-// broken reports whether a port is gone, rather than slow or confused.
+// broken reports whether an error means that the port has failed, rather than a timeout or a
+// malformed response.
 func broken(err error) bool {
 	var wrong *malformedError
-	return !errors.Is(err, errSilent) && !errors.As(err, &wrong)
+	return !errors.Is(err, errNoResponse) && !errors.As(err, &wrong)
 }
 
 // explain gives an exchange's error its kind.
 func (c *client) explain(err error, written bool) error {
 	switch {
-	case errors.Is(err, errSilent) && !c.rtu:
+	case errors.Is(err, errNoResponse) && !c.rtu:
 		err = model.Errorf(model.KindTimeout, "unit %d at %s: %w; a serial server may need framing=rtu, a slow device connect_delay or request_pause", c.unit, c.address, err)
-	case errors.Is(err, errSilent):
+	case errors.Is(err, errNoResponse):
 		err = model.Errorf(model.KindTimeout, "unit %d at %s: %w", c.unit, c.address, err)
 	case broken(err):
 		err = model.Errorf(model.KindUnavailable, "the connection to %s broke: %w", c.address, err)
@@ -243,7 +244,7 @@ func (c *client) explain(err error, written bool) error {
 	return err
 }
 
-// unconfirmed is the error of a write that was sent and neither confirmed nor refused.
+// unconfirmed returns the error of a write that was sent and neither confirmed nor refused.
 func unconfirmed(cause error) error {
 	return &model.Error{
 		Kind: model.KindUnknownFate, Detail: "the value was sent and may have been written: " + cause.Error(), Remedy: "check the value before retrying",

@@ -135,7 +135,8 @@ func (f format) limits() (low, high float64) {
 	return -1 << 63, math.Nextafter(1<<63, 0)
 }
 
-// text is the string in registers: up to the first zero, without spaces at its end; what is not ASCII shows as ?.
+// text decodes a string from registers. It ends at the first zero byte and loses trailing spaces.
+// Bytes that are not printable ASCII become "?".
 func text(b []byte) string {
 	if end := slices.Index(b, 0); end >= 0 {
 		b = b[:end]

@@ -69,9 +69,9 @@ func (e *Exception) kind() model.ErrorKind {
 	return model.KindInvalid
 }
 
-// ofRegisters reports whether the exception concerns the requested registers, so that a request for
-// fewer may succeed.
-func (e *Exception) ofRegisters() bool { return e.Code == 2 || e.Code == 3 }
+// concernsRegisters reports whether the exception is about the requested registers, so that a request
+// for fewer may succeed.
+func (e *Exception) concernsRegisters() bool { return e.Code == 2 || e.Code == 3 }
 
 // appendRequest encodes a request with its header.
 func appendRequest(to []byte, transaction uint16, unit byte, pdu []byte) []byte {
@@ -110,8 +110,8 @@ func payload(request, response []byte) ([]byte, error) {
 	return response[1:], nil
 }
 
-// data checks the answer to a reading of count registers or bits.
-func data(answer []byte, bytes int) ([]byte, error) {
+// readData checks the byte count in the response to a read, and returns the data after it.
+func readData(answer []byte, bytes int) ([]byte, error) {
 	if len(answer) != bytes+1 || int(answer[0]) != bytes {
 		return nil, malformed("%d bytes of data were asked for and %d came", bytes, len(answer)-1)
 	}

@@ -10,15 +10,15 @@ import (
 	"banyan/model"
 )
 
-// qualityNoValue is that of a point whose registers hold one of its "no value" markers.
+// qualityNoValue is the quality of a point whose registers hold one of its "no value" markers.
 var qualityNoValue = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 
-// isMarker reports whether registers in the big order say "no value".
+// isMarker reports whether big-endian registers hold one of the point's "no value" markers.
 func (p *point) isMarker(registers []byte) bool {
 	return slices.ContainsFunc(p.markers, func(marker []byte) bool { return bytes.Equal(marker, registers) })
 }
 
-// marker is the registers of a "no value" marker. Hexadecimal is a bit pattern, whatever the format;
+// marker converts a "no value" marker to registers. Hexadecimal is a bit pattern, whatever the format;
 // decimal is a number in the format, before scaling.
 func (f format) marker(text string) ([]byte, bool) {
 	if f.registers == 0 {

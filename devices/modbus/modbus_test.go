@@ -652,7 +652,7 @@ func FuzzResponse(f *testing.F) {
 			t.Fatalf("%d bytes out of %d", len(pdu), len(raw))
 		}
 		if answer, err := payload([]byte{readHoldingRegisters}, pdu); err == nil {
-			_, _ = data(answer, 4)
+			_, _ = readData(answer, 4)
 		}
 	})
 }

@@ -27,8 +27,8 @@ var connectionSettings = []model.Setting{
 	setting("share_connection", model.Bool(true), "False gives the device its own TCP connection instead of the one that all devices with its address share."),
 }
 
-func setting(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func setting(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 // parseOptions checks resolved settings.
@@ -77,7 +77,7 @@ func parseEndpoint(s devices.Settings) (endpoint, error) {
 	case strings.HasPrefix(address, "/"):
 		return endpoint{}, devices.BadSetting("address", "a serial port belongs in serial_device")
 	case device == "":
-		address, err := target(address)
+		address, err := normalizeAddress(address)
 		return endpoint{address: address, rtu: framing == "rtu"}, err
 	case address != "":
 		return endpoint{}, devices.BadSetting("serial_device", "give either address or serial_device")

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// span is registers, or bits, that one request reads.
+// span is a range of registers or bits that one request reads.
 type span struct {
-	area   area
-	first  int
-	count  int
-	places []place
+	area      area
+	first     int
+	count     int
+	locations []location
 
 	refused int // consecutive polls in which the device refused this read
 }
@@ -22,11 +22,11 @@ const lastingRefusals = 3
 
 // splits reports whether the values of a span should be read one by one after this exception.
 func (s *span) splits(why *Exception) bool {
-	return len(s.places) > 1 && (why.ofRegisters() || s.refused >= lastingRefusals)
+	return len(s.locations) > 1 && (why.concernsRegisters() || s.refused >= lastingRefusals)
 }
 
-// place is one value in a span.
-type place struct {
+// location is one value in a span.
+type location struct {
 	*point
 	row    int // 0 for a point of the device, else the row of its table, from 1
 	table  int
@@ -35,43 +35,43 @@ type place struct {
 }
 
 // plan groups the values into as few requests as possible: nearby ones are read together, up to the
-// size of one request. With alone, each gets its own request, for devices that refuse a whole
+// size of one request. With separately, each gets its own request, for devices that refuse a whole
 // request because of one missing register.
-func (l *layout) plan(alone bool) []span {
-	var places []place
+func (l *layout) plan(separately bool) []span {
+	var locations []location
 	for i, p := range l.points {
-		places = append(places, place{point: p, column: i, first: p.first})
+		locations = append(locations, location{point: p, column: i, first: p.first})
 	}
 	for t := range l.tables {
 		table := &l.tables[t]
 		for row := range table.count {
 			for c, p := range table.columns {
-				places = append(places, place{point: p, row: row + 1, table: t, column: c, first: p.first + row*table.stride})
+				locations = append(locations, location{point: p, row: row + 1, table: t, column: c, first: p.first + row*table.stride})
 			}
 		}
 	}
-	slices.SortStableFunc(places, func(a, b place) int {
+	slices.SortStableFunc(locations, func(a, b location) int {
 		return cmp.Or(cmp.Compare(a.area.function, b.area.function), cmp.Compare(a.first, b.first))
 	})
 	var spans []span
-	for _, p := range places {
-		if last := len(spans) - 1; !alone && last >= 0 && spans[last].takes(&p, l) {
+	for _, p := range locations {
+		if last := len(spans) - 1; !separately && last >= 0 && spans[last].canInclude(&p, l) {
 			s := &spans[last]
-			s.places = append(s.places, p)
+			s.locations = append(s.locations, p)
 			s.count = max(s.count, p.first+p.count-s.first)
 			continue
 		}
-		spans = append(spans, span{area: p.area, first: p.first, count: p.count, places: []place{p}})
+		spans = append(spans, span{area: p.area, first: p.first, count: p.count, locations: []location{p}})
 	}
 	return spans
 }
 
-// takes reports whether a value at a higher address can be added to the span.
-func (s *span) takes(p *place, l *layout) bool {
-	most, gap := l.maxRegisters, l.gap
+// canInclude reports whether a value at a higher address can be added to the span.
+func (s *span) canInclude(p *location, l *layout) bool {
+	maxCount, gap := l.maxRegisters, l.gap
 	if s.area.bits {
-		most, gap = maxReadBits, 16*l.gap
+		maxCount, gap = maxReadBits, 16*l.gap
 	}
 	end := max(s.first+s.count, p.first+p.count)
-	return s.area.function == p.area.function && p.first <= s.first+s.count+gap && end-s.first <= most
+	return s.area.function == p.area.function && p.first <= s.first+s.count+gap && end-s.first <= maxCount
 }

@@ -71,7 +71,7 @@ type point struct {
 
 const maxRows = 1000
 
-// Check reads the keys of Modbus in a profile.
+// Check parses and validates the Modbus keys of a profile.
 func Check(p *profiles.Profile) {
 	o := optionKeys{Order: orderBig, Area: "holding", MaxRegisters: maxReadRegisters, Gap: 8}
 	if !p.Options.Decode(&o) {
@@ -137,8 +137,8 @@ func parseRegister(text string) (int64, error) {
 }
 
 func (p *point) checkMarkers(texts []string, o *optionKeys) {
-	if standard, given := o.NoValue[p.format.name]; given && !p.Source.Has("no_value") {
-		texts = []string{standard}
+	if defaultMarker, given := o.NoValue[p.format.name]; given && !p.Source.Has("no_value") {
+		texts = []string{defaultMarker}
 	}
 	for _, text := range texts {
 		marker, ok := p.format.marker(text)
@@ -173,8 +173,8 @@ func checkTable(t *profiles.Table, o *optionKeys) tableLayout {
 	return l
 }
 
-// checkPoint parses a point. reach is the offset of the last row from it.
-func checkPoint(p *profiles.Point, o *optionKeys, reach int) *point {
+// checkPoint parses a point or column. lastRowOffset is the distance from it to the table's last row.
+func checkPoint(p *profiles.Point, o *optionKeys, lastRowOffset int) *point {
 	k := pointKeys{Area: o.Area, Order: o.Order, Bit: -1}
 	if !p.Source.Decode(&k) {
 		return &point{Point: p}
@@ -192,7 +192,7 @@ func checkPoint(p *profiles.Point, o *optionKeys, reach int) *point {
 	if f.name == "string" {
 		l.count = int(k.Length)
 	}
-	if register-o.Base < 0 || l.first+reach+l.count-1 > math.MaxUint16 {
+	if register-o.Base < 0 || l.first+lastRowOffset+l.count-1 > math.MaxUint16 {
 		p.Source.Fault("register", "write 0 to 65535, and begin with 1 where options say base: 1; the reference number 400001 is holding register 0",
 			"register %d is outside of what there is", register)
 	}

@@ -27,9 +27,9 @@ func crc(data []byte) uint16 {
 	return sum
 }
 
-// findRTU finds the first complete frame that can answer a request frame, and returns its PDU and where
-// it ends; nil if there is none yet. Frames are found by content, since the silence that separates them
-// does not survive TCP or USB. Noise and other units' late responses are skipped.
+// findRTU finds the first complete frame that can answer a request frame, and returns its PDU and end
+// offset, or nil if there is none yet. Frames are found by content, because the pauses that separate
+// them do not survive TCP or USB. Noise and other units' late responses are skipped.
 func findRTU(received, request []byte, anyUnit bool) (pdu []byte, end int) {
 	unit, function := request[0], request[1]
 	const shortest = 5 // the shortest frame is an exception response

@@ -161,7 +161,7 @@ func TestSilentUnitYieldsTheLine(t *testing.T) {
 	dead, healthy := newProbe(t, address, twoPoints, devices.Settings{"unit": model.Int64(100)}), newProbe(t, address, twoPoints, nil)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
-	dead.client.silentAt.Store(&time.Time{})
+	dead.client.timedOutAt.Store(&time.Time{})
 	ended := make(chan error)
 	go func() { ended <- dead.Poll(ctx, dead.record) }()
 	for connections.Load() == 0 {
@@ -346,7 +346,7 @@ func FuzzSettings(f *testing.F) {
 }
 
 func TestPortWithDecimalsIsNamed(t *testing.T) {
-	if _, err := target("meter:502.0"); err == nil || !strings.Contains(err.Error(), `the port "502.0" must be a whole number`) {
+	if _, err := normalizeAddress("meter:502.0"); err == nil || !strings.Contains(err.Error(), `the port "502.0" must be a whole number`) {
 		t.Error(err)
 	}
 }

@@ -18,8 +18,9 @@ import (
 // readBackTimeout bounds the read after a write, not counting the device's configured delays.
 const readBackTimeout = 3 * time.Second
 
-// Write sets a point, reads it back, and publishes what the device has then. The device's confirmation
-// decides the result: a command register may be unreadable, and a device may restart on a write.
+// Write sets a point, reads it back, and publishes the device's value. The result depends on the
+// device's response to the write, not on the read: a command register may be unreadable, and a device
+// may restart on a write.
 func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
 	at := variable - variablesOwn
 	if at < 0 || at >= len(d.layout.points) || !d.layout.points[at].Writable {
@@ -36,20 +37,20 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 		err = d.client.writeRegisters(ctx, uint16(p.first), sent)
 	}
 	if err != nil && !errors.Is(err, errOtherEcho) {
-		return kinded(err)
+		return withKind(err)
 	}
 
-	seen, unread := d.readBack(ctx, at, sent, publish)
+	seen, readErr := d.readBack(ctx, at, sent, publish)
 	switch { // some devices answer a write with the value that they have kept
 	case err != nil && seen.State == command.Unseen:
 		return unconfirmed(err)
 	case err != nil && seen.State == command.Differs && !command.Confirms(ctx):
 		return unconfirmed(fmt.Errorf("%w, and the device shows %s", err, seen.Found))
 	}
-	if unread != nil {
+	if readErr != nil {
 		d.publishWritten(publish, devices.Update{Variable: variable, Value: value, Quality: model.QualityStale, Source: model.TimeOf(time.Now())})
 	}
-	if isWriteOnly(unread) {
+	if isWriteOnly(readErr) {
 		command.Unverifiable(ctx, "the register can be written but not read")
 		return nil
 	}
@@ -60,14 +61,14 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 	return nil
 }
 
-// isWriteOnly reports whether a read was refused for good, and not by a device that is busy or failing.
+// isWriteOnly reports whether a read was refused permanently, rather than by a busy or failing device.
 func isWriteOnly(err error) bool {
 	const illegalValue = 3 // after "illegal function" and "illegal data address"
 	refused, is := errors.AsType[*Exception](err)
 	return is && refused.Code <= illegalValue
 }
 
-// encode is a value as the device takes it: its registers, or one byte for a coil.
+// encode converts a value to what is sent: its registers, or one byte for a coil.
 func (p *point) encode(value model.Value) ([]byte, error) {
 	if p.area.bits {
 		raw, err := p.Raw(value)
@@ -92,8 +93,8 @@ func (p *point) encode(value model.Value) ([]byte, error) {
 	return arrange(registers, p.order), err
 }
 
-// readBack reads and publishes a point, and compares it with what was sent. It ends before ctx does,
-// so that the caller hears of the write.
+// readBack reads and publishes a point, and compares it with what was sent. It times out before ctx
+// does, so that the caller still gets the result of the write.
 func (d *device) readBack(ctx context.Context, at int, sent []byte, publish devices.Publisher) (command.Observation, error) {
 	p := d.layout.points[at]
 	limit := readBackTimeout + d.client.pause + d.client.connectDelay
@@ -108,7 +109,7 @@ func (d *device) readBack(ctx context.Context, at int, sent []byte, publish devi
 	}
 
 	found := make([][]devices.Update, 1)
-	d.take(&span{area: p.area, first: p.first, count: p.count, places: []place{{point: p, column: at, first: p.first}}}, data, model.TimeOf(time.Now()), found)
+	d.collect(&span{area: p.area, first: p.first, count: p.count, locations: []location{{point: p, column: at, first: p.first}}}, data, model.TimeOf(time.Now()), found)
 	update := found[0][0]
 	d.publishWritten(publish, update)
 	if p.format.name == "float32" && update.Value.Type() == model.TypeFloat64 { // 21.3, and not 21.299999237060547
@@ -128,7 +129,7 @@ func (d *device) publishWritten(publish devices.Publisher, u devices.Update) {
 	publish.Publish([]devices.Update{u})
 }
 
-// publishPolled leaves out what was written during the poll, which may have read the value before.
+// publishPolled publishes a poll's values, except those written during the poll, which may be outdated.
 func (d *device) publishPolled(publish devices.Publisher, batch []devices.Update) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
