@@ -6,7 +6,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// storedRollups returns what another member cannot compute from the samples of a series.
+// storedRollups returns the rollups of a series whose samples have expired. Another cluster member
+// cannot compute those from the samples.
 func (a *Archive) storedRollups(ctx context.Context, key Key) (c Coarse, err error) {
 	err = a.withReader(ctx, func(db *disk.DB) error {
 		if db == nil || !Numeric(key.Type) {
@@ -21,8 +22,8 @@ func (a *Archive) storedRollups(ctx context.Context, key Key) (c Coarse, err err
 	return c, err
 }
 
-// adoptRollups takes over another member's rollups where they tell more than its own. The series
-// must have been stored, so its points come first. Adopting the same twice changes nothing.
+// adoptRollups stores another member's rollups where they hold more information than the local
+// ones. The series must already be stored, so merge its points first. The call is idempotent.
 func (a *Archive) adoptRollups(ctx context.Context, key Key, c Coarse) error {
 	if len(c.Days)+len(c.Hours) == 0 {
 		return nil

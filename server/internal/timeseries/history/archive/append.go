@@ -14,21 +14,23 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// Addition is new points of a series that is not recorded from the tree: a copy, or a received one.
+// Addition is a batch of new points for a series that is not recorded from the tree: a copy of a
+// mounted variable, or a pushed metric.
 type Addition struct {
 	Key    *Key
 	Points []Point
 	// Through is the time until which the last value is known to hold; 0 leaves it as it is. Reads
 	// show a gap from then on.
 	Through int64
-	// Corrections name the points that Insert lets replace stored ones.
+	// Corrections identify the points that may replace stored ones in Insert.
 	Corrections []codec.Correction
-	// Units are those of its points, where Insert is to record others than the series had.
+	// Units are the units of the points, if Insert must record other units than the series had.
 	Units []codec.UnitRange
 }
 
-// Append adds points to the buffers, and waits while those are half full: the rest is for the
-// recorder. A crash loses the additions since the last flush, never one before another that it keeps.
+// Append adds points to the buffers. It waits while the buffers are half full, because the other
+// half is reserved for the recorder. A crash loses the additions since the last flush, but never
+// loses an earlier addition while keeping a later one.
 func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 	if err := a.cfg.Writable(); err != nil {
 		return err
@@ -42,12 +44,13 @@ func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 	for a.mu.Lock(); a.buffered >= a.settings.Load().bufferLimit()/2; a.mu.Lock() {
 		failure := a.status.WriteErr
 		a.mu.Unlock()
-		signal(a.crowded)
+		signal(a.compactWake)
 		if failure != nil || !sleep(ctx, 10*time.Millisecond) {
 			return errors.Join(model.Errorf(model.KindUnavailable, "history cannot be written fast enough"), failure)
 		}
 	}
 	defer a.mu.Unlock()
+
 	for i := range additions {
 		add := additions[i].widened()
 		s := a.inMemory(*add.Key)
@@ -67,14 +70,14 @@ func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 			a.buffer(s, Point{Time: add.Through, Code: codec.MarkThrough})
 		}
 	}
-	if a.isCrowded() {
-		signal(a.crowded)
+	if a.needsCompaction() {
+		signal(a.compactWake)
 	}
 	return nil
 }
 
-// Sync returns when everything that was appended before is on disk. Concurrent calls share an fsync.
-func (a *Archive) Sync(ctx context.Context) error { return a.journal(ctx, false) }
+// Sync returns when everything appended so far is on disk. Concurrent calls share an fsync.
+func (a *Archive) Sync(ctx context.Context) error { return a.writeJournal(ctx, false) }
 
 // Tail returns the end of a series, even if its samples were deleted.
 func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
@@ -86,10 +89,11 @@ func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
 	return tail, err
 }
 
-// CopyTo writes a consistent copy of everything recorded so far to a new file, while recording goes
-// on. It writes none if there is no history. Its segments are linked into the new directory file+"-blocks".
+// CopyTo writes a consistent copy of everything recorded so far to a new file, while recording
+// continues. It writes nothing if there is no history. The segments are hard-linked into the new
+// directory file+"-blocks".
 func (a *Archive) CopyTo(ctx context.Context, file string) error {
-	if err := a.journal(ctx, true); err != nil {
+	if err := a.writeJournal(ctx, true); err != nil {
 		return err
 	}
 	db := a.opened.Load()
@@ -117,8 +121,8 @@ func (a *Archive) CopyTo(ctx context.Context, file string) error {
 	})
 }
 
-// VerifyCopy says which files are missing or damaged in what CopyTo has written. It returns an empty
-// text if none is.
+// VerifyCopy describes the missing or damaged files in a copy that CopyTo wrote. It returns "" if
+// the copy is intact.
 func (a *Archive) VerifyCopy(ctx context.Context, file string) (problem string, err error) {
 	damaged, err := a.opened.Load().VerifySegments(ctx, file)
 	return DamageText(damaged), err

@@ -21,15 +21,16 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Config is what an Archive is made of.
+// Config holds the dependencies of an Archive.
 type Config struct {
 	File string
 	Tree *tree.Tree
 	Now  func() time.Time
 	Log  hclog.Logger
 	Role Role
-	// Cutoff returns the time before which data is older than age, LastJump the newest jump of the
-	// clock, and SetBackFrom the latest time from which it fell behind. By default it is trusted.
+	// Cutoff returns the time before which data is older than age. LastJump returns the newest jump
+	// of the clock, and SetBackFrom the latest time from which the clock was set back. If they are
+	// nil, the clock is assumed to be correct.
 	Cutoff      func(age time.Duration) time.Time
 	LastJump    func() (from, to time.Time)
 	SetBackFrom func() time.Time
@@ -40,8 +41,8 @@ type Config struct {
 	// NoCursorLog reports whether a release that does not read the cursor log may yet open this file,
 	// or that of another member. It may be nil.
 	NoCursorLog func() bool
-	// OldFormat is the same for a release that does not read segments. Once it is false, the file's
-	// format is raised for good.
+	// OldFormat is like NoCursorLog, for a release that does not read segments. Once it returns
+	// false, the file's format is upgraded permanently.
 	OldFormat func(context.Context) bool
 }
 
@@ -54,9 +55,10 @@ type Settings struct {
 	Memory func() int64
 	// RuleOf returns how a variable is recorded, or how long its copy is stored.
 	RuleOf func(Key) *Rule
-	// Reaches is false where nothing at or below a path is recorded.
+	// Reaches returns false if nothing at or below a path is recorded.
 	Reaches func(model.Path) bool
-	// UnitsOf returns what users have said about the past units of a series. It is nil if that is nothing.
+	// UnitsOf returns what users have declared about the past units of a series. It is nil if there
+	// are no declarations.
 	UnitsOf func(Key) []Declaration
 }
 
@@ -66,9 +68,11 @@ type Rule struct {
 	Interval                   time.Duration
 	Deadband                   float64
 	Retention, RollupRetention time.Duration
-	// KeepsSameTime is for senders with coarse clocks: no reading corrects another.
+	// KeepsSameTime keeps all readings that share a timestamp, so that none corrects another. It is
+	// for senders with coarse clocks.
 	KeepsSameTime bool
-	// DoubtsSameTime is set besides if no user has chosen that, so that some may be corrections.
+	// DoubtsSameTime is also set if KeepsSameTime is only a default and not a user's choice. Some
+	// of those readings may then really be corrections.
 	DoubtsSameTime bool
 	// ExpectsCorrections keeps a series out of Bursts.
 	ExpectsCorrections bool
@@ -80,64 +84,65 @@ type Rule struct {
 
 // Archive is the history of one node's own variables, and its copies of mounted ones.
 type Archive struct {
-	cfg       Config
-	replica   replica
-	settings  atomic.Pointer[Settings]
-	losses    atomic.Pointer[[]Loss]
-	lastAlive atomic.Int64 // until when an earlier run has recorded into the file
-	recorder  recorder
-	keeper    keeper
-	intake    intake
-	expected  func(Key) int64 // Rule.Expected
-	crowded   chan struct{}   // wakes the writer when the buffers should be compacted
+	cfg         Config
+	replica     replica
+	settings    atomic.Pointer[Settings]
+	losses      atomic.Pointer[[]Loss]
+	lastAlive   atomic.Int64 // until when an earlier run has recorded into the file
+	recorder    recorder
+	budgetState budgetState // state of the disk budget and of retention
+	intake      intake
+	expected    func(Key) int64 // returns Rule.Expected for a key
+	compactWake chan struct{}   // wakes the writer when the buffers should be compacted
 
 	scrapes   scrapeLog
 	snapshots remoteSnapshots
 	cursorLog cursorLog
-	filing    filing
+	segments  segmentState
 
-	opened atomic.Pointer[disk.DB] // db, for those who do not take the disk lock
-	// segmented is set once the file has the format with segments, and with differences in the journal.
+	opened atomic.Pointer[disk.DB] // db, for readers that do not take the disk lock
+	// segmented is set once the file's format has segments and a delta-encoded journal.
 	segmented atomic.Bool
-	// filling is set during the first compaction since the start, when only some series may have blocks.
-	filling atomic.Bool
-	// scrubs is how many more times the writer has to remove the remains of erased series from the files.
+	// firstCompaction is set during the first compaction since the start, when only some series may
+	// have blocks.
+	firstCompaction atomic.Bool
+	// scrubs is how many more times the writer must remove traces of erased series from the files.
 	scrubs atomic.Int32
 
-	// disk is a lock that can be waited for with a context. It is taken before mu, and guards the
-	// fields below. Reads do without it; see withViews.
-	disk     chan struct{}
-	db       *disk.DB // nil until there is something to store or read
-	closed   bool
-	flushed  time.Time
-	numbered int64 // the last number of a series in the journal
+	// disk is the disk lock, a channel so that waiting for it can be canceled. It is taken before
+	// mu, and guards the fields below. Reads do not need it; see withViews.
+	disk       chan struct{}
+	db         *disk.DB // nil until there is something to store or read
+	closed     bool
+	flushed    time.Time
+	lastNumber int64 // the highest series number in the journal
 
-	mu        sync.Mutex // guards the fields below, and all series and pulses
-	series    map[slot]*series
-	pulses    map[uint64]*pulse
-	dirty     []*series // those that have changed since they were in the journal
-	beating   []*pulse  // likewise
-	lastDirty int       // the length of dirty when it last grew
-	unbound   []*series // includes all series without a binding; see noteUnbound
-	rewrite   bool      // the next flush is a checkpoint
-	recovered bool      // the journal of the previous run was read
-	buffered  int       // bytes in all buffers
-	stored    uint64    // counts the transactions that have moved buffers into blocks
-	reserved  int       // series that have a place but no binding
-	changes   changes
-	behind    behind
-	bursts    map[Key]replacements
-	compared  []byte // for repeat
-	status    Status
+	mu            sync.Mutex // guards the fields below, and all series and pulses
+	series        map[slot]*series
+	pulses        map[uint64]*pulse
+	dirty         []*series // the series that have changed since they were last written to the journal
+	dirtyPulses   []*pulse  // the same for pulses
+	lastDirty     int       // the length of dirty when it last grew
+	unbound       []*series // includes all series without a binding; see noteUnbound
+	checkpointDue bool      // the next flush is a checkpoint, which replaces the journal
+	recovered     bool      // the journal of the previous run was read
+	buffered      int       // bytes in all buffers
+	storeCount    uint64    // counts the transactions that have moved buffers into blocks
+	reserved      int       // number of unbound series that still count against MaxSeries
+	changes       changeLog
+	setBack       setBackTracker
+	bursts        map[Key]replacements
+	compared      []byte // scratch space for endsWith
+	status        Status
 
 	formerUnit bool // the sample being recorded was published before the unit of its series changed
 }
 
 // series is a variable that is being recorded, or whose buffer is not empty yet. A large node has
-// half a million, so it is kept within 256 bytes, and the small fields stand together.
+// half a million of them, so the struct must fit in 256 bytes and groups its small fields.
 type series struct {
 	key     packedKey
-	number  int64  // stands for the key in the journal; 0 until it is there. The disk lock guards it too.
+	number  int64  // its ID in the journal; 0 until it is written there. The disk lock guards it too.
 	buffer  []byte // points that are not in blocks
 	through int64  // as in Addition; 0 if the stored one applies
 	trail   codec.Trail
@@ -148,45 +153,47 @@ type series struct {
 
 	rule     *Rule
 	unit     unique.Handle[string] // the zero value before it has one
-	since    int64                 // time of its first point since it was bound; 0 before that
-	last     Point                 // the newest
-	source   model.Time            // of the newest sample that was seen
-	withheld *Point                // the newest sample, if the interval kept it out; else nil, or its time is 0
+	since    int64                 // time of the first point since the series was bound; 0 before that
+	last     Point                 // the newest point
+	source   model.Time            // source time of the newest sample that was seen
+	withheld *Point                // the newest sample, if Rule.Interval delays it; otherwise nil or with time 0
 
-	taken uint64 // Take has dealt with its samples before this position of the ring
-	fence int64  // late readings may still change it up to this time, so nothing is appended before
-	ahead int64  // see clock
+	takenUntil uint64 // Take has already handled the samples before this position of the ring
+	fence      int64  // late readings may still change the series up to this time, so appends come after it
+	ahead      int64  // time of a point that is ahead of the node's clock; see the clock method
 
-	journaled int32     // how much of the buffer is in the journal
-	base      int32     // where the code and the value of the buffer's last point begin; 0 if it cannot be repeated
-	changed   uint32    // see changes
-	ringSlot  tree.Slot // of its newest binding
-	arrival   arrival
-	bindings  int16 // contexts that record into it: two while one replaces the other
-	transit   transit
+	journaled    int32     // how much of the buffer is in the journal
+	repeatOffset int32     // buffer offset of the last point's code and value; 0 if that point cannot be repeated
+	changed      uint32    // the tick of the last change; see changeLog
+	ringSlot     tree.Slot // of its newest binding
+	arrival      arrival
+	bindings     int16 // number of contexts that record into it: two while one replaces the other
+	transit      transitState
 
-	dirty, named bool // it is in Archive.dirty; the journal has its key and its pulse
-	repeating    bool // the buffer's last point repeats up to until, and no mark says so yet
-	displaced    bool // another series has taken its slot
-	reserved     bool // it was recorded in the previous run, and keeps its place for a while
-	waiting      bool // it is in recorder.withholding
-	untimed      bool // a reading was stamped on arrival
-	noted        bool // it is in Archive.unbound
-	unitDue      bool // the buffer lacks a mark for the unit
+	dirty     bool // it is in Archive.dirty
+	named     bool // the journal has its key and its pulse
+	repeating bool // the buffer's last point repeats up to until, and no mark says so yet
+	displaced bool // another series has taken its slot
+	reserved  bool // it was recorded in the previous run, and counts against MaxSeries for a while
+	waiting   bool // it is in recorder.withholding
+	untimed   bool // a reading was stamped on arrival
+	inUnbound bool // it is in Archive.unbound
+	unitDue   bool // the buffer lacks a mark for the current unit
 }
 
-// transit is how far a buffer is on its way into blocks.
-type transit uint8
+// transitState says how far a buffer is on its way into blocks.
+type transitState uint8
 
 const (
-	resting transit = iota
-	sealing         // a segment is being written with its beginning
-	storing         // a transaction is moving it, so reads cannot tell where its points are
+	transitNone    transitState = iota
+	transitSealing              // a segment is being written with its beginning
+	transitStoring              // a transaction is moving it, so reads cannot tell where its points are
 )
 
-// placed reports whether a series counts against MaxSeries.
-func (s *series) placed() bool { return s.bindings > 0 || s.reserved }
+// admitted reports whether a series counts against MaxSeries.
+func (s *series) admitted() bool { return s.bindings > 0 || s.reserved }
 
+// withholds reports whether the series has a sample that Rule.Interval delays.
 func (s *series) withholds() bool { return s.withheld != nil && s.withheld.Time != 0 }
 
 func (s *series) withhold(p Point) {
@@ -202,11 +209,11 @@ func (s *series) dropWithheld() {
 	}
 }
 
-// Status is how recording goes.
+// Status is the state of recording.
 type Status struct {
 	Series    int   // variables being recorded
-	Full      bool  // others are not, because of MaxSeries
-	LeftOut   int   // how many those are
+	Full      bool  // MaxSeries keeps other variables from being recorded
+	LeftOut   int   // how many variables that is
 	Samples   int64 // recorded since the start
 	Gaps      int64 // caused by overload or the disk since the start
 	Corrected int64 // samples of own variables that were replaced since the start
@@ -217,14 +224,14 @@ type Status struct {
 
 // New makes an archive that records what is published from now on, once it runs. It does no I/O.
 func New(cfg Config, settings *Settings) *Archive {
-	cfg.trustClock()
+	cfg.defaultClockFuncs()
 	cfg.FlushEvery = cmp.Or(cfg.FlushEvery, 10*time.Second)
-	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
+	a := &Archive{cfg: cfg, compactWake: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
-	a.filing.turn, a.filing.minSeries = make(chan struct{}, 1), minSegment
-	a.filing.failed = map[segment.ID]time.Time{}
-	a.filing.untidy.Store(true)
-	a.filing.undeleted.Store(true)
+	a.segments.lock, a.segments.minSeries = make(chan struct{}, 1), minSegment
+	a.segments.failed = map[segment.ID]time.Time{}
+	a.segments.cleanUpDue.Store(true)
+	a.segments.hasObsoleteFiles.Store(true)
 	a.cursorLog.encoders = map[string]*disk.CursorEncoder{}
 	a.settings.Store(settings)
 	a.expected = func(key Key) int64 { return a.settings.Load().RuleOf(key).Expected }
@@ -240,7 +247,7 @@ func (a *Archive) Configure(settings *Settings) {
 
 // Run records until ctx ends. Storage errors are retried and shown in Status; they never end it.
 func (a *Archive) Run(ctx context.Context) error {
-	// The series of the previous run have the first claim on the places below MaxSeries.
+	// Load the journal first, so that the series of the previous run have priority under MaxSeries.
 	a.report(ctx, a.withDisk(ctx, false, func() error { return nil }))
 	var recording sync.WaitGroup
 	recording.Go(func() { a.recorder.run(ctx) })
@@ -256,7 +263,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	return nil
 }
 
-// Status returns how recording goes.
+// Status returns the state of recording.
 func (a *Archive) Status() Status {
 	a.mu.Lock()
 	status := a.status
@@ -271,7 +278,8 @@ func (a *Archive) Status() Status {
 	return status
 }
 
-// withDisk runs work with the disk lock held. Unless create is set, a.db is nil if there is no file.
+// withDisk runs work with the disk lock held. It opens the file if necessary. If there is no file
+// and create is false, a.db stays nil.
 func (a *Archive) withDisk(ctx context.Context, create bool, work func() error) error {
 	select {
 	case a.disk <- struct{}{}:
@@ -336,14 +344,16 @@ func (s *Settings) bufferLimit() int {
 	return min(int(min(256<<20, s.MaxBytes/8)), s.memoryShare(shedShare))
 }
 
-// isCrowded reports whether the buffers are large enough for compaction to pay. mu is held.
-func (a *Archive) isCrowded() bool { return a.buffered >= a.crowdedAt() }
+// needsCompaction reports whether the buffers are large enough to be worth compacting. mu is held.
+func (a *Archive) needsCompaction() bool { return a.buffered >= a.compactThreshold() }
 
-func (a *Archive) crowdedAt() int {
+// compactThreshold returns the total size of the buffers from which they are compacted. mu is held.
+func (a *Archive) compactThreshold() int {
 	// Appended samples often come in bulk.
 	appended := max(0, len(a.series)-a.status.Series)
 
-	// A small node spares its flash memory with hourly compactions. On a large one, memory matters more.
+	// A small node compacts only hourly, to limit wear on its flash memory. On a large node, memory
+	// matters more.
 	const small = 32 << 10
 	recorded := 1024*min(a.status.Series, small) + 128*max(0, a.status.Series-small)
 	return min(2<<20+recorded+4096*appended, a.settings.Load().compactLimit())

@@ -59,13 +59,13 @@ func (r *rig) start() {
 		RuleOf: func(Key) *Rule { return &r.rule }, Reaches: func(model.Path) bool { return true },
 	})
 	if r.filed {
-		r.filing.minSeries = 1
+		r.segments.minSeries = 1
 	}
 	r.recorder.drain()
 }
 
 // useSegments sends even single series into segments.
-func (r *rig) useSegments() { r.filed, r.filing.minSeries = true, 1 }
+func (r *rig) useSegments() { r.filed, r.segments.minSeries = true, 1 }
 
 func (r *rig) crash() {
 	if r.db != nil {
@@ -266,7 +266,7 @@ func TestLostSamplesAreGaps(t *testing.T) {
 	r.number(10, 8)
 	r.cfg.Tree.Apply(nil, []tree.Removal{{Path: device}})
 	r.recorder.drain()
-	r.recorder.settle(false)
+	r.recorder.housekeep(false)
 	r.expect("[1 node-stopped 3 4 overload 6 storage 8 not-recorded]")
 	if status := r.Status(); status.Gaps != 2 || status.Series != 0 {
 		t.Errorf("status %+v", status)
@@ -299,7 +299,7 @@ func TestIntervalAndDeadband(t *testing.T) {
 	r.publish(1, model.TypeFloat64, model.Float64(6), model.QualityNoReply)
 	r.number(1, 6)
 	r.number(1, 9) // the last change comes too early, and must not be lost
-	r.recorder.settle(true)
+	r.recorder.housekeep(true)
 	r.expect("[0 3 6 no-response 6 9]")
 }
 

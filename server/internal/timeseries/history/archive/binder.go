@@ -12,33 +12,36 @@ import (
 	"banyan/tree"
 )
 
-// binder knows which slot of the tree is recorded into which series.
+// binder maps the slots of the tree to the series that record them. It is a part of the recorder.
+//
+// Each own context with recorded variables has a binding. When a context changes or disappears, its
+// binding is first retired, and released only once the ring has been read past its last samples.
 type binder struct {
-	applied   *Settings
-	seen      uint64        // change number
-	released  atomic.Uint64 // what seen was when no binding was last retired
-	roomFreed atomic.Bool   // variables beyond MaxSeries may fit now
-	admitting bool          // and are to be tried
-	leftOut   map[model.ContextID]leftOut
-	excess    int // series that must give up their places, since MaxSeries was lowered
-	settled   time.Time
-	slots     slotTable
-	bound     idmap.Map[*binding]
+	applied          *Settings     // the settings that the bindings reflect
+	seen             uint64        // the tree's change number that the bindings reflect
+	released         atomic.Uint64 // the value of seen when there were last no retired bindings
+	capacityFreed    atomic.Bool   // variables beyond MaxSeries may fit now
+	admitting        bool          // the next call of admit tries those variables
+	leftOut          map[model.ContextID]leftOut
+	excess           int       // number of series that must stop recording, because MaxSeries was lowered
+	lastHousekeeping time.Time // when housekeep last did its once-a-second work
+	slots            slotTable
+	bound            idmap.Map[*binding]
 	// retired bindings stay in the table until the ring was read up to retiredAt, so that the last
 	// samples of a context are recorded too.
 	retired   []retiredBinding
 	retiredAt uint64
-	former    map[model.ContextID]*binding // the retired ones, to notice a move
+	former    map[model.ContextID]*binding // the retired bindings by context, to detect a move
 
 	rates      rateTable
 	exactRules map[Rule]*Rule // see ruleFor
 }
 
-// reserveFor is how long after a start a series keeps its place without its variable, which a
-// driver may have yet to find.
+// reserveFor is how long after a start a series counts against MaxSeries although its variable is
+// not in the tree. A driver may not have discovered the variable yet.
 const reserveFor = 15 * 60_000
 
-// leftOut is a context of which MaxSeries keeps some variables out.
+// leftOut is a context with variables that are not recorded because of MaxSeries.
 type leftOut struct {
 	path      model.Path
 	variables int
@@ -56,7 +59,8 @@ type retiredBinding struct {
 	id model.ContextID
 }
 
-// slotTable is sparse: a node may have millions of mounted variables and a few of its own.
+// slotTable maps tree slots to series. It is sparse, because a node may have millions of mounted
+// variables and only a few of its own.
 type slotTable []*[slotPage]*series
 
 const slotPage = 1024
@@ -80,8 +84,9 @@ func (t *slotTable) set(slot tree.Slot, s *series) {
 	(*t)[page][slot%slotPage] = s
 }
 
-// follow brings the bindings up to date with the tree and the settings.
-func (r *recorder) follow() {
+// syncBindings brings the bindings up to date with the tree and the settings. It applies only the
+// tree's changes if it can, and otherwise rebinds everything.
+func (r *recorder) syncBindings() {
 	t, settings := r.cfg.Tree, r.settings.Load()
 	wanted := func(c *tree.Context) bool {
 		if len(c.Route) > 0 {
@@ -89,7 +94,7 @@ func (r *recorder) follow() {
 		}
 		return r.bound.Get(c.ID) != nil || r.leftOut[c.ID].variables > 0 || settings.Reaches(c.Path)
 	}
-	defer r.followRates()
+	defer r.refreshRateRules()
 	if settings == r.applied {
 		defer r.admit()
 		if t.ChangeHead() == r.seen {
@@ -118,6 +123,7 @@ func (r *recorder) follow() {
 	r.rebindAll(wanted)
 }
 
+// rebindAll retires all bindings, and binds every context that has a variable to record.
 func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 	var contexts []tree.Context
 	r.cfg.Tree.Walk(model.Root, r.applied.Reaches, func(c *tree.Context) bool {
@@ -143,7 +149,7 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 	r.status.LeftOut = 0
 	r.status.Full = false
 	r.excess = max(0, staying-r.applied.MaxSeries)
-	if r.excess > 0 { // the newest contexts give way
+	if r.excess > 0 { // the newest contexts are left out first
 		slices.SortFunc(contexts, func(a, b tree.Context) int {
 			return cmp.Or(cmp.Compare(b.ID.Epoch.Ordinal, a.ID.Epoch.Ordinal), cmp.Compare(b.ID.Number, a.ID.Number))
 		})
@@ -154,7 +160,7 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 	r.excess = 0
 }
 
-// admit gives the places that have become free to variables that were left out.
+// admit starts recording variables that were left out, as far as MaxSeries now allows.
 func (r *recorder) admit() {
 	if !r.admitting {
 		return
@@ -175,7 +181,7 @@ func (r *recorder) admit() {
 	}
 }
 
-// leaveOut notes how many variables of a context have no place. mu is held.
+// leaveOut records how many variables of a context exceed MaxSeries. mu is held.
 func (r *recorder) leaveOut(id model.ContextID, left leftOut) {
 	r.status.LeftOut += left.variables - r.leftOut[id].variables
 	if r.status.Full = r.status.LeftOut > 0; left.variables > 0 {
@@ -185,7 +191,7 @@ func (r *recorder) leaveOut(id model.ContextID, left leftOut) {
 	}
 }
 
-// unreserve ends some of the reservations that a start has made. mu is held.
+// unreserve ends the reservations, made at the start, for which ends returns true. mu is held.
 func (a *Archive) unreserve(ends func(*series) bool) {
 	if a.reserved == 0 {
 		return
@@ -194,19 +200,20 @@ func (a *Archive) unreserve(ends func(*series) bool) {
 		if s.reserved && ends(s) {
 			s.reserved = false
 			a.reserved--
-			a.unplaced(s)
+			a.freeCapacity(s)
 		}
 	}
 }
 
-// unplaced follows the end of a series' last binding or of its reservation. mu is held.
-func (a *Archive) unplaced(s *series) {
+// freeCapacity is called when a series no longer counts against MaxSeries, because its last
+// binding or its reservation has ended. mu is held.
+func (a *Archive) freeCapacity(s *series) {
 	if s.number != 0 {
 		a.markDirty(s)
 	}
 	a.dropIfUnused(s)
 	if a.status.Full {
-		a.recorder.roomFreed.Store(true)
+		a.recorder.capacityFreed.Store(true)
 		signal(a.recorder.wake)
 	}
 }
@@ -233,6 +240,7 @@ func (r *recorder) bind(c *tree.Context) {
 		}
 		r.retire(c.ID, old)
 	}
+	// If the context has moved, its series move with it.
 	if old := r.former[c.ID]; old != nil && old.path != c.Path {
 		for _, s := range old.series {
 			if s != nil && s.key.unpack().Context == c.ID {
@@ -262,18 +270,19 @@ func (r *recorder) bind(c *tree.Context) {
 		return
 	}
 	r.bound.Set(c.ID, b)
-	// A current value that the reader has passed already holds from now on.
+	// The reader may already be past a variable's current value. Record that value as of now.
 	latest := r.cfg.Tree.Latest([]tree.SlotRun{c.Slots})
 	for i, slot := range latest.Slots {
 		s := r.slots.at(slot)
 		unstarted := s != nil && s.since == 0
-		if unstarted && latest.Versions[i] > s.taken && latest.Versions[i] <= r.unread {
+		if unstarted && latest.Versions[i] > s.takenUntil && latest.Versions[i] <= r.unread {
 			r.record(s, s.rounded(pointAt(&latest, i, s.key.Type)), 0, r.now())
 		}
 	}
 }
 
-// seriesOf adds a binding to the series of a variable. It returns nil if that has no place.
+// seriesOf returns the series of a variable, and counts one more binding for it. It returns nil if
+// MaxSeries does not allow the series.
 func (r *recorder) seriesOf(key Key) *series {
 	s := r.inMemory(key)
 	if s != nil && s.bindings > 0 && r.excess > 0 {
@@ -284,8 +293,8 @@ func (r *recorder) seriesOf(key Key) *series {
 		if s != nil && s.reserved {
 			s.reserved = false
 			r.reserved--
-			if r.status.Series >= r.applied.MaxSeries { // it was lowered since
-				r.unplaced(s)
+			if r.status.Series >= r.applied.MaxSeries { // MaxSeries was lowered since the reservation
+				r.freeCapacity(s)
 				return nil
 			}
 		} else if r.status.Series+r.reserved >= r.applied.MaxSeries {
@@ -295,7 +304,7 @@ func (r *recorder) seriesOf(key Key) *series {
 			s = &series{}
 		}
 		r.status.Series++
-		if s.taken <= r.unread { // otherwise Take has just begun it
+		if s.takenUntil <= r.unread { // otherwise Take has just started the series
 			s.since = 0
 		}
 	}
@@ -306,6 +315,7 @@ func (r *recorder) seriesOf(key Key) *series {
 	return s
 }
 
+// retire takes a binding out of use. Its slots are still recorded until release.
 func (r *recorder) retire(id model.ContextID, b *binding) {
 	if len(r.retired) == 0 {
 		r.retiredAt, r.former = r.cfg.Tree.Head(), map[model.ContextID]*binding{}
@@ -334,7 +344,7 @@ func (r *recorder) release() {
 			}
 			r.status.Series--
 			r.noteUnbound(s)
-			r.unplaced(s)
+			r.freeCapacity(s)
 		}
 	}
 	r.retired, r.former = nil, nil

@@ -17,8 +17,8 @@ func Fill(buckets []Bucket, periods Periods, from, until int64) []Bucket {
 // Estimate completes the buckets that DecodeBuckets returns, and marks them as estimated.
 func Estimate(buckets []Bucket, step, now int64) { rollup.Estimate(buckets, step, now) }
 
-// BucketsOf returns the buckets that Read would for a series of just these points, which are in
-// order. It takes the step as it is.
+// BucketsOf returns the buckets that Read would return for a series that has only these points,
+// which must be in order. Unlike Read, it does not adjust r.Step.
 func BucketsOf(points []Point, t model.Type, r Range, now int64) []Bucket {
 	c := Periods{Step: r.Step, Zone: r.Zone}.Collect(r.From, r.Until)
 	for _, p := range points {

@@ -19,22 +19,22 @@ const (
 	FollowDisk = math.MaxInt64
 )
 
-// keeper is what the budget and retention remember between writes.
-type keeper struct {
+// budgetState is the state that the disk budget and retention keep between writes.
+type budgetState struct {
 	mu       sync.Mutex // guards the fields below
 	breach   Breach
-	breached *Settings // under which the breach happened
+	breached *Settings // the settings under which the breach happened
 	excess   excess
 
-	swept     *Settings
+	swept     *Settings // the settings of the last retention sweep
 	nextSweep time.Time
 }
 
-// Breach is the latest time that the budget deleted what a policy asks to store.
+// Breach describes the latest deletion, forced by the disk budget, of data within its retention.
 type Breach struct {
 	At        time.Time // zero if there was none
 	Rollups   bool
-	Retention time.Duration // that was asked for
+	Retention time.Duration // what the policy asks for
 	Age       time.Duration // of what was deleted
 }
 
@@ -51,8 +51,8 @@ func (a *Archive) Budget() int64 {
 	return budgetOfDisk(size, free-2*reserve, own)
 }
 
-// budgetOfDisk returns half of a disk, or less if other files leave less. Then history stops growing,
-// but does not shrink: a disk that is full for an hour must not cost a year of history.
+// budgetOfDisk returns half of the disk's size, or less if other files leave less. History then
+// stops growing but does not shrink: a disk that is full for an hour must not cost a year of data.
 func budgetOfDisk(size, usable, own int64) int64 {
 	const modest = 1 << 30
 	if size == 0 { // unknown
@@ -63,8 +63,8 @@ func budgetOfDisk(size, usable, own int64) int64 {
 
 const minHeadroom, maxHeadroom = MinBytes / 2, 256 << 20
 
-// targetOf returns the size of the file within a budget. The rest is for the write-ahead log, which
-// holds a whole transaction.
+// targetOf returns the size to which the file may grow within a budget. The rest is headroom for
+// the write-ahead log, which must hold a whole transaction.
 func targetOf(budget int64) int64 { return budget - min(max(budget/8, minHeadroom), maxHeadroom) }
 
 // write runs a transaction that also deletes the oldest blocks as far as the budget needs.
@@ -80,17 +80,17 @@ func (a *Archive) write(ctx context.Context, db *disk.DB, change func(context.Co
 		}
 		left, err := a.evict(ctx, tx, targetOf(budget))
 
-		a.keeper.mu.Lock()
-		defer a.keeper.mu.Unlock()
-		if len(left.segments) > 0 && !a.keeper.excess.pending {
-			signal(a.crowded)
+		a.budgetState.mu.Lock()
+		defer a.budgetState.mu.Unlock()
+		if len(left.segments) > 0 && !a.budgetState.excess.pending {
+			signal(a.compactWake)
 		}
-		a.keeper.excess = left
+		a.budgetState.excess = left
 		return err
 	})
 }
 
-// noteBreach remembers it if a block gives way before its retention ends.
+// noteBreach records a Breach if a block is evicted before its retention ends.
 func (a *Archive) noteBreach(b disk.OldBlock) {
 	key, err := disk.ParseKey(b.Key)
 	if err != nil {
@@ -103,19 +103,19 @@ func (a *Archive) noteBreach(b disk.OldBlock) {
 		breach.Retention = rule.RollupRetention
 	}
 	if breach.Age < breach.Retention {
-		a.keeper.mu.Lock()
-		defer a.keeper.mu.Unlock()
-		a.keeper.breach, a.keeper.breached = breach, settings
+		a.budgetState.mu.Lock()
+		defer a.budgetState.mu.Unlock()
+		a.budgetState.breach, a.budgetState.breached = breach, settings
 	}
 }
 
 // Pressure returns the latest breach of a retention since the settings were changed, and whether
 // the budget is too small even for the last value of each series.
-func (a *Archive) Pressure() (breach Breach, cramped bool) {
-	a.keeper.mu.Lock()
-	defer a.keeper.mu.Unlock()
-	if a.keeper.breached == a.settings.Load() {
-		breach = a.keeper.breach
+func (a *Archive) Pressure() (breach Breach, exhausted bool) {
+	a.budgetState.mu.Lock()
+	defer a.budgetState.mu.Unlock()
+	if a.budgetState.breached == a.settings.Load() {
+		breach = a.budgetState.breach
 	}
-	return breach, a.keeper.excess.cramped
+	return breach, a.budgetState.excess.exhausted
 }

@@ -9,8 +9,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// buffer appends a point or a mark to the buffer of a series. A value that is the same as at the
-// beat before takes no room. mu is held.
+// buffer appends a point or a mark to the buffer of a series. A value that equals the previous one
+// usually takes no space, because it only extends a run; see pulse. mu is held.
 func (a *Archive) buffer(s *series, p Point) {
 	if s.unitDue && !a.formerUnit && p.HasValue() {
 		s.unitDue = false
@@ -22,20 +22,21 @@ func (a *Archive) buffer(s *series, p Point) {
 		s.through = p.Time
 		return
 	}
-	a.behind.note(s, p)
+	a.setBack.note(s, p)
 	if !a.repeat(s, p) {
 		a.markRun(s)
 		before := len(s.buffer)
 		a.appendItem(s, p)
-		// Until the journal is read, its pulses are unknown. A received series is alone in its context.
+		// Allow the point to be repeated, with two exceptions. Until the journal is read, its pulses
+		// are unknown. A received series is alone in its context, so a pulse would save nothing.
 		if a.recovered && !p.IsGap() && !s.key.received {
-			s.base = int32(before + codec.WholeTimeSize(p.Time))
+			s.repeatOffset = int32(before + codec.WholeTimeSize(p.Time))
 		}
 	}
 	s.until = p.Time
 }
 
-// appendItem writes a point or a mark out, as a difference if the journal's format has those.
+// appendItem encodes a point or a mark into the buffer, as a delta if the file's format allows.
 func (a *Archive) appendItem(s *series, p Point) {
 	before := len(s.buffer)
 	if a.segmented.Load() {
@@ -46,18 +47,19 @@ func (a *Archive) appendItem(s *series, p Point) {
 	a.buffered += len(s.buffer) - before
 }
 
-// endsWith reports whether the last point of a buffer has the code and the value of another.
+// endsWith reports whether the last point in the buffer has the same code and value as p.
 func (a *Archive) endsWith(s *series, p Point) bool {
 	if s.trail.HasNumber() {
 		return p.Good() && p.Bits == s.trail.Bits
 	}
 	a.compared = codec.AppendContent(a.compared[:0], s.key.Type, p)
-	return bytes.Equal(s.buffer[s.base:], a.compared)
+	return bytes.Equal(s.buffer[s.repeatOffset:], a.compared)
 }
 
-// repeat extends the run at the end of a buffer by a point, if it can.
+// repeat tries to store p as one more repeat of the buffer's last point, and reports whether it
+// did. That works only if p's time is the next beat of the series' pulse, or can be added as such.
 func (a *Archive) repeat(s *series, p Point) bool {
-	if s.base == 0 || p.Time <= s.until || !a.endsWith(s, p) {
+	if s.repeatOffset == 0 || p.Time <= s.until || !a.endsWith(s, p) {
 		return false
 	}
 	if s.runsFrom == 0 { // nothing in the buffer refers to a pulse
@@ -69,14 +71,14 @@ func (a *Archive) repeat(s *series, p Point) bool {
 		i, found = slices.BinarySearch(times, p.Time)
 	}
 	switch {
-	case i > 0 && times[i-1] > s.until: // it has missed a beat
+	case i > 0 && times[i-1] > s.until: // the series has missed a beat
 		return false
-	case found:
-	case i < len(times) || i > 0 && p.Time < times[i-1]+minBeat:
+	case found: // another series has already added this beat
+	case i < len(times) || i > 0 && p.Time < times[i-1]+minBeat: // no beat can be added at this time
 		return false
 	default:
 		if s.pulse.times = append(times, p.Time); !s.pulse.dirty {
-			s.pulse.dirty, a.beating = true, append(a.beating, s.pulse)
+			s.pulse.dirty, a.dirtyPulses = true, append(a.dirtyPulses, s.pulse)
 		}
 	}
 	s.trail.Repeat(p.Time - s.until)
@@ -84,15 +86,17 @@ func (a *Archive) repeat(s *series, p Point) bool {
 	return true
 }
 
-// markRun makes the buffer hold all points of a series. The next one is written out. mu is held.
+// markRun ends the current run of repeats with a mark, so that the buffer describes all points of
+// the series. The next point is encoded in full. mu is held.
 func (a *Archive) markRun(s *series) {
 	if s.repeating {
 		a.appendItem(s, Point{Time: s.until, Code: codec.MarkRepeat})
 	}
-	s.repeating, s.base = false, 0
+	s.repeating, s.repeatOffset = false, 0
 }
 
-// endRun is markRun for a buffer that is about to be stored, so that what follows stands alone.
+// endRun is markRun for a buffer that is about to be stored. It also resets the delta encoding, so
+// that later points can be decoded without the stored part.
 func (a *Archive) endRun(s *series) {
 	a.markRun(s)
 	s.trail = codec.Trail{}
@@ -103,14 +107,15 @@ func (a *Archive) markDirty(s *series) {
 		return
 	}
 
-	if a.dirty == nil { // a flush has taken the list, and growing it anew would allocate five times its size
+	if a.dirty == nil { // a flush took the list; growing it from nothing would allocate five times its size
 		a.dirty = make([]*series, 0, a.lastDirty+a.lastDirty/4)
 	}
 	s.dirty, a.dirty = true, append(a.dirty, s)
 	a.lastDirty = len(a.dirty)
 }
 
-// snapshot is cheap: buffers and pulses are only appended to. mu is held.
+// snapshot returns the buffered part of a series. It copies nothing, because buffers and pulses are
+// append-only. mu is held.
 func (s *series) snapshot() disk.Snapshot {
 	p := disk.Snapshot{Buffer: s.buffer, Through: s.through}
 	if s.pulse != nil {

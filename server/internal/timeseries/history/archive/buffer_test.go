@@ -60,7 +60,7 @@ func TestScrapedSeriesSharePulses(t *testing.T) {
 		case 10:
 			r.must(r.withDisk(t.Context(), true, func() error { return r.storeBuffers(t.Context(), keys[rng.IntN(count)]) }))
 		case 20:
-			r.rewrite = true
+			r.checkpointDue = true
 			r.must(r.flush(t.Context(), false))
 		case 30:
 			scrape(false)

@@ -11,18 +11,19 @@ import (
 )
 
 const (
-	// promptSeconds is how soon after a reading another one for its time suggests a coarse clock
-	// rather than a correction. It is measured by arrival, so a backlog counts as live readings do.
+	// A reading that arrives within promptSeconds of another with the same timestamp suggests a
+	// coarse clock rather than a correction. Arrival times count, so a backlog behaves like live data.
 	promptSeconds = 10
-	// A series is in Bursts after burstReplacements such replacements, until there was none for burstMemory.
+	// Bursts lists a series from burstReplacements such replacements on, until there has been none
+	// for burstMemory.
 	burstReplacements = 3
 	burstMemory       = Hour
-	// maxBursts is how many series are counted at a time. Others are once those have calmed down.
+	// maxBursts is how many series are counted at a time. Others are counted once entries expire.
 	maxBursts = 10_000
 )
 
-// arrival is when the last reading that may correct another came, and which time it had. It has only
-// remainders of both, to keep a series small. A rare false match adds one to a count, and no more.
+// arrival holds the arrival time and the timestamp of the last reading that may correct another.
+// Both are truncated to keep a series small. A rare false match only adds one to a count.
 type arrival struct {
 	second, time uint16
 }
@@ -58,8 +59,8 @@ func (a *Archive) noteBurst(key Key, replaced int) {
 	a.bursts[key] = replacements{replaced: b.replaced + replaced, last: now}
 }
 
-// Bursts returns the series whose senders keep replacing their own readings within seconds, by address.
-// It forgets those that have calmed down, or whose rule has settled the matter.
+// Bursts returns, sorted by address, the series whose senders keep replacing their own readings
+// within seconds. It forgets series that have stopped doing so, or whose rule now covers the case.
 func (a *Archive) Bursts() (keys []Key) {
 	a.mu.Lock()
 	counted := maps.Clone(a.bursts)

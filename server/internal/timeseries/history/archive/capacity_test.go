@@ -41,8 +41,8 @@ func (r *rig) put(id uint64, path string, schema *model.Schema) (keys []Key) {
 func (r *rig) notice() {
 	for range 2 {
 		r.recorder.drain()
-		r.recorder.settled = time.Time{}
-		r.recorder.settle(false)
+		r.recorder.lastHousekeeping = time.Time{}
+		r.recorder.housekeep(false)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestRepeatsReadAsTheyWerePublished(t *testing.T) {
 			case n < 16:
 				r.must(r.withDisk(t.Context(), true, func() error { return r.storeBuffers(t.Context(), keys[rng.IntN(8)]) }))
 			case n < 20:
-				r.rewrite = true
+				r.checkpointDue = true
 				r.must(r.flush(t.Context(), false))
 			case n < 21:
 				r.store()

@@ -5,45 +5,49 @@ import (
 	"slices"
 )
 
-// rememberFor is how long Changed knows of a series that has left memory.
+// rememberFor is how long Changed still reports a series that has left memory, in milliseconds.
 const rememberFor = 120_000
 
-// changes numbers the calls of Changed. Each series has the number that was current at its last point.
-type changes struct {
+// changeLog is the state behind Changed. A counter, the tick, advances with each call of Changed
+// and each compaction. Each series stores the tick that was current at its last point.
+type changeLog struct {
 	tick      uint64
 	compacted uint64 // the tick that the last compaction ended
-	unknown   uint64 // until this tick, series may have changed that are in no list
-	recent    []ticked
+	unknown   uint64 // changes up to this tick may have been forgotten
+	recent    []tickEnd
 	departed  []departed
 }
 
-type ticked struct {
+// tickEnd is the time at which a tick ended.
+type tickEnd struct {
 	tick uint64
 	at   int64
 }
 
+// departed is a series that has left memory, with the tick of its last change.
 type departed struct {
 	key  Key
 	tick uint64
 }
 
 // advance ends the current tick and returns it.
-func (c *changes) advance(now int64) uint64 {
+func (c *changeLog) advance(now int64) uint64 {
 	for len(c.recent) > 0 && (c.recent[0].at < now-rememberFor || c.recent[0].at > now) {
 		c.unknown, c.recent = max(c.unknown, c.recent[0].tick), c.recent[1:]
 	}
 	if c.departed = slices.DeleteFunc(c.departed, func(d departed) bool { return d.tick <= c.unknown }); len(c.departed) == 0 {
 		c.departed = nil
 	}
-	if c.tick >= math.MaxUint32 { // a series has only so many bits of it
+	if c.tick >= math.MaxUint32 { // a series stores only 32 bits of the tick
 		c.unknown = c.tick + 1
 	}
-	c.recent = append(c.recent, ticked{c.tick, now})
+	c.recent = append(c.recent, tickEnd{c.tick, now})
 	c.tick++
 	return c.tick - 1
 }
 
-func (c *changes) depart(s *series) {
+// depart remembers a series that leaves memory.
+func (c *changeLog) depart(s *series) {
 	if len(c.departed) >= 5*manySeries {
 		c.unknown = max(c.unknown, uint64(s.changed))
 	} else if uint64(s.changed) > c.unknown {
@@ -51,8 +55,9 @@ func (c *changes) depart(s *series) {
 	}
 }
 
-// Changed returns the series that got points since an earlier call returned since as next. If all is
-// set it cannot tell, and the caller looks at every series: at first, with 0, or after some minutes.
+// Changed returns the series that got points since an earlier call. Pass that call's next as since,
+// or 0 the first time. If all is true the changes are unknown, and the caller must check every
+// series. That happens on the first call, and when the previous call was minutes ago.
 func (a *Archive) Changed(since uint64) (keys []Key, next uint64, all bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -73,7 +78,7 @@ func (a *Archive) Changed(since uint64) (keys []Key, next uint64, all bool) {
 	return keys, next, false
 }
 
-// noteChanged tells Changed of points that did not pass through a buffer.
+// noteChanged makes Changed report a series whose points did not pass through a buffer.
 func (a *Archive) noteChanged(key Key) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

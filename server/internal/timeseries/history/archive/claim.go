@@ -13,18 +13,18 @@ import (
 	"banyan/server/internal/timeseries/history/archive/fill"
 )
 
-// claimed is what Take has to do for a reading.
-type claimed struct {
+// claimResult is what remains for Take to do with a reading.
+type claimResult struct {
 	recorded bool         // a policy wants it, so its sender waits for a commit
-	late     fill.Reading // its time is 0 unless the commit has to fit it in
+	late     fill.Reading // the reading, if the commit has to insert it; otherwise its time is 0
 	lead     int64        // how far its series is ahead of the clock
 }
 
-// maxAhead is how far a series can be ahead of the clock: by a sender's clock, and by a burst.
+// maxAhead is how far a series can be ahead of the node's clock, because of a sender's clock or a burst.
 const maxAhead = 60_000 + 2*maxLead
 
-// clock returns the present for a series. It stands still at a point that is ahead of the node's
-// clock, so that what happens next is stored after that point.
+// clock returns the current time for a series. If the series has a point ahead of the node's clock,
+// it returns the time of that point, so that later events are stored after it.
 func (s *series) clock(now int64) int64 {
 	if s.ahead > now && s.ahead-now <= maxAhead {
 		return s.ahead
@@ -32,16 +32,18 @@ func (s *series) clock(now int64) int64 {
 	return now
 }
 
-// claim takes a reading over from the recorder, which will find it in the ring before head. One that
-// continues its series goes straight into the buffer. mu is held.
-func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err error) {
+// claim handles a reading that a sender has handed to Take. The same reading is in the ring before
+// position head, and setting s.taken makes the recorder skip it there. A reading that continues its
+// series goes straight into the buffer. Any other is returned as late, for the commit to insert.
+// mu is held.
+func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err error) {
 	s, settings := a.inMemory(r.Key), a.settings.Load()
 	rule := settings.RuleOf(r.Key)
-	needsPlace := s == nil || !s.placed()
+	needsAdmission := s == nil || !s.admitted()
 	switch {
 	case !rule.Record || !Recordable(r.Key.Type) || !settings.Reaches(r.Key.Path):
 		return c, nil
-	case needsPlace && a.status.Full && a.status.Series+a.reserved >= settings.MaxSeries:
+	case needsAdmission && a.status.Full && a.status.Series+a.reserved >= settings.MaxSeries:
 		return c, model.Errorf(model.KindExhausted, "%s is not recorded: history has reached max_series of /history/storage", r.Key.Name)
 	case a.buffered >= settings.bufferLimit():
 		return c, model.Errorf(model.KindUnavailable, "history cannot be written fast enough")
@@ -56,9 +58,10 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	if r.Timed && p.Time > s.clock(now) {
 		s.ahead = p.Time
 	}
+	// Decide whether the reading may correct a stored one with the same time.
 	sameMillisecond := r.Source != s.source && millis(r.Source) == millis(s.source)
 	s.untimed = s.untimed || !r.Timed
-	amongUntimed := s.untimed && now-p.Time < maxAhead // one of those may have got its time
+	amongUntimed := s.untimed && now-p.Time < maxAhead // an untimed reading may have got the same time
 	if rule.KeepsSameTime || sameMillisecond || amongUntimed {
 		r.Claim = fill.Claim{}
 	}
@@ -78,9 +81,10 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 		}
 		return c, nil
 	}
+	// The reading is too old to be the live value, so it is always late.
 	until := fill.ValidUntil(p.Time, hold, now)
 	if r.Published {
-		s.taken, s.source = head, r.Source
+		s.takenUntil, s.source = head, r.Source
 	}
 	if err := rule.checkAge(r.Key.Type, p.Time, now); err != nil {
 		return c, err
@@ -91,37 +95,38 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 		s.withheld = nil
 		s.fence = max(s.fence, until)
 	}
-	if r.Claim.Corrects { // the next one with this time must not overtake it
+	if r.Claim.Corrects { // keep the next reading with this time from being appended before this one
 		s.fence = max(s.fence, p.Time)
 	}
-	return claimed{recorded: true, late: fill.Reading{Point: p, Hold: hold, Until: until, Claim: r.Claim}}, nil
+	return claimResult{recorded: true, late: fill.Reading{Point: p, Hold: hold, Until: until, Claim: r.Claim}}, nil
 }
 
-// claimCurrent is claim for a reading that is the live value now.
-func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head uint64, now int64) (c claimed) {
+// claimCurrent is the part of claim for a reading that is now the live value.
+func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head uint64, now int64) (c claimResult) {
 	c.recorded = true
 	end := max(s.last.Time, s.fence, a.recorder.started)
 	if end >= now+2*maxLead { // the clock was set back
 		end, s.fence = 0, 0
 	}
+	// Handle a reading that has the same time as the previous one, or no usable time.
 	sameSourceTime := r.Timed && millis(r.Source) == millis(s.source)
-	again := sameSourceTime && s.since != 0 && !s.last.Silent()
+	sameAsPrevious := sameSourceTime && s.since != 0 && !s.last.Silent()
 	settled := p == s.last && s.fence < p.Time
 	corrects := r.Claim.Corrects && p.Time <= s.last.Time && !settled
 	implausibleTime := p.Time <= end || p.Time > now || p.Time < now-Hour
 	switch {
-	case again && corrects && r.Claim.Yields: // the recorder will note that the live value is bad
+	case sameAsPrevious && corrects && r.Claim.Yields: // the recorder will note that the live value is bad
 		return c
-	case again && corrects:
-		s.taken, s.fence = head, max(s.fence, s.last.Time)
+	case sameAsPrevious && corrects:
+		s.takenUntil, s.fence = head, max(s.fence, s.last.Time)
 		c.late = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}
 		return c
-	case again && p.SameAs(s.last):
-		if s.taken, s.source = head, r.Source; s.last.Time <= s.fence { // it was left to a commit, which may have failed
+	case sameAsPrevious && p.SameAs(s.last):
+		if s.takenUntil, s.source = head, r.Source; s.last.Time <= s.fence { // it was left to a commit, which may have failed
 			c.late = fill.Reading{Point: s.last, Until: max(now, end) + 1, Live: true}
 		}
 		return c
-	case again: // the sender's clock is coarser than its readings
+	case sameAsPrevious: // the sender's clock is coarser than its readings
 		p.Time = max(p.Time, s.last.Time+1)
 	case !r.Timed && implausibleTime, rule.checkAge(r.Key.Type, p.Time, now) != nil:
 		p.Time = max(now, end+1)
@@ -138,10 +143,10 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		a.status.Samples++
 		c.lead = p.Time - now
 	case p.Time <= s.last.Time && !s.last.Silent():
-		// History has something newer. The recorder will note that this is the live value all the same,
-		// unless it expires by itself: a sum would count it twice.
+		// History has a newer sample, so this one is late. The recorder will still record that it is
+		// the live value, unless the reading expires by itself: a sum would then count it twice.
 		if r.Claim.Corrects && r.Hold >= maxLead {
-			s.taken, s.source = head, r.Source
+			s.takenUntil, s.source = head, r.Source
 		}
 		c.late = fill.Reading{Point: p, Until: fill.ValidUntil(p.Time, cmp.Or(r.Hold, defaultHold), now)}
 		return c
@@ -149,7 +154,7 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		c.late = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}
 		s.fence = max(end, p.Time)
 	}
-	s.taken = head
+	s.takenUntil = head
 	s.source = r.Source
 	s.last = p
 	s.withheld = nil
@@ -157,7 +162,7 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 	return c
 }
 
-// thins reports whether a sample is one that the rule leaves out or delays. That is the recorder's job.
+// thins reports whether the rule drops or delays a sample. Such samples are left to the recorder.
 func (r *Rule) thins(s *series, p Point) bool {
 	if s.since == 0 || s.unitDue || p.Code != s.last.Code {
 		return false
@@ -173,8 +178,8 @@ func (r *Rule) withinDeadband(s *series, p *Point) bool {
 	return Numeric(t) && t != model.TypeBool && math.Abs(p.Number(t)-s.last.Number(t)) <= r.Deadband
 }
 
-// fenceOff keeps Take from appending a reading at a time that an addition is about to use.
-func (a *Archive) fenceOff(add Addition) {
+// reserveTimes keeps Take from appending a reading at a time that an addition is about to use.
+func (a *Archive) reserveTimes(add Addition) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if s := a.inMemory(*add.Key); s != nil {
@@ -186,8 +191,8 @@ func (a *Archive) fenceOff(add Addition) {
 	}
 }
 
-// inserted tells the recorder where insertions have changed the end of a series.
-func (a *Archive) inserted(all []insertion) {
+// noteInserted updates the last point of each recorded series whose end an insertion has changed.
+func (a *Archive) noteInserted(all []insertion) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, in := range all {
@@ -202,7 +207,7 @@ func (a *Archive) inserted(all []insertion) {
 	}
 }
 
-// maxLookBack is how many marks of silence in a row are looked through for the sample before them.
+// maxLookBack is how many consecutive marks of silence are skipped to find the sample before them.
 const maxLookBack = 16
 
 // endsWithSeparateSamples reports whether the last two points are not silent, and are more than a
@@ -216,11 +221,13 @@ func endsWithSeparateSamples(points []Point) bool {
 	return !last.Silent() && !previous.Silent() && last.Time > previous.Time+1
 }
 
-// around returns the stored points next to each of some ordered times: from the last one before it
-// that is not silent to the first such one after it. The disk lock is held.
-func around(ctx context.Context, v *disk.View, times []Point) (near []Point, err error) {
+// pointsAround returns the stored points around each of the given times, which are in order: from
+// the last point before the time that is not silent, to the first such point after it. The disk
+// lock is held.
+func pointsAround(ctx context.Context, v *disk.View, times []Point) (near []Point, err error) {
 	v.Newest = Point{} // it may stand for a reading that is still to be stored
 	for len(times) > 0 && err == nil {
+		// Step back to the last point that is not silent.
 		from := times[0].Time
 		for n, more := 0, true; more && n < maxLookBack && err == nil; n++ {
 			more = false
@@ -229,7 +236,8 @@ func around(ctx context.Context, v *disk.View, times []Point) (near []Point, err
 				return false
 			})
 		}
-		// idle counts the points since the last of the times. A long stretch of them is jumped over.
+		// idle counts the points since the last of the times was passed. After many such points, the
+		// scan stops and starts again at the next time.
 		idle, given, rest := 0, len(times), []Point(nil)
 		err = cmp.Or(err, v.Scan(ctx, from, math.MaxInt64, func(p Point) bool {
 			n := len(near)

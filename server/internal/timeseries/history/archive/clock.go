@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// followClock ends all recorded series where the clock has jumped, and continues them at its new
-// time. Their last values would otherwise seem to hold through the time that it passed over.
-func (r *recorder) followClock() {
+// handleClockJump ends all recorded series where the clock has jumped, and continues them at the
+// new time. Otherwise their last values would seem to hold throughout the skipped time.
+func (r *recorder) handleClockJump() {
 	from, to := r.cfg.LastJump()
 	setBack, now := r.cfg.SetBackFrom().UnixMilli(), r.now()
 
@@ -18,15 +18,15 @@ func (r *recorder) followClock() {
 		r.jumped = to
 		ended = r.endAll(from.UnixMilli(), to.UnixMilli())
 	}
-	r.behind.look(now, setBack)
+	r.setBack.observe(now, setBack)
 
 	for _, s := range ended {
-		if to.After(from) { // with no sample between the two gaps, the time was skipped
+		if to.After(from) { // two gaps with no sample between them mark the time as skipped
 			r.buffer(s, Point{Time: to.UnixMilli() - 1, Code: GapClock})
 		}
 		r.repeatAt(s, to.UnixMilli())
 	}
-	r.overtake(now)
+	r.resumeAfterGaps(now)
 }
 
 // endAll writes the gaps for a jump, and returns the series that have no sample from after it.
@@ -37,7 +37,7 @@ func (r *recorder) endAll(from, to int64) (ended []*series) {
 			continue
 		}
 		if s.withholds() {
-			r.keep(s, *s.withheld)
+			r.storeSample(s, *s.withheld)
 		}
 		s.fence, s.ahead = 0, 0
 
@@ -48,17 +48,17 @@ func (r *recorder) endAll(from, to int64) (ended []*series) {
 		r.buffer(s, Point{Time: end, Code: GapClock})
 	}
 
-	r.behind.leave()
+	r.setBack.endStretches()
 	if to < from {
-		r.behind.ends = append(r.behind.ends, from)
+		r.setBack.futureGaps = append(r.setBack.futureGaps, from)
 	}
 	return ended
 }
 
-// overtake continues the series once the clock has passed a time from which it was set back. The gap
-// there would otherwise end a value that has not changed since.
-func (r *recorder) overtake(now int64) {
-	r.behind.ends = slices.DeleteFunc(r.behind.ends, func(end int64) bool {
+// resumeAfterGaps repeats the last value of each series once the clock has passed a time from which
+// it was set back. Otherwise the gap at that time would end a value that has not changed since.
+func (r *recorder) resumeAfterGaps(now int64) {
+	r.setBack.futureGaps = slices.DeleteFunc(r.setBack.futureGaps, func(end int64) bool {
 		if now <= end+maxLead {
 			return false
 		}
@@ -73,6 +73,7 @@ func (r *recorder) overtake(now int64) {
 
 func (s *series) isLive() bool { return s.bindings > 0 && s.last.Time != 0 }
 
+// repeatAt appends the last point of a series again, at another time.
 func (r *recorder) repeatAt(s *series, at int64) {
 	last := s.last
 	last.Time = at
@@ -81,7 +82,8 @@ func (r *recorder) repeatAt(s *series, at int64) {
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }
 
-func (c *Config) trustClock() {
+// defaultClockFuncs fills in the missing clock functions with ones that assume a correct clock.
+func (c *Config) defaultClockFuncs() {
 	if c.Cutoff == nil {
 		c.Cutoff = func(age time.Duration) time.Time { return c.Now().Add(-age) }
 	}

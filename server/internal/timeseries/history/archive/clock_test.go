@@ -89,7 +89,7 @@ func TestClockBehindHidesNothingFromReaders(t *testing.T) {
 			r.expectRevised(c.behind)
 
 			r.jump(c.by)
-			r.must(r.uncover(t.Context(), 0))
+			r.must(r.restoreCoveredValues(t.Context(), 0))
 			r.expect(c.all)
 			r.expectRevised(c.revised)
 		})

@@ -42,24 +42,24 @@ func (a *Archive) copiesWhere(ctx context.Context, below []model.Path, wanted fu
 	return slices.Collect(maps.Values(found)), nil
 }
 
-// MoveCopies gives what a peer has sent through a mount the mount's new path. New points do that too,
-// but none come from a site that is down, or of a device that was removed.
+// MoveCopies moves the copies that came from a peer to the new path of their mount. New points also
+// move a copy, but none arrive from a site that is down or from a device that was removed.
 func (a *Archive) MoveCopies(ctx context.Context, peer model.NodeID, from, to model.Path) error {
 	keys, err := a.Copies(ctx, from)
 	if err != nil {
 		return err
 	}
 
-	for some := range slices.Chunk(keys, batchSeries) {
+	for batch := range slices.Chunk(keys, batchSeries) {
 		var additions []Addition
-		for _, key := range some {
+		for _, key := range batch {
 			moved := key
 			rest, _ := from.Below(key.Path)
 			if moved.Path, err = to.Join(rest); err != nil || key.Via != peer.String() {
 				continue
 			}
 			if !a.moveBuffer(key, moved) {
-				continue // the copy has gone on at the new path
+				continue // the copy already continues at the new path
 			}
 
 			tail, err := a.Tail(ctx, moved)

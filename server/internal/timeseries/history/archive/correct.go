@@ -22,8 +22,8 @@ func (a *Archive) WasReplaced(ctx context.Context, key Key, p Point) (replaced b
 	return replaced, err
 }
 
-// InsertCopied is Insert for points that were read from the owner, and so replace what the copy has at
-// their times. They have the variable's present unit.
+// InsertCopied is Insert for points that were read from the variable's owner. They replace what the
+// copy has at the same times, and are in the variable's current unit.
 func (a *Archive) InsertCopied(ctx context.Context, additions []Addition) error {
 	if len(additions) == 0 {
 		return nil
@@ -37,6 +37,7 @@ func (a *Archive) InsertCopied(ctx context.Context, additions []Addition) error 
 	return a.Insert(ctx, additions)
 }
 
+// prepareCopied sets the corrections and the units that InsertCopied needs for an addition.
 func (a *Archive) prepareCopied(ctx context.Context, add *Addition) error {
 	return a.withDisk(ctx, true, func() error {
 		v, err := a.view(ctx, *add.Key)
@@ -68,8 +69,9 @@ func differences(f *fill.Filling, points []Point) []codec.Correction {
 	return corrections
 }
 
-// preferLeader makes what the present leader has inserted replace a sample from before its term. It
-// has taken a correction for a new reading if the former leader failed before the first was copied.
+// preferLeader lets the points that the current leader has inserted replace samples from before its
+// term. If the former leader failed before a sample was replicated, the current leader has treated
+// the correction of that sample as a new reading.
 func (a *Archive) preferLeader(ctx context.Context, add *Addition) error {
 	known := a.Replica().Runs()
 	if len(known) < 2 || len(add.Corrections) > 0 {
@@ -94,9 +96,9 @@ func (a *Archive) preferLeader(ctx context.Context, add *Addition) error {
 	})
 }
 
-// followCorrections reads the newest point of a series again if it may have been replaced, since
-// reads take it from memory. The disk lock is held.
-func (a *Archive) followCorrections(ctx context.Context, key Key, corrections []codec.Correction) error {
+// reloadCorrectedLast reloads the newest point of a series if a correction may have replaced it,
+// because reads take that point from memory. The disk lock is held.
+func (a *Archive) reloadCorrectedLast(ctx context.Context, key Key, corrections []codec.Correction) error {
 	if len(corrections) == 0 {
 		return nil
 	}

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// forgetCursorsAfter bounds the cursors of removed variables and sinks.
+	// forgetCursorsAfter is when unused cursors, those of removed variables and sinks, are deleted.
 	forgetCursorsAfter = 400 * 24 * time.Hour
 
-	// A transaction takes at most so many cursors, which is about 400 KB in either place.
+	// The most cursors that one transaction writes. Each limit amounts to about 400 KB.
 	tableCursorsAtOnce = 5000
 	logCursorsAtOnce   = 20_000
 
-	// The log is merged when its cost exceeds minLogCost and logCostPerSeries for each series in it, which
-	// is about the size of their rows in the table. The cost is its bytes, and one more for each
-	// cursorsPerCost, because a start has to decode even those that take no space.
+	// The log is merged when its cost exceeds minLogCost plus logCostPerSeries for each of its
+	// series, which is about the size of their rows in the table. The cost is the log's bytes, plus
+	// one for every cursorsPerCost cursors, because a start must decode even those that take no space.
 	minLogCost       = 32 << 10
 	logCostPerSeries = 64
 	cursorsPerCost   = 4
@@ -30,10 +30,10 @@ const (
 // Cursor is the time of the last point of a series that a sink has accepted.
 type Cursor = disk.Cursor
 
-// cursorLog is what is known of the log to which cursors are appended. DESIGN.md says why there is one.
+// cursorLog is the in-memory state of the log to which cursors are appended. See DESIGN.md.
 type cursorLog struct {
 	merging sync.Mutex  // held during mergeCursorLog, and taken before the disk lock
-	short   atomic.Bool // it needs no merge; false after a start, unless it is found empty
+	short   atomic.Bool // the log needs no merge; false after a start, unless the log is found empty
 
 	// The disk lock guards these.
 	encoders map[string]*disk.CursorEncoder // by sink
@@ -62,8 +62,8 @@ func (a *Archive) RaiseCursors(ctx context.Context, sink string, cursors []Curso
 	return a.logCursors(ctx, sink, cursors)
 }
 
-// ReplaceCursors stores cursors even if the stored ones are later. It rewrites those of all sinks, so
-// it is for rare use. The other members of a cluster keep later ones.
+// ReplaceCursors stores cursors even if the stored ones are later. It rewrites the cursors of all
+// sinks, so use it rarely. The other members of a cluster keep their later cursors.
 func (a *Archive) ReplaceCursors(ctx context.Context, sink string, cursors []Cursor) error {
 	if err := a.mergeCursorLog(ctx); err != nil {
 		return err
@@ -72,9 +72,9 @@ func (a *Archive) ReplaceCursors(ctx context.Context, sink string, cursors []Cur
 }
 
 func (a *Archive) logCursors(ctx context.Context, sink string, cursors []Cursor) error {
-	for some := range slices.Chunk(cursors, logCursorsAtOnce) {
-		a.shipCursors(sink, some, true)
-		err := a.withDisk(ctx, true, func() error { return a.appendCursors(ctx, sink, some) })
+	for batch := range slices.Chunk(cursors, logCursorsAtOnce) {
+		a.shipCursors(sink, batch, true)
+		err := a.withDisk(ctx, true, func() error { return a.appendCursors(ctx, sink, batch) })
 		if err != nil {
 			return err
 		}
@@ -104,7 +104,7 @@ func (a *Archive) appendCursors(ctx context.Context, sink string, cursors []Curs
 		return err
 	})
 	if err != nil {
-		delete(log.encoders, sink) // it has numbers that the log may lack
+		delete(log.encoders, sink) // the encoder has assigned numbers that the log may lack
 		return err
 	}
 
@@ -120,7 +120,8 @@ func (a *Archive) appendCursors(ctx context.Context, sink string, cursors []Curs
 	return nil
 }
 
-// putOptions say whether cursors also go to the other members of a cluster, and replace later ones.
+// putOptions say whether cursors are also sent to the other members of a cluster, and whether they
+// replace later ones.
 type putOptions struct{ ship, replace bool }
 
 // putCursors writes cursors to their table, in its order, so that each page is written once.
@@ -128,11 +129,11 @@ func (a *Archive) putCursors(ctx context.Context, sink string, cursors []Cursor,
 	byIdentity := func(a, b Cursor) int { return bytes.Compare(a.Identity[:], b.Identity[:]) }
 	sorted := slices.SortedFunc(slices.Values(cursors), byIdentity)
 
-	for some := range slices.Chunk(sorted, tableCursorsAtOnce) {
+	for batch := range slices.Chunk(sorted, tableCursorsAtOnce) {
 		if options.ship {
-			a.shipCursors(sink, some, false)
+			a.shipCursors(sink, batch, false)
 		}
-		err := a.writeCursors(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.PutCursors(ctx, sink, some, options.replace) })
+		err := a.writeCursors(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.PutCursors(ctx, sink, batch, options.replace) })
 		if err != nil {
 			return err
 		}
@@ -149,8 +150,8 @@ func (a *Archive) writeCursors(ctx context.Context, change func(context.Context,
 	})
 }
 
-// mergeCursorLog moves the cursors of the log into their table, while jobs go on appending. It can be
-// interrupted and repeated, because the later of two cursors counts wherever they are.
+// mergeCursorLog moves the cursors of the log into their table, while jobs continue to append. It
+// can be interrupted and repeated, because the later of two cursors wins in either place.
 func (a *Archive) mergeCursorLog(ctx context.Context) error {
 	log := &a.cursorLog
 	log.merging.Lock()
@@ -159,7 +160,7 @@ func (a *Archive) mergeCursorLog(ctx context.Context) error {
 	var sinks []string
 	var last int64
 	err := a.withDisk(ctx, false, func() (err error) {
-		clear(log.encoders) // later rows must not use the numbers of those that are deleted
+		clear(log.encoders) // later rows must not refer to series numbers from the rows that are deleted
 		log.cost = 0
 		if a.db != nil {
 			sinks, last, err = a.db.LoggedSinks(ctx)

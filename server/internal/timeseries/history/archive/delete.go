@@ -8,13 +8,14 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// Delete removes the points of a series from one time until just before another, and returns how
-// many samples those were. A gap with the reason "deleted" takes their place, and lasts until the
-// next point. A rollup whose samples have expired is emptied if it overlaps the range.
+// Delete removes the points of a series in [from, until), and returns the number of samples removed.
+// A gap with the reason "deleted" takes their place, and lasts until the next point. A rollup whose
+// samples have expired is emptied if it overlaps the range.
 func (a *Archive) Delete(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
 	return a.deleteEverywhere(ctx, key, from, until)
 }
 
+// deleteRange is Delete on this member alone.
 func (a *Archive) deleteRange(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
 	if from, until = max(from, 1), min(until, codec.EndOfTime); from >= until {
 		return 0, model.Errorf(model.KindInvalid, "the range to delete must end after it begins")

@@ -12,4 +12,13 @@
 //
 // Copies of mounted variables and pushed metrics come with their own times. They bypass the ring and
 // are appended to the same buffers, each with the time until which its last value is known to hold.
+//
+// Terms used in this package and the ones below it:
+//   - A copy is the local history of a variable that another node owns.
+//   - A mark is a point that holds no sample, such as a gap or a change of unit. A mark of silence
+//     says only that no reading arrived, so a late reading may replace it.
+//   - A pulse is a list of timestamps, called beats, that the unchanged variables of a context share.
+//   - A revision is a notice to copies and sinks that a past range of a series has changed.
+//   - A segment is an immutable file of blocks. Sealing writes buffers into a new segment.
+//   - A hole is a time range of which this member of a cluster lacks the data.
 package archive

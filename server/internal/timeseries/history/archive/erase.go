@@ -13,8 +13,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/ship"
 )
 
-// erasedAtOnce bounds one deletion in a cluster to 3 MB.
-const erasedAtOnce = 100_000
+// eraseBatch limits one replicated deletion to 3 MB.
+const eraseBatch = 100_000
 
 // UnmountedCopies lists the copies at and below some paths whose variable is not in the tree, each
 // at its latest path, which may be elsewhere.
@@ -22,8 +22,8 @@ func (a *Archive) UnmountedCopies(ctx context.Context, below []model.Path) ([]Ke
 	return a.copiesWhere(ctx, below, func(key Key) bool { return disk.VariableOf(a.cfg.Tree, key) == nil })
 }
 
-// bufferedCopies returns the keys of the copies in memory. One that was moved is there at each of
-// its paths, so the most recent come first.
+// bufferedCopies returns the keys of the copies in memory, most recently written first. The order
+// matters because a copy that was moved is in memory under each of its paths.
 func (a *Archive) bufferedCopies() []Key {
 	type buffered struct {
 		key  Key
@@ -48,20 +48,20 @@ func (a *Archive) bufferedCopies() []Key {
 
 // Erase deletes copies with their keys, also on the other members of a cluster.
 func (a *Archive) Erase(ctx context.Context, keys []Key) error {
-	for some := range slices.Chunk(keys, erasedAtOnce) {
-		identities := make([][16]byte, len(some))
-		for i := range some {
-			identities[i] = some[i].Identity()
+	for batch := range slices.Chunk(keys, eraseBatch) {
+		identities := make([][16]byte, len(batch))
+		for i := range batch {
+			identities[i] = batch[i].Identity()
 		}
-		if err := a.Replica().Delete(ctx, ship.Erasure(identities), func() error { return a.erase(ctx, some) }); err != nil {
+		if err := a.Replica().Delete(ctx, ship.Erasure(identities), func() error { return a.erase(ctx, batch) }); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// followErasure carries out another member's erasure, except where a series was copied again since.
-func (a *Archive) followErasure(ctx context.Context, d *ship.Deletion) error {
+// applyErasure applies another member's erasure, except to series that were copied again since.
+func (a *Archive) applyErasure(ctx context.Context, d *ship.Deletion) error {
 	copies, err := a.UnmountedCopies(ctx, []model.Path{model.Root})
 	if err != nil {
 		return err
@@ -82,9 +82,10 @@ func (a *Archive) followErasure(ctx context.Context, d *ship.Deletion) error {
 	return a.erase(ctx, keys)
 }
 
-// erase deletes the rows of the series last, so that they are listed again after an interruption.
+// erase deletes series on this member. It deletes their rows last, so that an interrupted erasure
+// finds the series again.
 func (a *Archive) erase(ctx context.Context, keys []Key) error {
-	// Neighbours in the tree are mostly neighbours in their segments.
+	// Series that are adjacent in the tree are mostly adjacent in their segments too.
 	keys = slices.SortedFunc(slices.Values(keys), func(a, b Key) int { return a.Path.Compare(b.Path) })
 	erased := make(map[Identity]bool, len(keys))
 	for _, key := range keys {
@@ -96,11 +97,11 @@ func (a *Archive) erase(ctx context.Context, keys []Key) error {
 		return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error { return tx.EraseRevisions(ctx, erased) })
 	})
 	if err == nil {
-		err = a.journal(ctx, false)
+		err = a.writeJournal(ctx, false)
 	}
-	for some := range slices.Chunk(keys, batchSeries) {
+	for batch := range slices.Chunk(keys, batchSeries) {
 		if err == nil {
-			err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.DropKeys(ctx, some) })
+			err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.DropKeys(ctx, batch) })
 		}
 	}
 	if err == nil {
@@ -120,24 +121,26 @@ func (a *Archive) erase(ctx context.Context, keys []Key) error {
 	return a.scrub(ctx)
 }
 
-// scrubSegments rewrites the segments that hold erased series. If that takes long, the writer goes on with it.
+// scrubSegments rewrites the segments that hold erased series. If that takes long, it returns and
+// leaves the rest to the writer.
 func (a *Archive) scrubSegments(ctx context.Context) error {
 	const within = 5 * time.Second
-	a.filing.untidy.Store(true)
-	limited, cancel := context.WithTimeout(ctx, 2*within)
+	a.segments.cleanUpDue.Store(true)
+	limitedCtx, cancel := context.WithTimeout(ctx, 2*within)
 	defer cancel()
-	if err := a.tidy(limited, within); limited.Err() == nil {
+	if err := a.cleanUpSegments(limitedCtx, within); limitedCtx.Err() == nil {
 		return err
 	}
 	return ctx.Err()
 }
 
-// transact does not apply the budget, which must not evict anything for a passing need of space.
+// transact is like write, but takes the disk lock and does not apply the budget. A temporary need
+// for space must not evict anything.
 func (a *Archive) transact(ctx context.Context, change func(context.Context, *disk.Tx) error) error {
 	return a.withDisk(ctx, true, func() error { return a.writeWithFrame(ctx, a.db, change) })
 }
 
-// dropBuffers takes series out of memory, and has the journal replaced. The disk lock is held.
+// dropBuffers removes series from memory, and makes the next flush a checkpoint. The disk lock is held.
 func (a *Archive) dropBuffers(erased map[Identity]bool) {
 	isErased := func(key Key) bool { return key.IsCopy() && erased[key.Identity()] }
 	a.mu.Lock()
@@ -151,7 +154,7 @@ func (a *Archive) dropBuffers(erased map[Identity]bool) {
 	}
 	a.dirty = slices.DeleteFunc(a.dirty, func(s *series) bool { return s.key == packedKey{} })
 	a.changes.departed = slices.DeleteFunc(a.changes.departed, func(d departed) bool { return isErased(d.key) })
-	a.rewrite = true
+	a.checkpointDue = true
 }
 
 // scrub removes the remains of erased series from free pages and the write-ahead log.
@@ -172,6 +175,7 @@ func (a *Archive) scrub(ctx context.Context) error {
 	})
 }
 
+// releasePages returns the database's free pages to the file system, in several transactions.
 func (a *Archive) releasePages(ctx context.Context) error {
 	for more := true; more; {
 		err := a.transact(ctx, func(ctx context.Context, tx *disk.Tx) (err error) {

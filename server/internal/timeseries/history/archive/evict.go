@@ -11,15 +11,15 @@ import (
 // maxEvicted bounds the blocks that one transaction deletes for the budget.
 const maxEvicted = 2048
 
-// excess is what a transaction has left to do for the budget.
+// excess is the eviction work that remains after a transaction.
 type excess struct {
-	cramped  bool            // the budget is exceeded, and nothing more can be deleted
-	pending  bool            // the budget is exceeded, and more has to be deleted
-	segments []*disk.Segment // are the next to go; that takes several transactions
+	exhausted bool            // the budget is exceeded, and nothing more can be deleted
+	pending   bool            // the budget is exceeded, and more has to be deleted
+	segments  []*disk.Segment // the next segments to evict, which takes several transactions
 }
 
-// evict makes the oldest blocks of the table give way until history has at most target bytes, and then
-// shrinks a file that is too large.
+// evict deletes the oldest blocks of the table until history takes at most target bytes, and then
+// shrinks the file if it is too large. Segments that must go are only returned, for enforceBudget.
 func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left excess, err error) {
 	for evicted := 0; ; {
 		u, err := tx.DB.Usage(ctx)
@@ -39,13 +39,14 @@ func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left ex
 		}
 		level := plan.Next(target, u.Levels)
 		if level < 0 {
-			return excess{cramped: true}, nil
+			return excess{exhausted: true}, nil
 		}
 
 		oldest, err := tx.DB.Oldest(ctx, level)
 		if err != nil || len(oldest.Segments) > 0 {
-			// Each round changes a row of every series, so it frees more than is needed. The levels take turns.
-			return excess{pending: true, segments: upTo(oldest.Segments, (u.Used-target)/2+target/64)}, err
+			// Evicting segments changes a row of every series, so free more than is needed. Stop at that
+			// amount, so that the next round may choose another level.
+			return excess{pending: true, segments: leadingSegments(oldest.Segments, (u.Used-target)/2+target/64)}, err
 		}
 
 		tx.KeepsRows = false
@@ -60,8 +61,8 @@ func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left ex
 	}
 }
 
-// upTo returns the first segment, and those after it as long as all fit into some bytes.
-func upTo(segments []*disk.Segment, bytes int64) []*disk.Segment {
+// leadingSegments returns the longest prefix of segments that fits in bytes, but at least one segment.
+func leadingSegments(segments []*disk.Segment, bytes int64) []*disk.Segment {
 	for i, g := range segments {
 		if bytes -= g.Size; bytes < 0 && i > 0 {
 			return segments[:i]
@@ -70,14 +71,15 @@ func upTo(segments []*disk.Segment, bytes int64) []*disk.Segment {
 	return segments
 }
 
-func (a *Archive) overBudget() excess {
-	a.keeper.mu.Lock()
-	defer a.keeper.mu.Unlock()
-	return a.keeper.excess
+func (a *Archive) currentExcess() excess {
+	a.budgetState.mu.Lock()
+	defer a.budgetState.mu.Unlock()
+	return a.budgetState.excess
 }
 
-// makeRoom deletes what transactions have left over the budget, or as much as it has time for.
-func (a *Archive) makeRoom(ctx context.Context) error {
+// enforceBudget does the eviction work that transactions have left, for up to cleanUpFor.
+func (a *Archive) enforceBudget(ctx context.Context) error {
+	// An empty write runs evict, which updates the excess.
 	measure := func() error {
 		return a.withDisk(ctx, true, func() error {
 			return a.write(ctx, a.db, func(_ context.Context, tx *disk.Tx) error {
@@ -87,12 +89,12 @@ func (a *Archive) makeRoom(ctx context.Context) error {
 		})
 	}
 
-	for began := time.Now(); a.overBudget().pending && time.Since(began) < tidyFor; {
-		err := a.inTurn(ctx, func(*disk.DB) error {
+	for began := time.Now(); a.currentExcess().pending && time.Since(began) < cleanUpFor; {
+		err := a.withSegmentLock(ctx, func(*disk.DB) error {
 			if err := measure(); err != nil { // the segments may have been replaced since
 				return err
 			}
-			return a.evictSegments(ctx, a.overBudget().segments)
+			return a.evictSegments(ctx, a.currentExcess().segments)
 		})
 		if err == nil {
 			err = measure()
@@ -104,7 +106,8 @@ func (a *Archive) makeRoom(ctx context.Context) error {
 	return nil
 }
 
-// evictSegments makes all series of some segments of one level give way, and deletes those. It is in turn.
+// evictSegments evicts the data of all series in some segments of one level, and deletes those
+// segments. The segment lock is held.
 func (a *Archive) evictSegments(ctx context.Context, segments []*disk.Segment) error {
 	byShard := map[int64][]*disk.Segment{}
 	for _, g := range segments {
@@ -112,11 +115,11 @@ func (a *Archive) evictSegments(ctx context.Context, segments []*disk.Segment) e
 	}
 
 	for _, inputs := range byShard {
-		blocks, unrolled, err := a.contentOf(ctx, inputs)
+		blocks, pending, err := a.contentOf(ctx, inputs)
 		if err != nil {
 			return err
 		}
-		_ = a.rollUp(ctx, unrolled, true) // without room for a segment, the rollups go into the table
+		_ = a.rollUp(ctx, pending, true) // without space for a segment, the rollups go into the table
 
 		err = a.inBatches(ctx, len(blocks), func(ctx context.Context, tx *disk.Tx, i int) error {
 			a.noteBreach(blocks[i])
@@ -132,8 +135,9 @@ func (a *Archive) evictSegments(ctx context.Context, segments []*disk.Segment) e
 	return nil
 }
 
-// contentOf returns the last block that each series has in some segments, and the series without rollups for it.
-func (a *Archive) contentOf(ctx context.Context, segments []*disk.Segment) (blocks []disk.OldBlock, list []unrolled, err error) {
+// contentOf returns the last block that each series has in some segments, and the series whose
+// rollups do not cover that block yet.
+func (a *Archive) contentOf(ctx context.Context, segments []*disk.Segment) (blocks []disk.OldBlock, list []pendingRollup, err error) {
 	r := disk.Rewrite{Inputs: segments, Evicted: true}
 	err = a.withReader(ctx, func(db *disk.DB) error {
 		if err := r.Load(ctx, db); err != nil {
@@ -147,7 +151,7 @@ func (a *Archive) contentOf(ctx context.Context, segments []*disk.Segment) (bloc
 			}
 			through, err := db.UnrolledBefore(ctx, s, key, b.Through)
 			if through != 0 {
-				list = append(list, a.unrolledOf(s.ID, key, through))
+				list = append(list, a.pendingRollupOf(s.ID, key, through))
 			}
 			return err
 		})

@@ -11,13 +11,13 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// aliveEvery is how often a node without new samples notes that it still records.
+// aliveEvery is how often a node without new samples stores that it is still recording.
 const aliveEvery = time.Minute
 
-// flush calls journal unless the archive is idle, and then opens no file.
+// flush calls writeJournal unless the archive is idle. An idle archive opens no file.
 func (a *Archive) flush(ctx context.Context, final bool) error {
 	a.mu.Lock()
-	idle := len(a.dirty) == 0 && a.status.Series == 0 && !a.rewrite
+	idle := len(a.dirty) == 0 && a.status.Series == 0 && !a.checkpointDue
 	a.mu.Unlock()
 	if idle {
 		return nil
@@ -25,14 +25,14 @@ func (a *Archive) flush(ctx context.Context, final bool) error {
 	if err := a.cfg.Writable(); err != nil {
 		return err
 	}
-	return a.journal(ctx, final)
+	return a.writeJournal(ctx, final)
 }
 
-// journal appends what is new in the buffers to the journal. With nothing new, it notes now and
-// then, or if it is final, that the node still records.
+// writeJournal appends the new part of the buffers to the journal. If nothing is new, it only stores
+// that the node is still recording: once per aliveEvery, or at once if final is set.
 //
-// If a.rewrite is set it makes a checkpoint: it replaces the journal with all that is in memory.
-func (a *Archive) journal(ctx context.Context, final bool) error {
+// If a.checkpointDue is set, it makes a checkpoint: it replaces the journal with all that is in memory.
+func (a *Archive) writeJournal(ctx context.Context, final bool) error {
 	a.mu.Lock()
 	create := len(a.dirty) > 0
 	a.mu.Unlock()
@@ -42,12 +42,12 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 		}
 		a.mu.Lock()
 		list := a.dirty
-		checkpoint := a.rewrite
+		checkpoint := a.checkpointDue
 		alive := a.now()
-		if a.dirty, a.rewrite = nil, false; checkpoint {
+		if a.dirty, a.checkpointDue = nil, false; checkpoint {
 			list = a.beginCheckpoint(list)
 		}
-		revisions := a.behind.takeRevisions()
+		revisions := a.setBack.takeRevisions()
 		a.mu.Unlock()
 		nothingToWrite := len(list)+len(revisions) == 0 && !checkpoint
 		if nothingToWrite && !final && time.Since(a.flushed) < aliveEvery {
@@ -75,8 +75,8 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 		if err != nil {
 			a.mu.Lock()
 			defer a.mu.Unlock()
-			a.behind.revisions = append(revisions, a.behind.revisions...)
-			a.rewrite = true // the series no longer know what the journal lacks
+			a.setBack.revisions = append(revisions, a.setBack.revisions...)
+			a.checkpointDue = true // it is no longer known which parts of the buffers the journal lacks
 			return err
 		}
 		a.flushed = time.Now()
@@ -84,14 +84,14 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 	})
 }
 
-// byNumber keeps the variables of a context together. The disk lock is held.
+// byNumber orders series so that the variables of a context stay together. The disk lock is held.
 func byNumber(a, b *series) int { return cmp.Compare(a.number, b.number) }
 
-// beginCheckpoint lists the series that the journal needs, and drops the beats that none of them
-// does. mu and the disk lock are held.
+// beginCheckpoint lists the series that the new journal must contain, and drops the beats that none
+// of them needs. mu and the disk lock are held.
 func (a *Archive) beginCheckpoint(dirty []*series) []*series {
 	for _, s := range dirty {
-		a.number(s)
+		a.assignNumber(s)
 	}
 	for _, p := range a.pulses {
 		p.needed = 0
@@ -107,8 +107,8 @@ func (a *Archive) beginCheckpoint(dirty []*series) []*series {
 		}
 	}
 	maps.DeleteFunc(a.pulses, func(_ uint64, p *pulse) bool { return p.needed == 0 })
-	a.beating = slices.Collect(maps.Values(a.pulses))
-	for _, p := range a.beating {
+	a.dirtyPulses = slices.Collect(maps.Values(a.pulses))
+	for _, p := range a.dirtyPulses {
 		if first, _ := slices.BinarySearch(p.times, p.needed); first > 0 {
 			p.times = append([]int64(nil), p.times[first:]...)
 		}
@@ -117,9 +117,10 @@ func (a *Archive) beginCheckpoint(dirty []*series) []*series {
 	return list
 }
 
-func (a *Archive) number(s *series) {
+// assignNumber gives a series its ID in the journal, unless it has one.
+func (a *Archive) assignNumber(s *series) {
 	if s.number == 0 {
-		a.numbered++
-		s.number = a.numbered
+		a.lastNumber++
+		s.number = a.lastNumber
 	}
 }

@@ -8,18 +8,18 @@ import (
 	"banyan/server/internal/timeseries/history/archive/journal"
 )
 
-// rowBytes ends a row of the journal. The recorder waits while one is built.
+// rowBytes is the size at which a row of the journal is full. The recorder waits while a row is built.
 const rowBytes = 512 << 10
 
-// fillRow encodes the first series of a list, and returns the others. The last row also has the new
-// beats, which are then all that any of the rows refers to.
+// fillRow encodes series from the start of list into row, and returns those that did not fit. The
+// last row also gets the new beats, so that it has every beat that any of the rows refers to.
 func (a *Archive) fillRow(row *journal.Row, list []*series, checkpoint bool) (rest []*series) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	w := rowWriter{Row: row}
 	for ; len(list) > 0 && row.Len() < rowBytes; list = list[1:] {
 		s := list[0]
-		a.number(s)
+		a.assignNumber(s)
 		if checkpoint {
 			s.journaled, s.named = 0, false // if it is dirty again, it is in a.dirty too
 		} else {
@@ -29,13 +29,13 @@ func (a *Archive) fillRow(row *journal.Row, list []*series, checkpoint bool) (re
 	}
 
 	if len(list) == 0 {
-		// The contexts of a device then stand together, and their equal times compress to almost nothing.
-		slices.SortFunc(a.beating, func(a, b *pulse) int { return cmp.Compare(a.id, b.id) })
-		for _, p := range a.beating {
+		// This groups the contexts of a device, whose equal times then compress to almost nothing.
+		slices.SortFunc(a.dirtyPulses, func(a, b *pulse) int { return cmp.Compare(a.id, b.id) })
+		for _, p := range a.dirtyPulses {
 			row.AddBeats(p.id, p.times[p.journaled:])
 			p.journaled, p.dirty = len(p.times), false
 		}
-		a.beating = nil
+		a.dirtyPulses = nil
 	}
 	return list
 }
@@ -43,7 +43,7 @@ func (a *Archive) fillRow(row *journal.Row, list []*series, checkpoint bool) (re
 // rowWriter adds series to a row of the journal. mu and the disk lock are held.
 type rowWriter struct {
 	*journal.Row
-	context     Key // of the last name
+	context     Key // the context of the last name, cached with its text
 	contextText string
 }
 
@@ -51,7 +51,7 @@ type rowWriter struct {
 func (w *rowWriter) add(s *series) {
 	part := journal.Part{
 		Number: s.number, Data: s.buffer[s.journaled:], Floats: s.key.Type == model.TypeFloat64,
-		Repeats: s.snapshot().Repeats, Through: s.through, Placed: s.placed(),
+		Repeats: s.snapshot().Repeats, Through: s.through, Placed: s.admitted(),
 	}
 	if !s.named {
 		part.Name = w.nameOf(s)
@@ -67,6 +67,7 @@ func (w *rowWriter) nameOf(s *series) journal.Name {
 		name.Pulse = s.pulse.id
 	}
 
+	// The journal identifies a context by the key of a placeholder variable.
 	if key.Name, key.Type = "v", model.TypeBool; key != w.context {
 		w.context, w.contextText = key, key.Text()
 	}

@@ -9,8 +9,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/plan"
 )
 
-// Of the series with the same retentions, a forecast measures the first ones, those that write most
-// often, and one in surveyStride of the rest.
+// Among the series with the same retentions, a forecast measures the first surveyAll, those that
+// write most often, and one in surveyStride of the rest.
 const surveyAll, surveyStride = 1000, 32
 
 // survey measures how fast the series grow.
@@ -19,14 +19,14 @@ type survey struct {
 	now      int64
 	busy     map[int64]bool
 	loads    []plan.Load
-	members  []int // of each load
+	members  []int // the number of series in each load
 	fixed    int64 // bytes that do not grow with time
 }
 
 // Forecast measures how far back each level reaches, and predicts how far it will. It reads the list
 // of all series, which can take seconds.
 func (a *Archive) Forecast(ctx context.Context) (f plan.Forecast, err error) {
-	if a.filling.Load() {
+	if a.firstCompaction.Load() {
 		return f, errors.New("the first compaction is running") // a forecast would count too few series
 	}
 	f.Time = a.cfg.Now()
@@ -82,7 +82,7 @@ func (s *survey) next(ctx context.Context, db *disk.DB, after int64) (id int64, 
 		c := chosen{id, 1, s.loadOf(s.settings.RuleOf(key)), Numeric(key.Type)}
 		s.members[c.load]++
 		if s.members[c.load] > surveyAll && !s.busy[id] {
-			// By a hash, because devices repeat their variables at fixed distances.
+			// Choose by a hash, because the variables of similar devices recur at fixed distances.
 			if c.weight = surveyStride; uint64(id)*0x9e3779b97f4a7c15>>32%surveyStride != 0 {
 				return nil
 			}

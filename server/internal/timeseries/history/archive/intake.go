@@ -16,7 +16,7 @@ const (
 	defaultHold = 15 * 60_000
 	// maxLate is how many late readings may wait for a commit before senders have to wait too.
 	maxLate = 50_000
-	// lateWithin is when late readings are committed although no sender waits for them.
+	// lateWithin is how soon late readings are committed if no sender waits for them.
 	lateWithin = 200 * time.Millisecond
 	// commitWithin bounds the wait for a slow disk.
 	commitWithin = 20 * time.Second
@@ -28,21 +28,23 @@ type Reading struct {
 	Point  Point      // its time is that of Source
 	Source model.Time // as it is published
 	Timed  bool       // the time is the reading's own, and must be kept
-	Hold   int64      // how long it is valid if no other follows; 0 if that is not known
-	// Published says that the tree gets it. Current adds that it is not so old as to be stale there.
+	Hold   int64      // how long it stays valid if no other reading follows; 0 if unknown
+	// Published is set if the reading also goes into the tree. Current is set if it is also recent
+	// enough not to be stale there.
 	Published, Current bool
 	Claim              fill.Claim // of a timed reading
-	// Repeat is set for a reading without a time that is the newest one again; see IsNewest.
+	// Repeat is set for a reading without a time that repeats the newest one; see IsNewest.
 	Repeat bool
 }
 
 // intake groups the readings of many senders into commits.
 type intake struct {
-	turn sync.Mutex // held while late readings are fitted in and stored; taken before the disk lock
-	open *Commit    // the one that readings join; guarded by Archive.mu
+	lateMu sync.Mutex // held while late readings are fitted in and stored; taken before the disk lock
+	open   *Commit    // the commit that new readings join; guarded by Archive.mu
 }
 
-// Commit is one write to the disk. Readings join it until the one before it has ended.
+// Commit is a group commit: one write to disk for the readings of many senders. Readings join it
+// until the previous commit has ended.
 type Commit struct {
 	begin func()
 	done  chan struct{}
@@ -65,8 +67,9 @@ func (c *Commit) Wait(ctx context.Context) error {
 }
 
 // Take accepts readings of recorded variables, and calls publish, which puts the live values into the
-// tree and returns the ring's head. Unlike the recorder it sheds nothing: it slows its caller down, or
-// returns why a reading will not be stored. The commit is nil if no policy wants any of them.
+// tree and returns the ring's head. Unlike the recorder, Take never sheds load: it slows its caller
+// down, or returns why a reading will not be stored. The commit is nil if no policy records any of
+// the readings.
 func (a *Archive) Take(readings []Reading, publish func() uint64) (commit *Commit, err error) {
 	var lead int64
 	a.mu.Lock()
@@ -106,7 +109,7 @@ func (c *Commit) add(key Key, r fill.Reading) {
 func (a *Archive) openCommit() *Commit {
 	if a.intake.open == nil {
 		c := &Commit{done: make(chan struct{})}
-		c.begin = sync.OnceFunc(func() { go a.commit(c) }) // it serves many, so no sender's deadline may end it
+		c.begin = sync.OnceFunc(func() { go a.commit(c) }) // it serves many senders, so no deadline of theirs may end it
 		a.intake.open = c
 	}
 	return a.intake.open
@@ -114,8 +117,8 @@ func (a *Archive) openCommit() *Commit {
 
 func (a *Archive) commit(c *Commit) {
 	defer close(c.done)
-	a.intake.turn.Lock()
-	defer a.intake.turn.Unlock()
+	a.intake.lateMu.Lock()
+	defer a.intake.lateMu.Unlock()
 	a.mu.Lock()
 	a.intake.open = nil
 	a.mu.Unlock()
@@ -130,6 +133,7 @@ func (a *Archive) commit(c *Commit) {
 	c.late = nil
 }
 
+// storeTaken makes the buffers durable, and then inserts the late readings.
 func (a *Archive) storeTaken(ctx context.Context, late map[Key][]fill.Reading) error {
 	if err := a.Append(ctx, nil); err != nil { // it waits while the buffers are half full
 		return err
@@ -137,12 +141,13 @@ func (a *Archive) storeTaken(ctx context.Context, late map[Key][]fill.Reading) e
 	if err := a.Sync(ctx); err != nil || len(late) == 0 {
 		return err
 	}
-	// A sample that is appended between the plan and the insertion may take the millisecond that was
-	// planned for a reading. The next round finds it another, and sees the others as repeats.
+	// A sample that is appended between planning and insertion may take the millisecond that was
+	// planned for a reading. The next round finds another millisecond for that reading, and treats
+	// the readings that are already stored as redelivered.
 	for ctx.Err() == nil {
-		plans, fresh := make([]planned, 0, len(late)), 0
+		plans, fresh := make([]latePlan, 0, len(late)), 0
 		for key, readings := range late {
-			p, err := a.plan(ctx, key, readings, false)
+			p, err := a.planAndReserve(ctx, key, readings, false)
 			if err != nil {
 				return err
 			}
@@ -151,7 +156,7 @@ func (a *Archive) storeTaken(ctx context.Context, late map[Key][]fill.Reading) e
 				readings[i].Redelivered = true
 			}
 		}
-		if done, err := a.carryOut(ctx, plans); err != nil || done.Added >= fresh {
+		if done, err := a.executePlans(ctx, plans); err != nil || done.Added >= fresh {
 			return err
 		}
 	}

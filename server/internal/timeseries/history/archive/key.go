@@ -13,9 +13,9 @@ import (
 type packedKey struct {
 	Path   model.Path
 	number uint64             // of the context
-	rest   unique.Handle[Key] // without those two, so that the same variable of all devices shares it
+	rest   unique.Handle[Key] // the key without Path and number, so that all devices share it for a variable
 
-	// Each sample needs these parts of the rest.
+	// These repeat parts of rest, because each sample needs them.
 	Type     model.Type
 	received bool
 	scraped  bool
@@ -38,7 +38,7 @@ func (p *packedKey) unpack() (key Key) {
 }
 
 // slot is a hash of a key, long enough never to collide. With whole keys of 128 bytes, the map of
-// the reference site would take 145 MB.
+// series would take 145 MB on the reference site (see DESIGN.md).
 type slot [2]uint64
 
 var slotSeeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
@@ -56,7 +56,7 @@ func (a *Archive) inMemory(key Key) *series {
 	return s
 }
 
-// slot is where a series is in Archive.series.
+// slot returns the key of a series in Archive.series.
 func (s *series) slot() slot {
 	if s.displaced {
 		return slotOf(s.key.unpack())
@@ -72,12 +72,12 @@ func (a *Archive) rekey(s *series, key Key) {
 	if s.key, s.named = pack(key), false; s.number != 0 {
 		a.markDirty(s)
 	}
-	a.enter(s)
+	a.register(s)
 }
 
-// enter adds a series to those in memory. One that is in the way keeps its buffer until the next
-// compaction. mu is held.
-func (a *Archive) enter(s *series) {
+// register adds a series to Archive.series. If another series has its slot, that one is displaced,
+// and keeps its buffer until the next compaction. mu is held.
+func (a *Archive) register(s *series) {
 	s.displaced = false
 	if other := a.series[s.slot()]; other != nil {
 		other.displaced = true

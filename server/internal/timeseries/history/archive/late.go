@@ -12,27 +12,28 @@ import (
 	"banyan/server/internal/timeseries/history/archive/fill"
 )
 
-// insertPoints is how many points end a transaction of Insert. Reads wait for it.
+// insertPoints is the number of points at which Insert ends a transaction, since reads wait for it.
 const insertPoints = 20_000
 
-// Insert stores points of any series, recorded ones too, at their own times and in any order. They
-// are on disk when it returns, and repeating it changes nothing: a stored sample wins over another of
-// the same time, unless that is a later correction.
+// Insert stores points of any series, including recorded ones, at their own times and in any order.
+// The points are on disk when it returns. It is idempotent: a stored sample wins over another with
+// the same time, unless the other is a later correction.
 //
-// An addition with Through is all that happened from its first point until then. Where one of its
+// An addition with Through is complete from its first point until that time. Wherever one of its
 // samples holds, the stored marks of silence (see Point.Silent) are removed.
 func (a *Archive) Insert(ctx context.Context, additions []Addition) error {
 	_, err := a.insertEverywhere(ctx, additions)
 	return err
 }
 
+// insertEverywhere inserts additions here, and replicates them to the other members of a cluster.
 func (a *Archive) insertEverywhere(ctx context.Context, additions []Addition) (added int, err error) {
 	defer a.shipInsert(additions)()
-	return a.insertCounted(ctx, additions)
+	return a.insertLocally(ctx, additions)
 }
 
-// insertCounted is Insert on this member alone. It returns how many samples were new.
-func (a *Archive) insertCounted(ctx context.Context, additions []Addition) (added int, err error) {
+// insertLocally is Insert on this member alone. It returns how many samples were new.
+func (a *Archive) insertLocally(ctx context.Context, additions []Addition) (added int, err error) {
 	if err := a.cfg.Writable(); err != nil {
 		return 0, err
 	}
@@ -42,8 +43,8 @@ func (a *Archive) insertCounted(ctx context.Context, additions []Addition) (adde
 			size += len(additions[n].Points)
 		}
 		err = a.withDisk(ctx, true, func() error {
-			some, err := a.insertSome(ctx, additions[:n])
-			added += some
+			batch, err := a.insertBatch(ctx, additions[:n])
+			added += batch
 			return err
 		})
 		additions = additions[n:]
@@ -51,19 +52,19 @@ func (a *Archive) insertCounted(ctx context.Context, additions []Addition) (adde
 	return added, err
 }
 
-// insertion is an addition, and what it means for the stored series.
+// insertion is an addition together with its effects on the stored series.
 type insertion struct {
-	key    Key
-	points []Point
-	hidden []int64 // the times of the marks of silence that it removes
-	behind bool    // it begins before the end of the series
+	key       Key
+	points    []Point
+	hidden    []int64 // the times of the marks of silence that it removes
+	beforeEnd bool    // it begins before the end of the series
 
 	corrections []codec.Correction
 	units       []codec.UnitRange
 }
 
-// insertSome stores additions in one transaction. The disk lock is held.
-func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added int, err error) {
+// insertBatch stores additions in one transaction. The disk lock is held.
+func (a *Archive) insertBatch(ctx context.Context, additions []Addition) (added int, err error) {
 	var all []insertion
 	var revised []Key
 	for _, add := range additions {
@@ -75,15 +76,15 @@ func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added i
 		if err != nil {
 			return 0, err
 		}
-		stored, err := around(ctx, &v, in.points)
+		stored, err := pointsAround(ctx, &v, in.points)
 		if err != nil {
 			return 0, err
 		}
-		in.behind, in.hidden = in.points[0].Time <= v.Tail().Time, fill.HiddenBy(in.points, add.Through, stored)
+		in.beforeEnd, in.hidden = in.points[0].Time <= v.Tail().Time, fill.HiddenBy(in.points, add.Through, stored)
 		if n := len(stored); n > 0 && stored[n-1].Code == GapDeleted {
-			in.behind = true // what was deleted may have been sent on
+			in.beforeEnd = true // the deleted points may already have been sent to copies and sinks
 		}
-		if all = append(all, in); in.behind || len(in.units) > 0 {
+		if all = append(all, in); in.beforeEnd || len(in.units) > 0 {
 			revised = append(revised, in.key)
 		}
 	}
@@ -102,14 +103,15 @@ func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added i
 	if err != nil {
 		return 0, err
 	}
-	a.inserted(all)
+	a.noteInserted(all)
 	for i := range all {
 		a.noteChanged(all[i].key)
-		err = errors.Join(err, a.followCorrections(context.WithoutCancel(ctx), all[i].key, all[i].corrections))
+		err = errors.Join(err, a.reloadCorrectedLast(context.WithoutCancel(ctx), all[i].key, all[i].corrections))
 	}
 	return added, err
 }
 
+// insertOne stores one insertion, and records a revision if it changes the past of an own variable.
 func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (added int, err error) {
 	for {
 		if err = tx.DropPoints(ctx, in.key, in.hidden); err == nil {
@@ -129,7 +131,7 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 	if err == nil {
 		err = tx.Relabel(ctx, in.key, in.units)
 	}
-	revisesOwnPast := in.behind && !in.key.IsCopy() && added+len(in.hidden) != 0
+	revisesOwnPast := in.beforeEnd && !in.key.IsCopy() && added+len(in.hidden) != 0
 	if err != nil || !revisesOwnPast {
 		return added, err
 	}
@@ -140,23 +142,25 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 	return added, tx.Revise(ctx, in.key, in.points[0].Time, last+1, false)
 }
 
-// Imported is what became of the samples of an import. The others were there already.
+// Imported counts the outcomes of the samples of an import. Samples in no count were already stored.
 type Imported struct {
 	Added int
-	// Conflicting were skipped because the series, or the import itself, has another sample at their time.
+	// Conflicting samples were skipped because the series, or the import itself, has another sample
+	// at their time.
 	Conflicting int
 	Replaced    int // stored samples, if the import asks for that
 }
 
-// Import is ImportSamples for those who need only the number of new samples.
+// Import is ImportSamples for callers that need only the number of new samples.
 func (a *Archive) Import(ctx context.Context, key Key, samples []Point, hold int64) (added int, err error) {
 	imported, err := a.ImportSamples(ctx, key, samples, hold)
 	return imported.Added, err
 }
 
 // ImportSamples stores past samples durably, also among recorded ones. Each is valid until the next
-// sample, and for hold at most. It closes the gaps that it fills, and never replaces a sample. If one
-// is beyond retention, or the disk budget would have to break a retention for them, none is stored.
+// sample, and for at most hold. The import closes the gaps that it fills, and never replaces a
+// sample. Nothing is stored if a sample is beyond retention, or if the disk budget would have to
+// delete data within its retention to make space.
 func (a *Archive) ImportSamples(ctx context.Context, key Key, samples []Point, hold int64) (imported Imported, err error) {
 	return a.ImportPart(ctx, key, Part{Samples: samples, Hold: hold})
 }
@@ -165,7 +169,7 @@ func (a *Archive) ImportSamples(ctx context.Context, key Key, samples []Point, h
 type Part struct {
 	Samples   []Point
 	Hold      int64
-	Following int64 // samples in later parts, which need room too
+	Following int64 // number of samples in later parts, which need space too
 	DryRun    bool  // nothing is stored
 	Replace   bool  // its samples correct the stored ones of their times
 }
@@ -182,33 +186,33 @@ func (a *Archive) ImportPart(ctx context.Context, key Key, part Part) (imported 
 		}
 		readings[i] = fill.Reading{Point: p, Hold: hold, Until: fill.ValidUntil(p.Time, hold, now), Claim: fill.Claim{Corrects: part.Replace}}
 	}
-	a.intake.turn.Lock()
-	defer a.intake.turn.Unlock()
-	p, err := a.fit(ctx, key, readings, true)
+	a.intake.lateMu.Lock()
+	defer a.intake.lateMu.Unlock()
+	p, err := a.planLate(ctx, key, readings, true)
 	if err == nil && p.Added > 0 {
-		err = a.checkRoom(ctx, p.filled, 1+float64(part.Following)/float64(len(readings)))
+		err = a.checkImportFits(ctx, p.filled, 1+float64(part.Following)/float64(len(readings)))
 	}
 	if err != nil {
 		return imported, err
 	} else if part.DryRun {
 		return p.Imported, a.cfg.Writable()
 	}
-	a.fenceOff(p.filled)
-	return a.carryOut(ctx, []planned{p})
+	a.reserveTimes(p.filled)
+	return a.executePlans(ctx, []latePlan{p})
 }
 
-// checkAge refuses a time of which neither a sample nor a rollup would be kept.
+// checkAge refuses a time so old that retention would keep neither a sample nor a rollup for it.
 func (r *Rule) checkAge(t model.Type, at, now int64) error {
-	kept := r.Retention
-	if kept > 0 && Numeric(t) {
+	retention := r.Retention
+	if retention > 0 && Numeric(t) {
 		if r.RollupRetention == 0 {
 			return nil
 		}
-		kept = max(kept, r.RollupRetention)
+		retention = max(retention, r.RollupRetention)
 	}
-	if kept > 0 && at < now-kept.Milliseconds() {
+	if retention > 0 && at < now-retention.Milliseconds() {
 		return model.Errorf(model.KindInvalid, "the reading of %s is beyond retention: a history policy keeps this variable for %s",
-			time.UnixMilli(at).UTC().Format(time.RFC3339), kept)
+			time.UnixMilli(at).UTC().Format(time.RFC3339), retention)
 	}
 	return nil
 }

@@ -8,24 +8,24 @@ import (
 	"banyan/server/internal/timeseries/history/archive/fill"
 )
 
-// planned is how late readings of a series are to be stored, and what will become of them.
-type planned struct {
+// latePlan says how the late readings of a series are to be stored, and counts their outcomes.
+type latePlan struct {
 	Imported
 	filled, corrected Addition
 	promptlyReplaced  int
 }
 
-// plan is fit, and reserves the times.
-func (a *Archive) plan(ctx context.Context, key Key, readings []fill.Reading, imported bool) (planned, error) {
-	p, err := a.fit(ctx, key, readings, imported)
+// planAndReserve calls planLate, and reserves the planned times.
+func (a *Archive) planAndReserve(ctx context.Context, key Key, readings []fill.Reading, imported bool) (latePlan, error) {
+	p, err := a.planLate(ctx, key, readings, imported)
 	if err == nil {
-		a.fenceOff(p.filled)
+		a.reserveTimes(p.filled)
 	}
 	return p, err
 }
 
-// fit works out how readings fit into their series, without any effect.
-func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imported bool) (p planned, err error) {
+// planLate works out how readings fit into their series. It changes nothing.
+func (a *Archive) planLate(ctx context.Context, key Key, readings []fill.Reading, imported bool) (p latePlan, err error) {
 	p.filled.Key, p.corrected.Key = &key, &key
 	if len(readings) == 0 {
 		return p, nil
@@ -64,14 +64,14 @@ func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imp
 // fillingFor reads what a series has around some ordered times. The disk lock is held.
 func (a *Archive) fillingFor(ctx context.Context, v *disk.View, times []Point) (f fill.Filling, err error) {
 	f.Type, f.Now = v.Typ, a.now()
-	if f.Stored, err = around(ctx, v, times); err == nil && len(f.Stored) > 0 {
+	if f.Stored, err = pointsAround(ctx, v, times); err == nil && len(f.Stored) > 0 {
 		f.Earlier, err = v.Corrections(ctx, times[0].Time, f.Stored[len(f.Stored)-1].Time+1)
 	}
 	return f, err
 }
 
-// carryOut stores what was planned.
-func (a *Archive) carryOut(ctx context.Context, plans []planned) (done Imported, err error) {
+// executePlans stores what was planned.
+func (a *Archive) executePlans(ctx context.Context, plans []latePlan) (done Imported, err error) {
 	var additions []Addition
 	for _, p := range plans {
 		if additions = append(additions, p.filled); p.Replaced > 0 {

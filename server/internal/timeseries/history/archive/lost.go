@@ -11,17 +11,18 @@ import (
 	"banyan/tree"
 )
 
-// Loss is a start at which a node that had run before found no history. It is stored in node.db.
+// Loss records a start at which a node that had run before found no history. It is stored in node.db.
 type Loss struct {
 	From  int64 `json:"from"`
 	Until int64 `json:"until"`
 	// Epoch is the ordinal of that start. Contexts that were created since have lost nothing.
 	Epoch uint64 `json:"epoch"`
-	// Member says that only a leader of a cluster found none, so that another member may have it.
+	// Member is set if it was the leader of a cluster that found no history, so another member may
+	// still have it.
 	Member bool `json:"member,omitempty"`
 }
 
-// SetLosses names the times, oldest first, that reads show as GapLost where a series has nothing else.
+// SetLosses sets the losses, oldest first. Reads show them as GapLost where a series has no data.
 func (a *Archive) SetLosses(losses []Loss) { a.losses.Store(&losses) }
 
 // Open opens history.db if it exists and is not open yet.
@@ -29,8 +30,8 @@ func (a *Archive) Open(ctx context.Context) error {
 	return a.withDisk(ctx, false, func() error { return nil })
 }
 
-// Found reports whether the history has turned up: another member of the cluster has it, or a file from
-// before the loss was put back. That is known once the file is open.
+// Found reports whether the lost history has turned up: another member of the cluster has it, or a
+// file from before the loss was restored. The answer is valid once the file is open.
 func (a *Archive) Found(l Loss) bool {
 	if !l.Member {
 		stopped := a.lastAlive.Load()
@@ -40,7 +41,7 @@ func (a *Archive) Found(l Loss) bool {
 	return len(known) > 0 && known[0].Start < l.Until
 }
 
-// RecordsBefore reports whether a context from before an epoch has a variable that gets a history.
+// RecordsBefore reports whether any own context created before an epoch has a recorded variable.
 func (a *Archive) RecordsBefore(epoch uint64) (found bool) {
 	settings := a.settings.Load()
 	a.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
@@ -53,8 +54,8 @@ func (a *Archive) RecordsBefore(epoch uint64) (found bool) {
 	return found
 }
 
-// markLost marks the time of the latest loss. Like holes it is not stored in series, so that imports
-// and late readings fill it as they fill any empty time.
+// markLost marks the range of the latest loss in a result. Like holes, losses are not stored in the
+// series, so imports and late readings fill them as they fill any empty range.
 func (a *Archive) markLost(key Key, r Range, result *Result) {
 	losses := a.losses.Load()
 	if losses == nil || key.IsCopy() || nothingToMark(r, result) {
@@ -67,7 +68,7 @@ func (a *Archive) markLost(key Key, r Range, result *Result) {
 		}
 	}
 	if key.Context.Epoch.Ordinal >= loss.Epoch || r.From >= loss.Until || len(runs.Between(a.Replica().Holes(), 0, 2)) > 0 {
-		return // such a hole says that another member has yet to tell what it has
+		return // a hole that early means that another member has not reported its data yet
 	}
 	until := min(loss.Until, cmp.Or(result.Next, r.Until))
 	if result.Step == 0 {
@@ -77,9 +78,9 @@ func (a *Archive) markLost(key Key, r Range, result *Result) {
 	}
 }
 
-// lostPoints marks the time from one until another in which there is no data. Only the first point
-// may precede the range, which begins at asked.
-func lostPoints(points []Point, from, until, asked int64) []Point {
+// lostPoints marks the parts of [from, until) that have no data as GapLost. The points are the
+// result for a range that begins at rangeStart, and only the first of them may precede that range.
+func lostPoints(points []Point, from, until, rangeStart int64) []Point {
 	if from >= until {
 		return points
 	}
@@ -90,8 +91,9 @@ func lostPoints(points []Point, from, until, asked int64) []Point {
 		}
 	}
 	switch gap := (Point{Time: from, Code: GapLost}); {
-	case i > 0 && points[i-1].Code != GapNoData, i < len(points) && points[i].Time < asked:
-	case i > 0 && (from < asked || points[i-1].Time == from):
+	case i > 0 && points[i-1].Code != GapNoData, i < len(points) && points[i].Time < rangeStart:
+		// Something else holds at from, or ends the loss before the range begins.
+	case i > 0 && (from < rangeStart || points[i-1].Time == from):
 		points[i-1] = gap
 	default:
 		points = slices.Insert(points, i, gap)
@@ -99,7 +101,7 @@ func lostPoints(points []Point, from, until, asked int64) []Point {
 	return points
 }
 
-// lostBuckets is lostPoints for rollups, from a time within the range.
+// lostBuckets is lostPoints for rollups. from must lie within the range that was read.
 func lostBuckets(buckets []Bucket, periods Periods, from, until int64) []Bucket {
 	if from >= until {
 		return buckets

@@ -2,11 +2,13 @@ package archive
 
 import "math"
 
-// Shares of the process's memory limit. A buffer takes about a third more than it holds.
+// Divisors of the process's memory limit. A buffer takes about a third more memory than it holds.
 const (
-	// compactShare brings a compaction forward. That costs writes to disk, so it is no smaller.
+	// Buffers that reach 1/compactShare of the limit are compacted early. That costs disk writes, so
+	// the fraction is not smaller.
 	compactShare = 16
-	// shedShare is reached only while the disk does not keep up. Gaps are better than a kill.
+	// At 1/shedShare, samples are shed. That happens only while the disk does not keep up, and gaps
+	// are better than being killed for lack of memory.
 	shedShare = 4
 )
 

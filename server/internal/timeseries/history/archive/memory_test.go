@@ -17,17 +17,17 @@ func TestLittleMemoryBringsCompactionForward(t *testing.T) {
 	for i := range 1000 {
 		r.number(1000, float64(i))
 	}
-	if r.isCrowded() {
+	if r.needsCompaction() {
 		t.Fatalf("%d bytes are too many for 1 GiB", r.buffered)
 	}
 
 	memory = int64(r.buffered) * compactShare
 	r.number(1000, -1)
-	if !r.isCrowded() || r.Status().Gaps != 0 {
+	if !r.needsCompaction() || r.Status().Gaps != 0 {
 		t.Fatalf("at the limit for compaction: %+v", r.Status())
 	}
 	r.store()
-	if points := r.all(model.TypeFloat64, 100); r.isCrowded() || len(points) < 1001 {
+	if points := r.all(model.TypeFloat64, 100); r.needsCompaction() || len(points) < 1001 {
 		t.Errorf("after it, %d bytes are buffered and %d points stored", r.buffered, len(points))
 	}
 }

@@ -171,7 +171,7 @@ func (f *fleet) files() []string {
 // checkBooks compares the directory and the counted bytes with the database.
 func (f *fleet) checkBooks() {
 	f.t.Helper()
-	f.must(f.tidy(f.t.Context(), time.Minute))
+	f.must(f.cleanUpSegments(f.t.Context(), time.Minute))
 	if rows := f.count("SELECT count(*) FROM segments"); rows != len(f.files()) {
 		f.t.Errorf("%d files have %d rows", len(f.files()), rows)
 	}
@@ -197,7 +197,7 @@ func TestSegmentsEqualAPlainModel(t *testing.T) {
 			f := newFleet(r, seed)
 			for round := range 50 {
 				f.old = round < 6
-				f.must(f.followFormat(t.Context()))
+				f.must(f.raiseOpenFormat(t.Context()))
 				f.advance(1 + f.rng.Int64N(8))
 				f.disturb()
 				for range 6 {

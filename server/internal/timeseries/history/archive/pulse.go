@@ -7,15 +7,18 @@ import (
 	"slices"
 )
 
-// minBeat is the least distance of two beats. It bounds the length of a pulse, and what a mark expands to.
+// minBeat is the minimum time between two beats, in milliseconds. It bounds the length of a pulse,
+// and the number of points that a repeat mark expands to.
 const minBeat = 500
 
-// pulse is the times at which variables of one context repeated their values. They are polled
-// together, so one list serves them all. Beats are added at the end only, and so never inside a run.
+// pulse is a shared list of timestamps, called beats: the times at which variables of one context
+// repeated their values. The variables are polled together, so one list serves them all, and a
+// series stores a run of repeats as just the value and the time of the last repeat. Beats are only
+// added at the end, and so never inside an existing run.
 type pulse struct {
 	id        uint64
 	times     []int64 // readers keep the slice, so its elements never change
-	journaled int
+	journaled int     // how many of the times are in the journal
 	dirty     bool
 	needed    int64 // during a checkpoint: no run begins before this time
 }
@@ -42,8 +45,9 @@ func (a *Archive) choosePulse(s *series, at int64) {
 	}
 }
 
-// intervalClass is 0 for a series that keeps up with some beats. It is the same for those that skip
-// about equally many between two readings, such as the static columns of an SNMP table.
+// intervalClass groups series by how many beats they skip between two readings. It is 0 for a
+// series that keeps up with the beats, and the same for series that skip about equally many, such
+// as the static columns of an SNMP table.
 func intervalClass(beats []int64, previous, at int64) uint64 {
 	from, _ := slices.BinarySearch(beats, previous+1)
 	until, _ := slices.BinarySearch(beats, at)
@@ -53,8 +57,8 @@ func intervalClass(beats []int64, previous, at int64) uint64 {
 	return uint64(min(bits.Len(uint(until-from)), 1<<intervalBits-1))
 }
 
-// pulseID returns the usual pulse of a series. The IDs of a node's contexts differ only in their lowest
-// bytes, since each flush writes them all, and random ones would not compress.
+// pulseID returns the ID of the usual pulse of a series. The IDs of a node's contexts differ only
+// in their lowest bytes, because each flush writes them all and random IDs would not compress.
 //
 // A scraped series is a context of its own, at DEVICE/METRIC/SERIES, so a pulse for each would take 8
 // bytes a sample. Those of a device share one if they first repeat at the same time. That keeps apart
@@ -70,7 +74,7 @@ func pulseID(key *packedKey, at int64) uint64 {
 	return (origin+context.Number)<<intervalBits%notZero | notZero
 }
 
-// pulseOf finds or makes a pulse. If two contexts have the same ID, they merely repeat less often.
+// pulseOf finds or creates a pulse. If two contexts get the same ID, they merely save less space.
 func (a *Archive) pulseOf(id uint64) *pulse {
 	if a.pulses[id] == nil {
 		a.pulses[id] = &pulse{id: id}

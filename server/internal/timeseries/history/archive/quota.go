@@ -8,7 +8,7 @@ import (
 )
 
 // Trim deletes blocks of the series below a path until they take at most limit bytes, and returns
-// what they take. Samples go before rollups, the oldest first. Buffers are not counted.
+// their remaining size. It deletes samples before rollups, oldest first. Buffers are not counted.
 func (a *Archive) Trim(ctx context.Context, below model.Path, limit int64) (size int64, err error) {
 	from, until := keysBelow(below)
 	for more := true; more && err == nil; {
@@ -52,7 +52,7 @@ func (a *Archive) Forget(ctx context.Context, below model.Path) (done bool, err 
 		settings := a.settings.Load()
 		same := *settings
 		a.settings.CompareAndSwap(settings, &same) // new settings cause a compaction
-		signal(a.crowded)
+		signal(a.compactWake)
 		return false, nil
 	}
 	if err := a.shipForget(ctx, below); err != nil {

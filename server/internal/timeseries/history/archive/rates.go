@@ -13,8 +13,8 @@ import (
 	"banyan/tree"
 )
 
-// rateTable knows which variables are rates that this node derives from counters. The schemas in the
-// tree cannot tell: they are decoded from their bytes, which lack model.Variable.Rate.
+// rateTable records which variables are rates that this node derives from counters. The schemas in
+// the tree do not say so: they are decoded from bytes that lack model.Variable.Rate.
 type rateTable struct {
 	changed atomic.Bool // bound series may have the wrong rule
 
@@ -23,9 +23,9 @@ type rateTable struct {
 	pruneAt  int
 }
 
-// DeclareRates notes which variables of a schema are rates, as its driver has declared them. It must
-// be called before they are published. Two profiles can differ in nothing else, so a variable that was
-// ever declared as a reading stays exact.
+// DeclareRates records which variables of a schema are rates, as its driver has declared them. Call
+// it before they are published. Two profiles may differ only in this flag and so share a schema.
+// A variable that was ever declared as a plain reading is therefore never rounded.
 func (a *Archive) DeclareRates(schema model.SchemaHash, declared []model.Variable) {
 	t := &a.recorder.rates
 	t.mu.Lock()
@@ -49,7 +49,7 @@ func (a *Archive) DeclareRates(schema model.SchemaHash, declared []model.Variabl
 	}
 }
 
-// prune drops the schemas without rates that are no longer used, of which senders can make any number.
+// prune drops the unused schemas that have no rates, since senders can create any number of them.
 func (t *rateTable) prune(live *tree.Tree) {
 	maps.DeleteFunc(t.bySchema, func(schema model.SchemaHash, rates []int) bool {
 		_, used := live.Schema(schema)
@@ -68,7 +68,8 @@ func (t *rateTable) has(schema *model.Schema, variable int) bool {
 	return slices.Contains(t.bySchema[schema.Hash], variable)
 }
 
-// ruleFor returns a policy's rule as it applies to one variable: without RateDigits, unless that is a rate.
+// ruleFor returns a policy's rule as it applies to one variable. RateDigits is cleared unless the
+// variable is a rate.
 func (r *recorder) ruleFor(rule *Rule, schema *model.Schema, variable int) *Rule {
 	if rule.RateDigits == 0 || r.rates.has(schema, variable) {
 		return rule
@@ -81,8 +82,9 @@ func (r *recorder) ruleFor(rule *Rule, schema *model.Schema, variable int) *Rule
 	return r.exactRules[exact]
 }
 
-// followRates corrects the rules of series that were bound before their driver ran, as after a start.
-func (r *recorder) followRates() {
+// refreshRateRules corrects the rules of series that were bound before their driver had declared
+// its rates, as happens after a start.
+func (r *recorder) refreshRateRules() {
 	if !r.rates.changed.Load() {
 		return
 	}
@@ -114,9 +116,9 @@ func (s *series) rounded(p Point) Point {
 // maxExactPower is the highest power of ten that a float64 holds exactly.
 const maxExactPower = 22
 
-// roundTo returns the float64 that is nearest to v in so many significant decimal digits, which the codec
-// stores as a small integer. One operation on two exact numbers gives that nearest value, so a number
-// that would need an inexact power of ten stays as it is. So do zero, the infinities and NaN.
+// roundTo rounds v to a number of significant decimal digits, which the codec then stores as a small
+// integer. Getting the nearest float64 takes one operation on two exact numbers, so a value that
+// would need an inexact power of ten is returned unchanged. So are zero, the infinities and NaN.
 func roundTo(v float64, digits int) float64 {
 	decimals := float64(digits-1) - math.Floor(math.Log10(math.Abs(v)))
 	if math.IsNaN(decimals) || math.Abs(decimals) > maxExactPower {

@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/steps"
 )
 
-// Read returns a part of a series, what is not on disk yet included.
+// Read returns a range of a series, including points that are not on disk yet.
 func (a *Archive) Read(ctx context.Context, key Key, r Range) (Result, error) {
 	results, err := a.ReadMany(ctx, []Key{key}, []Range{r}, 0)
 	if err != nil {
@@ -21,16 +21,16 @@ func (a *Archive) Read(ctx context.Context, key Key, r Range) (Result, error) {
 	return results[0], nil
 }
 
-// ReadMany reads a range of each of several series. A limit other than 0 bounds the cost of all
-// points together: a series for which nothing is left has its From as Next.
+// ReadMany reads a range of each of several series. A limit other than 0 bounds the total cost of
+// the points. A series that is not read because of the limit has its From as Next.
 //
-// Reads run beside each other and beside the writer.
+// Reads run concurrently with each other and with the writer.
 func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limit int) ([]Result, error) {
 	return a.ReadInto(ctx, nil, keys, ranges, limit)
 }
 
-// ReadInto is ReadMany for a caller that reuses the memory of the points. They are appended to a
-// list, unless that is nil, and the results are valid until the list is overwritten.
+// ReadInto is ReadMany for a caller that reuses the memory of the points. Unless into is nil, the
+// points are appended to *into, and the results are valid until that slice is overwritten.
 func (a *Archive) ReadInto(ctx context.Context, into *[]Point, keys []Key, ranges []Range, limit int) ([]Result, error) {
 	results, left := make([]Result, len(keys)), limit
 	for done := 0; done < len(keys); {
@@ -67,11 +67,12 @@ func (a *Archive) ReadInto(ctx context.Context, into *[]Point, keys []Key, range
 	return results, nil
 }
 
-// readScratch is where a read decodes a buffer and gathers its answer, whose size it does not know.
+// readScratch is reusable memory in which a read decodes a buffer and collects its result.
 type readScratch struct{ buffered, found []Point }
 
 var idleScratch = sync.Pool{New: func() any { return &readScratch{} }}
 
+// read fills result with one range of one series.
 func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result, into *[]Point) error {
 	key := v.Asked
 	now := a.now()
@@ -85,6 +86,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	if err != nil {
 		return err
 	}
+	// An appended series is known only up to its Through, so a gap follows.
 	if tail := v.Tail(); tail.Open && tail.Through != 0 {
 		if end := max(tail.Through, tail.Time+1); key.IsCopy() {
 			v.Buffered = append(v.Buffered, Point{Time: end, Code: GapNotCopied})
@@ -112,7 +114,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	return err
 }
 
-// copyInto returns a copy of some points, which is at the end of a list unless that is nil.
+// copyInto returns a copy of points. Unless list is nil, the copy is appended to *list.
 func copyInto(list *[]Point, points []Point) []Point {
 	if list == nil {
 		return append([]Point(nil), points...)
@@ -134,7 +136,7 @@ func (a *Archive) stepsOf(v *disk.View, r Range) steps.Grid {
 	return r.Steps.CutAt(cuts...)
 }
 
-// describe adds what depends on the variable as it is now.
+// describe sets the parts of a result that depend on the current variable, such as its unit.
 func (a *Archive) describe(v *disk.View, r Range, result *Result) {
 	key := v.Asked
 	if n := len(v.Spans); v.Bound {
@@ -151,20 +153,21 @@ func (a *Archive) describe(v *disk.View, r Range, result *Result) {
 	}
 }
 
-// view looks a series up. The disk lock is held.
+// view returns the loaded view of a series. The disk lock is held.
 func (a *Archive) view(ctx context.Context, key Key) (v disk.View, err error) {
 	a.mu.Lock()
-	a.look(&v, a.db, key)
+	a.initView(&v, a.db, key)
 	a.mu.Unlock()
 	err = v.Load(ctx, nil, 0)
 	return v, err
 }
 
-// look begins a view with what is in memory, and reports whether that is being stored. mu is held.
-func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (isStoring bool) {
+// initView fills a view with the part of a series that is in memory, and reports whether a
+// transaction is storing that part right now. mu is held.
+func (a *Archive) initView(v *disk.View, db *disk.DB, key Key) (isStoring bool) {
 	*v = disk.View{DB: db, Asked: key, Typ: key.Type, Recording: key.Via == disk.ViaReceiver, Full: a.status.Full, Expected: a.expected}
 	if other := a.retyped(key); other != nil {
-		v.Retyped, isStoring = other.snapshot(), other.transit == storing
+		v.Retyped, isStoring = other.snapshot(), other.transit == transitStoring
 	}
 	s := a.inMemory(key)
 	if s == nil {
@@ -175,5 +178,5 @@ func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (isStoring bool) {
 	v.Unit = s.unitText()
 	v.Bound = s.bindings > 0
 	v.Recording = v.Recording || v.Bound
-	return isStoring || s.transit == storing
+	return isStoring || s.transit == transitStoring
 }

@@ -18,14 +18,15 @@ func (a *Archive) withReader(ctx context.Context, work func(db *disk.DB) error) 
 // errStoring means that a buffer may or may not be in the blocks that a reader sees.
 var errStoring = errors.New("a buffer is being stored")
 
-// withViews calls work with the views of some series, before anything is decoded. It waits for the
-// writer only if that is storing one of these very series.
+// withViews calls work with the views of some series, which are not decoded yet. It tries twice
+// without the disk lock, and waits for the lock only if the writer is storing these series or has
+// stored buffers since the read's snapshot began.
 func (a *Archive) withViews(ctx context.Context, keys []Key, work func([]disk.View) error) error {
 	take := func(db *disk.DB, before uint64, locked bool) error {
 		views := make([]disk.View, len(keys))
 		a.mu.Lock()
 		for i, key := range keys {
-			if isStoring := a.look(&views[i], db, key); !locked && (isStoring || a.stored != before) {
+			if isStoring := a.initView(&views[i], db, key); !locked && (isStoring || a.storeCount != before) {
 				a.mu.Unlock()
 				return errStoring
 			}
@@ -35,7 +36,7 @@ func (a *Archive) withViews(ctx context.Context, keys []Key, work func([]disk.Vi
 	}
 	for db, tries := a.opened.Load(), 0; db != nil && tries < 2; tries++ {
 		a.mu.Lock()
-		before := a.stored
+		before := a.storeCount
 		a.mu.Unlock()
 		if err := db.Read(ctx, func(db *disk.DB) error { return take(db, before, false) }); !errors.Is(err, errStoring) {
 			return err

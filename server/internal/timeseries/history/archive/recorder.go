@@ -11,22 +11,23 @@ import (
 )
 
 const (
-	// readEvery spares publishers from waking the recorder for each batch.
+	// readEvery is the recorder's pause between reads, so that publishers need not wake it for each batch.
 	readEvery = 10 * time.Millisecond
-	// burst is for how many seconds' worth of MaxRate the recorder can save up.
-	burst = 5
-	// skippedCost is what a sample that a rule leaves out counts against MaxRate.
+	// burstSeconds is how many seconds' worth of MaxRate the recorder can save up as credit.
+	burstSeconds = 5
+	// skippedCost is how much a sample that a rule drops counts against MaxRate.
 	skippedCost = 0.1
 	// maxLead is how far a burst may push times ahead of the clock, at a millisecond a sample.
 	maxLead = 1000
 )
 
-// recorder reads the ring into the buffers. Its fields belong to its goroutine.
+// recorder reads the tree's ring into the buffers. A token bucket, credit, holds it to MaxRate. Its
+// fields belong to its goroutine.
 type recorder struct {
 	*Archive
 	reader *tree.Reader
 	wake   chan struct{}
-	resume atomic.Uint64 // the ring's head at the first change of the tree since the recorder last looked
+	resume atomic.Uint64 // the ring's head at the first change of the tree since the last round
 	binder
 
 	started     int64
@@ -34,9 +35,9 @@ type recorder struct {
 	through     int64   // publication time of the last sample that was read in order
 	credit      float64 // samples that may still be recorded
 	refilled    time.Time
-	jumped      time.Time // to when the clock last jumped
-	withholding []*series
-	committed   <-chan struct{} // of late samples that a scrape waits for; may be nil
+	jumped      time.Time       // the time to which the clock last jumped
+	withholding []*series       // the series that may have a withheld sample
+	committed   <-chan struct{} // signals the commit of late samples that a scrape waits for; may be nil
 }
 
 func (r *recorder) init(a *Archive) {
@@ -46,8 +47,8 @@ func (r *recorder) init(a *Archive) {
 	r.leftOut = map[model.ContextID]leftOut{}
 	r.rates.bySchema = map[model.SchemaHash][]int{}
 	r.exactRules = map[Rule]*Rule{}
-	// Opening the file, binding a site's variables or a busy CPU can stall it for seconds, and devices
-	// are polled meanwhile.
+	// Opening the file, binding a site's variables or a busy CPU can stall the recorder for seconds.
+	// Devices are polled meanwhile, so the ring must keep their samples.
 	r.reader.Hold()
 }
 
@@ -67,7 +68,7 @@ func (r *recorder) run(ctx context.Context) {
 		}
 		caughtUp := r.drain()
 		stopping := ctx.Err() != nil
-		r.settle(stopping)
+		r.housekeep(stopping)
 		if stopping {
 			return
 		}
@@ -82,7 +83,7 @@ func (r *recorder) run(ctx context.Context) {
 // wait returns when there may be work. With nothing to record, samples do not wake the recorder.
 func (r *recorder) wait(ctx context.Context, idle bool) {
 	var again <-chan time.Time
-	if len(r.withholding) > 0 || r.roomFreed.Load() {
+	if len(r.withholding) > 0 || r.capacityFreed.Load() {
 		again = time.After(time.Second)
 	}
 	if idle {
@@ -98,21 +99,21 @@ func (r *recorder) wait(ctx context.Context, idle bool) {
 	}
 }
 
-// shed lets go of the ring until there is credit again, and continues with the latest sample of each
-// variable. Publishers never wait for the recorder, and the ring does not grow for it.
+// shed releases the ring until there is credit again, and then continues with the latest sample of
+// each variable. Publishers never wait for the recorder, and the ring does not grow for it.
 func (r *recorder) shed(ctx context.Context) {
 	r.reader.Rest()
-	sleep(ctx, time.Duration(min(1-r.credit/float64(r.applied.MaxRate), burst)*float64(time.Second)))
+	sleep(ctx, time.Duration(min(1-r.credit/float64(r.applied.MaxRate), burstSeconds)*float64(time.Second)))
 	r.reader.ConflateFrom(r.reader.Position())
 }
 
 // drain records what was published before the call. It returns false if it ran out of credit.
 func (r *recorder) drain() bool {
 	r.unread = r.reader.Position()
-	r.followClock()
-	r.follow()
+	r.handleClockJump()
+	r.syncBindings()
 	rate := float64(r.applied.MaxRate)
-	r.credit = min(r.credit+time.Since(r.refilled).Seconds()*rate, burst*rate)
+	r.credit = min(r.credit+time.Since(r.refilled).Seconds()*rate, burstSeconds*rate)
 	r.refilled = time.Now()
 	for head := r.cfg.Tree.Head(); ; {
 		run, more := r.reader.Next()
@@ -120,7 +121,7 @@ func (r *recorder) drain() bool {
 			return true
 		}
 		r.unread = run.First
-		r.follow() // a context is in the tree before its samples are in the ring
+		r.syncBindings() // a context is in the tree before its samples are in the ring
 		if len(r.retired) > 0 && (run.Lapped || !r.cfg.Tree.Holds(run.First-1)) {
 			r.retiredAt = 0 // their slots may belong to others by now
 		}
@@ -131,6 +132,7 @@ func (r *recorder) drain() bool {
 	}
 }
 
+// recordRun records the samples of one run of the ring.
 func (r *recorder) recordRun(run *tree.Run) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -142,17 +144,18 @@ func (r *recorder) recordRun(run *tree.Run) {
 		if s == nil {
 			continue
 		}
-		alreadyTaken := run.First+uint64(i) < s.taken
+		alreadyTaken := run.First+uint64(i) < s.takenUntil
 		if run.Lapped {
-			alreadyTaken = run.Versions[i] <= s.taken
+			alreadyTaken = run.Versions[i] <= s.takenUntil
 		}
 		if alreadyTaken {
 			continue
 		}
-		// Before its first sample, a series has no value that a gap would have to end. The first polls of a
-		// whole site come at once, and overtake a recorder that is still binding their variables.
+		// A lapped reader has missed samples, which needs a gap. The exception is a series before its
+		// first sample, which has no value to end. That case is common: the first polls of a whole site
+		// come at once, and overtake a recorder that is still binding their variables.
 		if published := millis(run.Owner[i]); run.Lapped && s.since != 0 && published-r.through >= s.rule.Interval.Milliseconds() {
-			r.lose(s, min(r.through, published-1), GapOverload)
+			r.recordLoss(s, min(r.through, published-1), GapOverload)
 		}
 		r.formerUnit = slot != s.ringSlot
 		p := s.rounded(pointAt(run, i, s.key.Type))
@@ -166,8 +169,8 @@ func (r *recorder) recordRun(run *tree.Run) {
 	if n := len(run.Owner); n > 0 && !run.Lapped && run.Slots[n-1] != tree.NoSlot {
 		r.through = millis(run.Owner[n-1])
 	}
-	if r.isCrowded() {
-		signal(r.crowded)
+	if r.needsCompaction() {
+		signal(r.compactWake)
 	}
 }
 
@@ -181,7 +184,7 @@ func positionAt(run *tree.Run, i int) uint64 {
 	return run.First + uint64(i)
 }
 
-// pointAt returns a sample of a run, without a time. The type spares a number the look at Boxed,
+// pointAt returns a sample of a run, without a time. For a scalar type t it avoids reading Boxed,
 // which would miss the CPU's cache.
 func pointAt(run *tree.Run, i int, t model.Type) Point {
 	p := Point{Code: run.Quality[i]}
@@ -237,28 +240,28 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 			return
 		}
 	}
-	r.keep(s, p)
+	r.storeSample(s, p)
 }
 
-// releaseWithheld records a withheld sample that nothing followed within the interval: otherwise the
-// last change of a variable that then stays quiet would be missing for good.
+// releaseWithheld records a withheld sample if no other sample followed it within the interval.
+// Otherwise the last change of a variable that then stays quiet would never be recorded.
 func (r *recorder) releaseWithheld(s *series, now int64) {
 	if s.withholds() && now-s.withheld.Time >= s.rule.Interval.Milliseconds() {
-		r.keep(s, *s.withheld)
+		r.storeSample(s, *s.withheld)
 	}
 }
 
-// keep appends a sample, or a gap if it cannot be stored.
-func (r *recorder) keep(s *series, p Point) {
+// storeSample appends a sample, or a gap if the sample cannot be stored.
+func (r *recorder) storeSample(s *series, p Point) {
 	s.dropWithheld()
 	lead := s.last.Time - p.Time
 	switch {
 	case len(p.Text) > MaxText:
 		r.gap(s, p.Time, GapTooLong)
 	case r.buffered >= r.applied.bufferLimit():
-		r.lose(s, p.Time, GapStorage)
+		r.recordLoss(s, p.Time, GapStorage)
 	case lead >= maxLead && lead < 2*maxLead:
-		r.lose(s, p.Time, GapOverload)
+		r.recordLoss(s, p.Time, GapOverload)
 	default:
 		if lead >= 0 && lead < maxLead { // with a greater lead, the clock was set back
 			p.Time = s.last.Time + 1
@@ -268,15 +271,15 @@ func (r *recorder) keep(s *series, p Point) {
 	}
 }
 
-// lose notes that samples of a series were shed.
-func (r *recorder) lose(s *series, at int64, code uint16) {
+// recordLoss appends a gap for samples that were shed, and counts it in Status.
+func (r *recorder) recordLoss(s *series, at int64, code uint16) {
 	if r.gap(s, at, code) {
 		r.status.Gaps++
 		r.status.LastGap = r.refilled
 	}
 }
 
-// gap appends a gap unless one is open.
+// gap appends a gap unless the series already ends with one, and reports whether it did.
 func (r *recorder) gap(s *series, at int64, code uint16) bool {
 	r.releaseWithheld(s, math.MaxInt64)
 	if s.last.IsGap() {
@@ -295,8 +298,9 @@ func (r *recorder) append(s *series, p Point) {
 	}
 }
 
-// settle does what waits for time to pass, or for the ring to be read up to some point.
-func (r *recorder) settle(stopping bool) {
+// housekeep does the work that is due because time has passed or the reader has advanced: it
+// releases retired bindings, completes scrapes, and once a second records withheld samples.
+func (r *recorder) housekeep(stopping bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reader.Position() >= r.retiredAt {
@@ -305,14 +309,14 @@ func (r *recorder) settle(stopping bool) {
 	if len(r.retired) == 0 {
 		r.released.Store(r.seen)
 	}
-	r.committed = r.scrapes.settle(r.reader.Position())
+	r.committed = r.scrapes.markRecorded(r.reader.Position())
 	now := r.now()
 	if stopping {
 		now = math.MaxInt64
-	} else if time.Since(r.settled) < time.Second {
+	} else if time.Since(r.lastHousekeeping) < time.Second {
 		return
 	}
-	r.settled = time.Now()
+	r.lastHousekeeping = time.Now()
 	still := r.withholding[:0]
 	for _, s := range r.withholding {
 		r.releaseWithheld(s, now)
@@ -321,7 +325,7 @@ func (r *recorder) settle(stopping bool) {
 		}
 	}
 	r.withholding = still
-	if r.roomFreed.Swap(false) {
+	if r.capacityFreed.Swap(false) {
 		r.admitting = true
 		signal(r.wake)
 	}

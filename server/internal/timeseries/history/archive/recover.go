@@ -9,11 +9,11 @@ import (
 	"banyan/server/internal/timeseries/history/archive/journal"
 )
 
-// recoverFrom puts the journal of the previous run back into memory. It stores nothing: at some
-// tenths of a millisecond for each series, that would take minutes on a large node.
+// recoverFrom loads the journal of the previous run back into memory. It does not merge the points
+// into blocks: at some tenths of a millisecond per series, that would take minutes on a large node.
 //
-// Unless the series continue, it ends each with a gap at the last moment at which that run is known
-// to have recorded. It can be interrupted and repeated.
+// Unless continues is set, it ends each series with a gap at the last time at which that run is
+// known to have been recording. It can be interrupted and repeated.
 func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) error {
 	var alive int64
 	var packed sql.RawBytes
@@ -42,8 +42,8 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	parts, locator := replay.Series(), disk.Locator{Tree: a.cfg.Tree}
 	found := make([]*series, 0, len(parts))
 	for i, p := range parts {
-		parts[i] = nil // on a large node they take as much memory as their series
-		a.numbered = p.Number
+		parts[i] = nil // free it early: on a large node the parts take as much memory as their series
+		a.lastNumber = p.Number
 		unused := len(p.Data) == 0 && p.Through == 0 && !p.Placed
 		if p.Name.Context == "" || unused {
 			continue
@@ -72,7 +72,7 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	a.install(found, replay.Pulses, open, alive, continues)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.rewrite = a.rewrite || interleaved && db.IsSegmented() // rows of both formats must not mix
+	a.checkpointDue = a.checkpointDue || interleaved && db.IsSegmented() // rows of both formats must not mix
 	return nil
 }
 
@@ -83,7 +83,7 @@ type openEnd struct {
 	sampled bool
 }
 
-// restore makes a series of what the journal has. Its pulse has only an ID so far.
+// restore builds a series from its part of the journal. The pulse has only its ID, until install.
 func restore(p *journal.Part, l *disk.Locator) (*series, error) {
 	key, err := l.Context(p.Name.Context)
 	key.Name, key.Type = p.Name.Variable, p.Name.Type
@@ -103,11 +103,12 @@ func restore(p *journal.Part, l *disk.Locator) (*series, error) {
 	return s, err
 }
 
-// install adds recovered series to those in memory, and reserves the places that they had.
+// install adds recovered series to those in memory. Series that were being recorded get a
+// reservation under MaxSeries. alive is the last time at which the previous run was recording.
 func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []openEnd, alive int64, continues bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	early := a.series // what was taken before the file could be opened
+	early := a.series // the series that Take created before the file could be opened
 	a.series = make(map[slot]*series, max(len(found), len(open)))
 	for id, times := range pulses {
 		a.pulses[id] = &pulse{id: id, times: times, journaled: len(times)}
@@ -116,13 +117,14 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		if a.buffered += len(s.buffer); s.pulse != nil {
 			s.pulse = a.pulseOf(s.pulse.id)
 		}
-		a.enter(s)
+		a.register(s)
 	}
+	// A stored series may need a closing gap even if the journal has nothing of it.
 	for _, end := range open {
 		s := a.inMemory(end.key.unpack())
 		if s == nil {
 			s = &series{key: end.key}
-			a.enter(s)
+			a.register(s)
 			found = append(found, s)
 		}
 		if end.last > s.last.Time && end.sampled {
@@ -131,8 +133,9 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			s.last = Point{Time: end.last, Code: GapStopped}
 		}
 	}
+	// End the series where the previous run stopped.
 	now, newest := a.now(), int64(0)
-	a.behind.start(now, alive, a.cfg.SetBackFrom().UnixMilli())
+	a.setBack.start(now, alive, a.cfg.SetBackFrom().UnixMilli())
 	for _, s := range found {
 		sampled := s.last.Time != 0 && !s.last.IsGap()
 		if sampled && !continues {
@@ -153,10 +156,11 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			a.reserved++
 		}
 	}
-	a.behind.closeAll()
+	a.setBack.closeAll()
 	if newest != 0 {
-		a.behind.ends = append(a.behind.ends, newest)
+		a.setBack.futureGaps = append(a.setBack.futureGaps, newest)
 	}
+	// Put the early series back. Each takes over the recovered buffer of the same variable.
 	for _, s := range early {
 		if old := a.inMemory(s.key.unpack()); old != nil && !s.displaced && early[old.slot()] != old {
 			s.buffer = append(old.buffer, s.buffer...)
@@ -173,11 +177,12 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			*old = series{key: old.key} // it may still be in a.dirty
 			a.markDirty(s)
 		}
-		a.enter(s)
+		a.register(s)
 	}
 	a.recovered = true
 }
 
+// mergeOldBuffer stores one buffer for mergeOldJournal.
 func (a *Archive) mergeOldBuffer(ctx context.Context, tx *disk.Tx, text string, buffer []byte) error {
 	key, err := disk.ParseKey(text)
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// Removed lists, by address, the series at and below a path whose context or variable is gone. Read
-// takes their keys. It looks at every series there, which takes about a second for 300,000.
+// Removed lists, sorted by address, the series at and below a path whose context or variable no
+// longer exists. Their keys can be passed to Read. It visits every series there, which takes about
+// a second for 300,000.
 func (a *Archive) Removed(ctx context.Context, below model.Path) ([]Ended, error) {
 	keys, err := a.removedKeys(ctx, below)
 	if err != nil {
@@ -20,7 +21,7 @@ func (a *Archive) Removed(ctx context.Context, below model.Path) ([]Ended, error
 	return a.Ended(ctx, keys)
 }
 
-// Ended lists, by address, those of some series that have points.
+// Ended describes those of the given series that have points, sorted by address.
 func (a *Archive) Ended(ctx context.Context, keys []Key) (list []Ended, err error) {
 	for keys := range slices.Chunk(keys, batchSeries) {
 		err = cmp.Or(err, a.withViews(ctx, keys, func(views []disk.View) error {
@@ -46,7 +47,7 @@ func (a *Archive) Ended(ctx context.Context, keys []Key) (list []Ended, err erro
 func (a *Archive) Settled() uint64 {
 	released := a.recorder.released.Load()
 	if released < a.cfg.Tree.ChangeHead() {
-		signal(a.recorder.wake) // changes of mounted contexts do not wake it
+		signal(a.recorder.wake) // changes of mounted contexts do not wake the recorder
 	}
 	return released
 }
@@ -54,20 +55,21 @@ func (a *Archive) Settled() uint64 {
 // noteUnbound lists a series that may have no binding. Queries look for removed series after each
 // change of the tree, and visiting all series in memory would stop the recorder each time. mu is held.
 func (a *Archive) noteUnbound(s *series) {
-	if !s.noted {
-		s.noted, a.unbound = true, append(a.unbound, s)
+	if !s.inUnbound {
+		s.inUnbound, a.unbound = true, append(a.unbound, s)
 	}
 }
 
 // pruneUnbound returns the series in memory that have no binding. mu is held.
 func (a *Archive) pruneUnbound() []*series {
 	a.unbound = slices.DeleteFunc(a.unbound, func(s *series) bool {
-		s.noted = s.bindings == 0 && a.series[s.slot()] == s
-		return !s.noted
+		s.inUnbound = s.bindings == 0 && a.series[s.slot()] == s
+		return !s.inUnbound
 	})
 	return a.unbound
 }
 
+// removedKeys returns the keys of the series at and below a path whose variable is not in the tree.
 func (a *Archive) removedKeys(ctx context.Context, below model.Path) ([]Key, error) {
 	// Memory comes first, because series move from there to the file.
 	var unbound []Key
@@ -79,7 +81,7 @@ func (a *Archive) removedKeys(ctx context.Context, below model.Path) ([]Key, err
 		}
 	}
 	a.mu.Unlock()
-	gone := map[Key]Key{} // by slot: the newest context at a path has inherited from the others
+	gone := map[Key]Key{} // by slot, since the newest context at a path inherits the earlier history
 	note := func(key Key) {
 		if _, known := gone[key.Slot()]; !known && disk.VariableOf(a.cfg.Tree, key) == nil {
 			gone[key.Slot()] = key

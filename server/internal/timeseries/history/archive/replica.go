@@ -11,16 +11,16 @@ import (
 	"banyan/server/internal/timeseries/history/archive/ship"
 )
 
-// Role is what an archive is in a cluster.
+// Role is the role of an archive in a cluster.
 type Role = ship.Role
 
-// replica is made on first use.
+// replica holds the replication log, which is created on first use.
 type replica struct {
 	once sync.Once
 	log  *ship.Log
 }
 
-// Replica returns the archive's part in the copying between the members of a cluster.
+// Replica returns the log that replicates this archive between the members of a cluster.
 func (a *Archive) Replica() *ship.Log {
 	a.replica.once.Do(func() {
 		a.replica.log = ship.New(ship.Config{Role: a.cfg.Role, File: member{a}, Series: member{a}, Now: a.now, Budget: a.Budget, Writable: a.cfg.Writable})
@@ -28,7 +28,8 @@ func (a *Archive) Replica() *ship.Log {
 	return a.replica.log
 }
 
-// openReplica reports whether the series continue, so that recovery must store no gaps.
+// openReplica opens the replication log. It reports whether the series continue across the restart,
+// in which case recovery must not store gaps.
 func (a *Archive) openReplica(ctx context.Context, db *disk.DB) (continues bool, err error) {
 	return a.Replica().Open(ctx, a.recorder.started, func(change func(context.Context, ship.SQL) error) error {
 		return db.Write(ctx, func(ctx context.Context, tx *disk.Tx) error { return change(ctx, tx) })
@@ -59,7 +60,7 @@ func (a *Archive) shipPoint(s *series, p Point) {
 	}
 }
 
-// shipInsert does so for additions that are about to be inserted. Call done when they have been.
+// shipInsert adds additions to a leader's next frame before they are inserted. Call done afterwards.
 func (a *Archive) shipInsert(additions []Addition) (done func()) {
 	if a.cfg.Role != ship.Leader {
 		return func() {}
@@ -74,7 +75,7 @@ func (a *Archive) shipInsert(additions []Addition) (done func()) {
 	return done
 }
 
-// shipCursors adds cursors to a leader's next frame. logged is as in ship.Cursor.
+// shipCursors adds cursors to a leader's next frame. For logged, see ship.Cursor.
 func (a *Archive) shipCursors(sink string, cursors []Cursor, logged bool) {
 	if a.cfg.Role != ship.Leader {
 		return
@@ -86,7 +87,7 @@ func (a *Archive) shipCursors(sink string, cursors []Cursor, logged bool) {
 	a.Replica().AddCursors(shipped)
 }
 
-// deleteEverywhere deletes a range here, and lets the other members of a cluster follow.
+// deleteEverywhere deletes a range here, and replicates the deletion to the other members.
 func (a *Archive) deleteEverywhere(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
 	err = a.Replica().Delete(ctx, ship.Deletion{Key: key.Text(), From: max(from, 1), Until: until}, func() (err error) {
 		deleted, err = a.deleteRange(ctx, key, from, until)

@@ -8,8 +8,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/runs"
 )
 
-// markHoles ends the value that held when a leader of the cluster stopped, and marks the time that
-// this member has yet to copy. Holes are not stored in series, because they shrink when a member returns.
+// markHoles adds gaps to a result where a leader of the cluster stopped, and where this member has
+// not copied the data yet. Holes are not stored in series, because they shrink when a member returns.
 func (a *Archive) markHoles(key Key, r Range, result *Result) {
 	holes := a.Replica().Holes()
 	// A copy has its own end, and the next leader fetches the rest from the owner.
@@ -24,7 +24,7 @@ func (a *Archive) markHoles(key Key, r Range, result *Result) {
 	}
 	for _, hole := range runs.Between(holes, from, until) {
 		switch {
-		case key.Via != "" && hole.Final: // senders were refused, and have repeated their samples
+		case key.Via != "" && hole.Final: // senders were refused then, and have resent their samples
 		case result.Step == 0:
 			result.Points = markPoints(result.Points, hole, r.From)
 		default:
@@ -33,12 +33,14 @@ func (a *Archive) markHoles(key Key, r Range, result *Result) {
 	}
 }
 
-// markPoints adds the gap of a hole to the points of a range, of which only the first may precede it.
+// markPoints adds the gap for a hole to the points of a range that begins at from. Only the first
+// point may precede the range.
 func markPoints(points []Point, hole runs.Hole, from int64) []Point {
 	gap := Point{Time: hole.From, Code: GapFailover}
 	if hole.Lacking {
 		gap.Code = GapNotLeader
-		// After a point, its time must not depend on the range, or each poll of a sink would find a new gap.
+		// After a point, the gap's time must not depend on the range. Otherwise each poll of a sink
+		// would find a new gap.
 		if len(points) > 0 && points[0].Time < from {
 			gap.Time = max(gap.Time, points[0].Time+1)
 		} else {

@@ -14,22 +14,22 @@ import (
 	"banyan/server/internal/timeseries/history/archive/ship"
 )
 
-// member is an archive as package ship uses it. Its methods are those of ship.File and ship.Series.
+// member adapts an Archive to the interfaces ship.File and ship.Series.
 type member struct{ *Archive }
 
-// Write is as in ship.File.
+// Write implements ship.File.
 func (m member) Write(ctx context.Context, change func(context.Context, ship.SQL) error) error {
 	return m.withDisk(ctx, true, func() error {
 		return m.write(ctx, m.db, func(ctx context.Context, tx *disk.Tx) error { return change(ctx, tx) })
 	})
 }
 
-// Read is as in ship.File.
+// Read implements ship.File.
 func (m member) Read(ctx context.Context, work func(ship.SQL) error) error {
 	return m.withReader(ctx, func(db *disk.DB) error { return work(db.SQL) })
 }
 
-// Identity is as in ship.Series.
+// Identity implements ship.Series.
 func (member) Identity(text string) [16]byte {
 	key, _ := disk.ParseKey(text) // a damaged key has no points to send
 	return key.Identity()
@@ -38,38 +38,42 @@ func (member) Identity(text string) [16]byte {
 // locate parses a key, and gives it the path that its context has now.
 func (m member) locate(text string) (Key, error) {
 	key, err := disk.ParseKey(text)
-	return m.followed(key), err
+	return m.withCurrentPath(key), err
 }
 
-func (a *Archive) followed(key Key) Key {
+// withCurrentPath returns the key of an own variable with the path that its context has now.
+func (a *Archive) withCurrentPath(key Key) Key {
 	if paths := a.cfg.Tree.ByID(key.Context); key.Via == "" && len(paths) > 0 && !slices.Contains(paths, key.Path) {
 		key.Path = paths[0]
 	}
 	return key
 }
 
-// FollowMoves does for a follower what the recorder does when contexts have been moved.
+// FollowMoves updates the keys of series whose contexts were moved. A follower needs this call,
+// because it has no recorder that would do so.
 func (a *Archive) FollowMoves() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, s := range slices.Collect(maps.Values(a.series)) {
-		if key := a.followed(s.key.unpack()); key != s.key.unpack() {
+		if key := a.withCurrentPath(s.key.unpack()); key != s.key.unpack() {
 			a.rekey(s, key)
 		}
 	}
 }
 
-// Store is as in ship.Series. A leader inserts everything, since it lies behind the end of its series.
+// Store implements ship.Series. A leader inserts all points instead of appending them, since they
+// lie before the end of its series.
 func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err error) {
 	for len(parts) > 0 && err == nil {
+		// Take consecutive parts of the same kind together, so that the order is preserved.
 		var appended, inserted []Addition
-		for kind := parts[0].Inserted; len(parts) > 0 && parts[0].Inserted == kind; parts = parts[1:] {
+		for isInsert := parts[0].Inserted; len(parts) > 0 && parts[0].Inserted == isInsert; parts = parts[1:] {
 			key, err := m.locate(parts[0].Key)
 			add := Addition{Key: &key, Points: convert[Point](parts[0].Points), Through: parts[0].Through, Corrections: parts[0].Corrections, Units: parts[0].Units}
-			if err == nil && kind && current {
+			if err == nil && isInsert && current {
 				err = m.preferLeader(ctx, &add)
 			}
-			appendsFromOldRun := !kind && !current
+			appendsFromOldRun := !isInsert && !current
 			if err == nil && appendsFromOldRun && add.Through != 0 {
 				var tail Tail
 				if tail, err = m.Tail(ctx, key); tail.Through >= add.Through {
@@ -79,7 +83,7 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 			switch {
 			case err != nil:
 				return err
-			case kind:
+			case isInsert:
 				inserted = append(inserted, add)
 				continue
 			case m.cfg.Role == ship.Leader:
@@ -90,14 +94,14 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 				appended = append(appended, add)
 			}
 		}
-		if _, err = m.insertCounted(ctx, inserted); err == nil && len(appended) > 0 {
+		if _, err = m.insertLocally(ctx, inserted); err == nil && len(appended) > 0 {
 			err = m.Append(ctx, appended)
 		}
 	}
 	return err
 }
 
-// AcceptCursors is as in ship.Series. It stores them where the leader did.
+// AcceptCursors implements ship.Series. It uses the log or the table, as the leader did.
 func (m member) AcceptCursors(ctx context.Context, shipped []ship.Cursor) (err error) {
 	for len(shipped) > 0 && err == nil {
 		first := shipped[0]
@@ -117,10 +121,10 @@ func (m member) AcceptCursors(ctx context.Context, shipped []ship.Cursor) (err e
 	return err
 }
 
-// MergeCursorLog is as in ship.Series.
+// MergeCursorLog implements ship.Series.
 func (m member) MergeCursorLog(ctx context.Context) error { return m.mergeCursorLog(ctx) }
 
-// Covers is as in ship.Series. The context may have been moved or replaced meanwhile.
+// Covers implements ship.Series. The context may have been moved or replaced meanwhile.
 func (member) Covers(d *ship.Deletion, text string) bool {
 	if d.Below != "" {
 		return strings.HasPrefix(text, d.Below+"/")
@@ -136,38 +140,39 @@ func (member) Covers(d *ship.Deletion, text string) bool {
 	return key.Identity() == deleted.Identity() || key.Place() == deleted.Place()
 }
 
-// Delete is as in ship.Series. A series of a forgotten subtree leaves no trace, unless it goes on.
+// Delete implements ship.Series. In a deleted subtree a series is erased entirely, unless it has
+// points from d.Until on.
 func (m member) Delete(ctx context.Context, d *ship.Deletion) (err error) {
 	if d.IsErasure() {
-		return m.followErasure(ctx, d)
+		return m.applyErasure(ctx, d)
 	}
 	keys := []string{d.Key}
 	if d.Below != "" {
 		keys, err = m.Keys(ctx, d.Below+"/", d.Below+"0") // '0' follows '/'
 	}
 	for i := 0; i < len(keys) && err == nil; i++ {
-		key, damage := disk.ParseKey(keys[i])
+		key, parseErr := disk.ParseKey(keys[i])
 		s := disk.Series{Last: d.Until}
-		if damage == nil && d.Below != "" {
-			err = m.rewrite(ctx, []Key{key}, func(ctx context.Context, tx *disk.Tx) (err error) {
+		if parseErr == nil && d.Below != "" {
+			err = m.writeStored(ctx, []Key{key}, func(ctx context.Context, tx *disk.Tx) (err error) {
 				if s, err = tx.DB.FindSeries(ctx, tx, key); err != nil || s.ID == 0 || s.Last >= d.Until {
 					return err
 				}
 				return tx.Erase(ctx, &s)
 			})
 		}
-		if damage == nil && err == nil && s.Last >= d.Until {
+		if parseErr == nil && err == nil && s.Last >= d.Until {
 			_, err = m.deleteRange(ctx, key, d.From, d.Until)
 		}
 	}
 	if d.Below != "" {
-		m.filing.untidy.Store(true)
+		m.segments.cleanUpDue.Store(true)
 	}
 	return err
 }
 
-// rewrite runs a transaction on series whose buffers have been stored.
-func (m member) rewrite(ctx context.Context, keys []Key, change func(context.Context, *disk.Tx) error) error {
+// writeStored stores the buffers of some series, and then runs a transaction.
+func (m member) writeStored(ctx context.Context, keys []Key, change func(context.Context, *disk.Tx) error) error {
 	return m.withDisk(ctx, true, func() error {
 		if err := m.storeBuffers(ctx, keys...); err != nil {
 			return err
@@ -176,21 +181,21 @@ func (m member) rewrite(ctx context.Context, keys []Key, change func(context.Con
 	})
 }
 
-// Keys is as in ship.Series.
+// Keys implements ship.Series.
 func (m member) Keys(ctx context.Context, from, until string) (keys []string, err error) {
 	m.mu.Lock()
 	inMemory := slices.Collect(maps.Values(m.series))
 	m.mu.Unlock()
-	for some := range slices.Chunk(inMemory, 4096) {
+	for batch := range slices.Chunk(inMemory, 4096) {
 		m.mu.Lock()
-		for _, s := range some {
+		for _, s := range batch {
 			if text := s.key.unpack().Text(); text >= from && text < until {
 				keys = append(keys, text)
 			}
 		}
 		m.mu.Unlock()
 	}
-	err = m.withReader(ctx, func(db *disk.DB) error { // only now: a series leaves memory when it has a row
+	err = m.withReader(ctx, func(db *disk.DB) error { // second, since a series leaves memory once it has a row
 		var text string
 		return disk.EachRow(ctx, db.SQL, "SELECT key FROM series WHERE key >= ? AND key < ?", []any{from, until}, []any{&text}, func() error {
 			keys = append(keys, text)
@@ -201,7 +206,7 @@ func (m member) Keys(ctx context.Context, from, until string) (keys []string, er
 	return slices.Compact(keys), err
 }
 
-// Scan is as in ship.Series.
+// Scan implements ship.Series.
 func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, limit int) (next int64, err error) {
 	key, err := disk.ParseKey(part.Key)
 	var v disk.View
@@ -248,7 +253,7 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 	return next, err
 }
 
-// Merge is as in ship.Series.
+// Merge implements ship.Series.
 func (m member) Merge(ctx context.Context, parts []ship.Swept, covered int64) (err error) {
 	keys := make([]Key, len(parts))
 	for i := range keys {
@@ -256,7 +261,7 @@ func (m member) Merge(ctx context.Context, parts []ship.Swept, covered int64) (e
 			return err
 		}
 	}
-	err = m.rewrite(ctx, keys, func(ctx context.Context, tx *disk.Tx) (err error) {
+	err = m.writeStored(ctx, keys, func(ctx context.Context, tx *disk.Tx) (err error) {
 		for i := 0; i < len(parts) && err == nil; i++ {
 			// The merge takes a damaged block out of the table.
 			for err = m.mergeSwept(ctx, tx, keys[i], &parts[i], covered); errors.Is(err, codec.ErrDamaged); err = m.mergeSwept(ctx, tx, keys[i], &parts[i], covered) {
@@ -270,26 +275,27 @@ func (m member) Merge(ctx context.Context, parts []ship.Swept, covered int64) (e
 		err = m.adoptRollups(ctx, keys[i], Coarse{Days: p.Days, Hours: p.Hours, Expired: p.Expired, HoursFrom: p.HoursFrom, KeptFrom: p.KeptFrom})
 		m.noteChanged(keys[i])
 		if err == nil && len(p.Corrections) > 0 {
-			err = m.withDisk(ctx, true, func() error { return m.followCorrections(ctx, keys[i], p.Corrections) })
+			err = m.withDisk(ctx, true, func() error { return m.reloadCorrectedLast(ctx, keys[i], p.Corrections) })
 		}
 	}
 	return err
 }
 
+// mergeSwept merges another member's part of a series into the stored series.
 func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship.Swept, covered int64) error {
 	before, err := tx.DB.FindSeries(ctx, tx, key)
 	fresh, through := part.Points, part.Through
 	if n := len(fresh); err == nil && n > 0 && fresh[0].Time <= before.Last {
 		var own []ship.Point
-		var void []int64
+		var obsolete []int64
 		err = tx.DB.EachPoint(ctx, &before, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
 		isGap := func(p ship.Point) bool { return Point(p).IsGap() }
 		isRemoved := func(p ship.Point) bool {
 			inSweptRange := p.Time > max(part.Points[0].Time, part.Expired) && p.Time < covered
 			return inSweptRange && !isGap(p) && Point(p).Silent()
 		}
-		if fresh, void = ship.Reconcile(own, fresh, GapStopped, isGap, isRemoved); err == nil && len(void) > 0 {
-			err = tx.DropPoints(ctx, key, void)
+		if fresh, obsolete = ship.Reconcile(own, fresh, GapStopped, isGap, isRemoved); err == nil && len(obsolete) > 0 {
+			err = tx.DropPoints(ctx, key, obsolete)
 		}
 	}
 	if through <= before.Through {
@@ -312,7 +318,7 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 	return err
 }
 
-// adoptRow takes over the units and the expiry that another member has of a series.
+// adoptRow takes over another member's units and expiry time of a series.
 func adoptRow(ctx context.Context, tx *disk.Tx, key Key, part *ship.Swept, hasNewPoints bool) error {
 	// The list of units only grows, so the longer one is the newer.
 	const update = "UPDATE series SET units = iif(coalesce(length(units), 0) < length(?1), ?1, units) WHERE identity = ?2 RETURNING id"

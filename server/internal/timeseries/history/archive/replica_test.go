@@ -242,7 +242,7 @@ func TestSeparateHistoriesAreMerged(t *testing.T) {
 	a, b := c.add(ship.Single), c.add(ship.Single)
 	first, second := c.record(a, 1000, 1, 2), c.record(b, 1000, 3)
 	a.clock.Store(c.now + 500)
-	a.must(a.journal(t.Context(), true))
+	a.must(a.writeJournal(t.Context(), true))
 	second = append(second, c.record(b, 1000, 4)...)
 	c.now += 5000
 	c.become(a, ship.Follower)

@@ -9,14 +9,14 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// expire deletes what is older than its retention, up to a week late, and what a lowered budget
-// has no room for.
+// expire deletes data that is older than its retention, up to a week late, and data that no longer
+// fits in a lowered budget.
 func (a *Archive) expire(ctx context.Context, settings *Settings) error {
-	a.keeper.mu.Lock()
-	reconfigured := a.keeper.swept != settings
-	rested := reconfigured || !time.Now().Before(a.keeper.nextSweep)
-	a.keeper.mu.Unlock()
-	if !rested {
+	a.budgetState.mu.Lock()
+	reconfigured := a.budgetState.swept != settings
+	due := reconfigured || !time.Now().Before(a.budgetState.nextSweep)
+	a.budgetState.mu.Unlock()
+	if !due {
 		return nil
 	}
 
@@ -26,17 +26,17 @@ func (a *Archive) expire(ctx context.Context, settings *Settings) error {
 		return err
 	}
 	took := time.Since(began)
-	a.keeper.mu.Lock()
-	if a.keeper.swept = settings; took > 10*time.Second { // at most 1 % of the time
-		a.keeper.nextSweep = time.Now().Add(100 * took)
+	a.budgetState.mu.Lock()
+	if a.budgetState.swept = settings; took > 10*time.Second { // sweeps take at most 1 % of the time
+		a.budgetState.nextSweep = time.Now().Add(100 * took)
 	}
-	a.keeper.mu.Unlock()
+	a.budgetState.mu.Unlock()
 
-	a.filing.untidy.Store(true)
-	if err := a.tidy(ctx, tidyFor); err != nil {
+	a.segments.cleanUpDue.Store(true)
+	if err := a.cleanUpSegments(ctx, cleanUpFor); err != nil {
 		return err
 	}
-	if err := a.makeRoom(ctx); err != nil {
+	if err := a.enforceBudget(ctx); err != nil {
 		return err
 	}
 	return a.shrink(ctx, reconfigured && s.shortened)
@@ -47,13 +47,13 @@ type sweep struct {
 	*Archive
 	settings *Settings
 
-	after     int64      // the ID of the last series that it has dealt with
-	unrolled  []unrolled // those that wait for their rollups
-	shortened bool       // some samples have expired
+	after     int64           // the ID of the last series that was handled
+	pending   []pendingRollup // series that can expire only after their rollups are stored
+	shortened bool            // some samples have expired
 }
 
-// limited is a series that a sweep has to look at.
-type limited struct {
+// sweepCandidate is a series that has a retention or declared units, so a sweep must check it.
+type sweepCandidate struct {
 	id       int64
 	key      Key
 	declared bool // its past has declared units, or had some
@@ -76,16 +76,16 @@ func (s *sweep) run(ctx context.Context) error {
 		}
 	}
 
-	// Without room for a segment, the rollups go into the table.
-	_ = s.inTurn(ctx, func(*disk.DB) error { return s.rollUp(ctx, s.unrolled, true) })
-	return s.inBatches(ctx, len(s.unrolled), func(ctx context.Context, tx *disk.Tx, i int) error {
-		return s.expireSeries(ctx, tx, s.unrolled[i].id, false)
+	// Without space for a segment, the rollups go into the table.
+	_ = s.withSegmentLock(ctx, func(*disk.DB) error { return s.rollUp(ctx, s.pending, true) })
+	return s.inBatches(ctx, len(s.pending), func(ctx context.Context, tx *disk.Tx, i int) error {
+		return s.expireSeries(ctx, tx, s.pending[i].id, false)
 	})
 }
 
-// next deals with some more series.
+// next handles the next batch of series, and reports whether more may follow.
 func (s *sweep) next(ctx context.Context, tx *disk.Tx) (more bool, err error) {
-	var found []limited
+	var found []sweepCandidate
 	var id int64
 	var text string
 	var declared bool
@@ -98,7 +98,7 @@ func (s *sweep) next(ctx context.Context, tx *disk.Tx) (more bool, err error) {
 		}
 		declared = declared || len(s.settings.declared(key)) > 0
 		if rule := s.settings.RuleOf(key); rule.Retention > 0 || rule.RollupRetention > 0 || declared {
-			found = append(found, limited{id, key, declared})
+			found = append(found, sweepCandidate{id, key, declared})
 		}
 		if len(found) == s.batch(tx) {
 			return disk.ErrEnough
@@ -126,7 +126,8 @@ func (s *sweep) next(ctx context.Context, tx *disk.Tx) (more bool, err error) {
 	return more, err
 }
 
-// batch returns how many series a transaction takes. In segments, most of them change only a short row.
+// batch returns how many series a transaction handles. With segments, most series change only a
+// short row, so it can be more.
 func (s *sweep) batch(tx *disk.Tx) int {
 	if tx.DB.SegmentBytes() > 0 {
 		return rowsAtOnce
@@ -134,6 +135,7 @@ func (s *sweep) batch(tx *disk.Tx) int {
 	return batchSeries
 }
 
+// cutOf returns the newest time that has expired under a retention, or 0 if nothing expires.
 func (s *sweep) cutOf(retention time.Duration) int64 {
 	if retention == 0 {
 		return 0
@@ -141,8 +143,8 @@ func (s *sweep) cutOf(retention time.Duration) int64 {
 	return max(s.cutoff(retention)-1, 0)
 }
 
-// expireSeries applies retention to one series. If mayWait is set, one whose rollups can go into a segment
-// is only listed.
+// expireSeries applies retention to one series. If mayWait is set, a series whose rollups can go
+// into a segment is only added to the list for later.
 func (s *sweep) expireSeries(ctx context.Context, tx *disk.Tx, id int64, mayWait bool) error {
 	row, err := tx.DB.SeriesByID(ctx, id)
 	if err != nil || row.ID == 0 {
@@ -162,7 +164,7 @@ func (s *sweep) expireSeries(ctx context.Context, tx *disk.Tx, id int64, mayWait
 	if err == nil && due != 0 && mayWait {
 		var through int64
 		if through, err = tx.DB.UnrolledBefore(ctx, &row, key, due); through != 0 {
-			s.unrolled = append(s.unrolled, s.unrolledOf(id, key, through))
+			s.pending = append(s.pending, s.pendingRollupOf(id, key, through))
 			return err
 		}
 	}
@@ -183,7 +185,7 @@ func (s *sweep) expireSeries(ctx context.Context, tx *disk.Tx, id int64, mayWait
 			return err
 		}
 	}
-	return expireRollups(ctx, tx, &row, min(rollups, row.Expired)) // they stay as long as their samples
+	return expireRollups(ctx, tx, &row, min(rollups, row.Expired)) // rollups stay at least as long as their samples
 }
 
 func expireRollups(ctx context.Context, tx *disk.Tx, row *disk.Series, through int64) error {
@@ -204,9 +206,10 @@ func expireRollups(ctx context.Context, tx *disk.Tx, row *disk.Series, through i
 	return tx.Shorten(ctx, row.ID, disk.LevelDays, due)
 }
 
-// shrink returns the free pages of the database to the file system. The journal frees and reuses some
-// every hour, so that is done only for many more than that, unless a changed policy has just freed them.
-func (a *Archive) shrink(ctx context.Context, now bool) error {
+// shrink returns the free pages of the database to the file system. The journal frees and reuses
+// some pages every hour, so shrink acts only if many more than that are free, or if force is set
+// because a changed policy has just freed them.
+func (a *Archive) shrink(ctx context.Context, force bool) error {
 	var free, size int64
 	err := a.withDisk(ctx, false, func() error {
 		if a.db == nil {
@@ -218,9 +221,9 @@ func (a *Archive) shrink(ctx context.Context, now bool) error {
 	})
 
 	a.mu.Lock()
-	reused := 4 * int64(a.crowdedAt())
+	reused := 4 * int64(a.compactThreshold())
 	a.mu.Unlock()
-	isWorthIt := now || free > max(size/4, reused)
+	isWorthIt := force || free > max(size/4, reused)
 	if err != nil || size == 0 || !isWorthIt {
 		return err
 	}

@@ -5,8 +5,9 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// retyped returns the series in memory that a variable has with the other type of numbers, or nil.
-// Each type has a buffer of its own, and both go into the same blocks. mu is held.
+// retyped returns the in-memory series that the same variable has under the other numeric type
+// (integer or float), or nil. Each type has its own buffer, and both go into the same blocks.
+// mu is held.
 func (a *Archive) retyped(key Key) *series {
 	if other, ok := key.Retyped(); ok {
 		return a.inMemory(other)
@@ -14,8 +15,9 @@ func (a *Archive) retyped(key Key) *series {
 	return nil
 }
 
-// storedWith returns the series whose buffers are stored together with that of s, so that their units
-// stay in order. That of the present type is last, and gives the row its key. mu is held.
+// storedWith returns the series whose buffers must be stored together with that of s, so that their
+// units stay in order. The series of the current type comes last, and its key is the one that is
+// stored in the row. mu is held.
 func (a *Archive) storedWith(s *series) []*series {
 	other := a.retyped(s.key.unpack())
 	if other == nil || s.displaced {
@@ -27,7 +29,7 @@ func (a *Archive) storedWith(s *series) []*series {
 	return []*series{other, s}
 }
 
-// widened returns the addition as one of floats if it has fractions that its type cannot encode.
+// widened returns the addition as floats if it has fractions that its type cannot encode.
 func (add *Addition) widened() *Addition {
 	t, points := codec.Widen(add.Key.Type, add.Points)
 	if t == add.Key.Type {

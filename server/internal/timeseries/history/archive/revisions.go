@@ -17,7 +17,8 @@ func (a *Archive) Revisions(ctx context.Context, after int64, limit int) (list [
 		var key string
 		return disk.EachRow(ctx, a.db.SQL, query, []any{after, limit}, []any{&r.Number, &key, &r.From, &r.Until, &r.Deleted, &r.Corrected}, func() (err error) {
 			if r.Key, err = disk.ParseKey(key); err == nil && r.Corrected {
-				// A sink withdraws the range, so it must have nothing that cannot be read again.
+				// A sink withdraws the whole range, so the range must not include expired samples, which
+				// cannot be read again.
 				var s disk.Series
 				s, err = a.db.FindSeries(ctx, a.db.SQL, r.Key)
 				r.From = max(r.From, s.Expired+1)

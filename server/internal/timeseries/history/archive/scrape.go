@@ -10,36 +10,36 @@ import (
 	"banyan/model"
 )
 
-// scrape is what one poll of a Prometheus target has published: a range of the ring, as far as it is
-// of the target's contexts.
+// scrape is what one poll of a Prometheus target has published: the samples of the target's
+// contexts in the range [first, end) of the ring.
 type scrape struct {
 	device model.Path
 	at     int64
 	first  uint64
-	commit *Commit // the last one that has late samples of it; belongs to the recorder
+	commit *Commit // the last commit with late samples of this scrape; belongs to the recorder
 
 	// Guarded by scrapeLog.mu.
 	end      uint64                  // math.MaxUint64 while it runs
-	grew     bool                    // it has added series
-	recorded time.Time               // since when reads find all of it; zero before
-	stamped  map[model.Address]int64 // the times of its samples that have a timestamp
-	ahead    map[model.Address]int64 // the last such time of a series, if that is not before at
-	lead     time.Duration           // how far the latest of those is ahead
+	grew     bool                    // the scrape has added series
+	recorded time.Time               // since when reads can find all its samples; zero before that
+	stamped  map[model.Address]int64 // for each series, the first time of a sample that has its own timestamp
+	ahead    map[model.Address]int64 // for each series, the last such time, if it is not before at
+	lead     time.Duration           // how far the latest time in ahead is after at
 }
 
-// scrapeLog has the scrapes that a running query may have to be kept from seeing.
+// scrapeLog holds the recent scrapes, which may have to be hidden from a running query.
 type scrapeLog struct {
 	mu       sync.RWMutex             // guards the fields below; taken after Archive.mu
 	byDevice map[model.Path][]*scrape // oldest first
-	ended    []*scrape                // but not recorded yet
+	ended    []*scrape                // scrapes that have ended but are not fully recorded yet
 	pruned   time.Time
 }
 
-// BeginScrape makes all that a device and its parts publish until end is called one scrape. Reads with
-// a snapshot find it whole or not at all. grew says that it has added series.
+// BeginScrape starts a scrape, which consists of all that a device and its parts publish until end
+// is called. Reads with a snapshot find all of it or nothing. grew says that it has added series.
 //
-// at is the source time for samples without a timestamp. It is never a whole millisecond, which tells
-// them from those that have one.
+// at is the source time for samples without a timestamp. It is never a whole millisecond, which
+// distinguishes them from samples that have one.
 func (a *Archive) BeginScrape(device model.Path) (at model.Time, end func(grew bool)) {
 	l := &a.scrapes
 	l.mu.Lock()
@@ -62,8 +62,8 @@ func (a *Archive) BeginScrape(device model.Path) (at model.Time, end func(grew b
 	}
 }
 
-// of returns the scrapes of the device that a context is, or is a part of. mu is held.
-func (l *scrapeLog) of(path model.Path) []*scrape {
+// scrapesOf returns the scrapes of the device that the context at path belongs to. mu is held.
+func (l *scrapeLog) scrapesOf(path model.Path) []*scrape {
 	const levels = 3 // DEVICE/METRIC/SERIES
 	for i := 0; i < levels && len(l.byDevice) > 0; i++ {
 		if found := l.byDevice[path]; found != nil {
@@ -78,7 +78,7 @@ func (l *scrapeLog) of(path model.Path) []*scrape {
 func (l *scrapeLog) containing(path model.Path, position uint64) *scrape {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	for _, sc := range slices.Backward(l.of(path)) {
+	for _, sc := range slices.Backward(l.scrapesOf(path)) {
 		if sc.first <= position && position < sc.end {
 			return sc
 		}
@@ -87,13 +87,13 @@ func (l *scrapeLog) containing(path model.Path, position uint64) *scrape {
 }
 
 // noteStamped is called before a scrape adds a sample that has its own time.
-func (l *scrapeLog) noteStamped(sc *scrape, of model.Address, at int64) {
+func (l *scrapeLog) noteStamped(sc *scrape, address model.Address, at int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if sc.stamped == nil {
 		sc.stamped = map[model.Address]int64{}
 	}
-	sc.stamped[of] = cmp.Or(sc.stamped[of], at)
+	sc.stamped[address] = cmp.Or(sc.stamped[address], at)
 	if at < sc.at {
 		return
 	}
@@ -101,13 +101,13 @@ func (l *scrapeLog) noteStamped(sc *scrape, of model.Address, at int64) {
 	if sc.ahead == nil {
 		sc.ahead = map[model.Address]int64{}
 	}
-	sc.ahead[of] = at
+	sc.ahead[address] = at
 	sc.lead = max(sc.lead, time.Duration(at-sc.at)*time.Millisecond)
 }
 
-// settle notes which scrapes are whole, now that the ring is recorded up to a position. If others wait
-// for a commit, it returns a channel that is closed when it should be called again.
-func (l *scrapeLog) settle(position uint64) (again <-chan struct{}) {
+// markRecorded marks the scrapes that are complete, now that the ring is recorded up to position.
+// If others wait for a commit, it returns a channel that is closed when it should be called again.
+func (l *scrapeLog) markRecorded(position uint64) (again <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

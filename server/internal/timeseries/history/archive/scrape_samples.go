@@ -11,11 +11,11 @@ import (
 	"banyan/tree"
 )
 
-// The limits for a scraped sample with a timestamp are those of Prometheus.
+// The limits for a scraped sample that has its own timestamp are the same as in Prometheus.
 const (
-	stampedHold  = int64(devices.MaxSampleAge / time.Millisecond)
-	stampedAhead = int64(devices.MaxSampleAhead / time.Millisecond)
-	stampedAge   = Hour
+	stampedHold  = int64(devices.MaxSampleAge / time.Millisecond)   // how long the sample stays valid
+	stampedAhead = int64(devices.MaxSampleAhead / time.Millisecond) // how far it may be in the future
+	stampedAge   = Hour                                             // how old it may be
 )
 
 // codeNaN is how the live value shows a scraped NaN, or a rate or percentile that is not known.
@@ -59,7 +59,8 @@ func isSent(variable string) bool {
 	return variable == "value" || variable == "count" || variable == "sum"
 }
 
-// recordStamped stores a sample at its timestamp, unless the series has had that or a later one.
+// recordStamped stores a sample at its own timestamp, unless the series already had a sample with
+// that timestamp or a later one.
 func (r *recorder) recordStamped(s *series, p Point, source model.Time, sc *scrape) {
 	p.Time = millis(source)
 	newest := millis(s.source)
@@ -69,6 +70,7 @@ func (r *recorder) recordStamped(s *series, p Point, source model.Time, sc *scra
 	isNew := p.Time > newest
 	current := sc.at-p.Time <= stampedHold
 
+	// End the previous sample if it expired before this scrape, and the new one does not follow in time.
 	expiry := newest + stampedHold
 	superseded := isNew && current && p.Time <= expiry
 	if s.holds() && expiry < sc.at && !superseded {
@@ -76,7 +78,7 @@ func (r *recorder) recordStamped(s *series, p Point, source model.Time, sc *scra
 	}
 
 	switch {
-	case p.Time < sc.at-stampedAge, !isNew && !isStamped(s.source): // it is refused, and nothing else holds
+	case p.Time < sc.at-stampedAge, !isNew && !isStamped(s.source): // refused, and no earlier value holds
 		r.markStale(s, sc.at)
 	case isNew:
 		r.scrapes.noteStamped(sc, s.key.unpack().Address, p.Time)
@@ -89,7 +91,8 @@ func (r *recorder) recordStamped(s *series, p Point, source model.Time, sc *scra
 	}
 }
 
-// storeStamped appends a sample if it continues its series, and otherwise has a commit fit it in.
+// storeStamped appends a sample if it continues its series, and otherwise hands it to a commit as
+// a late reading.
 func (r *recorder) storeStamped(s *series, p Point, source model.Time, sc *scrape) {
 	end := max(s.last.Time, s.fence, r.started)
 	current := sc.at-p.Time <= stampedHold
@@ -100,12 +103,12 @@ func (r *recorder) storeStamped(s *series, p Point, source model.Time, sc *scrap
 
 	commit := r.openCommit()
 	if commit.count >= maxLate { // the recorder cannot wait
-		r.lose(s, sc.at, GapOverload)
+		r.recordLoss(s, sc.at, GapOverload)
 		return
 	}
 
 	late := fill.Reading{Point: p, Hold: stampedHold, Until: p.Time + stampedHold, Live: current}
-	late.Claim = fill.Claim{Corrects: true, Yields: true} // the first sample of a time stays, also over a restart
+	late.Claim = fill.Claim{Corrects: true, Yields: true} // the first sample with a timestamp wins, also across a restart
 	if current {
 		late.Until = max(sc.at, end) + 1
 		s.last = p
@@ -125,8 +128,8 @@ func (r *recorder) storeStamped(s *series, p Point, source model.Time, sc *scrap
 // holds reports whether the last point of a series is a sample that nothing has ended.
 func (s *series) holds() bool { return s.since != 0 && !s.last.IsGap() && !s.last.Silent() }
 
-// markStale ends a series that has timestamps. Unlike an error, this mark gives way to samples that
-// arrive later and cover its time.
+// markStale ends a series that has its own timestamps. Unlike an error, this mark is replaced by
+// samples that arrive later and cover its time.
 func (r *recorder) markStale(s *series, at int64) {
 	r.releaseWithheld(s, math.MaxInt64)
 	mark := Point{Time: max(at, s.last.Time+1, s.fence+1), Bits: s.last.Bits, Code: model.QualityStale.Code()}

@@ -17,13 +17,13 @@ const (
 	snapshotLifetime = 35 * time.Second
 	// maxSnapshots bounds each generation of remoteSnapshots.
 	maxSnapshots = 50_000
-	// mirrorDelay is how long a scrape with new series is kept from other nodes. They select series
-	// in their mirrors, which must have the new ones first.
+	// mirrorDelay is how long a scrape with new series is hidden from other nodes. They select series
+	// in their mirrors of the tree, which must receive the new series first.
 	mirrorDelay = time.Second
 )
 
-// snapshot decides which scrapes the reads of one query find: those that were whole when this node
-// first heard of the query.
+// snapshot decides which scrapes the reads of one query find: those that were fully recorded when
+// this node first saw the query.
 type snapshot struct {
 	id     uint64
 	taken  time.Time
@@ -37,7 +37,7 @@ func WithSnapshot(ctx context.Context) context.Context {
 	return context.WithValue(ctx, snapshotKey{}, &snapshot{id: rand.Uint64() | 1, taken: time.Now()})
 }
 
-// SnapshotID returns what names the snapshot of a context to other nodes, or 0 if it has none.
+// SnapshotID returns the ID by which other nodes know the snapshot in ctx, or 0 if it has none.
 func SnapshotID(ctx context.Context) uint64 {
 	if s, there := ctx.Value(snapshotKey{}).(*snapshot); there {
 		return s.id
@@ -45,7 +45,7 @@ func SnapshotID(ctx context.Context) uint64 {
 	return 0
 }
 
-// remoteSnapshots are those of other nodes' queries, in two generations.
+// remoteSnapshots holds the snapshots of other nodes' queries. They expire in two generations.
 type remoteSnapshots struct {
 	mu                sync.Mutex // guards the fields below
 	current, previous map[uint64]*snapshot
@@ -79,9 +79,9 @@ func (s *snapshot) includes(sc *scrape) bool {
 	return !sc.recorded.IsZero() && !since.After(s.taken)
 }
 
-// hidden returns the time from which the points of a series are not in the snapshot of a context, and
-// that of the first scrape that is not. Both are 0 if nothing is hidden.
-func (l *scrapeLog) hidden(ctx context.Context, of model.Address) (from, scraped int64) {
+// hidden returns the time from which the snapshot in ctx excludes the points of a series, and the
+// time of the first scrape that it excludes. Both are 0 if nothing is hidden.
+func (l *scrapeLog) hidden(ctx context.Context, address model.Address) (from, scraped int64) {
 	s, isolated := ctx.Value(snapshotKey{}).(*snapshot)
 	if !isolated {
 		return 0, 0
@@ -89,7 +89,7 @@ func (l *scrapeLog) hidden(ctx context.Context, of model.Address) (from, scraped
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 
-	list := l.of(of.Path)
+	list := l.scrapesOf(address.Path)
 	first := slices.IndexFunc(list, func(sc *scrape) bool { return !s.includes(sc) })
 	if first < 0 {
 		return 0, 0
@@ -97,12 +97,12 @@ func (l *scrapeLog) hidden(ctx context.Context, of model.Address) (from, scraped
 
 	from = list[first].at
 	for _, sc := range list[first:] {
-		if at, stamped := sc.stamped[of]; stamped {
+		if at, stamped := sc.stamped[address]; stamped {
 			from = min(from, at)
 		}
 	}
 	for _, sc := range slices.Backward(list[:first]) {
-		if at, ahead := sc.ahead[of]; ahead { // later scrapes add points only after it
+		if at, ahead := sc.ahead[address]; ahead { // later scrapes add points only after it
 			from = max(from, at+1)
 			break
 		}
@@ -131,13 +131,14 @@ func (a *Archive) visiblePoints(ctx context.Context, v *disk.View, r Range, resu
 	}
 
 	if from < scraped && result.Next == 0 {
-		result.Points = expired(result.Points, r, from)
+		result.Points = withExpiryGap(result.Points, r, from)
 	}
 	return nil
 }
 
-// expired ends the last of some samples with timestamps, because the gap after it may be hidden.
-func expired(points []Point, r Range, hidden int64) []Point {
+// withExpiryGap appends the gap at which the last timestamped sample expires, because the stored
+// gap may be hidden. Points are hidden from the time hidden on.
+func withExpiryGap(points []Point, r Range, hidden int64) []Point {
 	if len(points) == 0 || points[len(points)-1].IsGap() {
 		return points
 	}

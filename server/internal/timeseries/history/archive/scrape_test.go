@@ -60,13 +60,13 @@ func (r *scrapeRig) begin(s scraped) (end func(grew bool)) {
 	batch.Add(c.Slots.First, sample)
 	r.cfg.Tree.Publish(&batch)
 	r.recorder.drain()
-	list := r.scrapes.of(r.key.Path)
+	list := r.scrapes.scrapesOf(r.key.Path)
 	if commit := list[len(list)-1].commit; commit != nil {
 		r.must(commit.Wait(r.t.Context()))
 	}
 	return func(grew bool) {
 		ended(grew)
-		r.recorder.settle(false)
+		r.recorder.housekeep(false)
 	}
 }
 
@@ -145,7 +145,7 @@ func TestASnapshotHidesLaterScrapes(t *testing.T) {
 			r.finds(r.JoinSnapshot(t.Context(), 3), 30, test.after)
 
 			time.Sleep(snapshotLifetime)
-			r.recorder.settle(false)
+			r.recorder.housekeep(false)
 			if len(r.scrapes.byDevice) > 0 {
 				t.Error("old scrapes stay in memory")
 			}
@@ -159,7 +159,7 @@ func TestAHiddenScrapeSparesEarlierSamplesThatAreAhead(t *testing.T) {
 			r := newScrapeRig(t)
 			r.begin(scraped{10, 130, 1})(false)
 			time.Sleep(time.Minute)
-			r.recorder.settle(false)
+			r.recorder.housekeep(false)
 
 			defer r.begin(second)(false)
 			r.finds(WithSnapshot(t.Context()), 200, "[1@130]")

@@ -12,28 +12,30 @@ import (
 )
 
 const (
-	// maxSealed is the largest buffer that goes into a segment, where a read gets all of it at once.
-	// A larger one fills many blocks, so the table costs it little.
+	// maxSealed is the largest buffer that goes into a segment, where a read must load all of it at
+	// once. A larger buffer fills many blocks, so storing it in the table has little overhead.
 	maxSealed = 256 << 10
 	// minSealedRetention keeps out the series that expire before their next segment is written.
 	minSealedRetention = 2 * time.Hour
-	// rowsAtOnce is how many series a transaction changes in the table ends alone.
+	// rowsAtOnce is how many series a transaction changes if it touches only the table "ends".
 	rowsAtOnce = 2048
-	// placedAtOnce is how many it looks up or adds. It writes most pages of an index for any number of new ones.
-	placedAtOnce = 8192
+	// resolveAtOnce is how many series a transaction looks up or adds. Adding any number of series
+	// rewrites most pages of an index, so large batches are cheaper.
+	resolveAtOnce = 8192
 )
 
-// placed is a series that has a row, and so a place in a segment.
-type placed struct {
-	of        *series
+// sealCandidate is a series that has a row in the database, and so can go into a segment.
+type sealCandidate struct {
+	series    *series
 	id, class int64
 	bytes     int
 }
 
-// classOf keeps apart the series that are expected to leave their segment at different times.
+// classOf returns the retention class of a series. Series that are expected to leave their segment
+// at different times get different classes, and so different segments.
 func classOf(key Key, retention time.Duration) int64 {
 	class := retention.Milliseconds() << 1
-	if key.IsCopy() { // it may be purged
+	if key.IsCopy() { // a copy may be purged
 		class |= 1
 	}
 	return class
@@ -43,18 +45,18 @@ func retentionOf(class int64) int64 { return class >> 1 }
 
 // seal moves buffers into new segments, and returns those that have to be merged into the table.
 func (a *Archive) seal(ctx context.Context, list []*series) (rest []*series, err error) {
-	if !a.segmented.Load() || len(list) < a.filing.minSeries {
+	if !a.segmented.Load() || len(list) < a.segments.minSeries {
 		return list, nil
 	}
 
-	err = a.inTurn(ctx, func(*disk.DB) error {
-		var all []placed
-		for some := range slices.Chunk(list, placedAtOnce) {
-			if all, rest, err = a.place(ctx, some, all, rest); err != nil {
+	err = a.withSegmentLock(ctx, func(*disk.DB) error {
+		var all []sealCandidate
+		for batch := range slices.Chunk(list, resolveAtOnce) {
+			if all, rest, err = a.partitionForSealing(ctx, batch, all, rest); err != nil {
 				return err
 			}
 		}
-		slices.SortStableFunc(all, func(a, b placed) int { return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.id, b.id)) })
+		slices.SortStableFunc(all, func(a, b sealCandidate) int { return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.id, b.id)) })
 
 		for limit := int(min(16<<20, a.Budget()/32)); len(all) > 0; {
 			n := segmentLength(all, limit)
@@ -75,8 +77,9 @@ func (a *Archive) seal(ctx context.Context, list []*series) (rest []*series, err
 	})
 }
 
-// place appends each of some series to one of two lists. Those for segments get a row if they have none.
-func (a *Archive) place(ctx context.Context, list []*series, all []placed, rest []*series) ([]placed, []*series, error) {
+// partitionForSealing appends each series of list either to all, if it can go into a segment, or
+// to rest. The former get a row in the database if they have none.
+func (a *Archive) partitionForSealing(ctx context.Context, list []*series, all []sealCandidate, rest []*series) ([]sealCandidate, []*series, error) {
 	began, settings := time.Now(), a.settings.Load()
 	err := a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error {
 		tx.KeepsRows = true
@@ -98,18 +101,19 @@ func (a *Archive) place(ctx context.Context, list []*series, all []placed, rest 
 			if err != nil {
 				return err
 			}
-			all = append(all, placed{s, row.ID, classOf(key, retention), bytes})
+			all = append(all, sealCandidate{s, row.ID, classOf(key, retention), bytes})
 		}
 		return nil
 	})
 	if err == nil {
-		err = a.rest(ctx, time.Since(began))
+		err = a.throttle(ctx, time.Since(began))
 	}
 	return all, rest, err
 }
 
-// segmentLength returns how many of some ordered series make a segment, whose buffers have about limit bytes at most.
-func segmentLength(all []placed, limit int) (n int) {
+// segmentLength returns how many of the ordered series go into the next segment. They have the same
+// class and shard, and their buffers total at most about limit bytes.
+func segmentLength(all []sealCandidate, limit int) (n int) {
 	first := all[0]
 	for bytes := 0; n < len(all) && all[n].class == first.class && disk.Shard(all[n].id) == disk.Shard(first.id); n++ {
 		if bytes > limit && n >= minSegment {
@@ -120,9 +124,9 @@ func segmentLength(all []placed, limit int) (n int) {
 	return n
 }
 
-// sealed is a buffer on its way into a segment.
-type sealed struct {
-	placed
+// sealedBuffer is a buffer on its way into a segment.
+type sealedBuffer struct {
+	sealCandidate
 	key packedKey
 	disk.Snapshot
 	units  []UnitSince
@@ -130,44 +134,45 @@ type sealed struct {
 }
 
 // sealSome writes one segment, and returns the series that it has not stored.
-func (a *Archive) sealSome(ctx context.Context, list []placed) (rest []*series, err error) {
-	all := make([]sealed, len(list))
+func (a *Archive) sealSome(ctx context.Context, list []sealCandidate) (rest []*series, err error) {
+	all := make([]sealedBuffer, len(list))
 	for i := range list {
-		all[i].placed = list[i]
+		all[i].sealCandidate = list[i]
 	}
-	if len(list) >= a.filing.minSeries {
-		err = a.watch(ctx, func() error { return a.writeSealed(ctx, all) })
+	if len(list) >= a.segments.minSeries {
+		err = a.withChangeTracking(ctx, func() error { return a.writeSealed(ctx, all) })
 	}
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for i := range all {
-		if all[i].of.transit == sealing {
-			all[i].of.transit = resting
+		if all[i].series.transit == transitSealing {
+			all[i].series.transit = transitNone
 		}
 		if !all[i].stored {
-			rest = append(rest, all[i].of)
+			rest = append(rest, all[i].series)
 		}
 	}
 	return rest, err
 }
 
-func (a *Archive) writeSealed(ctx context.Context, all []sealed) error {
+// writeSealed takes snapshots of the buffers, writes them to a new segment and commits that.
+func (a *Archive) writeSealed(ctx context.Context, all []sealedBuffer) error {
 	a.mu.Lock()
 	for i := range all {
-		s := all[i].of
+		s := all[i].series
 		a.endRun(s)
-		if s.transit == resting {
-			s.transit = sealing
+		if s.transit == transitNone {
+			s.transit = transitSealing
 		}
 		all[i].key, all[i].Snapshot = s.key, s.snapshot()
 	}
 	a.mu.Unlock()
 
 	var appendices []disk.Appendix
-	var written []*sealed
+	var written []*sealedBuffer
 	var points []Point
-	f, err := a.draft(ctx, disk.LevelSamples, all[0].class, func(f *disk.Draft) error {
+	f, err := a.writeDraft(ctx, disk.LevelSamples, all[0].class, func(f *disk.Draft) error {
 		return a.inSnapshots(ctx, len(all), func(db *disk.DB, i int) error {
 			b := &all[i]
 			row, err := db.SeriesByID(ctx, b.id)
@@ -190,20 +195,20 @@ func (a *Archive) writeSealed(ctx context.Context, all []sealed) error {
 	return a.withDisk(ctx, true, func() error { return a.commitSealed(ctx, f, appendices, written) })
 }
 
-// commitSealed puts a segment to use. The same transaction takes its points out of the journal, so a
-// point is never in both. The disk lock is held.
-func (a *Archive) commitSealed(ctx context.Context, f *disk.Draft, appendices []disk.Appendix, written []*sealed) error {
-	// A series is wanted unless its buffer was stored or dropped meanwhile, and clear if the journal has
-	// nothing newer of it.
+// commitSealed commits a new segment. The same transaction removes its points from the journal, so
+// a point is never in both. The disk lock is held.
+func (a *Archive) commitSealed(ctx context.Context, f *disk.Draft, appendices []disk.Appendix, written []*sealedBuffer) error {
+	// wanted: the buffer was not stored or dropped meanwhile. clear: the journal has no newer points
+	// of the series.
 	type state struct{ wanted, clear, placed bool }
 	states := make([]state, len(written))
 	a.mu.Lock()
 	for i, b := range written {
-		s := b.of
-		if s.transit == sealing && s.key == b.key {
-			s.transit = storing
+		s := b.series
+		if s.transit == transitSealing && s.key == b.key {
+			s.transit = transitStoring
 		}
-		states[i] = state{s.transit == storing, int(s.journaled) <= len(b.Buffer) && s.through == b.Through, s.placed()}
+		states[i] = state{s.transit == transitStoring, int(s.journaled) <= len(b.Buffer) && s.through == b.Through, s.admitted()}
 	}
 	a.mu.Unlock()
 
@@ -212,11 +217,11 @@ func (a *Archive) commitSealed(ctx context.Context, f *disk.Draft, appendices []
 		b := written[i]
 		b.stored = true
 		switch {
-		case b.of.number == 0:
+		case b.series.number == 0:
 		case states[i].clear:
-			row.Add(&journal.Part{Number: b.of.number, Cleared: true, Placed: states[i].placed})
+			row.Add(&journal.Part{Number: b.series.number, Cleared: true, Placed: states[i].placed})
 		default:
-			row.Cut(b.of.number, len(b.Buffer))
+			row.Cut(b.series.number, len(b.Buffer))
 		}
 		return tx.AddUnits(ctx, b.key.unpack(), b.units)
 	}
@@ -231,11 +236,11 @@ func (a *Archive) commitSealed(ctx context.Context, f *disk.Draft, appendices []
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, b := range written {
-		b.of.transit = resting
+		b.series.transit = transitNone
 		if b.stored && err == nil {
-			a.cut(b.of, b.Snapshot)
+			a.dropStored(b.series, b.Snapshot)
 		}
 	}
-	a.stored++
+	a.storeCount++
 	return err
 }

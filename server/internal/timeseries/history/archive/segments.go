@@ -17,24 +17,25 @@ import (
 // minSegment is the number of series from which a segment costs fewer writes than the table.
 const minSegment = 32
 
-// filing is the state of the work on segments.
-type filing struct {
-	// turn is a lock for writing or replacing a segment. It is taken before the disk lock.
-	turn chan struct{}
+// segmentState is the state of the work on segments.
+type segmentState struct {
+	// lock is the segment lock, held to write or replace a segment. It is taken before the disk lock.
+	lock chan struct{}
 	// minSeries is minSegment, except in tests.
 	minSeries int
-	// failed is when the rewrite of a segment last met damage. turn guards it.
+	// failed holds when the rewrite of each segment last failed because of damage. lock guards it.
 	failed map[segment.ID]time.Time
 
-	untidy    atomic.Bool // a segment should be rewritten without waiting for the next sweep
-	undeleted atomic.Bool // files may be left that no longer count
+	cleanUpDue       atomic.Bool // a segment should be rewritten without waiting for the next sweep
+	hasObsoleteFiles atomic.Bool // obsolete files may be left on disk
 }
 
-// inTurn runs work that writes or replaces segments. It does nothing unless the file can have any.
-func (a *Archive) inTurn(ctx context.Context, work func(db *disk.DB) error) error {
+// withSegmentLock runs work that writes or replaces segments, with the segment lock held. It does
+// nothing unless the file's format has segments.
+func (a *Archive) withSegmentLock(ctx context.Context, work func(db *disk.DB) error) error {
 	select {
-	case a.filing.turn <- struct{}{}:
-		defer func() { <-a.filing.turn }()
+	case a.segments.lock <- struct{}{}:
+		defer func() { <-a.segments.lock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -45,8 +46,8 @@ func (a *Archive) inTurn(ctx context.Context, work func(db *disk.DB) error) erro
 	return work(a.opened.Load())
 }
 
-// raiseFormat begins to use segments and the compact journal, once no release may open the file that
-// cannot read them. The disk lock is held.
+// raiseFormat switches the file to segments and the compact journal, unless a release that cannot
+// read them may still open the file. The disk lock is held.
 func (a *Archive) raiseFormat(ctx context.Context, db *disk.DB) error {
 	if db.IsSegmented() || a.cfg.OldFormat != nil && a.cfg.OldFormat(ctx) {
 		return nil
@@ -54,9 +55,9 @@ func (a *Archive) raiseFormat(ctx context.Context, db *disk.DB) error {
 	return db.Segment(ctx)
 }
 
-// followFormat is raiseFormat for a file that is open. Rows of both formats must not mix in the journal,
-// so the next flush replaces it.
-func (a *Archive) followFormat(ctx context.Context) error {
+// raiseOpenFormat is raiseFormat for a file that is already open. Rows of both formats must not mix
+// in the journal, so it makes the next flush a checkpoint.
+func (a *Archive) raiseOpenFormat(ctx context.Context) error {
 	if a.segmented.Load() || a.opened.Load() == nil {
 		return nil
 	}
@@ -66,14 +67,15 @@ func (a *Archive) followFormat(ctx context.Context) error {
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.rewrite = true
+		a.checkpointDue = true
 		a.segmented.Store(true)
 		return nil
 	})
 }
 
-// watch calls work while the writer notes which series are changed. It is in turn.
-func (a *Archive) watch(ctx context.Context, work func() error) error {
+// withChangeTracking calls work while the database records which series other transactions change.
+// The segment lock is held.
+func (a *Archive) withChangeTracking(ctx context.Context, work func() error) error {
 	err := a.withDisk(ctx, true, func() error {
 		a.db.Watch()
 		return nil
@@ -88,21 +90,22 @@ func (a *Archive) watch(ctx context.Context, work func() error) error {
 	}))
 }
 
-// draft writes a segment, and returns when it is durable. The caller commits it.
-func (a *Archive) draft(ctx context.Context, level int, class int64, fill func(*disk.Draft) error) (f *disk.Draft, err error) {
+// writeDraft writes a segment, and returns when it is durable. The caller commits it.
+func (a *Archive) writeDraft(ctx context.Context, level int, class int64, fill func(*disk.Draft) error) (f *disk.Draft, err error) {
 	err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) (err error) {
 		tx.KeepsRows = true
 		f, err = tx.NewDraft(ctx, level, class, a.now())
 		return err
 	})
-	a.filing.undeleted.Store(true)
+	a.segments.hasObsoleteFiles.Store(true)
 	if err != nil {
 		return nil, err
 	}
 	return f, f.Finish(fill(f))
 }
 
-// inSnapshots calls work for some items in short reads, so that none keeps the log from being copied.
+// inSnapshots calls work for count items in a series of short reads, because a long read would keep
+// the write-ahead log from being copied.
 func (a *Archive) inSnapshots(ctx context.Context, count int, work func(db *disk.DB, i int) error) error {
 	const atOnce = 512
 	for from := 0; from < count; from += atOnce {
@@ -114,7 +117,7 @@ func (a *Archive) inSnapshots(ctx context.Context, count int, work func(db *disk
 			return err
 		})
 		if err == nil {
-			err = a.rest(ctx, time.Since(began))
+			err = a.throttle(ctx, time.Since(began))
 		}
 		if err != nil {
 			return err
@@ -131,9 +134,10 @@ func (a *Archive) listSegments(ctx context.Context) (all []*disk.Segment, err er
 	return all, err
 }
 
-// deleteFiles deletes the segments that no longer count, as far as no read or backup needs them. It is in turn.
+// deleteFiles deletes the files of obsolete segments that no read or backup still needs. The
+// segment lock is held.
 func (a *Archive) deleteFiles(ctx context.Context, db *disk.DB) error {
-	if !a.filing.undeleted.Load() {
+	if !a.segments.hasObsoleteFiles.Load() {
 		return nil
 	}
 
@@ -149,7 +153,7 @@ func (a *Archive) deleteFiles(ctx context.Context, db *disk.DB) error {
 	if err == nil && len(deleted) > 0 {
 		err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.ForgetSegments(ctx, deleted) })
 	}
-	a.filing.undeleted.Store(err != nil || len(deleted) < len(obsolete))
+	a.segments.hasObsoleteFiles.Store(err != nil || len(deleted) < len(obsolete))
 	return err
 }
 

@@ -40,7 +40,7 @@ func TestFormatWaitsForEarlierReleases(t *testing.T) {
 	f.fill(1)
 	f.advance(1)
 	f.must(f.Sync(t.Context()))
-	f.must(f.followFormat(t.Context()))
+	f.must(f.raiseOpenFormat(t.Context()))
 
 	version, columnar := f.count("PRAGMA user_version"), f.count("SELECT count(*) FROM journal WHERE format > 1")
 	if version > 4 || columnar > 0 || len(f.files()) > 0 {
@@ -53,7 +53,7 @@ func TestFormatWaitsForEarlierReleases(t *testing.T) {
 	}
 
 	f.old = false
-	f.must(f.followFormat(t.Context()))
+	f.must(f.raiseOpenFormat(t.Context()))
 	blocks := f.count("SELECT count(*) FROM blocks")
 	f.advance(1)
 	f.must(f.Sync(t.Context()))
@@ -542,7 +542,7 @@ func TestASnapshotKeepsItsSegments(t *testing.T) {
 		return nil
 	}))
 
-	f.must(f.tidy(t.Context(), time.Minute))
+	f.must(f.cleanUpSegments(t.Context(), time.Minute))
 	if slices.Contains(f.files(), before[0]) {
 		t.Error("a replaced segment has outlived the read")
 	}

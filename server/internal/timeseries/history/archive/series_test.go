@@ -47,7 +47,7 @@ func TestHistoryFollowsItsContext(t *testing.T) {
 			live.Apply([]tree.Put{{ID: contextID(id), Path: at, Schema: schema}}, removed)
 			r.at, _ = live.Lookup(at)
 			r.recorder.drain()
-			r.recorder.settle(false)
+			r.recorder.housekeep(false)
 			return KeyOf(&r.at, &schema.Variables[model.TypeFloat64-1])
 		}
 		store := func() {

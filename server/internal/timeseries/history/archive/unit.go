@@ -6,7 +6,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// setUnit makes the next value of a series note its unit, if that is new. mu is held.
+// setUnit sets the unit of a series. If it is new, the next value gets a unit mark. mu is held.
 func (s *series) setUnit(unit string) {
 	if s.unit == (unique.Handle[string]{}) || s.unit.Value() != unit {
 		s.unit, s.unitDue = unique.Make(unit), true
@@ -20,6 +20,7 @@ func (s *series) unitText() string {
 	return s.unit.Value()
 }
 
+// declared returns what users have declared about the past units of a series.
 func (s *Settings) declared(key Key) []Declaration {
 	if s.UnitsOf == nil || key.IsCopy() { // a copy gets converted values from the owner
 		return nil
@@ -31,7 +32,7 @@ func (a *Archive) conversionOf(v *disk.View, present string) disk.Conversion {
 	return disk.NewConversion(v.Typ, v.Spans, a.settings.Load().declared(v.Asked), present)
 }
 
-// relabeler is for late values of a series, around which some points are stored.
+// relabeler returns the Relabeler for late values of a series. stored holds the points around them.
 func (a *Archive) relabeler(v *disk.View, stored []Point) *disk.Relabeler {
 	r := &disk.Relabeler{View: v, Declared: a.settings.Load().declared(v.Asked), Stored: stored}
 	if variable := disk.VariableOf(a.cfg.Tree, v.Asked); variable != nil {

@@ -8,8 +8,8 @@ import (
 // logPerSeries makes the write-ahead log last for three or four compactions at a poll every 10 s.
 const logPerSeries = 6 << 10
 
-// maxLogExtension bounds what a start reads after a crash, and what a stop copies. It is about what the
-// largest headroom allows.
+// maxLogExtension bounds how much of the log a start must read after a crash, and a stop must copy.
+// It is about what the largest headroom allows.
 const maxLogExtension = 165 << 20
 
 // logExtension returns by how many bytes the write-ahead log may exceed its minimum within a budget.
@@ -41,8 +41,9 @@ func (a *Archive) copyLongLog(ctx context.Context) {
 	}
 }
 
-// copyLogEarly follows a checkpoint. Most pages of the log are those of the journal, which are free just
-// now, and are not copied at all if the database ends before them.
+// copyLogEarly copies a long write-ahead log right after a checkpoint of the journal. Most pages in
+// the log belong to the old journal and are free now. If the database is first shrunk to end before
+// them, they are not copied at all.
 func (a *Archive) copyLogEarly(ctx context.Context) error {
 	db := a.opened.Load()
 	if !a.segmented.Load() || !db.LogIsLong() {

@@ -15,24 +15,25 @@ import (
 
 const (
 	compactEvery = 15 * time.Minute
-	// With more than manySeries in memory, expiry comes after compactManyEvery. Compaction does so with
-	// more than fewSeries, because each one rewrites the last block of a series.
+	// With more than manySeries in memory, expiry runs only every compactManyEvery. For compaction
+	// that applies with more than fewSeries, because it rewrites the last block of each series.
 	manySeries       = 20_000
 	compactManyEvery = time.Hour
-	// With more than fewSeries it leaves out the buffers below worthStoring, but none for longer than storeWithin.
+	// With more than fewSeries, compaction skips buffers smaller than worthStoring bytes, but none
+	// for longer than storeWithin.
 	fewSeries    = 1000
 	worthStoring = 256
 	storeWithin  = 8 * Hour
-	// A transaction takes at most so many series, and ends after so many bytes of buffers. Flushes wait
-	// for it, and it must fit in the headroom of the budget.
+	// Limits of one transaction, in series, bytes of buffers and blocks. Flushes wait for it, and it
+	// must fit in the headroom of the budget.
 	batchSeries = 128
 	batchBytes  = 512 << 10
 	batchBlocks = 256 // as Tx.Blocks counts them
-	// restFactor keeps compaction to a quarter of one CPU.
-	restFactor = 3
+	// throttleFactor is the ratio of pause to work, which keeps compaction to a quarter of one CPU.
+	throttleFactor = 3
 )
 
-// maintain flushes, compacts and deletes until ctx ends.
+// maintain is the writer's loop. It flushes, compacts and deletes until ctx ends.
 func (a *Archive) maintain(ctx context.Context) {
 	ticker := time.NewTicker(a.cfg.FlushEvery)
 	defer ticker.Stop()
@@ -42,14 +43,14 @@ func (a *Archive) maintain(ctx context.Context) {
 	if swept.UnitsOf != nil { // the node may have stopped before it told copies of a declared unit
 		swept = nil
 	}
-	var looked time.Time // for damaged files
+	var damageLogged time.Time // when damaged files were last logged
 	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
-	for crowded, first := a.crowded, true; ; {
+	for wake, first := a.compactWake, true; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-		case <-crowded:
+		case <-wake:
 		}
 		a.mu.Lock()
 		settings := a.settings.Load()
@@ -57,27 +58,27 @@ func (a *Archive) maintain(ctx context.Context) {
 		expire := reconfigured || isDue(expired, first || len(a.series) <= manySeries)
 		withExpiry := expire && (first || len(a.series) <= fewSeries)
 		due := reconfigured || withExpiry || isDue(compacted, false)
-		compact := due || a.isCrowded() || a.status.WriteErr != nil
+		compact := due || a.needsCompaction() || a.status.WriteErr != nil
 		a.mu.Unlock()
 
-		raised := a.followFormat(ctx)
-		err := errors.Join(raised, a.flush(ctx, false))
+		formatErr := a.raiseOpenFormat(ctx)
+		err := errors.Join(formatErr, a.flush(ctx, false))
 		stop := a.keepFlushing(ctx, ticker)
 		if err == nil {
-			err = a.uncover(ctx, 0)
+			err = a.restoreCoveredValues(ctx, 0)
 		}
 		if err == nil && compact {
 			err = a.compact(ctx)
 			compacted = time.Now()
 		}
 		if expire {
-			// Also after an error: deleting may be what makes room.
+			// Also after an error, since deleting may be what frees the space to write.
 			err = errors.Join(err, a.expire(ctx, settings))
 			expired, swept, first = time.Now(), settings, false
 		}
-		tidied := a.tidy(ctx, tidyFor)
-		evicted := a.makeRoom(ctx)
-		err = errors.Join(err, tidied, evicted)
+		cleanUpErr := a.cleanUpSegments(ctx, cleanUpFor)
+		evictErr := a.enforceBudget(ctx)
+		err = errors.Join(err, cleanUpErr, evictErr)
 		if !a.cursorLog.short.Load() {
 			// Also after an error, since jobs go on appending.
 			err = errors.Join(err, a.mergeCursorLog(ctx))
@@ -85,20 +86,21 @@ func (a *Archive) maintain(ctx context.Context) {
 		a.copyLongLog(ctx)
 		err = errors.Join(err, stop(), a.scrub(ctx))
 		a.report(ctx, err)
-		a.logDamage(looked)
-		looked = time.Now()
-		if crowded = a.crowded; err != nil {
-			crowded = nil // retry by the clock only
+		a.logDamage(damageLogged)
+		damageLogged = time.Now()
+		if wake = a.compactWake; err != nil {
+			wake = nil // retry only on the ticker
 		}
 	}
 }
 
+// isDue reports whether periodic work is due. often selects the shorter period.
 func isDue(last time.Time, often bool) bool {
 	since := time.Since(last)
 	return since >= compactManyEvery || often && since >= compactEvery
 }
 
-// keepFlushing flushes beside work that can take minutes, until stop is called.
+// keepFlushing flushes in the background during work that can take minutes, until stop is called.
 func (a *Archive) keepFlushing(ctx context.Context, ticker *time.Ticker) (stop func() error) {
 	var flushing sync.WaitGroup
 	var err error
@@ -124,11 +126,11 @@ func (a *Archive) keepFlushing(ctx context.Context, ticker *time.Ticker) (stop f
 func (a *Archive) compact(ctx context.Context) error {
 	var list []*series
 	none := false
-	defer a.filling.Store(false)
+	defer a.firstCompaction.Store(false)
 	err := a.withDisk(ctx, false, func() error {
 		if none = a.db == nil; !none {
 			list = a.chooseBuffers()
-			a.filling.Store(a.stored == 0 && len(list) > fewSeries)
+			a.firstCompaction.Store(a.storeCount == 0 && len(list) > fewSeries)
 			slices.SortFunc(list, byNumber)
 		}
 		return nil
@@ -136,6 +138,7 @@ func (a *Archive) compact(ctx context.Context) error {
 	if err != nil || none {
 		return err
 	}
+	// Write segments, and merge what does not fit there into the table.
 	if list, err = a.seal(ctx, list); err != nil {
 		return err
 	}
@@ -151,38 +154,41 @@ func (a *Archive) compact(ctx context.Context) error {
 			return err
 		}
 		a.copyLongLog(ctx)
-		if err := a.rest(ctx, took); err != nil {
+		if err := a.throttle(ctx, took); err != nil {
 			return err
 		}
 	}
 
 	a.mu.Lock()
-	a.rewrite = true
+	a.checkpointDue = true
 	a.mu.Unlock()
-	if err := a.journal(ctx, false); err != nil {
+	if err := a.writeJournal(ctx, false); err != nil {
 		return err
 	}
 	if err := a.copyLogEarly(ctx); err != nil {
 		return err
 	}
-	if err := a.tend(ctx); err != nil {
+	if err := a.maintainSegments(ctx); err != nil {
 		return err
 	}
-	return a.makeRoom(ctx)
+	return a.enforceBudget(ctx)
 }
 
-// rest leaves the CPU to others after some work, unless appenders will have to wait soon.
-func (a *Archive) rest(ctx context.Context, took time.Duration) error {
+// throttle pauses in proportion to the time that some work took, unless the buffers are so full
+// that Append would soon have to wait.
+func (a *Archive) throttle(ctx context.Context, took time.Duration) error {
 	a.mu.Lock()
 	if a.buffered >= a.settings.Load().bufferLimit()*2/5 {
 		took = 0
 	}
 	a.mu.Unlock()
-	sleep(ctx, min(restFactor*took, time.Second))
+	sleep(ctx, min(throttleFactor*took, time.Second))
 	return ctx.Err()
 }
 
-// chooseBuffers lists the series to compact. Storing one costs about the same whatever it holds.
+// chooseBuffers lists the series to compact. Storing a buffer costs about the same whatever its
+// size, so a large node skips small ones. It takes those that are large, that have waited long
+// enough, whose series has ended, or that hold expired points.
 func (a *Archive) chooseBuffers() (chosen []*series) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -197,9 +203,9 @@ func (a *Archive) chooseBuffers() (chosen []*series) {
 		// Each context has its own hour of the day, so that they do not all come at once.
 		phase := int64(s.key.number%(storeWithin/Hour)) * Hour
 		switch {
-		case len(s.buffer) == 0 && s.through == 0 && s.placed():
+		case len(s.buffer) == 0 && s.through == 0 && s.admitted():
 		case len(a.series) <= fewSeries, len(s.buffer) >= worthStoring, (now+phase)/storeWithin != (int64(first)+phase)/storeWithin,
-			!s.placed() && (s.last.IsGap() || uint64(s.changed) <= a.changes.compacted), // it has ended
+			!s.admitted() && (s.last.IsGap() || uint64(s.changed) <= a.changes.compacted), // it has ended
 			s.rule != nil && s.rule.Retention > 0 && now-int64(first) > s.rule.Retention.Milliseconds():
 			chosen = append(chosen, s)
 		default:
@@ -235,8 +241,8 @@ func (a *Archive) storeBuffers(ctx context.Context, keys ...Key) error {
 	return nil
 }
 
-// compactSome compacts the first series of a list, and returns how many. The same transaction notes
-// in the journal that their buffers are empty, so a point is never in both. The disk lock is held.
+// compactSome compacts series from the start of list, and returns how many. The same transaction
+// marks their buffers as empty in the journal, so a point is never in both. The disk lock is held.
 func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err error) {
 	var groups [][]takenBuffer
 	cleared := a.db.NewRow()
@@ -244,14 +250,14 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 	for size := 0; n < min(len(list), batchSeries) && size < batchBytes; n++ {
 		var group []takenBuffer
 		for _, s := range a.storedWith(list[n]) {
-			if s.transit == storing {
+			if s.transit == transitStoring {
 				continue
 			}
 			a.endRun(s)
 			group = append(group, takenBuffer{s, s.key.unpack(), s.snapshot()})
 			size += len(s.buffer)
-			if s.transit = storing; s.number != 0 {
-				cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.placed()})
+			if s.transit = transitStoring; s.number != 0 {
+				cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.admitted()})
 			}
 		}
 		groups = append(groups, group)
@@ -268,11 +274,11 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, b := range slices.Concat(groups...) {
-		if b.of.transit = resting; err == nil {
-			a.cut(b.of, b.Snapshot)
+		if b.series.transit = transitNone; err == nil {
+			a.dropStored(b.series, b.Snapshot)
 		}
 	}
-	a.stored++
+	a.storeCount++
 	if err != nil {
 		return 0, err
 	}
@@ -281,8 +287,8 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 
 // takenBuffer is a buffer that a transaction stores.
 type takenBuffer struct {
-	of  *series
-	key Key
+	series *series
+	key    Key
 	disk.Snapshot
 }
 
@@ -315,11 +321,11 @@ func (a *Archive) mergeBuffers(ctx context.Context, tx *disk.Tx, groups [][]take
 	return nil
 }
 
-// cut removes what was stored from the beginning of a buffer. mu is held.
-func (a *Archive) cut(s *series, stored disk.Snapshot) {
+// dropStored removes the stored part from the beginning of a buffer. mu is held.
+func (a *Archive) dropStored(s *series, stored disk.Snapshot) {
 	n := len(stored.Buffer)
 	s.buffer = append([]byte(nil), s.buffer[n:]...)
-	s.journaled, s.base = max(0, s.journaled-int32(n)), max(0, s.base-int32(n))
+	s.journaled, s.repeatOffset = max(0, s.journaled-int32(n)), max(0, s.repeatOffset-int32(n))
 	if a.buffered -= n; s.through == stored.Through {
 		s.through = 0
 	}
@@ -333,15 +339,15 @@ func (a *Archive) cut(s *series, stored disk.Snapshot) {
 
 // dropIfUnused lets a series leave memory if nothing keeps it there. mu is held.
 func (a *Archive) dropIfUnused(s *series) {
-	unused := !s.placed() && len(s.buffer) == 0 && s.through == 0
+	unused := !s.admitted() && len(s.buffer) == 0 && s.through == 0
 	if unused && a.series[s.slot()] == s {
 		delete(a.series, s.slot())
 		a.changes.depart(s)
 	}
 }
 
-// mergeBuffer merges the points of a buffer. A damaged block must not stop all recording: merge has
-// taken it out of the table by the time it notices, so the next attempt gets further.
+// mergeBuffer merges the points of a buffer into blocks. A damaged block must not stop all
+// recording, so it retries: a Merge that reports damage has already removed that block.
 func (a *Archive) mergeBuffer(ctx context.Context, tx *disk.Tx, key Key, points []Point, through int64) error {
 	for len(points) > 0 || through != 0 {
 		if _, err := tx.Merge(ctx, key, points, through); !errors.Is(err, codec.ErrDamaged) {

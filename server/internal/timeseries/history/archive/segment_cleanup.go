@@ -10,27 +10,28 @@ import (
 	"banyan/server/internal/timeseries/history/archive/plan"
 )
 
-// tidyFor is how long segments are rewritten before buffers get their turn again.
-const tidyFor = 30 * time.Second
+// cleanUpFor is how long the writer rewrites segments before it returns to the buffers.
+const cleanUpFor = 30 * time.Second
 
-// tend does what a compaction may have made due.
-func (a *Archive) tend(ctx context.Context) error {
-	return a.inTurn(ctx, func(db *disk.DB) error {
+// maintainSegments does the work on segments that may be due after a compaction.
+func (a *Archive) maintainSegments(ctx context.Context) error {
+	return a.withSegmentLock(ctx, func(db *disk.DB) error {
 		if err := a.rollUpDense(ctx); err != nil {
 			return err
 		}
-		if err := a.join(ctx); err != nil {
+		if err := a.joinSegments(ctx); err != nil {
 			return err
 		}
 		return a.deleteFiles(ctx, db)
 	})
 }
 
-// tidy deletes the segments of which nothing counts any more. It rewrites those of which a quarter does
-// not, and those with deleted samples. What it has no time for is left for the next call.
-func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
-	return a.inTurn(ctx, func(db *disk.DB) error {
-		if !a.filing.untidy.Swap(false) {
+// cleanUpSegments deletes the segments that have no live data. It rewrites those in which over a
+// quarter of the data is dead, and those that hold deleted samples. Work that does not fit within
+// the given time is left for the next call.
+func (a *Archive) cleanUpSegments(ctx context.Context, within time.Duration) error {
+	return a.withSegmentLock(ctx, func(db *disk.DB) error {
+		if !a.segments.cleanUpDue.Swap(false) {
 			return a.deleteFiles(ctx, db)
 		}
 
@@ -41,7 +42,7 @@ func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
 		for i := 0; i < len(all) && err == nil; i++ {
 			g := all[i]
 			isWasteful := g.Live*4 < g.Total*3 || !damaged[g.ID].IsZero()
-			hasJustFailed := time.Since(a.filing.failed[g.ID]) < 24*time.Hour
+			hasJustFailed := time.Since(a.segments.failed[g.ID]) < 24*time.Hour
 			if !isWasteful && !g.Scrub || hasJustFailed {
 				continue
 			}
@@ -53,7 +54,7 @@ func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
 			}
 		}
 		if unfinished || err != nil {
-			a.filing.untidy.Store(true)
+			a.segments.cleanUpDue.Store(true)
 		}
 		if err != nil {
 			return err
@@ -62,7 +63,7 @@ func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
 	})
 }
 
-// reclaim takes back the samples that were withheld while a segment was damaged.
+// reclaim merges back the samples that were withheld while a segment was damaged.
 func (a *Archive) reclaim(ctx context.Context, g *disk.Segment) error {
 	var series []int64
 	err := a.withReader(ctx, func(db *disk.DB) (err error) {
@@ -75,8 +76,9 @@ func (a *Archive) reclaim(ctx context.Context, g *disk.Segment) error {
 	return a.inBatches(ctx, len(series), func(ctx context.Context, tx *disk.Tx, i int) error { return tx.Reclaim(ctx, g, series[i]) })
 }
 
-// join makes one segment of each run of small ones, so that a long read opens fewer files. It is in turn.
-func (a *Archive) join(ctx context.Context) error {
+// joinSegments merges each run of small segments into one, so that a long read opens fewer files.
+// The segment lock is held.
+func (a *Archive) joinSegments(ctx context.Context) error {
 	all, err := a.listSegments(ctx)
 	if err != nil {
 		return err
@@ -84,7 +86,7 @@ func (a *Archive) join(ctx context.Context) error {
 
 	files, damaged := make([]plan.File, len(all)), a.opened.Load().Damaged()
 	for i, g := range all {
-		isSuspect := !damaged[g.ID].IsZero() || !a.filing.failed[g.ID].IsZero()
+		isSuspect := !damaged[g.ID].IsZero() || !a.segments.failed[g.ID].IsZero()
 		files[i] = plan.File{
 			Level: g.Level, Shard: disk.Shard(g.Low), Class: g.Class, Retention: retentionOf(g.Class), Last: g.Last, Size: g.Size,
 			Apart: g.Partial || g.Scrub || isSuspect,
@@ -102,10 +104,11 @@ func (a *Archive) join(ctx context.Context) error {
 	return nil
 }
 
-// rewriteSegments replaces segments. If they are damaged, or changed meanwhile, they stay. It is in turn.
+// rewriteSegments replaces segments with one that has only their live data. Segments that are
+// damaged, or that changed meanwhile, stay. The segment lock is held.
 func (a *Archive) rewriteSegments(ctx context.Context, r *disk.Rewrite) error {
 	began := time.Now()
-	err := a.watch(ctx, func() error {
+	err := a.withChangeTracking(ctx, func() error {
 		if err := a.withReader(ctx, func(db *disk.DB) error { return r.Load(ctx, db) }); err != nil {
 			return err
 		}
@@ -113,25 +116,25 @@ func (a *Archive) rewriteSegments(ctx context.Context, r *disk.Rewrite) error {
 		var f *disk.Draft
 		needed, err := r.IsNeeded()
 		if err == nil && needed {
-			f, err = a.draft(ctx, r.Inputs[0].Level, r.Inputs[0].Class, func(f *disk.Draft) error { return r.Write(ctx, f) })
+			f, err = a.writeDraft(ctx, r.Inputs[0].Level, r.Inputs[0].Class, func(f *disk.Draft) error { return r.Write(ctx, f) })
 		}
 		if err != nil {
 			return err
 		}
-		a.filing.undeleted.Store(true)
+		a.segments.hasObsoleteFiles.Store(true)
 		return a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.Replace(ctx, r, f) })
 	})
 
 	switch {
 	case errors.Is(err, disk.ErrChanged):
-		a.filing.untidy.Store(true)
+		a.segments.cleanUpDue.Store(true)
 	case errors.Is(err, codec.ErrDamaged):
-		a.filing.failed[r.Inputs[0].ID] = time.Now()
+		a.segments.failed[r.Inputs[0].ID] = time.Now()
 	case err != nil:
 		return err
 	}
 	if err := a.deleteFiles(ctx, a.opened.Load()); err != nil {
 		return err
 	}
-	return a.rest(ctx, time.Since(began))
+	return a.throttle(ctx, time.Since(began))
 }

@@ -9,17 +9,17 @@ import (
 	"banyan/server/internal/timeseries/history/archive/plan"
 )
 
-// rollupBytes is about what an hourly rollup of a moving value takes on disk.
+// rollupBytes is the approximate size on disk of an hourly rollup of a changing value.
 const rollupBytes = 12
 
-// checkRoom refuses an import for which the budget would delete what a policy asks to keep. The
-// forecast cannot warn of that in time. The whole import is some times as large as the addition.
-func (a *Archive) checkRoom(ctx context.Context, add Addition, times float64) error {
+// checkImportFits refuses an import that would make the budget delete data within its retention.
+// The forecast cannot warn of that in time. The whole import is scale times as large as add.
+func (a *Archive) checkImportFits(ctx context.Context, add Addition, scale float64) error {
 	var need [plan.Levels]int64
-	need[plan.Samples] = int64(times * float64(len(EncodePoints(add.Key.Type, add.Points))))
+	need[plan.Samples] = int64(scale * float64(len(EncodePoints(add.Key.Type, add.Points))))
 	for i, p := range add.Points {
 		if Numeric(add.Key.Type) && (i == 0 || p.Time/Hour != add.Points[i-1].Time/Hour) {
-			need[plan.Hours] += int64(times * rollupBytes)
+			need[plan.Hours] += int64(scale * rollupBytes)
 		}
 	}
 	budget := a.Budget()
@@ -52,34 +52,35 @@ func (a *Archive) checkRoom(ctx context.Context, add Addition, times float64) er
 	})
 }
 
-// firstBreach goes through what would give way on a level to free some bytes, the addition's own
-// included. It returns the first series that would lose data within its retention, if any.
-func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, own, excess int64) (victim Key, retention time.Duration, err error) {
+// firstBreach simulates evicting excess bytes from a level, oldest first. That includes the
+// addition itself, which takes ownBytes there. It returns the first series that would lose data
+// within its retention, if any.
+func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, ownBytes, excess int64) (victim Key, retention time.Duration, err error) {
 	settings, now := a.settings.Load(), a.now()
-	gives := func(key Key, until, bytes int64) (enough bool) {
-		kept := settings.RuleOf(key).Retention
+	evict := func(key Key, until, bytes int64) (enough bool) {
+		wanted := settings.RuleOf(key).Retention
 		if level != plan.Samples {
-			kept = settings.RuleOf(key).RollupRetention
+			wanted = settings.RuleOf(key).RollupRetention
 		}
-		if excess -= bytes; until > now-kept.Milliseconds() && kept > 0 {
-			victim, retention = key, kept
+		if excess -= bytes; until > now-wanted.Milliseconds() && wanted > 0 {
+			victim, retention = key, wanted
 		}
 		return excess <= 0 || retention > 0
 	}
 	newest := add.Points[len(add.Points)-1].Time
 	err = a.db.EachOldest(ctx, level, func(b disk.OldBlock) (enough bool) {
-		if own > 0 && newest <= b.Through {
-			if gives(*add.Key, newest, own) {
+		if ownBytes > 0 && newest <= b.Through {
+			if evict(*add.Key, newest, ownBytes) {
 				return true
 			}
-			own = 0
+			ownBytes = 0
 		}
 		key, err := disk.ParseKey(b.Key)
-		return err == nil && gives(key, b.Through, b.Bytes)
+		return err == nil && evict(key, b.Through, b.Bytes)
 	})
 	undecided := excess > 0 && retention == 0
-	if err == nil && own > 0 && undecided {
-		gives(*add.Key, newest, own)
+	if err == nil && ownBytes > 0 && undecided {
+		evict(*add.Key, newest, ownBytes)
 	}
 	return victim, retention, err
 }

@@ -7,7 +7,7 @@ import (
 	"banyan/tree"
 )
 
-// The types of the packages below that users of an archive need.
+// Aliases for the types of the subpackages that users of an archive need.
 type (
 	Coarse    = disk.Coarse
 	Tail      = disk.Tail
@@ -25,7 +25,7 @@ type (
 	Declaration = disk.Declaration
 )
 
-// Their constants.
+// Aliases for the constants of the subpackages.
 const (
 	KindReceived = disk.KindReceived
 	Hour         = codec.Hour

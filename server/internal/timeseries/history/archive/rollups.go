@@ -9,18 +9,19 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// rollUpAfter is the time that new segments cover when their rollups are stored. That is about once a
-// day, since a segment has up to storeWithin of samples.
+// rollUpAfter is how much time the new segments must cover before their rollups are stored. That
+// happens about once a day, since a segment holds up to storeWithin of samples.
 const rollUpAfter = Day + storeWithin
 
-// unrolled is a series whose rollups are to cover its samples up to the end of an hour.
-type unrolled struct{ id, through, class int64 }
+// pendingRollup is a series whose rollups must be extended up to through, the end of an hour.
+type pendingRollup struct{ id, through, class int64 }
 
-func (a *Archive) unrolledOf(id int64, key Key, through int64) unrolled {
-	return unrolled{id, through, classOf(key, a.settings.Load().RuleOf(key).RollupRetention)}
+func (a *Archive) pendingRollupOf(id int64, key Key, through int64) pendingRollup {
+	return pendingRollup{id, through, classOf(key, a.settings.Load().RuleOf(key).RollupRetention)}
 }
 
-// rollUpDense stores the rollups of the series with many samples, if that is due. It is in turn.
+// rollUpDense stores the rollups of the series with many samples, if that is due. The segment lock
+// is held.
 func (a *Archive) rollUpDense(ctx context.Context) error {
 	all, err := a.listSegments(ctx)
 	fresh := slices.DeleteFunc(all, func(g *disk.Segment) bool { return !g.Fresh })
@@ -32,11 +33,11 @@ func (a *Archive) rollUpDense(ctx context.Context) error {
 		return err
 	}
 
-	var list []unrolled
+	var list []pendingRollup
 	for after := int64(-1); after != 0 && err == nil; {
 		err = a.withReader(ctx, func(db *disk.DB) (err error) {
 			after, err = db.EachUnrolled(ctx, after, since, func(id int64, key Key, through int64) {
-				list = append(list, a.unrolledOf(id, key, through))
+				list = append(list, a.pendingRollupOf(id, key, through))
 			})
 			return err
 		})
@@ -50,22 +51,22 @@ func (a *Archive) rollUpDense(ctx context.Context) error {
 	return a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.Considered(ctx, fresh) })
 }
 
-// rollUp stores rollups in segments where it can. It only saves writes: samples that give way are rolled
-// up in any case. expiring says that they are about to. It is in turn.
-func (a *Archive) rollUp(ctx context.Context, list []unrolled, expiring bool) error {
-	slices.SortFunc(list, func(a, b unrolled) int { return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.id, b.id)) })
+// rollUp stores rollups in segments where it can. This only saves writes, since samples are rolled
+// up anyway when they are deleted. expiring says that they are about to be. The segment lock is held.
+func (a *Archive) rollUp(ctx context.Context, list []pendingRollup, expiring bool) error {
+	slices.SortFunc(list, func(a, b pendingRollup) int { return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.id, b.id)) })
 	for len(list) > 0 {
 		first := list[0]
-		n := slices.IndexFunc(list, func(u unrolled) bool { return u.class != first.class || disk.Shard(u.id) != disk.Shard(first.id) })
+		n := slices.IndexFunc(list, func(u pendingRollup) bool { return u.class != first.class || disk.Shard(u.id) != disk.Shard(first.id) })
 		if n < 0 {
 			n = len(list)
 		}
 
-		var rest []unrolled
+		var rest []pendingRollup
 		var err error
 		switch {
-		case n >= a.filing.minSeries:
-			err = a.watch(ctx, func() (err error) {
+		case n >= a.segments.minSeries:
+			err = a.withChangeTracking(ctx, func() (err error) {
 				rest, err = a.writeRollups(ctx, list[:n], expiring)
 				return err
 			})
@@ -85,10 +86,11 @@ func (a *Archive) rollUp(ctx context.Context, list []unrolled, expiring bool) er
 	return nil
 }
 
-// writeRollups writes one segment, and returns the series whose rollups have to join some in the table.
-func (a *Archive) writeRollups(ctx context.Context, list []unrolled, expiring bool) (rest []unrolled, err error) {
+// writeRollups writes one segment of rollups. It returns the series whose new rollups overlap some
+// in the table, and so must be merged there.
+func (a *Archive) writeRollups(ctx context.Context, list []pendingRollup, expiring bool) (rest []pendingRollup, err error) {
 	var appendices []disk.Appendix
-	f, err := a.draft(ctx, disk.LevelRollups, list[0].class, func(f *disk.Draft) error {
+	f, err := a.writeDraft(ctx, disk.LevelRollups, list[0].class, func(f *disk.Draft) error {
 		return a.inSnapshots(ctx, len(list), func(db *disk.DB, i int) error {
 			appendix, outcome, err := f.AddRollups(ctx, db, list[i].id, list[i].through, expiring)
 			switch outcome {
@@ -109,7 +111,8 @@ func (a *Archive) writeRollups(ctx context.Context, list []unrolled, expiring bo
 	})
 }
 
-// inBatches changes some series in as few transactions as the flushes can wait for. It does not apply the budget.
+// inBatches calls change for count items, in transactions that are short enough not to delay
+// flushes. It does not apply the budget.
 func (a *Archive) inBatches(ctx context.Context, count int, change func(ctx context.Context, tx *disk.Tx, i int) error) error {
 	for i := 0; i < count; {
 		err := a.transact(ctx, func(ctx context.Context, tx *disk.Tx) (err error) {

@@ -8,7 +8,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
-// IsNewest reports whether a sample has the value of the newest good one of its series.
+// IsNewest reports whether a sample has the same value as the newest good sample of its series.
 func (a *Archive) IsNewest(ctx context.Context, key Key, p Point) (same bool, err error) {
 	err = a.withViews(ctx, []Key{key}, func(views []disk.View) error {
 		v := &views[0]
@@ -33,12 +33,13 @@ func (a *Archive) IsNewest(ctx context.Context, key Key, p Point) (same bool, er
 	return same, err
 }
 
-// maxRepeatLookBack is how many marks of an outage, or of several in a row, IsNewest looks through.
+// maxRepeatLookBack is how many consecutive outage marks IsNewest skips to find a good sample.
 const maxRepeatLookBack = 256
 
-// withRepeatsMarked returns the readings that are to be stored. A repeat is left out if its value
-// has held all along. After an outage it is stored, so that the value holds again, but behind a mark
-// that keeps it out of sums. The outage stays, since other readings may have been missed. mu is held.
+// withRepeatsMarked returns the readings that are to be stored. A repeat is dropped if its value
+// has held without interruption. After an outage it is stored, so that the value holds again, but
+// it is preceded by a mark that keeps it out of sums. The outage stays in the history, since other
+// readings may have been missed. mu is held.
 func (a *Archive) withRepeatsMarked(readings []Reading, head uint64) []Reading {
 	var marked []Reading
 	for _, r := range readings {
@@ -47,7 +48,7 @@ func (a *Archive) withRepeatsMarked(readings []Reading, head uint64) []Reading {
 			continue
 		}
 		if s := a.inMemory(r.Key); s != nil && s.stillHolds(r.Point) {
-			s.taken, s.source = head, r.Source
+			s.takenUntil, s.source = head, r.Source
 			continue
 		}
 
@@ -58,7 +59,7 @@ func (a *Archive) withRepeatsMarked(readings []Reading, head uint64) []Reading {
 	return marked
 }
 
-// stillHolds reports whether the last point that this run has recorded is a sample's value.
+// stillHolds reports whether the last point recorded in this run has the same value as p.
 func (s *series) stillHolds(p Point) bool {
 	recording := s.since != 0 && !s.unitDue
 	return recording && s.last.SameAs(p) && !s.withholds()
