@@ -1,11 +1,15 @@
-// Package fault names the bugs that can be put into a build on purpose, so that it can be proved that a test turns red for each.
+// Package fault names the bugs that can be injected into a build on purpose, to prove that a test
+// catches each of them.
 //
-// Without the build tag "faults" Planted is a constant false, which the compiler removes together with the branch behind it: an
-// ordinary build holds no fault. With the tag, the environment variable BANYAN_FAULT names the one fault that is active; a name that
-// is not declared here stops the program, since a misspelt fault would pass every test and prove nothing.
+// Without the build tag "faults", Planted is always false. The compiler removes the call together
+// with the branch behind it, so an ordinary build contains no injected bug. With the tag, the
+// environment variable BANYAN_FAULT names the one bug that is active. An undeclared name stops the
+// program, because a misspelt bug would pass every test and prove nothing.
 //
-// With the tag, BANYAN_FAULT_CLOCK can name a file that says how far the program's clock is off (Now), and BANYAN_FAULT_HEAR a folder
-// into which everything is written that crosses links, in the clear (Overheard). Neither exists in an ordinary build.
+// The tag enables two more variables. BANYAN_FAULT_CLOCK names a file with an offset for the
+// program's clock (see Now). BANYAN_FAULT_HEAR names a directory in which all link traffic is
+// captured in plaintext (see Overheard).
 //
-// It owns the names and the switch. What a fault does stands where it is planted, as one branch beside the right way.
+// The package owns the names and the switch, but does not implement the bugs. Each bug is a single
+// branch next to the correct code.
 package fault

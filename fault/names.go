@@ -1,100 +1,125 @@
 package fault
 
-// Name is one planted fault. Planted takes no other string, so that a misspelt name does not compile.
+// Name identifies an injected bug. Callers use the constants below, so a misspelt name does not
+// compile.
 type Name string
 
-// The faults, each with what goes wrong under it.
+// The injectable bugs, each with what goes wrong when it is active.
 const (
-	// RuleOrderReversed: the last rule that matches decides, not the first, so that an exception before a general rule has no effect.
+	// RuleOrderReversed: the last matching rule decides instead of the first, so an exception that
+	// precedes a general rule has no effect.
 	RuleOrderReversed Name = "rule-order-reversed"
-	// RestrictionIgnored: an owner gives a forwarded request the export's rights, whatever the caller's own are.
+	// RestrictionIgnored: an owner grants a forwarded request the export's rights, regardless of the
+	// caller's own rights.
 	RestrictionIgnored Name = "restriction-ignored"
-	// ResumeFromZero: a reader that comes back asks for everything again and not from its own position, so that a short cut costs a
-	// whole listing.
+	// ResumeFromZero: a reconnecting reader requests everything instead of resuming at its position,
+	// so a short outage costs a full listing.
 	ResumeFromZero Name = "resume-from-zero"
-	// ResumeSkipsOne: a reader that comes back begins one position too late, so that one change is never seen.
+	// ResumeSkipsOne: a reconnecting reader resumes one position too late, and misses one change.
 	ResumeSkipsOne Name = "resume-skips-one"
-	// RemovalLost: a tombstone is not sent, so that a removed context lives on at every consumer.
+	// RemovalLost: a tombstone is not sent, so consumers keep a removed context.
 	RemovalLost Name = "removal-lost"
-	// ResumeAcrossViews: what a consumer has of another view is taken for right, so that it keeps what was withdrawn while it was cut off.
+	// ResumeAcrossViews: a consumer resumes although its view has changed, so it keeps data that was
+	// withdrawn while it was disconnected.
 	ResumeAcrossViews Name = "resume-across-views"
-	// HiddenRemovalTold: the removal of a context that an export hides is told with its path.
+	// HiddenRemovalTold: the removal of a context that an export hides is sent, with its path.
 	HiddenRemovalTold Name = "hidden-removal-told"
-	// ReboundShowsAll: a context that gets another schema is told with all of it, also with what the export hides.
+	// ReboundShowsAll: a context whose schema changes is sent in full, including the members that
+	// the export hides.
 	ReboundShowsAll Name = "rebound-shows-all"
-	// SecretTold: the value of a secret setting leaves its owner where the export shows that there is one.
+	// SecretTold: the value of a secret setting is sent to a consumer that should only learn that
+	// it is set.
 	SecretTold Name = "secret-told"
-	// ReferenceTellsPath: a reference is told with its path whether or not the export shows what is there.
+	// ReferenceTellsPath: a reference is sent with its path even if the export hides its target.
 	ReferenceTellsPath Name = "reference-tells-path"
-	// HiddenStalenessTold: what is stale is told with its path and its nodes where nothing of it is shown, too.
+	// HiddenStalenessTold: a staleness marker is sent, with its path and nodes, even if the export
+	// shows nothing that it covers.
 	HiddenStalenessTold Name = "hidden-staleness-told"
-	// HiddenHopNamed: what is stale is told with the nodes between which it arises, though nothing is shown that came over them.
+	// HiddenHopNamed: a staleness marker names the nodes of the failed hop, although the export shows
+	// nothing that came over that hop.
 	HiddenHopNamed Name = "hidden-hop-named"
-	// LoopComesBack: what comes back by a loop is mounted as if it were somebody else's.
+	// LoopComesBack: data that returns through a loop of links is mounted as another node's.
 	LoopComesBack Name = "loop-comes-back"
-	// AnswerBeforeCommit: a write is confirmed before it is durable, so that kill -9 right after the answer loses it.
+	// AnswerBeforeCommit: a write is confirmed before it is durable, so kill -9 right after the
+	// response loses it.
 	AnswerBeforeCommit Name = "answer-before-commit"
-	// ConfirmBeforeQuorum: a cluster confirms a setting before a majority has it, so that a later read may miss it.
+	// ConfirmBeforeQuorum: a cluster confirms a setting before a majority has it, so a later read may
+	// miss it.
 	ConfirmBeforeQuorum Name = "confirm-before-quorum"
-	// StaleNeverSet: a dead link puts no overlay on its mount, so that old values go on being called good.
+	// StaleNeverSet: a dead link does not mark its mount as stale, so old values keep good quality.
 	StaleNeverSet Name = "stale-never-set"
-	// GoodBeforeCatchUp: the overlay ends with the reconnect and not when the told heads are applied, so that values from before the
-	// cut are called good for a while.
+	// GoodBeforeCatchUp: the staleness marker is removed on reconnect, before the mirror has reached
+	// the announced heads. Values from before the outage then have good quality for a while.
 	GoodBeforeCatchUp Name = "good-before-catch-up"
-	// InvitationTwice: redeeming an invitation does not use it up, so that a second node can join by the same token.
+	// InvitationTwice: redeeming an invitation does not use it up, so a second node can join with the
+	// same token.
 	InvitationTwice Name = "invitation-twice"
-	// RevokedStaysOpen: a revocation refuses new connections only, so that the streams of a revoked node run on.
+	// RevokedStaysOpen: a revocation only refuses new connections, so a revoked node's streams stay
+	// open.
 	RevokedStaysOpen Name = "revoked-stays-open"
-	// LeafNotRenewed: the node's certificate is never renewed, so that peers refuse it once it has expired.
+	// LeafNotRenewed: the node's certificate is never renewed, so peers refuse it once it expires.
 	LeafNotRenewed Name = "leaf-not-renewed"
-	// BackupWithoutLog: a backup takes the file of the database as it lies there and not what stands in its write-ahead log, so that the newest
-	// confirmed commits are missing in it.
+	// BackupWithoutLog: a backup copies the database file without its write-ahead log, so it lacks
+	// the newest confirmed commits.
 	BackupWithoutLog Name = "backup-without-log"
-	// SynchronousNormal: the database is written with synchronous=NORMAL, so that a commit is confirmed before it is fsynced.
+	// SynchronousNormal: the database uses synchronous=NORMAL, so a commit is confirmed before it is
+	// fsynced.
 	SynchronousNormal Name = "synchronous-normal"
-	// NamesNotKept: directories are not fsynced, so that a power cut takes files that were fsynced, by their names.
+	// NamesNotKept: directories are not fsynced, so a power cut loses the directory entries of
+	// fsynced files.
 	NamesNotKept Name = "names-not-kept"
-	// RenameWithoutFsync: a file gets its name before its content is on the disk, so that a power cut leaves it empty or torn.
+	// RenameWithoutFsync: a file is renamed before its content is on disk, so a power cut leaves it
+	// empty or torn.
 	RenameWithoutFsync Name = "rename-without-fsync"
-	// FsyncTriedAgain: an fsync that failed is tried again, which succeeds and keeps nothing of what the first one was for.
+	// FsyncTriedAgain: a failed fsync is retried. The retry succeeds, although the data is lost.
 	FsyncTriedAgain Name = "fsync-tried-again"
-	// FailedWriteGoesOn: a write that failed is an error of its commit only, and the node goes on writing.
+	// FailedWriteGoesOn: a failed write fails only its own commit, and the node goes on writing.
 	FailedWriteGoesOn Name = "failed-write-goes-on"
-	// StrangersStay: a connection that proves nothing is never closed, so that whoever opens enough of them holds the door.
+	// StrangersStay: unauthenticated connections never time out, so a client can block a listener by
+	// opening enough of them.
 	StrangersStay Name = "strangers-stay"
-	// StrangersInFront: who comes when there is no room is sent away, and not one of those who stand there, so that whoever came first stays alone.
+	// StrangersInFront: a full listener refuses a new connection instead of evicting an old one, so
+	// the first clients lock out all others.
 	StrangersInFront Name = "strangers-in-front"
-	// FramesUnpaced: frames of HTTP/2 are read as fast as they come, so that a flood of them takes all processors.
+	// FramesUnpaced: HTTP/2 frames are not rate-limited, so a flood of them occupies all CPUs.
 	FramesUnpaced Name = "frames-unpaced"
-	// FieldsNotCounted: how often a field comes in one message is not counted before it is decoded, so that two bytes of a peer take a hundred here.
+	// FieldsNotCounted: repeated fields are not counted before a message is decoded, so two bytes from
+	// a peer can allocate a hundred.
 	FieldsNotCounted Name = "fields-not-counted"
-	// MountsNotCounted: what a provider tells may take as much memory as there is.
+	// MountsNotCounted: a provider's data may use unlimited memory.
 	MountsNotCounted Name = "mounts-not-counted"
-	// GoneCountsForever: what has gone from a mount is counted until nothing goes any more, so that a mount where something comes and goes is full one day.
+	// GoneCountsForever: contexts removed from a mount stay counted for as long as removals continue,
+	// so a mount with steady churn eventually reaches its limit.
 	GoneCountsForever Name = "gone-counts-forever"
-	// RingOfAnyBytes: the ring of samples is bounded by their number only, so that long texts fill the memory.
+	// RingOfAnyBytes: the sample ring buffer limits only the number of samples, so long strings
+	// exhaust memory.
 	RingOfAnyBytes Name = "ring-of-any-bytes"
-	// RingOfOneNeighbour: what one neighbour publishes fills the ring of samples, however little memory its mount may take.
+	// RingOfOneNeighbour: one peer's samples can fill the ring buffer, regardless of the memory limit
+	// of its mount.
 	RingOfOneNeighbour Name = "ring-of-one-neighbour"
-	// RequestsAllAtOnce: requests of a neighbour are read as they come, as many at once as it likes.
+	// RequestsAllAtOnce: there is no limit on how many of a peer's requests are read concurrently.
 	RequestsAllAtOnce Name = "requests-all-at-once"
-	// RequestsUnpaced: the largest requests of a neighbour are unpacked one after the other without a pause.
+	// RequestsUnpaced: a peer's largest requests are decoded back to back, without rate limiting.
 	RequestsUnpaced Name = "requests-unpaced"
-	// AckAnyOccurrence: an action applies to whichever occurrence is open, so that a late acknowledgement silences a new alert.
+	// AckAnyOccurrence: an action applies to whichever occurrence is open, so a late acknowledgement
+	// silences a new alert.
 	AckAnyOccurrence Name = "ack-any-occurrence"
-	// StaleClearsAlert: stale or bad input counts as a value that is in order, so that an outage clears alerts.
+	// StaleClearsAlert: stale or bad input counts as a healthy value, so an outage clears alerts.
 	StaleClearsAlert Name = "stale-clears-alert"
-	// EndAfterStart: the end of an alert is sent after its next occurrence, so that the last message says resolved.
+	// EndAfterStart: the end of an alert is sent after its next occurrence, so the last message says
+	// resolved.
 	EndAfterStart Name = "end-after-start"
 	// UntoldCauseSuppresses: a root cause silences alerts on a route that does not report that cause.
 	UntoldCauseSuppresses Name = "untold-cause-suppresses"
 	// AckCoversWorse: an acknowledgement stays when its alert gets worse.
 	AckCoversWorse Name = "ack-covers-worse"
-	// GapResetsDelay: a bad sample or a restart starts the delay of an alert again.
+	// GapResetsDelay: a bad sample or a restart resets the delay of an alert.
 	GapResetsDelay Name = "gap-resets-delay"
-	// AlertKeepsOwnersPath: an alert that is read from a mirror at the start lacks the path of its site.
+	// AlertKeepsOwnersPath: an alert that is loaded from a mirror at startup lacks the path of its
+	// site.
 	AlertKeepsOwnersPath Name = "alert-keeps-owners-path"
-	// SubjectIgnored: rules and exports judge alerts, overrides and windows by their own paths alone.
+	// SubjectIgnored: rules and exports check alerts, overrides and windows only by their own paths,
+	// and not by their subjects.
 	SubjectIgnored Name = "subject-ignored"
 	// FailingChannelLooksWell: a channel that cannot deliver reports the state ok, and raises no alert.
 	FailingChannelLooksWell Name = "failing-channel-looks-well"
@@ -106,7 +131,7 @@ const (
 	LastingAlarmCountsAsFlapping Name = "lasting-alarm-counts-as-flapping"
 )
 
-// Names are all faults, for whoever tries each of them.
+// Names returns all injectable bugs, for tests that try each one.
 func Names() []Name {
 	return []Name{
 		RuleOrderReversed, ResumeFromZero, ResumeSkipsOne, RemovalLost, ResumeAcrossViews, HiddenRemovalTold, ReboundShowsAll, SecretTold,

@@ -4,8 +4,8 @@ package fault
 
 import "time"
 
-// Planted reports whether the fault is active: never, in a build without the tag "faults".
+// Planted reports whether a bug is injected. Without the build tag "faults", none ever is.
 func Planted(Name) bool { return false }
 
-// Now is the machine's clock.
+// Now returns the system time.
 func Now() time.Time { return time.Now() }

@@ -14,10 +14,10 @@ import (
 // active is read once, when the program starts.
 var active = choose(os.Getenv("BANYAN_FAULT"))
 
-// Planted reports whether the fault is the one that BANYAN_FAULT names.
+// Planted reports whether name is the injected bug that BANYAN_FAULT selects.
 func Planted(name Name) bool { return name == active && name != "" }
 
-// choose is the fault called text, none for the empty text.
+// choose returns the bug named text, or none if text is empty. It panics on an unknown name.
 func choose(text string) Name {
 	if text != "" && !slices.Contains(Names(), Name(text)) {
 		panic(fmt.Sprintf("BANYAN_FAULT=%q is not a planted fault: use one of %q", text, Names()))
@@ -25,33 +25,34 @@ func choose(text string) Name {
 	return Name(text)
 }
 
-// clockFile is the file with how far the clock of the program is off, like "1h" or "-90s". It can be written while the program runs, as a clock can be
-// set. Without it the clock is right.
+// clockFile names a file with the offset of the program's clock, such as "1h" or "-90s". A test can
+// rewrite it while the program runs, to simulate that the clock is set. Without it there is no
+// offset.
 var clockFile = os.Getenv("BANYAN_FAULT_CLOCK")
 
-// off is what the file said last.
-var off struct {
+// offset caches the content of clockFile.
+var offset struct {
 	sync.Mutex
 	by     time.Duration
-	looked time.Time
+	readAt time.Time
 }
 
-// lookAfter is how often the file is read.
-const lookAfter = 50 * time.Millisecond
+// rereadAfter is how long the cached offset is used before the file is read again.
+const rereadAfter = 50 * time.Millisecond
 
-// Now is the machine's clock, moved by what the clock's file says. It has no part that only ever runs: whoever measures by it measures wrong when it
-// is set, as by a time that was stored.
+// Now returns the system time plus the offset in clockFile. The result then has no monotonic
+// reading. Like a stored timestamp, it therefore gives wrong durations when the clock is set.
 func Now() time.Time {
 	now := time.Now()
 	if clockFile == "" {
 		return now
 	}
-	off.Lock()
-	defer off.Unlock()
-	if now.Sub(off.looked) >= lookAfter {
-		off.looked, off.by = now, readOffset(clockFile)
+	offset.Lock()
+	defer offset.Unlock()
+	if now.Sub(offset.readAt) >= rereadAfter {
+		offset.readAt, offset.by = now, readOffset(clockFile)
 	}
-	return now.Round(0).Add(off.by)
+	return now.Round(0).Add(offset.by)
 }
 
 func readOffset(path string) time.Duration {

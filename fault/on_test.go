@@ -49,7 +49,7 @@ func TestClockIsOffByWhatItsFileSays(t *testing.T) {
 		if err := os.WriteFile(clockFile, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		off.looked = time.Time{}
+		offset.readAt = time.Time{}
 		if by := time.Until(Now()) - c.want; by.Abs() > 10*time.Second {
 			t.Errorf("%q moves the clock by %s more than it says", c.text, by)
 		}

@@ -13,30 +13,30 @@ import (
 
 // Disk is a simulated disk. It outlives its mounts and the programs that use it.
 type Disk struct {
-	mu     sync.Mutex // guards the fields below
-	random *rand.Rand
-	nodes  map[uint64]*node // by number, the root is 1
-	last   uint64
-	naming []naming // unsynced directory changes, in order
-	room   int64    // capacity in bytes; 0 for no limit
-	taken  int64
+	mu         sync.Mutex // guards the fields below
+	random     *rand.Rand
+	nodes      map[uint64]*node // by number, the root is 1
+	lastNumber uint64
+	dirChanges []dirChange // unsynced directory changes, in order
+	capacity   int64       // capacity in bytes; 0 for no limit
+	used       int64       // bytes that files occupy
 
-	plan  Plan
-	steps int
-	dark  chan struct{} // closed when the power is gone
+	plan     Plan
+	steps    int
+	powerOff chan struct{} // closed when the power is gone
 }
 
-// node is a file or a directory. The kept fields hold the durable state, which survives any cut.
+// node is a file or a directory. The durable fields hold the state that survives any cut.
 type node struct {
 	number  uint64
 	mode    uint32
 	changed time.Time
 	links   uint32
 
-	names, keptNames map[string]*node // of a directory
+	names, durableNames map[string]*node // of a directory
 
-	data, kept []byte   // of a file
-	changes    []change // unsynced writes in order, without those that a failed fsync dropped
+	data, durableData []byte   // of a file
+	changes           []change // unsynced writes in order, without those that a failed fsync dropped
 }
 
 func (n *node) isDir() bool { return n.names != nil }
@@ -47,8 +47,8 @@ type change struct {
 	data []byte
 }
 
-// naming is an atomic change of directory entries.
-type naming []struct {
+// dirChange is an atomic change of directory entries.
+type dirChange []struct {
 	in   *node
 	name string
 	to   *node // nil removes the entry
@@ -57,17 +57,17 @@ type naming []struct {
 // New returns an empty disk. What survives a cut is determined by the seed and the operations so
 // far.
 func New(seed uint64) *Disk {
-	d := &Disk{random: rand.New(rand.NewPCG(seed, 7)), nodes: map[uint64]*node{}, dark: make(chan struct{})}
+	d := &Disk{random: rand.New(rand.NewPCG(seed, 7)), nodes: map[uint64]*node{}, powerOff: make(chan struct{})}
 	root := d.add(syscall.S_IFDIR | 0o755)
 	root.links = 2
 	return d
 }
 
 func (d *Disk) add(mode uint32) *node {
-	d.last++
-	n := &node{number: d.last, mode: mode, changed: time.Now()}
+	d.lastNumber++
+	n := &node{number: d.lastNumber, mode: mode, changed: time.Now()}
 	if mode&syscall.S_IFMT == syscall.S_IFDIR {
-		n.names, n.keptNames = map[string]*node{}, map[string]*node{}
+		n.names, n.durableNames = map[string]*node{}, map[string]*node{}
 	}
 	d.nodes[n.number] = n
 	return n
@@ -75,8 +75,8 @@ func (d *Disk) add(mode uint32) *node {
 
 func (d *Disk) root() *node { return d.nodes[1] }
 
-// rename applies a directory change to the visible state, and records it as unsynced.
-func (d *Disk) rename(names naming) {
+// changeEntries applies a directory change to the visible state, and records it as unsynced.
+func (d *Disk) changeEntries(names dirChange) {
 	for _, e := range names {
 		if e.to != nil {
 			e.to.links++
@@ -86,13 +86,13 @@ func (d *Disk) rename(names naming) {
 		if before := e.in.names[e.name]; before != nil {
 			before.links--
 			if before.links == 0 && !before.isDir() {
-				d.taken -= blocks(len(before.data))
+				d.used -= blocks(len(before.data))
 			}
 		}
 		set(e.in.names, e.name, e.to)
 		e.in.changed = time.Now()
 	}
-	d.naming = append(d.naming, names)
+	d.dirChanges = append(d.dirChanges, names)
 }
 
 func set(names map[string]*node, name string, to *node) {
@@ -106,10 +106,10 @@ func set(names map[string]*node, name string, to *node) {
 // resize changes a file's size, and returns false if the disk is full.
 func (d *Disk) resize(n *node, size int) bool {
 	more := blocks(size) - blocks(len(n.data))
-	if d.room > 0 && more > 0 && d.taken+more > d.room {
+	if d.capacity > 0 && more > 0 && d.used+more > d.capacity {
 		return false
 	}
-	d.taken += more
+	d.used += more
 	n.data = stretch(n.data, size)
 	return true
 }
@@ -122,12 +122,12 @@ func stretch(data []byte, size int) []byte {
 	if size <= len(data) {
 		return data[:size]
 	}
-	had := len(data)
+	oldSize := len(data)
 	if size > cap(data) {
 		data = append(make([]byte, 0, size+size/4), data...)
 	}
 	data = data[:size]
-	clear(data[had:])
+	clear(data[oldSize:])
 	return data
 }
 
@@ -164,14 +164,14 @@ func (d *Disk) truncate(n *node, size int) bool {
 func (d *Disk) SetRoom(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.room = bytes
+	d.capacity = bytes
 }
 
 // Taken returns the bytes that files take.
 func (d *Disk) Taken() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.taken
+	return d.used
 }
 
 // CopyTo copies a subtree of the disk, as programs see it, to a real directory.

@@ -14,10 +14,10 @@ import (
 // /dev/fuse, but no helper program. Each mount starts with empty kernel caches, as after a boot.
 // Stop the programs before unmounting, because it disconnects them.
 func (d *Disk) Mount(dir string) (unmount func() error, err error) {
-	if err := ready(); err != nil {
+	if err := checkPrerequisites(); err != nil {
 		return nil, err
 	}
-	server, err := fuse.NewServer(&view{fuse.NewDefaultRawFileSystem(), d}, dir, &fuse.MountOptions{
+	server, err := fuse.NewServer(&fileSystem{fuse.NewDefaultRawFileSystem(), d}, dir, &fuse.MountOptions{
 		DirectMountStrict: true, FsName: "banyan-disk", Name: "banyan", DisableXAttrs: true, AllowOther: true, DisableReadDirPlus: true,
 		MaxWrite: 1 << 20, Logger: log.New(io.Discard, "", 0),
 	})
@@ -42,8 +42,8 @@ func (d *Disk) Mount(dir string) (unmount func() error, err error) {
 	}, nil
 }
 
-// ready checks the prerequisites for mounting a disk.
-func ready() error {
+// checkPrerequisites returns an error if this process cannot mount a disk.
+func checkPrerequisites() error {
 	if os.Getuid() != 0 {
 		return fmt.Errorf("a disk for tests is mounted by root only: run the test as root")
 	}
@@ -54,22 +54,22 @@ func ready() error {
 	return device.Close()
 }
 
-// view is the disk's FUSE file system.
-type view struct {
+// fileSystem is the disk's FUSE file system.
+type fileSystem struct {
 	fuse.RawFileSystem
 	disk *Disk
 }
 
-// forGood is the kernel's cache timeout: only the kernel changes a mounted disk.
-const forGood = 1 << 30
+// cacheForever is the kernel's cache timeout: only the kernel changes a mounted disk.
+const cacheForever = 1 << 30
 
-// on runs an operation on the node with this number.
-func (v *view) on(number uint64, op Op, act func(n *node, failed syscall.Errno) syscall.Errno) fuse.Status {
-	return v.at(number, "", op, act)
+// onNode runs an operation on the node with this number.
+func (v *fileSystem) onNode(number uint64, op Op, act func(n *node, injected syscall.Errno) syscall.Errno) fuse.Status {
+	return v.onEntry(number, "", op, act)
 }
 
-// at is like on, for an operation on a name in a directory.
-func (v *view) at(number uint64, name string, op Op, act func(n *node, failed syscall.Errno) syscall.Errno) fuse.Status {
+// onEntry is like onNode, for an operation on a name in a directory.
+func (v *fileSystem) onEntry(number uint64, name string, op Op, act func(n *node, injected syscall.Errno) syscall.Errno) fuse.Status {
 	label := func() string {
 		label := v.disk.nameOf(v.disk.nodes[number])
 		if name != "" {
@@ -77,12 +77,12 @@ func (v *view) at(number uint64, name string, op Op, act func(n *node, failed sy
 		}
 		return label
 	}
-	return fuse.Status(v.disk.do(op, label, func(failed syscall.Errno) syscall.Errno {
+	return fuse.Status(v.disk.do(op, label, func(injected syscall.Errno) syscall.Errno {
 		n := v.disk.nodes[number]
 		if n == nil {
 			return syscall.ESTALE
 		}
-		return act(n, failed)
+		return act(n, injected)
 	}))
 }
 
@@ -97,14 +97,14 @@ func (n *node) attributes(out *fuse.Attr) {
 
 func (n *node) entry(out *fuse.EntryOut) {
 	out.NodeId, out.Generation = n.number, 1
-	out.EntryValid, out.AttrValid = forGood, forGood
+	out.EntryValid, out.AttrValid = cacheForever, cacheForever
 	n.attributes(&out.Attr)
 }
 
-func (v *view) String() string { return "banyan-disk" }
+func (v *fileSystem) String() string { return "banyan-disk" }
 
-func (v *view) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
-	return v.on(in.NodeId, "", func(dir *node, _ syscall.Errno) syscall.Errno {
+func (v *fileSystem) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
+	return v.onNode(in.NodeId, "", func(dir *node, _ syscall.Errno) syscall.Errno {
 		n := dir.names[name]
 		if n == nil {
 			return syscall.ENOENT
@@ -114,23 +114,23 @@ func (v *view) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, out *fu
 	})
 }
 
-func (v *view) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
-	return v.on(in.NodeId, "", func(n *node, _ syscall.Errno) syscall.Errno {
-		out.AttrValid = forGood
+func (v *fileSystem) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
+	return v.onNode(in.NodeId, "", func(n *node, _ syscall.Errno) syscall.Errno {
+		out.AttrValid = cacheForever
 		n.attributes(&out.Attr)
 		return 0
 	})
 }
 
-func (v *view) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut) fuse.Status {
-	size, cuts := in.GetSize()
+func (v *fileSystem) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut) fuse.Status {
+	size, truncates := in.GetSize()
 	op := Op("")
-	if cuts {
+	if truncates {
 		op = OpTruncate
 	}
-	return v.on(in.NodeId, op, func(n *node, failed syscall.Errno) syscall.Errno {
-		if failed != 0 {
-			return failed
+	return v.onNode(in.NodeId, op, func(n *node, injected syscall.Errno) syscall.Errno {
+		if injected != 0 {
+			return injected
 		}
 		if mode, ok := in.GetMode(); ok {
 			n.mode = n.mode&syscall.S_IFMT | mode&0o7777
@@ -138,28 +138,28 @@ func (v *view) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut)
 		if at, ok := in.GetMTime(); ok {
 			n.changed = at
 		}
-		if cuts && !v.disk.truncate(n, int(size)) {
+		if truncates && !v.disk.truncate(n, int(size)) {
 			return syscall.ENOSPC
 		}
-		out.AttrValid = forGood
+		out.AttrValid = cacheForever
 		n.attributes(&out.Attr)
 		return 0
 	})
 }
 
-func (v *view) Access(<-chan struct{}, *fuse.AccessIn) fuse.Status { return fuse.OK }
+func (v *fileSystem) Access(<-chan struct{}, *fuse.AccessIn) fuse.Status { return fuse.OK }
 
-func (v *view) StatFs(_ <-chan struct{}, in *fuse.InHeader, out *fuse.StatfsOut) fuse.Status {
-	return v.on(in.NodeId, "", func(*node, syscall.Errno) syscall.Errno {
-		room := v.disk.room
-		if room == 0 {
-			room = 1 << 40
+func (v *fileSystem) StatFs(_ <-chan struct{}, in *fuse.InHeader, out *fuse.StatfsOut) fuse.Status {
+	return v.onNode(in.NodeId, "", func(*node, syscall.Errno) syscall.Errno {
+		capacity := v.disk.capacity
+		if capacity == 0 {
+			capacity = 1 << 40
 		}
 		out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
-		out.Blocks = uint64(room / 4096)
+		out.Blocks = uint64(capacity / 4096)
 		out.Files = 1 << 20
 		out.Ffree = 1 << 20
-		out.Bfree = uint64(max(0, room-v.disk.taken) / 4096)
+		out.Bfree = uint64(max(0, capacity-v.disk.used) / 4096)
 		out.Bavail = out.Bfree
 		return 0
 	})

@@ -25,7 +25,8 @@ const (
 	OpRemove   Op = "remove"
 )
 
-// Step is one operation, counted from 1 since the last Cut or Restart. A read has the number of the step before it.
+// Step is one operation, counted from 1 since the last Cut or Restart. A read has the number of the
+// step before it.
 type Step struct {
 	Number int
 	Op     Op
@@ -65,48 +66,48 @@ func (d *Disk) Steps() int {
 func (d *Disk) Dark() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.dark
+	return d.powerOff
 }
 
 // PullThePlug cuts the power now.
 func (d *Disk) PullThePlug() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.goDark()
+	d.cutPower()
 }
 
-func (d *Disk) goDark() {
-	if !d.isDark() {
-		close(d.dark)
+func (d *Disk) cutPower() {
+	if !d.isPowerOff() {
+		close(d.powerOff)
 	}
 }
 
 // do runs an operation as a step. If op is empty, it is not counted and no fault is injected. act
 // gets the injected error, or 0. After a power failure, it returns EIO without calling act.
-func (d *Disk) do(op Op, name func() string, act func(failed syscall.Errno) syscall.Errno) syscall.Errno {
+func (d *Disk) do(op Op, name func() string, act func(injected syscall.Errno) syscall.Errno) syscall.Errno {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	failed := syscall.Errno(0)
-	if op != "" && !d.isDark() {
+	injected := syscall.Errno(0)
+	if op != "" && !d.isPowerOff() {
 		if op != OpRead {
 			d.steps++
 		}
 		step := Step{d.steps, op, name()}
 		if op != OpRead && d.plan.CutBefore == d.steps {
-			d.goDark()
+			d.cutPower()
 		} else if d.plan.Each != nil {
-			failed = d.plan.Each(step)
+			injected = d.plan.Each(step)
 		}
 	}
-	if d.isDark() {
+	if d.isPowerOff() {
 		return syscall.EIO
 	}
-	return act(failed)
+	return act(injected)
 }
 
-func (d *Disk) isDark() bool {
+func (d *Disk) isPowerOff() bool {
 	select {
-	case <-d.dark:
+	case <-d.powerOff:
 		return true
 	default:
 		return false

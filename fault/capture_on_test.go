@@ -13,8 +13,8 @@ import (
 
 func TestEverythingIsHeard(t *testing.T) {
 	needs.Time(t)
-	defer func(before string) { hearFolder = before }(hearFolder)
-	hearFolder = t.TempDir()
+	defer func(before string) { captureDir = before }(captureDir)
+	captureDir = t.TempDir()
 	here, there := net.Pipe()
 	conn := Overheard(here, "test")
 	go func() {
@@ -28,7 +28,7 @@ func TestEverythingIsHeard(t *testing.T) {
 		t.Fatal(n, err)
 	}
 	for end, want := range map[string]string{"in": "answer", "out": "asks"} {
-		files, _ := filepath.Glob(filepath.Join(hearFolder, "*-test-*."+end))
+		files, _ := filepath.Glob(filepath.Join(captureDir, "*-test-*."+end))
 		if len(files) != 1 {
 			t.Fatalf("%s: %v", end, files)
 		}
@@ -36,7 +36,7 @@ func TestEverythingIsHeard(t *testing.T) {
 			t.Errorf("heard %q, %v", got, err)
 		}
 	}
-	hearFolder = ""
+	captureDir = ""
 	if Overheard(here, "test") != here {
 		t.Error("nobody asked to hear, and it is heard")
 	}

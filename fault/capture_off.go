@@ -4,5 +4,5 @@ package fault
 
 import "net"
 
-// Overheard is the connection itself.
+// Overheard returns conn unchanged. Only a build with the tag "faults" can capture traffic.
 func Overheard(conn net.Conn, _ string) net.Conn { return conn }
