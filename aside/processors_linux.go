@@ -2,9 +2,9 @@ package aside
 
 import "golang.org/x/sys/unix"
 
-// leaveFirst removes the first CPU from the calling thread's affinity. It returns a function that
-// restores the affinity, or nil if nothing changed.
-func leaveFirst() (back func() bool) {
+// avoidFirstCPU removes the first CPU from the calling thread's affinity. It returns a function
+// that restores the affinity, or nil if nothing changed.
+func avoidFirstCPU() (restore func() bool) {
 	var all unix.CPUSet
 	if unix.SchedGetaffinity(0, &all) != nil || all.Count() < 2 {
 		return nil

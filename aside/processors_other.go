@@ -2,5 +2,5 @@
 
 package aside
 
-// leaveFirst does nothing: CPU affinity is only supported on Linux.
-func leaveFirst() (back func() bool) { return nil }
+// avoidFirstCPU does nothing: CPU affinity is only supported on Linux.
+func avoidFirstCPU() (restore func() bool) { return nil }

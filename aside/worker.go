@@ -17,22 +17,22 @@ const linger = time.Second
 // if the system forbids setting affinity. The zero value is ready to use. Only its goroutine may
 // use it, and must call Done at the end.
 type Worker struct {
-	busy time.Time   // time of the last large batch
-	back func() bool // restores the thread's affinity; nil if it is unchanged
+	lastBusy time.Time   // time of the last large batch
+	restore  func() bool // restores the thread's affinity; nil if it is unchanged
 }
 
 // Busy tells the worker whether the next or most recent batch is large.
 func (w *Worker) Busy(busy bool) {
 	if !busy {
-		if w.back != nil && time.Since(w.busy) >= linger {
+		if w.restore != nil && time.Since(w.lastBusy) >= linger {
 			w.Done()
 		}
 		return
 	}
-	w.busy = time.Now()
-	if w.back == nil {
+	w.lastBusy = time.Now()
+	if w.restore == nil {
 		runtime.LockOSThread()
-		if w.back = leaveFirst(); w.back == nil {
+		if w.restore = avoidFirstCPU(); w.restore == nil {
 			runtime.UnlockOSThread()
 		}
 	}
@@ -41,8 +41,8 @@ func (w *Worker) Busy(busy bool) {
 // Done lets the goroutine run on any CPU again. If the affinity cannot be restored, the thread
 // stays locked and ends with the goroutine.
 func (w *Worker) Done() {
-	if w.back != nil && w.back() {
-		w.back = nil
+	if w.restore != nil && w.restore() {
+		w.restore = nil
 		runtime.UnlockOSThread()
 	}
 }

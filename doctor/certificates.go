@@ -8,8 +8,8 @@ import (
 )
 
 // Certificate checks a certificate's validity period, and warns when less than due is left. For a
-// certificate that renews itself, that is when it should have been renewed; for any other, it is
-// how much notice users want.
+// certificate that is renewed automatically, due is the point at which that should have happened.
+// For any other, it is how much notice users want.
 func Certificate(check string, c *x509.Certificate, now time.Time, due time.Duration, remedy string) Finding {
 	left := c.NotAfter.Sub(now)
 	until := c.NotAfter.UTC().Format(time.DateOnly)

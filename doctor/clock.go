@@ -10,17 +10,17 @@ import (
 // Thresholds for clocks. A small skew misleads users who compare timestamps, and a large one breaks
 // certificate validation.
 const (
-	skewed      = 2 * time.Second
-	veryWrong   = 2 * time.Minute
-	leastYear   = 2025
-	jumpedBy    = time.Second
-	remembersIt = 24 * time.Hour
+	skewWarning   = 2 * time.Second
+	skewFailure   = 2 * time.Minute
+	minYear       = 2025 // an earlier date means that the clock was never set
+	minJump       = time.Second
+	reportJumpFor = 24 * time.Hour
 )
 
 // Clock checks that the machine's clock is synchronized.
 func Clock(now time.Time) []Finding {
 	const remedy = "synchronise the clock with chrony, systemd-timesyncd or another NTP client"
-	if now.Year() < leastYear {
+	if now.Year() < minYear {
 		return []Finding{Found("clock", Failed, remedy, "it says %s", now.UTC().Format(time.RFC3339))}
 	}
 	var state unix.Timex
@@ -38,11 +38,11 @@ func Clock(now time.Time) []Finding {
 // behind.
 func Skew(name string, skew time.Duration) (Finding, bool) {
 	off := skew.Abs()
-	if off < skewed {
+	if off < skewWarning {
 		return Finding{}, false
 	}
 	state := Warning
-	if off >= veryWrong {
+	if off >= skewFailure {
 		state = Failed
 	}
 	direction := "ahead of"
@@ -54,25 +54,25 @@ func Skew(name string, skew time.Duration) (Finding, bool) {
 
 // Jumps detects when the clock is set, by comparing the wall clock with the monotonic clock.
 type Jumps struct {
-	mu         sync.Mutex // guards all below
-	wall, runs time.Time
-	last       time.Time
-	by         time.Duration
-	count      int
+	mu              sync.Mutex    // guards all below
+	wall, monotonic time.Time     // wall and monotonic time at the previous Look
+	last            time.Time     // when the last jump happened
+	by              time.Duration // size of the last jump
+	count           int
 }
 
-// Look must be called every few seconds, with the node's clock and with time.Now.
-func (j *Jumps) Look(shown, runs time.Time) {
+// Look checks for a jump. Call it every few seconds, with the node's clock and with time.Now.
+func (j *Jumps) Look(nodeTime, monotonic time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if !j.runs.IsZero() {
-		j.look(shown, shown.Round(0).Sub(j.wall), runs.Sub(j.runs))
+	if !j.monotonic.IsZero() {
+		j.compare(nodeTime, nodeTime.Round(0).Sub(j.wall), monotonic.Sub(j.monotonic))
 	}
-	j.wall, j.runs = shown.Round(0), runs
+	j.wall, j.monotonic = nodeTime.Round(0), monotonic
 }
 
-func (j *Jumps) look(now time.Time, wall, runs time.Duration) {
-	if by := wall - runs; by.Abs() >= jumpedBy {
+func (j *Jumps) compare(now time.Time, wall, monotonic time.Duration) {
+	if by := wall - monotonic; by.Abs() >= minJump {
 		j.last, j.by = now, by
 		j.count++
 	}
@@ -82,7 +82,7 @@ func (j *Jumps) look(now time.Time, wall, runs time.Duration) {
 func (j *Jumps) Findings(now time.Time) []Finding {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.count == 0 || now.Sub(j.last) > remembersIt {
+	if j.count == 0 || now.Sub(j.last) > reportJumpFor {
 		return nil
 	}
 	return []Finding{Found("clock", Warning, "check what sets the clock; suspending the machine has the same effect", "it jumped by %s at %s, %d times since the start",

@@ -7,10 +7,10 @@ import (
 // Thresholds for free space. A node that cannot write refuses every change, so the warning comes
 // early.
 const (
-	littleRoom   = 1 << 30
-	noRoom       = 64 << 20
-	littleInodes = 10_000
-	noInodes     = 100
+	lowSpace       = 1 << 30
+	criticalSpace  = 64 << 20
+	lowInodes      = 10_000
+	criticalInodes = 100
 )
 
 // Disk checks the free space of a directory's file system.
@@ -22,27 +22,27 @@ func Disk(dir string) []Finding {
 	return disk(dir, int64(fs.Bavail)*int64(fs.Bsize), int64(fs.Blocks)*int64(fs.Bsize), int64(fs.Ffree), int64(fs.Files)) //nolint:unconvert // Bsize is int32 on 32-bit ARM
 }
 
-// disk checks free and total bytes, and free and total inodes. all is 0 if the file system has no
-// fixed number of inodes.
-func disk(dir string, free, size, inodes, all int64) []Finding {
-	const room = "free some disk space, or give the node a larger disk"
-	state, remedy := OK, room
+// disk checks free and total bytes, and free and total inodes. totalInodes is 0 if the file system
+// has no fixed number of inodes.
+func disk(dir string, free, size, inodes, totalInodes int64) []Finding {
+	const freeSpaceHint = "free some disk space, or give the node a larger disk"
+	state, remedy := OK, freeSpaceHint
 	switch {
-	case free < noRoom:
-		state, remedy = Failed, room+"; when the disk is full, all writes are refused"
-	case free < littleRoom && free < size/5, free < size/20:
+	case free < criticalSpace:
+		state, remedy = Failed, freeSpaceHint+"; when the disk is full, all writes are refused"
+	case free < lowSpace && free < size/5, free < size/20:
 		state = Warning
 	}
 	found := []Finding{Found("disk", state, remedy, "%s of %s are free for %s", Size(free), Size(size), dir)}
-	if all == 0 {
+	if totalInodes == 0 {
 		return found
 	}
 	state = OK
 	switch {
-	case inodes < noInodes:
+	case inodes < criticalInodes:
 		state = Failed
-	case inodes < littleInodes && inodes < all/20:
+	case inodes < lowInodes && inodes < totalInodes/20:
 		state = Warning
 	}
-	return append(found, Found("inodes", state, "remove unneeded files, or recreate the file system with more inodes", "%d of %d are free", inodes, all))
+	return append(found, Found("inodes", state, "remove unneeded files, or recreate the file system with more inodes", "%d of %d are free", inodes, totalInodes))
 }

@@ -25,7 +25,7 @@ const (
 	Failed  State = "failed"
 )
 
-var badness = []State{OK, Skipped, Unknown, Warning, Failed}
+var bySeverity = []State{OK, Skipped, Unknown, Warning, Failed}
 
 // Finding is one line of the report.
 type Finding struct {
@@ -50,7 +50,7 @@ func Good(check, format string, args ...any) Finding { return Found(check, OK, "
 func Worst(findings []Finding) State {
 	worst := OK
 	for _, f := range findings {
-		if slices.Index(badness, f.State) > slices.Index(badness, worst) {
+		if slices.Index(bySeverity, f.State) > slices.Index(bySeverity, worst) {
 			worst = f.State
 		}
 	}

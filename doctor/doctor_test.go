@@ -99,12 +99,12 @@ func TestLimits(t *testing.T) {
 	want(t, "real", OpenFiles(), OpenFiles().State, "are allowed")
 	const none = int64(^uint64(0) >> 1)
 	for _, c := range []struct {
-		g       group
+		g       cgroupMemory
 		program int64
 		state   State
 	}{
-		{group{}, none, OK}, {group{}, 1 << 30, OK}, {group{1 << 20, 1 << 30}, 900 << 20, OK}, {group{1 << 20, 1 << 30}, none, Warning},
-		{group{900 << 20, 1 << 30}, 900 << 20, Warning}, {group{1000 << 20, 1 << 30}, 900 << 20, Failed},
+		{cgroupMemory{}, none, OK}, {cgroupMemory{}, 1 << 30, OK}, {cgroupMemory{1 << 20, 1 << 30}, 900 << 20, OK}, {cgroupMemory{1 << 20, 1 << 30}, none, Warning},
+		{cgroupMemory{900 << 20, 1 << 30}, 900 << 20, Warning}, {cgroupMemory{1000 << 20, 1 << 30}, 900 << 20, Failed},
 	} {
 		want(t, "memory", memory(c.g, c.program), c.state, "")
 	}

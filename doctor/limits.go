@@ -28,50 +28,50 @@ func OpenFiles() Finding {
 	return openFiles(used, limit.Cur)
 }
 
-func openFiles(used int, most uint64) Finding {
+func openFiles(used int, limit uint64) Finding {
 	state := OK
 	switch {
-	case used >= 0 && uint64(used) > most-most/10:
+	case used >= 0 && uint64(used) > limit-limit/10:
 		state = Failed
-	case most < fewFiles, used >= 0 && uint64(used) > most/2:
+	case limit < fewFiles, used >= 0 && uint64(used) > limit/2:
 		state = Warning
 	}
-	return Found("open files", state, "raise LimitNOFILE of the service, or ulimit -n, to 65536", "%d are open, %d are allowed", used, most)
+	return Found("open files", state, "raise LimitNOFILE of the service, or ulimit -n, to 65536", "%d are open, %d are allowed", used, limit)
 }
 
 // Memory checks the memory limit of the process's control group, and whether the Go runtime has a
 // limit too.
 func Memory() Finding {
-	used, most := memlimit.Cgroup()
-	return memory(group{used, most}, debug.SetMemoryLimit(-1))
+	used, limit := memlimit.Cgroup()
+	return memory(cgroupMemory{used, limit}, debug.SetMemoryLimit(-1))
 }
 
 // MemoryAllowed returns the memory limit of the process's control group in bytes, or 0 if there is
 // none.
 func MemoryAllowed() int64 {
-	_, most := memlimit.Cgroup()
-	return most
+	_, limit := memlimit.Cgroup()
+	return limit
 }
 
-// group is the memory usage and limit of a control group, in bytes; most is 0 if there is no limit.
-type group struct{ used, most int64 }
+// cgroupMemory is the usage and limit of a control group, in bytes. A limit of 0 means none.
+type cgroupMemory struct{ used, limit int64 }
 
-func memory(g group, program int64) Finding {
+func memory(g cgroupMemory, runtimeLimit int64) Finding {
 	const remedy = "give the node more memory, or fewer contexts; the service's MemoryMax sets the limit"
 	const none = int64(^uint64(0) >> 1)
 	switch {
-	case g.most == 0 && program == none:
+	case g.limit == 0 && runtimeLimit == none:
 		return Good("memory", "no limit is set")
-	case g.most == 0:
-		return Good("memory", "the program limits itself to %s", Size(program))
-	case g.used > g.most-g.most/20:
-		return Found("memory", Failed, remedy, "%s of %s are in use", Size(g.used), Size(g.most))
-	case program == none:
-		return Found("memory", Warning, "call KeepMemory of the node's Ceilings, or set GOMEMLIMIT below that limit", "%s of %s are in use, and the program does not know of that limit", Size(g.used), Size(g.most))
-	case g.used > g.most-g.most/5:
-		return Found("memory", Warning, remedy, "%s of %s are in use", Size(g.used), Size(g.most))
+	case g.limit == 0:
+		return Good("memory", "the program limits itself to %s", Size(runtimeLimit))
+	case g.used > g.limit-g.limit/20:
+		return Found("memory", Failed, remedy, "%s of %s are in use", Size(g.used), Size(g.limit))
+	case runtimeLimit == none:
+		return Found("memory", Warning, "call KeepMemory of the node's Ceilings, or set GOMEMLIMIT below that limit", "%s of %s are in use, and the program does not know of that limit", Size(g.used), Size(g.limit))
+	case g.used > g.limit-g.limit/5:
+		return Found("memory", Warning, remedy, "%s of %s are in use", Size(g.used), Size(g.limit))
 	}
-	return Good("memory", "%s of %s are in use", Size(g.used), Size(g.most))
+	return Good("memory", "%s of %s are in use", Size(g.used), Size(g.limit))
 }
 
 // Ping checks that the process may send ICMP echo requests, through CAP_NET_RAW or
@@ -98,6 +98,7 @@ func groups() []int {
 	return list
 }
 
+// pingGroups reports whether one of the groups is in text, the value of ping_group_range.
 func pingGroups(text string, groups []int) bool {
 	fields := strings.Fields(text)
 	if len(fields) != 2 {

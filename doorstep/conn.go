@@ -16,37 +16,37 @@ import (
 // more data right after its credentials. At the time limit, the connection is closed.
 type Conn struct {
 	net.Conn
-	listener *Listener
-	source   string
-	since    time.Time
-	timer    *time.Timer
-	in       chan struct{} // closed by LetIn
-	inside   atomic.Bool
-	gone     chan struct{} // closed by Close
-	once     sync.Once     // closes gone
-	outer    *Conn         // the connection that carries this one, if it was adopted
+	listener      *Listener
+	source        string
+	since         time.Time
+	timer         *time.Timer
+	authDone      chan struct{} // closed by LetIn
+	authenticated atomic.Bool
+	closed        chan struct{} // closed by Close
+	once          sync.Once     // closes the channel above
+	outer         *Conn         // the connection that carries this one, if it was adopted
 
 	// Guarded by the listener's mutex.
 	pending, counted bool   // counted as unauthenticated, or as authenticated
-	crowd            string // the source that it is counted against
+	countedAs        string // the source that it is counted against
 	holds            int    // calls of Hold that have not been released
 
 	// Used only by the reader.
-	left   int           // bytes that may still be read before LetIn
-	unread *bytes.Buffer // read ahead by peekProtocols; nil if there is nothing
+	bytesLeft int           // bytes that may still be read before LetIn
+	unread    *bytes.Buffer // read ahead by peekProtocols; nil if there is nothing
 
 	wrote   atomic.Bool // the first response has been written
 	hasSlot atomic.Bool // it holds the handshake slot (see Bench)
 
-	mu       sync.Mutex // guards the fields below
-	deadline time.Time  // read deadline
-	moved    chan struct{}
+	mu              sync.Mutex    // guards the fields below
+	deadline        time.Time     // read deadline
+	deadlineChanged chan struct{} // closed when the deadline changes
 }
 
 // LetIn marks the connection as authenticated and lifts its limits. It returns false, and leaves
 // the limits in place, if the maximum number of authenticated connections is reached.
 func (c *Conn) LetIn() bool {
-	if c.inside.Load() {
+	if c.authenticated.Load() {
 		return true
 	}
 	l := c.listener
@@ -61,22 +61,22 @@ func (c *Conn) LetIn() bool {
 		l.stats.Full++
 		return false
 	}
-	l.leave(c)
+	l.removePending(c)
 	l.stats.Inside++
 	c.counted = true
 	c.timer.Stop()
-	c.lift()
+	c.liftByteLimit()
 	return true
 }
 
-// lift ends the limit on bytes, also of the connection that carries this one.
-func (c *Conn) lift() {
-	if c.inside.CompareAndSwap(false, true) {
-		close(c.in)
+// liftByteLimit ends the limit on bytes, also for the connection that carries this one.
+func (c *Conn) liftByteLimit() {
+	if c.authenticated.CompareAndSwap(false, true) {
+		close(c.authDone)
 	}
 	c.releaseSlot() // its first response may take long, as when it waits for the disk
 	if c.outer != nil {
-		c.outer.lift()
+		c.outer.liftByteLimit()
 	}
 }
 
@@ -107,13 +107,13 @@ func (c *Conn) Hold() (release func()) {
 }
 
 // Inside reports whether the connection is authenticated.
-func (c *Conn) Inside() bool { return c.inside.Load() }
+func (c *Conn) Inside() bool { return c.authenticated.Load() }
 
 // Left returns the time remaining to authenticate.
 func (c *Conn) Left() time.Duration { return c.listener.cfg.Within - time.Since(c.since) }
 
 // Gone returns a channel that is closed when the connection is.
-func (c *Conn) Gone() <-chan struct{} { return c.gone }
+func (c *Conn) Gone() <-chan struct{} { return c.closed }
 
 // Source returns the Source of the remote address.
 func (c *Conn) Source() string { return c.source }
@@ -121,13 +121,13 @@ func (c *Conn) Source() string { return c.source }
 // closeIfPending closes the connection if it has not authenticated in time.
 func (c *Conn) closeIfPending() {
 	c.listener.mu.Lock()
-	pendingBySource := c.pending && !fault.Planted(fault.StrangersStay)
-	if pendingBySource {
+	expired := c.pending && !fault.Planted(fault.StrangersStay)
+	if expired {
 		c.listener.stats.Late++
-		c.listener.leave(c)
+		c.listener.removePending(c)
 	}
 	c.listener.mu.Unlock()
-	if pendingBySource {
+	if expired {
 		_ = c.Close()
 	}
 }
@@ -135,7 +135,7 @@ func (c *Conn) closeIfPending() {
 // Close closes the connection and releases its place in the listener's limits.
 func (c *Conn) Close() error {
 	c.once.Do(func() {
-		close(c.gone)
+		close(c.closed)
 		c.releaseSlot()
 		l := c.listener
 		l.mu.Lock()
@@ -148,7 +148,7 @@ func (c *Conn) Close() error {
 // Read implements net.Conn. Until the first write, it acquires the handshake slot before returning
 // data, so that only one handshake is computed at a time.
 func (c *Conn) Read(p []byte) (n int, err error) {
-	if c.inside.Load() && c.unread == nil {
+	if c.authenticated.Load() && c.unread == nil {
 		return c.Conn.Read(p)
 	}
 	c.releaseSlot()
@@ -157,7 +157,7 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 	} else {
 		n, err = c.readLimited(p)
 	}
-	if n > 0 && !c.wrote.Load() && !c.inside.Load() {
+	if n > 0 && !c.wrote.Load() && !c.authenticated.Load() {
 		c.acquireSlot()
 	}
 	return n, err
@@ -165,17 +165,17 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 
 // readLimited reads within the limit on bytes. At the limit, it waits for LetIn.
 func (c *Conn) readLimited(p []byte) (int, error) {
-	if c.left <= 0 {
-		if err := c.await(); err != nil {
+	if c.bytesLeft <= 0 {
+		if err := c.awaitAuthentication(); err != nil {
 			return 0, err
 		}
 		return c.Conn.Read(p)
 	}
 
 	l := c.listener
-	first := c.left == l.cfg.Bytes && c.outer == nil
-	n, err := c.Conn.Read(p[:min(len(p), c.left)])
-	c.left -= n
+	first := c.bytesLeft == l.cfg.Bytes && c.outer == nil
+	n, err := c.Conn.Read(p[:min(len(p), c.bytesLeft)])
+	c.bytesLeft -= n
 	if first && l.StrayProxyHeader != nil && beginsWithProxyHeader(p[:n]) {
 		l.StrayProxyHeader(c.RemoteAddr())
 		answerAndLinger(c.Conn, UnexpectedProxyHeader)
@@ -197,12 +197,12 @@ func (c *Conn) Write(p []byte) (int, error) {
 // acquireSlot waits for the handshake slot.
 func (c *Conn) acquireSlot() {
 	select {
-	case c.listener.cfg.Bench.place <- struct{}{}:
+	case c.listener.cfg.Bench.slot <- struct{}{}:
 		c.hasSlot.Store(true)
-	case <-c.gone:
+	case <-c.closed:
 	}
 	select {
-	case <-c.gone: // Close has already tried to release the slot
+	case <-c.closed: // Close has already tried to release the slot
 		c.releaseSlot()
 	default:
 	}
@@ -211,59 +211,60 @@ func (c *Conn) acquireSlot() {
 // releaseSlot releases the handshake slot.
 func (c *Conn) releaseSlot() {
 	if c.hasSlot.CompareAndSwap(true, false) {
-		<-c.listener.cfg.Bench.place
+		<-c.listener.cfg.Bench.slot
 	}
 }
 
-// await blocks until LetIn. Like a read, it fails when the connection closes or the read deadline
-// passes.
-func (c *Conn) await() error {
+// awaitAuthentication blocks until LetIn. Like a read, it fails when the connection closes or the
+// read deadline passes.
+func (c *Conn) awaitAuthentication() error {
 	for {
 		c.mu.Lock()
-		if c.moved == nil {
-			c.moved = make(chan struct{})
+		if c.deadlineChanged == nil {
+			c.deadlineChanged = make(chan struct{})
 		}
-		moved, deadline := c.moved, c.deadline
+		changed, deadline := c.deadlineChanged, c.deadline
 		c.mu.Unlock()
-		var over <-chan time.Time
+		var timeout <-chan time.Time
 		if !deadline.IsZero() {
 			timer := time.NewTimer(time.Until(deadline))
 			defer timer.Stop()
-			over = timer.C
+			timeout = timer.C
 		}
 		select {
-		case <-c.in:
+		case <-c.authDone:
 			return nil
-		case <-c.gone:
+		case <-c.closed:
 			return net.ErrClosed
-		case <-over:
+		case <-timeout:
 			return os.ErrDeadlineExceeded
-		case <-moved:
+		case <-changed:
 		}
 	}
 }
 
 // SetDeadline implements net.Conn.
 func (c *Conn) SetDeadline(t time.Time) error {
-	c.move(t)
+	c.recordDeadline(t)
 	return c.Conn.SetDeadline(t)
 }
 
 // SetReadDeadline implements net.Conn.
 func (c *Conn) SetReadDeadline(t time.Time) error {
-	c.move(t)
+	c.recordDeadline(t)
 	return c.Conn.SetReadDeadline(t)
 }
 
-func (c *Conn) move(t time.Time) {
-	if c.inside.Load() {
+// recordDeadline stores the read deadline, and wakes awaitAuthentication so that it applies it.
+func (c *Conn) recordDeadline(t time.Time) {
+	if c.authenticated.Load() {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.deadline = t
-	if c.moved != nil {
-		close(c.moved)
-		c.moved = nil
+	if c.deadlineChanged != nil {
+		close(c.deadlineChanged)
+		c.deadlineChanged = nil
 	}
 }

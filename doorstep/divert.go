@@ -14,16 +14,16 @@ import (
 // be read again.
 type Divert func(conn *Conn, protocols []string) (taken bool)
 
-// SecureOr is Secure, for the connections that divert does not take.
+// SecureOr is like Secure, but first offers each connection to divert.
 func (l *Listener) SecureOr(divert Divert, config *tls.Config, frames *Frames) net.Listener {
-	sorted := newPrepared(l, func(conn net.Conn) net.Conn {
+	undiverted := newPreparingListener(l, func(conn net.Conn) net.Conn {
 		c := ConnOf(conn)
 		if divert(c, c.peekProtocols()) {
 			return nil
 		}
 		return c
 	})
-	return &secured{Listener: sorted, config: config, frames: frames}
+	return &secured{Listener: undiverted, config: config, frames: frames}
 }
 
 var errPeeked = errors.New("the ClientHello has been read")
@@ -36,15 +36,15 @@ func (c *Conn) peekProtocols() (protocols []string) {
 		protocols = hello.SupportedProtos
 		return nil, errPeeked
 	}
-	_ = tls.Server(peeking{c}, config).Handshake() //nolint:noctx // the connection's time limit ends it
+	_ = tls.Server(peekConn{c}, config).Handshake() //nolint:noctx // the connection's time limit ends it
 	return protocols
 }
 
-// peeking keeps what it reads for the next reader, and writes nothing.
-type peeking struct{ *Conn }
+// peekConn buffers what it reads for the next reader, and refuses writes.
+type peekConn struct{ *Conn }
 
 // Read implements net.Conn.
-func (p peeking) Read(b []byte) (int, error) {
+func (p peekConn) Read(b []byte) (int, error) {
 	n, err := p.readLimited(b)
 	if n > 0 {
 		p.unread = cmp.Or(p.unread, &bytes.Buffer{})
@@ -54,11 +54,12 @@ func (p peeking) Read(b []byte) (int, error) {
 }
 
 // Write implements net.Conn.
-func (peeking) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
+func (peekConn) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
-// Adopt puts conn under this listener's limits, by its own remote address. It is carried by outer,
-// which another listener accepted and now stops counting. The time that outer has used counts, and
-// so does its limit on bytes, until the result is let in.
+// Adopt puts conn under this listener's limits, keyed by conn's own remote address. conn is
+// tunnelled through outer, which another listener accepted and now stops counting. Until the result
+// is authenticated, the time that outer has already used counts against it, and outer's byte limit
+// still applies.
 func (l *Listener) Adopt(conn net.Conn, outer *Conn) *Conn {
 	c := l.limit(conn)
 	c.outer = outer
@@ -89,11 +90,11 @@ func (c *Conn) CountAs(source string) {
 	l := c.listener
 	l.mu.Lock()
 	var victim *Conn
-	if c.pending && c.crowd != source {
-		l.leave(c)
-		c.crowd = source
+	if c.pending && c.countedAs != source {
+		l.removePending(c)
+		c.countedAs = source
 		victim = l.chooseVictim(source)
-		l.join(c, victim)
+		l.addPending(c, victim)
 	}
 	l.mu.Unlock()
 

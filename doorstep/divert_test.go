@@ -58,7 +58,7 @@ func TestDivertedHelloIsReadAgain(t *testing.T) {
 		}
 
 		diverted := <-taken
-		if again := (&Conn{Conn: diverted, listener: h.listener, left: Bytes}).peekProtocols(); !slices.Equal(again, []string{"link"}) {
+		if again := (&Conn{Conn: diverted, listener: h.listener, bytesLeft: Bytes}).peekProtocols(); !slices.Equal(again, []string{"link"}) {
 			t.Errorf("the next reader finds %q", again)
 		}
 		_ = errors.Join(diverted.Close(), ConnOf(<-others).Close(), l.Close())

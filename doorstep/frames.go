@@ -88,13 +88,13 @@ func (f *Frames) tokenBucket(source string) *tokenBucket {
 	p := f.buckets[source]
 	if p == nil {
 		if len(f.buckets) >= maxBuckets { // full buckets can be dropped, because new ones start full
-			for other, of := range f.buckets {
-				if of.full(time.Now()) {
+			for other, bucket := range f.buckets {
+				if bucket.full(time.Now()) {
 					delete(f.buckets, other)
 				}
 			}
 		}
-		p = &tokenBucket{left: frameBurst, at: time.Now()}
+		p = &tokenBucket{tokens: frameBurst, refilled: time.Now()}
 		f.buckets[source] = p
 	}
 	return p
@@ -102,21 +102,21 @@ func (f *Frames) tokenBucket(source string) *tokenBucket {
 
 // tokenBucket is the token bucket of one source.
 type tokenBucket struct {
-	mu   sync.Mutex // guards the fields below
-	left float64
-	at   time.Time
+	mu       sync.Mutex // guards the fields below
+	tokens   float64
+	refilled time.Time
 }
 
 func (p *tokenBucket) refill(now time.Time) {
-	p.left = min(frameBurst, p.left+frameRate*now.Sub(p.at).Seconds())
-	p.at = now
+	p.tokens = min(frameBurst, p.tokens+frameRate*now.Sub(p.refilled).Seconds())
+	p.refilled = now
 }
 
 func (p *tokenBucket) full(now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refill(now)
-	return p.left >= frameBurst
+	return p.tokens >= frameBurst
 }
 
 // spend deducts cost and returns how long to wait until the balance is no longer negative.
@@ -124,17 +124,18 @@ func (p *tokenBucket) spend(cost float64, now time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refill(now)
-	p.left -= cost
-	if p.left >= 0 {
+	p.tokens -= cost
+	if p.tokens >= 0 {
 		return 0
 	}
-	return time.Duration(-p.left / frameRate * float64(time.Second))
+	return time.Duration(-p.tokens / frameRate * float64(time.Second))
 }
 
-func (p *tokenBucket) pay(n int) {
+// credit adds the tokens that n written bytes earn.
+func (p *tokenBucket) credit(n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.left = min(frameBurst, p.left+float64(n)/bytesPerToken)
+	p.tokens = min(frameBurst, p.tokens+float64(n)/bytesPerToken)
 }
 
 // clientPreface precedes an HTTP/2 client's first frame. Anything else is treated as HTTP/1.1.
@@ -149,20 +150,20 @@ type Framed struct {
 	gather      *Gathered // the layer below TLS; nil if there is none
 	frames      *Frames
 	tokenBucket *tokenBucket
-	gone        <-chan struct{}
+	closed      <-chan struct{}
 
 	// Used only by the reader.
-	preface string // the part of the preface not yet read
-	other   bool   // this is not HTTP/2
-	skip    int    // bytes until the next header
-	header  [frameHeader]byte
-	have    int // bytes of header read so far
+	preface  string // the part of the preface not yet read
+	notHTTP2 bool   // this is not HTTP/2
+	skip     int    // bytes until the next header
+	header   [frameHeader]byte
+	have     int // bytes of header read so far
 }
 
 // Wrap rate-limits what source sends over conn. client is true if this end is the HTTP/2 client.
-// gone must be closed when the connection is.
-func (f *Frames) Wrap(conn *tls.Conn, source string, client bool, gone <-chan struct{}) *Framed {
-	c := &Framed{gather: gatheredBelow(conn), Conn: conn, below: conn, frames: f, tokenBucket: f.tokenBucket(source), gone: gone, preface: clientPreface}
+// closed must be closed when the connection is.
+func (f *Frames) Wrap(conn *tls.Conn, source string, client bool, closed <-chan struct{}) *Framed {
+	c := &Framed{gather: gatheredBelow(conn), Conn: conn, below: conn, frames: f, tokenBucket: f.tokenBucket(source), closed: closed, preface: clientPreface}
 	if client {
 		c.preface = ""
 	}
@@ -199,7 +200,7 @@ func (c *Framed) Read(p []byte) (int, error) {
 		defer timer.Stop()
 		select {
 		case <-timer.C:
-		case <-c.gone:
+		case <-c.closed:
 		}
 	}
 	return n, err
@@ -208,7 +209,7 @@ func (c *Framed) Read(p []byte) (int, error) {
 // Write implements net.Conn.
 func (c *Framed) Write(p []byte) (int, error) {
 	n, err := c.write(p)
-	c.tokenBucket.pay(n)
+	c.tokenBucket.credit(n)
 	return n, err
 }
 
@@ -226,7 +227,7 @@ func (c *Framed) write(p []byte) (int, error) {
 
 // count returns the cost of the frames that begin in p.
 func (c *Framed) count(p []byte) (cost float64) {
-	if p = c.begin(p); c.other {
+	if p = c.stripPreface(p); c.notHTTP2 {
 		return costOfText(p)
 	}
 	for len(p) > 0 {
@@ -250,14 +251,14 @@ func (c *Framed) count(p []byte) (cost float64) {
 	return cost
 }
 
-// begin strips the HTTP/2 preface from p, or notes that the protocol is not HTTP/2.
-func (c *Framed) begin(p []byte) []byte {
-	if c.other {
+// stripPreface strips the HTTP/2 preface from p, or notes that the protocol is not HTTP/2.
+func (c *Framed) stripPreface(p []byte) []byte {
+	if c.notHTTP2 {
 		return p
 	}
 	n := min(len(c.preface), len(p))
 	if string(p[:n]) != c.preface[:n] {
-		c.other = true
+		c.notHTTP2 = true
 		return p
 	}
 	c.preface = c.preface[n:]

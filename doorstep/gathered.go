@@ -32,11 +32,11 @@ func Gather(conn net.Conn) *Gathered { return &Gathered{Conn: conn} }
 // gatheredBelow returns the Gathered at any depth below conn, or nil if there is none.
 func gatheredBelow(conn net.Conn) *Gathered {
 	for {
-		if g, is := conn.(*Gathered); is {
+		if g, ok := conn.(*Gathered); ok {
 			return g
 		}
-		above, is := conn.(interface{ NetConn() net.Conn })
-		if !is {
+		above, ok := conn.(interface{ NetConn() net.Conn })
+		if !ok {
 			return nil
 		}
 		conn = above.NetConn()

@@ -59,10 +59,10 @@ func (c *Config) validate() {
 // Bench is a slot that lets only one unauthenticated client's handshake be computed at a time. A
 // handshake costs a thousand times more to answer than to request, so this limits a flood to one
 // CPU and leaves the others for authenticated clients.
-type Bench struct{ place chan struct{} }
+type Bench struct{ slot chan struct{} }
 
 // NewBench returns a free handshake slot.
-func NewBench() *Bench { return &Bench{place: make(chan struct{}, 1)} }
+func NewBench() *Bench { return &Bench{slot: make(chan struct{}, 1)} }
 
 // Stats holds a listener's current connection counts, and its totals since it was created.
 type Stats struct {
@@ -81,8 +81,9 @@ type Listener struct {
 	net.Listener
 	cfg Config
 
-	// StrayProxyHeader may be set before the first Accept. It is told of a connection that begins with a
-	// header of the PROXY protocol, which then gets UnexpectedProxyHeader as its answer and is closed.
+	// StrayProxyHeader may be set before the first Accept. It is called for a connection that
+	// unexpectedly begins with a PROXY protocol header. That connection is then answered with
+	// UnexpectedProxyHeader and closed.
 	StrayProxyHeader func(sender net.Addr)
 
 	mu              sync.Mutex // guards the fields below
@@ -108,33 +109,34 @@ func (l *Listener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
+// limit wraps raw in a Conn with this listener's limits. It does not count the connection yet.
 func (l *Listener) limit(raw net.Conn) *Conn {
 	source := Source(raw.RemoteAddr())
 	return &Conn{
-		Conn: raw, listener: l, source: source, crowd: source, since: time.Now(), left: l.cfg.Bytes,
-		gone: make(chan struct{}), in: make(chan struct{}),
+		Conn: raw, listener: l, source: source, countedAs: source, since: time.Now(), bytesLeft: l.cfg.Bytes,
+		closed: make(chan struct{}), authDone: make(chan struct{}),
 	}
 }
 
 // admit counts a new connection as unauthenticated, and evicts another if there is no room.
 func (l *Listener) admit(c *Conn) {
-	if victim := l.enter(c); victim != nil {
+	if victim := l.register(c); victim != nil {
 		_ = victim.Close()
 	}
 }
 
-// enter registers an unauthenticated connection and returns the one to evict for it, if any.
-func (l *Listener) enter(c *Conn) (victim *Conn) {
+// register counts an unauthenticated connection and returns the one to evict for it, if any.
+func (l *Listener) register(c *Conn) (victim *Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	victim = l.chooseVictim(c.crowd)
+	victim = l.chooseVictim(c.countedAs)
 	if victim != nil && fault.Planted(fault.StrangersInFront) {
 		l.stats.Crowded++
 		c.timer = time.AfterFunc(0, func() { _ = c.Close() })
 		return nil
 	}
 
-	l.join(c, victim)
+	l.addPending(c, victim)
 	c.timer = time.AfterFunc(c.Left(), c.closeIfPending)
 	return victim
 }
@@ -142,39 +144,39 @@ func (l *Listener) enter(c *Conn) (victim *Conn) {
 // chooseVictim returns the connection that must make room for one more of a source, or nil. l.mu
 // must be held.
 func (l *Listener) chooseVictim(source string) *Conn {
-	crowd := l.pendingBySource[source]
+	conns := l.pendingBySource[source]
 	switch {
-	case len(crowd) >= l.cfg.OfSource:
+	case len(conns) >= l.cfg.OfSource:
 	case l.count >= l.cfg.Room:
-		most := len(crowd) + 1                 // including the new connection
-		for _, of := range l.pendingBySource { // at most Room sources, and only during a flood
-			if len(of) > most {
-				most, crowd = len(of), of
+		largest := len(conns) + 1                  // including the new connection
+		for _, others := range l.pendingBySource { // at most Room sources, and only during a flood
+			if len(others) > largest {
+				largest, conns = len(others), others
 			}
 		}
-		if len(crowd) == 0 {
-			crowd = l.randomSource()
+		if len(conns) == 0 {
+			conns = l.randomSource()
 		}
 	default:
 		return nil
 	}
-	return crowd[rand.IntN(len(crowd))]
+	return conns[rand.IntN(len(conns))]
 }
 
-// join counts c as unauthenticated, in place of victim if that is not nil. l.mu must be held.
-func (l *Listener) join(c, victim *Conn) {
+// addPending counts c as unauthenticated, in place of victim if that is not nil. l.mu must be held.
+func (l *Listener) addPending(c, victim *Conn) {
 	if victim != nil {
 		l.stats.Crowded++
-		l.leave(victim)
+		l.removePending(victim)
 	}
-	l.pendingBySource[c.crowd] = append(l.pendingBySource[c.crowd], c)
+	l.pendingBySource[c.countedAs] = append(l.pendingBySource[c.countedAs], c)
 	l.count++
 	c.pending = true
 }
 
 // forget stops counting and timing c. l.mu must be held.
 func (l *Listener) forget(c *Conn) {
-	l.leave(c)
+	l.removePending(c)
 	if c.counted {
 		c.counted = false
 		l.stats.Inside--
@@ -185,35 +187,35 @@ func (l *Listener) forget(c *Conn) {
 // randomSource returns the connections of a random source. It is used when every source has just one.
 func (l *Listener) randomSource() []*Conn {
 	skip := rand.IntN(len(l.pendingBySource))
-	for _, of := range l.pendingBySource {
+	for _, others := range l.pendingBySource {
 		if skip == 0 {
-			return of
+			return others
 		}
 		skip--
 	}
 	return nil
 }
 
-// leave stops counting c as unauthenticated. l.mu must be held.
-func (l *Listener) leave(c *Conn) {
+// removePending stops counting c as unauthenticated. l.mu must be held.
+func (l *Listener) removePending(c *Conn) {
 	if !c.pending {
 		return
 	}
 	c.pending = false
 	l.count--
-	crowd := l.pendingBySource[c.crowd]
-	for i, other := range crowd {
+	conns := l.pendingBySource[c.countedAs]
+	for i, other := range conns {
 		if other == c {
-			crowd[i] = crowd[len(crowd)-1]
-			crowd[len(crowd)-1] = nil
-			crowd = crowd[:len(crowd)-1]
+			conns[i] = conns[len(conns)-1]
+			conns[len(conns)-1] = nil
+			conns = conns[:len(conns)-1]
 			break
 		}
 	}
-	if len(crowd) == 0 {
-		delete(l.pendingBySource, c.crowd)
+	if len(conns) == 0 {
+		delete(l.pendingBySource, c.countedAs)
 	} else {
-		l.pendingBySource[c.crowd] = crowd
+		l.pendingBySource[c.countedAs] = conns
 	}
 }
 
@@ -221,9 +223,9 @@ func (l *Listener) leave(c *Conn) {
 func (l *Listener) Stats() Stats {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now := l.stats
-	now.Standing = l.count
-	return now
+	stats := l.stats
+	stats.Standing = l.count
+	return stats
 }
 
 // Source returns the key by which an address is limited: the IP address, or for IPv6 its /64, which

@@ -74,7 +74,7 @@ func (h *house) visit(ip string, port int) (visitor net.Conn, pending *Conn) {
 
 func (c *Conn) isGone() bool {
 	select {
-	case <-c.gone:
+	case <-c.closed:
 		return true
 	default:
 		return false
@@ -273,7 +273,7 @@ func TestOneAtTheBench(t *testing.T) {
 			t.Fatalf("%d greetings are worked on after three", len(done))
 		}
 		time.Sleep(Within + time.Second) // the last one does nothing: its place is free when its time is over
-		if n := len(h.listener.cfg.Bench.place); n != 0 {
+		if n := len(h.listener.cfg.Bench.slot); n != 0 {
 			t.Errorf("%d places are taken when all have gone", n)
 		}
 		for _, c := range all {

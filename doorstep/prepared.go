@@ -11,9 +11,9 @@ import (
 // system's queue.
 const maxPreparing = 1024
 
-// prepared is a listener that reads the first bytes of each connection before Accept returns it.
-// Each is read in its own goroutine, so that a silent client holds up no other.
-type prepared struct {
+// preparingListener reads the first bytes of each connection before Accept returns it. Each is read
+// in its own goroutine, so that a silent client holds up no other.
+type preparingListener struct {
 	net.Listener
 	// prepare returns the connection to accept, or nil if it has closed it or passed it on.
 	prepare func(net.Conn) net.Conn
@@ -29,15 +29,15 @@ type accepted struct {
 	err  error
 }
 
-func newPrepared(l net.Listener, prepare func(net.Conn) net.Conn) *prepared {
-	p := &prepared{Listener: l, prepare: prepare, ready: make(chan accepted)}
+func newPreparingListener(l net.Listener, prepare func(net.Conn) net.Conn) *preparingListener {
+	p := &preparingListener{Listener: l, prepare: prepare, ready: make(chan accepted)}
 	p.closed, p.close = context.WithCancel(context.Background())
 	p.start = sync.OnceFunc(func() { go p.run() })
 	return p
 }
 
 // Accept implements net.Listener.
-func (p *prepared) Accept() (net.Conn, error) {
+func (p *preparingListener) Accept() (net.Conn, error) {
 	p.start()
 	select {
 	case next := <-p.ready:
@@ -48,12 +48,12 @@ func (p *prepared) Accept() (net.Conn, error) {
 }
 
 // Close also closes the connections that Accept has not returned yet.
-func (p *prepared) Close() error {
+func (p *preparingListener) Close() error {
 	p.close()
 	return p.Listener.Close()
 }
 
-func (p *prepared) run() {
+func (p *preparingListener) run() {
 	slots := make(chan struct{}, maxPreparing)
 	for p.closed.Err() == nil {
 		conn, err := p.Listener.Accept()
@@ -77,7 +77,7 @@ func (p *prepared) run() {
 	}
 }
 
-func (p *prepared) deliver(next accepted) {
+func (p *preparingListener) deliver(next accepted) {
 	select {
 	case p.ready <- next:
 	case <-p.closed.Done():

@@ -13,8 +13,8 @@ import (
 	"github.com/pires/go-proxyproto"
 )
 
-// What a listener answers if a header of the PROXY protocol is there but should not be, or the
-// reverse. A node that dials recognises these by their first 12 bytes, and names the cause.
+// A listener's responses to an unexpected and to a missing PROXY protocol header. A node that dials
+// recognises them by their first 12 bytes, and reports the cause.
 const (
 	UnexpectedProxyHeader = "PROXY unwanted: this sender is not in listeners.proxy_protocol\r\n"
 	MissingProxyHeader    = "PROXY wanted: this sender is in listeners.proxy_protocol\r\n"
@@ -29,24 +29,24 @@ const (
 	lingerTime = time.Second
 )
 
-// ProxiedAddr is a client's address that a load balancer has stated in the PROXY protocol. Such a
-// balancer does not look at requests, so no header in them is its word.
+// ProxiedAddr is a client address that a load balancer has reported in the PROXY protocol. Such a
+// balancer does not inspect requests, so their HTTP headers come from the client and are untrusted.
 type ProxiedAddr struct{ net.Addr }
 
 // IsProxied reports whether a remote address came in the PROXY protocol.
 func IsProxied(address net.Addr) bool {
-	_, is := address.(ProxiedAddr)
-	return is
+	_, ok := address.(ProxiedAddr)
+	return ok
 }
 
-// WithProxyProtocol requires a header of the PROXY protocol, version 1 or 2, from these senders. Their
-// connections then have the client's address. missing is told of each one that is refused.
+// WithProxyProtocol requires a PROXY protocol header, version 1 or 2, from these senders. Their
+// connections then have the client's address. missing is called for each one that is refused.
 func WithProxyProtocol(l net.Listener, senders []netip.Prefix, missing func(sender net.Addr, err error)) net.Listener {
 	if len(senders) == 0 {
 		return l
 	}
 
-	return newPrepared(l, func(conn net.Conn) net.Conn {
+	return newPreparingListener(l, func(conn net.Conn) net.Conn {
 		from, _ := netip.ParseAddrPort(conn.RemoteAddr().String()) // no network contains the zero address
 		sender := from.Addr().Unmap().WithZone("")
 		if !slices.ContainsFunc(senders, func(network netip.Prefix) bool { return network.Contains(sender) }) {
@@ -79,7 +79,7 @@ func takeProxyHeader(conn net.Conn) (net.Conn, error) {
 		return nil, err
 	}
 
-	client := conn.RemoteAddr() // if the balancer speaks for itself, as in a health check
+	client := conn.RemoteAddr() // kept if the connection is the balancer's own, such as a health check
 	if source, _, isTCP := header.TCPAddrs(); isTCP && header.Command.IsProxy() {
 		client = source
 	}
@@ -124,6 +124,7 @@ func beginsWithProxyHeader(first []byte) bool {
 	return bytes.HasPrefix(first, proxyproto.SIGV1) || bytes.HasPrefix(first, proxyproto.SIGV2)
 }
 
+// answerAndLinger writes answer, and then discards input for up to lingerTime.
 func answerAndLinger(conn net.Conn, answer string) {
 	if conn.SetDeadline(time.Now().Add(lingerTime)) != nil {
 		return

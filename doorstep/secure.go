@@ -26,11 +26,11 @@ func (s *secured) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	below, is := conn.(*Conn)
-	if !is {
+	below, ok := conn.(*Conn)
+	if !ok {
 		return nil, errors.New("the connection was not accepted by a connection limiter")
 	}
-	framed := s.frames.Wrap(tls.Server(Gather(below), s.config), below.source, false, below.gone)
+	framed := s.frames.Wrap(tls.Server(Gather(below), s.config), below.source, false, below.closed)
 	return &plaintextHintConn{Framed: framed}, nil
 }
 
@@ -45,9 +45,9 @@ func (g *plaintextHintConn) Read(p []byte) (int, error) {
 	n, err := g.Framed.Read(p)
 	if !g.begun {
 		g.begun = true
-		var no tls.RecordHeaderError
-		if errors.As(err, &no) && no.Conn != nil && looksLikeHTTP(no.RecordHeader) {
-			_, _ = io.WriteString(no.Conn, "HTTP/1.0 400 Bad Request\r\n\r\nThis is HTTPS: ask with https:// in place of http://.\n")
+		var recordErr tls.RecordHeaderError
+		if errors.As(err, &recordErr) && recordErr.Conn != nil && looksLikeHTTP(recordErr.RecordHeader) {
+			_, _ = io.WriteString(recordErr.Conn, "HTTP/1.0 400 Bad Request\r\n\r\nThis is HTTPS: ask with https:// in place of http://.\n")
 			return 0, net.ErrClosed
 		}
 	}
@@ -65,10 +65,10 @@ func looksLikeHTTP(header [5]byte) bool {
 // ConnOf returns the *Conn underlying a connection that a Listener accepted, with or without
 // Secure. It returns nil for any other connection.
 func ConnOf(conn net.Conn) *Conn {
-	if plain, is := conn.(*Conn); is {
+	if plain, ok := conn.(*Conn); ok {
 		return plain
 	}
-	if above, is := conn.(interface{ NetConn() net.Conn }); is {
+	if above, ok := conn.(interface{ NetConn() net.Conn }); ok {
 		gathered, _ := above.NetConn().(*Gathered)
 		if gathered == nil {
 			return nil

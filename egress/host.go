@@ -11,13 +11,13 @@ import (
 func OtherHosts() *List { return &List{otherHosts: true} }
 
 // isOtherHost reads the interfaces each time, since their addresses change. It fails closed.
-func isOtherHost(at netip.Addr) bool {
+func isOtherHost(addr netip.Addr) bool {
 	own, err := net.InterfaceAddrs()
-	if err != nil || !at.IsGlobalUnicast() {
+	if err != nil || !addr.IsGlobalUnicast() {
 		return false
 	}
 	return !slices.ContainsFunc(own, func(a net.Addr) bool {
 		network, isIP := a.(*net.IPNet)
-		return isIP && network.IP.Equal(at.AsSlice())
+		return isIP && network.IP.Equal(addr.AsSlice())
 	})
 }

@@ -37,7 +37,7 @@ func Parse(text string) (*List, error) {
 		if item = strings.TrimSpace(item); item == "" {
 			continue
 		}
-		e, problem := entryOf(item)
+		e, problem := parseEntry(item)
 		if problem != "" {
 			return nil, &model.Error{
 				Kind: model.KindInvalid, Detail: strconv.Quote(item[:min(len(item), 64)]) + " " + problem,
@@ -51,7 +51,8 @@ func Parse(text string) (*List, error) {
 	return l, nil
 }
 
-func entryOf(text string) (e entry, problem string) {
+// parseEntry parses one entry. problem is empty on success, and otherwise ends an error message.
+func parseEntry(text string) (e entry, problem string) {
 	host, port, hasPort := text, "", false
 	if inner, bracketed := strings.CutPrefix(text, "["); bracketed {
 		if host, port, hasPort = strings.Cut(inner, "]:"); !hasPort {
@@ -71,8 +72,8 @@ func entryOf(text string) (e entry, problem string) {
 		return e, ""
 	}
 	var err error
-	if at, bad := netip.ParseAddr(host); bad == nil && at.Zone() == "" {
-		e.prefix = netip.PrefixFrom(at, at.BitLen())
+	if addr, addrErr := netip.ParseAddr(host); addrErr == nil && addr.Zone() == "" {
+		e.prefix = netip.PrefixFrom(addr, addr.BitLen())
 	} else if e.prefix, err = netip.ParsePrefix(host); err != nil {
 		return e, "is not an IP address or a prefix; host names cannot be listed"
 	}
@@ -91,18 +92,18 @@ func (l *List) Allows(to netip.AddrPort) bool {
 	if l == nil {
 		return true
 	}
-	at := to.Addr().Unmap().WithZone("")
-	if !at.IsValid() || at.IsUnspecified() || at.IsMulticast() { // 0.0.0.0 would reach this host
+	addr := to.Addr().Unmap().WithZone("")
+	if !addr.IsValid() || addr.IsUnspecified() || addr.IsMulticast() { // 0.0.0.0 would reach this host
 		return false
 	}
 	if l.otherHosts {
-		return isOtherHost(at)
+		return isOtherHost(addr)
 	}
 	return slices.ContainsFunc(l.entries, func(e entry) bool {
 		if e.port != 0 && e.port != to.Port() {
 			return false
 		}
-		return e.prefix.Contains(at) || !e.prefix.IsValid() && isPublic(at)
+		return e.prefix.Contains(addr) || !e.prefix.IsValid() && isPublic(addr)
 	})
 }
 
@@ -127,10 +128,10 @@ var (
 	}
 )
 
-func isPublic(at netip.Addr) bool {
-	if !at.IsGlobalUnicast() || at.IsPrivate() {
+func isPublic(addr netip.Addr) bool {
+	if !addr.IsGlobalUnicast() || addr.IsPrivate() {
 		return false
 	}
-	allocated := at.Is4() || globalIPv6.Contains(at)
-	return allocated && !slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(at) })
+	allocated := addr.Is4() || globalIPv6.Contains(addr)
+	return allocated && !slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(addr) })
 }

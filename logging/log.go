@@ -44,9 +44,9 @@ type Log struct {
 	levels  Levels // initial levels
 	format  string
 
-	mu     sync.Mutex // guards the rest
-	usual  Levels
-	raised *Levels // nil unless Raise applies
+	mu         sync.Mutex // guards the rest
+	configured Levels     // as given to Set
+	raised     *Levels    // nil unless Raise applies
 }
 
 // HasComponent reports whether a logger has been made for a top-level component.
@@ -69,10 +69,10 @@ func New(cfg Config) *Log {
 		cfg.Output = os.Stderr
 	}
 	c := &control{}
-	made := func(json bool) hclog.Logger {
+	newLogger := func(json bool) hclog.Logger {
 		return hclog.New(&hclog.LoggerOptions{Name: cfg.Name, Level: hclog.Trace, JSONFormat: json, Output: cfg.Output})
 	}
-	l := &Log{logger: &logger{control: c, text: made(false), json: made(true)}, control: c, levels: cfg.Levels, format: cfg.Format}
+	l := &Log{logger: &logger{control: c, text: newLogger(false), json: newLogger(true)}, control: c, levels: cfg.Levels, format: cfg.Format}
 	l.Set(cfg.Levels, cfg.Format)
 	return l
 }
@@ -82,11 +82,12 @@ func (l *Log) Beginning() (Levels, string) { return l.levels, l.format }
 
 // Set changes the levels and format.
 func (l *Log) Set(levels Levels, format string) {
-	l.change(func() { l.usual = levels })
+	l.change(func() { l.configured = levels })
 	l.control.json.Store(format == JSON)
 }
 
-// Raise adds the lines of other levels for a time. It replaces an earlier call, and hides no line.
+// Raise makes the log more verbose for a time, by also writing the lines that levels enables. It
+// replaces an earlier call, and never hides a line.
 func (l *Log) Raise(levels Levels, length time.Duration) {
 	l.change(func() { l.raised = &levels })
 	time.AfterFunc(length, func() {
@@ -98,13 +99,14 @@ func (l *Log) Raise(levels Levels, length time.Duration) {
 	})
 }
 
+// change runs apply under the lock, and then publishes the effective levels.
 func (l *Log) change(apply func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	apply()
-	levels := l.usual
+	levels := l.configured
 	if l.raised != nil {
-		levels = levels.with(l.raised)
+		levels = levels.union(l.raised)
 	}
 	l.control.levels.Store(&levels)
 }
@@ -115,11 +117,11 @@ type logger struct {
 	control    *control
 	component  string
 	text, json hclog.Logger
-	known      atomic.Pointer[known]
+	cached     atomic.Pointer[cachedLevel]
 }
 
-// known caches a component's level for one Levels value.
-type known struct {
+// cachedLevel caches a component's level for one Levels value.
+type cachedLevel struct {
 	from  *Levels
 	level hclog.Level
 }
@@ -129,10 +131,10 @@ var _ hclog.Logger = (*logger)(nil)
 // GetLevel returns the current level.
 func (l *logger) GetLevel() hclog.Level {
 	levels := l.control.levels.Load()
-	k := l.known.Load()
+	k := l.cached.Load()
 	if k == nil || k.from != levels {
-		k = &known{levels, levels.of(l.component)}
-		l.known.Store(k)
+		k = &cachedLevel{levels, levels.levelOf(l.component)}
+		l.cached.Store(k)
 	}
 	return k.level
 }
@@ -167,25 +169,25 @@ func (l *logger) Warn(msg string, args ...any) { l.Log(hclog.Warn, msg, args...)
 // Error writes a line.
 func (l *logger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
-func (l *logger) is(level hclog.Level) bool {
+func (l *logger) enabled(level hclog.Level) bool {
 	own := l.GetLevel()
 	return own != hclog.Off && level >= own
 }
 
 // IsTrace reports whether such lines are written.
-func (l *logger) IsTrace() bool { return l.is(hclog.Trace) }
+func (l *logger) IsTrace() bool { return l.enabled(hclog.Trace) }
 
 // IsDebug reports whether such lines are written.
-func (l *logger) IsDebug() bool { return l.is(hclog.Debug) }
+func (l *logger) IsDebug() bool { return l.enabled(hclog.Debug) }
 
 // IsInfo reports whether such lines are written.
-func (l *logger) IsInfo() bool { return l.is(hclog.Info) }
+func (l *logger) IsInfo() bool { return l.enabled(hclog.Info) }
 
 // IsWarn reports whether such lines are written.
-func (l *logger) IsWarn() bool { return l.is(hclog.Warn) }
+func (l *logger) IsWarn() bool { return l.enabled(hclog.Warn) }
 
 // IsError reports whether such lines are written.
-func (l *logger) IsError() bool { return l.is(hclog.Error) }
+func (l *logger) IsError() bool { return l.enabled(hclog.Error) }
 
 // ImpliedArgs returns the key/value pairs added to every line.
 func (l *logger) ImpliedArgs() []any { return l.text.ImpliedArgs() }
@@ -217,18 +219,18 @@ func (l *logger) ResetNamed(name string) hclog.Logger {
 func (*logger) SetLevel(hclog.Level) {}
 
 // StandardWriter returns a writer for libraries that log to an io.Writer.
-func (l *logger) StandardWriter(*hclog.StandardLoggerOptions) io.Writer { return lines{l} }
+func (l *logger) StandardWriter(*hclog.StandardLoggerOptions) io.Writer { return lineWriter{l} }
 
 // StandardLogger returns a logger for libraries that use package log.
 func (l *logger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
-	return log.New(lines{l}, "", 0)
+	return log.New(lineWriter{l}, "", 0)
 }
 
-// lines logs each write at level info.
-type lines struct{ to *logger }
+// lineWriter logs each write at level info.
+type lineWriter struct{ to *logger }
 
 // Write writes a line.
-func (w lines) Write(line []byte) (int, error) {
+func (w lineWriter) Write(line []byte) (int, error) {
 	w.to.Info(strings.TrimSpace(string(line)))
 	return len(line), nil
 }

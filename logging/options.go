@@ -20,16 +20,16 @@ type Levels struct {
 }
 
 // ParseLevels parses "info" or "info,peering=debug,store.mirror=trace". If the overall level is
-// omitted, it is otherwise.
-func ParseLevels(text string, otherwise hclog.Level) (Levels, error) {
-	l := Levels{All: otherwise, Component: map[string]hclog.Level{}}
+// omitted, it defaults to fallback.
+func ParseLevels(text string, fallback hclog.Level) (Levels, error) {
+	l := Levels{All: fallback, Component: map[string]hclog.Level{}}
 	for part := range strings.SplitSeq(text, ",") {
 		part = strings.TrimSpace(part)
 		if part == "" {
 			continue
 		}
-		component, name, is := strings.Cut(part, "=")
-		if !is {
+		component, name, hasComponent := strings.Cut(part, "=")
+		if !hasComponent {
 			component, name = "", part
 		}
 		level := hclog.LevelFromString(strings.TrimSpace(name))
@@ -41,7 +41,7 @@ func ParseLevels(text string, otherwise hclog.Level) (Levels, error) {
 		}
 		component = strings.TrimSpace(component)
 		switch {
-		case !is:
+		case !hasComponent:
 			l.All = level
 		case model.CheckName(component) != nil:
 			return Levels{}, model.Errorf(model.KindInvalid, "%s is not a valid log component name", quoted(component))
@@ -68,10 +68,10 @@ func (l Levels) String() string {
 	return strings.Join(parts, ",")
 }
 
-// of returns a component's level, or that of its nearest ancestor that has one.
-func (l *Levels) of(component string) hclog.Level {
+// levelOf returns a component's level, or that of its nearest ancestor that has one.
+func (l *Levels) levelOf(component string) hclog.Level {
 	for name := component; name != ""; {
-		if level, there := l.Component[name]; there {
+		if level, ok := l.Component[name]; ok {
 			return level
 		}
 		at := strings.LastIndexByte(name, '.')
@@ -80,12 +80,12 @@ func (l *Levels) of(component string) hclog.Level {
 	return l.All
 }
 
-// with returns the levels that let through what either does.
-func (l *Levels) with(other *Levels) Levels {
+// union returns levels that enable every line that l or other enables.
+func (l *Levels) union(other *Levels) Levels {
 	both := Levels{All: min(l.All, other.All), Component: map[string]hclog.Level{}}
 	for _, levels := range []*Levels{l, other} {
 		for name := range levels.Component {
-			both.Component[name] = min(l.of(name), other.of(name))
+			both.Component[name] = min(l.levelOf(name), other.levelOf(name))
 		}
 	}
 	return both

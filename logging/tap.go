@@ -17,7 +17,8 @@ type Line struct {
 	Fields    [][2]string `json:"fields,omitempty"` // keys and values, in their order
 }
 
-// Tap has a function called with each line that is written from now on. It must neither block nor log.
+// Tap registers a function that is called with each line written from now on. The function must
+// neither block nor log.
 func (l *Log) Tap(receive func(Line)) { l.control.tap.Store(&receive) }
 
 func (l *logger) tapLine(level hclog.Level, message string, args []any) {

@@ -76,31 +76,31 @@ func (r *Reader) Err() error {
 	return &model.Error{Kind: model.KindInvalid, Err: r.problems}
 }
 
-// Nearest returns the candidate that is closest to name, if one is within so many edits of it.
-func Nearest(name string, there []string, edits int) (best string, found bool) {
-	least := edits + 1
-	for _, candidate := range there {
-		if d := distance(strings.ToLower(name), strings.ToLower(candidate)); d < least {
-			best, least = candidate, d
+// Nearest returns the candidate that is closest to name, if its edit distance is at most edits.
+func Nearest(name string, candidates []string, edits int) (best string, found bool) {
+	minDistance := edits + 1
+	for _, candidate := range candidates {
+		if d := distance(strings.ToLower(name), strings.ToLower(candidate)); d < minDistance {
+			best, minDistance = candidate, d
 		}
 	}
 	return best, best != ""
 }
 
 // DidYouMean returns a hint for an unknown name: the closest valid name, or else a list of them.
-func DidYouMean(name string, there []string) string {
-	const most = 12
-	switch best, found := Nearest(name, there, max(2, len(name)/3)); {
+func DidYouMean(name string, candidates []string) string {
+	const limit = 12
+	switch best, found := Nearest(name, candidates, max(2, len(name)/3)); {
 	case found:
 		return "did you mean " + best + "?"
-	case len(there) == 0:
+	case len(candidates) == 0:
 		return "there is none at all"
-	case len(there) > most:
-		return fmt.Sprintf("there are %s and %d more", strings.Join(there[:most], ", "), len(there)-most)
-	case len(there) == 1:
-		return "there is only " + there[0]
+	case len(candidates) > limit:
+		return fmt.Sprintf("there are %s and %d more", strings.Join(candidates[:limit], ", "), len(candidates)-limit)
+	case len(candidates) == 1:
+		return "there is only " + candidates[0]
 	}
-	return "there are " + strings.Join(there, ", ")
+	return "there are " + strings.Join(candidates, ", ")
 }
 
 // distance returns the edit distance of two words, counting insertions, deletions, substitutions

@@ -48,8 +48,8 @@ type Reader struct {
 
 // Document parses source and returns its root node, or nil after recording a problem.
 func (r *Reader) Document(source []byte) *yaml.Node {
-	if most := cmp.Or(r.MaxBytes, DefaultMaxBytes); len(source) > most {
-		r.Add(Start, "split the "+r.What+" into several files", "the file has %d bytes, at most %d are read", len(source), most)
+	if limit := cmp.Or(r.MaxBytes, DefaultMaxBytes); len(source) > limit {
+		r.Add(Start, "split the "+r.What+" into several files", "the file has %d bytes, at most %d are read", len(source), limit)
 		return nil
 	}
 	r.source = source
@@ -58,10 +58,10 @@ func (r *Reader) Document(source []byte) *yaml.Node {
 	if err == nil && document.Kind == yaml.DocumentNode && len(document.Content) == 1 {
 		return document.Content[0]
 	}
-	var one *yaml.LoadError
+	var loadErr *yaml.LoadError
 	switch {
-	case errors.As(err, &one) && one.Mark.Line > 0:
-		r.Add(Mark{one.Mark.Line, max(one.Mark.Column, 1)}, yamlRemedy(one.Message), "this is not YAML: %s", one.Message)
+	case errors.As(err, &loadErr) && loadErr.Mark.Line > 0:
+		r.Add(Mark{loadErr.Mark.Line, max(loadErr.Mark.Column, 1)}, yamlRemedy(loadErr.Message), "this is not YAML: %s", loadErr.Message)
 	case err != nil && strings.Contains(err.Error(), "multiple"):
 		r.Add(Mark{1, 1}, "keep one "+r.What+" in a file, and no --- between its parts", "the file holds several documents")
 	case err != nil && strings.Contains(err.Error(), "UTF-8"):
@@ -115,10 +115,11 @@ func (r *Reader) Resolve(n *yaml.Node) *yaml.Node {
 // Mapping returns a mapping's entries in file order. A merge key (<<) is replaced by its entries,
 // except those that the mapping defines itself. what names the mapping in problems.
 func (r *Reader) Mapping(n *yaml.Node, what string) ([]Entry, bool) {
-	return r.merged(n, what, 0)
+	return r.mappingAtDepth(n, what, 0)
 }
 
-func (r *Reader) merged(n *yaml.Node, what string, depth int) ([]Entry, bool) {
+// mappingAtDepth implements Mapping. depth counts the merge keys followed so far.
+func (r *Reader) mappingAtDepth(n *yaml.Node, what string, depth int) ([]Entry, bool) {
 	at := MarkOf(n)
 	if n = r.Resolve(n); n == nil || r.entries > maxEntries {
 		return nil, false
@@ -154,10 +155,10 @@ func (r *Reader) merged(n *yaml.Node, what string, depth int) ([]Entry, bool) {
 			r.Add(at, "use fewer aliases", "the file expands to more than %d entries", maxEntries)
 			return nil, false
 		case key.Tag == "!!merge":
-			for _, brought := range r.broughtBy(value, depth) {
-				if _, has := own[brought.Name]; !has && !seen[brought.Name] {
-					seen[brought.Name] = true
-					entries = append(entries, brought)
+			for _, merged := range r.mergedEntries(value, depth) {
+				if _, has := own[merged.Name]; !has && !seen[merged.Name] {
+					seen[merged.Name] = true
+					entries = append(entries, merged)
 				}
 			}
 		case key.Kind != yaml.ScalarNode:
@@ -170,17 +171,17 @@ func (r *Reader) merged(n *yaml.Node, what string, depth int) ([]Entry, bool) {
 	return entries, true
 }
 
-// broughtBy returns the entries of a merge key, whose value is a mapping or a list of mappings.
+// mergedEntries returns the entries of a merge key, whose value is a mapping or a list of mappings.
 // Earlier ones take precedence.
-func (r *Reader) broughtBy(value *yaml.Node, depth int) []Entry {
+func (r *Reader) mergedEntries(value *yaml.Node, depth int) []Entry {
 	sources := []*yaml.Node{value}
 	if list := r.Resolve(value); list != nil && list.Kind == yaml.SequenceNode {
 		sources = list.Content
 	}
 	var entries []Entry
 	for _, source := range sources {
-		brought, _ := r.merged(source, "what is merged", depth+1)
-		entries = append(entries, brought...)
+		merged, _ := r.mappingAtDepth(source, "what is merged", depth+1)
+		entries = append(entries, merged...)
 	}
 	return entries
 }
@@ -264,6 +265,6 @@ func Form(n *yaml.Node) string {
 	case n.Tag == "!!null":
 		return "nothing"
 	}
-	const most = 40
-	return fmt.Sprintf("%.*q", most, n.Value)
+	const limit = 40
+	return fmt.Sprintf("%.*q", limit, n.Value)
 }

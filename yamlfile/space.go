@@ -7,11 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// falseSpace matches a line up to a no-break or other wide space that stands where YAML needs a plain one.
+// falseSpace matches a line up to a no-break or other special space where YAML needs a plain one.
 var falseSpace = regexp.MustCompile(`(?m)^[ -]*(?:[^\s#]+:)??([^\PZ ])`)
 
-// FalseSpace finds the first no-break space in an indentation or after a key, as text copied from a web
-// page has them. YAML takes it for a letter, so the errors that it causes name something else.
+// FalseSpace finds the first no-break space in an indentation or after a key. Text copied from a
+// web page often has them. YAML treats one as a letter, so its own error messages are misleading.
 func FalseSpace(file string, source []byte) (p Problem, found bool) {
 	match := falseSpace.FindSubmatchIndex(source)
 	if match == nil {

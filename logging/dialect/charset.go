@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/encoding/ianaindex"
 )
 
-// Charset converts log text to UTF-8. The zero value is the automatic one.
+// Charset converts log text to UTF-8. The zero value detects the encoding automatically.
 type Charset struct {
 	name     string
 	encoding encoding.Encoding
@@ -39,7 +39,7 @@ func CharsetNamed(name string) (Charset, error) {
 		}
 	}
 	if e, _ := ianaindex.IANA.Encoding(name); e != nil {
-		if table, is := e.(*charmap.Charmap); is && table.DecodeByte('A') == 'A' { // DOS code pages
+		if table, ok := e.(*charmap.Charmap); ok && table.DecodeByte('A') == 'A' { // DOS code pages
 			return Charset{strings.ToLower(name), e}, nil
 		}
 	}
@@ -50,8 +50,8 @@ func CharsetNamed(name string) (Charset, error) {
 func (c Charset) Name() string { return c.name }
 
 // Decode returns text as UTF-8; text that needs no conversion is not copied. sure is false if bytes
-// were replaced by U+FFFD, or if the automatic charset fell back to Windows-1252. It does so only
-// for text that looks Western: no valid multi-byte character, and no long run of high bytes.
+// were replaced by U+FFFD, or if automatic detection fell back to Windows-1252. That fallback is
+// only for text that looks Western: no valid multi-byte character, and no long run of high bytes.
 func (c Charset) Decode(text string) (decoded string, sure bool) {
 	from, sure := c.encoding, true
 	switch {
@@ -59,11 +59,11 @@ func (c Charset) Decode(text string) (decoded string, sure bool) {
 		if utf8.ValidString(text) {
 			return text, true
 		}
-		if c.name == UTF8 || !western(text) {
+		if c.name == UTF8 || !looksWestern(text) {
 			return strings.ToValidUTF8(text, "\uFFFD"), false
 		}
 		from, sure = charmap.Windows1252, false
-	case c.name != UTF16LE && c.name != UTF16BE && ascii(text):
+	case c.name != UTF16LE && c.name != UTF16BE && isPlainASCII(text):
 		return text, true
 	}
 	decoded, err := from.NewDecoder().String(text)
@@ -73,8 +73,9 @@ func (c Charset) Decode(text string) (decoded string, sure bool) {
 	return decoded, sure && !strings.Contains(decoded, "\uFFFD")
 }
 
-// ascii excludes ESC, with which ISO-2022-JP switches to characters written in ASCII bytes.
-func ascii(text string) bool {
+// isPlainASCII reports whether text is ASCII without ESC. ISO-2022-JP uses ESC to switch to other
+// characters that are written in ASCII bytes.
+func isPlainASCII(text string) bool {
 	for i := range len(text) {
 		if text[i] >= utf8.RuneSelf || text[i] == 0x1b {
 			return false
@@ -83,9 +84,9 @@ func ascii(text string) bool {
 	return true
 }
 
-// western reports whether invalid UTF-8 is plausibly Windows-1252. Cyrillic and East Asian
+// looksWestern reports whether invalid UTF-8 is plausibly Windows-1252. Cyrillic and East Asian
 // encodings have long runs of high bytes; damaged UTF-8 has intact characters beside the damage.
-func western(text string) bool {
+func looksWestern(text string) bool {
 	run := 0
 	for i := 0; i < len(text); i++ {
 		if text[i] < utf8.RuneSelf {

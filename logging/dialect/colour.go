@@ -12,7 +12,7 @@ func Plain(text string) string {
 	var plain strings.Builder
 	plain.Grow(len(text))
 	for i := 0; i < len(text); {
-		if n := sequence(text[i:]); n > 0 {
+		if n := sequenceLength(text[i:]); n > 0 {
 			i += n
 			continue
 		}
@@ -25,14 +25,14 @@ func Plain(text string) string {
 // maxCommand bounds the search for the end of a title or link, which keeps Plain linear.
 const maxCommand = 512
 
-// sequence returns the length of the complete escape sequence at the start of text, or 0.
-func sequence(text string) int {
+// sequenceLength returns the length of the complete escape sequence at the start of text, or 0.
+func sequenceLength(text string) int {
 	switch {
 	case text[0] != 0x1b && text[0] != '#':
 	case strings.HasPrefix(text, "\x1b["):
-		return final(text, 2, ' ', '?')
+		return sequenceEnd(text, 2, ' ', '?')
 	case strings.HasPrefix(text, "#033["):
-		if n := final(text, 5, '0', ';'); n > 0 && (text[n-1] == 'm' || text[n-1] == 'K') {
+		if n := sequenceEnd(text, 5, '0', ';'); n > 0 && (text[n-1] == 'm' || text[n-1] == 'K') {
 			return n
 		}
 	case strings.HasPrefix(text, "\x1b]"):
@@ -48,8 +48,9 @@ func sequence(text string) int {
 	return 0
 }
 
-// final skips parameter bytes between low and high, and the letter that must follow them.
-func final(text string, at int, low, high byte) int {
+// sequenceEnd skips parameter bytes between low and high, and the final letter that must follow
+// them. It returns the offset after that letter, or 0 if there is none.
+func sequenceEnd(text string, at int, low, high byte) int {
 	for at < len(text) && text[at] >= low && text[at] <= high {
 		at++
 	}

@@ -17,9 +17,10 @@ func (d Date) start() time.Time {
 	return time.Date(d.Year, time.Month(d.Month), d.Day, 0, 0, 0, 0, time.UTC)
 }
 
-// Choose picks among the readings of a date like 01/02/2026, for a log that was written by latest.
-// It takes the only one that is a day at all; failing that, the only one that is not in the future;
-// failing that, the only one of the past year. Otherwise the date is ambiguous and ok is false.
+// Choose picks among the interpretations of a date like 01/02/2026, in a log that was written no
+// later than latest. It takes the only valid date; failing that, the only one that is not in the
+// future; failing that, the only one in the past year. Otherwise the date is ambiguous and ok is
+// false.
 func Choose(latest time.Time, readings ...Date) (chosen Date, ok bool) {
 	const day, ever = 24 * time.Hour, time.Duration(1<<63 - 1)
 	for _, age := range [...][2]time.Duration{{-ever, ever}, {-day, ever}, {-day, 366 * day}} {

@@ -2,15 +2,15 @@ package dialect
 
 import "strings"
 
-// escapeLength is that of rsyslog's form of a control character: # and three octal digits.
+// escapeLength is the length of rsyslog's escape for a control character: # and three octal digits.
 const escapeLength = len("#012")
 
-// likelihood says whether a # begins an escape.
+// likelihood is how probable it is that a # begins an escape.
 type likelihood uint8
 
 const (
 	unlikely likelihood = iota
-	possible            // only in a message that has a likely one
+	possible            // counts as an escape only in a message that also has a likely one
 	likely
 )
 
@@ -63,6 +63,7 @@ func controlOf(text string) byte {
 	return 0
 }
 
+// likelihoodAt judges whether the # at this offset begins an escape, from the text around it.
 func likelihoodAt(text string, at int) likelihood {
 	control := controlOf(text[at:])
 	if control == 0 {

@@ -41,9 +41,10 @@ func IsZone(name string) bool { return len(name) >= 3 && len(name) <= 4 && offse
 // Offset returns the seconds east of UTC that an abbreviation stands for. wall is the clock reading
 // that it came with, as Unix seconds. local is the zone configured for the sender, or nil.
 //
-// The meaning that local gives the name wins, in either season: CST is China's in Asia/Shanghai.
-// Otherwise a name with one meaning has that. A name with several needs local to be at one of their
-// offsets; if it is not, or the name is unknown, ok is false. Offset does not allocate.
+// If local uses the abbreviation in either season, its offset wins: in Asia/Shanghai, CST is China
+// Standard Time. Otherwise an unambiguous name has its only offset. An ambiguous name requires
+// local to be at one of its offsets. If it is not, or the name is unknown, ok is false. Offset does
+// not allocate.
 func Offset(name string, wall int64, local *time.Location) (seconds int, ok bool) {
 	known := offsets[name]
 	if len(known) == 1 && known[0] == 0 {
@@ -66,7 +67,8 @@ func Offset(name string, wall int64, local *time.Location) (seconds int, ok bool
 	return 0, false
 }
 
-// Names reports whether a name that an operator chose, like NewYork, is that of the zone or its city.
+// Names reports whether a name that an operator chose, such as NewYork, matches the zone's city.
+// Case, underscores and hyphens are ignored.
 func Names(name string, zone *time.Location) bool {
 	city := zone.String()
 	city = city[strings.LastIndexByte(city, '/')+1:]

@@ -19,9 +19,9 @@ type Options struct {
 	Encoding     string   // of a text file without a byte order mark; empty to detect it
 	Sheet        string   // of a workbook; empty for the one that holds a table
 	Columns      []string // the expected columns, used to choose the sheet
-	Milliseconds bool     // keeps them in the times of a workbook, which are otherwise rounded to seconds
+	Milliseconds bool     // keep milliseconds in a workbook's times, instead of rounding to seconds
 
-	// Fits, if it is set, also has to accept a sheet's table for that to be chosen.
+	// Fits is an optional filter: a sheet is only chosen if Fits accepts its table.
 	Fits func(*model.Sheet) bool
 }
 
@@ -60,7 +60,7 @@ func Read(source []byte, o Options) (string, error) {
 	case utf8.Valid(source):
 		return string(source), nil
 	}
-	if at := notWestern(source); at >= 0 {
+	if at := firstNonWestern(source); at >= 0 {
 		return "", errorAt(string(source), at, "this line is not UTF-8, and the file does not look like Windows-1252: save it as CSV UTF-8")
 	}
 	return decode(source, "windows-1252")
@@ -85,10 +85,10 @@ func decode(source []byte, name string) (string, error) {
 	return text, nil
 }
 
-// notWestern returns the first place that speaks against Windows-1252, or -1. Nearly any bytes are
-// valid in it, so it looks for what other encodings turn into: long runs of accented letters, rare
-// symbols, signs in the middle of words, and characters of UTF-8 beside the damage.
-func notWestern(source []byte) int {
+// firstNonWestern returns the offset of the first evidence that source is not Windows-1252, or -1.
+// Nearly all bytes are valid in that encoding, so it looks for what other encodings turn into: long
+// runs of accented letters, rare symbols, signs inside words, and valid UTF-8 next to damaged bytes.
+func firstNonWestern(source []byte) int {
 	letter := func(at int) bool {
 		return at >= 0 && at < len(source) && unicode.IsLetter(charmap.Windows1252.DecodeByte(source[at]))
 	}
@@ -98,8 +98,8 @@ func notWestern(source []byte) int {
 			run = 0
 			continue
 		}
-		if _, size := utf8.DecodeRune(source[i:]); size > 1 && source[i] != 0xdf { // ß and a sign form one by chance
-			for at := 0; ; at += size { // the damage is what to show
+		if _, size := utf8.DecodeRune(source[i:]); size > 1 && source[i] != 0xdf { // ß and a sign can form valid UTF-8 by chance
+			for at := 0; ; at += size { // this is damaged UTF-8: report the first invalid byte
 				var r rune
 				if r, size = utf8.DecodeRune(source[at:]); r == utf8.RuneError && size <= 1 {
 					return at

@@ -59,8 +59,8 @@ func readWorkbook(source []byte, o Options) (text string, err error) {
 	return w.onlyTable(names, o.Columns, o.Fits)
 }
 
-// onlyTable is the one visible sheet that holds a table with the columns. It refuses to choose between
-// several, since the rows of the others would be left out unnoticed.
+// onlyTable returns, as CSV, the one visible sheet that holds a table with the columns. It refuses
+// to choose between several, since the rows of the others would be left out unnoticed.
 func (w workbook) onlyTable(names, columns []string, fits func(*model.Sheet) bool) (string, error) {
 	var first, chosen string
 	var tables []string
@@ -94,7 +94,7 @@ func (w workbook) onlyTable(names, columns []string, fits func(*model.Sheet) boo
 	return "", fmt.Errorf("the sheets %q all hold such a table: name one, or save it by itself", tables)
 }
 
-// cells are the rows of a sheet, as stored or as displayed.
+// cells returns the rows of a sheet, with the stored values or the displayed ones.
 func (w workbook) cells(sheet string, stored bool) (all [][]string, width int, err error) {
 	rows, err := w.Rows(sheet)
 	if err != nil {
@@ -116,6 +116,7 @@ func (w workbook) cells(sheet string, stored bool) (all [][]string, width int, e
 	return all, width, rows.Error()
 }
 
+// csv converts one sheet to CSV text.
 func (w workbook) csv(sheet string) (string, error) {
 	stored, width, err := w.cells(sheet, true)
 	if err != nil {
@@ -152,13 +153,13 @@ func (w workbook) csv(sheet string) (string, error) {
 	return text.String(), nil
 }
 
-// fillMerged gives each row the value of a cell that is merged downwards, as a reader of the sheet would.
+// fillMerged copies the value of a vertically merged cell into each row that it spans.
 func (w workbook) fillMerged(sheet string, rows [][]string) error {
 	merged, err := w.GetMergeCells(sheet, true)
 	for _, m := range merged {
-		x, top, a := excelize.CellNameToCoordinates(m.GetStartAxis())
-		right, bottom, b := excelize.CellNameToCoordinates(m.GetEndAxis())
-		oneColumn := a == nil && b == nil && x == right
+		x, top, startErr := excelize.CellNameToCoordinates(m.GetStartAxis())
+		right, bottom, endErr := excelize.CellNameToCoordinates(m.GetEndAxis())
+		oneColumn := startErr == nil && endErr == nil && x == right
 		if !oneColumn {
 			continue
 		}
@@ -174,8 +175,8 @@ var (
 	paddedNumber   = regexp.MustCompile(`^0\d+$`)
 )
 
-// value is the text of a cell that is displayed otherwise than it is stored. A number keeps the digits
-// that its format hides, and a date, which is stored as a number, is written in ISO 8601.
+// value returns the text for a cell whose displayed and stored values differ. A number keeps the
+// digits that its format hides. A date, which is stored as a number, is written in ISO 8601.
 func (w workbook) value(sheet string, x, y int, stored, shown string) string {
 	n, err := strconv.ParseFloat(stored, 64)
 	switch {
