@@ -1,6 +1,6 @@
-// Package historyfile reads past values from the CSV and .xlsx files that spreadsheets and historians
-// write, and divides them into requests. It does not send them. It returns what a file means or an
-// error: where a file is ambiguous, the error names the line and the flag that settles it.
+// Package historyfile reads past values from the CSV and .xlsx files that spreadsheets and
+// historians write, and divides them into requests. It does not send them. It never guesses: where
+// a file is ambiguous, the error names the line and the flag that resolves the ambiguity.
 package historyfile
 
 import (
@@ -22,11 +22,11 @@ const (
 	maxBytes   = 2 << 20
 )
 
-// None is the name of a column that is not to be looked for.
+// None, given as the name of a column, turns off the detection of that column.
 const None = "none"
 
-// Options has the variable, and what a file may leave open. The fields are named as the flags are,
-// and an empty one is found out from the file.
+// Options describe the target variable and the format of the file. The fields are named after the
+// command's flags. An empty field is detected from the file.
 type Options struct {
 	Variable, VariableUnit string
 	Type                   model.Type
@@ -46,7 +46,7 @@ type Options struct {
 
 // File is the content of a file for one variable.
 type File struct {
-	Samples []Sample // in the order of time
+	Samples []Sample // sorted by time
 	Notes   []string // how the file was read
 }
 
@@ -57,28 +57,29 @@ type Sample struct {
 	Wire *apiv1.HistorySample
 }
 
-// reader holds a file while it is read.
+// reader holds the state of one Parse call.
 type reader struct {
 	Options
 	File
 	table     *model.Sheet
 	unitRow   []model.Cell   // below the header, if there is one
-	fractions bool           // the times of day are fractions of a day
+	fractions bool           // the times of day are fractions of a day, such as 0.25 for 06:00
 	titles    []string       // the lines above the header
-	rows      [][]model.Cell // those of the variable
+	rows      [][]model.Cell // the rows that belong to the variable
 
-	// The indexes of columns, or -1. A clock and an offset complete the column of times.
+	// The index of the column with each role, or -1. The column time has dates or timestamps; clock
+	// (the time of day) and offset (the time zone) complete it.
 	time, clock, offset, value, quality, unit, tag int
 
-	flags []int // the columns that stand in for one of qualities
+	flags []int // columns such as "questionable", used if there is no quality column
 }
 
-func refuse(format string, args ...any) error {
+func invalid(format string, args ...any) error {
 	return model.Errorf(model.KindInvalid, format, args...)
 }
 
-func refuseRow(row []model.Cell, format string, args ...any) error {
-	return refuse("line %d: "+format, append([]any{row[0].Line}, args...)...)
+func invalidRow(row []model.Cell, format string, args ...any) error {
+	return invalid("line %d: "+format, append([]any{row[0].Line}, args...)...)
 }
 
 func (r *reader) note(text string) {
@@ -93,7 +94,7 @@ func Parse(source []byte, o Options) (*File, error) {
 	if err := r.open(source); err != nil {
 		return nil, err
 	}
-	for _, step := range []func() error{r.findTimes, r.findValues, r.selectTag, r.leaveOutEmpty, r.readSamples, r.settleDuplicates} {
+	for _, step := range []func() error{r.findTimes, r.findValues, r.selectTag, r.dropEmptyRows, r.readSamples, r.resolveDuplicates} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -106,7 +107,7 @@ func (r *reader) readSamples() error {
 	if err != nil {
 		return err
 	}
-	if err := r.chooseCodes(); err != nil {
+	if err := r.detectCodeStandard(); err != nil {
 		return err
 	}
 	now := time.Now()
@@ -115,7 +116,7 @@ func (r *reader) readSamples() error {
 			continue
 		}
 		if times[i].UnixMilli() < 1 || times[i].After(now) {
-			return refuseRow(row, "%.40q is %s, which is not between 1970 and now: check --zone and --date-order", r.timeText(row), times[i].UTC().Format(time.RFC3339))
+			return invalidRow(row, "%.40q is %s, which is not between 1970 and now: check --zone and --date-order", r.timeText(row), times[i].UTC().Format(time.RFC3339))
 		}
 		wire := &apiv1.HistorySample{Time: times[i].UTC().Format(time.RFC3339Nano)}
 		if wire.Quality, wire.Reason, err = r.readQuality(row); err != nil {
@@ -130,38 +131,39 @@ func (r *reader) readSamples() error {
 			wire.Value, err = structpb.NewValue(decoded)
 		}
 		if err != nil {
-			return refuseRow(row, "%w", err)
+			return invalidRow(row, "%w", err)
 		}
 		r.Samples = append(r.Samples, Sample{times[i].Truncate(time.Millisecond), row[0].Line, wire})
 	}
 	if len(r.Samples) == 0 {
-		return refuse("the file has no samples")
+		return invalid("the file has no samples")
 	}
 	slices.SortStableFunc(r.Samples, func(a, b Sample) int { return a.at.Compare(b.at) })
 	return nil
 }
 
-// settleDuplicates refuses two different samples of one millisecond, unless it is told which counts.
-func (r *reader) settleDuplicates() error {
-	kept := r.Samples[:1]
+// resolveDuplicates rejects two different samples with the same millisecond, unless --duplicates
+// says which one to keep.
+func (r *reader) resolveDuplicates() error {
+	unique := r.Samples[:1]
 	for _, s := range r.Samples[1:] {
-		switch last := &kept[len(kept)-1]; {
-		case !s.at.Equal(last.at), proto.Equal(s.Wire, last.Wire): // the node skips a repeat, and counts it
-			kept = append(kept, s)
+		switch last := &unique[len(unique)-1]; {
+		case !s.at.Equal(last.at), proto.Equal(s.Wire, last.Wire): // the node skips and counts an exact repeat
+			unique = append(unique, s)
 		case r.Duplicates == "":
-			return refuse("line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
+			return invalid("line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
 				"otherwise choose with --duplicates first or last", s.line, last.line)
 		default:
 			r.note("Of rows with the same time, the " + r.Duplicates + " counts.")
 			if r.Duplicates == "last" {
-				for len(kept) > 0 && kept[len(kept)-1].at.Equal(s.at) {
-					kept = kept[:len(kept)-1]
+				for len(unique) > 0 && unique[len(unique)-1].at.Equal(s.at) {
+					unique = unique[:len(unique)-1]
 				}
-				kept = append(kept, s)
+				unique = append(unique, s)
 			}
 		}
 	}
-	r.Samples = kept
+	r.Samples = unique
 	return nil
 }
 
@@ -181,8 +183,8 @@ func DefaultHold(samples []Sample) time.Duration {
 	return 3 * distances[len(distances)/2]
 }
 
-// FirstBatch returns how many samples go into the next request. It ends with a full hour where it
-// can: the rollup of an hour whose samples have expired is written once.
+// FirstBatch returns how many samples go into the next request. The batch ends at an hour boundary
+// if possible, because the rollup of an hour whose samples have expired is written only once.
 func FirstBatch(samples []Sample) int {
 	hour, size := 0, 0
 	for i, s := range samples {

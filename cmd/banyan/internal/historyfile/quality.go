@@ -12,7 +12,7 @@ import (
 
 const (
 	good, uncertain, bad, gap = "good", "uncertain", "bad", "gap"
-	classic, unified          = "da", "ua"
+	opcDA, opcUA              = "da", "ua"
 )
 
 var qualityWords = map[string]string{
@@ -29,7 +29,7 @@ func qualityWord(text string) string {
 		text = m[1]
 	}
 	text, _, _ = strings.Cut(text, "/")
-	word := strings.TrimPrefix(fold(text), "opcquality")
+	word := strings.TrimPrefix(normalizeName(text), "opcquality")
 	if word == "goodnodata" {
 		return gap
 	}
@@ -50,49 +50,51 @@ func qualityCode(text string) (code uint32, ok bool) {
 	return uint32(n), err == nil && n >= math.MinInt32 && n <= math.MaxUint32
 }
 
-// standardOf returns the only standard that a code can be of. 0 is bad in OPC DA and good in OPC UA.
+// standardOf returns the OPC standard to which a quality code must belong, or "" if it could be
+// either. For example, 0 is bad in OPC DA and good in OPC UA.
 func standardOf(text string) string {
 	code, ok := qualityCode(text)
 	// OPC UA reserves the bit 0x40. The code 100 is left out, because it may be a percentage.
-	onlyClassic := code&0x40 != 0 && (code&0x80 != 0 || code <= 0x5b)
+	onlyDA := code&0x40 != 0 && (code&0x80 != 0 || code <= 0x5b)
 	switch {
 	case ok && code > math.MaxUint16:
-		return unified
-	case ok && onlyClassic:
-		return classic
+		return opcUA
+	case ok && onlyDA:
+		return opcDA
 	}
 	return ""
 }
 
-// findQuality finds the column of qualities. One called status counts only if it has some.
+// findQuality finds the quality column. A column called "status" is used only if it contains
+// recognizable qualities, or if --quality-codes is given.
 func (r *reader) findQuality() (err error) {
 	if r.QualityColumn == None {
 		return nil
 	} else if r.QualityColumn != "" {
-		r.quality, err = r.chosen("--quality-column", r.QualityColumn)
+		r.quality, err = r.columnFromFlag("--quality-column", r.QualityColumn)
 		return err
 	}
-	found := r.companions(qualityNames)
+	found := r.relatedColumns(qualityNames)
 	if len(found) == 0 {
-		found = slices.DeleteFunc(r.companions(statusNames), func(i int) bool {
+		found = slices.DeleteFunc(r.relatedColumns(statusNames), func(i int) bool {
 			return r.QualityCodes == "" && !slices.ContainsFunc(r.rows, func(row []model.Cell) bool { return qualityWord(row[i].Text)+standardOf(row[i].Text) != "" })
 		})
 	}
 	if len(found) > 1 {
-		return refuseRow(r.table.Header, "it is unclear which of the columns %s has the quality of %s: give --quality-column its number, or none", r.names(found), r.name(r.value))
+		return invalidRow(r.table.Header, "it is unclear which of the columns %s has the quality of %s: give --quality-column its number, or none", r.quotedNames(found), r.quotedName(r.value))
 	} else if len(found) == 1 {
 		r.quality = found[0]
-		r.note("Qualities are from " + r.name(r.quality) + ".")
-	} else if r.flags = r.companions([]string{"questionable", "validity"}); len(r.flags) > 0 {
-		r.note("Qualities are from " + r.names(r.flags) + ".")
+		r.note("Qualities are from " + r.quotedName(r.quality) + ".")
+	} else if r.flags = r.relatedColumns([]string{"questionable", "validity"}); len(r.flags) > 0 {
+		r.note("Qualities are from " + r.quotedNames(r.flags) + ".")
 	}
 	return nil
 }
 
-// flagged returns the quality that the PI System and WinCC state in columns of their own.
-func (r *reader) flagged(row []model.Cell) (level string) {
+// qualityFromFlags returns the quality that the PI System and WinCC write in separate flag columns.
+func (r *reader) qualityFromFlags(row []model.Cell) (level string) {
 	for _, i := range r.flags {
-		switch fold(r.table.Header[i].Text) + "=" + strings.ToLower(row[i].Text) {
+		switch normalizeName(r.table.Header[i].Text) + "=" + strings.ToLower(row[i].Text) {
 		case "questionable=true", "questionable=1":
 			level = cmp.Or(level, uncertain)
 		case "validity=0":
@@ -102,24 +104,26 @@ func (r *reader) flagged(row []model.Cell) (level string) {
 	return level
 }
 
-// chooseCodes finds out from all rows, those of other variables too, which standard the codes follow.
-func (r *reader) chooseCodes() error {
+// detectCodeStandard determines whether the quality codes are OPC DA or OPC UA. It looks at all
+// rows, including those of other variables.
+func (r *reader) detectCodeStandard() error {
 	if r.quality < 0 || r.QualityCodes != "" {
 		return nil
 	}
 	for _, row := range r.table.Rows {
-		if own := standardOf(row[r.quality].Text); own != "" && r.QualityCodes != "" && own != r.QualityCodes {
-			return refuseRow(row, "the qualities mix codes of OPC DA and OPC UA: give --quality-codes da or ua")
-		} else if own != "" {
-			r.QualityCodes = own
+		if standard := standardOf(row[r.quality].Text); standard != "" && r.QualityCodes != "" && standard != r.QualityCodes {
+			return invalidRow(row, "the qualities mix codes of OPC DA and OPC UA: give --quality-codes da or ua")
+		} else if standard != "" {
+			r.QualityCodes = standard
 		}
 	}
 	return nil
 }
 
+// readQuality returns the quality of a row, from a word, an OPC code or the flag columns.
 func (r *reader) readQuality(row []model.Cell) (level, reason string, err error) {
 	if r.quality < 0 || row[r.quality].Text == "" {
-		return r.flagged(row), "", nil
+		return r.qualityFromFlags(row), "", nil
 	}
 	text := row[r.quality].Text
 	code, isCode := qualityCode(text)
@@ -129,19 +133,19 @@ func (r *reader) readQuality(row []model.Cell) (level, reason string, err error)
 		level = qualityWord(text)
 		_, reason, _ = strings.Cut(strings.ToLower(text), "/")
 	case r.QualityCodes == "":
-		return "", "", refuseRow(row, "the quality %.40q is ambiguous: 0 is bad in OPC DA and good in OPC UA. Give --quality-codes da or ua, or --quality-column none", text)
-	case r.QualityCodes == classic && code <= math.MaxUint16: // OPC DA 3.0, section 6.8: the bits QQSSSSLL
+		return "", "", invalidRow(row, "the quality %.40q is ambiguous: 0 is bad in OPC DA and good in OPC UA. Give --quality-codes da or ua, or --quality-column none", text)
+	case r.QualityCodes == opcDA && code <= math.MaxUint16: // OPC DA 3.0, section 6.8: the bits QQSSSSLL
 		r.note("Quality codes are those of OPC DA.")
 		level = [4]string{bad, uncertain, "", good}[code>>6&3]
 		reason = map[uint32]string{0x04: "not-configured", 0x08: "no-response", 0x0c: "device-error", 0x10: "device-error", 0x18: "no-response", 0x1c: "disabled", 0x44: "stale", 0x54: "out-of-range"}[code&0xfc]
-	case r.QualityCodes == unified && validStatusCode:
+	case r.QualityCodes == opcUA && validStatusCode:
 		r.note("Quality codes are those of OPC UA.")
 		if level = [4]string{good, uncertain, bad, bad}[code>>30]; code>>16 == 0xa5 { // Good_NoData
 			level = gap
 		}
 	}
 	if level == "" {
-		return "", "", refuseRow(row, "the quality %.40q is not good, uncertain, bad or gap, nor a code of OPC (see --quality-codes and --quality-column)", text)
+		return "", "", invalidRow(row, "the quality %.40q is not good, uncertain, bad or gap, nor a code of OPC (see --quality-codes and --quality-column)", text)
 	}
 	return level, reason, nil
 }

@@ -10,22 +10,25 @@ import (
 	"banyan/internal/lazyregexp"
 )
 
-// stamp is a time as a file spells it.
+// stamp is a parsed timestamp whose date order and time zone are not yet resolved.
 type stamp struct {
-	instant time.Time // of a Unix time, which needs nothing else
-	date    [3]int    // in the order of the text
-	orders  []string  // in which its date can be meant, such as dmy
-	serial  bool      // it is a spreadsheet's day number, counted as from 1900
-	clock   time.Duration
-	zone    string // an offset, an abbreviation, or empty
+	instant time.Time     // set for a Unix time; the other fields are then unused
+	date    [3]int        // the three numbers of the date, in the order of the text
+	orders  []string      // the orders that the date may have, such as dmy; see defaultOrderMark
+	serial  bool          // the date is a spreadsheet's day number, read in the 1900 date system
+	clock   time.Duration // the time of day
+	zone    string        // an offset, an abbreviation, or empty
 }
 
+// Parts of the patterns below.
 const (
 	clockPattern = `(\d{1,2})[:.h](\d\d)(?:[:.](\d\d)(?:[.,:](\d{1,9}))?)?(?: ?([ap])\.? ?m\.?| uhr)?`
 	zonePattern  = `(?: ?((?:utc|gmt)? ?[-+]\d\d?(?::?\d\d)?)(?: [a-z]{3,5})?| ?([a-z]{1,5}))?`
 	dateEnd      = `(?:$|t|,? (?:- )?|_)(.*)$`
 )
 
+// The spellings of dates: 2026-01-02 or 2.1.26 (numericDate), 2 Jan 2026 (dayFirst), Jan 2, 2026
+// (monthFirst) and 20260102T0304 (compactDate).
 var (
 	numericDate = lazyregexp.New(`^(\d{1,4})([-./年]) ?(\d{1,2})[-./月] ?(\d{1,4})[.日]?` + dateEnd)
 	dayFirst    = lazyregexp.New(`^(\d{1,2}|\d{4})(?:st|nd|rd|th)?[-./ ]*(\pL{3,})[-./, ]*(\d{4}|\d{1,2})` + dateEnd)
@@ -37,7 +40,8 @@ var (
 	dayFraction = lazyregexp.New(`^(?:0(?:[.,]\d+)?|\d[.,]\d+[eE]-\d+)$`)
 	plainNumber = lazyregexp.New(`^[-+]?\d+(?:[.,]\d+)?(?:[eE][-+]?\d+)?$`)
 
-	// months has the beginnings of their names in English, German, French, Spanish, Italian and Dutch.
+	// months has the prefixes of each month's name in English, German, French, Spanish, Italian and
+	// Dutch.
 	months = [12]string{
 		"jan jän ene gen", "feb fév fev", "mar mär mrz mrt maa", "apr avr abr", "may mai mag mei", "jun juin giu",
 		"jul juil lug", "aug aoû aou ago", "sep set", "oct okt ott", "nov", "dec dez déc dic",
@@ -52,7 +56,7 @@ func isTime(text string) bool {
 	return ok && !isNumber(text)
 }
 
-// hasClock reports whether a text has a time of day other than a midnight without a zone.
+// hasClock reports whether a timestamp has more than a date: a time other than midnight, or a zone.
 func hasClock(text string) bool {
 	s, ok := parseStamp(text)
 	zoned := !s.instant.IsZero() || s.zone != ""
@@ -64,18 +68,22 @@ func atoi(digits string) int {
 	return n
 }
 
+// monthOf returns the number of a month from 1, or 0 if name is not a month.
 func monthOf(name string) int {
 	return 1 + slices.IndexFunc(months[:], func(beginnings string) bool {
 		return slices.ContainsFunc(strings.Fields(beginnings), func(b string) bool { return strings.HasPrefix(name, b) })
 	})
 }
 
-func normal(text string) string {
+// normalizeText lowers the case, collapses white space, replaces the Unicode minus sign, and removes
+// the apostrophe with which spreadsheets mark a cell as text.
+func normalizeText(text string) string {
 	return strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(strings.Join(strings.Fields(text), " ")), "\u2212", "-"), "'")
 }
 
+// parseStamp reads a date in any known spelling, with an optional weekday, time of day and zone.
 func parseStamp(text string) (s stamp, ok bool) {
-	text = weekday.ReplaceAllString(normal(text), "")
+	text = weekday.ReplaceAllString(normalizeText(text), "")
 	rest := ""
 	if m := numericDate.FindStringSubmatch(text); m != nil {
 		s.date, rest = [3]int{atoi(m[1]), atoi(m[3]), atoi(m[4])}, m[5]
@@ -84,8 +92,8 @@ func parseStamp(text string) (s stamp, ok bool) {
 			s.orders = []string{"ymd"}
 		case len(m[1]) == 3 || len(m[4]) != 2 && len(m[4]) != 4:
 			return s, false
-		case m[2] == ".": // wherever dates have points, the day comes first
-			s.orders = []string{"dmy", usual, "mdy", "ymd"}
+		case m[2] == ".": // locales that separate with dots put the day first
+			s.orders = []string{"dmy", defaultOrderMark, "mdy", "ymd"}
 		case len(m[4]) == 4:
 			s.orders = []string{"dmy", "mdy"}
 		default:
@@ -96,7 +104,7 @@ func parseStamp(text string) (s stamp, ok bool) {
 			rest = strings.TrimSuffix(m[4]+":"+m[5]+":"+m[6], ":") + m[7]
 		}
 	} else if m := dayFirst.FindStringSubmatch(text); m != nil && monthOf(m[2]) > 0 {
-		if s.date, s.orders, rest = [3]int{atoi(m[1]), monthOf(m[2]), atoi(m[3])}, []string{"dmy", usual, "ymd"}, m[4]; len(m[1]) == 4 {
+		if s.date, s.orders, rest = [3]int{atoi(m[1]), monthOf(m[2]), atoi(m[3])}, []string{"dmy", defaultOrderMark, "ymd"}, m[4]; len(m[1]) == 4 {
 			s.orders = []string{"ymd"}
 		} else if len(m[3]) == 4 {
 			s.orders = []string{"dmy"}
@@ -112,8 +120,9 @@ func parseStamp(text string) (s stamp, ok bool) {
 	return s, ok
 }
 
-// usual follows the order of a date that holds unless another is given.
-const usual = ""
+// defaultOrderMark, as the second element of stamp.orders, means that the first order applies
+// unless --date-order names another.
+const defaultOrderMark = ""
 
 // parseNumber reads Unix time from seconds to nanoseconds, and a spreadsheet's day numbers.
 func parseNumber(text string) (s stamp, ok bool) {
@@ -133,7 +142,8 @@ func parseNumber(text string) (s stamp, ok bool) {
 	return s, false
 }
 
-// partOfDay returns the roundest time that a fraction of a day stands for, given its digits.
+// partOfDay converts a fraction of a day to a time of day. It rounds to the minute or second if the
+// number of decimals in text allows for that much error.
 func partOfDay(fraction float64, text string) time.Duration {
 	exact := time.Duration(fraction * float64(24*time.Hour))
 	decimals := len(text) - 1 - strings.IndexAny(text, ".,")
@@ -167,7 +177,7 @@ func parseClock(text string) (clock time.Duration, zone string, ok bool) {
 	return clock, m[6] + m[7], minute < 60 && second < 60 && clock <= 24*time.Hour
 }
 
-// day returns the date, as midnight of UTC, if it is one in an order.
+// day returns the date at midnight UTC when read in the given order, and whether that date exists.
 func (s *stamp) day(order string) (time.Time, bool) {
 	year := s.date[strings.IndexByte(order, 'y')]
 	month := s.date[strings.IndexByte(order, 'm')]

@@ -14,8 +14,9 @@ import (
 
 var (
 	orderNames = map[string]string{"dmy": "day, month, year", "mdy": "month, day, year", "ymd": "year, month, day"}
-	titleZone  = lazyregexp.New(`(?i)(?:time ?zone|zeitzone)[\s:=;,"]+([^\s;,"]+)`)
-	// headerZone finds what the name of a column says of its zone.
+	// titleZone finds a time zone that is stated in a line above the header.
+	titleZone = lazyregexp.New(`(?i)(?:time ?zone|zeitzone)[\s:=;,"]+([^\s;,"]+)`)
+	// headerZone finds a time zone, or the word "local", in the name of a column.
 	headerZone = lazyregexp.New(`(?i)(?:^|[^\pL])((?:utc|gmt)(?: ?[-+][\d:]+)?|local|lokal|ortszeit|[cew]es?t|mes?z|[ecmp][sd]t|bst|jst|ist|(?:europe|america|asia|africa|australia)/\w+)(?:$|[^\pL])`)
 )
 
@@ -26,6 +27,7 @@ func (r *reader) timeText(row []model.Cell) string {
 	return row[r.time].Text
 }
 
+// stampOf combines the date, time-of-day and offset cells of a row.
 func (r *reader) stampOf(row []model.Cell) (stamp, error) {
 	s, ok := parseStamp(row[r.time].Text)
 	if ok && r.clock >= 0 {
@@ -37,11 +39,11 @@ func (r *reader) stampOf(row []model.Cell) (stamp, error) {
 			fraction, _ := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64) // it matched
 			s.clock = partOfDay(fraction, text)
 		} else if ok {
-			s.clock, s.zone, ok = parseClock(normal(text))
+			s.clock, s.zone, ok = parseClock(normalizeText(text))
 		}
 	}
 	if !ok {
-		return s, refuseRow(row, "%.40q is not a time like 2026-01-02 03:04:05 (see --time-column)", r.timeText(row))
+		return s, invalidRow(row, "%.40q is not a time like 2026-01-02 03:04:05 (see --time-column)", r.timeText(row))
 	}
 	if r.offset >= 0 && s.zone == "" {
 		s.zone = row[r.offset].Text
@@ -51,7 +53,8 @@ func (r *reader) stampOf(row []model.Cell) (stamp, error) {
 
 // readTimes returns the time of each row, or zero for a row that is to be left out.
 func (r *reader) readTimes() ([]time.Time, error) {
-	// 0.25 is 06:00 among other fractions, and 00:25 among times with points.
+	// 0.25 can be the fraction 06:00 or the time 00:25. It is a fraction if some other cell of the
+	// column can only be a fraction.
 	r.fractions = r.clock >= 0 && slices.ContainsFunc(r.rows, func(row []model.Cell) bool {
 		return dayFraction.MatchString(row[r.clock].Text) && !onlyClock.MatchString(row[r.clock].Text)
 	})
@@ -70,7 +73,7 @@ func (r *reader) readTimes() ([]time.Time, error) {
 		return nil, err
 	}
 	times := make([]time.Time, len(stamps))
-	later := make([]time.Time, len(stamps))
+	later := make([]time.Time, len(stamps)) // the second instant of a time in a repeated hour
 	zones := map[string]*time.Location{}
 	for i, s := range stamps {
 		if times[i] = s.instant; !s.instant.IsZero() {
@@ -78,7 +81,7 @@ func (r *reader) readTimes() ([]time.Time, error) {
 		}
 		day, valid := s.day(map[bool]string{true: s.orders[0], false: order}[len(s.orders) == 1])
 		if !valid {
-			return nil, refuseRow(r.rows[i], "there is no date %.40q (see --date-order)", r.rows[i][r.time].Text)
+			return nil, invalidRow(r.rows[i], "there is no date %.40q (see --date-order)", r.rows[i][r.time].Text)
 		}
 		if s.serial {
 			r.note("Day numbers are a spreadsheet's, counted from " + cmp.Or(r.DateSystem, "1900") + ".")
@@ -86,16 +89,16 @@ func (r *reader) readTimes() ([]time.Time, error) {
 				day = day.AddDate(0, 0, 1462)
 			}
 		}
-		if times[i], later[i], err = r.place(r.rows[i], day.Add(s.clock), s.zone, zones); err != nil {
+		if times[i], later[i], err = r.resolveInstant(r.rows[i], day.Add(s.clock), s.zone, zones); err != nil {
 			return nil, err
 		}
 	}
-	return times, r.settleRepeated(times, later)
+	return times, r.resolveRepeatedHours(times, later)
 }
 
 // chooseOrder returns the one order of day, month and year that fits all rows.
 func (r *reader) chooseOrder(stamps []stamp) (string, error) {
-	orders, open := []string{"dmy", "mdy", "ymd"}, false
+	orders, ambiguous := []string{"dmy", "mdy", "ymd"}, false
 	if r.DateOrder != "" {
 		orders = []string{r.DateOrder}
 	}
@@ -103,7 +106,7 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 		if len(s.orders) < 2 {
 			continue
 		}
-		if open = true; r.DateOrder == "" && s.orders[1] == usual {
+		if ambiguous = true; r.DateOrder == "" && s.orders[1] == defaultOrderMark {
 			s.orders = s.orders[:1]
 		}
 		orders = slices.DeleteFunc(orders, func(order string) bool {
@@ -111,32 +114,34 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 			return !valid || !slices.Contains(s.orders, order)
 		})
 		if len(orders) == 0 {
-			return "", refuseRow(r.rows[i], "%.40q is no date, or not in the order of the others (see --date-order)", r.rows[i][r.time].Text)
+			return "", invalidRow(r.rows[i], "%.40q is no date, or not in the order of the others (see --date-order)", r.rows[i][r.time].Text)
 		}
 	}
+	// If several orders remain, they must all give the same dates.
 	for i, s := range stamps {
 		for _, other := range orders[1:] {
 			a, _ := s.day(orders[0])
 			if b, _ := s.day(other); len(s.orders) > 1 && !a.Equal(b) {
-				return "", refuseRow(r.rows[i], "%.40q is ambiguous: give --date-order %s for %s, or %s for %s",
+				return "", invalidRow(r.rows[i], "%.40q is ambiguous: give --date-order %s for %s, or %s for %s",
 					r.rows[i][r.time].Text, orders[0], a.Format("2 January 2006"), other, b.Format("2 January 2006"))
 			}
 		}
 	}
-	if open {
+	if ambiguous {
 		r.note("Dates are " + orderNames[orders[0]] + ".")
 	}
 	return orders[0], nil
 }
 
-// checkHeaderZone refuses to read as UTC what the header calls local time, and the other way round.
+// checkHeaderZone returns an error if the header or a title line contradicts --zone: it says local
+// time and no zone is given, or it says UTC and another zone is given.
 func (r *reader) checkHeaderZone(stamps []stamp) error {
 	column := max(r.time, r.clock)
 	m := headerZone.FindStringSubmatch(r.table.Header[r.time].Text + " " + r.table.Header[column].Text)
-	if m == nil && fold(r.table.Header[column].Text) == "localtime" {
+	if m == nil && normalizeName(r.table.Header[column].Text) == "localtime" {
 		m = []string{"", "local"}
 	}
-	where, line := "the column "+r.name(column), r.table.Header[0].Line
+	where, line := "the column "+r.quotedName(column), r.table.Header[0].Line
 	for i, title := range r.titles {
 		if stated := titleZone.FindStringSubmatch(title); m == nil && stated != nil {
 			m, where, line = stated, "the file", i+1
@@ -147,14 +152,15 @@ func (r *reader) checkHeaderZone(stamps []stamp) error {
 	}
 	switch isUTC := strings.EqualFold(m[1], "utc") || strings.EqualFold(m[1], "gmt"); {
 	case isUTC && r.Zone != nil && r.Zone != time.UTC:
-		return refuse("line %d: %s is in UTC, and --zone is %s: leave it out", line, where, r.Zone)
+		return invalid("line %d: %s is in UTC, and --zone is %s: leave it out", line, where, r.Zone)
 	case !isUTC && r.Zone == nil:
-		return refuse("line %d: %s is not in UTC: give --zone, like Europe/Berlin or +01:00", line, where)
+		return invalid("line %d: %s is not in UTC: give --zone, like Europe/Berlin or +01:00", line, where)
 	}
 	return nil
 }
 
-// instants returns when the clocks of a zone show a time: once, or never or twice as they change.
+// instants returns the instants at which the clocks of a zone show the time wall. There is usually
+// one, but none or two around a daylight saving change.
 func instants(wall time.Time, zone *time.Location) (found []time.Time) {
 	for _, near := range []time.Duration{-24 * time.Hour, 24 * time.Hour} {
 		_, offset := wall.Add(near).In(zone).Zone()
@@ -166,8 +172,9 @@ func instants(wall time.Time, zone *time.Location) (found []time.Time) {
 	return found
 }
 
-// place returns the instant of a time on the clock, and the second one if the clocks show it twice.
-func (r *reader) place(row []model.Cell, wall time.Time, named string, zones map[string]*time.Location) (first, second time.Time, err error) {
+// resolveInstant converts a wall-clock time to an instant. second is set if the time occurs twice.
+// named is the zone that the row states, if any, and zones caches the parsed zones.
+func (r *reader) resolveInstant(row []model.Cell, wall time.Time, named string, zones map[string]*time.Location) (first, second time.Time, err error) {
 	zone, abbreviation := cmp.Or(r.Zone, time.UTC), ""
 	switch lower := strings.ToLower(named); {
 	case named == "":
@@ -177,7 +184,7 @@ func (r *reader) place(row []model.Cell, wall time.Time, named string, zones map
 	case strings.ContainsAny(named, "+-/"):
 		if zones[named] == nil {
 			if zones[named], err = ParseZone(named); err != nil {
-				return first, second, refuseRow(row, "%.40q is not a time zone", named)
+				return first, second, invalidRow(row, "%.40q is not a time zone", named)
 			}
 		}
 		zone = zones[named]
@@ -187,24 +194,25 @@ func (r *reader) place(row []model.Cell, wall time.Time, named string, zones map
 	found := instants(wall, zone)
 	if abbreviation != "" {
 		if found = slices.DeleteFunc(found, func(t time.Time) bool { return t.Format("MST") != abbreviation }); len(found) == 0 {
-			return first, second, refuseRow(row, "%s is not what %s has at %.40q: give the --zone that the abbreviation belongs to", abbreviation, zone, r.timeText(row))
+			return first, second, invalidRow(row, "%s is not what %s has at %.40q: give the --zone that the abbreviation belongs to", abbreviation, zone, r.timeText(row))
 		}
 	}
 	switch {
 	case len(found) > 0:
 		return found[0], append(found, time.Time{})[1], nil
-	case row[r.value].Text == "": // a sheet with the same rows for every day
+	case row[r.value].Text == "": // a sheet that lists all hours of every day has an empty row for the skipped hour
 		return first, second, nil
-	case wall.Equal(wall.Truncate(24*time.Hour)) && !strings.Contains(r.timeText(row), ":"): // a day that begins at 01:00
-		return r.place(row, wall.Add(time.Hour), named, zones)
+	case wall.Equal(wall.Truncate(24*time.Hour)) && !strings.Contains(r.timeText(row), ":"): // a date whose midnight is skipped, so that the day begins at 01:00
+		return r.resolveInstant(row, wall.Add(time.Hour), named, zones)
 	}
-	return first, second, refuseRow(row, "%.40q does not exist in %s, where the clocks went forward. If the file ignores summer time, give its offset, like --zone %s",
+	return first, second, invalidRow(row, "%.40q does not exist in %s, where the clocks went forward. If the file ignores summer time, give its offset, like --zone %s",
 		r.timeText(row), zone, wall.Add(-24*time.Hour).In(zone).Format("-07:00"))
 }
 
-// settleRepeated chooses between the two instants of the times in the hour that the clocks repeat.
-func (r *reader) settleRepeated(times, later []time.Time) error {
-	hours := map[int64][]int{} // the rows of each repeated hour, by the change of the clocks
+// resolveRepeatedHours chooses between the two instants of each time in an hour that repeats when
+// daylight saving ends. It decides by the order of the rows if it can, and else by --repeated-hour.
+func (r *reader) resolveRepeatedHours(times, later []time.Time) error {
+	hours := map[int64][]int{} // the rows of each repeated hour, by the Unix time of the clock change
 	var changes []int64
 	for i := range times {
 		if !later[i].IsZero() {
@@ -216,9 +224,9 @@ func (r *reader) settleRepeated(times, later []time.Time) error {
 	}
 	for _, change := range changes {
 		rows := hours[change]
-		second, settled := secondPass(times, rows)
+		second, settled := rowsAfterChange(times, rows)
 		if !settled && r.RepeatedHour == "" {
-			return refuseRow(r.rows[rows[0]], "%.40q occurs twice in %s, where the clocks went back, and the order of the rows does not tell which is meant: "+
+			return invalidRow(r.rows[rows[0]], "%.40q occurs twice in %s, where the clocks went back, and the order of the rows does not tell which is meant: "+
 				"give --repeated-hour first (summer time), second, or both if each such time is listed twice", r.timeText(r.rows[rows[0]]), times[rows[0]].Location())
 		}
 		seen := map[int64]bool{}
@@ -237,9 +245,10 @@ func (r *reader) settleRepeated(times, later []time.Time) error {
 	return nil
 }
 
-// secondPass returns the rows of a repeated hour that are after the change, if the file is in order
-// around them, oldest or newest first, and its times jump back exactly once.
-func secondPass(times []time.Time, rows []int) (second []int, settled bool) {
+// rowsAfterChange returns the rows of a repeated hour that come after the clock change. It succeeds
+// only if the file is sorted around them, oldest or newest first, and their times jump back
+// exactly once.
+func rowsAfterChange(times []time.Time, rows []int) (second []int, settled bool) {
 	from, to := rows[0], rows[len(rows)-1]
 	if to-from+1 != len(rows) {
 		return nil, false

@@ -27,18 +27,18 @@ var formats = []struct {
 	{"string", 0, "str ascii char text utf8"},
 }
 
-// widthless are type names whose width differs between vendors, with the start of their format.
+// widthless maps type names whose width differs between vendors to the prefix of their format.
 var widthless = map[string]string{
 	"int": "int", "integer": "int", "signed": "int", "sint": "int", "signedint": "int", "long": "int", "signedlong": "int",
 	"uint": "uint", "unsigned": "uint", "unsignedint": "uint", "ulong": "uint", "unsignedlong": "uint", "bitmap": "uint", "bitfield": "uint",
 }
 
-// sizedString matches a folded type such as String[8].
+// sizedString matches a type such as String[8], after normalizeName.
 var sizedString = lazyregexp.New(`^(?:string|str|ascii|char)(\d{1,3})$`)
 
 // formatOf returns the format that a type name stands for, or "", and its size in registers.
 func formatOf(text string) (string, int) {
-	text = fold(text)
+	text = normalizeName(text)
 	for _, f := range formats {
 		if f.name == text || slices.Contains(strings.Fields(f.aliases), text) ||
 			f.name == "string" && sizedString.MatchString(text) {
@@ -48,6 +48,7 @@ func formatOf(text string) (string, int) {
 	return "", 0
 }
 
+// functionCode matches the code of a read function, such as 3, 03h, FC3 or 0x03.
 var functionCode = lazyregexp.New(`^(?:fc ?|0x)?0?([1-4])(?:h|\.0+)?(?:$|[ ,/;&(])`)
 
 // areaOf returns the area that a name or a read function's code stands for, or "".
@@ -55,7 +56,7 @@ func areaOf(text string) string {
 	if m := functionCode.FindStringSubmatch(strings.ToLower(text)); m != nil {
 		return [...]string{"coil", "discrete", "holding", "input"}[m[1][0]-'1']
 	}
-	switch name := strings.TrimPrefix(fold(text), "read"); {
+	switch name := strings.TrimPrefix(normalizeName(text), "read"); {
 	case strings.HasPrefix(name, "holding"), name == "hr", name == "h", name == "4x":
 		return "holding"
 	case strings.HasPrefix(name, "inputreg"), name == "input", name == "ir", name == "i", name == "3x":
@@ -79,10 +80,10 @@ func headingArea(text string) string {
 	return ""
 }
 
-// orderOf returns the driver's name of a byte order, or "". "Little endian" is none: vendors use it
-// for cdab as well as for dcba.
+// orderOf returns the driver's name of a byte order, or "". "Little endian" is not accepted, because
+// vendors use it for both cdab and dcba.
 func orderOf(text string) string {
-	switch name := fold(text); name {
+	switch name := normalizeName(text); name {
 	case "abcd", "cdab", "badc", "dcba":
 		return name
 	case "highfirst", "highwordfirst", "mswfirst", "bigendian":
@@ -94,6 +95,7 @@ func orderOf(text string) string {
 }
 
 var (
+	// addressForm matches an address, then optionally a bit (100.3) or the end of a range (100-103).
 	addressForm = lazyregexp.New(`^(\w+)(?:[.:](\d{1,2})| ?(?:-|–|~|\.\.\.?|/|to) ?(\w+))?$`)
 	bareHex     = lazyregexp.New(`^(?:\d[0-9A-Fa-f]{0,3}|[0-9A-Fa-f]{4})$`)
 )
@@ -104,17 +106,18 @@ var (
 	groupedNumber = lazyregexp.New(`^([1-9]|[1-6]\d)[,. '’](\d{3})$`)
 )
 
-// ungrouped removes the thousands separator that a spreadsheet puts into an address up to 65,535. It
-// leaves 100,101, which may be two registers, and 40.000 if the column may have three decimals.
+// ungrouped removes the thousands separator that a spreadsheet puts into an address up to 65,535.
+// It leaves 100,101 alone, which may be two registers, and 40.000 if the column may be formatted
+// with three decimals.
 func (c *converter) ungrouped(text string) string {
-	if !c.whole && roundThousand.MatchString(text) {
+	if !c.hasWholeAddress && roundThousand.MatchString(text) {
 		return text
 	}
 	return groupedNumber.ReplaceAllString(text, "$1$2")
 }
 
-// number reads an address: decimal, 0x64 or 64h.
-func (c *converter) number(text string) (int, error) {
+// parseAddress reads an address: decimal, 0x64 or 64h.
+func (c *converter) parseAddress(text string) (int, error) {
 	digits := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(text), "0x"), "h")
 	base := 10
 	if c.hex || len(digits) < len(text) {
@@ -129,7 +132,8 @@ func (c *converter) number(text string) (int, error) {
 
 var namedValue = lazyregexp.New(`^(-?\d{1,9}) ?[=:] ?([^=:]+)$`)
 
-// namedValues reads "0=Off; 1=On" as YAML. It returns "" for any other text.
+// namedValues converts "0=Off; 1=On" to the entries of a YAML mapping. It returns "" for any other
+// text.
 func namedValues(text string) string {
 	var pairs []string
 	seen := map[int]bool{}

@@ -13,7 +13,8 @@ import (
 	"banyan/yamlfile/sheet"
 )
 
-// role is a meaning that a column can have, with the usual headers in folded form.
+// role is a meaning that a column can have. headers lists its usual headers, as normalizeName
+// returns them.
 type role struct{ name, headers string }
 
 var roles = []role{
@@ -42,8 +43,8 @@ var hints = map[string]*lazyregexp.Regexp{
 	"unit":  lazyregexp.New(`(?i)[ _-]units?$`),
 }
 
-// fold keeps the letters and digits of a text, in lower case.
-func fold(text string) string {
+// normalizeName keeps the letters and digits of a text, in lower case.
+func normalizeName(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
@@ -52,20 +53,21 @@ func fold(text string) string {
 	}, text)
 }
 
-// candidates are the columns whose header, without a remark in brackets, is usual for a role.
+// candidates returns the columns that have one of the role's usual headers. A remark in brackets
+// is ignored.
 func (r role) candidates(header []model.Cell) (found []int) {
 	usual := strings.Fields(r.headers)
 	for i, cell := range header {
 		text, _, _ := strings.Cut(strings.ReplaceAll(cell.Text, "[", "("), "(")
-		if slices.Contains(usual, fold(text)) {
+		if slices.Contains(usual, normalizeName(text)) {
 			found = append(found, i)
 		}
 	}
 	return found
 }
 
-// split reads the table. Its header is the first row that has an address column.
-func (c *converter) split(source []byte) error {
+// readTable parses the file. The header is the first row that has an address column.
+func (c *converter) readTable(source []byte) error {
 	o := c.Options.Options
 	var wanted []string
 	if name := c.Columns["address"]; name != "" {
@@ -102,7 +104,8 @@ func (c *converter) split(source []byte) error {
 	return nil
 }
 
-// assignColumns gives each role its column: the one that is named for it, or the one that looks like it.
+// assignColumns gives each role its column: the one that --column names, or else one with a usual
+// header.
 func (c *converter) assignColumns() error {
 	header := c.table.Header
 	c.columns = map[string]int{}
@@ -119,7 +122,7 @@ func (c *converter) assignColumns() error {
 	}
 	for _, r := range roles {
 		if _, given := c.Columns[r.name]; !given {
-			c.choose(r)
+			c.chooseColumn(r)
 		}
 	}
 	if !c.has("address") {
@@ -137,7 +140,8 @@ func roleNamed(name string) role {
 	return roles[slices.IndexFunc(roles, func(r role) bool { return r.name == name })]
 }
 
-// hinted returns the unused columns whose header suggests a role without being usual for any.
+// hinted returns the unused columns whose header matches the hint of a role, and is not a usual
+// header of any role.
 func (c *converter) hinted(name string) (found []int) {
 	for i, cell := range c.table.Header {
 		usual := slices.ContainsFunc(roles, func(r role) bool { return r.candidates([]model.Cell{cell}) != nil })
@@ -150,9 +154,10 @@ func (c *converter) hinted(name string) (found []int) {
 	return found
 }
 
-func (c *converter) choose(r role) {
+// chooseColumn picks the column of a role, and asks the user if the choice is ambiguous.
+func (c *converter) chooseColumn(r role) {
 	found := slices.DeleteFunc(r.candidates(c.table.Header), c.used)
-	if r.name == "type" || r.name == "area" { // "Type" is either, so its cells decide
+	if r.name == "type" || r.name == "area" { // a column called "Type" can have either role, so its cells decide
 		found = slices.DeleteFunc(slices.Concat(roleNamed("type").candidates(c.table.Header), roleNamed("area").candidates(c.table.Header)), func(i int) bool {
 			if c.used(i) || c.namesAreas(i) != (r.name == "area") {
 				return true
@@ -161,13 +166,13 @@ func (c *converter) choose(r role) {
 		})
 	}
 	q := Question{Flag: "--column " + r.name + "=", Text: "Which column has the " + r.name + "?"}
-	none := ""
+	none := "" // what the answer "none" means, if that answer is offered
 	switch {
 	case len(found) == 0:
 		if found = c.hinted(r.name); r.name == "scale" {
 			none = "raw values are not scaled by a column"
 		}
-	case r.name == "offset" && len(found) == 1 && fold(c.table.Header[found[0]].Text) == "offset":
+	case r.name == "offset" && len(found) == 1 && normalizeName(c.table.Header[found[0]].Text) == "offset":
 		q.Text, none = "Which column is added to the value?", "it is the offset of the address"
 	case r.name == "decimals" && c.has("scale"):
 		return
@@ -175,8 +180,8 @@ func (c *converter) choose(r role) {
 		q.Text = "Which column moves the decimal point, so that 230 with 1 is 23.0?"
 		none = "it is only for display"
 	}
-	open := none != ""
-	unambiguous := len(found) == 1 && !open
+	offersNone := none != ""
+	unambiguous := len(found) == 1 && !offersNone
 	firstWillDo := len(found) > 1 && (r.name == "description" || r.name == "name")
 	if unambiguous || firstWillDo {
 		c.columns[r.name] = found[0]
@@ -188,7 +193,7 @@ func (c *converter) choose(r role) {
 	for _, i := range found {
 		q.Choices = append(q.Choices, Choice{c.table.Header[i].Text, fmt.Sprintf("column %d", i+1)})
 	}
-	if open {
+	if offersNone {
 		q.Choices = append(q.Choices, Choice{"none", none})
 	}
 	chosen := c.answer(new(string), q)
@@ -225,10 +230,10 @@ func (c *converter) has(role string) bool {
 	return there
 }
 
-// header is the folded header of a role's column, or "".
-func (c *converter) header(role string) string { return fold(c.cell(c.table.Header, role)) }
+// header returns the normalized header of a role's column, or "".
+func (c *converter) header(role string) string { return normalizeName(c.cell(c.table.Header, role)) }
 
-// cell is the text of a role in a row. Dashes and N/A are how lists write an empty cell.
+// cell returns the text that a row has in a role's column. Dashes and N/A count as empty.
 func (c *converter) cell(row []model.Cell, role string) string {
 	column, there := c.columns[role]
 	if !there || column >= len(row) {

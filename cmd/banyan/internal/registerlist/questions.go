@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// reference splits a reference number such as 40001 or 400001. The area is empty if it is none.
+// reference splits a Modicon reference number, such as 40001 or 400001, into its area and address.
+// The area is empty if number is not a valid reference.
 func reference(number int) (area string, address int) {
 	span := 10_000
 	if number >= 100_000 {
@@ -20,8 +21,9 @@ func reference(number int) (area string, address int) {
 	return map[int]string{0: "coil", 1: "discrete", 3: "input", 4: "holding"}[number/span], number%span - 1
 }
 
-// numbering returns how the list counts. Only a register 0 among numbers that are no references, or
-// numbers beyond all addresses, settle it.
+// numbering returns how the list numbers its registers: "0", "1" or "reference". It asks the user,
+// except in two clear cases: the list has a register 0 and nothing that looks like a reference
+// number, or all its numbers are too large to be addresses.
 func (c *converter) numbering(points []*point) string {
 	lowest := slices.MinFunc(points, func(a, b *point) int { return a.number - b.number }).number
 	sample, references := points[0].number, false
@@ -111,9 +113,10 @@ func (c *converter) locateOne(p *point, numbering string) error {
 	return nil
 }
 
-// operation returns what the list's scales do to a raw value. Those up to 1 can only be factors, unless
-// the header says otherwise. Small whole numbers of which one is 0 or less may be powers of ten.
-func (c *converter) operation() string {
+// scaleOperation returns how the list's scales apply to a raw value: multiply, divide or exponent.
+// If no scale exceeds 1, they are factors, unless the header says otherwise. If all are small whole
+// numbers and one is 0 or less, they may be powers of ten. In unclear cases the user is asked.
+func (c *converter) scaleOperation() string {
 	q := Question{Flag: "--scale ", Text: "What does the scale do to a raw value?", Choices: []Choice{
 		{"multiply", "230 with the scale 10 is 2300"}, {"divide", "230 with the scale 10 is 23"},
 	}}
@@ -140,7 +143,7 @@ func (c *converter) applyScale(p *point) error {
 	if !p.hasScale || p.scaleIsFactor {
 		return nil
 	}
-	switch operation := c.operation(); {
+	switch operation := c.scaleOperation(); {
 	case operation == "exponent" && isExponent(p.scale):
 		p.scale = math.Pow10(int(p.scale))
 	case operation == "exponent", p.scale == 0:
@@ -155,8 +158,8 @@ func (c *converter) applyScale(p *point) error {
 	return nil
 }
 
-// settle gives the points their order, access and name.
-func (c *converter) settle(points []*point) {
+// completePoints sets the word order, the write access and the name of each point.
+func (c *converter) completePoints(points []*point) {
 	taken, readOnly := takenNames(), 0
 	for i, p := range points {
 		if p.registers > 1 && p.format != "string" && p.order == "" {
@@ -165,14 +168,14 @@ func (c *converter) settle(points []*point) {
 			}}))
 		}
 		numeric := p.format != "bit" && p.format != "string"
-		can := p.area == "coil" || p.area == "holding" && numeric
+		canWrite := p.area == "coil" || p.area == "holding" && numeric
 		switch {
-		case p.writable && !can:
+		case p.writable && !canWrite:
 			c.note(p.line, "%.60q is read-only: only coils and numbers in holding registers can be written", p.title)
 		case p.writable && !c.Writable:
 			readOnly++
 		}
-		p.writable = p.writable && can && c.Writable
+		p.writable = p.writable && canWrite && c.Writable
 		p.name = nameOf(p, taken)
 		taken = append(taken, p.name)
 		if at := slices.IndexFunc(points[:i], p.overlaps); at >= 0 {

@@ -17,9 +17,9 @@ import (
 // MaxBytes is the maximum size of a list.
 const MaxBytes = 8 << 20
 
-// Question is something that a list leaves open.
+// Question is something that the list does not specify and the user must decide.
 type Question struct {
-	Flag    string // that answers it, with the start of its value: "--numbering " or "--column name="
+	Flag    string // the flag that answers it, up to its value: "--numbering " or "--column name="
 	Text    string
 	Choices []Choice
 }
@@ -27,7 +27,8 @@ type Question struct {
 // Choice is one answer to a Question.
 type Choice struct{ Value, Meaning string }
 
-// Match returns the Value that a typed answer is, or else the only one that it begins; or "".
+// Match returns the Value of the choice that equals a typed answer, or else of the only choice that
+// begins with it. Otherwise it returns "".
 func (q *Question) Match(typed string) string {
 	typed = strings.ToLower(strings.TrimSpace(typed))
 	var begun []string
@@ -49,19 +50,19 @@ type Options struct {
 	sheet.Options
 	Numbering string            // 0, 1 or reference
 	WordOrder string            // high-first, low-first, or an order of the driver
-	Area      string            // of rows that name none
+	Area      string            // for rows that name no area
 	Scale     string            // multiply, divide or exponent
-	Type      string            // of rows that name none, or one without a width
-	Columns   map[string]string // header by role, or none
+	Type      string            // for rows that name no type, or a type without a width
+	Columns   map[string]string // the header of each role's column, or "none"
 	Registers string            // ranges of the list's numbers to convert, like 800-899,2600; empty for all
-	Writable  bool              // registers that the list calls writable become so
+	Writable  bool              // keep the write access that the list states
 
-	// Ask returns the Value of a choice. With "" the conversion goes on only to find further
-	// questions, and its result is to be discarded.
+	// Ask returns the Value of a choice. If it returns "", the conversion continues only to find
+	// further questions, and the caller must discard the result.
 	Ask func(Question) (string, error)
 }
 
-// Note is something that was not converted, or needs a look.
+// Note reports a row that was not converted, or something that the user should check.
 type Note struct {
 	Line int
 	Text string
@@ -77,18 +78,18 @@ type Result struct {
 // converter holds one conversion.
 type converter struct {
 	Options
-	table    *model.Sheet
-	workbook bool
-	columns  map[string]int // by role
-	hex      bool           // addresses are hexadecimal even without 0x
-	whole    bool           // some address has no decimals, so 3,000 is not 3
-	perSize  int            // units of the size column in one register; 0 if unknown
-	perChars int            // units of the length in a type like String[8] in one register; 0 if unknown
-	hasBits  bool           // an address like 100.0 is a bit, because others have other bits
-	padded   int            // the length of rows that have cells for unnamed columns; 0 if they differ
-	scales   []float64      // of all rows, also those that are not selected
-	notes    []Note
-	failed   error // the first error of Ask
+	table            *model.Sheet
+	workbook         bool
+	columns          map[string]int // by role
+	hex              bool           // addresses are hexadecimal even without 0x
+	hasWholeAddress  bool           // some address has no separator, so 3,000 is not 3 with decimals
+	sizePerRegister  int            // the size column's value for one register: 1, 2 (bytes) or 16 (bits); 0 if unknown
+	charsPerRegister int            // the same for the length in a type like String[8]
+	hasBits          bool           // some address has a bit suffix other than 0, so 100.0 means bit 0
+	paddedRowLength  int            // the length of all rows, which may include unnamed columns; 0 if they differ
+	scales           []float64      // of all rows, also those that are not selected
+	notes            []Note
+	askErr           error // the first error that Ask returned
 }
 
 // Parse converts a list. An error about a position is a *model.SheetError.
@@ -97,26 +98,26 @@ func Parse(source []byte, title string, o Options) (*Result, error) {
 		return nil, fmt.Errorf("it has more than %d bytes", MaxBytes)
 	}
 	c := &converter{Options: o, workbook: sheet.IsWorkbook(source)}
-	if err := cmp.Or(c.checkOptions(), c.split(source)); err != nil {
+	if err := cmp.Or(c.checkOptions(), c.readTable(source)); err != nil {
 		return nil, err
 	}
 	if err := c.assignColumns(); err != nil {
 		return nil, err
 	}
-	c.survey()
+	c.detectConventions()
 	selected, err := c.selection()
 	if err != nil {
 		return nil, err
 	}
-	points := c.locate(c.points(selected))
+	points := c.locate(c.readPoints(selected))
 	if rest := points[min(len(points), profiles.MaxPoints):]; len(rest) > 0 {
 		c.note(rest[0].line, "%.60q and the %d points after it are left out: a profile has at most %d; select those that you need with --registers",
 			rest[0].title, len(rest)-1, profiles.MaxPoints)
 		points = points[:profiles.MaxPoints]
 	}
-	c.settle(points)
-	if c.failed != nil {
-		return nil, c.failed
+	c.completePoints(points)
+	if c.askErr != nil {
+		return nil, c.askErr
 	}
 	slices.SortStableFunc(c.notes, func(a, b Note) int { return a.Line - b.Line })
 	return &Result{Profile: write(title, points), Points: len(points), Notes: c.notes}, nil
@@ -137,13 +138,13 @@ func (c *converter) checkOptions() error {
 	return nil
 }
 
-// selection returns a test of whether Registers has one of the list's numbers.
+// selection returns a function that reports whether Options.Registers includes a register number.
 func (c *converter) selection() (func(number int) bool, error) {
 	var ranges [][2]int
 	for part := range strings.FieldsFuncSeq(c.Registers, func(r rune) bool { return r == ',' || r == ' ' }) {
 		from, to, _ := strings.Cut(part, "-")
-		first, err1 := c.number(from)
-		last, err2 := c.number(cmp.Or(to, from))
+		first, err1 := c.parseAddress(from)
+		last, err2 := c.parseAddress(cmp.Or(to, from))
 		if err1 != nil || err2 != nil || last < first {
 			return nil, fmt.Errorf("--registers takes ranges like 800-899,2600, not %.40q", part)
 		}
@@ -154,10 +155,11 @@ func (c *converter) selection() (func(number int) bool, error) {
 	}, nil
 }
 
-// answer returns an option, and asks for it once if it is empty.
+// answer returns the value of an option, and asks for it once if it is empty. Without an answer it
+// takes the first choice.
 func (c *converter) answer(option *string, q Question) string {
-	if *option == "" && c.failed == nil {
-		*option, c.failed = c.Ask(q)
+	if *option == "" && c.askErr == nil {
+		*option, c.askErr = c.Ask(q)
 	}
 	*option = cmp.Or(*option, q.Choices[0].Value)
 	return *option
@@ -167,6 +169,7 @@ func (c *converter) note(line int, format string, args ...any) {
 	c.notes = append(c.notes, Note{line, fmt.Sprintf(format, args...)})
 }
 
+// line returns the position of a row as the user sees it: its row in a workbook, or its line in CSV.
 func (c *converter) line(row []model.Cell) int {
 	if c.workbook {
 		return row[0].Record

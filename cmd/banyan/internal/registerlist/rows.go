@@ -17,18 +17,18 @@ import (
 type point struct {
 	line                           int
 	name, title, description, unit string
-	number                         int // as the list has it
-	address                        int // as it is sent
+	number                         int // the register's number in the list
+	address                        int // the address on the wire
 	area, format, order, values    string
 	registers, bit                 int // bit is -1 for none
 	scale, offset                  float64
-	scaleIsFactor                  bool // it came with the unit or as decimals, so it is never a divisor
-	hasScale                       bool // the row gives one, which may be 1
+	scaleIsFactor                  bool // the scale came from the unit or the decimals column, so it is never a divisor
+	hasScale                       bool // the row gives a scale, which may be 1
 	writable                       bool
 }
 
-// points reads the rows, and notes those that it leaves out.
-func (c *converter) points(selected func(int) bool) (points []*point) {
+// readPoints reads the rows, and notes those that it leaves out.
+func (c *converter) readPoints(selected func(int) bool) (points []*point) {
 	section := "" // the area that the last heading named
 	for _, row := range c.table.Rows {
 		filled := slices.DeleteFunc(slices.Clone(row), func(cell model.Cell) bool { return cell.Text == "" })
@@ -39,11 +39,11 @@ func (c *converter) points(selected func(int) bool) (points []*point) {
 		}
 		p := &point{line: c.line(row), area: section, bit: -1, scale: 1, title: cmp.Or(c.cell(row, "name"), c.cell(row, "description"))}
 		noted := len(c.notes)
-		err := c.fill(p, row)
+		err := c.readRow(p, row)
 		if err == nil && p.hasScale && !p.scaleIsFactor {
 			c.scales = append(c.scales, p.scale)
 		}
-		switch number, known := c.start(row); {
+		switch number, known := c.startNumber(row); {
 		case known && !selected(number):
 			c.notes = c.notes[:noted]
 		case err != nil:
@@ -62,27 +62,28 @@ func (c *converter) points(selected func(int) bool) (points []*point) {
 	return points
 }
 
-// start returns the number of a row's first register.
-func (c *converter) start(row []model.Cell) (int, bool) {
+// startNumber returns the number of a row's first register.
+func (c *converter) startNumber(row []model.Cell) (int, bool) {
 	m := addressForm.FindStringSubmatch(c.cell(row, "address"))
 	if m == nil {
 		return 0, false
 	}
-	number, err := c.number(m[1])
+	number, err := c.parseAddress(m[1])
 	return number, err == nil
 }
 
-// surveyLayout finds out from all rows what a type's length counts, by the distance to the next row,
-// whether addresses have bits, and whether the rows have unnamed columns.
-func (c *converter) surveyLayout() {
+// detectLayout determines from all rows whether addresses have bit suffixes, whether the rows have
+// unnamed columns, and whether the length in String[8] counts registers or characters. The distance
+// to the next row's address decides the last.
+func (c *converter) detectLayout() {
 	rows, votes := c.table.Rows, map[int]int{}
 	for i, row := range rows {
 		if m := addressForm.FindStringSubmatch(c.cell(row, "address")); m != nil && strings.Trim(m[2], "0") != "" {
 			c.hasBits = true
 		}
 		if length := stringLength(c.cell(row, "type")); length > 1 && i+1 < len(rows) {
-			at, _ := c.start(row)
-			switch next, _ := c.start(rows[i+1]); next - at {
+			at, _ := c.startNumber(row)
+			switch next, _ := c.startNumber(rows[i+1]); next - at {
 			case length:
 				votes[1]++
 			case (length + 1) / 2:
@@ -91,30 +92,31 @@ func (c *converter) surveyLayout() {
 		}
 	}
 	if votes[1] > 0 && votes[2] == 0 {
-		c.perChars = 1
+		c.charsPerRegister = 1
 	} else if votes[2] > votes[1] {
-		c.perChars = 2
+		c.charsPerRegister = 2
 	}
 	if slices.ContainsFunc(rows, c.table.Fit) && !slices.ContainsFunc(rows, func(row []model.Cell) bool { return len(row) != len(rows[0]) }) {
-		c.padded = len(rows[0])
+		c.paddedRowLength = len(rows[0])
 	}
 }
 
 // stringLength is the number in a type such as String[8], or 0.
 func stringLength(text string) (length int) {
-	if m := sizedString.FindStringSubmatch(fold(text)); m != nil {
+	if m := sizedString.FindStringSubmatch(normalizeName(text)); m != nil {
 		length, _ = strconv.Atoi(m[1])
 	}
 	return length
 }
 
-// survey finds out from all rows whether addresses are hexadecimal, and what sizes count.
-func (c *converter) survey() {
+// detectConventions determines from all rows whether addresses are hexadecimal, and whether the
+// size column counts registers, bytes or bits.
+func (c *converter) detectConventions() {
 	c.hex = strings.Contains(c.header("address"), "hex")
 	votes := map[int]int{}
 	for _, row := range c.table.Rows {
 		address := c.cell(row, "address")
-		c.whole = c.whole || c.table.Fit(row) && wholeNumber.MatchString(address)
+		c.hasWholeAddress = c.hasWholeAddress || c.table.Fit(row) && wholeNumber.MatchString(address)
 		lettersAndDigits := strings.ContainsAny(address, "abcdefABCDEF") && strings.ContainsAny(address, "0123456789")
 		if !c.hex {
 			c.hex = c.table.Fit(row) && bareHex.MatchString(address) && lettersAndDigits
@@ -126,31 +128,32 @@ func (c *converter) survey() {
 	}
 	switch header := c.header("size"); {
 	case strings.Contains(header, "byte"):
-		c.perSize = 2
+		c.sizePerRegister = 2
 	case strings.Contains(header, "word"), strings.Contains(header, "reg"), header == "quantity":
-		c.perSize = 1
+		c.sizePerRegister = 1
 	default:
 		for _, per := range []int{1, 2, 16} {
-			if votes[per] > 0 && (c.perSize == 0 || votes[per] > votes[c.perSize]) {
-				c.perSize = per
+			if votes[per] > 0 && (c.sizePerRegister == 0 || votes[per] > votes[c.sizePerRegister]) {
+				c.sizePerRegister = per
 			}
 		}
 	}
 	if c.hex {
 		c.note(c.line(c.table.Header), "all addresses are read as hexadecimal")
 	}
-	c.surveyLayout()
+	c.detectLayout()
 }
 
-func (c *converter) fill(p *point, row []model.Cell) error {
-	access := fold(c.cell(row, "access"))
+// readRow fills p from a row. An error says why the row is left out.
+func (c *converter) readRow(p *point, row []model.Cell) error {
+	access := normalizeName(c.cell(row, "access"))
 	switch {
 	case c.cell(row, "address") == "":
 		return errors.New("it has no address")
-	case !c.table.Fit(row) && len(row) != c.padded:
+	case !c.table.Fit(row) && len(row) != c.paddedRowLength:
 		return fmt.Errorf("the row has %d cells, the header %d", len(row), len(c.table.Header))
-	case slices.Contains([]string{"reserved", "reserve", "unused", "notused", "spare"}, fold(p.title)),
-		c.cell(row, "type") == "" && slices.ContainsFunc(row, func(cell model.Cell) bool { return fold(cell.Text) == "reserved" }):
+	case slices.Contains([]string{"reserved", "reserve", "unused", "notused", "spare"}, normalizeName(p.title)),
+		c.cell(row, "type") == "" && slices.ContainsFunc(row, func(cell model.Cell) bool { return normalizeName(cell.Text) == "reserved" }):
 		return errors.New("it has no value")
 	case slices.Contains([]string{"w", "wo", "write", "writeonly"}, access):
 		return errors.New("it cannot be read")
@@ -162,10 +165,10 @@ func (c *converter) fill(p *point, row []model.Cell) error {
 	}
 	p.description, p.writable = c.cell(row, "description"), slices.Contains([]string{"rw", "wr", "readwrite"}, access) ||
 		strings.HasPrefix(c.header("access"), "writ") && slices.Contains([]string{"yes", "y", "true", "x"}, access)
-	if err := c.place(p, row); err != nil {
+	if err := c.readAddress(p, row); err != nil {
 		return err
 	}
-	if err := cmp.Or(c.format(p, row), c.scale(p, row)); err != nil {
+	if err := cmp.Or(c.readFormat(p, row), c.readScale(p, row)); err != nil {
 		return err
 	}
 	if text := c.cell(row, "order"); text != "" && p.registers > 1 && p.format != "string" {
@@ -174,7 +177,7 @@ func (c *converter) fill(p *point, row []model.Cell) error {
 		}
 	}
 	role := "values"
-	if c.cell(row, role) == "" && namedValueStart.MatchString(p.unit) { // some lists have them in place of a unit
+	if c.cell(row, role) == "" && namedValueStart.MatchString(p.unit) { // some lists put named values in the unit column
 		role, p.unit = "unit", ""
 	}
 	if c.cell(row, role) != "" {
@@ -189,8 +192,8 @@ func (c *converter) fill(p *point, row []model.Cell) error {
 	return nil
 }
 
-// place reads the address, the bit, and the size if the row gives one.
-func (c *converter) place(p *point, row []model.Cell) (err error) {
+// readAddress reads the address, the bit, and the size if the row gives one.
+func (c *converter) readAddress(p *point, row []model.Cell) (err error) {
 	address := c.cell(row, "address")
 	m := addressForm.FindStringSubmatch(address)
 	switch {
@@ -199,7 +202,7 @@ func (c *converter) place(p *point, row []model.Cell) (err error) {
 	case m == nil:
 		return fmt.Errorf("%.40q is not an address", address)
 	}
-	if p.number, err = c.number(m[1]); err != nil {
+	if p.number, err = c.parseAddress(m[1]); err != nil {
 		return err
 	}
 	if format, _ := formatOf(c.cell(row, "type")); !c.hasBits && format != "bit" {
@@ -210,14 +213,14 @@ func (c *converter) place(p *point, row []model.Cell) (err error) {
 			return fmt.Errorf("%.40q is not one bit from 0 to 15", text)
 		}
 	}
-	if size, _ := strconv.Atoi(c.cell(row, "size")); size > 0 && size < 1<<16 && c.perSize > 0 {
-		p.registers = (size + c.perSize - 1) / c.perSize
+	if size, _ := strconv.Atoi(c.cell(row, "size")); size > 0 && size < 1<<16 && c.sizePerRegister > 0 {
+		p.registers = (size + c.sizePerRegister - 1) / c.sizePerRegister
 	}
-	if length := stringLength(c.cell(row, "type")); p.registers == 0 && c.perChars > 0 {
-		p.registers = (length + c.perChars - 1) / c.perChars
+	if length := stringLength(c.cell(row, "type")); p.registers == 0 && c.charsPerRegister > 0 {
+		p.registers = (length + c.charsPerRegister - 1) / c.charsPerRegister
 	}
 	if end := cmp.Or(m[3], c.cell(row, "end")); end != "" {
-		last, err := c.number(end)
+		last, err := c.parseAddress(end)
 		if err != nil || last < p.number {
 			return fmt.Errorf("%.40q is not a range of addresses", m[0])
 		}
@@ -226,11 +229,11 @@ func (c *converter) place(p *point, row []model.Cell) (err error) {
 	return nil
 }
 
-// format reads the type. It stays empty for a row that names none.
-func (c *converter) format(p *point, row []model.Cell) error {
+// readFormat reads the type. p.format stays empty if the row names no type.
+func (c *converter) readFormat(p *point, row []model.Cell) error {
 	text := c.cell(row, "type")
 	format, registers := formatOf(text)
-	if start := widthless[fold(text)]; start != "" {
+	if start := widthless[normalizeName(text)]; start != "" {
 		if format, registers = formatOf(start + strconv.Itoa(16*p.registers)); format == "" {
 			_, width := formatOf(c.Type)
 			if format, registers = formatOf(start + strconv.Itoa(16*width)); format == "" {
@@ -263,14 +266,16 @@ func (c *converter) format(p *point, row []model.Cell) error {
 
 var (
 	namedValueStart = lazyregexp.New(`^-?\d+ ?=`)
-	// scaledUnit matches 0.1 V and 10W, dividedUnit V/10 and 1/10 V. Both say what one step is worth.
+	// scaledUnit matches 0.1 V and 10W, and dividedUnit matches V/10 and 1/10 V. Both forms give the
+	// value of one raw count.
 	scaledUnit  = lazyregexp.New(`^(-?(?:0[.,]\d{1,9}|10{0,9}|1[.,]00?)) ?([\pL°%℃].*)?$`)
 	dividedUnit = lazyregexp.New(`^(?:1/(10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+) ?/ ?(10{1,9}))$`)
 	// timesUnit matches x10 V and V*10, which vendors use for a factor as well as for a divisor.
 	timesUnit = lazyregexp.New(`^(?:[x×*] ?(0[.,]\d{1,9}|10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+?) ?[x×*] ?(0[.,]\d{1,9}|10{1,9}))$`)
 )
 
-// splitUnit separates the number in a unit from it. isFactor is false if it could be a divisor.
+// splitUnit splits a text such as "0.1 V" into the unit and the number. isFactor is false if the
+// number could be a divisor.
 func splitUnit(text string) (unit string, number float64, isFactor, found bool) {
 	parse := func(digits string) float64 {
 		v, _ := strconv.ParseFloat(strings.Replace(digits, ",", ".", 1), 64)
@@ -289,8 +294,8 @@ func splitUnit(text string) (unit string, number float64, isFactor, found bool) 
 	return text, 1, false, false
 }
 
-// scale reads the unit, the scale and the offset.
-func (c *converter) scale(p *point, row []model.Cell) (err error) {
+// readScale reads the unit, the scale and the offset.
+func (c *converter) readScale(p *point, row []model.Cell) (err error) {
 	p.unit = c.cell(row, "unit")
 	if text := c.cell(row, "offset"); text != "" {
 		if p.offset, err = c.decimal("offset", text); err != nil {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// takenNames are those of a modbus device's own settings, variables and functions.
+// takenNames returns the names of a modbus device's own settings, variables and functions.
 func takenNames() (names []string) {
 	schema := devices.Complete(modbus.Driver{}.Schema())
 	for _, s := range schema.Settings {
@@ -47,7 +47,7 @@ func snakeCase(text string) string {
 	return strings.TrimSuffix(name[:min(len(name), 60)], "_")
 }
 
-// nameOf derives a point's name from its title. A name that is taken gets the register's number.
+// nameOf derives a point's name from its title. If the name is taken, it appends the register number.
 func nameOf(p *point, taken []string) string {
 	name := snakeCase(p.title)
 	if name == "" || name[0] <= '9' {
@@ -61,7 +61,7 @@ func nameOf(p *point, taken []string) string {
 	return name
 }
 
-// write returns the profile. Its addresses are those that are sent, whatever the list's numbering.
+// write returns the profile as YAML. It has wire addresses, whatever numbering the list uses.
 func write(title string, points []*point) string {
 	if len(points) == 0 {
 		return ""

@@ -14,13 +14,16 @@ import (
 // activeOnly are the keys that an agent answers only in active checks.
 var activeOnly = []string{"log", "logrt", "log.count", "logrt.count", "eventlog", "eventlog.count", "mqtt.get"}
 
-// addressMacro stands for the address of the host's interface. A device has one address for all.
+// addressMacro matches the macros for the address of a host's interface. A Banyan device has a
+// single address, so they all become connMacro.
 var addressMacro = lazyregexp.New(`\{(?:HOST\.(?:CONN|IP|DNS)|IPADDRESS)1?\}`)
 
 const connMacro = "{HOST.CONN}"
 
+// equality matches a comparison in a JSONPath filter, such as @.name == 'eth0'.
 const equality = `\s*@(?:\.[\w-]+)+\s*==\s*(?:'[^'\\]*'|"[^"\\]*")\s*`
 
+// pathSteps matches JSONPath steps by name or index, such as .a[0]['b'].
 const pathSteps = `(?:\.[^.\[\]()*\s]+|\.?\[(?:\d+|'[^']*'|"[^"]*")\])*`
 
 // The parts of JSONPath that select one value: a plain path, and one with a filter and first().
@@ -29,7 +32,7 @@ var (
 	filteredPath = lazyregexp.New(`^(\$` + pathSteps + `\.?\[\?\(` + equality + `(?:&&` + equality + `)*\)\]` + pathSteps + `)\.first\(\)$`)
 )
 
-// checkKey refuses a key that the driver cannot ask for.
+// checkKey returns an error for an item key that the zabbix driver cannot request.
 func (t *template) checkKey(n *node, key string) error {
 	name, _, _ := strings.Cut(key, "[")
 	switch {
@@ -48,7 +51,8 @@ func (t *template) checkKey(n *node, key string) error {
 	return nil
 }
 
-// addKey gives a point the key that the agent is asked for, and returns the steps that remain.
+// addKey sets the agent key of a point, and turns leading CSV, XPath and JSONPath steps into profile
+// keys. It returns the preprocessing steps that remain.
 func (t *template) addKey(n *node, p *point, s *scope, o origin) ([]step, error) {
 	if s.name == "" && discoveryMacro.MatchString(o.address) {
 		return nil, errors.New("its key has a discovery macro")
@@ -62,6 +66,7 @@ func (t *template) addKey(n *node, p *point, s *scope, o origin) ([]step, error)
 	if at := slices.IndexFunc(steps, step.active); at >= 0 && steps[at].kind == "XMLPATH" && !p.has("csv") {
 		return steps, cmp.Or(t.addXPath(p, s, &steps[at]), t.checkKey(n, o.address))
 	}
+	// Consecutive JSONPath steps are joined into one path.
 	joined := ""
 	for i, step := range o.steps {
 		if step.passive() {
@@ -81,7 +86,7 @@ func (t *template) addKey(n *node, p *point, s *scope, o origin) ([]step, error)
 		case !plainPath.MatchString(path):
 			return nil, fmt.Errorf("its JSONPath %.200q does not select one value by names, indexes, or == and first()", path)
 		}
-		joined, o.steps[i].kind = cmp.Or(joined, "$")+path[1:], "CHECK_NOT_SUPPORTED" // what remains of it is its error handler
+		joined, o.steps[i].kind = cmp.Or(joined, "$")+path[1:], "CHECK_NOT_SUPPORTED" // only the step's error handler remains
 	}
 	if joined == "" && p.has("csv") {
 		return nil, errors.New("a table is no value; dependent items with JSONPath read its fields directly")
@@ -90,7 +95,8 @@ func (t *template) addKey(n *node, p *point, s *scope, o origin) ([]step, error)
 	return o.steps, t.checkKey(n, o.address)
 }
 
-// agentTable makes a table whose rows differ in the macros that the prototypes' keys have.
+// agentTable makes the table for an agent's discovery rule. Its index consists of the discovery
+// macros that occur in the keys of the item prototypes.
 func (t *template) agentTable(n *node, s *scope, o origin) error {
 	steps, err := t.addFormat(&s.keys, o.steps)
 	if err != nil {

@@ -1,6 +1,11 @@
 // Package zabbixtemplate converts Zabbix's exports of SNMP and agent templates into device profiles
-// with checks. What has no counterpart with the same meaning is left out, with a note. The package
-// reads no files and contacts no node.
+// with checks. Anything without an exact counterpart is left out and reported in a note. The
+// package reads no files and contacts no node.
+//
+// An export is parsed into a tree of nodes, and each template becomes one draft profile for its
+// SNMP items and one for its agent items. Items become points, discovery rules become tables, and
+// triggers become checks, whose expressions are translated to CEL. Each node records whether the
+// conversion has read it, so that everything else can be reported at the end.
 package zabbixtemplate
 
 import (
@@ -18,11 +23,11 @@ import (
 // maxTemplates bounds the work for a file, in which each template may link all the others.
 const maxTemplates = 200
 
-// Options are what an export does not tell.
+// Options supply the information that an export lacks.
 type Options struct {
 	// Name replaces the name of the profile, for a file with one template.
 	Name string
-	// Macros are values for "{$NAME}" that go before the template's, and patterns for the global
+	// Macros has values for "{$NAME}", which override the template's, and patterns for the global
 	// regular expressions "@NAME".
 	Macros map[string]string
 	// Secrets are macros, as "{$NAME}", that are secret although the template does not say so.
@@ -35,7 +40,7 @@ type Options struct {
 	Check func(name string, source []byte) error
 }
 
-// Note tells of something that was left out, or that works differently.
+// Note reports something that was left out, or that works differently than in Zabbix.
 type Note struct {
 	Line int
 	Text string
@@ -53,13 +58,14 @@ type Result struct {
 	Notes    []Note // in the order of the file
 }
 
+// converter holds the state that all templates of one export share.
 type converter struct {
 	Options
 	Result
-	export *node
-	noted  map[Note]bool
-	names  names
-	given  map[string]bool // the names of the macros and global regular expressions that were looked up
+	export   *node
+	noted    map[Note]bool
+	names    names           // of the profiles
+	lookedUp map[string]bool // the names of the macros and global regular expressions that were looked up
 }
 
 // Convert converts an export. An error means that the file is malformed, and has the position.
@@ -81,33 +87,35 @@ func Convert(file string, source []byte, o Options) (*Result, error) {
 	if err := checkSecrets(o.Secrets); err != nil {
 		return nil, err
 	}
-	c := &converter{Options: o, export: export, noted: map[Note]bool{}, names: names{}, given: map[string]bool{}}
+	c := &converter{Options: o, export: export, noted: map[Note]bool{}, names: names{}, lookedUp: map[string]bool{}}
 	for _, n := range templates {
 		c.convertTemplate(n, templates)
 	}
+	// Report the top-level triggers and the options that no template used.
 	for _, n := range export.list("triggers") {
 		if !n.reported && !n.child("expression").handled() {
-			c.refuse(n, "trigger", errors.New("it uses items of no template in this file, or of several"))
+			c.leaveOut(n, "trigger", errors.New("it uses items of no template in this file, or of several"))
 		}
 	}
 	for _, text := range slices.Sorted(maps.Keys(o.Macros)) {
-		if m, _ := macroOf(text); !c.given[cmp.Or(m.name, text)] {
+		if m, _ := macroOf(text); !c.lookedUp[cmp.Or(m.name, text)] {
 			c.note(export, "--macro %.80s has no effect: nothing that was converted uses it", text)
 		}
 	}
 	for _, text := range o.Secrets {
-		if m, _ := macroOf(text); !c.given[m.name] {
+		if m, _ := macroOf(text); !c.lookedUp[m.name] {
 			c.note(export, "--secret-macro %.80s has no effect: nothing that was converted uses it", text)
 		}
 	}
-	c.noteRest()
+	c.noteUnused()
 	slices.SortStableFunc(c.Notes, func(a, b Note) int { return cmp.Compare(a.Line, b.Line) })
 	return &c.Result, nil
 }
 
-// handled reports whether a trigger's expression was given to a template.
+// handled reports whether a template has claimed this trigger expression.
 func (n *node) handled() bool { return n != nil && n.reported }
 
+// note adds a note for the line of a node, unless the same note exists.
 func (c *converter) note(at *node, format string, args ...any) {
 	n := Note{at.line, printable(fmt.Sprintf(format, args...))}
 	if !c.noted[n] {
@@ -120,18 +128,20 @@ func title(n *node, what string) string {
 	return fmt.Sprintf("%s %.200q", what, cmp.Or(n.get("key"), n.get("name")))
 }
 
-func (c *converter) refuse(n *node, what string, why error) {
+// leaveOut notes that an element is not converted, and why.
+func (c *converter) leaveOut(n *node, what string, why error) {
 	n.reported = true
 	c.note(n, "%s is not converted: %v", title(n, what), why)
 }
 
+// remark notes how a converted element differs from the original.
 func (c *converter) remark(n *node, what, format string, args ...any) {
 	c.note(n, "%s: %s", title(n, what), fmt.Sprintf(format, args...))
 }
 
-// noteRest reports all that the conversion has not looked at, so that nothing is dropped silently,
-// whatever a later Zabbix adds to its format.
-func (c *converter) noteRest() {
+// noteUnused reports every element that the conversion has not read. Nothing is therefore dropped
+// silently, even elements that a later Zabbix adds to its format.
+func (c *converter) noteUnused() {
 	counts, first := map[string]int{}, map[string]*node{}
 	var visit func(*node)
 	visit = func(n *node) {
@@ -154,12 +164,12 @@ func (c *converter) noteRest() {
 		if counts[name] > 1 {
 			more = fmt.Sprintf(", here and in %d more places", counts[name]-1)
 		}
-		c.note(first[name], "%.80q is left out%s: %s", name, more, cmp.Or(elsewhere[name], "a profile has no counterpart"))
+		c.note(first[name], "%.80q is left out%s: %s", name, more, cmp.Or(alternatives[name], "a profile has no counterpart"))
 	}
 }
 
-// elsewhere says where Banyan has what a profile lacks.
-var elsewhere = map[string]string{
+// alternatives says, for elements that a profile cannot express, how Banyan provides the feature.
+var alternatives = map[string]string{
 	"history": "history policies decide what is stored", "trends": "history policies decide what is stored",
 	"description": "a variable is described by the name of its item",
 	"hosts":       "create a device for each, with the profile", "host_prototypes": "profiles create no devices",

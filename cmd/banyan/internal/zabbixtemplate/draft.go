@@ -20,7 +20,7 @@ const (
 	maxSchemaBytes = 48 << 10
 )
 
-// reserved are the names that the drivers use, and those that CEL cannot have after "vars.".
+// reserved lists the names that the drivers use, and the CEL keywords that cannot follow "vars.".
 const reserved = keywords + ` poll_interval timeout enabled parent profile member state state_since last_error polls last_poll_duration poll_now
 	address version community user auth_protocol auth_password priv_protocol priv_password context_name interfaces max_rows max_oids
 	max_repetitions retries encoding watch_processes watch_services watched_processes uptime boot_time restarts profile_used profiles_used
@@ -30,51 +30,51 @@ const reserved = keywords + ` poll_interval timeout enabled parent profile membe
 
 const keywords = "true false null in as break const continue else for function if import let loop package namespace return var void while"
 
-// draft is a profile in the making.
+// draft is a profile under construction.
 type draft struct {
 	kind                   string
 	device                 *scope
 	tables                 []*scope
 	checks                 []*trigger
 	tableNames, checkNames names
-	secrets                []secretMacro // those that its keys use
-	usesAddress            bool          // a key has the host's address
+	secrets                []secretMacro // the secret macros that its item keys use
+	usesAddress            bool          // an item key contains the host's address
 }
 
-// scope is the device, or one of its tables.
+// scope is a container of points: the device itself, or one of its tables.
 type scope struct {
 	*draft
-	name        string // empty for the device
-	keys        fields
-	points      []*point
-	names       names
-	most, bytes int
-	macros      map[string]*point // the columns of discovery macros, by {#NAME}
-	factors     map[string]*point // the same as numbers, for multipliers
-	blank       []string          // macros that are the empty text where the device lacks them
-	transient   bool              // its rows come and go by nature
+	name             string // empty for the device
+	keys             fields // the table's entries in the profile
+	points           []*point
+	names            names
+	maxPoints, bytes int               // bytes estimates the size of the points in the schema
+	macros           map[string]*point // the columns of discovery macros, by {#NAME}
+	factors          map[string]*point // numeric copies of those columns, for use as multipliers
+	blank            []string          // macros that count as "" if the device has no value for them
+	transient        bool              // it is normal for rows to appear and disappear
 }
 
-// point is a variable or a column.
+// point is a variable or a table column, converted from a Zabbix item.
 type point struct {
 	scope      *scope
 	name, unit string
-	keys       fields
-	text       bool          // it is no number
-	named      *point        // shows the names of its value map
-	interval   time.Duration // of its item; 0 if unknown
-	rows       value         // for which Zabbix has its item
-	discards   bool          // its item stores only changes
-	heartbeat  time.Duration // after which it stores an unchanged value too; 0 for never
-	whole      bool          // its item cuts off the decimals that it keeps
-	substitute *value        // what its item gives where the device lacks it
+	keys       fields        // its entries in the profile
+	text       bool          // its type is string
+	named      *point        // the second point with the names from the item's value map, or nil
+	interval   time.Duration // the item's update interval; 0 if unknown
+	rows       value         // the condition that selects the rows in which Zabbix creates the item
+	discards   bool          // the item discards unchanged values
+	heartbeat  time.Duration // how often the item stores an unchanged value anyway; 0 for never
+	truncated  bool          // Zabbix truncates the item to an integer, while the point keeps the decimals
+	substitute *value        // the value that Zabbix uses if the device lacks the item
 }
 
 // add appends a point, under a name that is still free.
 func (s *scope) add(p *point, name, description string) error {
 	description = shorten(description, 120)
 	size := len(name) + len(description) + len(p.unit) + 20
-	if len(s.points) >= s.most || s.bytes+size > maxSchemaBytes {
+	if len(s.points) >= s.maxPoints || s.bytes+size > maxSchemaBytes {
 		return fmt.Errorf("the profile or table is full, with %d variables", len(s.points))
 	}
 	p.scope, p.name, s.bytes = s, s.names.take(name, "_"), s.bytes+size
@@ -84,6 +84,7 @@ func (s *scope) add(p *point, name, description string) error {
 	return nil
 }
 
+// source returns the profile as YAML.
 func (d *draft) source(title, description string) string {
 	var b strings.Builder
 	section := func(indent, name string, points []*point) {
@@ -140,6 +141,7 @@ var (
 	ambiguous = lazyregexp.New(`^(?i:null|true|false|yes|no|on|off|y|n)$`)
 )
 
+// quote returns text as a YAML scalar, in quotes only if they are needed.
 func quote(text string) string {
 	switch text = strings.ToValidUTF8(text, "\ufffd"); {
 	case plain.MatchString(text) && !ambiguous.MatchString(text):
@@ -150,7 +152,7 @@ func quote(text string) string {
 	return strconv.Quote(text)
 }
 
-// printable replaces what could break a line, or control a terminal.
+// printable replaces characters that could break a line or control a terminal with spaces.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
@@ -160,14 +162,15 @@ func printable(text string) string {
 	}, text)
 }
 
-// shorten makes one line of at most so many bytes.
-func shorten(text string, most int) string {
-	return clip.Marked(strings.Join(strings.Fields(printable(text)), " "), most, "...")
+// shorten turns text into one line of at most maxBytes bytes.
+func shorten(text string, maxBytes int) string {
+	return clip.Marked(strings.Join(strings.Fields(printable(text)), " "), maxBytes, "...")
 }
 
 // names is a set of names that are taken.
 type names map[string]bool
 
+// take reserves and returns name, with a number appended if the name is taken.
 func (n names) take(name, separator string) string {
 	free := name
 	for i := 2; n[free]; i++ {
@@ -189,14 +192,15 @@ func withoutMacros(text string) string {
 	return strings.Trim(strings.ReplaceAll(shorten(text, 500), " :", ":"), " :-")
 }
 
-// slug makes a name of the Latin words of a text. It begins with a letter.
-func slug(text, separator, otherwise string) string {
+// slug builds a name from the Latin words of a text. The name must begin with a letter, so fallback
+// is used if there are no words, and as a prefix before a digit.
+func slug(text, separator, fallback string) string {
 	words := word.FindAllString(strings.ToLower(accents.ReplaceAllString(norm.NFD.String(withoutMacros(text)), "")), maxName)
 	name := strings.Join(words, separator)
 	if name != "" && name[0] <= '9' {
-		name = otherwise + separator + name
+		name = fallback + separator + name
 	}
-	name = cmp.Or(name, otherwise)
+	name = cmp.Or(name, fallback)
 	return strings.TrimRight(name[:min(len(name), maxName)], separator)
 }
 

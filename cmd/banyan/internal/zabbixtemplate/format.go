@@ -11,8 +11,8 @@ import (
 
 func (s step) active() bool { return !s.passive() }
 
-// addFormat turns the first steps into keys if they read the reply, or a part of it, as CSV. It returns
-// the steps that remain.
+// addFormat turns the leading steps into profile keys if they parse the reply, or a part of it, as
+// CSV. It returns the steps that remain.
 func (t *template) addFormat(keys *fields, steps []step) ([]step, error) {
 	at := slices.IndexFunc(steps, func(s step) bool { return s.kind == "CSV_TO_JSON" })
 	if at < 0 {
@@ -25,7 +25,7 @@ func (t *template) addFormat(keys *fields, steps []step) ([]step, error) {
 	case !usual:
 		return nil, errors.New("only CSV with commas, double quotes and a header is converted")
 	case afterOneRegex && before[0].parameter(1) == `\1` && !before[0].substitute:
-		text, err := t.fixed(before[0].parameter(0))
+		text, err := t.expandConstant(before[0].parameter(0))
 		if err != nil {
 			return nil, err
 		}
@@ -40,9 +40,9 @@ func (t *template) addFormat(keys *fields, steps []step) ([]step, error) {
 	return slices.Concat(slices.DeleteFunc(slices.Clone(steps[:at]), step.active), steps[at+1:]), nil
 }
 
-// addXPath gives a point the path of a step, of which only the error handler remains.
-func (t *template) addXPath(p *point, s *scope, of *step) error {
-	path, err := t.expand(strings.TrimSpace(of.parameter(0)))
+// addXPath copies the XPath of a step to a point. Only the step's error handler then remains.
+func (t *template) addXPath(p *point, s *scope, xpathStep *step) error {
+	path, err := t.expand(strings.TrimSpace(xpathStep.parameter(0)))
 	switch {
 	case err != nil:
 		return err
@@ -52,7 +52,7 @@ func (t *template) addXPath(p *point, s *scope, of *step) error {
 		return fmt.Errorf("its XPath %.200q does not go from the root, child by child, to a text or an attribute", path)
 	}
 	p.keys.text("xpath", path)
-	of.kind = "CHECK_NOT_SUPPORTED"
+	xpathStep.kind = "CHECK_NOT_SUPPORTED"
 	return nil
 }
 
@@ -63,8 +63,9 @@ var (
 	matchScript = lazyregexp.New(`^var(\w+)=value\.match\(/([^/]+)/\)if\((\w+)\)\{returnJSON\.stringify\(\[\{` + scriptMacro + `:(\w+)\[1\]\}\]\)\}return['"]\[\]['"]$`)
 )
 
-// rowPattern reads a script that discovers a row for each line of a text, or one for the first match of
-// a pattern. It returns the table's key each, and the macro that this gives.
+// rowPattern recognizes a script that discovers one row for each line of a text, or one row for the
+// first match of a pattern. It returns the pattern for the table's "each" key, and the discovery
+// macro that the script sets.
 func rowPattern(steps []step) (pattern, macro string) {
 	if len(steps) != 1 {
 		return "", ""

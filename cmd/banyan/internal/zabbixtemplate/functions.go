@@ -11,7 +11,7 @@ import (
 	"banyan/internal/lazyregexp"
 )
 
-// function translates a function on other terms.
+// function translates a function whose arguments are other terms, such as abs or between.
 func (tr *translator) function(name string, operands []value) value {
 	switch {
 	case name == "now" && len(operands) == 0 && !tr.formula:
@@ -36,7 +36,7 @@ func (tr *translator) function(name string, operands []value) value {
 	return tr.fail("a check has no function %s", name)
 }
 
-// history translates a function on an item.
+// history translates a history function, whose first argument is an item, such as last or avg.
 func (tr *translator) history(t *term) value {
 	p, err := tr.group.point(t.key)
 	switch {
@@ -55,20 +55,20 @@ func (tr *translator) history(t *term) value {
 		c.name = "value"
 	}
 	for i, text := range t.parameters {
-		c.parameters[i], err = tr.fixed(text)
+		c.parameters[i], err = tr.expandConstant(text)
 		tr.check(err)
 	}
-	if t.old {
-		return c.old(t.text)
+	if t.legacy {
+		return c.legacy(t.text)
 	}
 	return c.modern(t.text)
 }
 
-// call is a function on an item.
+// call translates one call of a history function.
 type call struct {
 	*translator
 	point      *point
-	name       string // of the variable in CEL
+	name       string // the point's name in CEL
 	parameters []string
 }
 
@@ -105,8 +105,8 @@ func (c *call) modern(function string) value {
 	return c.fail("a check has no function %s", function)
 }
 
-// old translates the functions from before Zabbix 5.4.
-func (c *call) old(function string) value {
+// legacy translates the functions from before Zabbix 5.4.
+func (c *call) legacy(function string) value {
 	first, second := c.parameters[0], c.parameters[1]
 	nth := first
 	if !strings.HasPrefix(nth, "#") {
@@ -156,17 +156,19 @@ func (c *call) old(function string) value {
 	return c.fail("%s has a time shift", function)
 }
 
+// typed wraps CEL code that yields a sample of the point, and truncates it if Zabbix does.
 func (c *call) typed(cel string) value {
 	switch {
 	case c.point.text:
 		return value{cel: cel, typ: isText}
-	case c.point.whole && !c.formula:
+	case c.point.truncated && !c.formula:
 		return value{cel: "floor(" + cel + ")"}
 	}
-	return value{cel: cel, loose: true}
+	return value{cel: cel, mayBeInt: true}
 }
 
-// latest is the latest sample. A variable other than the watched one is null where the device lacks it.
+// latest returns the latest sample. Any variable other than the check's own value is null if the
+// device lacks it.
 func (c *call) latest() value {
 	v := c.typed(c.name)
 	switch {
@@ -188,10 +190,10 @@ func (c *call) timeLeft(period, limit, fit string) value {
 	return value{cel: c.window("time_left", period, ", "+c.asNumber(literal(limit)).cel)}
 }
 
-// noteDecimals notes a function that sees decimals which Zabbix has cut off each sample.
-func (c *call) noteDecimals() { c.seesDecimals = c.seesDecimals || c.point.whole }
+// noteDecimals records that a function works with decimals which Zabbix cuts off each sample.
+func (c *call) noteDecimals() { c.seesDecimals = c.seesDecimals || c.point.truncated }
 
-// ago is the sample so many before the latest.
+// ago returns an earlier sample: 0 is the latest, 1 the one before it, and so on.
 func (c *call) ago(samples int) value {
 	if samples == 0 {
 		return c.latest()
@@ -231,10 +233,11 @@ func (c *call) aggregate(function, period string) value {
 		return c.typed(c.window(function+"_over", period, ""))
 	}
 	c.noteDecimals()
-	return value{cel: c.window(function+"_over", period, ""), loose: true}
+	return value{cel: c.window(function+"_over", period, ""), mayBeInt: true}
 }
 
-// window writes a call of a function on recent samples.
+// window returns CEL code that calls a function on the samples of a period, which is a count such
+// as #3 or a duration. test holds any further arguments.
 func (c *call) window(function, period, test string) string {
 	size := ""
 	count, err := strconv.Atoi(strings.TrimPrefix(period, "#"))
@@ -263,7 +266,7 @@ func (c *call) window(function, period, test string) string {
 
 var signs = map[string]string{"eq": "==", "ne": "!=", "gt": ">", "ge": ">=", "lt": "<", "le": "<="}
 
-// test translates the operator and pattern of count and find into those of count_over.
+// test translates the operator and pattern of count and find into the arguments of count_over.
 func (c *call) test(operator, pattern string) (sign, operand string) {
 	if c.escapesBackslashes() {
 		pattern = strings.ReplaceAll(pattern, `\\`, `\`)
@@ -307,7 +310,7 @@ func (c *call) count(period, operator, pattern string) value {
 	} else if test != "" {
 		c.noteDecimals()
 	}
-	return value{cel: c.window("count_over", period, test), loose: true}
+	return value{cel: c.window("count_over", period, test), mayBeInt: true}
 }
 
 func (c *call) find(period, operator, pattern string) value {
@@ -321,7 +324,7 @@ func (c *call) find(period, operator, pattern string) value {
 		if !c.point.text {
 			return c.compare(cmp.Or(map[string]string{"==": "=", "!=": "<>"}[sign], sign), c.latest(), c.asNumber(literal(pattern)))
 		}
-		return value{cel: c.latest().present().operand() + " " + sign + " " + operand, typ: isTruth, compound: true}
+		return value{cel: c.latest().failIfNull().operand() + " " + sign + " " + operand, typ: isTruth, compound: true}
 	case c.point.text:
 		return value{cel: latest + "." + sign + "(" + operand + ")", typ: isTruth}
 	default:

@@ -13,17 +13,18 @@ import (
 	"banyan/internal/lazyregexp"
 )
 
-// itemTypes are by their numbers in old exports.
+// itemTypes lists the item types in the order of their numbers in old exports.
 const itemTypes = `ZABBIX_PASSIVE SNMPV1 TRAP SIMPLE SNMPV2 INTERNAL SNMPV3 ZABBIX_ACTIVE AGGREGATE - EXTERNAL ODBC IPMI SSH TELNET
 	CALCULATED JMX SNMP_TRAP DEPENDENT HTTP_AGENT`
 
+// otherTypes has advice for item types that are not converted.
 var otherTypes = map[string]string{
 	"SNMP_TRAP": "traps are events of a device of the kind snmptrap", "SIMPLE": "a simple check is a device of the kind ping, tcp or http",
 	"INTERNAL": "it is about the Zabbix server", "EXTERNAL": "a script is a device of the kind exec", "TRAP": "pushed values need a device of the kind push",
 	"HTTP_AGENT": "it needs a device of the kind http",
 }
 
-func typeOf(n *node) string { return n.constant("type", "ZABBIX_PASSIVE", itemTypes) }
+func typeOf(n *node) string { return n.enum("type", "ZABBIX_PASSIVE", itemTypes) }
 
 // origin is where the value of an item or a discovery rule comes from, through its master items.
 type origin struct {
@@ -38,6 +39,8 @@ const maxMasters = 3
 
 var errDisabled = errors.New("it is disabled in the template; see --disabled")
 
+// originOf follows a dependent item up to the item that is polled, and collects the preprocessing
+// steps of all items on the way.
 func (t *template) originOf(n *node, g *group) (o origin, err error) {
 	disabled := false
 	for level := 0; ; level++ {
@@ -98,18 +101,18 @@ func (t *template) convertItems(g *group, items []*node) {
 			err = t.convertItem(n, g)
 		}
 		if err != nil {
-			t.refuse(n, "item", err)
+			t.leaveOut(n, "item", err)
 		}
 	}
-	for range maxMasters { // one may use another that comes later
+	for range maxMasters { // a calculated item may use another that comes later
 		calculated = slices.DeleteFunc(calculated, func(n *node) bool { return t.convertCalculated(n, g) == nil })
 	}
 	for _, n := range calculated {
 		if err := t.convertCalculated(n, g); err != nil {
-			t.refuse(n, "item", err)
+			t.leaveOut(n, "item", err)
 		}
 	}
-	for _, n := range items { // last, so that names take no room from values
+	for _, n := range items { // last, so that value maps do not use up the capacity that items need
 		if p := g.points[n.get("key")]; p != nil && g.nodes[n.get("key")] == n {
 			if err := t.addNames(n, p); err != nil {
 				t.remark(n, "item", "its value map is left out: %v", err)
@@ -138,9 +141,10 @@ func (t *template) convertItem(n *node, g *group) error {
 	return t.addItem(n, g, s, p, o.steps)
 }
 
-// addItem completes a point that has its source.
+// addItem completes a point whose OID, key or formula is set: it adds the preprocessing, type and
+// unit, and puts the point into its scope.
 func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) error {
-	valueType := n.constant("value_type", "UNSIGNED", "FLOAT CHAR LOG UNSIGNED TEXT")
+	valueType := n.enum("value_type", "UNSIGNED", "FLOAT CHAR LOG UNSIGNED TEXT")
 	c, err := t.conversionOf(steps, s.kind == kindSNMP && s.name != "")
 	indirect := p.has("by") || p.has("suffix") || p.has("compute")
 	switch {
@@ -179,7 +183,7 @@ func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) 
 	}
 	if valueType == "UNSIGNED" {
 		fractionalScaling := c.scale != math.Trunc(c.scale) || c.offset != math.Trunc(c.offset)
-		p.whole = c.rate || p.has("compute") || fractionalScaling
+		p.truncated = c.rate || p.has("compute") || fractionalScaling
 		mayBeNegative := !c.rate || c.scale < 0 || c.offset < 0
 		if c.high >= 0 && mayBeNegative {
 			c.low = max(c.low, 0) // Zabbix takes no negative value, which devices use for "unknown"
@@ -195,7 +199,7 @@ func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) 
 	if g.points[n.get("key")], p.rows = p, g.rowsOf(n, "ITEM_PROTOTYPE"); p.interval > 0 {
 		t.intervals[p.interval]++
 	}
-	if p.whole && !c.rate {
+	if p.truncated && !c.rate {
 		c.remarks = append(c.remarks, "it keeps the decimals that Zabbix cuts off; its checks cut them off too")
 	}
 	for _, remark := range c.remarks {
@@ -223,6 +227,7 @@ func (t *template) describe(n *node) string {
 	return withoutMacros(text)
 }
 
+// indexed splits an OID into a column, a discovery macro and an optional numeric suffix.
 var indexed = lazyregexp.New(`^([^{]*)\.(\{#[A-Z0-9_.]+\})((?:\.(?:0|[1-9]\d{0,8}))*)$`)
 
 // addOID gives a point its OID, and returns the steps that remain.
@@ -255,11 +260,11 @@ func (t *template) addOID(p *point, s *scope, o origin) (steps []step, err error
 		return nil, err
 	case s.name == "":
 	case parts == nil && !strings.ContainsAny(text, "{["): // the same object in each row
-		if text, err = t.numeric(text); err != nil {
+		if text, err = t.numericOIDOf(text); err != nil {
 			return nil, err
 		}
 		dot := strings.LastIndexByte(text, '.')
-		if _, err = t.numeric(text[:dot]); err != nil {
+		if _, err = t.numericOIDOf(text[:dot]); err != nil {
 			return nil, err
 		}
 		p.keys.text("oid", text[:dot])
@@ -273,7 +278,7 @@ func (t *template) addOID(p *point, s *scope, o origin) (steps []step, err error
 	default:
 		text = parts[1]
 	}
-	if text, err = t.numeric(text); err != nil {
+	if text, err = t.numericOIDOf(text); err != nil {
 		return nil, err
 	}
 	p.keys.text("oid", text)
@@ -294,12 +299,13 @@ func formatOf(format string) (as string, err error) {
 	return as, nil
 }
 
+// convertCalculated converts a calculated item into a point with a formula.
 func (t *template) convertCalculated(n *node, g *group) error {
 	if n.disabled() && !t.Disabled {
 		return errDisabled
 	}
 	tr := &translator{template: t, group: g, formula: true}
-	formula, err := tr.number(n.get("params"))
+	formula, err := tr.translateFormula(n.get("params"))
 	switch {
 	case err != nil:
 		return err
@@ -332,7 +338,7 @@ func (t *template) addNames(n *node, p *point) error {
 	values, seen := fields{}, map[int64]bool{}
 	for _, m := range mappings {
 		number, err := strconv.ParseInt(m.get("value"), 10, 64)
-		mapsOneNumber := err == nil && m.constant("type", "EQUAL", "EQUAL") == "EQUAL"
+		mapsOneNumber := err == nil && m.enum("type", "EQUAL", "EQUAL") == "EQUAL"
 		fits := !seen[number] && len(values) < maxMappings
 		if mapsOneNumber && fits && m.get("newvalue") != "" {
 			values.text(strconv.FormatInt(number, 10), shorten(m.get("newvalue"), 200))

@@ -18,6 +18,8 @@ import (
 // maxText bounds a text after its macros are replaced.
 const maxText = 16 << 10
 
+// macroSyntax matches {$NAME} and {$NAME:context}. Its groups are the name, the prefix "regex:", a
+// quoted context and an unquoted context.
 const macroSyntax = `\{\$([A-Z0-9_.]+)(?::\s*(regex:\s*)?(?:"((?:[^"\\]|\\.)*)"\s*|([^}]*)))?\}`
 
 var (
@@ -29,7 +31,7 @@ var (
 type macro struct {
 	name, context, value string
 	regex, secret        bool
-	given                bool // by Options.Macros
+	given                bool // defined by Options.Macros
 }
 
 func macroOf(text string) (m macro, ok bool) {
@@ -67,16 +69,16 @@ func (t *template) gatherMacros() {
 			t.note(n, "macro %.80q is left out: its name is malformed", n.get("macro"))
 			continue
 		}
-		m.value, m.secret = n.raw("value"), n.constant("type", "TEXT", "TEXT") != "TEXT"
+		m.value, m.secret = n.raw("value"), n.enum("type", "TEXT", "TEXT") != "TEXT"
 		t.macros[m.name] = append(t.macros[m.name], m)
 	}
 	t.markSecrets()
 }
 
-// definitions returns those of a macro in the order in which Zabbix tries them: exact contexts,
-// patterns, and the one without a context.
+// definitions returns the definitions of a macro in the order in which Zabbix tries them: exact
+// contexts, then patterns, then the one without a context.
 func (t *template) definitions(name string) []macro {
-	t.given[name] = true
+	t.lookedUp[name] = true
 	rank := func(m macro) int {
 		switch {
 		case m.regex:
@@ -123,7 +125,8 @@ func (t *template) resolve(use macro) (macro, error) {
 	return macro{}, fmt.Errorf("the macro {$%s} has no value in the template; give it with --macro, or name a password with --secret-macro", use.name)
 }
 
-// expand replaces the user macros in a text. One without a value stays, and is an error.
+// expand replaces the user macros in a text. A macro without a value stays in the text, and an
+// error is returned as well.
 func (t *template) expand(text string) (string, error) { return replaceMacros(text, t.valueOf) }
 
 func replaceMacros(text string, valueOf func(use macro) (string, error)) (expanded string, err error) {
@@ -143,8 +146,9 @@ func replaceMacros(text string, valueOf func(use macro) (string, error)) (expand
 	return expanded, err
 }
 
-// fixed is expand for a text that must be the same in all rows.
-func (t *template) fixed(text string) (string, error) {
+// expandConstant is expand for a text that must be the same in all rows, and so must not contain
+// a discovery macro.
+func (t *template) expandConstant(text string) (string, error) {
 	text, err := t.expand(text)
 	if found := discoveryMacro.FindString(text); err == nil && found != "" {
 		err = fmt.Errorf("%s stands where a constant is needed", found)
@@ -168,7 +172,7 @@ func (t *template) pattern(text string) (string, error) {
 		if !known {
 			return "", fmt.Errorf("the global regular expression %.80q is not in an export; give it with --macro", text)
 		}
-		if t.given[text] = true; strings.HasPrefix(given, "!") {
+		if t.lookedUp[text] = true; strings.HasPrefix(given, "!") {
 			return "", fmt.Errorf("only a filter can use the negated expression %.80q", text)
 		}
 		text = given

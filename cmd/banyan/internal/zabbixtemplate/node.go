@@ -27,10 +27,11 @@ type node struct {
 	name, text string
 	line       int
 	children   []*node
-	used       bool // the conversion has looked at it
-	reported   bool // a note covers it, with all below it
+	used       bool // the conversion has read it
+	reported   bool // it and its descendants need no further note
 }
 
+// child returns the first child with a name, or nil, and marks it as used.
 func (n *node) child(name string) *node {
 	if n != nil {
 		for _, c := range n.children {
@@ -66,9 +67,10 @@ func (n *node) list(names ...string) (all []*node) {
 	return all
 }
 
-// constant returns the name of a child's value. Before Zabbix 4.4, exports have numbers instead:
-// names lists them in order, with - for a gap.
-func (n *node) constant(name, otherwise, names string) string {
+// enum returns the value of a child that is an enumeration, or fallback if it is missing. Exports
+// before Zabbix 4.4 have numbers instead of names: names lists the names in the order of their
+// numbers, with - for an unused number.
+func (n *node) enum(name, fallback, names string) string {
 	text := n.get(name)
 	for i, word := range strings.Fields(names) {
 		if text == fmt.Sprint(i) && word != "-" {
@@ -76,13 +78,13 @@ func (n *node) constant(name, otherwise, names string) string {
 		}
 	}
 	if text == "" {
-		return otherwise
+		return fallback
 	}
 	return strings.ToUpper(text)
 }
 
 func (n *node) disabled() bool {
-	return n.constant("status", "", "ENABLED DISABLED") == "DISABLED" || n.get("discover") == "NO_DISCOVER"
+	return n.enum("status", "", "ENABLED DISABLED") == "DISABLED" || n.get("discover") == "NO_DISCOVER"
 }
 
 const exportHint = "export the template from Zabbix as YAML, XML or JSON"
@@ -119,6 +121,7 @@ type yamlTree struct {
 	copied int // roughly the bytes that aliases have added
 }
 
+// fill copies a YAML node and its descendants into n. copied is true inside an alias or a merge.
 func (y *yamlTree) fill(n *node, from *yaml.Node, depth int, copied bool) {
 	at := yamlfile.MarkOf(from)
 	n.line, copied = from.Line, copied || from.Kind == yaml.AliasNode
@@ -143,7 +146,7 @@ func (y *yamlTree) fill(n *node, from *yaml.Node, depth int, copied bool) {
 			add("", value, copied)
 		}
 	case slices.ContainsFunc(from.Content, func(key *yaml.Node) bool { return key.Tag == "!!merge" }):
-		entries, _ := y.Mapping(from, "the element") // only here, since it allows fewer entries than large exports have
+		entries, _ := y.Mapping(from, "the element") // used only for merges, since it allows fewer entries than large exports have
 		for _, e := range entries {
 			add(e.Name, e.Value, true)
 		}

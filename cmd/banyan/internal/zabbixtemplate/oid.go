@@ -42,8 +42,8 @@ var (
 	numericOID   = lazyregexp.New(`^(?:[01]\.[1-3]?\d|2\.(?:0|[1-9]\d{0,8}))(?:\.(?:0|[1-9]\d*))*$`)
 )
 
-// numeric returns an OID in numbers.
-func (t *template) numeric(text string) (string, error) {
+// numericOIDOf returns an OID in numeric form, and resolves a name if there is one.
+func (t *template) numericOIDOf(text string) (string, error) {
 	text = strings.TrimPrefix(strings.TrimSpace(text), ".")
 	if parts := standardName.FindStringSubmatch(text); parts != nil && standardOIDs[parts[1]] != "" {
 		text = standardOIDs[parts[1]] + parts[2]
@@ -109,7 +109,7 @@ func splitParameters(text string, closing byte) (list []string, rest string, ok 
 
 var leadingMacro = lazyregexp.New(`^` + macroSyntax)
 
-// macroAt returns the user macro with which a text begins, or is empty.
+// macroAt returns the user macro at the start of a text, or "".
 func macroAt(text string) string {
 	if !strings.HasPrefix(text, "{$") {
 		return ""
@@ -117,7 +117,8 @@ func macroAt(text string) string {
 	return leadingMacro.FindString(text[:min(len(text), 512)])
 }
 
-// cutQuoted reads a text in double quotes. With backslashes, \\ is an escape as well as \".
+// cutQuoted reads the double-quoted string at the start of text. \" is always an escape, and \\ is
+// one if backslashes is true.
 func cutQuoted(text string, backslashes bool) (inside, rest string, ok bool) {
 	var b strings.Builder
 	for i := 1; i < len(text); i++ {

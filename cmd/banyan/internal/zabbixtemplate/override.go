@@ -12,7 +12,7 @@ import (
 type operation struct {
 	*node
 	selects func(name string) bool
-	rows    value // to which it applies
+	rows    value // the condition that selects the rows to which it applies
 }
 
 // operationsOf returns the operations of a rule's overrides, in the order in which Zabbix applies them.
@@ -21,9 +21,9 @@ func (t *template) operationsOf(rule *node, s *scope) (all []operation, err erro
 		step, _ := strconv.Atoi(n.get("step"))
 		return step
 	}
-	reached := truth(true)
+	reached := truth(true) // the rows that no earlier override has stopped
 	for _, o := range slices.SortedStableFunc(slices.Values(rule.list("overrides")), func(a, b *node) int { return cmp.Compare(position(a), position(b)) }) {
-		o.child("step") // a single override is not sorted
+		o.child("step") // mark it as used, since sorting a single override does not read it
 		name, rows := title(o, "override"), truth(true)
 		filter, err := t.filterOf(o.child("filter"), s)
 		if err != nil {
@@ -53,6 +53,7 @@ const maxOperations = 200
 
 var errTooManyOverrides = fmt.Errorf("its overrides are too long, or have more than %d operations", maxOperations)
 
+// selector returns an operation's test for the names of prototypes.
 func selector(n *node) (func(name string) bool, error) {
 	text := n.raw("value")
 	operator, not := strings.CutPrefix(cmp.Or(n.get("operator"), "EQUAL"), "NOT_")
@@ -68,12 +69,12 @@ func selector(n *node) (func(name string) bool, error) {
 	return nil, fmt.Errorf("the operator %.40q is unknown", operator)
 }
 
-// rowsOf returns the rows for which Zabbix creates a prototype and enables it. object is
-// ITEM_PROTOTYPE or TRIGGER_PROTOTYPE.
+// rowsOf returns the condition that selects the rows for which Zabbix creates and enables a
+// prototype. object is ITEM_PROTOTYPE or TRIGGER_PROTOTYPE.
 func (g *group) rowsOf(n *node, object string) value {
 	rows := truth(true)
 	for _, setting := range [][2]string{{"discover", "NO_DISCOVER"}, {"status", "DISABLED"}} {
-		on := truth(n.constant(setting[0], "", "- "+setting[1]) != setting[1])
+		on := truth(n.enum(setting[0], "", "- "+setting[1]) != setting[1])
 		for _, o := range g.operations {
 			switch to := o.get(setting[0]); {
 			case to == "" || cmp.Or(o.get("operationobject"), "ITEM_PROTOTYPE") != object || !o.selects(n.get("name")):

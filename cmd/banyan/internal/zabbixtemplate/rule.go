@@ -27,7 +27,7 @@ func (t *template) convertRule(n *node) {
 		g.operations, err = t.operationsOf(n, table)
 	}
 	if err != nil {
-		t.refuse(n, "discovery rule", err)
+		t.leaveOut(n, "discovery rule", err)
 	} else {
 		g.table = table
 	}
@@ -36,19 +36,20 @@ func (t *template) convertRule(n *node) {
 		t.triggers = append(t.triggers, &trigger{node: tn, group: g})
 	}
 	if err == nil && len(g.points) == 0 {
-		t.refuse(n, "discovery rule", errors.New("none of its item prototypes is"))
+		t.leaveOut(n, "discovery rule", errors.New("none of its item prototypes is"))
 	} else if err == nil {
 		table.tables = append(table.tables, table)
 	}
 }
 
+// tableOf makes the table for a discovery rule, without the columns of its item prototypes.
 func (t *template) tableOf(n *node, items []*node) (*scope, error) {
 	o, err := t.originOf(n, t.items)
 	if err != nil {
 		return nil, err
 	}
 	o.steps = slices.DeleteFunc(o.steps, step.passive)
-	s := &scope{draft: t.draft(o.kind), names: names{}, most: profiles.MaxColumns - 1, macros: map[string]*point{}, factors: map[string]*point{}} // one is for the index
+	s := &scope{draft: t.draft(o.kind), names: names{}, maxPoints: profiles.MaxColumns - 1, macros: map[string]*point{}, factors: map[string]*point{}} // one is for the index
 	for _, name := range strings.Fields(keywords) {
 		s.names[name] = true
 	}
@@ -79,9 +80,9 @@ func (t *template) tableOf(n *node, items []*node) (*scope, error) {
 
 var transientRows = lazyregexp.New(`^(?:docker\.|kube\.|proc\.get|service\.discovery|systemd\.unit\.discovery|net\.if\.discovery|vfs\.dev\.discovery|wmi\.getall)`)
 
-// isTransient reports whether the loss of a rule's row is no fault: the rule deletes it at once, or finds
-// what an operating system makes on demand. Other rows, such as fans, file systems and the servers of a
-// load balancer, are expected to stay.
+// isTransient reports whether it is normal for a row of the rule to disappear. That is so if the
+// rule deletes lost rows at once, or discovers things that an operating system creates on demand.
+// Other rows, such as fans, file systems and the servers of a load balancer, are expected to stay.
 func isTransient(rule *node, o origin) bool {
 	deletes := rule.get("lifetime_type") == "DELETE_IMMEDIATELY"
 	if lifetime := rule.child("lifetime"); lifetime != nil {
@@ -118,7 +119,7 @@ func (t *template) snmpTable(s *scope, o origin) error {
 		text, err := t.expand(pair[1])
 		as, p := "", &point{text: true}
 		if err == nil {
-			text, err = t.numeric(text)
+			text, err = t.numericOIDOf(text)
 		}
 		if err == nil && width == 3 {
 			as, err = formatOf(pair[2])
@@ -144,8 +145,9 @@ func (t *template) snmpTable(s *scope, o origin) error {
 	return nil
 }
 
+// addMacro adds p as the column of a discovery macro.
 func (s *scope) addMacro(p *point, macro string) error {
-	if macro == snmpIndex { // Zabbix gives it the index first
+	if macro == snmpIndex { // in Zabbix this macro always holds the index, so the column only finds the rows
 		return s.add(p, "discovered", "")
 	}
 	s.macros[macro] = p
@@ -155,8 +157,8 @@ func (s *scope) addMacro(p *point, macro string) error {
 // isDiscoveryMacro reports whether all of text is one discovery macro, such as {#IFNAME}.
 func isDiscoveryMacro(text string) bool { return text != "" && discoveryMacro.FindString(text) == text }
 
-// macro returns the column of a discovery macro, or nil. That of the index is made on demand, as are
-// those of an agent, which does not declare its macros.
+// macro returns the column of a discovery macro, or nil. It creates the column on demand for
+// {#SNMPINDEX}, and for the macros of an agent, which are not declared.
 func (s *scope) macro(name string) *point {
 	undeclared := s.macros != nil && s.macros[name] == nil
 	if undeclared && s.kind == kindSNMP && name == snmpIndex {
@@ -172,7 +174,7 @@ func (s *scope) macro(name string) *point {
 	return s.macros[name]
 }
 
-// factor returns a column with the number that a discovery macro of an SNMP table has.
+// factor returns a column that reads a discovery macro of an SNMP table as a number.
 func (s *scope) factor(macro string) (*point, error) {
 	if s.factors[macro] == nil {
 		text := s.macros[macro]
@@ -188,7 +190,7 @@ func (s *scope) factor(macro string) (*point, error) {
 	return s.factors[macro], nil
 }
 
-// labelOf picks the macro with which the prototypes' names tell rows apart.
+// labelOf returns the column of the macro that the prototypes' names use most often.
 func labelOf(s *scope, items []*node) (label *point) {
 	counts := map[*point]int{}
 	for _, n := range items {
@@ -220,7 +222,7 @@ func (t *template) filterOf(n *node, s *scope) (string, error) {
 	}
 	filter, formula := "", n.get("formula")
 	var err error
-	switch method := n.constant("evaltype", "AND_OR", "AND_OR AND OR FORMULA"); {
+	switch method := n.enum("evaltype", "AND_OR", "AND_OR AND OR FORMULA"); {
 	case len(all) == 0:
 		return "", nil
 	case method == "AND":
@@ -242,7 +244,7 @@ func (t *template) filterOf(n *node, s *scope) (string, error) {
 		}
 	}
 	_, err = condition.ParseCheck(filter)
-	return filter, brief(err)
+	return filter, withoutHint(err)
 }
 
 var formulaToken = lazyregexp.New(`\w+|\S`)
@@ -259,7 +261,7 @@ func (t *template) conditionOf(c *node, s *scope) (string, error) {
 	if slices.Contains(s.blank, c.get("macro")) {
 		name, exists = "("+exists+" ? "+name+` : "")`, "true"
 	}
-	switch operator := c.constant("operator", "MATCHES_REGEX", "- - - - - - - - MATCHES_REGEX NOT_MATCHES_REGEX - - EXISTS NOT_EXISTS"); operator {
+	switch operator := c.enum("operator", "MATCHES_REGEX", "- - - - - - - - MATCHES_REGEX NOT_MATCHES_REGEX - - EXISTS NOT_EXISTS"); operator {
 	case "EXISTS":
 		return "(" + exists + ")", nil
 	case "NOT_EXISTS":
@@ -270,9 +272,9 @@ func (t *template) conditionOf(c *node, s *scope) (string, error) {
 	default:
 		return "", fmt.Errorf("the operator %.40q is unknown", operator)
 	}
-	pattern, err := t.fixed(c.raw("value"))
+	pattern, err := t.expandConstant(c.raw("value"))
 	if given, inverse := strings.CutPrefix(t.Macros[pattern], "!"); inverse && strings.HasPrefix(pattern, "@") {
-		t.given[pattern], pattern, negated = true, given, !negated
+		t.lookedUp[pattern], pattern, negated = true, given, !negated
 	}
 	if err == nil {
 		pattern, err = t.pattern(pattern)
@@ -294,8 +296,9 @@ var (
 	dottedOID    = lazyregexp.New(`(?:^|[(|^])\\?\.1\\?\.3\\?\.6\\?\.`)
 )
 
-// matching writes the test of a macro's column against a valid pattern. Zabbix sees an OID with a
-// leading dot, or by its name from a MIB module; a column has neither.
+// matching returns CEL code that tests a macro's column against a valid pattern. In Zabbix, a value
+// that is an OID has a leading dot or a name from a MIB module. A column has neither, so the code
+// also accepts values that would match in those forms.
 func matching(name string, p *point, pattern string) string {
 	matches := ".matches(" + strconv.Quote(pattern) + ")"
 	var others []string

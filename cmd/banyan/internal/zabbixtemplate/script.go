@@ -28,7 +28,7 @@ func withoutComments(script string) string {
 // linear is factor*value + offset.
 type linear struct {
 	factor, offset float64
-	text           bool // it is the value itself, which + would join to a text
+	text           bool // it is the raw value, a string in JavaScript, so + would concatenate
 }
 
 // linearScript reads a script that returns a linear function of the value. For such arithmetic,
@@ -64,19 +64,20 @@ func linearOf(e ast.Expr) (linear, bool) {
 	case *ast.UnaryExpr:
 		a, ok := linearOf(e.X)
 		a.text = false
-		result, known := linear{}.with(e.Op, a)
+		result, known := linear{}.apply(e.Op, a)
 		isSign := e.Op == token.ADD || e.Op == token.SUB
 		return result, ok && known && isSign
 	case *ast.BinaryExpr:
 		a, okA := linearOf(e.X)
 		b, okB := linearOf(e.Y)
-		result, known := a.with(e.Op, b)
+		result, known := a.apply(e.Op, b)
 		return result, okA && okB && known
 	}
 	return linear{}, false
 }
 
-func (a linear) with(operator token.Token, b linear) (linear, bool) {
+// apply computes "a operator b", and reports whether the result is still linear.
+func (a linear) apply(operator token.Token, b linear) (linear, bool) {
 	switch operator {
 	case token.ADD:
 		return linear{factor: a.factor + b.factor, offset: a.offset + b.offset}, !a.text && !b.text
@@ -195,8 +196,8 @@ var (
 	renamed  = lazyregexp.New(`^['"](\{#[A-Z0-9_.]+\})['"]:(\w+)\.(\w+)$`)
 )
 
-// renames returns the paths of the macros that a step of a discovery rule makes from members of each
-// object, or nil if it does anything else.
+// renames recognizes a discovery step that only copies members of each object into macros. It
+// returns the JSONPath of each macro, or nil if the step does anything else.
 func (s step) renames() map[string]string {
 	from, to := s.parameter(0), s.parameter(1)
 	if s.kind == "STR_REPLACE" && isDiscoveryMacro(from) && isDiscoveryMacro(to) {
@@ -220,8 +221,8 @@ func (s step) renames() map[string]string {
 var blanking = lazyregexp.New(`^try\{vardata=JSON\.parse\(value\)\}catch\(error\)\{throw'[^']*'\}varfields=\[([^\]]*)\]` +
 	regexp.QuoteMeta(`data.forEach(function(element){fields.forEach(function(field){element[field]=element[field]||''})})returnJSON.stringify(data)`) + `$`)
 
-// blanks returns the macros to which a step of a discovery rule gives the empty text where they are
-// missing, or nil if it does anything else.
+// blanks recognizes a discovery step that only sets missing macros to "". It returns those macros,
+// or nil if the step does anything else.
 func (s step) blanks() []string {
 	if parts := blanking.FindStringSubmatch(s.compact()); parts != nil {
 		return discoveryMacro.FindAllString(parts[1], -1)

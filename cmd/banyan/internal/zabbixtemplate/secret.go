@@ -44,8 +44,9 @@ func (t *template) markSecrets() {
 	}
 }
 
-// expandKey is expand for an agent's key, in which secret macros stay for the device to replace. A
-// value from --macro is written into the key, since devices are then expected to work without one.
+// expandKey is expand for an agent's item key. Secret macros stay in the key, and each device
+// replaces them. A value from --macro is written into the key, because devices are then expected
+// to work without a value of their own.
 func (t *template) expandKey(key string) (string, error) {
 	return replaceMacros(key, func(use macro) (string, error) {
 		m, err := t.resolve(use)
@@ -63,8 +64,8 @@ func (t *template) expandKey(key string) (string, error) {
 	})
 }
 
-// useSecret adds a definition to the profile, and returns its name there. A device's macros have no
-// contexts, so that becomes part of the name.
+// useSecret adds a secret macro to the profile, and returns its name there. A device's macros have
+// no contexts, so the context becomes part of the name.
 func (t *template) useSecret(m macro) string {
 	d := t.draft(kindAgent)
 	if at := slices.IndexFunc(d.secrets, func(s secretMacro) bool { return s.macro == m }); at >= 0 {

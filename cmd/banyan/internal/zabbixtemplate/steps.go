@@ -12,7 +12,7 @@ import (
 	"banyan/profiles"
 )
 
-// stepTypes are by their numbers in old exports.
+// stepTypes lists the preprocessing step types in the order of their numbers in old exports.
 const stepTypes = `- MULTIPLIER RTRIM LTRIM TRIM REGEX BOOL_TO_DECIMAL OCTAL_TO_DECIMAL HEX_TO_DECIMAL SIMPLE_CHANGE CHANGE_PER_SECOND XMLPATH
 	JSONPATH IN_RANGE MATCHES_REGEX NOT_MATCHES_REGEX CHECK_JSON_ERROR CHECK_XML_ERROR CHECK_REGEX_ERROR DISCARD_UNCHANGED
 	DISCARD_UNCHANGED_HEARTBEAT JAVASCRIPT`
@@ -21,7 +21,7 @@ const stepTypes = `- MULTIPLIER RTRIM LTRIM TRIM REGEX BOOL_TO_DECIMAL OCTAL_TO_
 type step struct {
 	kind       string
 	parameters []string
-	substitute bool // if it fails, it gives otherwise
+	substitute bool // if the step fails, its result is the field otherwise
 	otherwise  string
 }
 
@@ -37,10 +37,11 @@ func (s step) passive() bool {
 	return strings.HasPrefix(s.kind, "DISCARD_UNCHANGED") || s.kind == "CHECK_NOT_SUPPORTED"
 }
 
-// stepsOf returns the steps of an item, with what exports before Zabbix 3.4 have instead.
+// stepsOf returns the preprocessing steps of an item. Exports before Zabbix 3.4 have separate fields
+// for some of them, which become steps too.
 func stepsOf(n *node) (steps []step) {
 	for _, kind := range []string{
-		n.constant("data_type", "0", "- OCTAL_TO_DECIMAL HEX_TO_DECIMAL BOOL_TO_DECIMAL"), n.constant("delta", "0", "- CHANGE_PER_SECOND SIMPLE_CHANGE"),
+		n.enum("data_type", "0", "- OCTAL_TO_DECIMAL HEX_TO_DECIMAL BOOL_TO_DECIMAL"), n.enum("delta", "0", "- CHANGE_PER_SECOND SIMPLE_CHANGE"),
 	} {
 		if kind != "0" {
 			steps = append(steps, step{kind: kind})
@@ -50,7 +51,7 @@ func stepsOf(n *node) (steps []step) {
 		steps = append(steps, step{kind: "MULTIPLIER", parameters: []string{factor}})
 	}
 	for _, sn := range n.list("preprocessing") {
-		s := step{kind: sn.constant("type", "", stepTypes), substitute: sn.constant("error_handler", "", "- - CUSTOM_VALUE") == "CUSTOM_VALUE"}
+		s := step{kind: sn.enum("type", "", stepTypes), substitute: sn.enum("error_handler", "", "- - CUSTOM_VALUE") == "CUSTOM_VALUE"}
 		s.otherwise = sn.raw("error_handler_params")
 		for _, p := range sn.list("parameters") {
 			s.parameters = append(s.parameters, p.text)
@@ -65,7 +66,8 @@ func stepsOf(n *node) (steps []step) {
 	return steps
 }
 
-// conversion is what a point does instead of an item's steps: text steps, then a linear function.
+// conversion is the profile's equivalent of an item's preprocessing: text steps, followed by a
+// linear function and a valid range.
 type conversion struct {
 	steps                   []string
 	scale, offset           float64
@@ -74,7 +76,7 @@ type conversion struct {
 	remarks                 []string
 	heartbeat               time.Duration
 	times                   string  // a discovery macro that is a multiplier
-	substitute              *string // for a value that the device lacks, before the linear function
+	substitute              *string // the value used if the device lacks the item, before the linear function
 }
 
 // unbounded reports whether no step has limited the range of values.
@@ -93,10 +95,10 @@ func (t *template) conversionOf(steps []step, snmpColumn bool) (*conversion, err
 		s.parameters = slices.Clone(s.parameters)
 		var err error
 		for i := 0; i < len(s.parameters) && err == nil && !s.passive(); i++ {
-			s.parameters[i], err = t.fixed(s.parameters[i])
+			s.parameters[i], err = t.expandConstant(s.parameters[i])
 		}
 		if err == nil && s.substitute && !s.passive() {
-			s.otherwise, err = t.fixed(s.otherwise)
+			s.otherwise, err = t.expandConstant(s.otherwise)
 		}
 		if s.kind == "DISCARD_UNCHANGED_HEARTBEAT" {
 			text, _ := t.expand(s.parameter(0))
@@ -112,9 +114,9 @@ func (t *template) conversionOf(steps []step, snmpColumn bool) (*conversion, err
 			return nil, fmt.Errorf("its preprocessing step %.40s: %w", s.kind, err)
 		}
 		if len(c.steps) > textSteps {
-			c.substitute = nil // it would have to pass this step
+			c.substitute = nil // the substitute would have to go through this text step
 		} else if s.substitute {
-			if text, err := t.fixed(s.otherwise); err == nil && s.kind == "CHECK_NOT_SUPPORTED" && !c.numeric {
+			if text, err := t.expandConstant(s.otherwise); err == nil && s.kind == "CHECK_NOT_SUPPORTED" && !c.numeric {
 				c.substitute = &text
 			}
 			c.remarks = append(c.remarks, "if a preprocessing step fails, the variable is not good, where Zabbix substitutes a value")
@@ -128,7 +130,7 @@ func (t *template) conversionOf(steps []step, snmpColumn bool) (*conversion, err
 	return c, nil
 }
 
-// substituteFor returns the value that a point has for triggers where the device lacks it, or nil.
+// substituteFor returns the value that triggers see if the device lacks the point, or nil.
 func (c *conversion) substituteFor(p *point) *value {
 	if c.substitute == nil || c.rate || c.times != "" {
 		return nil
@@ -146,6 +148,7 @@ func (c *conversion) substituteFor(p *point) *value {
 	return &v
 }
 
+// add merges one preprocessing step into the conversion.
 func (c *conversion) add(s step) error {
 	switch s.kind {
 	case "DISCARD_UNCHANGED", "DISCARD_UNCHANGED_HEARTBEAT":
@@ -190,6 +193,7 @@ func (c *conversion) add(s step) error {
 	return nil
 }
 
+// linear applies factor*value + offset after the steps so far, also to the valid range.
 func (c *conversion) linear(factor, offset float64) {
 	c.numeric = true
 	c.scale = c.scale * factor
@@ -199,6 +203,7 @@ func (c *conversion) linear(factor, offset float64) {
 	}
 }
 
+// limit narrows the valid range to that of an IN_RANGE step.
 func (c *conversion) limit(s step) error {
 	bounds := []float64{c.low, c.high}
 	for i := range bounds {
@@ -220,6 +225,7 @@ var (
 	sources = map[string]string{"BOOL_TO_DECIMAL": "boolean", "OCTAL_TO_DECIMAL": "octal", "HEX_TO_DECIMAL": "hex"}
 )
 
+// textStep translates a step that works on text into the keys of a profile's preprocess step.
 func textStep(s step) (keys fields, err error) {
 	first := s.parameter(0)
 	switch s.kind {

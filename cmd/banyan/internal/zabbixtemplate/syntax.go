@@ -14,31 +14,32 @@ const (
 	maxNesting    = 40
 )
 
-// The sorts of terms besides operators, which stand for themselves.
+// The kinds of terms. The kind of an operator is the operator itself.
 const (
 	termNumber   = "number"
 	termText     = "text"
 	termMacro    = "macro"    // a user or discovery macro, with an optional unit suffix
-	termFunction = "function" // on other terms
+	termFunction = "function" // a function of other terms
 	termHistory  = "history"  // a function on an item
 )
 
 // term is a part of a trigger expression or a formula.
 type term struct {
-	sort, text string // text is the literal, or the name of the function
+	kind, text string // text is the literal, or the name of the function
 	operands   []*term
 	host, key  string
 	parameters []string
-	old        bool // the parameters are in the order from before Zabbix 5.4
-	written    bool // it is a constant in the text
+	legacy     bool // the parameters are in the order from before Zabbix 5.4
+	written    bool // it is a constant written in the expression, to which $1 to $9 can refer
 }
 
 // String writes the term without its hosts, for comparing.
 func (t *term) String() string {
-	return fmt.Sprint("(", t.sort, t.text, t.key, t.parameters, t.operands, ")")
+	return fmt.Sprint("(", t.kind, t.text, t.key, t.parameters, t.operands, ")")
 }
 
-// operators are the binary ones, those that bind least first. The signs |, & and # are from Zabbix 2.2.
+// operators lists the binary operators from the lowest precedence to the highest. The signs |, & and
+// # are from Zabbix 2.2.
 var operators = [][]string{{"or", "|"}, {"and", "&"}, {"=", "<>", "#"}, {"<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"}}
 
 var (
@@ -46,24 +47,25 @@ var (
 	macroToken  = lazyregexp.New(`^(?:` + macroSyntax + `|\{#[A-Z0-9_.]+\}|\{TRIGGER\.VALUE\})[KMGTsmhdw]?`)
 	callToken   = lazyregexp.New(`^([a-z][a-z0-9_]*)\s*\(\s*`)
 	hostToken   = lazyregexp.New(`^/([^/,()]*)/`)
-	oldHost     = lazyregexp.New(`^([\w. -]+):`)
+	legacyHost  = lazyregexp.New(`^([\w. -]+):`)
 	keyToken    = lazyregexp.New(`^(?:[\w.-]|\{#[A-Z0-9_.]+\})+`)
 )
 
+// parser is a recursive descent parser for trigger expressions and formulas.
 type parser struct {
-	whole, rest string
-	own         string // the key of the item to which the trigger belongs
-	formula     bool
-	depth       int
-	err         error
+	source, rest string
+	ownKey       string // the key of the item to which the trigger belongs
+	formula      bool
+	depth        int
+	err          error
 }
 
 // parseExpression reads an expression in the old or the new syntax.
-func parseExpression(text, own string, formula bool) (*term, error) {
+func parseExpression(text, ownKey string, formula bool) (*term, error) {
 	if len(text) > maxExpression {
 		return nil, fmt.Errorf("its expression has more than %d bytes", maxExpression)
 	}
-	p := &parser{whole: text, rest: text, own: own, formula: formula}
+	p := &parser{source: text, rest: text, ownKey: ownKey, formula: formula}
 	t := p.binary(0)
 	p.skip()
 	if p.rest != "" {
@@ -74,7 +76,7 @@ func parseExpression(text, own string, formula bool) (*term, error) {
 
 func (p *parser) fail() *term {
 	if p.err == nil {
-		p.err = fmt.Errorf("its expression cannot be read at character %d: %.40q", len([]rune(p.whole[:len(p.whole)-len(p.rest)]))+1, p.rest)
+		p.err = fmt.Errorf("its expression cannot be read at character %d: %.40q", len([]rune(p.source[:len(p.source)-len(p.rest)]))+1, p.rest)
 	}
 	p.rest = ""
 	return &term{}
@@ -114,7 +116,7 @@ func (p *parser) binary(level int) *term {
 		if modern, old := map[string]string{"|": "or", "&": "and", "#": "<>"}[operator]; old {
 			operator = modern
 		}
-		left = &term{sort: operator, operands: []*term{left, p.binary(level + 1)}}
+		left = &term{kind: operator, operands: []*term{left, p.binary(level + 1)}}
 	}
 }
 
@@ -126,9 +128,9 @@ func (p *parser) unary() *term {
 	defer func() { p.depth-- }()
 	switch {
 	case p.accept("-"):
-		return &term{sort: "-", operands: []*term{{sort: termNumber, text: "0"}, p.unary()}}
+		return &term{kind: "-", operands: []*term{{kind: termNumber, text: "0"}, p.unary()}}
 	case p.accept("not"):
-		return &term{sort: "not", operands: []*term{p.unary()}}
+		return &term{kind: "not", operands: []*term{p.unary()}}
 	case p.accept("("):
 		if t := p.binary(0); p.accept(")") {
 			return t
@@ -140,26 +142,26 @@ func (p *parser) unary() *term {
 			return p.fail()
 		}
 		p.rest = rest
-		return &term{sort: termText, text: text, written: true}
+		return &term{kind: termText, text: text, written: true}
 	}
 	if parts := p.match(numberToken); parts != nil {
-		return &term{sort: termNumber, text: parts[0], written: true}
+		return &term{kind: termNumber, text: parts[0], written: true}
 	}
 	if parts := p.match(macroToken); parts != nil {
-		return &term{sort: termMacro, text: parts[0], written: !strings.HasPrefix(parts[0], "{TRIGGER")}
+		return &term{kind: termMacro, text: parts[0], written: !strings.HasPrefix(parts[0], "{TRIGGER")}
 	}
 	if parts := p.match(callToken); parts != nil {
 		return p.call(parts[1])
 	}
 	if p.accept("{") {
-		return p.oldCall()
+		return p.legacyCall()
 	}
 	return p.fail()
 }
 
 // call reads a function after its opening parenthesis.
 func (p *parser) call(name string) *term {
-	t := &term{sort: termHistory, text: name}
+	t := &term{kind: termHistory, text: name}
 	if host := p.match(hostToken); host != nil {
 		if t.host, t.key = host[1], p.key(); t.host == "{HOST.HOST}" {
 			t.host = ""
@@ -167,7 +169,7 @@ func (p *parser) call(name string) *term {
 		return p.remaining(t)
 	}
 	if p.formula && slices.Contains([]string{"last", "prev", "avg", "change"}, name) { // last("key"), before Zabbix 5.4
-		if t.old = true; strings.HasPrefix(p.rest, `"`) {
+		if t.legacy = true; strings.HasPrefix(p.rest, `"`) {
 			key, rest, ok := cutQuoted(p.rest, false)
 			if !ok {
 				return p.fail()
@@ -178,7 +180,7 @@ func (p *parser) call(name string) *term {
 		}
 		return p.remaining(t)
 	}
-	t.sort = termFunction
+	t.kind = termFunction
 	for !p.accept(")") && p.err == nil {
 		if len(t.operands) > 0 && !p.accept(",") {
 			return p.fail()
@@ -208,13 +210,13 @@ func (p *parser) parameters(t *term) *term {
 	return t
 }
 
-// oldCall reads {HOST:KEY.FUNCTION(...)} or {FUNCTION(...)} after its opening brace.
-func (p *parser) oldCall() *term {
-	t := &term{sort: termHistory, key: p.own, old: true}
-	if host := p.match(oldHost); host != nil {
+// legacyCall reads {HOST:KEY.FUNCTION(...)} or {FUNCTION(...)} after its opening brace.
+func (p *parser) legacyCall() *term {
+	t := &term{kind: termHistory, key: p.ownKey, legacy: true}
+	if host := p.match(legacyHost); host != nil {
 		t.host, t.key = host[1], p.key()
-		if dot := strings.LastIndexByte(t.key, '.'); dot >= 0 && !strings.HasSuffix(t.key, "]") { // it has taken the function too
-			t.key, p.rest = t.key[:dot], p.whole[len(p.whole)-len(p.rest)-len(t.key[dot:]):]
+		if dot := strings.LastIndexByte(t.key, '.'); dot >= 0 && !strings.HasSuffix(t.key, "]") { // the key has consumed the function's name: give it back
+			t.key, p.rest = t.key[:dot], p.source[len(p.source)-len(p.rest)-len(t.key[dot:]):]
 		}
 		if !p.accept(".") {
 			return p.fail()

@@ -20,16 +20,16 @@ const (
 // template is the conversion of one template, with those that it links.
 type template struct {
 	*converter
-	parts     []*node // itself first
+	parts     []*node // the template, followed by those that it links
 	macros    map[string][]macro
 	valueMaps map[string]*node
 	drafts    map[string]*draft // by kind
 	items     *group
 	triggers  []*trigger
-	intervals map[time.Duration]int // how many converted items have each
+	intervals map[time.Duration]int // the number of converted items with each update interval
 
 	secretNames    names
-	found, refused map[string]int // how many items, discovery rules and triggers
+	found, leftOut map[string]int // counts of items, discovery rules and triggers, by that word
 }
 
 // group is the items of a template, or the prototypes of a discovery rule, by their keys.
@@ -39,7 +39,7 @@ type group struct {
 	table  *scope            // nil for a template, and for a rule that was not converted
 	parent *group
 
-	operations []operation // of a rule's overrides
+	operations []operation // from the overrides of a discovery rule
 }
 
 func newGroup(items []*node, parent *group) *group {
@@ -67,7 +67,7 @@ func (c *converter) convertTemplate(n *node, all []*node) {
 	t := &template{converter: c, parts: []*node{n}, valueMaps: map[string]*node{}, drafts: map[string]*draft{}, intervals: map[time.Duration]int{}}
 	t.secretNames = names{}
 	t.found = map[string]int{}
-	t.refused = map[string]int{}
+	t.leftOut = map[string]int{}
 	t.link(all)
 	t.gatherMacros()
 	for _, m := range slices.Backward(slices.Concat(t.list("valuemaps"), c.export.list("value_maps"))) {
@@ -85,7 +85,7 @@ func (c *converter) convertTemplate(n *node, all []*node) {
 		}
 	}
 	t.convertTriggers()
-	t.finish(n)
+	t.addProfiles(n)
 }
 
 // link adds the linked templates that are in the file.
@@ -94,7 +94,7 @@ func (t *template) link(all []*node) {
 		for _, link := range t.parts[i].list("templates") {
 			at := slices.IndexFunc(all, func(n *node) bool { return n.get("template") == link.get("name") })
 			if at < 0 {
-				t.refuse(link, "linked template", fmt.Errorf("it is not in this file; export both together"))
+				t.leaveOut(link, "linked template", fmt.Errorf("it is not in this file; export both together"))
 			} else if !slices.Contains(t.parts, all[at]) {
 				t.parts = append(t.parts, all[at])
 			}
@@ -113,7 +113,7 @@ func (t *template) isPart(host string) bool {
 	return host == "" || slices.ContainsFunc(t.parts, func(n *node) bool { return n.get("template") == host })
 }
 
-// owns reports whether a trigger outside the templates names one of the parts.
+// owns reports whether a top-level trigger refers to this template or one that it links.
 func (t *template) owns(trigger *node) bool {
 	text := trigger.get("expression")
 	return slices.ContainsFunc(t.parts, func(n *node) bool {
@@ -121,8 +121,9 @@ func (t *template) owns(trigger *node) bool {
 	})
 }
 
-// interval is the most common update interval of the converted items. Since inventory items are many
-// and slow, it is shortened to that of the fastest item, though not below a minute.
+// interval returns the most common update interval of the converted items. Slow inventory items
+// often outnumber the others, so it is capped at the interval of the fastest item, or at one
+// minute if that is longer.
 func (t *template) interval() (usual time.Duration) {
 	all := slices.Sorted(maps.Keys(t.intervals))
 	if len(all) == 0 {
@@ -136,21 +137,21 @@ func (t *template) interval() (usual time.Duration) {
 	return min(usual, max(all[0], time.Minute))
 }
 
-// refuse also counts what is left out.
-func (t *template) refuse(n *node, what string, why error) {
-	t.refused[what]++
-	t.converter.refuse(n, what, why)
+// leaveOut counts the element, and notes that it is not converted.
+func (t *template) leaveOut(n *node, what string, why error) {
+	t.leftOut[what]++
+	t.converter.leaveOut(n, what, why)
 }
 
-// losses sums up what is left out. Prototypes count as items and triggers.
-func (t *template) losses() string {
+// leftOutSummary counts what was not converted. Prototypes count as items and triggers.
+func (t *template) leftOutSummary() string {
 	var counts []string
 	for _, what := range []string{"item", "discovery rule", "trigger"} {
-		if t.refused[what] > 0 {
-			counts = append(counts, fmt.Sprintf("%d of %d %ss", t.refused[what], t.found[what], what))
+		if t.leftOut[what] > 0 {
+			counts = append(counts, fmt.Sprintf("%d of %d %ss", t.leftOut[what], t.found[what], what))
 		}
 	}
-	if n := t.refused["linked template"]; n > 0 {
+	if n := t.leftOut["linked template"]; n > 0 {
 		counts = append(counts, fmt.Sprintf("%d linked templates", n))
 	}
 	if len(counts) == 0 {
@@ -159,10 +160,10 @@ func (t *template) losses() string {
 	return "Not converted: " + strings.Join(counts, ", ")
 }
 
-// finish adds the template's profiles to the result.
-func (t *template) finish(n *node) {
+// addProfiles validates the template's profiles and adds them to the result.
+func (t *template) addProfiles(n *node) {
 	label := cmp.Or(n.get("name"), n.get("template"))
-	n.child("description")
+	n.child("description") // mark it as used
 	drafts := slices.DeleteFunc([]*draft{t.drafts[kindSNMP], t.drafts[kindAgent]}, func(d *draft) bool { return d == nil || len(d.device.points)+len(d.tables) == 0 })
 	if len(drafts) == 0 {
 		t.note(n, "template %.200q is not converted: none of its items is", label)
@@ -180,19 +181,20 @@ func (t *template) finish(n *node) {
 		}
 		t.Profiles = append(t.Profiles, Profile{name, d.kind, source})
 		t.note(n, "template %.200q is the profile %s, with %d variables, %d tables and %d checks. %s. Give its devices of the kind %s profile=%s poll_interval=%s: one interval applies to all items",
-			label, name, len(d.device.points), len(d.tables), len(d.checks), t.losses(), d.kind, name, durationText(t.interval()))
+			label, name, len(d.device.points), len(d.tables), len(d.checks), t.leftOutSummary(), d.kind, name, durationText(t.interval()))
 		t.noteSecrets(n, d, name)
 	}
 }
 
+// draft returns the profile for a device kind, and creates it on first use.
 func (t *template) draft(kind string) *draft {
 	if t.drafts[kind] == nil {
 		d := &draft{kind: kind, tableNames: names{}, checkNames: names{}}
-		d.device = &scope{draft: d, names: names{}, most: profiles.MaxPoints}
+		d.device = &scope{draft: d, names: names{}, maxPoints: profiles.MaxPoints}
 		for _, name := range strings.Fields(reserved) {
 			d.device.names[name], d.tableNames[name] = true, true
 		}
-		for _, c := range profiles.StandardChecks() { // such a name would bring thresholds and a delay
+		for _, c := range profiles.StandardChecks() { // a check with a standard name would inherit its thresholds and delay
 			d.checkNames[c.Name] = true
 		}
 		t.drafts[kind] = d

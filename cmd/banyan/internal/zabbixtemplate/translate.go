@@ -22,24 +22,24 @@ const (
 	isTruth
 )
 
-// value is a translated term.
+// value is a term translated to CEL code, with what is known about its result.
 type value struct {
 	cel      string
 	typ      int
 	compound bool // it needs parentheses as an operand
-	loose    bool // a number that may be an integer, which CEL does not mix with others
+	mayBeInt bool // a number that may be an integer; CEL does not mix integers with doubles
 	ofChange bool // it is computed from the sample before the latest
 	nullable bool // a variable that the device may lack
 
-	constant bool
+	constant bool // number or text has the value
 	number   float64
 	text     string
 
-	byRow    bool   // a constant of each row, from macros with contexts; number is the default
-	compared *value // with limit and operator: it is a comparison with a threshold
+	byRow    bool   // constant within each row, from a macro with contexts; number is the default
+	compared *value // set if the value is the threshold comparison "compared operator limit"
 	limit    *value
 	operator string
-	macro    string // the user macro that it is, as written
+	macro    string // the user macro that the value comes from, as written
 }
 
 func constant(n float64) value { return value{cel: numberText(n), constant: true, number: n} }
@@ -52,6 +52,7 @@ func truth(holds bool) value {
 	return value{cel: strconv.FormatBool(holds), typ: isTruth, constant: true, number: map[bool]float64{true: 1}[holds]}
 }
 
+// operand returns the code, in parentheses if needed.
 func (v value) operand() string {
 	if v.compound {
 		return "(" + v.cel + ")"
@@ -59,20 +60,20 @@ func (v value) operand() string {
 	return v.cel
 }
 
-// double writes a number for arithmetic.
+// double returns the code of a number as a CEL double, for arithmetic.
 func (v value) double() string {
 	switch {
 	case v.constant && !strings.ContainsAny(v.cel, ".e"):
 		return v.cel + ".0"
-	case v.loose:
+	case v.mayBeInt:
 		return "double(" + v.cel + ")"
 	}
 	return v.operand()
 }
 
-// present makes a test for equality unknown where the device lacks a variable, as in Zabbix. Otherwise
-// null would differ from every value.
-func (v value) present() value {
+// failIfNull wraps a variable that the device may lack, so that a test for equality is unknown in
+// that case, as in Zabbix. Otherwise null would simply differ from every value.
+func (v value) failIfNull() value {
 	switch {
 	case !v.nullable:
 		return v
@@ -93,27 +94,27 @@ func (v value) negated() value {
 type translator struct {
 	*template
 	group   *group
-	own     string // the key of the item to which the trigger belongs
-	formula bool   // it is for the key compute, which has no history
+	ownKey  string // the key of the item to which the trigger belongs
+	formula bool   // translating a calculated item, which cannot use earlier samples
 
-	state     float64 // of {TRIGGER.VALUE}: 1 during a problem
+	state     float64 // the value of {TRIGGER.VALUE}: 1 during a problem
 	usesState bool
 	constants []string // as written, for $1 to $9 in the name
 
 	scope   *scope
 	items   []*point // in the order of their first use; the check watches the first
 	uses    []*point // one for each function, as {ITEM.VALUE2} counts them
-	counted []*point // those whose samples are counted
+	counted []*point // items whose result depends on how often they are sampled
 	err     error
 
-	usesNoData, seesDecimals, sizesChange bool
+	usesNoData, seesDecimals, measuresChange bool
 }
 
 func (tr *translator) fail(format string, args ...any) value {
 	return tr.check(fmt.Errorf(format, args...))
 }
 
-// check notes the first error.
+// check records err if it is the first error, and returns a dummy value.
 func (tr *translator) check(err error) value {
 	if tr.err == nil {
 		tr.err = err
@@ -121,8 +122,8 @@ func (tr *translator) check(err error) value {
 	return value{cel: "0"}
 }
 
-// brief drops the hint of an error from CEL, which is for those who write expressions.
-func brief(err error) error {
+// withoutHint drops the hint from a CEL error, which helps only users who write CEL themselves.
+func withoutHint(err error) error {
 	if known := (*model.Error)(nil); errors.As(err, &known) {
 		return fmt.Errorf("as CEL, %.200s", known.Detail)
 	}
@@ -130,7 +131,7 @@ func brief(err error) error {
 }
 
 func (tr *translator) translate(text string) value {
-	t, err := parseExpression(text, tr.own, tr.formula)
+	t, err := parseExpression(text, tr.ownKey, tr.formula)
 	if err != nil {
 		return tr.check(err)
 	}
@@ -147,23 +148,24 @@ func (tr *translator) condition(text string) (value, error) {
 func (tr *translator) validate(v value) {
 	if tr.err == nil {
 		_, err := condition.ParseCheck(v.cel)
-		tr.check(brief(err))
+		tr.check(withoutHint(err))
 	}
 }
 
-// number translates a formula.
-func (tr *translator) number(text string) (string, error) {
+// translateFormula translates the formula of a calculated item.
+func (tr *translator) translateFormula(text string) (string, error) {
 	v := tr.translate(text)
 	if v.typ == isText {
 		tr.fail("its formula gives a text")
 	}
 	if v = tr.asNumber(v); tr.err == nil {
 		_, err := condition.ParseCheckMeasure(v.cel)
-		tr.check(brief(err))
+		tr.check(withoutHint(err))
 	}
 	return v.cel, tr.err
 }
 
+// value translates a term and its operands.
 func (tr *translator) value(t *term) value {
 	operands := make([]value, len(t.operands))
 	for i, operand := range t.operands {
@@ -177,26 +179,26 @@ func (tr *translator) value(t *term) value {
 	switch {
 	case tr.err != nil:
 		return value{}
-	case t.sort == termNumber:
+	case t.kind == termNumber:
 		return tr.asNumber(literal(t.text))
-	case t.sort == termText:
+	case t.kind == termText:
 		return tr.text(t.text)
-	case t.sort == termMacro:
+	case t.kind == termMacro:
 		v := tr.macro(t.text)
 		v.macro = t.text
 		return v
-	case t.sort == termHistory:
+	case t.kind == termHistory:
 		return tr.history(t)
-	case t.sort == termFunction:
+	case t.kind == termFunction:
 		return tr.function(t.text, operands)
-	case t.sort == "not":
+	case t.kind == "not":
 		return tr.asTruth(operands[0]).negated()
-	case t.sort == "and" || t.sort == "or":
-		return logic(t.sort == "or", tr.asTruth(operands[0]), tr.asTruth(operands[1]))
-	case strings.Contains("+-*/", t.sort):
-		return tr.arithmetic(t.sort, tr.asNumber(operands[0]), tr.asNumber(operands[1]))
+	case t.kind == "and" || t.kind == "or":
+		return logic(t.kind == "or", tr.asTruth(operands[0]), tr.asTruth(operands[1]))
+	case strings.Contains("+-*/", t.kind):
+		return tr.arithmetic(t.kind, tr.asNumber(operands[0]), tr.asNumber(operands[1]))
 	}
-	return tr.compare(t.sort, operands[0], operands[1])
+	return tr.compare(t.kind, operands[0], operands[1])
 }
 
 func (tr *translator) asNumber(v value) value {
@@ -224,6 +226,7 @@ func (tr *translator) asTruth(v value) value {
 	return tr.compare("<>", tr.asNumber(v), constant(0))
 }
 
+// logic returns a || b if or is true, and a && b otherwise. It folds constants.
 func logic(or bool, a, b value) value {
 	if b.constant {
 		a, b = b, a
@@ -246,6 +249,7 @@ func logic(or bool, a, b value) value {
 
 var sampleBefore = lazyregexp.New(`ago\([\w.]+, 1\)`)
 
+// arithmetic translates +, -, * and /. It folds constants.
 func (tr *translator) arithmetic(operator string, a, b value) value {
 	n := map[string]float64{"+": a.number + b.number, "-": a.number - b.number, "*": a.number * b.number, "/": a.number / b.number}[operator]
 	isFixed := func(v value) bool { return v.constant || v.byRow }
@@ -268,16 +272,18 @@ func holds(operator string, a, b float64) bool {
 
 var mirrored = map[string]string{"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
+// compare translates a comparison, with Zabbix's rules for mixed types. A constant is moved to the
+// right side, so that a check can use it as its threshold.
 func (tr *translator) compare(operator string, a, b value) value {
 	if (a.constant || a.byRow) && !b.constant {
 		a, b, operator = b, a, mirrored[operator]
 	}
 	if !b.constant || b.number != 0 {
-		tr.sizesChange = tr.sizesChange || a.ofChange || b.ofChange
+		tr.measuresChange = tr.measuresChange || a.ofChange || b.ofChange
 	}
 	sign, equality := map[string]string{"=": "==", "<>": "!="}[operator]
 	if equality {
-		a, b = a.present(), b.present()
+		a, b = a.failIfNull(), b.failIfNull()
 	}
 	bothText := a.typ == isText && b.typ == isText
 	if _, numeric := numberOf(b.text); equality && bothText && !numeric {
@@ -294,6 +300,7 @@ func (tr *translator) compare(operator string, a, b value) value {
 		}
 		return v
 	}
+	// A truth value counts as 1 or 0, so comparing it with a constant can be simplified.
 	if a.typ == isTruth && b.constant {
 		switch ifTrue, ifFalse := holds(operator, 1, b.number), holds(operator, 0, b.number); {
 		case ifTrue == ifFalse:
@@ -306,7 +313,7 @@ func (tr *translator) compare(operator string, a, b value) value {
 	if a = tr.asNumber(a); a.constant {
 		return truth(holds(operator, a.number, b.number))
 	}
-	if equality && a.loose {
+	if equality && a.mayBeInt {
 		return value{cel: a.operand() + " " + sign + " " + b.operand(), typ: isTruth, compound: true}
 	} else if equality {
 		return value{cel: a.double() + " " + sign + " " + b.double(), typ: isTruth, compound: true}
@@ -348,7 +355,8 @@ func (tr *translator) column(macro string) *point {
 	return tr.scope.macro(macro)
 }
 
-// macro translates a macro that is an operand. With contexts, it becomes a choice by the row.
+// macro translates a macro that is an operand. If its value depends on the row's context, it becomes
+// a chain of conditional expressions.
 func (tr *translator) macro(text string) value {
 	end := strings.LastIndexByte(text, '}') + 1
 	use, isUser := macroOf(text[:end])

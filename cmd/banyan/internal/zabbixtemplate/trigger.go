@@ -15,7 +15,7 @@ import (
 type trigger struct {
 	*node
 	group *group
-	key   string // of the item to which it belongs; empty if it has several
+	key   string // the key of the item to which it belongs; empty if it has several
 
 	scope *scope // nil unless it was converted
 	name  string
@@ -30,7 +30,7 @@ func (t *template) convertTriggers() {
 			e.reported = true
 		}
 		if err := t.convertTrigger(tr); err != nil {
-			t.refuse(tr.node, "trigger", err)
+			t.leaveOut(tr.node, "trigger", err)
 		} else {
 			byName[tr.get("name")] = append(byName[tr.get("name")], tr)
 		}
@@ -45,15 +45,17 @@ func (t *template) convertTriggers() {
 
 const severities = "NOT_CLASSIFIED INFO WARNING AVERAGE HIGH DISASTER"
 
-// onHost would leave a dangling "on" in the name of a check.
+// onHost matches "on {HOST.NAME}". Removing only the macro would leave a dangling "on" in the name
+// of a check.
 var onHost = lazyregexp.New(`(?i)\bon \{HOST[A-Z.]*\}`)
 
 func (t *template) convertTrigger(tr *trigger) error {
-	x := &translator{template: t, group: tr.group, own: tr.key}
+	x := &translator{template: t, group: tr.group, ownKey: tr.key}
 	problem, err := x.condition(tr.get("expression"))
-	// A check does not apply where the device lacks its variable, so it watches one that is needed.
+	// A check is skipped if the device lacks the variable that it watches. So the check watches the
+	// first item that has no substitute value.
 	if at := slices.IndexFunc(x.items, func(p *point) bool { return p.substitute == nil }); at > 0 {
-		x = &translator{template: t, group: tr.group, own: tr.key, items: []*point{x.items[at]}}
+		x = &translator{template: t, group: tr.group, ownKey: tr.key, items: []*point{x.items[at]}}
 		problem, err = x.condition(tr.get("expression"))
 	}
 	switch {
@@ -66,7 +68,7 @@ func (t *template) convertTrigger(tr *trigger) error {
 	}
 	recovery, err := x.recovery(tr)
 	own := tr.group.rowsOf(tr.node, "TRIGGER_PROTOTYPE")
-	where, severity := x.where(own), tr.constant("priority", "NOT_CLASSIFIED", severities)
+	where, severity := x.where(own), tr.enum("priority", "NOT_CLASSIFIED", severities)
 	switch {
 	case cmp.Or(err, x.err) != nil:
 		return cmp.Or(err, x.err)
@@ -92,9 +94,9 @@ func (t *template) convertTrigger(tr *trigger) error {
 	if !recovery.constant {
 		tr.keys.text("clear_when", recovery.cel)
 	} else {
-		t.addEnd(tr, x, problem)
+		t.addClearAfter(tr, x, problem)
 	}
-	tr.keys.value("keep_alert", true) // an item that becomes unsupported ends no problem
+	tr.keys.value("keep_alert", true) // in Zabbix, a problem stays open when its item becomes unsupported
 	tr.keys.text("message", x.message(tr, problem.limit))
 	description, _ := t.expand(tr.get("description"))
 	tr.keys.text("description", shorten(shorten(description+" "+tr.get("url"), 1500)+" Severity in Zabbix: "+strings.ToLower(strings.ReplaceAll(severity, "_", " "))+".", 1600))
@@ -102,24 +104,24 @@ func (t *template) convertTrigger(tr *trigger) error {
 		tr.keys.value("enabled", false)
 	}
 	x.scope.checks = append(x.scope.checks, tr)
-	t.remarkOn(tr, x, severity)
+	t.noteDifferences(tr, x, severity)
 	return nil
 }
 
 // recovery translates what must hold, besides the end of the problem, for a trigger to recover.
-func (tr *translator) recovery(of *trigger) (recovery value, err error) {
+func (tr *translator) recovery(trig *trigger) (recovery value, err error) {
 	recovery, tr.state = truth(true), 1
 	if tr.usesState { // the way to write hysteresis before Zabbix 3.2
-		recovery, err = tr.condition(of.get("expression"))
+		recovery, err = tr.condition(trig.get("expression"))
 		recovery = recovery.negated()
 	}
-	switch mode := of.constant("recovery_mode", "EXPRESSION", "EXPRESSION RECOVERY_EXPRESSION NONE"); {
+	switch mode := trig.enum("recovery_mode", "EXPRESSION", "EXPRESSION RECOVERY_EXPRESSION NONE"); {
 	case err != nil || mode == "EXPRESSION":
 		return recovery, err
 	case mode != "RECOVERY_EXPRESSION":
 		return truth(false), nil
 	}
-	given, _ := tr.condition(of.get("recovery_expression"))
+	given, _ := tr.condition(trig.get("recovery_expression"))
 	recovery = logic(false, recovery, given)
 	tr.validate(recovery)
 	return recovery, tr.err
@@ -127,8 +129,9 @@ func (tr *translator) recovery(of *trigger) (recovery value, err error) {
 
 var entersState = lazyregexp.New(`^((?:.* && )?value ([=!]= -?\d+)) && (?:value != ago\(value, 1\)|\(double\(value\) - double\(ago\(value, 1\)\)\) != 0\.0)$`)
 
-// asState rewrites a trigger that fires when a state is entered and recovers when it is left, such as
-// "link down", as a check on that state that learns. It then also sees a change during a restart or failover.
+// asState recognizes a trigger that fires when a state is entered and recovers when it is left, such
+// as "link down". It rewrites the trigger as a check on the state itself, with a learn condition.
+// Such a check also detects a change that happens during a restart or failover.
 func asState(problem, recovery value) (_ value, learn string) {
 	parts := entersState.FindStringSubmatch(problem.cel)
 	if parts == nil || problem.operator == "||" {
@@ -141,7 +144,8 @@ func asState(problem, recovery value) (_ value, learn string) {
 	return value{cel: parts[1], typ: isTruth}, learn
 }
 
-// where selects the rows in which overrides leave a trigger and its items. It is empty for all rows.
+// where returns the condition for the rows in which the overrides enable a trigger and all its
+// items. own is the trigger's condition. The result is empty if all rows qualify.
 func (tr *translator) where(own value) string {
 	where, seen := truth(true), map[string]bool{}
 	all := []value{own}
@@ -160,7 +164,8 @@ func (tr *translator) where(own value) string {
 	return where.cel
 }
 
-// addLevel writes a comparison with a constant as a threshold, which an override can change.
+// addLevel writes the problem condition. A comparison with a constant becomes a threshold, which
+// users can override.
 func (tr *trigger) addLevel(problem value, critical bool) {
 	level := map[bool]string{false: "warning", true: "critical"}[critical]
 	if problem.compared == nil {
@@ -182,9 +187,9 @@ func (tr *trigger) addLevel(problem value, critical bool) {
 	}
 }
 
-// addEnd handles a trigger on a change, without a recovery expression. It lasts until its item stores
-// the next value, which can be long after the next poll.
-func (t *template) addEnd(tr *trigger, x *translator, problem value) {
+// addClearAfter handles a trigger that fires on a change and has no recovery expression. In Zabbix,
+// its problem lasts until the item stores the next value, which can be long after the next poll.
+func (t *template) addClearAfter(tr *trigger, x *translator, problem value) {
 	switch p := x.items[0]; {
 	case !slices.ContainsFunc(x.items, func(p *point) bool { return p.discards }) || !strings.Contains(problem.cel, "ago("):
 	case p.heartbeat > 0 && anyChange.MatchString(problem.cel):
@@ -196,12 +201,12 @@ func (t *template) addEnd(tr *trigger, x *translator, problem value) {
 
 var anyChange = lazyregexp.New(`^value != ago\(value, 1\)(?: && double\(size\(value\)\) > 0)?$`)
 
-// remarkOn tells how a check differs from its trigger.
-func (t *template) remarkOn(tr *trigger, x *translator, severity string) {
+// noteDifferences notes how a check differs from its trigger.
+func (t *template) noteDifferences(tr *trigger, x *translator, severity string) {
 	if severity == "INFO" || severity == "NOT_CLASSIFIED" {
 		t.remark(tr.node, "trigger", "its severity %s becomes warning, the lowest level of a check", severity)
 	}
-	if tr.constant("type", "SINGLE", "SINGLE MULTIPLE") != "SINGLE" {
+	if tr.enum("type", "SINGLE", "SINGLE MULTIPLE") != "SINGLE" {
 		t.remark(tr.node, "trigger", "it raises one alert, not one for each value")
 	}
 	if p := x.items[0]; p.substitute != nil {
@@ -213,7 +218,7 @@ func (t *template) remarkOn(tr *trigger, x *translator, severity string) {
 	if x.seesDecimals {
 		t.remark(tr.node, "trigger", "its average, sum or count sees the decimals that Zabbix cuts off each value")
 	}
-	if p := x.items[0]; x.sizesChange && p.interval != t.interval() && p.interval > 0 {
+	if p := x.items[0]; x.measuresChange && p.interval != t.interval() && p.interval > 0 {
 		t.remark(tr.node, "trigger", "it measures a change, over %s in Zabbix and over one poll in Banyan", durationText(p.interval))
 	}
 	for _, p := range x.counted {
@@ -226,10 +231,10 @@ func (t *template) remarkOn(tr *trigger, x *translator, severity string) {
 var itemMacro = lazyregexp.New(`^\{ITEM\.(?:LAST)?VALUE([1-9]?)\}$`)
 
 // message translates the name of a trigger, or of its events. limit is its threshold, or nil.
-func (tr *translator) message(of *trigger, limit *value) string {
-	name := of.get("name")
-	if event := of.get("event_name"); strings.Contains(event, "{?") || strings.Contains(event, "{{") {
-		tr.remark(of.node, "trigger", "its event name has an expression, so its name is the message")
+func (tr *translator) message(trig *trigger, limit *value) string {
+	name := trig.get("name")
+	if event := trig.get("event_name"); strings.Contains(event, "{?") || strings.Contains(event, "{{") {
+		tr.remark(trig.node, "trigger", "its event name has an expression, so its name is the message")
 	} else if event != "" {
 		name = event
 	}
@@ -247,7 +252,7 @@ func (tr *translator) message(of *trigger, limit *value) string {
 		macro := name[at[0]:at[1]]
 		placeholder := tr.placeholder(macro)
 		if placeholder == "" {
-			tr.remark(of.node, "trigger", "%.80s stays as it is in its message", macro)
+			tr.remark(trig.node, "trigger", "%.80s stays as it is in its message", macro)
 		}
 		b.WriteString(escape(name[done:at[0]]) + cmp.Or(placeholder, escape(macro)))
 		done = at[1]
@@ -260,6 +265,7 @@ var hostMacro = lazyregexp.New(`^\{(?:HOSTNAME|HOST\.(NAME|HOST|IP|DNS|CONN))[1-
 // thresholdMacro stands for the threshold while a message is translated.
 const thresholdMacro = "{threshold}"
 
+// placeholder returns the message placeholder for a macro in a trigger's name, or "" if there is none.
 func (tr *translator) placeholder(macro string) string {
 	if macro == thresholdMacro {
 		return macro
@@ -280,7 +286,7 @@ func (tr *translator) placeholder(macro string) string {
 		return strings.NewReplacer("{", "{{", "}", "}}").Replace(shorten(text, 40))
 	}
 	if p := tr.column(macro); p != nil && slices.Contains(tr.scope.keys, "label: "+quote(p.name)) {
-		return "{label}" // a message without it begins with it
+		return "{label}" // a message without {label} would get the label as a prefix
 	} else if p != nil {
 		return "{vars." + p.name + "}"
 	}
