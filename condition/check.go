@@ -27,15 +27,17 @@ const (
 	recentIdent = "@recent"
 )
 
-// ParseCheck is ParseOnValue for a device's check, which may also use the functions on recent
-// samples, and abs, bitand, divide, floor and number.
+// ParseCheck is like ParseOnValue, for a device's check. A check may also use the window functions
+// on recent samples, and abs, bitand, divide, floor and number.
 func ParseCheck(text string) (*OnValue, error) { return parseOnValue(checkEnvironment, text, false) }
 
-// ParseCheckMeasure is to ParseCheck what ParseMeasure is to ParseOnValue.
+// ParseCheckMeasure is like ParseMeasure, with the additional functions of ParseCheck.
 func ParseCheckMeasure(text string) (*OnValue, error) {
 	return parseOnValue(checkEnvironment, text, true)
 }
 
+// checkEnvironment extends valueEnvironment with those functions. A window function is a macro that
+// expands to a call of windowCall, with the window's parameters encoded as a JSON key.
 var checkEnvironment = sync.OnceValues(func() (*cel.Env, error) {
 	env, err := valueEnvironment()
 	if err != nil {
@@ -103,7 +105,7 @@ func arithmetic(a, b ref.Val, operation func(x, y float64) float64) ref.Val {
 	return undefined("an operand is out of range, such as a divisor of 0")
 }
 
-// floatOf returns a number, or the number that a text spells. Anything else gives NaN.
+// floatOf converts a number or a numeric string to a float64. Anything else gives NaN.
 func floatOf(v any) float64 {
 	switch n := v.(type) {
 	case int64:

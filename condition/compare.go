@@ -28,7 +28,7 @@ func equal(v model.Value, constant ref.Val) verdict {
 	switch c := constant.(type) {
 	case types.String:
 		if v.Type() == model.TypeString {
-			return verdictOf(cut(v.Text()) == string(c))
+			return verdictOf(truncate(v.Text()) == string(c))
 		}
 	case types.Int:
 		if v.Type() == model.TypeInt64 {
@@ -40,15 +40,15 @@ func equal(v model.Value, constant ref.Val) verdict {
 
 func ordered(holds func(int) bool) func(model.Value, ref.Val) verdict {
 	return func(v model.Value, constant ref.Val) verdict {
-		if c, is := constant.(types.Int); is && v.Type() == model.TypeInt64 {
+		if c, ok := constant.(types.Int); ok && v.Type() == model.TypeInt64 {
 			return verdictOf(holds(cmp.Compare(v.Int64(), int64(c))))
 		}
-		value, is := types.DefaultTypeAdapter.NativeToValue(native(v)).(traits.Comparer)
-		if !is {
+		value, ok := types.DefaultTypeAdapter.NativeToValue(native(v)).(traits.Comparer)
+		if !ok {
 			return undecided
 		}
-		order, is := value.Compare(constant).(types.Int)
-		if !is {
+		order, ok := value.Compare(constant).(types.Int)
+		if !ok {
 			return undecided
 		}
 		return verdictOf(holds(int(order)))

@@ -29,17 +29,17 @@ const (
 
 // Condition is a compiled expression. It is safe for concurrent use.
 type Condition struct {
-	text    string
-	quick   quick // the fast path; nil if the expression needs CEL's interpreter
-	program cel.Program
-	term    *Term
-	least   severities
-	matches bool // it uses a regular expression
-	paths   bool // it refers to path
+	text       string
+	fast       fastFunc // the fast path; nil if the expression needs CEL's interpreter
+	program    cel.Program
+	term       *Term
+	bySeverity severities // precomputed verdict for each severity
+	matches    bool       // it uses a regular expression
+	paths      bool       // it refers to path
 
-	names      map[string]bool
-	substrings []string
-	anyDigits  bool
+	names      map[string]bool // the variables that it uses
+	substrings []string        // see Substrings
+	anyDigits  bool            // see IgnoresDigits
 }
 
 // Names lists the variables that an expression can use, with their descriptions, in display order.
@@ -72,15 +72,15 @@ var environment = sync.OnceValues(func() (*cel.Env, error) {
 })
 
 // below reports whether a path is at or below another.
-func below(path, of ref.Val) ref.Val {
+func below(path, ancestor ref.Val) ref.Val {
 	at, isPath := path.Value().(string)
-	root, isRoot := of.Value().(string)
+	root, isRoot := ancestor.Value().(string)
 	return types.Bool(isPath && isRoot && isBelow(at, root))
 }
 
-func isBelow(path, of string) bool {
-	of = strings.TrimSuffix(of, "/")
-	return path == of || strings.HasPrefix(path, of) && path[len(of)] == '/'
+func isBelow(path, root string) bool {
+	root = strings.TrimSuffix(root, "/")
+	return path == root || strings.HasPrefix(path, root) && path[len(root)] == '/'
 }
 
 // Parse compiles and type-checks an expression.
@@ -94,7 +94,7 @@ func Parse(text string) (*Condition, error) {
 	}
 	checked, problems := env.Compile(text)
 	if err := problems.Err(); err != nil {
-		return nil, refusal(problems)
+		return nil, compileError(problems)
 	}
 	if err := checkPatterns(checked); err != nil {
 		return nil, err
@@ -107,15 +107,15 @@ func Parse(text string) (*Condition, error) {
 		return nil, badCondition(err.Error()) // an invalid regular expression
 	}
 	q := fastCompiler{ast: checked.NativeRep()}
-	quick := q.all()
+	fast := q.compile()
 	return &Condition{
 		names: namesIn(q.ast), anyDigits: q.ignoresDigits(), substrings: q.substrings(q.ast.Expr()),
-		text: text, quick: quick, matches: q.matches > 0, paths: namesPath(q.ast), program: program, term: q.term(q.ast.Expr()), least: q.severities(q.ast.Expr()),
+		text: text, fast: fast, matches: q.matches > 0, paths: namesPath(q.ast), program: program, term: q.term(q.ast.Expr()), bySeverity: q.severities(q.ast.Expr()),
 	}, nil
 }
 
-func namesPath(of *ast.AST) bool {
-	return len(ast.MatchDescendants(ast.NavigateAST(of), func(e ast.NavigableExpr) bool { return e.Kind() == ast.IdentKind && e.AsIdent() == "path" })) > 0
+func namesPath(tree *ast.AST) bool {
+	return len(ast.MatchDescendants(ast.NavigateAST(tree), func(e ast.NavigableExpr) bool { return e.Kind() == ast.IdentKind && e.AsIdent() == "path" })) > 0
 }
 
 // NamesPath reports whether the condition refers to the context's path.
@@ -148,13 +148,13 @@ func checkPatterns(checked *cel.Ast) error {
 // Optional is like Parse, but returns nil for empty text. A nil Condition always holds.
 func Optional(text string) (*Condition, error) {
 	if text == "" {
-		return nil, nil //nolint:nilnil // as said above
+		return nil, nil //nolint:nilnil // nil means no condition
 	}
 	return Parse(text)
 }
 
-// refusal returns an error for the first problem, with its position.
-func refusal(problems *cel.Issues) error {
+// compileError returns an error for the first problem, with its position.
+func compileError(problems *cel.Issues) error {
 	first := problems.Errors()[0]
 	what, _, _ := strings.Cut(first.Message, " (in container")
 	return badCondition(fmt.Sprintf("the condition is wrong in line %d at character %d: %s", first.Location.Line(), first.Location.Column()+1, what))
@@ -185,19 +185,19 @@ type Subject struct {
 
 // Holds reports whether the condition is true of an event. An evaluation error, such as a missing
 // field or a wrong type, counts as false.
-func (c *Condition) Holds(of *Subject) bool {
+func (c *Condition) Holds(subject *Subject) bool {
 	if c == nil {
 		return true
 	}
-	if c.quick != nil {
-		return c.quick(of) == yes
+	if c.fast != nil {
+		return c.fast(subject) == yes
 	}
-	return c.decide(of)
+	return c.interpret(subject)
 }
 
-// decide evaluates the condition with CEL's interpreter.
-func (c *Condition) decide(of *Subject) bool {
-	result, _, err := c.program.Eval(of)
+// interpret evaluates the condition with CEL's interpreter.
+func (c *Condition) interpret(subject *Subject) bool {
+	result, _, err := c.program.Eval(subject)
 	return err == nil && result == types.True
 }
 
@@ -210,15 +210,15 @@ func (s *Subject) ResolveName(name string) (any, bool) {
 	case "severity":
 		return int64(s.Severity), true
 	case "message":
-		return cut(s.Message), true
+		return truncate(s.Message), true
 	case "source":
-		return cut(s.Source), true
+		return truncate(s.Source), true
 	case "name":
 		return s.Name, true
 	case "path":
 		return s.Path, true
 	case "fields":
-		return s.named(), true
+		return s.fieldMap(), true
 	case "count":
 		return int64(max(s.Count, 1)), true
 	case "time":
@@ -245,8 +245,8 @@ func (s *Subject) field(name string) (model.Value, bool) {
 	return model.Value{}, false
 }
 
-// named returns the fields as a map, which it builds on first use.
-func (s *Subject) named() map[string]any {
+// fieldMap returns the fields as a map, which it builds on first use.
+func (s *Subject) fieldMap() map[string]any {
 	if s.fields == nil {
 		s.fields = make(map[string]any, len(s.Fields))
 		for i := range s.Fields {
@@ -278,10 +278,10 @@ func native(v model.Value) any {
 	case model.TypeBytes:
 		return v.Bytes()
 	case model.TypeString:
-		return cut(v.Text())
+		return truncate(v.Text())
 	}
-	return cut(v.String())
+	return truncate(v.String())
 }
 
-// cut truncates text to the MostText bytes that a condition examines.
-func cut(text string) string { return text[:min(len(text), MostText)] }
+// truncate shortens text to the MostText bytes that a condition examines.
+func truncate(text string) string { return text[:min(len(text), MostText)] }

@@ -43,7 +43,7 @@ func TestConditions(t *testing.T) {
 			t.Errorf("%s: %v", text, err)
 			continue
 		}
-		if c.Holds(trap()) != want || c.decide(trap()) != want || c.String() != text {
+		if c.Holds(trap()) != want || c.interpret(trap()) != want || c.String() != text {
 			t.Errorf("%s is %t", text, !want)
 		}
 	}
@@ -137,7 +137,7 @@ func FuzzParse(f *testing.F) {
 		}
 		s := trap()
 		s.Fields = slices.DeleteFunc(s.Fields, func(f model.Argument) bool { return f.Value.Type() == model.TypeBytes }) // CEL's interpreter fails on bytes in a list
-		if got := c.Holds(s); got != c.decide(s) {
+		if got := c.Holds(s); got != c.interpret(s) {
 			t.Fatalf("%s is %t, and CEL says otherwise", text, got)
 		}
 	})
@@ -188,11 +188,11 @@ func TestQuickIsWhatCELSays(t *testing.T) {
 		if err != nil {
 			continue // the checker knows that it can never hold
 		}
-		if c.quick != nil {
+		if c.fast != nil {
 			quick++
 		}
 		got := c.Holds(trap())
-		if got != c.decide(trap()) && !strings.Contains(text, "fields.raw in") { // CEL's interpreter fails there
+		if got != c.interpret(trap()) && !strings.Contains(text, "fields.raw in") { // CEL's interpreter fails there
 			t.Errorf("%s is %t, and CEL says otherwise", text, got)
 		}
 		if got {

@@ -21,11 +21,11 @@ const (
 	classBytes    = "bytes"
 )
 
-// Mismatch says why the condition has the same result for every value of a variable, because it
-// compares values of different types. CEL makes that an inequality rather than an error. The result
-// is empty if there is no such mistake.
+// Mismatch explains why the condition has the same result for every value of a variable, if that
+// is because it compares values of different types. CEL treats such values as unequal instead of
+// reporting an error. The result is empty if there is no such mistake.
 func (c *OnValue) Mismatch(s *model.Schema, variable string) string {
-	switch never, always := (typing{s, variable}).fixed(c.expr); {
+	switch never, always := (typeChecker{s, variable}).constantResult(c.expr); {
 	case never != "":
 		return "can never hold: " + never
 	case always != "":
@@ -34,14 +34,14 @@ func (c *OnValue) Mismatch(s *model.Schema, variable string) string {
 	return ""
 }
 
-// typing knows the types of the names in an expression.
-type typing struct {
+// typeChecker finds type mismatches in an expression, using the types in a schema.
+type typeChecker struct {
 	schema   *model.Schema
 	variable string
 }
 
-// fixed returns the mismatch because of which an expression is never true, or always.
-func (t typing) fixed(e ast.Expr) (never, always string) {
+// constantResult returns the type mismatch that makes an expression never true, or always true.
+func (t typeChecker) constantResult(e ast.Expr) (never, always string) {
 	if e.Kind() != ast.CallKind {
 		return "", ""
 	}
@@ -53,10 +53,10 @@ func (t typing) fixed(e ast.Expr) (never, always string) {
 	}
 	switch operator, args := e.AsCall().FunctionName(), e.AsCall().Args(); operator {
 	case operators.LogicalNot:
-		always, never = t.fixed(args[0])
+		always, never = t.constantResult(args[0])
 	case operators.LogicalAnd, operators.LogicalOr:
-		leftNever, leftAlways := t.fixed(args[0])
-		rightNever, rightAlways := t.fixed(args[1])
+		leftNever, leftAlways := t.constantResult(args[0])
+		rightNever, rightAlways := t.constantResult(args[1])
 		if operator == operators.LogicalAnd {
 			return cmp.Or(leftNever, rightNever), both(leftAlways, rightAlways)
 		}
@@ -70,7 +70,7 @@ func (t typing) fixed(e ast.Expr) (never, always string) {
 			break
 		}
 		for _, item := range args[1].AsList().Elements() {
-			if never = t.differ(args[0], item); never == "" {
+			if never = t.typeMismatch(args[0], item); never == "" {
 				break
 			}
 		}
@@ -78,18 +78,21 @@ func (t typing) fixed(e ast.Expr) (never, always string) {
 	return never, always
 }
 
-// incomparable is differ for the operators that take a number literal as seconds.
-func (t typing) incomparable(a, b ast.Expr) string {
+// incomparable is like typeMismatch, but allows a duration to be compared with a number literal,
+// which counts as seconds.
+func (t typeChecker) incomparable(a, b ast.Expr) string {
 	if isNumber(a) {
 		a, b = b, a
 	}
 	if _, class := t.classOf(a); class == classDuration && isNumber(b) {
 		return ""
 	}
-	return t.differ(a, b)
+	return t.typeMismatch(a, b)
 }
 
-func (t typing) differ(a, b ast.Expr) string {
+// typeMismatch describes how the types of two operands differ. It returns "" if they are the same,
+// or if one is unknown.
+func (t typeChecker) typeMismatch(a, b ast.Expr) string {
 	name, class := t.classOf(a)
 	otherName, other := t.classOf(b)
 	if class == "" || other == "" || class == other {
@@ -102,7 +105,7 @@ func (t typing) differ(a, b ast.Expr) string {
 }
 
 // classOf returns the class of an operand, or "" if it is not known, and its name if it has one.
-func (t typing) classOf(e ast.Expr) (name, class string) {
+func (t typeChecker) classOf(e ast.Expr) (name, class string) {
 	switch e.Kind() {
 	case ast.LiteralKind:
 		switch e.AsLiteral().(type) {
@@ -118,12 +121,12 @@ func (t typing) classOf(e ast.Expr) (name, class string) {
 			return name, t.classOfVariable(t.variable)
 		}
 	case ast.SelectKind:
-		of, member := e.AsSelect().Operand().AsIdent(), e.AsSelect().FieldName()
+		operand, member := e.AsSelect().Operand().AsIdent(), e.AsSelect().FieldName()
 		switch i := t.schema.SettingIndex(member); {
 		case e.AsSelect().IsTestOnly():
-		case of == "vars":
+		case operand == "vars":
 			return "vars." + member, t.classOfVariable(member)
-		case of == "settings" && i >= 0:
+		case operand == "settings" && i >= 0:
 			return "settings." + member, classOfType(t.schema.Settings[i].Type)
 		}
 	case ast.CallKind:
@@ -132,14 +135,14 @@ func (t typing) classOf(e ast.Expr) (name, class string) {
 	return "", ""
 }
 
-func (t typing) classOfVariable(name string) string {
+func (t typeChecker) classOfVariable(name string) string {
 	if i := t.schema.VariableIndex(name); i >= 0 {
 		return classOfType(t.schema.Variables[i].Type)
 	}
 	return ""
 }
 
-// classOfType follows native.
+// classOfType returns the class of a type's values after native has converted them.
 func classOfType(t model.Type) string {
 	switch t {
 	case model.TypeNone:

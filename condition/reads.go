@@ -13,7 +13,7 @@ import (
 // Reads reports whether the condition uses a variable, which is one of Names.
 func (c *Condition) Reads(name string) bool { return c != nil && c.names[name] }
 
-// Substrings are texts that the message of every matching event contains.
+// Substrings returns strings that the message of every matching event must contain.
 func (c *Condition) Substrings() []string {
 	if c == nil {
 		return nil
@@ -21,11 +21,11 @@ func (c *Condition) Substrings() []string {
 	return c.substrings
 }
 
-// IgnoresDigits reports whether the condition decides alike if digits of the message are replaced by
-// other digits.
+// IgnoresDigits reports whether the condition's result stays the same when digits in the message
+// are replaced by other digits.
 func (c *Condition) IgnoresDigits() bool { return c == nil || c.anyDigits }
 
-// ignoresDigits holds if the message is only searched for constant texts without a digit.
+// ignoresDigits reports whether the message is only searched for constant strings without digits.
 func (q *fastCompiler) ignoresDigits() bool {
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(q.ast), ast.KindMatcher(ast.IdentKind)) {
 		if e.AsIdent() != "message" {
@@ -43,9 +43,9 @@ func (q *fastCompiler) ignoresDigits() bool {
 	return true
 }
 
-func namesIn(of *ast.AST) map[string]bool {
+func namesIn(tree *ast.AST) map[string]bool {
 	names := map[string]bool{}
-	for _, e := range ast.MatchDescendants(ast.NavigateAST(of), ast.KindMatcher(ast.IdentKind)) {
+	for _, e := range ast.MatchDescendants(ast.NavigateAST(tree), ast.KindMatcher(ast.IdentKind)) {
 		names[e.AsIdent()] = true
 	}
 	return names

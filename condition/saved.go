@@ -29,8 +29,8 @@ func (r *Recent) Save() []byte {
 	return data
 }
 
-// Restore replaces the samples by saved ones. What it cannot read is left out, so that its windows
-// begin anew.
+// Restore replaces the samples with saved ones. A series that cannot be decoded is skipped, so its
+// windows start empty.
 func (r *Recent) Restore(data []byte) {
 	*r = Recent{series: map[string]*series{}}
 	var saved map[string][]savedSample
@@ -54,7 +54,7 @@ func (r *Recent) Restore(data []byte) {
 	}
 }
 
-// Age returns how long before a time the latest input was recorded.
+// Age returns the time between the latest recorded input and now.
 func (r *Recent) Age(now model.Time) time.Duration { return time.Duration(now - r.latest) }
 
 // Len returns the number of samples.

@@ -11,7 +11,8 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// secondsFunction turns a duration into seconds, and leaves other values alone. Users cannot spell it.
+// secondsFunction converts a duration to seconds, and leaves other values alone. Its name is not
+// valid CEL, so users cannot call it.
 const secondsFunction = "@seconds"
 
 // compileInSeconds compiles an expression so that a duration counts in seconds where it is compared
@@ -47,7 +48,7 @@ func secondsMacro(operator string) cel.Macro {
 }
 
 func toSeconds(v ref.Val) ref.Val {
-	if d, is := v.(types.Duration); is {
+	if d, ok := v.(types.Duration); ok {
 		return types.Double(d.Seconds())
 	}
 	return v

@@ -12,12 +12,12 @@ import (
 type severities [model.SeverityCritical + 1]verdict
 
 // MayHold reports whether the condition can be true for an event of this severity.
-func (c *Condition) MayHold(of model.Severity) bool {
-	return c.least[min(of, model.SeverityCritical)] != no
+func (c *Condition) MayHold(severity model.Severity) bool {
+	return c.bySeverity[min(severity, model.SeverityCritical)] != no
 }
 
 // onSeverity evaluates a comparison of severity with a constant for every severity.
-func (q *fastCompiler) onSeverity(call ast.CallExpr) (all severities, is bool) {
+func (q *fastCompiler) onSeverity(call ast.CallExpr) (all severities, ok bool) {
 	arguments, holds := call.Args(), comparisons[call.FunctionName()]
 	if holds == nil || len(arguments) != 2 {
 		return all, false
@@ -45,7 +45,7 @@ func (q *fastCompiler) severities(e ast.Expr) (all severities) {
 		return all
 	}
 	call := e.AsCall()
-	if compared, is := q.onSeverity(call); is {
+	if compared, ok := q.onSeverity(call); ok {
 		return compared
 	}
 	name := call.FunctionName()

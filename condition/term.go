@@ -24,7 +24,7 @@ type Term struct {
 type TermValue struct {
 	text   string
 	number float64
-	is     byte // 't' for text, 'n' for a number; 0 for a missing value
+	kind   byte // 't' for text, 'n' for a number; 0 for a missing value
 }
 
 // Term returns the condition's most selective term, or nil if it has none.
@@ -37,11 +37,11 @@ var bySelectivity = []string{fieldPart, "source", "path", "node", "name", "messa
 
 // Part returns the value of an event's attribute or field.
 func (s *Subject) Part(name string) TermValue {
-	if field, is := strings.CutPrefix(name, fieldPart); is {
+	if field, ok := strings.CutPrefix(name, fieldPart); ok {
 		v, _ := s.field(field)
 		return termValue(v)
 	}
-	if part := parts[name]; part != nil {
+	if part := getters[name]; part != nil {
 		v, _ := part(s)
 		return termValue(v)
 	}
@@ -50,8 +50,8 @@ func (s *Subject) Part(name string) TermValue {
 
 // Text returns an attribute or field as text, for grouping events, and whether the event has it.
 func (s *Subject) Text(name string) (string, bool) {
-	text, there := s.WholeText(name)
-	return cut(text), there
+	text, exists := s.WholeText(name)
+	return truncate(text), exists
 }
 
 // WholeText is Text without the limit of MostText bytes.
@@ -60,9 +60,9 @@ func (s *Subject) WholeText(name string) (string, bool) {
 		return s.Message, true
 	}
 	var v model.Value
-	if field, is := strings.CutPrefix(name, fieldPart); is {
+	if field, ok := strings.CutPrefix(name, fieldPart); ok {
 		v, _ = s.field(field)
-	} else if part := parts[name]; part != nil {
+	} else if part := getters[name]; part != nil {
 		v, _ = part(s)
 	}
 	switch v.Type() {
@@ -79,13 +79,13 @@ func termValue(v model.Value) TermValue {
 	case model.TypeNone:
 		return TermValue{}
 	case model.TypeInt64:
-		return TermValue{number: float64(v.Int64()), is: 'n'}
+		return TermValue{number: float64(v.Int64()), kind: 'n'}
 	case model.TypeFloat64:
-		return TermValue{number: v.Float64(), is: 'n'}
+		return TermValue{number: v.Float64(), kind: 'n'}
 	case model.TypeString:
-		return TermValue{text: cut(v.Text()), is: 't'}
+		return TermValue{text: truncate(v.Text()), kind: 't'}
 	}
-	return TermValue{text: cut(v.String()), is: 't'}
+	return TermValue{text: truncate(v.String()), kind: 't'}
 }
 
 // term returns the most selective term of an expression.
@@ -96,7 +96,7 @@ func (q *fastCompiler) term(e ast.Expr) *Term {
 	call := e.AsCall()
 	switch call.FunctionName() {
 	case operators.LogicalAnd:
-		return better(q.term(call.Args()[0]), q.term(call.Args()[1]))
+		return moreSelective(q.term(call.Args()[0]), q.term(call.Args()[1]))
 	case operators.LogicalOr:
 		a, b := q.term(call.Args()[0]), q.term(call.Args()[1])
 		if a == nil || b == nil || a.Part != b.Part {
@@ -113,23 +113,23 @@ func (q *fastCompiler) term(e ast.Expr) *Term {
 
 func (q *fastCompiler) termOf(e ast.Expr, constants []ref.Val) *Term {
 	t := &Term{}
-	if name, is := q.field(e); is {
+	if name, ok := q.field(e); ok {
 		t.Part = fieldPart + name
 	} else if e.Kind() == ast.IdentKind {
 		name := e.AsIdent()
 		selective := name != "severity" && name != "count"
-		if parts[name] != nil && selective {
+		if getters[name] != nil && selective {
 			t.Part = name
 		}
 	}
 	for _, constant := range constants {
 		switch c := constant.(type) {
 		case types.String:
-			t.Values = append(t.Values, TermValue{text: string(c), is: 't'})
+			t.Values = append(t.Values, TermValue{text: string(c), kind: 't'})
 		case types.Int:
-			t.Values = append(t.Values, TermValue{number: float64(c), is: 'n'})
+			t.Values = append(t.Values, TermValue{number: float64(c), kind: 'n'})
 		case types.Double:
-			t.Values = append(t.Values, TermValue{number: float64(c), is: 'n'})
+			t.Values = append(t.Values, TermValue{number: float64(c), kind: 'n'})
 		default:
 			return nil
 		}
@@ -140,7 +140,8 @@ func (q *fastCompiler) termOf(e ast.Expr, constants []ref.Val) *Term {
 	return t
 }
 
-func better(a, b *Term) *Term {
+// moreSelective returns the more selective of two terms, either of which may be nil.
+func moreSelective(a, b *Term) *Term {
 	for _, part := range bySelectivity {
 		for _, t := range []*Term{a, b} {
 			if t != nil && strings.HasPrefix(t.Part, part) {

@@ -115,8 +115,8 @@ func parseOnValue(environment func() (*cel.Env, error), text string, measure boo
 }
 
 // memberOf returns the name in map.name or map["name"].
-func memberOf(of ast.NavigableExpr) string {
-	parent, found := of.Parent()
+func memberOf(ident ast.NavigableExpr) string {
+	parent, found := ident.Parent()
 	switch {
 	case found && parent.Kind() == ast.SelectKind:
 		return parent.AsSelect().FieldName()
@@ -171,7 +171,8 @@ func numeric(e ast.Expr) func(float64) bool {
 	}[operator]
 }
 
-// Quick evaluates the condition on the value alone. If decided is false, Holds has to be asked.
+// Quick is a fast path that evaluates the condition on the value alone. If decided is false, the
+// caller must use Holds.
 func (c *OnValue) Quick(v model.Value) (holds, decided bool) {
 	number := NumberOf(v)
 	if c.numeric == nil || !(math.Abs(number) < exactInteger) {

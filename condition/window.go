@@ -53,10 +53,10 @@ func windowOf(function string, args []ast.Expr) (w Window, err error) {
 		return w, errors.New(`it takes a variable and a window, as in (value, "5m") or (vars.load, 3)`)
 	}
 	w.Function = function
-	switch of := args[0]; {
-	case nameOf(of) == "value":
-	case of.Kind() == ast.SelectKind && nameOf(of.AsSelect().Operand()) == "vars":
-		w.Var = of.AsSelect().FieldName()
+	switch source := args[0]; {
+	case nameOf(source) == "value":
+	case source.Kind() == ast.SelectKind && nameOf(source.AsSelect().Operand()) == "vars":
+		w.Var = source.AsSelect().FieldName()
 	default:
 		return w, errors.New("its first argument is value or vars.NAME")
 	}
@@ -122,19 +122,21 @@ func (c *OnValue) findWindows(in *ast.AST) {
 	}
 }
 
-// Recent holds, in memory, the samples that some windows need. A window has no result until it has
-// been observed for its whole length. The zero value is ready for use. It is not safe for concurrent use.
+// Recent holds, in memory, the samples that a set of windows needs. A window has no result until it
+// has been observed for its whole length. The zero value is ready for use. It is not safe for
+// concurrent use.
 type Recent struct {
 	windows []Window
 	series  map[string]*series
 	latest  model.Time // windows end here, so a result changes only with a sample
 }
 
+// series holds the recent samples of one variable, oldest first.
 type series struct {
 	samples []sample
-	since   model.Time // none is missing after this time
+	since   model.Time // no sample is missing after this time
 
-	// A restart interrupts a series. Windows that are no longer than the gap begin anew after it.
+	// A restart leaves a gap in a series. Windows that are no longer than the gap start again after it.
 	restored bool
 	resumed  model.Time
 	gap      time.Duration
@@ -194,6 +196,7 @@ func (r *Recent) trim(name string, s *series) {
 	s.since = s.samples[0].at
 }
 
+// evaluate returns the result of the window with this key, or an ErrUndefined value.
 func (r *Recent) evaluate(key string) ref.Val {
 	if r == nil {
 		return undefined("no samples are stored here")
@@ -227,6 +230,7 @@ func (r *Recent) evaluate(key string) ref.Val {
 	return w.aggregate(s.samples[first:])
 }
 
+// aggregate computes the window's numeric function over the samples.
 func (w *Window) aggregate(samples []sample) ref.Val {
 	sum := 0.0
 	low := math.Inf(1)
@@ -278,11 +282,12 @@ func timeLeft(samples []sample, limit float64) float64 {
 	return never
 }
 
+// counts reports whether count_over counts a sample with this value.
 func (w *Window) counts(v model.Value) bool {
 	if text, isText := w.Operand.(string); isText {
-		have := cut(v.String())
+		have := truncate(v.String())
 		if v.Type() == model.TypeString {
-			have = cut(v.Text())
+			have = truncate(v.Text())
 		}
 		switch w.Operator {
 		case "contains":

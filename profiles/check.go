@@ -27,59 +27,63 @@ type DeviceCheck struct {
 	Delay      time.Duration // how long a level must hold before it counts
 	ClearAfter time.Duration // for a check on a change, such as a reboot: when its alert ends by itself
 
-	// Unless is an expression that suspends the check, such as while another check explains the fault.
-	// In contrast, a row that has been checked is lost if Where stops selecting it, if its value is no
-	// longer reported or if it is gone. The check is then unknown until a user accepts that.
+	// Unless is an expression that suspends the check, for example while another check explains the
+	// fault. Suspension differs from loss: a row that was checked counts as lost if Where stops
+	// selecting it, its value is no longer reported, or it disappears. The check's state is then
+	// unknown until a user accepts the loss.
 	Unless string
 
-	// Transient is an expression that holds for rows that come and go by nature. They are never lost.
+	// Transient is an expression that selects rows that routinely appear and disappear. They never
+	// count as lost.
 	Transient string
 
-	// Replaceable says that the driver itself shows the loss of a row, and removes one only if it has
-	// been replaced.
+	// Replaceable means that the driver reports the loss of a row itself, and only removes a row that
+	// has been replaced.
 	Replaceable bool
 
-	// AfterBoot is how long the part may take to come up when its device starts. While the device's uptime
-	// is shorter, the check raises no alert, unless an override sets its delay.
+	// AfterBoot is how long the part may take to come up when its device starts. While the device's
+	// uptime is shorter, the check raises no alert, unless an override sets its delay.
 	AfterBoot time.Duration
 
-	// Identity names the variables, separated by commas, by which a row is known under a new name. It is
-	// not lost if another row of its table has the same values.
+	// Identity lists, separated by commas, the variables that identify a row after it is renamed. A
+	// row does not count as lost if another row of its table has the same values.
 	Identity string
 
-	// Peak makes the highest measure that a row has had its warning threshold, until a user accepts a
-	// lower one. It survives restarts. It is for a check with Below and Strict.
+	// Peak uses the highest measure that a row has ever had as its warning threshold, until a user
+	// accepts a lower one. The peak survives restarts. Use it with Below and Strict.
 	Peak bool
 
-	// Steady saves work for a check whose other variables seldom matter. While it is ok, it is evaluated
-	// only when its own value changes, and every two minutes.
+	// Steady saves work for a check whose other variables rarely matter. While the check is ok, it is
+	// evaluated only when its own value changes, and every two minutes.
 	Steady bool
 
-	// Added marks a built-in check that Profile.Adds reports as newer. On an upgraded node it notifies
-	// nobody until a user allows that.
+	// Added marks a built-in check that Profile.Adds reports as new. On an upgraded node it sends no
+	// notifications until a user allows them.
 	Added bool
 
-	// Detected marks a check of an exporter's profile that the device does not name, or a driver's new one.
-	// Older releases did not apply those, so what they find soon after an upgrade starts no task.
+	// Detected marks a check from an exporter profile that was detected instead of configured, or a
+	// driver's new check. Older releases did not apply these, so an alert that they raise soon after
+	// an upgrade starts no task.
 	Detected bool
 
 	// ClearWhen is an expression that must hold as well before an alert leaves its level.
 	ClearWhen string
 
-	// KeepAlert makes an alert unknown when the device no longer reports the value. Otherwise it is withdrawn.
+	// KeepAlert sets an alert's state to unknown when the device stops reporting the value. Otherwise
+	// the alert is withdrawn.
 	KeepAlert bool
 
-	// DependsOn names checks of the same row or of the device, separated by commas. While one of them
-	// fails, this one raises no alert. For a check of the device itself, those of its rows count too,
-	// if they are at least as bad.
+	// DependsOn lists checks of the same row or of the device, separated by commas. While one of them
+	// fails, this check raises no alert. For a check on the device itself, checks on its rows count
+	// too, if they are at least as severe.
 	DependsOn string
 
-	// Window is for a value that the driver counts over this time. The count begins anew when the
-	// device or the node starts, so until the window is full, a low one ends no alert.
+	// Window is the period over which the driver counts the value. The count restarts with the device
+	// or the node, so a low count does not end an alert until the window is full.
 	Window time.Duration
 
-	// Age says that the measure is the minutes since an event, such as a reboot. If that happened in a
-	// maintenance window, the alert notifies nobody when the window ends. It is for a check with Below.
+	// Age means that the measure is the minutes since an event, such as a reboot. If the event fell in
+	// a maintenance window, the alert sends no notification when the window ends. Use it with Below.
 	Age bool
 
 	// Learn is an expression that holds while the part is in use, such as a port that is up. The
@@ -90,20 +94,20 @@ type DeviceCheck struct {
 	Message  string // template as in an alert definition, with {device} for the device's label
 	Disabled bool   // off until an override enables it
 
-	// Details are templates, separated by commas, that follow the message in parentheses. One is left
-	// out while a placeholder of it has no good value.
+	// Details lists templates, separated by commas, that are appended to the message in parentheses.
+	// A template is omitted while one of its placeholders has no good value.
 	Details string
 
-	// Fallback marks a check on parts that another check of this name may show as well. The SNMP
-	// driver, which combines profiles, leaves it out where that one has values.
+	// Fallback marks a check on parts that another check of the same name may also cover. The SNMP
+	// driver, which combines profiles, omits the fallback wherever the other check has values.
 	Fallback bool
 
 	// Live keeps the message of an active alert up to date, for a check whose message is the only
-	// account of what is wrong. Otherwise it changes only with the level.
+	// description of the fault. Otherwise the message changes only with the level.
 	Live bool
 }
 
-// OKWhen makes every state at least a warning in which an expression does not hold. Call it after
+// OKWhen makes the check at least a warning whenever the expression healthy is false. Call it after
 // setting the warning level.
 func (c *DeviceCheck) OKWhen(healthy string) {
 	if healthy != "" {
@@ -111,8 +115,8 @@ func (c *DeviceCheck) OKWhen(healthy string) {
 	}
 }
 
-// Level says when a check is at the warning or the critical level. The zero value is never. When and
-// a threshold may be combined, and then either is enough.
+// Level defines when a check reaches the warning or the critical level. The zero value is never
+// reached. If both When and a threshold are set, either is enough.
 type Level struct {
 	When      string   // expression, for states
 	Threshold *float64 // the default; reaching it counts

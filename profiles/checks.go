@@ -61,12 +61,12 @@ func (p *parser) deviceChecks() {
 		return // types may be missing
 	}
 	var sources []*Source // of the checks
-	for _, e := range p.watch.list {
+	for _, e := range p.checkSection.list {
 		if !checkName.MatchString(e.Name) {
 			p.Add(yamlfile.MarkOf(e.Key), "use up to 64 lower-case letters, digits and -", "%.80q cannot be the name of a check", e.Name)
 			continue
 		}
-		list, _ := p.watch.mappings(e, "the check "+e.Name)
+		list, _ := p.checkSection.mappings(e, "the check "+e.Name)
 		if len(p.profile.Checks)+len(list) > MaxChecks {
 			p.Add(yamlfile.MarkOf(e.Key), "split the profile", "at most %d checks are allowed", MaxChecks)
 			return
@@ -87,7 +87,8 @@ func (p *parser) deviceChecks() {
 	checkDependencies(p.profile.Checks[len(p.profile.Checks)-len(sources):], sources)
 }
 
-// checkDependencies reports unknown names in depends_on, and cycles, whose checks would all be silent.
+// checkDependencies reports unknown names in depends_on. It also reports cycles, because the checks
+// in a cycle would suppress each other.
 func checkDependencies(checks []DeviceCheck, sources []*Source) {
 	parents := map[string][]string{}
 	for _, c := range checks {
@@ -113,7 +114,8 @@ func checkDependencies(checks []DeviceCheck, sources []*Source) {
 	}
 }
 
-// Reaches reports whether a check depends on another, directly or not. parents has the direct dependencies.
+// Reaches reports whether a check depends on another, directly or indirectly. parents holds the
+// direct dependencies.
 func Reaches(parents map[string][]string, from, to string) bool {
 	seen := map[string]bool{}
 	for open := slices.Clone(parents[from]); len(open) > 0; open = open[1:] {

@@ -13,7 +13,8 @@ import (
 
 const maxConfirmWithin = 5 * time.Minute
 
-// IsPulse reports whether writing a value starts an action, so that the point need not show it.
+// IsPulse reports whether writing this value triggers an action, so that the point need not read
+// back the same value.
 func (p *Point) IsPulse(value model.Value) bool {
 	name := value.String()
 	if value.Type() == model.TypeInt64 {
@@ -22,7 +23,7 @@ func (p *Point) IsPulse(value model.Value) bool {
 	return p.Pulse || slices.Contains(p.Pulses, name)
 }
 
-// pulse reads the key pulse: a truth value, or the names of some values.
+// pulse reads the key "pulse", which is a boolean or a list of value names.
 func (p *parser) pulse(point *Point, n *yaml.Node, what string) {
 	if p.Resolve(n).Kind != yaml.SequenceNode {
 		point.Pulse = p.Truth(n, "pulse of "+what)
@@ -36,7 +37,7 @@ func (p *parser) pulse(point *Point, n *yaml.Node, what string) {
 	}
 }
 
-// checkPulses runs when all keys of a point are read.
+// checkPulses checks that each pulse names a value. It runs after all keys of a point are read.
 func (p *parser) checkPulses(point *Point, at *yaml.Node) {
 	for _, name := range point.Pulses {
 		if names := slices.Sorted(maps.Values(point.Values)); !slices.Contains(names, name) {

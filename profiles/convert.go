@@ -21,7 +21,7 @@ func (p *Point) Convert(raw float64) (model.Value, model.Quality, error) {
 		return model.String(p.nameOf(int64(raw))), model.QualityGood, nil
 	}
 	scaled := p.scaled(raw) + p.Offset
-	quality := p.judge(scaled)
+	quality := p.qualityOf(scaled)
 	switch p.Type {
 	case model.TypeFloat64:
 		return model.Float64(scaled), quality, nil
@@ -48,10 +48,10 @@ func (p *Point) Convert(raw float64) (model.Value, model.Quality, error) {
 	return model.Value{}, quality, model.Errorf(model.KindInvalid, "a number cannot be converted to %s", p.Type)
 }
 
-// ConvertInt is Convert for whole numbers, exact also beyond 2^53 for points of the type int64.
+// ConvertInt is like Convert, for an integer. For int64 points it is exact even beyond 2^53.
 func (p *Point) ConvertInt(raw int64) (model.Value, model.Quality, error) {
 	if p.Type == model.TypeInt64 && p.scale() == 1 && p.Offset == 0 {
-		return model.Int64(raw), p.judge(float64(raw)), nil
+		return model.Int64(raw), p.qualityOf(float64(raw)), nil
 	}
 	if p.Values != nil && p.Type == model.TypeString {
 		return model.String(p.nameOf(raw)), model.QualityGood, nil
@@ -59,12 +59,13 @@ func (p *Point) ConvertInt(raw int64) (model.Value, model.Quality, error) {
 	if p.Type == model.TypeInt64 && (beyondFloat(float64(raw)) || beyondFloat(p.scaled(float64(raw))+p.Offset)) {
 		exact := new(big.Rat).SetInt64(raw)
 		whole, err := rounded(exact.Add(exact.Mul(exact, decimal(p.scale())), decimal(p.Offset)))
-		return model.Int64(whole), p.judge(float64(whole)), err
+		return model.Int64(whole), p.qualityOf(float64(whole)), err
 	}
 	return p.Convert(float64(raw))
 }
 
-// RawInt is Raw for a device that takes whole numbers. It is exact beyond 2^53 for int64 and named values.
+// RawInt is like Raw, for a device that takes integers. For int64 and named values it is exact even
+// beyond 2^53.
 func (p *Point) RawInt(v model.Value) (int64, error) {
 	if v.Type() == model.TypeString {
 		return p.rawOf(v.Text())
@@ -82,16 +83,16 @@ func (p *Point) RawInt(v model.Value) (int64, error) {
 	return rounded(new(big.Rat).SetFloat64(raw))
 }
 
-// beyondFloat reports whether a number is so large that a float64 cannot hold all its neighbours.
+// beyondFloat reports whether v is so large that a float64 cannot represent every integer near it.
 func beyondFloat(v float64) bool { return math.Abs(v) >= 1<<53 }
 
-// decimal is a finite number as the profile's author wrote it: 0.1 is exactly one tenth.
+// decimal returns a finite number as the profile's author wrote it: 0.1 is exactly one tenth.
 func decimal(v float64) *big.Rat {
 	r, _ := new(big.Rat).SetString(strconv.FormatFloat(v, 'g', -1, 64))
 	return r
 }
 
-// rounded is the nearest whole number, with halves rounded away from zero.
+// rounded returns the nearest integer, with halves rounded away from zero.
 func rounded(r *big.Rat) (int64, error) {
 	text := r.FloatString(0)
 	whole, err := strconv.ParseInt(text, 10, 64)
@@ -122,7 +123,7 @@ func (p *Point) Raw(v model.Value) (float64, error) {
 	default:
 		return 0, model.Errorf(model.KindInvalid, "a %s cannot be written as a number", v.Type())
 	}
-	if math.IsNaN(number) || p.judge(number) != model.QualityGood {
+	if math.IsNaN(number) || p.qualityOf(number) != model.QualityGood {
 		return 0, model.Errorf(model.KindInvalid, "%v is outside of %s", number, p.limits())
 	}
 	raw := p.unscaled(number - p.Offset)
@@ -165,7 +166,7 @@ func (p *Point) unscaled(v float64) float64 {
 
 var outOfRange = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
 
-func (p *Point) judge(v float64) model.Quality {
+func (p *Point) qualityOf(v float64) model.Quality {
 	finite := !math.IsNaN(v) && !math.IsInf(v, 0)
 	tooLow := p.Min != nil && v < *p.Min
 	tooHigh := p.Max != nil && v > *p.Max
@@ -194,7 +195,7 @@ func (p *Point) nameOf(raw int64) string {
 }
 
 func (p *Point) rawOf(name string) (int64, error) {
-	for _, raw := range slices.Sorted(maps.Keys(p.Values)) { // of two numbers with one name, always the lower
+	for _, raw := range slices.Sorted(maps.Keys(p.Values)) { // if two numbers share a name, use the lower
 		if p.Values[raw] == name {
 			return raw, nil
 		}

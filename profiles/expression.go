@@ -11,20 +11,20 @@ import (
 // Expression is a CEL expression on the points of a device or the columns of a row, which it names
 // as vars.NAME. Drivers use it for the keys filter and compute. It is safe for concurrent use.
 type Expression struct {
-	parsed *condition.OnValue
-	places []int // of parsed.Vars among the points
+	parsed  *condition.OnValue
+	indexes []int // the index of each of parsed.Vars among the points
 }
 
 // Getter returns the value of the point or column at an index.
 type Getter func(index int) (model.Value, model.Quality)
 
-// ReadFilter reads a table's key filter. It returns nil for an empty text and after a mistake.
+// ReadFilter parses the key "filter" of a table. It returns nil if text is empty or invalid.
 func ReadFilter(t *Table, text string) *Expression {
 	return readExpression(&t.Source, "filter", text, t.Columns, condition.ParseCheck)
 }
 
-// ReadCompute reads a point's key compute, which may name the points before it. It returns nil for
-// an empty text and after a mistake.
+// ReadCompute parses the key "compute" of a point, which may refer to earlier points. It returns
+// nil if text is empty or invalid.
 func ReadCompute(p *Point, text string, all []Point) *Expression {
 	if text == "" {
 		return nil
@@ -59,7 +59,7 @@ func readExpression(s *Source, key, text string, points []Point, parse func(stri
 		if _, found := variableIn(s, key, variables(points), name); !found {
 			return nil
 		}
-		e.places = append(e.places, slices.IndexFunc(points, func(p Point) bool { return p.Name == name }))
+		e.indexes = append(e.indexes, slices.IndexFunc(points, func(p Point) bool { return p.Name == name }))
 	}
 	return e
 }
@@ -69,16 +69,16 @@ func (e *Expression) Places() []int {
 	if e == nil {
 		return nil
 	}
-	return e.places
+	return e.indexes
 }
 
-// input collects the values, and their worst quality. What the device does not have is null, and
-// any other bad value is left out.
+// input collects the values, and their worst quality. A value that the device does not support is
+// null, and any other bad value is omitted.
 func (e *Expression) input(get Getter) (*condition.Input, model.Quality) {
-	in := &condition.Input{Vars: make(map[string]model.Value, len(e.places))}
+	in := &condition.Input{Vars: make(map[string]model.Value, len(e.indexes))}
 	worst := model.QualityGood
 	for i, name := range e.parsed.Vars {
-		v, q := get(e.places[i])
+		v, q := get(e.indexes[i])
 		if worst = worst.Worse(q); q.Reason == model.ReasonUnsupported {
 			in.Vars[name] = model.Value{}
 		} else if q.Level != model.Bad {
@@ -95,7 +95,8 @@ func (e *Expression) Holds(get Getter) (holds, known bool) {
 	return holds, err == nil
 }
 
-// Compute evaluates the key compute of a point. The result is no better than its worst input.
+// Compute evaluates the key "compute" of a point. The result's quality is no better than that of
+// its worst input.
 func (e *Expression) Compute(p *Point, get Getter) (model.Value, model.Quality) {
 	in, worst := e.input(get)
 	n, err := e.parsed.Number(in)

@@ -7,13 +7,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// External is a Check that depends on something beside the profile, such as MIB modules.
+// External is a Check that depends on data outside the profile, such as MIB modules.
 type External struct {
 	Kind  string
 	Check Check
 
-	// Changed reports whether that has changed since the last call. Run then parses the profiles of
-	// the kind again, and those that had errors.
+	// Changed reports whether that data has changed since the last call. Run then reparses the
+	// profiles of this kind, and those that had errors.
 	Changed func() bool
 }
 
@@ -23,21 +23,21 @@ func (r *Registry) DeriveWith(dir string, log hclog.Logger, external External) *
 	derived.config.Dir, derived.external = dir, external
 	derived.config.Checks = maps.Clone(r.config.Checks)
 	derived.config.Checks[external.Kind] = external.Check
-	derived.look()
+	derived.rescan()
 	return derived
 }
 
-// followExternal parses stored profiles again if what they depend on has changed, and has the next
-// look do so for files. As after an edit, a profile that no longer parses keeps its last version.
-// It returns the names of the stored profiles that it replaced.
-func (r *Registry) followExternal() (reparsed []string) {
+// reparseForExternal reparses the stored profiles if their external data has changed, and marks
+// files so that the next rescan reparses them. As after an edit, a profile that no longer parses
+// keeps its last version. It returns the names of the stored profiles that it replaced.
+func (r *Registry) reparseForExternal() (reparsed []string) {
 	if r.external.Changed == nil || !r.external.Changed() {
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	affected := func(p *Profile) bool { return p == nil || p.Kind == r.external.Kind }
-	for _, f := range r.own {
+	for _, f := range r.files {
 		if affected(f.profile) {
 			f.modified = time.Time{}
 		}
@@ -46,7 +46,7 @@ func (r *Registry) followExternal() (reparsed []string) {
 		if !affected(r.stored[name]) {
 			continue
 		}
-		if p, err := r.storable(name, source); err != nil {
+		if p, err := r.parseStored(name, source); err != nil {
 			r.config.Log.Error("a profile cannot be used", "profile", name, "error", err)
 		} else {
 			r.stored[name] = p

@@ -6,11 +6,11 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// heldYAML lists the entries through which the sources of a profile retain its parsed YAML. For the
-// shipped profiles that is 10 MiB, which nothing reads once the drivers have checked them.
+// heldYAML tracks the entries through which a profile's Source values keep its parsed YAML alive.
+// For the shipped profiles that is 10 MiB, which is not needed once the drivers have checked them.
 type heldYAML struct{ lists [][]yamlfile.Entry }
 
-// released replaces the nodes of an entry.
+// released is the empty node that replaces the nodes of a released entry.
 var released yaml.Node
 
 func (h *heldYAML) add(lists ...[]yamlfile.Entry) {
@@ -19,7 +19,7 @@ func (h *heldYAML) add(lists ...[]yamlfile.Entry) {
 	}
 }
 
-// release leaves only the names of the entries.
+// release drops the YAML nodes, and keeps only the names of the entries.
 func (h *heldYAML) release() {
 	for _, list := range h.lists {
 		for i := range list {

@@ -19,8 +19,8 @@ const (
 	maxTitleLen = 80 // characters
 )
 
-// Layout says what the console shows first on a device's page. It travels as JSON in the device's
-// schema, so every tier has it, also while the owner is unreachable.
+// Layout defines what the console shows first on a device's page. It is stored as JSON in the
+// device's schema, so every tier has it, even while the owner is unreachable.
 type Layout struct {
 	Tiles  []string          `json:"tiles,omitempty"`  // variables, shown after the health variables
 	Groups []Section         `json:"groups,omitempty"` // named by their titles
@@ -59,7 +59,8 @@ func indexOf(sections []Section, name string) int {
 	return slices.IndexFunc(sections, func(s Section) bool { return s.Name == name })
 }
 
-// union never writes to the array of a, which may belong to a profile.
+// union returns a followed by the new names in b. It never writes to the backing array of a, which
+// may belong to a profile.
 func union(a, b []string) []string {
 	a = slices.Clip(a)
 	for _, name := range b {
@@ -88,7 +89,7 @@ func (p *parser) layout(n *yaml.Node) {
 	own := namesOf(append(variables(p.profile.Points), p.profile.Derived...))
 	p.Fields(n, "the layout", []string{"tiles", "groups", "tables", "titles"}, func(e yamlfile.Entry) {
 		if e.Name == "tiles" {
-			if l.Tiles = p.shown(e.Value, "tiles", "point", own); len(l.Tiles) > MaxTiles {
+			if l.Tiles = p.nameList(e.Value, "tiles", "point", own); len(l.Tiles) > MaxTiles {
 				p.Add(yamlfile.MarkOf(e.Value), "move some to a group", "the layout has %d tiles, at most %d are allowed", len(l.Tiles), MaxTiles)
 			}
 			return
@@ -100,7 +101,7 @@ func (p *parser) layout(n *yaml.Node) {
 				p.layoutGroup(entry, own)
 			case "tables":
 				if columns, found := p.columnsOf(entry.Key, entry.Name); found {
-					l.Tables = append(l.Tables, Section{entry.Name, p.shown(entry.Value, "the table "+entry.Name, "column", columns)})
+					l.Tables = append(l.Tables, Section{entry.Name, p.nameList(entry.Value, "the table "+entry.Name, "column", columns)})
 				}
 			case "titles":
 				p.layoutTitle(entry, own)
@@ -111,7 +112,7 @@ func (p *parser) layout(n *yaml.Node) {
 
 func (p *parser) layoutGroup(e yamlfile.Entry, own []string) {
 	p.checkTitle(e.Key, e.Name)
-	group := Section{e.Name, p.shown(e.Value, "the group "+e.Name, "point", own)}
+	group := Section{e.Name, p.nameList(e.Value, "the group "+e.Name, "point", own)}
 	if len(group.Values) == 0 && p.Good() {
 		p.Add(yamlfile.MarkOf(e.Key), "list its points, like [voltage, current]", "the group %.80s of the layout is empty", e.Name)
 	}
@@ -120,9 +121,9 @@ func (p *parser) layoutGroup(e yamlfile.Entry, own []string) {
 
 func (p *parser) layoutTitle(e yamlfile.Entry, own []string) {
 	if table, column, dotted := strings.Cut(e.Name, "."); !dotted {
-		p.declared(e.Key, e.Name, "point", own)
+		p.checkDeclared(e.Key, e.Name, "point", own)
 	} else if columns, found := p.columnsOf(e.Key, table); found {
-		p.declared(e.Key, column, "column", columns)
+		p.checkDeclared(e.Key, column, "column", columns)
 	}
 	if title, ok := p.Text(e.Value, "the title of "+e.Name); ok {
 		p.checkTitle(e.Value, title)
@@ -136,13 +137,13 @@ func (p *parser) checkTitle(n *yaml.Node, title string) {
 	}
 }
 
-// shown reads a list of points or columns.
-func (p *parser) shown(n *yaml.Node, what, sort string, known []string) (names []string) {
+// nameList reads a list of points or columns.
+func (p *parser) nameList(n *yaml.Node, what, itemKind string, known []string) (names []string) {
 	nodes, _ := p.List(n, what+" of the layout")
 	for _, item := range nodes {
 		name, ok := p.Text(item, "an item of "+what)
 		switch {
-		case !ok || !p.declared(item, name, sort, known):
+		case !ok || !p.checkDeclared(item, name, itemKind, known):
 		case slices.Contains(names, name):
 			p.Add(yamlfile.MarkOf(item), "remove one of them", "the layout lists %s twice in %.80s", name, what)
 		default:
@@ -159,15 +160,15 @@ func (p *parser) columnsOf(n *yaml.Node, table string) (columns []string, found 
 			return namesOf(variables(t.Columns)), true
 		}
 	}
-	return nil, p.declared(n, table, "table", tables)
+	return nil, p.checkDeclared(n, table, "table", tables)
 }
 
-// declared reports a name that the profile does not have.
-func (p *parser) declared(n *yaml.Node, name, sort string, known []string) bool {
+// checkDeclared reports whether name is known, and records a problem if it is not.
+func (p *parser) checkDeclared(n *yaml.Node, name, itemKind string, known []string) bool {
 	found := slices.Contains(known, name)
 	if !found {
-		hint := cmp.Or(yamlfile.DidYouMean(name, known), "name a "+sort+" of this profile")
-		p.Add(yamlfile.MarkOf(n), hint, "the layout names the %s %.80q, which does not exist", sort, name)
+		hint := cmp.Or(yamlfile.DidYouMean(name, known), "name a "+itemKind+" of this profile")
+		p.Add(yamlfile.MarkOf(n), hint, "the layout names the %s %.80q, which does not exist", itemKind, name)
 	}
 	return found
 }

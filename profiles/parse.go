@@ -35,13 +35,13 @@ var (
 	typeNames   = []string{"bool", "int64", "float64", "string", "bytes", "time", "duration"}
 )
 
-// Parse reads a profile. The name is that of its file without .yaml; checks has one Check for each kind of devices that can have profiles. The error is a
-// *model.Error with yamlfile.Problems inside.
+// Parse parses a profile. name is the file name without .yaml. checks has one Check for each device
+// kind that supports profiles. The error is a *model.Error that wraps yamlfile.Problems.
 func Parse(file, name string, source []byte, checks map[string]Check) (*Profile, error) {
 	return parse(file, name, source, checks, nil)
 }
 
-// parse is Parse, and lists in held, unless it is nil, what the profile retains of the YAML.
+// parse implements Parse. If held is not nil, it records the YAML that the profile retains.
 func parse(file, name string, source []byte, checks map[string]Check, held *heldYAML) (*Profile, error) {
 	p := &parser{
 		Reader:  yamlfile.Reader{File: file, What: "profile", Begin: "begin with `kind:` and `points:`; the documentation of devices has an example"},
@@ -59,13 +59,14 @@ func parse(file, name string, source []byte, checks map[string]Check, held *held
 	return p.profile, nil
 }
 
+// parser holds the state of parsing one profile.
 type parser struct {
 	yamlfile.Reader
-	profile *Profile
-	checks  map[string]Check
-	held    *heldYAML
-	kind    yamlfile.Mark
-	watch   Source // the checks section, which is read once the driver has set the types
+	profile      *Profile
+	checks       map[string]Check
+	held         *heldYAML
+	kind         yamlfile.Mark
+	checkSection Source // the checks section, which is read once the driver has set the types
 }
 
 func (p *parser) file(root *yaml.Node) {
@@ -89,7 +90,7 @@ func (p *parser) file(root *yaml.Node) {
 		case "health":
 			p.profile.Health = p.section(e, "health")
 		case "checks":
-			p.watch = p.section(e, "checks")
+			p.checkSection = p.section(e, "checks")
 		case "layout":
 			layout = e.Value
 		case "points":
@@ -111,7 +112,7 @@ func (p *parser) file(root *yaml.Node) {
 			health.Fault("", "leave it out", "devices of the kind %s have no health variables", p.profile.Kind)
 		}
 		p.layout(layout)
-		p.settle()
+		p.validate()
 		p.deviceChecks()
 	}
 }
@@ -125,8 +126,8 @@ func (p *parser) kinds() []string {
 	return kinds
 }
 
-// settle validates the profile as a whole, after the driver has set the types.
-func (p *parser) settle() {
+// validate validates the profile as a whole, after the driver has set the types.
+func (p *parser) validate() {
 	if !p.Good() {
 		return
 	}
@@ -135,13 +136,13 @@ func (p *parser) settle() {
 	for i := range p.profile.Tables {
 		t := &p.profile.Tables[i]
 		sets, schemas = append(sets, t.Columns), append(schemas, t.Schema(p.profile.Kind))
-		if _, there := t.Column(t.Label); t.Label != "" && !there {
+		if _, exists := t.Column(t.Label); t.Label != "" && !exists {
 			t.Source.Fault("label", "name one of its columns", "the label column %q does not exist", t.Label)
 		}
 	}
 	for _, set := range sets {
 		for i := range set {
-			set[i].complete()
+			set[i].checkConflicts()
 		}
 	}
 	for _, schema := range schemas {
@@ -151,8 +152,8 @@ func (p *parser) settle() {
 	}
 }
 
-// complete reports keys of a point that conflict.
-func (p *Point) complete() {
+// checkConflicts reports keys of a point that conflict.
+func (p *Point) checkConflicts() {
 	number := p.Type == model.TypeInt64 || p.Type == model.TypeFloat64 || p.Type == model.TypeDuration
 	switch {
 	case p.Type == model.TypeNone:
@@ -183,10 +184,10 @@ func (p *parser) section(e yamlfile.Entry, what string) Source {
 	return p.source(e.Key, what, nil, list, list)
 }
 
-func (p *parser) points(n *yaml.Node, what string, most int) []Point {
+func (p *parser) points(n *yaml.Node, what string, limit int) []Point {
 	entries, _ := p.Mapping(n, what)
-	if len(entries) > most {
-		p.Add(yamlfile.MarkOf(n), "split the profile", "%d points are given, at most %d are allowed", len(entries), most)
+	if len(entries) > limit {
+		p.Add(yamlfile.MarkOf(n), "split the profile", "%d points are given, at most %d are allowed", len(entries), limit)
 		return nil
 	}
 	var points []Point
@@ -303,7 +304,7 @@ func (p *parser) values(n *yaml.Node, what string) map[int64]string {
 		if err != nil {
 			p.Add(yamlfile.MarkOf(e.Key), "write NUMBER: name", "%.80q is not a whole number", e.Name)
 		}
-		if _, twice := values[raw]; twice && err == nil {
+		if _, duplicate := values[raw]; duplicate && err == nil {
 			p.Add(yamlfile.MarkOf(e.Key), "remove one of them", "the number %d is named twice", raw)
 		}
 		values[raw], _ = p.Text(e.Value, "the name of "+e.Name)
@@ -361,12 +362,12 @@ func (p *Point) names() string {
 		numbers = append(numbers, number)
 	}
 	slices.Sort(numbers)
-	const most = 20
+	const limit = 20
 	var names []string
-	for _, number := range numbers[:min(most, len(numbers))] {
+	for _, number := range numbers[:min(limit, len(numbers))] {
 		names = append(names, p.Values[number])
 	}
-	if len(numbers) > most {
+	if len(numbers) > limit {
 		names = append(names, "...")
 	}
 	return strings.Join(names, ", ")

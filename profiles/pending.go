@@ -8,8 +8,9 @@ type pendingProfile struct {
 	profile *Profile // nil if it is invalid
 }
 
-// AsIf returns the registry as it would be if sources, by name, were its stored profiles. That is r
-// itself if they are. Otherwise it is a snapshot, for validating what is committed together with them.
+// AsIf returns the registry as it would be if sources, keyed by name, were its stored profiles. If
+// they already are, it returns r. Otherwise it returns a snapshot, which is used to validate changes
+// that are committed together with those profiles.
 func (r *Registry) AsIf(sources map[string]string) *Registry {
 	r.mu.RLock()
 	if maps.EqualFunc(sources, r.sources, func(a string, b []byte) bool { return a == string(b) }) {
@@ -17,14 +18,14 @@ func (r *Registry) AsIf(sources map[string]string) *Registry {
 		return r
 	}
 
-	trial := &Registry{config: r.config, shipped: r.shipped, own: map[string]*file{}, stored: map[string]*Profile{}, problems: maps.Clone(r.problems)}
-	for name, f := range r.own {
-		trial.own[name] = &file{profile: f.profile}
+	snapshot := &Registry{config: r.config, shipped: r.shipped, files: map[string]*file{}, stored: map[string]*Profile{}, problems: maps.Clone(r.problems)}
+	for name, f := range r.files {
+		snapshot.files[name] = &file{profile: f.profile}
 	}
 	pending := map[string]pendingProfile{}
 	for name, source := range sources {
 		if source == string(r.sources[name]) {
-			trial.stored[name] = r.stored[name]
+			snapshot.stored[name] = r.stored[name]
 		} else {
 			pending[name] = r.pending[name]
 		}
@@ -34,15 +35,15 @@ func (r *Registry) AsIf(sources map[string]string) *Registry {
 	for name, p := range pending {
 		if p.source != sources[name] {
 			p = pendingProfile{source: sources[name]}
-			if parsed, err := r.storable(name, []byte(p.source)); err == nil { // Check reports the error
+			if parsed, err := r.parseStored(name, []byte(p.source)); err == nil { // Check reports the error
 				p.profile = parsed
 			}
 		}
-		pending[name], trial.stored[name] = p, p.profile
+		pending[name], snapshot.stored[name] = p, p.profile
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.pending = pending
-	return trial
+	return snapshot
 }

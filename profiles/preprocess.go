@@ -8,13 +8,14 @@ import (
 	"strings"
 )
 
-// Limits of the key preprocess.
+// Limits of the key "preprocess".
 const (
 	MaxSteps     = 32
 	maxStepBytes = 64 << 10 // of the text after a step
 )
 
-// Steps change the text of a reading before it is converted. Drivers use them for the key preprocess.
+// Steps transform the text of a reading before it is converted. Drivers use them for the key
+// "preprocess".
 type Steps []func(text string) (result string, ok bool)
 
 type stepKeys struct {
@@ -32,7 +33,7 @@ type stepKeys struct {
 	DBm float64           `profile:"dbm"` // the milliwatts in one unit of the reading
 }
 
-// ReadSteps reads a point's key preprocess, and reports mistakes.
+// ReadSteps parses the key "preprocess" of a point, and reports errors.
 func ReadSteps(p *Point, list []Source) (steps Steps) {
 	if len(list) > MaxSteps || len(list) > 0 && p.Writable {
 		p.Source.Fault("preprocess", "remove steps", "a point has at most %d steps, and none if it is writable", MaxSteps)
@@ -54,6 +55,7 @@ func ReadSteps(p *Point, list []Source) (steps Steps) {
 
 var group = regexp.MustCompile(`\\\d`)
 
+// step compiles one preprocessing step. It must have exactly one operation.
 func (k *stepKeys) step(s *Source) func(string) (string, bool) {
 	given := slices.DeleteFunc([]string{k.Regex, k.Reject, k.Replace, k.TrimLeft + k.TrimRight, k.From}, func(text string) bool { return text == "" })
 	if s.Has("dbm") {
@@ -133,10 +135,10 @@ func fromBase(base int) func(string) (string, bool) {
 	}
 }
 
-// noLight is the least power that a transceiver reports, in milliwatts (SFF-8472). It is -40 dBm.
+// noLight is the lowest power that a transceiver reports, in milliwatts (SFF-8472). It is -40 dBm.
 const noLight = 0.0001
 
-// toDBm converts a power, in units of so many milliwatts, to dBm.
+// toDBm returns a step that converts a power reading to dBm. milliwatts is the reading's unit.
 func toDBm(milliwatts float64) func(string) (string, bool) {
 	return func(text string) (string, bool) {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)

@@ -35,18 +35,18 @@ type Point struct {
 	Unit        string
 	Description string
 	Scale       float64          // raw value times Scale plus Offset; 1 where none is given
-	Offset      float64          //
-	Values      map[int64]string // names of the raw numbers; the value is a string then, or stays a number where type says so
+	Offset      float64          // // see Scale
+	Values      map[int64]string // names of the raw numbers; the value is then a string, unless Type says otherwise
 	Writable    bool
 	Right       model.Right // required to set it; operate by default
 	Min, Max    *float64    // of the converted value; reads outside are uncertain, writes are refused
 	Rate        bool        // the raw value is a counter; publish its increase per second
-	Informative bool        // it is a state that declares no fault, so it needs no check
+	Informative bool        // a state that never indicates a fault, so it needs no check
 	Source      Source      // the protocol-specific keys, such as its address
 	Driver      any         // the result of the driver's Check
 
-	Pulse         bool          // a write starts an action, and the point does not show the value
-	Pulses        []string      // the names in Values for which that holds
+	Pulse         bool          // a write triggers an action, and the value does not read back
+	Pulses        []string      // the names in Values that behave like that
 	ConfirmWithin time.Duration // how long the device may take to show a written value; 0 is the default
 }
 

@@ -194,7 +194,7 @@ func TestRegistry(t *testing.T) {
 	}
 	look := func(want string) {
 		t.Helper()
-		if got := strings.Join(r.look(), ","); got != want {
+		if got := strings.Join(r.rescan(), ","); got != want {
 			t.Errorf("changed: %q, want %q", got, want)
 		}
 	}

@@ -26,7 +26,7 @@ var shipped embed.FS
 const (
 	maxFiles     = 1000
 	maxFileBytes = 1 << 20
-	lookEvery    = 2 * time.Second
+	rescanEvery  = 2 * time.Second
 )
 
 // Config configures a Registry.
@@ -49,15 +49,16 @@ type Registry struct {
 	config   Config
 	external External
 
-	mu       sync.RWMutex // guards the rest
-	own      map[string]*file
-	shipped  map[string]*Profile
-	stored   map[string]*Profile
-	sources  map[string][]byte // of the stored profiles, valid or not
-	problems map[string]error  // errors in files, by profile name
-	twice    map[string]error  // names that two files share
+	mu         sync.RWMutex     // guards the rest
+	files      map[string]*file // files in Config.Dir, by profile name
+	shipped    map[string]*Profile
+	stored     map[string]*Profile
+	sources    map[string][]byte // of the stored profiles, valid or not
+	problems   map[string]error  // errors in files, by profile name
+	duplicates map[string]error  // names that two files share
 
-	// pending are those of the last call of AsIf, so that a batch parses them once and not for each device.
+	// pending caches the profiles from the last call of AsIf, so that a batch parses them once instead
+	// of once per device.
 	pending map[string]pendingProfile
 }
 
@@ -78,7 +79,7 @@ func NewRegistry(config Config) (*Registry, error) {
 	if config.Shipped == nil {
 		config.Shipped, _ = fs.Sub(shipped, "shipped") // the name is valid
 	}
-	r := &Registry{config: config, own: map[string]*file{}, shipped: map[string]*Profile{}, stored: map[string]*Profile{}, problems: map[string]error{}}
+	r := &Registry{config: config, files: map[string]*file{}, shipped: map[string]*Profile{}, stored: map[string]*Profile{}, problems: map[string]error{}}
 	names, err := fs.Glob(config.Shipped, "*.yaml")
 	if err != nil {
 		return nil, err
@@ -100,7 +101,7 @@ func NewRegistry(config Config) (*Registry, error) {
 		}
 		r.shipped[p.Name] = p
 	}
-	r.look()
+	r.rescan()
 	return r, nil
 }
 
@@ -142,7 +143,7 @@ func (r *Registry) Problems() map[string]error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	problems := maps.Clone(r.problems)
-	for name, err := range r.twice {
+	for name, err := range r.duplicates {
 		if problems[name] == nil {
 			problems[name] = err
 		}
@@ -152,7 +153,7 @@ func (r *Registry) Problems() map[string]error {
 
 // named returns the profile with a name, or nil. The caller holds mu.
 func (r *Registry) named(name string) *Profile {
-	if f := r.own[name]; f != nil && f.profile != nil {
+	if f := r.files[name]; f != nil && f.profile != nil {
 		return f.profile
 	}
 	return cmp.Or(r.stored[name], r.shipped[name])
@@ -167,7 +168,7 @@ func (r *Registry) namesOf(kind string) []string {
 	for name := range r.stored {
 		all[name] = true
 	}
-	for name := range r.own {
+	for name := range r.files {
 		all[name] = true
 	}
 	var names []string
@@ -183,13 +184,13 @@ func (r *Registry) namesOf(kind string) []string {
 // Run checks the folder every two seconds until ctx ends, and calls changed with the names of the
 // profiles that were added, modified or removed, other than by Store.
 func (r *Registry) Run(ctx context.Context, changed func(names []string)) error {
-	ticker := time.NewTicker(lookEvery)
+	ticker := time.NewTicker(rescanEvery)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			reparsed := r.followExternal()
-			if names := append(r.look(), reparsed...); len(names) > 0 {
+			reparsed := r.reparseForExternal()
+			if names := append(r.rescan(), reparsed...); len(names) > 0 {
 				changed(names)
 			}
 		case <-ctx.Done():
@@ -198,21 +199,21 @@ func (r *Registry) Run(ctx context.Context, changed func(names []string)) error 
 	}
 }
 
-// look rereads the files that changed, and returns the names of the affected profiles.
-func (r *Registry) look() (changed []string) {
+// rescan rereads the files that changed, and returns the names of the affected profiles.
+func (r *Registry) rescan() (changed []string) {
 	if r.config.Dir == "" {
 		return nil
 	}
-	found, twice, err := listed(r.config.Dir)
+	found, duplicates, err := listFiles(r.config.Dir)
 	if err != nil {
 		r.config.Log.Error("cannot read the profile folder", "error", err)
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.twice = twice
+	r.duplicates = duplicates
 	for _, name := range slices.Sorted(maps.Keys(found)) {
-		info, before := found[name], r.own[name]
+		info, before := found[name], r.files[name]
 		sameFile := before != nil && before.name == info.Name()
 		if sameFile && before.modified.Equal(info.ModTime()) && before.size == info.Size() {
 			continue
@@ -221,12 +222,12 @@ func (r *Registry) look() (changed []string) {
 			changed = append(changed, name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.own)) {
-		if _, there := found[name]; !there {
-			if r.own[name].profile != nil {
+	for _, name := range slices.Sorted(maps.Keys(r.files)) {
+		if _, exists := found[name]; !exists {
+			if r.files[name].profile != nil {
 				changed = append(changed, name)
 			}
-			delete(r.own, name)
+			delete(r.files, name)
 			delete(r.problems, name)
 		}
 	}
@@ -236,10 +237,10 @@ func (r *Registry) look() (changed []string) {
 // read loads one file, and reports whether it replaced the profile. The caller holds mu.
 func (r *Registry) read(name string, info fs.FileInfo) bool {
 	f := &file{name: info.Name(), modified: info.ModTime(), size: info.Size()}
-	if before := r.own[name]; before != nil {
+	if before := r.files[name]; before != nil {
 		f.profile = before.profile
 	}
-	r.own[name] = f
+	r.files[name] = f
 	path := filepath.Join(r.config.Dir, info.Name())
 	p, err := readFile(path, name, info.Size(), r.config.Checks)
 	if err != nil {
@@ -263,8 +264,9 @@ func readFile(path, name string, size int64, checks map[string]Check) (*Profile,
 	return Parse(filepath.Base(path), name, source, checks)
 }
 
-// listed returns the files in the folder, by profile name.
-func listed(dir string) (found map[string]fs.FileInfo, twice map[string]error, err error) {
+// listFiles returns the files in the folder by profile name, and errors for names that two files
+// share.
+func listFiles(dir string) (found map[string]fs.FileInfo, duplicates map[string]error, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
@@ -273,28 +275,29 @@ func listed(dir string) (found map[string]fs.FileInfo, twice map[string]error, e
 		return nil, nil, err
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
-	found, twice = map[string]fs.FileInfo{}, map[string]error{}
+	found, duplicates = map[string]fs.FileInfo{}, map[string]error{}
 	for _, e := range entries {
-		name, yes := NameOf(e.Name())
-		if !yes || strings.HasPrefix(name, ".") || len(found) >= maxFiles {
+		name, ok := NameOf(e.Name())
+		if !ok || strings.HasPrefix(name, ".") || len(found) >= maxFiles {
 			continue
 		}
 		info, err := os.Stat(filepath.Join(dir, e.Name())) // follows symlinks, which configuration folders often consist of
 		if err != nil || !info.Mode().IsRegular() {
 			continue
 		}
-		if other, there := found[name]; there {
+		if other, exists := found[name]; exists {
 			if filepath.Ext(e.Name()) != ".yaml" {
 				info, other = other, info
 			}
-			twice[name] = model.Errorf(model.KindInvalid, "%s is ignored because %s has the same name; remove one of them", other.Name(), info.Name())
+			duplicates[name] = model.Errorf(model.KindInvalid, "%s is ignored because %s has the same name; remove one of them", other.Name(), info.Name())
 		}
 		found[name] = info
 	}
-	return found, twice, nil
+	return found, duplicates, nil
 }
 
-// NameOf is the name of the profile in a file, and whether the file's extension is .yaml or .yml, in any case.
+// NameOf returns the profile name for a file, and whether its extension is .yaml or .yml, ignoring
+// case.
 func NameOf(file string) (name string, ok bool) {
 	name = filepath.Base(file)
 	extension := filepath.Ext(name)

@@ -97,9 +97,9 @@ func (s *Source) field(field reflect.Value, e yamlfile.Entry) bool {
 	case []string:
 		nodes, ok := s.reader.List(e.Value, what)
 		for _, n := range nodes {
-			text, one := s.reader.Text(n, what)
+			text, itemOK := s.reader.Text(n, what)
 			field.Set(reflect.Append(field, reflect.ValueOf(text)))
-			ok = ok && one
+			ok = ok && itemOK
 		}
 		return ok
 	case []Source:
@@ -110,9 +110,9 @@ func (s *Source) field(field reflect.Value, e yamlfile.Entry) bool {
 		entries, ok := s.reader.Mapping(e.Value, what)
 		named := map[string]string{}
 		for _, entry := range entries {
-			text, one := s.reader.Text(entry.Value, what)
+			text, itemOK := s.reader.Text(entry.Value, what)
 			named[entry.Name] = text
-			ok = ok && one
+			ok = ok && itemOK
 		}
 		field.Set(reflect.ValueOf(named))
 		return ok
@@ -135,8 +135,8 @@ func (s *Source) mappings(e yamlfile.Entry, what string) (list []Source, ok bool
 		nodes, ok = s.reader.List(e.Value, what)
 	}
 	for _, n := range nodes {
-		entries, one := s.reader.Mapping(n, what)
-		if ok = ok && one; one {
+		entries, itemOK := s.reader.Mapping(n, what)
+		if ok = ok && itemOK; itemOK {
 			s.held.add(entries)
 			list = append(list, Source{reader: s.reader, at: yamlfile.MarkOf(n), what: what, list: entries, all: entries, held: s.held})
 		}

@@ -14,9 +14,9 @@ import (
 
 var plainNames = regexp.MustCompile(`^[\w-]+(\|[\w-]+)*$`)
 
-// Matches returns CEL that holds if a pattern matches the point's whole value, ignoring case. variable
-// is how the expression reads it. Names of values become a list, which is easier to read and faster
-// than a regular expression.
+// Matches returns a CEL expression that is true if pattern matches the point's whole value,
+// ignoring case. variable is the value's name in the expression. A pattern that only lists value
+// names becomes a list, which is easier to read and faster than a regular expression.
 func (p *Point) Matches(variable, pattern string) string {
 	if !p.listable(pattern) {
 		return fmt.Sprintf(`(%[1]s == null ? "" : string(%[1]s)).matches(%[2]q)`, variable, "(?is)^(?:"+pattern+")$")
@@ -33,7 +33,8 @@ func (p *Point) listable(pattern string) bool {
 	return p.Type == model.TypeString && p.Values != nil && plainNames.MatchString(pattern)
 }
 
-// state returns a name as the point spells it. A number stands for itself, as one without a name does.
+// state returns a value name in the point's own spelling. A number is accepted as it is, because
+// unnamed values are reported as numbers.
 func (p *Point) state(name string) (spelt string, known bool) {
 	for _, have := range slices.Sorted(maps.Values(p.Values)) {
 		if strings.EqualFold(have, name) {
@@ -44,7 +45,8 @@ func (p *Point) state(name string) (spelt string, known bool) {
 	return name, err == nil
 }
 
-// watched returns the point or column that a check names. A variable that the driver derives has only a name.
+// watched returns the point or column that a check names. For a variable that the driver derives,
+// it returns a Point with only a name.
 func (p *Profile) watched(table, name string) *Point {
 	points := p.Points
 	if at := slices.IndexFunc(p.Tables, func(t Table) bool { return t.Name == table }); at >= 0 {
@@ -56,7 +58,7 @@ func (p *Profile) watched(table, name string) *Point {
 	return &Point{Name: name}
 }
 
-// healthyStates returns the key ok of a check as an expression, and reports mistakes.
+// healthyStates converts the key "ok" of a check to an expression, and reports errors.
 func (p *Profile) healthyStates(s *Source, k *checkKeys) string {
 	if k.OK == "" {
 		return ""

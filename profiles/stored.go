@@ -2,8 +2,8 @@ package profiles
 
 import "banyan/model"
 
-// storable parses a profile that is not a file, and refuses one that only the site may supply.
-func (r *Registry) storable(name string, source []byte) (*Profile, error) {
+// parseStored parses a stored profile. It refuses one that may only be supplied as a local file.
+func (r *Registry) parseStored(name string, source []byte) (*Profile, error) {
 	p, err := Parse(name+".yaml", name, source, r.config.Checks)
 	if err == nil && p.SiteOnly != "" {
 		return nil, &model.Error{
@@ -16,17 +16,17 @@ func (r *Registry) storable(name string, source []byte) (*Profile, error) {
 
 // Check parses a profile as this registry would, without adding it.
 func (r *Registry) Check(name string, source []byte) error {
-	_, err := r.storable(name, source)
+	_, err := r.parseStored(name, source)
 	return err
 }
 
-// Store adds a profile that is not a file, or removes it if source is nil. It goes before a shipped
-// profile of the same name, and after a file. Run does not report the change: by then, devices
-// may have started with the new version. The caller restarts those that have the old one.
+// Store adds a stored profile, or removes it if source is nil. A stored profile overrides a shipped
+// one of the same name, and a file overrides both. Run does not report the change, because devices
+// may by then have started with the new version. The caller restarts those that have the old one.
 func (r *Registry) Store(name string, source []byte) (err error) {
 	var p *Profile
 	if source != nil {
-		p, err = r.storable(name, source)
+		p, err = r.parseStored(name, source)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

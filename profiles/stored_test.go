@@ -17,13 +17,13 @@ func TestRunReportsAStoredProfileOnlyWhenItIsReparsed(t *testing.T) {
 				t.Fatal(err)
 			}
 			r.external = External{Kind: r.named("meter").Kind, Changed: func() bool { return externalChanged }}
-			time.AfterFunc(lookEvery/2, func() {
+			time.AfterFunc(rescanEvery/2, func() {
 				if err := r.Store("meter", []byte(good)); err != nil {
 					t.Error(err)
 				}
 			})
 
-			ctx, cancel := context.WithTimeout(t.Context(), lookEvery*3/2)
+			ctx, cancel := context.WithTimeout(t.Context(), rescanEvery*3/2)
 			defer cancel()
 			var got []string
 			err = r.Run(ctx, func(names []string) { got = append(got, names...) })

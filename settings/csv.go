@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// csv reads instances from a CSV file or a workbook whose header names the variables. Only the columns
-// in options.Columns are looked at.
+// csv reads instances from a CSV file or a workbook whose header names the variables. Only the
+// columns in options.Columns are used. It returns nil after reporting a problem.
 func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 	table, workbook := f.table(from, options, open)
 	if table == nil {
@@ -32,7 +32,7 @@ func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 	used := map[string]int{}
 	for _, name := range options.Columns {
 		switch found := table.Find(name); len(found) {
-		case 0: // make reports the missing column
+		case 0: // instantiate reports the missing column
 		case 1:
 			used[name], all.columns = found[0], append(all.columns, name)
 		default:
@@ -88,7 +88,7 @@ func endsWithTotals(rows [][]model.Cell) bool {
 // formulaErrors are what spreadsheets save in place of a value that they could not compute.
 var formulaErrors = []string{"#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NUM!", "#NV", "#BEZUG!", "#WERT!"}
 
-// table opens and splits a file; nil after a problem.
+// table opens and parses a spreadsheet. It returns nil after reporting a problem.
 func (f *File) table(from text, options sheet.Options, open Open) (table *model.Sheet, workbook bool) {
 	source, err := open(from.value)
 	if err != nil {
@@ -123,8 +123,8 @@ func (f *File) table(from text, options sheet.Options, open Open) (table *model.
 	return nil, false
 }
 
-// parse reads text that was made with the instance's values. at is its place, which is that of a cell
-// where it is that cell alone.
+// parse parses text into which the instance's values were substituted. at is the text's position.
+// If the text came from a single cell, at is that cell, and its column's number format applies.
 func (i *instance) parse(t model.Type, text string, at place) (model.Value, error) {
 	if i == nil || i.sheet == nil {
 		return parse(t, text)
@@ -138,13 +138,13 @@ func (i *instance) parse(t model.Type, text string, at place) (model.Value, erro
 	v, err := parse(t, text)
 	floatFromCell := column >= 0 && t == model.TypeFloat64 && strings.ContainsAny(text, "123456789")
 	if err == nil && !floatFromCell {
-		return v, nil // only a number from a cell can be valid as typed and mean something else
+		return v, nil // only a number from a cell can parse and still mean something else
 	}
 	return i.sheet.Value(t, column, text)
 }
 
-// placeOf is where to look when the node refuses a value: the cell that it was made of, the row if it
-// was made of several, and else its own place.
+// placeOf returns the position to report when the node refuses a value. That is the cell that the
+// value came from, the row if it came from several cells, and otherwise own.
 func (i *instance) placeOf(n *yaml.Node, own place) place {
 	if n != nil && n.Kind == yaml.AliasNode {
 		n = n.Alias

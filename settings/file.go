@@ -22,23 +22,23 @@ type File struct {
 	Scope model.Path // the file covers the contexts at and below this path
 	Notes []string   // rows of its lists that were left out, with the reason
 
-	wanted   []*wanted
-	byPath   map[model.Path]*wanted
+	desired  []*desiredContext
+	byPath   map[model.Path]*desiredContext
 	problems *problems
 	reader   *yamlfile.Reader
 
 	emptyLists []text // the spreadsheets that give no instance
 }
 
-// wanted is the desired state of one context.
-type wanted struct {
+// desiredContext is the desired state of one context.
+type desiredContext struct {
 	path     model.Path
 	at       place
 	kind     text
 	label    text
-	tags     wantedTags
+	tags     desiredTags
 	settings []field
-	with     *instance // the template instance that supplies variables; nil outside templates
+	instance *instance // the template instance that supplies variables; nil outside templates
 }
 
 // text is an optional scalar from the file.
@@ -61,7 +61,7 @@ type Open func(name string) ([]byte, error)
 // Read parses a settings file. The error lists all structural problems in it and in the CSV files
 // that it refers to.
 func Read(name string, source []byte, open Open) (*File, error) {
-	f := &File{Name: name, byPath: map[model.Path]*wanted{}, reader: &yamlfile.Reader{
+	f := &File{Name: name, byPath: map[model.Path]*desiredContext{}, reader: &yamlfile.Reader{
 		File: name, What: "set of settings", MaxBytes: MaxFileBytes,
 		Begin: "begin with `contexts:`, and below it paths; `banyan export` writes such a file",
 	}}
@@ -74,8 +74,8 @@ func Read(name string, source []byte, open Open) (*File, error) {
 
 // Paths returns the paths of all contexts in the file, in file order.
 func (f *File) Paths() []model.Path {
-	paths := make([]model.Path, len(f.wanted))
-	for i, w := range f.wanted {
+	paths := make([]model.Path, len(f.desired))
+	for i, w := range f.desired {
 		paths[i] = w.path
 	}
 	return paths
@@ -131,13 +131,13 @@ func (f *File) context(e yamlfile.Entry) {
 		f.problems.add(f.here(e.Key), "write a path like /devices/plc-1", "%v", err)
 		return
 	}
-	w := &wanted{path: path, at: f.here(e.Key)}
+	w := &desiredContext{path: path, at: f.here(e.Key)}
 	f.body(w, e.Value, fmt.Sprintf("the context %s", path))
-	f.want(w)
+	f.addContext(w)
 }
 
 // body reads kind, label, tags and settings.
-func (f *File) body(w *wanted, n *yaml.Node, what string) {
+func (f *File) body(w *desiredContext, n *yaml.Node, what string) {
 	f.reader.Fields(n, what, []string{"kind", "label", "tags", "settings"}, func(e yamlfile.Entry) {
 		switch e.Name {
 		case "kind":
@@ -160,8 +160,8 @@ func (f *File) text(n *yaml.Node, what string) text {
 	return text{value, ok, f.here(n)}
 }
 
-// want adds a context, and reports a problem if it is a duplicate or out of scope.
-func (f *File) want(w *wanted) {
+// addContext adds a context, and reports a problem if it is a duplicate or out of scope.
+func (f *File) addContext(w *desiredContext) {
 	switch first := f.byPath[w.path]; {
 	case first != nil:
 		where := fmt.Sprint(first.at.Mark)
@@ -173,10 +173,10 @@ func (f *File) want(w *wanted) {
 		f.problems.add(w.at, "name a context below it", "the root is not a context")
 	case !f.Scope.Contains(w.path):
 		f.problems.add(w.at, "change `path:` at the top of the file, or take the context out", "%s is not below %s, which the file is about", w.path, f.Scope)
-	case len(f.wanted) == MaxContexts:
+	case len(f.desired) == MaxContexts:
 		f.problems.add(w.at, "split it into several files", "the file has more than %d contexts", MaxContexts)
 	}
-	if f.byPath[w.path] == nil && len(f.wanted) < MaxContexts {
-		f.wanted, f.byPath[w.path] = append(f.wanted, w), w
+	if f.byPath[w.path] == nil && len(f.desired) < MaxContexts {
+		f.desired, f.byPath[w.path] = append(f.desired, w), w
 	}
 }

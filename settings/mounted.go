@@ -12,7 +12,7 @@ import (
 // MountedSecrets returns the mounted contexts for which the file gives a secret setting.
 func (f *File) MountedSecrets(state *State) []model.Path {
 	var paths []model.Path
-	for _, w := range f.wanted {
+	for _, w := range f.desired {
 		c := state.Contexts[w.path]
 		if c == nil || c.Owner == "" {
 			continue
@@ -34,7 +34,7 @@ func (s *State) UnknownSecrets(scope model.Path) []model.Path {
 	}
 	return slices.DeleteFunc(s.paths(), func(path model.Path) bool {
 		c := s.Contexts[path]
-		return s.left(c, scope, owner) != "" || len(s.unknownSecretsOf(c)) == 0
+		return s.omitReason(c, scope, owner) != "" || len(s.unknownSecretsOf(c)) == 0
 	})
 }
 

@@ -32,11 +32,12 @@ func addressColumns(table *model.Sheet) (columns []int) {
 	return nil
 }
 
-// blank reports whether a cell is empty. Some versions of NetBox export the dash that their tables show.
+// blank reports whether a cell is empty. Some versions of NetBox export a dash for an empty cell.
 func blank(text string) bool { return text == "" || text == "—" || text == "&mdash;" }
 
-// netbox adapts the rows of a NetBox export to a template. Addresses that its settings use lose their
-// prefix length, and rows without one are left out with a note. Other lists stay as they are.
+// netbox adapts the rows of a NetBox export to a template. It strips the prefix length from the
+// addresses that the template's settings use, and skips rows without an address, with a note.
+// Lists from other sources are left unchanged.
 func (f *File) netbox(t *template, list *rows) {
 	if len(list.instances) == 0 {
 		return
@@ -48,10 +49,10 @@ func (f *File) netbox(t *template, list *rows) {
 	}
 	settings := &template{}
 	for _, s := range t.body.settings {
-		settings.usesBelow(&File{problems: newProblems(&yamlfile.Reader{})}, s.value, 0) // mistakes are reported already
+		settings.collectNestedVariables(&File{problems: newProblems(&yamlfile.Reader{})}, s.value, 0) // problems were already reported
 	}
 	list.instances = slices.DeleteFunc(list.instances, func(i *instance) bool {
-		i.exported = true
+		i.fromNetbox = true
 		address := ""
 		for _, v := range settings.variables {
 			c, given := i.values[v.name]
@@ -82,14 +83,15 @@ func (f *File) netbox(t *template, list *rows) {
 	})
 }
 
-// forPath returns the instance whose values go into its path.
+// forPath returns the instance to substitute into a path. For a NetBox export, its values are
+// converted to valid path segments.
 func (i *instance) forPath() *instance {
-	if !i.exported {
+	if !i.fromNetbox {
 		return i
 	}
 	made := &instance{values: make(map[string]cell, len(i.values)), at: i.at}
 	for name, c := range i.values {
-		// A slash has always made a level, which stays so for the lists that could be applied.
+		// For compatibility, a slash still starts a new path level in lists that need no conversion.
 		if _, err := model.ParsePath("/" + c.text); c.text != "" && (err != nil || i.addressed) {
 			c.text, c.ipv6 = segmentOf(c.text), false
 		}
@@ -98,8 +100,8 @@ func (i *instance) forPath() *instance {
 	return made
 }
 
-// segmentOf turns a name into a path segment that depends on no other row, so that it is the same in
-// the next export. Where letters are lost, a hash keeps different names apart.
+// segmentOf turns a name into a path segment. The result does not depend on other rows, so it is
+// the same in the next export. If letters are lost, a hash suffix keeps different names distinct.
 func segmentOf(name string) string {
 	if model.CheckSegment(name) == nil {
 		return name
@@ -122,9 +124,9 @@ func segmentOf(name string) string {
 	return strings.TrimPrefix(fmt.Sprintf("%.200s-%x", segment, sum[:4]), "-")
 }
 
-// within returns the cell's text for the place between two texts. An IPv6 address needs brackets in a
-// URL and before a port.
-func (c cell) within(before, after string) string {
+// textBetween returns the cell's text for insertion between before and after. An IPv6 address
+// needs brackets in a URL and before a port.
+func (c cell) textBetween(before, after string) string {
 	if c.ipv6 && (strings.HasSuffix(before, "://") || strings.HasPrefix(after, ":")) {
 		return "[" + c.text + "]"
 	}

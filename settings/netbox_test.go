@@ -37,9 +37,9 @@ instances:
 			t.Fatalf("%s: %v", form, err)
 		}
 		got := ""
-		for _, w := range f.wanted {
-			label, _, _ := f.expand(w.label.value, w.at, w.with)
-			note, _, _ := f.expand(w.settings[0].value.Value, w.at, w.with)
+		for _, w := range f.desired {
+			label, _, _ := f.expand(w.label.value, w.at, w.instance)
+			note, _, _ := f.expand(w.settings[0].value.Value, w.at, w.instance)
 			got += w.path.String() + "|" + label + "|" + note + "\n"
 		}
 		if got != want {
@@ -61,7 +61,7 @@ instances:
 	for _, dash := range []string{"—", "&mdash;"} {
 		list := strings.ReplaceAll("Name,Tenant,IP Address\na,?,192.0.2.1/24\nb,?,?\n", "?", dash)
 		f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte(list), nil })
-		if err != nil || len(f.wanted) != 1 || f.wanted[0].with.values["tenant"].text != "" {
+		if err != nil || len(f.desired) != 1 || f.desired[0].instance.values["tenant"].text != "" {
 			t.Errorf("%s: %+v, %v", dash, f, err)
 		}
 	}
@@ -76,10 +76,10 @@ instances:
   - {template: t, path: "/devices/${name}", from: list.csv}
 `
 	f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte("Name,IP Address\na/b,192.0.2.1/24\nc d,\n"), nil })
-	if err != nil || len(f.wanted) != 2 {
+	if err != nil || len(f.desired) != 2 {
 		t.Fatal(f, err)
 	}
-	if w := f.wanted[0]; w.path.String() != "/devices/a/b" || w.with.values["ip_address"].text != "192.0.2.1/24" || f.wanted[1].path.Base() != "c-d" {
-		t.Errorf("%s, %s: %+v", w.path, f.wanted[1].path, w.with.values)
+	if w := f.desired[0]; w.path.String() != "/devices/a/b" || w.instance.values["ip_address"].text != "192.0.2.1/24" || f.desired[1].path.Base() != "c-d" {
+		t.Errorf("%s, %s: %+v", w.path, f.desired[1].path, w.instance.values)
 	}
 }

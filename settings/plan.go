@@ -55,14 +55,14 @@ type Edit struct {
 	changes []difference
 	skipped bool // an optional secret has no value
 
-	compared *Context // as it was, for a change or removal
+	compared *Context // the state that the edit was planned against, for a change or removal
 }
 
 // Place returns the file position of a setting, or else of the context. It returns false if the
 // context is not in the file.
 func (e *Edit) Place(setting string) (yamlfile.Problem, bool) {
-	at, is := e.places[setting]
-	if !is {
+	at, ok := e.places[setting]
+	if !ok {
 		at = e.at
 	}
 	return yamlfile.Problem{File: at.file, Line: at.Line, Column: at.Column}, at.file != ""
@@ -84,7 +84,8 @@ type Plan struct {
 	// Unpruned are the other owners of the file's contexts, if it is pruned. Pruning covers only the
 	// owner of Scope.
 	Unpruned []string
-	// EmptyLists are the spreadsheets without rows, if pruning removes anything. A failed export looks like that.
+	// EmptyLists names the spreadsheets without rows, if pruning removes anything. An empty spreadsheet
+	// may be the result of a failed export.
 	EmptyLists []string
 	// Secrets has the names of the secrets that the file refers to, and whether an edit sets each.
 	Secrets map[string]bool
@@ -110,20 +111,20 @@ func (p *Plan) Edits() int {
 // planner makes a plan.
 type planner struct {
 	*File
-	state   *State
-	options Options
-	plan    *Plan
-	edits   []*Edit
-	owner   string              // the owner of the file's scope
-	leaving map[model.Path]bool // contexts to be removed
+	state    *State
+	options  Options
+	plan     *Plan
+	edits    []*Edit
+	owner    string              // the owner of the file's scope
+	removing map[model.Path]bool // contexts to be removed
 }
 
 // Plan compares the file with a node's state. If there are problems, it returns no plan, and an
 // error that lists them with their positions. Call it only once per File.
 func (f *File) Plan(state *State, options Options) (*Plan, error) {
 	p := &planner{File: f, state: state, options: options, plan: &Plan{Scope: f.Scope, Secrets: map[string]bool{}, node: state.Node, file: f.Name}}
-	p.owner, p.leaving = state.OwnerOf(f.Scope), map[model.Path]bool{}
-	for _, w := range f.wanted {
+	p.owner, p.removing = state.OwnerOf(f.Scope), map[model.Path]bool{}
+	for _, w := range f.desired {
 		p.context(w)
 	}
 	if options.Prune {
@@ -136,13 +137,14 @@ func (f *File) Plan(state *State, options Options) (*Plan, error) {
 	return p.plan, nil
 }
 
-func (p *planner) context(w *wanted) {
-	present := p.state.Contexts[w.path]
-	if p.replaced(w, present) {
-		p.remove(present)
-		present = nil
+// context plans the edit, if any, that gives one context its desired state.
+func (p *planner) context(w *desiredContext) {
+	existing := p.state.Contexts[w.path]
+	if p.replaced(w, existing) {
+		p.remove(existing)
+		existing = nil
 	}
-	kind := p.kindOf(w, present)
+	kind := p.kindOf(w, existing)
 	if kind == nil {
 		return
 	}
@@ -150,15 +152,15 @@ func (p *planner) context(w *wanted) {
 	if p.options.Prune && e.Owner != p.owner && !slices.Contains(p.plan.Unpruned, e.Owner) {
 		p.plan.Unpruned = append(p.plan.Unpruned, e.Owner)
 	}
-	if present == nil {
+	if existing == nil {
 		e.Op, e.Kind = Create, kind.Name
 		e.changes = append(e.changes, difference{name: "kind", after: scalarText(kind.Name, false)})
 	} else {
-		e.Expected, e.compared = present.Revision, present
+		e.Expected, e.compared = existing.Revision, existing
 	}
-	p.label(w, present, e)
-	p.tags(w, present, e)
-	p.settings(w, present, kind, e)
+	p.label(w, existing, e)
+	p.tags(w, existing, e)
+	p.settings(w, existing, kind, e)
 	if e.Op == Create && e.skipped && len(e.Secrets) == 0 {
 		p.plan.WithoutSecrets = append(p.plan.WithoutSecrets, e.Path)
 	}
@@ -169,20 +171,20 @@ func (p *planner) context(w *wanted) {
 }
 
 // kindOf returns a context's existing or desired kind, or nil after reporting a problem.
-func (p *planner) kindOf(w *wanted, present *Context) *Kind {
-	name, at, ok := p.expand(w.kind.value, w.kind.at, w.with)
+func (p *planner) kindOf(w *desiredContext, existing *Context) *Kind {
+	name, at, ok := p.expand(w.kind.value, w.kind.at, w.instance)
 	if !ok {
 		return nil
 	}
-	if present != nil {
+	if existing != nil {
 		switch {
-		case present.Found:
+		case existing.Found:
 			p.problems.add(w.at, "take it out of the file", "%s was discovered by a device or is part of its parent, and has no settings of its own", w.path)
-		case w.kind.given && name != present.Kind.Name:
-			p.problems.add(at, fmt.Sprintf("write kind: %s, or have it replaced with --prune", present.Kind.Name),
-				"%s is a %s, and a context's kind cannot be changed", w.path, present.Kind.Name)
+		case w.kind.given && name != existing.Kind.Name:
+			p.problems.add(at, fmt.Sprintf("write kind: %s, or have it replaced with --prune", existing.Kind.Name),
+				"%s is a %s, and a context's kind cannot be changed", w.path, existing.Kind.Name)
 		default:
-			return present.Kind
+			return existing.Kind
 		}
 		return nil
 	}
@@ -211,32 +213,32 @@ func (p *planner) creatable() []string {
 	return names
 }
 
-func (p *planner) label(w *wanted, present *Context, e *Edit) {
-	wantedLabel, _, ok := p.expand(w.label.value, w.label.at, w.with)
+func (p *planner) label(w *desiredContext, existing *Context, e *Edit) {
+	wantedLabel, _, ok := p.expand(w.label.value, w.label.at, w.instance)
 	if !ok {
 		return
 	}
-	has := ""
-	if present != nil {
-		has = present.Label
+	current := ""
+	if existing != nil {
+		current = existing.Label
 		if !w.label.given {
-			wantedLabel = present.Usual
+			wantedLabel = existing.Usual
 		}
 	}
-	if wantedLabel == has {
+	if wantedLabel == current {
 		return
 	}
 	e.Label = &wantedLabel
 	change := difference{name: "label", after: scalarText(wantedLabel, false)}
-	if present != nil {
-		change.before = scalarText(has, false)
+	if existing != nil {
+		change.before = scalarText(current, false)
 	}
 	e.changes = append(e.changes, change)
 }
 
 // unknownSetting reports a setting that the context's kind lacks, with the likely reason.
-func (p *planner) unknownSetting(present *Context, kind *Kind, given field) {
-	if present != nil && slices.ContainsFunc(p.state.hiddenSecrets(present), func(s Setting) bool { return s.Name == given.name }) {
+func (p *planner) unknownSetting(existing *Context, kind *Kind, given field) {
+	if existing != nil && slices.ContainsFunc(p.state.hiddenSecrets(existing), func(s Setting) bool { return s.Name == given.name }) {
 		p.problems.add(given.at, "on each provider, run `banyan set /exports/NAME:secrets true`",
 			"%s is a secret setting, which crosses a link only if each export on the way has `secrets: true`", given.name)
 		return
@@ -246,35 +248,35 @@ func (p *planner) unknownSetting(present *Context, kind *Kind, given field) {
 
 // settings compares every setting of the kind with the file. Settings that the file omits get their
 // defaults.
-func (p *planner) settings(w *wanted, present *Context, kind *Kind, e *Edit) {
+func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *Edit) {
 	given := map[string]field{}
 	for _, s := range w.settings {
 		if kind.setting(s.name) == nil && !p.omitsOptional(w, s) {
-			p.unknownSetting(present, kind, s)
+			p.unknownSetting(existing, kind, s)
 		}
-		given[s.name], e.places[s.name] = s, w.with.placeOf(s.value, s.at)
+		given[s.name], e.places[s.name] = s, w.instance.placeOf(s.value, s.at)
 	}
 	for _, name := range slices.Sorted(maps.Keys(settingsOf(kind))) {
 		s := kind.setting(name)
-		what, is := given[name]
+		what, isGiven := given[name]
 		if s.Secret {
-			if is {
-				p.secret(w, present, s, what, e)
+			if isGiven {
+				p.secret(w, existing, s, what, e)
 			}
 			continue
 		}
 		v := model.Value{}
-		if is {
+		if isGiven {
 			var ok bool
-			if v, ok = (reading{p.File, w.with}).value(what.value, s); !ok {
+			if v, ok = (valueParser{p.File, w.instance}).value(what.value, s); !ok {
 				continue
 			}
-		} else if present != nil && holdsOutside(present.value(s)) {
+		} else if existing != nil && refersToHidden(existing.value(s)) {
 			continue // an exported file lacks it, and the caller could not set it again
 		} else if kind.Name == kindUser && (name == "quiet_hours" || name == "timezone") {
 			continue // users set these themselves
 		}
-		p.compare(present, s, v, e)
+		p.compare(existing, s, v, e)
 	}
 }
 
@@ -286,7 +288,8 @@ func settingsOf(kind *Kind) map[string]bool {
 	return names
 }
 
-func (p *planner) compare(present *Context, s *Setting, v model.Value, e *Edit) {
+// compare adds a setting to the edit if its desired value v differs from the current one.
+func (p *planner) compare(existing *Context, s *Setting, v model.Value, e *Edit) {
 	if v.Equal(s.Default) {
 		v = model.Value{}
 	}
@@ -294,21 +297,21 @@ func (p *planner) compare(present *Context, s *Setting, v model.Value, e *Edit) 
 	if v.IsNone() {
 		effective = s.Default
 	}
-	if present != nil {
-		before = present.value(s)
+	if existing != nil {
+		before = existing.value(s)
 	}
-	if effective.Equal(before) || present != nil && isStoredAs(present.Kind, s, effective, before) {
+	if effective.Equal(before) || existing != nil && isStoredAs(existing.Kind, s, effective, before) {
 		return
 	}
 	e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: v})
 	change := difference{name: s.Name, after: valueText(effective, s)}
-	if present != nil {
+	if existing != nil {
 		change.before = valueText(before, s)
 	}
 	e.changes = append(e.changes, change)
 }
 
-// isStoredAs reports whether a node rewrites a value to the one that it has, as it does with SVG.
+// isStoredAs reports whether the node would normalize v to the stored value, as it does with SVG.
 func isStoredAs(kind *Kind, s *Setting, v, stored model.Value) bool {
 	if kind.Name != picture.Kind || s.Name != picture.Setting {
 		return false
@@ -327,8 +330,8 @@ func (p *planner) secretValue(name string) (string, bool) {
 
 // omitsOptional reports whether a setting is an optional secret without a value. The kind need not
 // have it: an export may hide it, or the owner may be older.
-func (p *planner) omitsOptional(w *wanted, given field) bool {
-	r := reading{p.File, w.with}
+func (p *planner) omitsOptional(w *desiredContext, given field) bool {
+	r := valueParser{p.File, w.instance}
 	if _, optional := referenceParts(r.reader.Resolve(given.value)); optional == nil {
 		return false
 	}
@@ -338,8 +341,8 @@ func (p *planner) omitsOptional(w *wanted, given field) bool {
 }
 
 // secret plans a secret setting. It is set only if it is unset or being renewed.
-func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e *Edit) {
-	ref, ok := (reading{p.File, w.with}).reference(what.value, s.Name)
+func (p *planner) secret(w *desiredContext, existing *Context, s *Setting, what field, e *Edit) {
+	ref, ok := (valueParser{p.File, w.instance}).reference(what.value, s.Name)
 	if !ok {
 		return
 	}
@@ -354,8 +357,8 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 	}
 
 	set, checked := false, true
-	if present != nil {
-		set, checked = present.secretSet(s.Name)
+	if existing != nil {
+		set, checked = existing.secretSet(s.Name)
 	}
 	set = set || !checked // replacing a secret unasked would be worse than leaving one out
 	keep := func() {
@@ -400,7 +403,7 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 func (p *planner) sort() {
 	early := p.profilesAndTheirFolders()
 	slices.SortStableFunc(p.edits, func(a, b *Edit) int {
-		if c := cmp.Or(strings.Compare(a.Owner, b.Owner), turn(a, early)-turn(b, early)); c != 0 {
+		if c := cmp.Or(strings.Compare(a.Owner, b.Owner), editOrder(a, early)-editOrder(b, early)); c != 0 {
 			return c
 		}
 		if a.Op == Remove {
@@ -440,7 +443,8 @@ func needsUsers(e *Edit) bool {
 	})
 }
 
-func turn(e *Edit, early map[model.Path]bool) int {
+// editOrder returns an edit's rank in the order that sort describes. Lower ranks are applied first.
+func editOrder(e *Edit, early map[model.Path]bool) int {
 	kind := e.Kind
 	switch {
 	case e.Op == Remove && kind == kindUser:

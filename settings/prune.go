@@ -14,8 +14,8 @@ func (p *planner) prune() {
 	for _, path := range slices.Backward(p.state.paths()) {
 		c := p.state.Contexts[path]
 		switch {
-		case p.leaving[path], c.Found:
-		case p.byPath[path] == nil && !stays[path] && p.goes(c):
+		case p.removing[path], c.Found:
+		case p.byPath[path] == nil && !stays[path] && p.prunable(c):
 			p.remove(c)
 			removes = true
 		default:
@@ -39,15 +39,15 @@ func (p *planner) prune() {
 
 // replaced reports whether a context will be removed and recreated with another kind. That requires
 // Prune, and that none of its descendants stays.
-func (p *planner) replaced(w *wanted, present *Context) bool {
-	if present == nil || !p.options.Prune {
+func (p *planner) replaced(w *desiredContext, existing *Context) bool {
+	if existing == nil || !p.options.Prune {
 		return false
 	}
-	if !w.kind.given || !p.goes(present) {
+	if !w.kind.given || !p.prunable(existing) {
 		return false
 	}
-	name, _, ok := p.expand(w.kind.value, w.kind.at, w.with)
-	if !ok || name == present.Kind.Name {
+	name, _, ok := p.expand(w.kind.value, w.kind.at, w.instance)
+	if !ok || name == existing.Kind.Name {
 		return false
 	}
 	for path, c := range p.state.Contexts {
@@ -55,20 +55,20 @@ func (p *planner) replaced(w *wanted, present *Context) bool {
 		if !descendant || c.Found {
 			continue
 		}
-		if p.byPath[path] != nil || !p.goes(c) {
+		if p.byPath[path] != nil || !p.prunable(c) {
 			return false
 		}
 	}
 	return true
 }
 
-// goes reports whether a context is one that a file can define and users can remove.
-func (p *planner) goes(c *Context) bool {
-	return !c.Fixed && p.Scope.Contains(c.Path) && p.state.left(c, p.Scope, p.owner) == ""
+// prunable reports whether a context is one that a file can define and users can remove.
+func (p *planner) prunable(c *Context) bool {
+	return !c.Fixed && p.Scope.Contains(c.Path) && p.state.omitReason(c, p.Scope, p.owner) == ""
 }
 
 func (p *planner) remove(c *Context) {
-	p.leaving[c.Path] = true
+	p.removing[c.Path] = true
 	e := &Edit{Op: Remove, Path: c.Path, Kind: c.Kind.Name, Expected: c.Revision, Owner: c.Owner, compared: c}
 	e.changes = append(e.changes, difference{name: "kind", before: scalarText(c.Kind.Name, false)})
 	if c.Label != "" {

@@ -6,11 +6,11 @@ import (
 	"banyan/model"
 )
 
-// Renew makes a batch expect the revisions of a later state, and reports whether that is worth
-// another attempt. A revision also changes when a driver finds variables, which is no conflict.
-// Nothing is renewed if somebody has changed a context that the batch changes.
+// Renew updates the batch's expected revisions from a later state, and reports whether to retry
+// it. A revision also changes when a driver discovers variables, which is not a conflict. Nothing
+// is updated if someone has edited one of the batch's contexts.
 func (b *Batch) Renew(later *State) bool {
-	moved := false
+	changed := false
 	for _, e := range b.Edits {
 		if e.compared == nil {
 			continue
@@ -19,14 +19,14 @@ func (b *Batch) Renew(later *State) bool {
 		if now == nil || now.Revision != e.Expected && !e.stillApplies(now) {
 			return false
 		}
-		moved = moved || now.Revision != e.Expected
+		changed = changed || now.Revision != e.Expected
 	}
 	for _, e := range b.Edits {
 		if e.compared != nil {
 			e.Expected = later.Contexts[e.Path].Revision
 		}
 	}
-	return moved
+	return changed
 }
 
 // stillApplies reports whether a context has the settings that the edit was planned for.
@@ -34,7 +34,7 @@ func (e *Edit) stillApplies(now *Context) bool {
 	then := e.compared
 	for _, name := range e.Secrets {
 		for _, c := range []*Context{then, now} {
-			if set, known := c.secretSet(name); set || !known { // it may have been replaced, which does not show
+			if set, known := c.secretSet(name); set || !known { // it may have been replaced, which cannot be detected
 				return false
 			}
 		}

@@ -119,7 +119,7 @@ func (s *State) shown() string {
 	var all strings.Builder
 	for _, path := range s.paths() {
 		c := s.Contexts[path]
-		if s.left(c, model.Root, "") != "" {
+		if s.omitReason(c, model.Root, "") != "" {
 			continue
 		}
 		fmt.Fprintf(&all, "%s %s %q\n", path, c.Kind.Name, c.Label)

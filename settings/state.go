@@ -55,7 +55,7 @@ type Context struct {
 	Revision model.Revision
 	Owner    string                 // the route to its owner, joined by " > "; empty if the local node owns it
 	Values   map[string]model.Value // the settings that are set, except secret ones
-	Secrets  map[string]bool        // whether secrets are set; of a mounted context, those without an entry are unknown
+	Secrets  map[string]bool        // which secrets are set; for a mounted context, a missing entry means unknown
 	Fixed    bool                   // users cannot create or remove it
 	Found    bool                   // it was discovered by a device, or is part of its parent
 }
@@ -93,8 +93,9 @@ func (s *State) paths() []model.Path {
 	return paths
 }
 
-// OwnerOf returns the owner of a path, which need not exist: that of the nearest context or node's
-// root at or above it, or else the last node on the way to all contexts below it.
+// OwnerOf returns the owner of a path, which need not exist. That is the owner of the nearest
+// context or node root at or above the path. If there is none, it is the longest route that all
+// contexts below the path share.
 func (s *State) OwnerOf(path model.Path) string {
 	for at := path; !at.IsRoot(); at = at.Parent() {
 		if c := s.Contexts[at]; c != nil {
@@ -148,8 +149,8 @@ const (
 	kindProfile = "device-profile"
 )
 
-// left returns why a context is omitted from a file for scope, or "" if it is included.
-func (s *State) left(c *Context, scope model.Path, owner string) string {
+// omitReason returns why a context is omitted from a file for scope, or "" if it is included.
+func (s *State) omitReason(c *Context, scope model.Path, owner string) string {
 	switch {
 	case c.Owner != owner:
 		return "mounted from other nodes"

@@ -9,17 +9,17 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// wantedTags are the tags of a context in a file. Without the key `tags` a context keeps those it
-// has, since tags are often managed apart from settings.
-type wantedTags struct {
+// desiredTags holds the tags of a context in a file. Without the key `tags` a context keeps its
+// current tags, since tags are often managed separately from settings.
+type desiredTags struct {
 	given  bool
 	keys   []string
 	values []text
 }
 
-func (f *File) tags(n *yaml.Node) wantedTags {
+func (f *File) tags(n *yaml.Node) desiredTags {
 	entries, _ := f.reader.Mapping(n, "tags")
-	t := wantedTags{given: true}
+	t := desiredTags{given: true}
 	for _, e := range entries {
 		if err := model.CheckTagKey(e.Name); err != nil {
 			f.problems.add(f.here(e.Key), "rename the tag", "%v", err)
@@ -30,22 +30,22 @@ func (f *File) tags(n *yaml.Node) wantedTags {
 	return t
 }
 
-// tags adds to an edit what makes the context's own tags equal those of the file. An empty value,
-// such as an empty CSV cell, means no tag.
-func (p *planner) tags(w *wanted, present *Context, e *Edit) {
+// tags adds to an edit the changes that make the context's own tags equal those in the file. An
+// empty value, such as an empty CSV cell, means no tag.
+func (p *planner) tags(w *desiredContext, existing *Context, e *Edit) {
 	if !w.tags.given {
 		return
 	}
-	var has model.Tags
-	if present != nil {
-		has = present.Tags
+	var current model.Tags
+	if existing != nil {
+		current = existing.Tags
 	}
 	after := model.Tags{}
-	for key := range has {
+	for key := range current {
 		after[key] = ""
 	}
 	for i, key := range w.tags.keys {
-		value, at, ok := p.expand(w.tags.values[i].value, w.tags.values[i].at, w.with)
+		value, at, ok := p.expand(w.tags.values[i].value, w.tags.values[i].at, w.instance)
 		if err := (model.Tags{key: value}).Check(); ok && err != nil {
 			p.problems.add(at, "shorten the value", "%v", err)
 		}
@@ -58,14 +58,14 @@ func (p *planner) tags(w *wanted, present *Context, e *Edit) {
 		return scalarText(value, false)
 	}
 	for _, key := range after.Keys() {
-		if after[key] == has[key] {
+		if after[key] == current[key] {
 			continue
 		}
 		if e.Tags == nil {
 			e.Tags = model.Tags{}
 		}
 		e.Tags[key] = after[key]
-		e.changes = append(e.changes, difference{name: "tags." + key, before: shown(has[key]), after: shown(after[key])})
+		e.changes = append(e.changes, difference{name: "tags." + key, before: shown(current[key]), after: shown(after[key])})
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 // template is a context definition in which each instance replaces ${name} with its own value.
 type template struct {
 	name      string
-	body      wanted
+	body      desiredContext
 	variables []variable
 }
 
@@ -32,8 +32,8 @@ type instance struct {
 	at     place
 	sheet  *model.Sheet // the sheet that it is a row of; nil for a list item
 
-	exported  bool // the sheet is a NetBox export
-	addressed bool // and the template's settings use its address
+	fromNetbox bool // the sheet is a NetBox export
+	addressed  bool // the template's settings use the row's NetBox address
 }
 
 // cell is a variable's value and its position.
@@ -69,18 +69,18 @@ func (f *File) templates(n *yaml.Node) map[string]*template {
 			f.problems.add(f.here(e.Key), "give it a kind", "the template %q has no kind", e.Name)
 		}
 		for _, s := range append([]text{t.body.kind, t.body.label}, t.body.tags.values...) {
-			t.uses(f, s.value, s.at)
+			t.collectVariables(f, s.value, s.at)
 		}
 		for _, s := range t.body.settings {
-			t.usesBelow(f, s.value, 0)
+			t.collectNestedVariables(f, s.value, 0)
 		}
 		all[e.Name] = t
 	}
 	return all
 }
 
-// uses records the variables in a text.
-func (t *template) uses(f *File, text string, at place) {
+// collectVariables records the variables in a text.
+func (t *template) collectVariables(f *File, text string, at place) {
 	for _, found := range variablePattern.FindAllString(text, -1) {
 		name := strings.TrimSuffix(strings.TrimPrefix(found, "${"), "}")
 		switch {
@@ -93,15 +93,15 @@ func (t *template) uses(f *File, text string, at place) {
 	}
 }
 
-func (t *template) usesBelow(f *File, n *yaml.Node, depth int) {
+func (t *template) collectNestedVariables(f *File, n *yaml.Node, depth int) {
 	if n == nil || depth > maxDepth {
 		return
 	}
 	if n.Kind == yaml.ScalarNode {
-		t.uses(f, n.Value, f.here(n))
+		t.collectVariables(f, n.Value, f.here(n))
 	}
 	for _, child := range n.Content {
-		t.usesBelow(f, child, depth+1)
+		t.collectNestedVariables(f, child, depth+1)
 	}
 }
 
@@ -153,7 +153,7 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 		f.problems.add(f.here(n), "write `from: FILE.csv`, or `with:` and a list of {name: value}", "instances need either a file or a list, but not both")
 	default:
 		here := &template{}
-		here.uses(f, path.value, path.at)
+		here.collectVariables(f, path.value, path.at)
 		used := append(here.variables, t.variables...)
 		var values *rows
 		if from.given {
@@ -172,7 +172,7 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 			values = f.list(with)
 		}
 		if values != nil {
-			f.make(t, path, used, values)
+			f.instantiate(t, path, used, values)
 		}
 	}
 }
@@ -215,8 +215,8 @@ func (f *File) list(n *yaml.Node) *rows {
 	return all
 }
 
-// make creates a context for each instance.
-func (f *File) make(t *template, path text, used []variable, values *rows) {
+// instantiate creates a context for each instance.
+func (f *File) instantiate(t *template, path text, used []variable, values *rows) {
 	good := true
 	for _, v := range used {
 		if !slices.Contains(values.columns, v.name) {
@@ -229,7 +229,7 @@ func (f *File) make(t *template, path text, used []variable, values *rows) {
 	}
 	for _, i := range values.instances {
 		made := t.body
-		made.with, made.at = i, i.at
+		made.instance, made.at = i, i.at
 		written, _, known := f.expand(path.value, path.at, i.forPath())
 		parsed, err := model.ParsePath(written)
 		if !known {
@@ -240,7 +240,7 @@ func (f *File) make(t *template, path text, used []variable, values *rows) {
 			continue
 		}
 		made.path = parsed
-		f.want(&made)
+		f.addContext(&made)
 	}
 }
 
@@ -266,7 +266,7 @@ func (f *File) expand(text string, at place, i *instance) (string, place, bool) 
 		if found == text {
 			at = value.at
 		}
-		return value.within(text[:start], text[end:])
+		return value.textBetween(text[:start], text[end:])
 	})
 	return expanded, at, known
 }

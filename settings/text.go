@@ -43,10 +43,10 @@ func isPlain(text string, flow bool) bool {
 
 // isNumber reports whether some YAML parser could read text as a number.
 func isNumber(text string) bool {
-	_, whole := strconv.ParseInt(text, 0, 64)
-	_, broken := strconv.ParseFloat(text, 64)
+	_, intErr := strconv.ParseInt(text, 0, 64)
+	_, floatErr := strconv.ParseFloat(text, 64)
 	digits := text[0] >= '0' && text[0] <= '9' && strings.Trim(text, "0123456789_.:+-xoabcdefABCDEF") == "" // 12:30, 1_000, 0o17
-	return whole == nil || broken == nil || digits
+	return intErr == nil || floatErr == nil || digits
 }
 
 // valueText formats a value for a file: on one line, or with one line per row for a table.

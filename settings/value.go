@@ -20,18 +20,18 @@ var remedies = map[model.Type]string{
 	model.TypeRef: "write PATH or PATH:NAME", model.TypeTable: "write a list of rows, each {column: value}",
 }
 
-// reading parses the values of one context.
-type reading struct {
+// valueParser parses the values of one context.
+type valueParser struct {
 	*File
-	with *instance
+	instance *instance
 }
 
 // value parses the value of a setting that is not secret. An empty value with true means the
 // default.
-func (r reading) value(n *yaml.Node, s *Setting) (model.Value, bool) {
+func (r valueParser) value(n *yaml.Node, s *Setting) (model.Value, bool) {
 	if at := r.reader.Resolve(n); at == nil {
 		return model.Value{}, false
-	} else if at.Tag == "!!null" || r.with.empty(at) {
+	} else if at.Tag == "!!null" || r.instance.empty(at) {
 		return model.Value{}, true
 	}
 	if s.Type == model.TypeTable {
@@ -40,7 +40,7 @@ func (r reading) value(n *yaml.Node, s *Setting) (model.Value, bool) {
 	return r.scalar(n, s.Type, "setting "+s.Name)
 }
 
-func (r reading) scalar(n *yaml.Node, t model.Type, what string) (model.Value, bool) {
+func (r valueParser) scalar(n *yaml.Node, t model.Type, what string) (model.Value, bool) {
 	if name, _ := referenceParts(r.reader.Resolve(n)); name != nil {
 		r.problems.add(r.here(n), "write its value", "%s is not secret", what)
 		return model.Value{}, false
@@ -49,32 +49,32 @@ func (r reading) scalar(n *yaml.Node, t model.Type, what string) (model.Value, b
 	if !ok {
 		return model.Value{}, false
 	}
-	written, at, ok := r.expand(written, r.here(n), r.with)
+	written, at, ok := r.expand(written, r.here(n), r.instance)
 	if !ok {
 		return model.Value{}, false
 	}
-	v, err := r.with.parse(t, written, at)
+	v, err := r.instance.parse(t, written, at)
 	switch {
 	case err == nil:
 		return v, true
 	case t == model.TypeRef, errors.Is(err, model.ErrAmbiguousNumber):
-		r.problems.add(at, remedies[t], "%s: %s", what, bare(err))
+		r.problems.add(at, remedies[t], "%s: %s", what, errorDetail(err))
 	default:
-		r.problems.add(at, remedies[t], "%s: %.64q is not a valid %s%s", what, written, t, r.of(at))
+		r.problems.add(at, remedies[t], "%s: %.64q is not a valid %s%s", what, written, t, r.instanceSuffix(at))
 	}
 	return model.Value{}, false
 }
 
-// of names the instance, for a problem whose position is in the template.
-func (r reading) of(at place) string {
-	if r.with == nil || at.file != r.Name {
+// instanceSuffix names the instance, for a problem whose position is in the template.
+func (r valueParser) instanceSuffix(at place) string {
+	if r.instance == nil || at.file != r.Name {
 		return ""
 	}
-	return fmt.Sprintf(", in the instance of %s:%d", r.with.at.file, r.with.at.Line)
+	return fmt.Sprintf(", in the instance of %s:%d", r.instance.at.file, r.instance.at.Line)
 }
 
-// bare returns an error's text without the prefix of its kind.
-func bare(err error) string {
+// errorDetail returns an error's text without the prefix of its kind.
+func errorDetail(err error) string {
 	text := err.Error()
 	return strings.TrimPrefix(text, "invalid: ")
 }
@@ -115,7 +115,7 @@ func referenceParts(n *yaml.Node) (name, optional *yaml.Node) {
 
 // table parses a list of rows keyed by column name or, if the columns differ from the default's,
 // {columns: {NAME: TYPE}, rows: [[CELL]]}.
-func (r reading) table(n *yaml.Node, s *Setting) (model.Value, bool) {
+func (r valueParser) table(n *yaml.Node, s *Setting) (model.Value, bool) {
 	what := "setting " + s.Name
 	at := r.reader.Resolve(n)
 	table := &model.Table{}
@@ -132,13 +132,13 @@ func (r reading) table(n *yaml.Node, s *Setting) (model.Value, bool) {
 		return model.Value{}, false
 	}
 	if err := table.Validate(); err != nil {
-		r.problems.add(r.here(n), remedies[model.TypeTable], "%s: %s", what, bare(err))
+		r.problems.add(r.here(n), remedies[model.TypeTable], "%s: %s", what, errorDetail(err))
 		return model.Value{}, false
 	}
 	return model.TableValue(table), true
 }
 
-func (r reading) rows(n *yaml.Node, table *model.Table, what string) bool {
+func (r valueParser) rows(n *yaml.Node, table *model.Table, what string) bool {
 	if at := r.reader.Resolve(n); at.Kind != yaml.SequenceNode {
 		r.problems.add(r.here(n), remedies[model.TypeTable], "%s is a list of rows, not %s", what, yamlfile.Form(at))
 		return false
@@ -161,15 +161,15 @@ func (r reading) rows(n *yaml.Node, table *model.Table, what string) bool {
 	return ok
 }
 
-func (r reading) cell(n *yaml.Node, c model.Column) (model.Value, bool) {
-	if at := r.reader.Resolve(n); at == nil || at.Tag == "!!null" || r.with.empty(at) {
+func (r valueParser) cell(n *yaml.Node, c model.Column) (model.Value, bool) {
+	if at := r.reader.Resolve(n); at == nil || at.Tag == "!!null" || r.instance.empty(at) {
 		return model.Value{}, at != nil
 	}
 	return r.scalar(n, c.Type, "column "+c.Name)
 }
 
 // explicit parses a table that defines its own columns.
-func (r reading) explicit(n *yaml.Node, table *model.Table, what string) bool {
+func (r valueParser) explicit(n *yaml.Node, table *model.Table, what string) bool {
 	var rows *yaml.Node
 	ok := true
 	good := r.reader.Fields(n, what, []string{"columns", "rows"}, func(e yamlfile.Entry) {
@@ -226,7 +226,7 @@ type reference struct {
 }
 
 // reference parses {secret: NAME}, with or without optional, or null.
-func (r reading) reference(n *yaml.Node, setting string) (ref reference, ok bool) {
+func (r valueParser) reference(n *yaml.Node, setting string) (ref reference, ok bool) {
 	at := r.reader.Resolve(n)
 	if at == nil {
 		return ref, false
@@ -252,7 +252,7 @@ func (r reading) reference(n *yaml.Node, setting string) (ref reference, ok bool
 	if !ok {
 		return ref, false
 	}
-	name, where, ok := r.expand(written, r.here(named), r.with)
+	name, where, ok := r.expand(written, r.here(named), r.instance)
 	if ok && name == "" {
 		r.problems.add(where, "write {secret: NAME}", "the secret has no name")
 		return ref, false

@@ -21,7 +21,7 @@ const header = `# Settings of %s below %s, as of change %d.
 # already set.
 `
 
-// optionalHeader follows it if the owner has not said which secrets are set.
+// optionalHeader follows header if the owner has not reported which secrets are set.
 const optionalHeader = `#
 # %s has not said which secrets are set, so every secret that a context may have is listed with "optional: true".
 # Such a secret is set if --secrets FILE or the environment has its name, and is otherwise left alone.
@@ -29,11 +29,11 @@ const optionalHeader = `#
 
 // Write exports a node's settings at and below scope as a file.
 func Write(state *State, scope model.Path) []byte {
-	w := &writer{state: state, scope: scope, owner: state.OwnerOf(scope), left: map[string]int{}}
+	w := &writer{state: state, scope: scope, owner: state.OwnerOf(scope), omitted: map[string]int{}}
 	for _, path := range state.paths() {
 		c := state.Contexts[path]
-		if reason := state.left(c, scope, w.owner); reason != "" {
-			w.left[reason]++
+		if reason := state.omitReason(c, scope, w.owner); reason != "" {
+			w.omitted[reason]++
 			continue
 		}
 		w.context(c)
@@ -44,14 +44,14 @@ func Write(state *State, scope model.Path) []byte {
 	if len(state.UnknownSecrets(scope)) > 0 {
 		fmt.Fprintf(&file, optionalHeader, w.owner)
 	}
-	if len(w.left) > 0 || w.outside > 0 {
+	if len(w.omitted) > 0 || w.hidden > 0 {
 		file.WriteString("#\n# Left out:\n")
 	}
-	for _, reason := range slices.Sorted(maps.Keys(w.left)) {
-		fmt.Fprintf(&file, "#   %d %s\n", w.left[reason], reason)
+	for _, reason := range slices.Sorted(maps.Keys(w.omitted)) {
+		fmt.Fprintf(&file, "#   %d %s\n", w.omitted[reason], reason)
 	}
-	if w.outside > 0 {
-		fmt.Fprintf(&file, "#   %d settings that refer to what you may not see\n", w.outside)
+	if w.hidden > 0 {
+		fmt.Fprintf(&file, "#   %d settings that refer to what you may not see\n", w.hidden)
 	}
 	fmt.Fprintf(&file, "version: 1\npath: %s\n", scope)
 	if w.body.Len() == 0 {
@@ -67,8 +67,8 @@ type writer struct {
 	state   *State
 	scope   model.Path
 	owner   string
-	left    map[string]int
-	outside int
+	omitted map[string]int // number of omitted contexts, by reason
+	hidden  int            // number of settings omitted because they refer to hidden contexts
 	body    bytes.Buffer
 }
 
@@ -105,8 +105,8 @@ func (w *writer) setting(to *strings.Builder, c *Context, s *Setting) {
 	if v.IsNone() || v.Equal(s.Default) {
 		return
 	}
-	if holdsOutside(v) {
-		w.outside++
+	if refersToHidden(v) {
+		w.hidden++
 		return
 	}
 	text := strings.ReplaceAll(valueText(v, s), "\n", "\n      ")
@@ -121,14 +121,14 @@ func SecretName(path model.Path, setting string) string {
 	return strings.TrimPrefix(path.String(), "/") + "/" + setting
 }
 
-// holdsOutside reports whether a value refers to a context that the caller may not see.
-func holdsOutside(v model.Value) bool {
+// refersToHidden reports whether a value refers to a context that the caller may not see.
+func refersToHidden(v model.Value) bool {
 	if _, inside := v.Ref(); v.Type() == model.TypeRef {
 		return !inside
 	}
 	if t := v.Table(); t != nil {
 		for _, row := range t.Rows {
-			if slices.ContainsFunc(row, holdsOutside) {
+			if slices.ContainsFunc(row, refersToHidden) {
 				return true
 			}
 		}

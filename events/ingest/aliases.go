@@ -11,18 +11,18 @@ import (
 	"banyan/model"
 )
 
-// given says which parts of an event its own keys have set.
-type given struct{ time, severity, message, source, name bool }
+// setParts records which parts of an event have been set so far.
+type setParts struct{ time, severity, message, source, name bool }
 
-// all reports whether nothing is open that the keys of shippers could give.
-func (g given) all() bool { return g == given{true, true, true, true, g.name} }
+// complete reports whether all parts are set, ignoring the name, which log shippers do not supply.
+func (g setParts) complete() bool { return g == setParts{true, true, true, true, g.name} }
 
-// takeAliases fills the parts of an event that its own keys left open from the keys that other programs
-// use, in any case: Severity, level, msg, timestamp, host. They stay fields as well, and one whose value
-// makes no sense for the part is only a field.
-func takeAliases(e *model.Event, keys []model.Argument, has *given) {
-	onlyName := has.all()
-	for _, own := range [...]bool{true, false} { // Message counts before msg
+// takeAliases fills the unset parts of an event from the keys that other programs use, such as
+// Severity, level, msg, timestamp and host. Case is ignored. These keys also remain fields. A key
+// whose value is not valid for its part becomes only a field.
+func takeAliases(e *model.Event, keys []model.Argument, has *setParts) {
+	onlyName := has.complete()
+	for _, standard := range [...]bool{true, false} { // two passes, so that Message takes precedence over msg
 		for _, f := range keys {
 			if len(f.Name) > len("leveldisplayname") || onlyName && len(f.Name) != len("name") {
 				continue
@@ -31,7 +31,7 @@ func takeAliases(e *model.Event, keys []model.Argument, has *given) {
 			if f.Value.Type() == model.TypeString {
 				text = f.Value.Text()
 			}
-			if own != isOwnKey(key) {
+			if standard != isStandardKey(key) {
 				continue
 			}
 			switch key {
@@ -61,9 +61,10 @@ func takeAliases(e *model.Event, keys []model.Argument, has *given) {
 	}
 }
 
-// takeShipperKeys fills what is still open from the keys of Fluent Bit, Docker and Logstash. Only a
-// stream takes source and severity from them: over HTTP, that needs Config.ShipperFormats.
-func takeShipperKeys(e *model.Event, keys []model.Argument, has *given, stream bool) {
+// takeShipperKeys fills the parts that are still unset from the keys of Fluent Bit, Docker and
+// Logstash. Source and severity are only taken for a stream; over HTTP, that requires
+// Config.ShipperFormats.
+func takeShipperKeys(e *model.Event, keys []model.Argument, has *setParts, stream bool) {
 	for _, f := range keys {
 		if f.Value.Type() != model.TypeString || f.Value.Text() == "" {
 			continue
@@ -96,8 +97,8 @@ func takeMessage(e *model.Event, field, text string) {
 	e.Fields = slices.DeleteFunc(e.Fields, func(f model.Argument) bool { return f.Name == field })
 }
 
-// isReserved reports whether a name is that of events which the node makes itself. A logging library's
-// event name must not pass for one of them.
+// isReserved reports whether name belongs to events that the node generates itself. An event from a
+// logging library must not be mistaken for one of them.
 func isReserved(name string) bool {
 	switch name {
 	case "incident", "incident_end", "incident_revoked", "gap", "quarantined", "quarantine_settled", "state", "act":
@@ -106,61 +107,62 @@ func isReserved(name string) bool {
 	return false
 }
 
+// aliasTime parses the value of an alias key as a formatted time or a Unix time.
 func aliasTime(v model.Value) (model.Time, bool) {
 	text := v.String()
 	if v.Type() == model.TypeString && strings.Trim(text, "0123456789.") != "" {
-		return spelledTime(text)
+		return parseTimeText(text)
 	}
 	at, ok := unixTime(text)
 	return at, ok && at > 1e17 // since 1973; smaller numbers are durations or counters
 }
 
-// layouts are the spellings of a time besides RFC 3339, without their zone.
+// layouts are the accepted time formats besides RFC 3339, without their zone.
 var layouts = [...]string{
 	"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006/01/02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "20060102T150405",
 	"Mon, 2 Jan 2006 15:04:05", "2 Jan 2006 15:04:05", "02/Jan/2006:15:04:05",
 }
 
-// spelledTime reads RFC 3339, its relatives in ISO 8601 and SQL, RFC 1123, Apache's form and .NET's
-// /Date(…)/. A time needs a zone that leaves no doubt, since nothing says where its sender is.
-func spelledTime(text string) (model.Time, bool) {
+// parseTimeText parses RFC 3339, its variants in ISO 8601 and SQL, RFC 1123, Apache's format and
+// .NET's /Date(…)/. The time must have an unambiguous zone, because the sender's zone is unknown.
+func parseTimeText(text string) (model.Time, bool) {
 	if at, err := model.ParseTime(text); err == nil {
 		return at, true
 	}
-	if inner, is := strings.CutPrefix(text, "/Date("); is { // milliseconds in UTC, whatever offset follows
+	if inner, ok := strings.CutPrefix(text, "/Date("); ok { // milliseconds in UTC, whatever offset follows
 		n, err := strconv.ParseInt(inner[:max(strings.IndexAny(inner, "+-)"), 0)], 10, 64)
 		return model.Time(n) * 1e6, err == nil && n < 9e12
 	}
-	clock, ahead, ok := cutZone(strings.ToUpper(strings.TrimSpace(text)))
+	clock, offset, ok := cutZone(strings.ToUpper(strings.TrimSpace(text)))
 	for i := 0; ok && i < len(layouts); i++ {
 		if t, err := time.Parse(layouts[i], clock); err == nil && t.Year() > 1678 && t.Year() < 2262 {
-			return model.TimeOf(t) - model.Time(ahead)*1e9, true
+			return model.TimeOf(t) - model.Time(offset)*1e9, true
 		}
 	}
 	return 0, false
 }
 
-// cutZone takes the zone off the end of a time.
-func cutZone(text string) (clock string, ahead int, ok bool) {
+// cutZone removes the zone from the end of a time, and returns its offset in seconds east of UTC.
+func cutZone(text string) (clock string, offset int, ok bool) {
 	text, _, _ = strings.Cut(text, "[") // Java's +01:00[Europe/Berlin]
 	name := text[strings.LastIndexByte(text, ' ')+1:]
 	if dialect.IsZone(name) {
 		text = strings.TrimSpace(strings.TrimSuffix(text, name))
 	}
-	if at := strings.LastIndexAny(text, "+-"); at >= len("20060102T1504") { // behind the date's hyphens
-		if ahead, n := dialect.CutOffset(text[at:]); at+n == len(text) {
-			return strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text[:at], "GMT"), "UTC")), ahead, true
+	if at := strings.LastIndexAny(text, "+-"); at >= len("20060102T1504") { // after the date's hyphens
+		if offset, n := dialect.CutOffset(text[at:]); at+n == len(text) {
+			return strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text[:at], "GMT"), "UTC")), offset, true
 		}
 	}
-	if clock, is := strings.CutSuffix(text, "Z"); is {
+	if clock, ok := strings.CutSuffix(text, "Z"); ok {
 		return strings.TrimSpace(clock), 0, true
 	}
-	ahead, ok = dialect.Offset(name, 0, nil)
-	return text, ahead, ok
+	offset, ok = dialect.Offset(name, 0, nil)
+	return text, offset, ok
 }
 
-// isOwnKey reports whether a lower-case key is Banyan's own name for a part of an event.
-func isOwnKey(key string) bool {
+// isStandardKey reports whether a lower-case key is Banyan's own name for a part of an event.
+func isStandardKey(key string) bool {
 	switch key {
 	case "time", "severity", "message", "source", "name":
 		return true

@@ -41,26 +41,26 @@ func (f format) mediaType() string {
 
 // success encodes an ExportLogsServiceResponse, which is empty if no record was rejected.
 func (f format) success(b *batch) []byte {
-	told := ""
+	message := ""
 	if b.rejected > 0 {
 		which := ""
-		if b.at > 0 {
-			which = " is record " + strconv.Itoa(b.at)
+		if b.firstRejected > 0 {
+			which = " is record " + strconv.Itoa(b.firstRejected)
 		}
-		told = strconv.Itoa(b.rejected) + " of " + strconv.Itoa(b.records) + " log records were rejected; the first" + which + ": " + b.first.Error()
+		message = strconv.Itoa(b.rejected) + " of " + strconv.Itoa(b.records) + " log records were rejected; the first" + which + ": " + b.firstErr.Error()
 	}
 	if f != formatProtobuf && f != formatGRPC {
-		if told == "" {
+		if message == "" {
 			return []byte("{}")
 		}
 		answer := append([]byte(`{"partialSuccess":{"rejectedLogRecords":"`), strconv.Itoa(b.rejected)...)
-		return append(appendText(append(answer, `","errorMessage":`...), told), "}}"...)
+		return append(appendText(append(answer, `","errorMessage":`...), message), "}}"...)
 	}
-	if told == "" {
+	if message == "" {
 		return nil
 	}
 	partial := appendVarint([]byte{1<<3 | byte(wireVarint)}, uint64(b.rejected))
-	return appendBytes(nil, 1, string(appendBytes(partial, 2, told)))
+	return appendBytes(nil, 1, string(appendBytes(partial, 2, message)))
 }
 
 // failure encodes a google.rpc.Status; OTLP uses only its message.
@@ -80,15 +80,15 @@ func (c *Config) answer(w http.ResponseWriter, in format, success []byte, refuse
 	status, body := http.StatusOK, success
 	if refused != nil {
 		status, body = refused.status, in.failure(refused.detail)
-		c.prepare(w, refused)
+		c.setRefusalHeaders(w, refused)
 	}
 	w.Header().Set("Content-Type", in.mediaType())
 	w.WriteHeader(status)
 	_, _ = w.Write(body)
 }
 
-// RefuseOTLP answers an OTLP request that is refused before it reaches the handler, in the form that the
-// specification asks for: a google.rpc.Status in the request's encoding, or a gRPC status.
+// RefuseOTLP responds to an OTLP request that is refused before it reaches the handler. As the
+// specification requires, it sends a google.rpc.Status in the request's encoding, or a gRPC status.
 func RefuseOTLP(w http.ResponseWriter, r *http.Request, err error) {
 	cfg := Config{}.validate()
 	if seconds, err := strconv.Atoi(w.Header().Get("Retry-After")); err == nil {

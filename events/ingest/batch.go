@@ -9,12 +9,12 @@ import (
 
 // batch holds the events of one OTLP request, and counts the records that were rejected.
 type batch struct {
-	events   []model.Event
-	room     int // remaining capacity in bytes
-	records  int // records seen
-	rejected int
-	first    error // why the first rejected record was rejected
-	at       int   // its number, from 1; 0 if it is not known
+	events        []model.Event
+	bytesLeft     int // remaining capacity in bytes
+	records       int // records seen
+	rejected      int
+	firstErr      error // why the first rejected record was rejected
+	firstRejected int   // its number, from 1; 0 if it is not known
 
 	scratch    fields
 	fieldArena fieldArena
@@ -41,13 +41,13 @@ func (b *batch) add(r *logRecord, from *origin, size int, err error) {
 		b.reject(b.records, err)
 		return
 	}
-	b.room -= weight(&e)
-	e.Fields = b.fieldArena.keep(e.Fields)
+	b.bytesLeft -= estimatedSize(&e)
+	e.Fields = b.fieldArena.clone(e.Fields)
 	b.events = append(b.events, e)
 }
 
 // full reports whether all further records will be rejected.
-func (b *batch) full() bool { return b.room <= 0 }
+func (b *batch) full() bool { return b.bytesLeft <= 0 }
 
 // expect preallocates for the announced records, up to a limit so that a sender cannot exhaust
 // memory.
@@ -55,7 +55,7 @@ func (b *batch) expect(records int) { b.events = slices.Grow(b.events, min(recor
 
 func (b *batch) reject(number int, err error) {
 	if b.rejected == 0 {
-		b.first, b.at = err, number
+		b.firstErr, b.firstRejected = err, number
 	}
 	b.rejected++
 }
@@ -73,9 +73,9 @@ func (b *batch) record(ctx context.Context, to Recorder, cfg *Config) error {
 	err := w.write(ctx, b.events, partBytes)
 	cfg.Counters.Received.Add(int64(b.records))
 	cfg.Counters.Refused.Add(int64(b.rejected))
-	cfg.Counters.Kept.Add(int64(w.kept))
+	cfg.Counters.Kept.Add(int64(w.stored))
 	if err == nil {
-		reportDropped(ctx, to, b.rejected, b.first)
+		reportDropped(ctx, to, b.rejected, b.firstErr)
 	}
 	return err
 }

@@ -80,7 +80,7 @@ func BenchmarkProtobuf(b *testing.B) {
 	b.ReportAllocs()
 	before := processor(b)
 	for b.Loop() {
-		into := batch{room: cfg.room()}
+		into := batch{bytesLeft: cfg.memoryLimit()}
 		if err := decodeProtobuf(text, &into); err != nil || len(into.events) != benchRecords {
 			b.Fatal(err, len(into.events))
 		}
@@ -110,7 +110,7 @@ func BenchmarkOTLPJSON(b *testing.B) {
 	b.ReportAllocs()
 	before := processor(b)
 	for b.Loop() {
-		into := batch{room: cfg.room()}
+		into := batch{bytesLeft: cfg.memoryLimit()}
 		if err := decodeOTLPJSON(text, &into); err != nil || len(into.events) != benchRecords {
 			b.Fatal(err, len(into.events))
 		}

@@ -34,30 +34,30 @@ var (
 	buffers     = sync.Pool{New: func() any { return new([32 << 10]byte) }}
 )
 
-// read returns a request's decompressed body. The limit applies to the decompressed size, so that a
-// small request cannot expand without bound.
-func (c *Config) read(r *http.Request) (string, error) {
-	return c.unpack(r.Body, r.Header.Get("Content-Encoding"), r.ContentLength)
+// readBody returns a request's decompressed body. The limit applies to the decompressed size, so
+// that a small request cannot expand without bound.
+func (c *Config) readBody(r *http.Request) (string, error) {
+	return c.decompress(r.Body, r.Header.Get("Content-Encoding"), r.ContentLength)
 }
 
 func (c *Config) tooLong() *refusal {
 	return refuse(http.StatusRequestEntityTooLarge, model.KindExhausted, "the request is too long: send fewer events at once, "+strconv.Itoa(c.MaxBytes)+" bytes at most")
 }
 
-// unpack reads and decompresses a body. length is its announced size.
-func (c *Config) unpack(from io.Reader, encoding string, length int64) (string, error) {
+// decompress reads and decompresses a body. length is its announced size.
+func (c *Config) decompress(from io.Reader, encoding string, length int64) (string, error) {
 	switch strings.ToLower(encoding) {
 	case "", "identity":
 	case "gzip", "x-gzip":
-		unpacker, _ := gzipReaders.Get().(*gzip.Reader)
-		if unpacker == nil {
-			unpacker = new(gzip.Reader)
+		gz, _ := gzipReaders.Get().(*gzip.Reader)
+		if gz == nil {
+			gz = new(gzip.Reader)
 		}
-		defer gzipReaders.Put(unpacker)
-		if err := unpacker.Reset(from); err != nil {
-			return "", unreadable(err)
+		defer gzipReaders.Put(gz)
+		if err := gz.Reset(from); err != nil {
+			return "", readFailure(err)
 		}
-		from = unpacker
+		from = gz
 	default:
 		return "", refuse(http.StatusUnsupportedMediaType, model.KindInvalid, "the body is packed in a way that is not read here: use gzip, or none")
 	}
@@ -70,17 +70,18 @@ func (c *Config) unpack(from io.Reader, encoding string, length int64) (string, 
 	_, err := io.CopyBuffer(&text, io.LimitReader(from, int64(c.MaxBytes)+1), buffer[:])
 	switch {
 	case err != nil:
-		return "", unreadable(err)
+		return "", readFailure(err)
 	case text.Len() > c.MaxBytes:
 		return "", c.tooLong()
 	}
 	return text.String(), nil
 }
 
-// ErrBusy is the error of a body for which there is no memory now. The sender is asked to try again.
+// ErrBusy means that there is currently no memory for a body. The sender is asked to retry.
 var ErrBusy = errors.New("too many large requests are being received")
 
-func unreadable(err error) *refusal {
+// readFailure maps an error from reading a body to a response.
+func readFailure(err error) *refusal {
 	var tooLong *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLong):

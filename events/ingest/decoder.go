@@ -3,7 +3,7 @@ package ingest
 import "banyan/model"
 
 // Decoder reads the format of the JSON handler from a stream. Unlike the handler, it refuses a whole
-// text if one of its records is unusable. It is for one goroutine at a time.
+// text if one of its records is unusable. It is not safe for concurrent use.
 type Decoder struct{ logs plainLogs }
 
 // NewDecoder returns a decoder with the limits of one write.

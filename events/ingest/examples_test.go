@@ -76,9 +76,9 @@ func showBatch(b *batch, err error) string {
 func TestOTLPExamples(t *testing.T) {
 	cfg := Config{}.validate()
 	examples(t, "testdata/otlp.txtar", func(t *testing.T, request string) string {
-		b := batch{room: cfg.room()}
+		b := batch{bytesLeft: cfg.memoryLimit()}
 		text := showBatch(&b, decodeOTLPJSON(request, &b))
-		again := batch{room: cfg.room()}
+		again := batch{bytesLeft: cfg.memoryLimit()}
 		if wire := showBatch(&again, decodeProtobuf(string(asProtobuf(t, request)), &again)); wire != text {
 			t.Errorf("in protobuf it is\n%s\nin JSON\n%s", wire, text)
 		}

@@ -25,17 +25,17 @@ func (f *fields) add(name string, value model.Value) {
 		return
 	}
 	name = strings.ToValidUTF8(name, "\uFFFD")
-	free := name
-	for again := '2'; ; again++ {
-		at := index(f.all, free)
+	unique := name
+	for suffix := '2'; ; suffix++ {
+		at := index(f.all, unique)
 		if at >= 0 && f.all[at].Value.Equal(value) {
 			return
 		}
-		if at < 0 || again > '9' { // a tenth use of the name makes the event invalid
-			f.all = append(f.all, model.Argument{Name: free, Value: value})
+		if at < 0 || suffix > '9' { // a tenth use of the name makes the event invalid
+			f.all = append(f.all, model.Argument{Name: unique, Value: value})
 			return
 		}
-		free = name + "." + string(again)
+		unique = name + "." + string(suffix)
 	}
 }
 
@@ -60,9 +60,9 @@ func index(all []model.Argument, name string) int {
 	return -1
 }
 
-// below returns the name of a field inside the object outer. It refuses long names here, because
-// nested objects would make them ever longer.
-func (f *fields) below(outer, name string) string {
+// nestedName returns the dotted name of a field inside the object outer. It refuses long names
+// here, because nested objects would make them ever longer.
+func (f *fields) nestedName(outer, name string) string {
 	if len(outer)+1+len(name) > model.MaxEventSource {
 		if f.err == nil {
 			f.err = model.Errorf(model.KindInvalid, "a field's name has more than %d bytes", model.MaxEventSource)
@@ -72,16 +72,16 @@ func (f *fields) below(outer, name string) string {
 	return outer + "." + name
 }
 
-// fieldArena allocates the fields of many events together. A slice for each event took a third of the
-// time.
+// fieldArena allocates the fields of many events together. Allocating a slice per event would take
+// a third of the decoding time.
 type fieldArena struct{ free []model.Argument }
 
 // arenaLength is the maximum number of fields in one allocation: 28 KiB, a size that the allocator
 // does not round up.
 const arenaLength = 512
 
-// keep copies the fields of one event.
-func (s *fieldArena) keep(all []model.Argument) []model.Argument {
+// clone copies the fields of one event into the arena.
+func (s *fieldArena) clone(all []model.Argument) []model.Argument {
 	if len(all) == 0 {
 		return nil
 	}

@@ -31,7 +31,7 @@ func seeds(f *testing.F, name string, add func(request string)) {
 // checkBatch: each record is one event or rejected, and what is an event is a good one.
 func checkBatch(t *testing.T, b *batch) {
 	t.Helper()
-	if len(b.events)+b.rejected != b.records || b.rejected > 0 && b.first == nil {
+	if len(b.events)+b.rejected != b.records || b.rejected > 0 && b.firstErr == nil {
 		t.Fatalf("%d records are %d events and %d rejected", b.records, len(b.events), b.rejected)
 	}
 	for i := range b.events {
@@ -48,7 +48,7 @@ func FuzzProtobuf(f *testing.F) {
 	f.Add(lengthField(nil, 1, lengthField(lengthField(nil, 2, lengthField(nil, 2, lengthField(nil, 5, anyWire([]any{"a", int64(1)})))), 1, pairsWire(nil, 1, []named{{"host.name", "a"}}))))
 	cfg := Config{MaxBytes: 1 << 16}.validate()
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		b := batch{room: cfg.room()}
+		b := batch{bytesLeft: cfg.memoryLimit()}
 		err := decodeProtobuf(string(raw), &b)
 		checkBatch(t, &b)
 		var data logs.LogsData
@@ -84,7 +84,7 @@ func FuzzOTLPJSON(f *testing.F) {
 	seeds(f, "testdata/otlp.txtar", func(request string) { f.Add(request) })
 	cfg := Config{MaxBytes: 1 << 16}.validate()
 	f.Fuzz(func(t *testing.T, text string) {
-		b := batch{room: cfg.room()}
+		b := batch{bytesLeft: cfg.memoryLimit()}
 		err := decodeOTLPJSON(text, &b)
 		checkBatch(t, &b)
 		if err == nil && !json.Valid([]byte(text)) {

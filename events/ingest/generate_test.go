@@ -329,9 +329,9 @@ func TestGeneratedOTLP(t *testing.T) {
 		"JSON":     func(b *batch) error { return decodeOTLPJSON(text, b) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := batch{room: cfg.room()}
+			b := batch{bytesLeft: cfg.memoryLimit()}
 			if err := decode(&b); err != nil || b.rejected > 0 || len(b.events) != len(all) {
-				t.Fatalf("%d of %d events, %v, %v", len(b.events), len(all), err, b.first)
+				t.Fatalf("%d of %d events, %v, %v", len(b.events), len(all), err, b.firstErr)
 			}
 			for i := range all {
 				all[i].check(t, &b.events[i])

@@ -12,15 +12,16 @@ import (
 	"banyan/model"
 )
 
-// GRPCPath is the one method of OTLP/gRPC for logs. It is unary, so that its framing is a prefix of five
-// bytes and two trailers; serving it here gives it the decoder, limits and answers of OTLP/HTTP.
+// GRPCPath is the only OTLP/gRPC method for logs. It is unary, so its framing is just a five-byte
+// prefix and two trailers. Serving it here lets it share the decoder, limits and responses of
+// OTLP/HTTP.
 const GRPCPath = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
 
 // readFrame returns the decompressed message of a gRPC request.
 func (c *Config) readFrame(r *http.Request) (string, error) {
 	var head [5]byte
 	if _, err := io.ReadFull(r.Body, head[:]); err != nil {
-		return "", unreadable(err)
+		return "", readFailure(err)
 	}
 	length, encoding := int64(binary.BigEndian.Uint32(head[1:])), ""
 	if length > int64(c.MaxBytes) {
@@ -30,7 +31,7 @@ func (c *Config) readFrame(r *http.Request) (string, error) {
 		encoding = r.Header.Get("Grpc-Encoding")
 	}
 	message := &io.LimitedReader{R: r.Body, N: length}
-	text, err := c.unpack(message, encoding, length)
+	text, err := c.decompress(message, encoding, length)
 	if err != nil {
 		return "", err
 	}

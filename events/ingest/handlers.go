@@ -22,8 +22,8 @@ func OTLP(record Recorder, cfg Config) http.Handler {
 	cfg = cfg.validate()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		in := formatOf(r)
-		b := batch{room: cfg.room()}
-		err := cfg.logs(r, in, &b)
+		b := batch{bytesLeft: cfg.memoryLimit()}
+		err := cfg.decodeOTLP(r, in, &b)
 		if err != nil {
 			cfg.Counters.Refused.Add(1)
 		} else {
@@ -37,12 +37,12 @@ func OTLP(record Recorder, cfg Config) http.Handler {
 	})
 }
 
-// logs decodes a request into a batch. Its error is a refusal.
-func (c *Config) logs(r *http.Request, in format, into *batch) error {
-	if err := expect(r, in != formatOther, "application/x-protobuf or application/json"); err != nil {
+// decodeOTLP decodes a request into a batch. Its error is a refusal.
+func (c *Config) decodeOTLP(r *http.Request, in format, into *batch) error {
+	if err := checkRequest(r, in != formatOther, "application/x-protobuf or application/json"); err != nil {
 		return err
 	}
-	read := c.read
+	read := c.readBody
 	if in == formatGRPC {
 		read = c.readFrame
 	}
@@ -67,9 +67,9 @@ func (c *Config) logs(r *http.Request, in format, into *batch) error {
 func JSON(record Recorder, cfg Config) http.Handler {
 	cfg = cfg.validate()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		done, err := cfg.plain(r, record)
-		if refused, is := errors.AsType[*refusal](err); is {
-			cfg.prepare(w, refused)
+		done, err := cfg.handlePlain(r, record)
+		if refused, ok := errors.AsType[*refusal](err); ok {
+			cfg.setRefusalHeaders(w, refused)
 			refused.write(w)
 			return
 		}
@@ -78,12 +78,12 @@ func JSON(record Recorder, cfg Config) http.Handler {
 	})
 }
 
-// plain stores a plain JSON request. Its error is a refusal.
-func (c *Config) plain(r *http.Request, to Recorder) (outcome, error) {
+// handlePlain stores a plain JSON request. Its error is a refusal.
+func (c *Config) handlePlain(r *http.Request, to Recorder) (outcome, error) {
 	text := ""
-	err := expect(r, mayBeJSON(r), "application/json or application/x-ndjson")
+	err := checkRequest(r, mayBeJSON(r), "application/json or application/x-ndjson")
 	if err == nil {
-		text, err = c.read(r)
+		text, err = c.readBody(r)
 	}
 	if err != nil {
 		c.Counters.Refused.Add(1)
@@ -98,14 +98,15 @@ func (c *Config) plain(r *http.Request, to Recorder) (outcome, error) {
 		return done, refuse(http.StatusRequestEntityTooLarge, model.KindExhausted, err.Error())
 	}
 	refused := storeFailure(err)
-	if of, is := errors.AsType[*recordError](err); is {
-		refused.record = of.record
+	if recordErr, ok := errors.AsType[*recordError](err); ok {
+		refused.record = recordErr.record
 	}
 	return done, refused
 }
 
-// mayBeJSON checks the content type. syslog-ng and curl call any body a form. Other sites can make a
-// browser send text or forms too (CSRF), but not with a bearer token, nor without an Origin.
+// mayBeJSON checks the content type. syslog-ng and curl label any body as a form, so forms and
+// plain text are accepted too, but only with a bearer token and without an Origin header. Another
+// site cannot make a browser send such a request (CSRF).
 func mayBeJSON(r *http.Request) bool {
 	switch mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); mediaType {
 	case "", "text/plain", "application/x-www-form-urlencoded":
@@ -115,8 +116,8 @@ func mayBeJSON(r *http.Request) bool {
 	}
 }
 
-// expect refuses anything but a POST with a supported content type.
-func expect(r *http.Request, rightType bool, types string) error {
+// checkRequest refuses anything but a POST with a supported content type.
+func checkRequest(r *http.Request, rightType bool, types string) error {
 	switch {
 	case r.Method != http.MethodPost:
 		return refuse(http.StatusMethodNotAllowed, model.KindInvalid, "events are sent with POST")
@@ -126,8 +127,8 @@ func expect(r *http.Request, rightType bool, types string) error {
 	return nil
 }
 
-// prepare sets a refusal's headers.
-func (c *Config) prepare(w http.ResponseWriter, refused *refusal) {
+// setRefusalHeaders sets the HTTP headers that accompany a refusal.
+func (c *Config) setRefusalHeaders(w http.ResponseWriter, refused *refusal) {
 	h := w.Header()
 	h.Set("Cache-Control", "no-store")
 	switch {

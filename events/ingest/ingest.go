@@ -32,12 +32,12 @@ type Config struct {
 	// parts.
 	MaxEvents int
 
-	// ShipperFormats has plain JSON read with the keys of journald, syslog-ng and other shippers too.
-	// It also keeps their lines from having the names of the node's own events.
+	// ShipperFormats makes the plain JSON decoder also recognise the keys of journald, syslog-ng and
+	// other log shippers. It also stops their records from using the names of the node's own events.
 	ShipperFormats bool
 
-	// Quarantine has the usable records of plain JSON stored, in parts if need be, and the others
-	// quarantined. Without it all events of a request are stored, or none.
+	// Quarantine stores the usable records of a plain JSON request, in parts if necessary, and
+	// quarantines the others. Without it, all events of a request are stored, or none.
 	Quarantine bool
 
 	// RetryAfter is how long a sender should wait after events could not be stored; default 5 s. If
@@ -71,9 +71,9 @@ func (c Config) validate() Config {
 	return c
 }
 
-// room is the memory limit for one request's events. They can be much larger than the request,
-// because a resource's attributes are copied to each of its events.
-func (c Config) room() int { return 8 * c.MaxBytes }
+// memoryLimit is the limit in bytes for one request's events. They can be much larger than the
+// request, because a resource's attributes are copied to each of its events.
+func (c Config) memoryLimit() int { return 8 * c.MaxBytes }
 
 // Limits of the events that are stored at once, by their Size. A log permanently refuses more than
 // 8 MiB, and the fields that processors add can be several times the size of an event.
@@ -85,5 +85,5 @@ const (
 // argumentBytes is the size of a field without its strings.
 const argumentBytes = 56
 
-// weight estimates an event's size in memory or on disk, whichever is larger.
-func weight(e *model.Event) int { return 128 + e.Size() + len(e.Fields)*argumentBytes }
+// estimatedSize estimates an event's size in memory or on disk, whichever is larger.
+func estimatedSize(e *model.Event) int { return 128 + e.Size() + len(e.Fields)*argumentBytes }

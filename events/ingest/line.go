@@ -8,16 +8,16 @@ import (
 	"banyan/model"
 )
 
-// line is the event of a JSON object while that is being read.
+// line holds the event for a JSON object while the object is being decoded.
 type line struct {
 	model.Event
-	has      given
-	raw      []byte
-	unsuited bool // the value of an own key has become a field
+	has        setParts
+	raw        []byte
+	invalidKey bool // a standard key had an invalid value, which became a field
 }
 
-// event reads an object. Its fields are in scratch. A shipper cannot correct a line, so a value that
-// does not suit a key such as time or name becomes a field.
+// event decodes one object. The event's fields are in scratch. A log shipper cannot correct a
+// record, so an invalid value for a standard key such as time or name becomes a field instead.
 func (d *plainLogs) event() (model.Event, error) {
 	l := line{Event: model.Event{Name: "log", Severity: model.SeverityInfo}}
 	d.scratch.reset()
@@ -30,7 +30,7 @@ func (d *plainLogs) event() (model.Event, error) {
 		return model.Event{}, d.err
 	}
 
-	if l.unsuited && isReserved(l.Name) { // an older release refused this line, so nothing relies on its name
+	if l.invalidKey && isReserved(l.Name) { // an older release refused this line, so nothing relies on its name
 		d.scratch.add("name", model.String(l.Name))
 		l.Name = "log"
 	}
@@ -65,19 +65,20 @@ func (d *plainLogs) member(l *line) {
 		return
 	case "time", "severity", "source", "name", "raw", "fields":
 		before := d.scanner
-		if d.takeOwn(l, key) {
+		if d.takeStandardKey(l, key) {
 			return
 		}
 		d.scanner = before
-		l.unsuited = true
+		l.invalidKey = true
 	}
 	from := len(d.scratch.all)
 	d.field(key)
 	d.top = append(d.top, d.scratch.all[from:]...)
 }
 
-// takeOwn reads the value of one of the event's own keys, and reports whether it suits the key.
-func (d *plainLogs) takeOwn(l *line, key string) bool {
+// takeStandardKey reads the value of a standard key, such as time or name, and reports whether the
+// value is valid for it.
+func (d *plainLogs) takeStandardKey(l *line, key string) bool {
 	if key != "time" && d.peek() != '"' {
 		return false
 	}
@@ -112,8 +113,8 @@ func (d *plainLogs) takeOwn(l *line, key string) bool {
 	return false
 }
 
-// allowsName reports whether a line may give its event a name. In older releases, a request could use
-// the names of the node's own events.
+// allowsName reports whether a record may give its event this name. For compatibility with older
+// releases, a plain HTTP request may use the names of the node's own events.
 func (d *plainLogs) allowsName(name string) bool {
 	if isReserved(name) {
 		return !d.stream && !d.cfg.ShipperFormats
@@ -121,19 +122,19 @@ func (d *plainLogs) allowsName(name string) bool {
 	return model.CheckName(name) == nil
 }
 
-// complete fills what the event's own keys have left open. text is the line's JSON.
+// complete fills the parts that the standard keys left unset. text is the record's JSON.
 func (d *plainLogs) complete(l *line, text string) {
-	if d.cfg.ShipperFormats && !l.has.all() {
+	if d.cfg.ShipperFormats && !l.has.complete() {
 		l.fill(shipper.Definite(d.top, text))
 	}
 	takeAliases(&l.Event, d.top, &l.has)
 	takeShipperKeys(&l.Event, d.top, &l.has, d.stream)
-	if d.cfg.ShipperFormats && !l.has.all() {
+	if d.cfg.ShipperFormats && !l.has.complete() {
 		l.fill(shipper.Fallback(d.top))
 	}
 }
 
-// fill sets those parts that are still open.
+// fill copies from p the parts that are still unset.
 func (l *line) fill(p shipper.Parts) {
 	if !l.has.time && !p.Time.IsNone() {
 		if at, ok := aliasTime(p.Time); ok {

@@ -6,7 +6,7 @@ import (
 	"banyan/model"
 )
 
-// Store does for a message of another protocol what the JSON handler does for a request.
+// Store stores the events in a message of another protocol, as the JSON handler does for a request.
 func Store(ctx context.Context, to Recorder, text string, cfg Config) error {
 	cfg = cfg.validate()
 	_, err := cfg.storePlain(ctx, to, text)

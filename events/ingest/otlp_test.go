@@ -45,7 +45,7 @@ func TestLongNamesCostNothing(t *testing.T) {
 func TestTextsThatAreNoUTF8(t *testing.T) {
 	cfg := Config{}.validate()
 	record := pairsWire(lengthField(nil, 5, anyWire("T\xfcr 3 auf")), 6, []named{{"Geb\xe4ude", "S\xfcd"}})
-	b := batch{room: cfg.room()}
+	b := batch{bytesLeft: cfg.memoryLimit()}
 	if err := decodeProtobuf(string(lengthField(nil, 1, lengthField(nil, 2, lengthField(nil, 2, record)))), &b); err != nil {
 		t.Fatal(err)
 	}

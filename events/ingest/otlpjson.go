@@ -66,9 +66,9 @@ func camelCase(name string) string {
 	return name
 }
 
-// ordered reads an object whose member first applies to everything in its member then. If first
-// comes later, reading then is deferred.
-func (d *jsonLogs) ordered(first string, readFirst func(), then string, readThen func()) {
+// readInOrder reads an object in which the member named first applies to everything in the member
+// named then. If they appear in the opposite order, reading the latter is deferred.
+func (d *jsonLogs) readInOrder(first string, readFirst func(), then string, readThen func()) {
 	known := false
 	var waiting []int
 	for d.enter('{'); d.member(); {
@@ -98,8 +98,8 @@ func (d *jsonLogs) ordered(first string, readFirst func(), then string, readThen
 }
 
 func (d *jsonLogs) resourceLogs() {
-	d.origin.ofResource(nil, nil)
-	d.ordered("resource", func() {
+	d.origin.setResource(nil, nil)
+	d.readInOrder("resource", func() {
 		d.valueBudget.reset()
 		d.resource = d.resource[:0]
 		for d.enter('{'); d.member(); {
@@ -109,7 +109,7 @@ func (d *jsonLogs) resourceLogs() {
 				d.skip()
 			}
 		}
-		d.origin.ofResource(d.resource, d.valueBudget.err)
+		d.origin.setResource(d.resource, d.valueBudget.err)
 	}, "scopeLogs", func() {
 		for d.enter('['); d.more(']'); {
 			d.scopeLogs()
@@ -119,7 +119,7 @@ func (d *jsonLogs) resourceLogs() {
 
 func (d *jsonLogs) scopeLogs() {
 	from := &d.origin
-	d.ordered("scope", func() {
+	d.readInOrder("scope", func() {
 		for d.enter('{'); d.member(); {
 			if d.name == "name" && !d.batch.full() {
 				from = d.origin.withScope(d.text(), &d.scoped)
@@ -134,7 +134,8 @@ func (d *jsonLogs) scopeLogs() {
 	})
 }
 
-// addRecord reads a record into the batch. One that is JSON but no LogRecord is rejected alone.
+// addRecord reads a record into the batch. A record that is valid JSON but not a LogRecord is
+// rejected without failing the request.
 func (d *jsonLogs) addRecord(from *origin) {
 	before := d.scanner
 	d.logRecord()
@@ -172,9 +173,9 @@ func (d *jsonLogs) logRecord() {
 		case "attributes":
 			r.attributes = d.pairs(r.attributes, 0)
 		case "traceId":
-			r.traceID = digitsID(d.text())
+			r.traceID = normalizeID(d.text())
 		case "spanId":
-			r.spanID = digitsID(d.text())
+			r.spanID = normalizeID(d.text())
 		case "eventName":
 			r.name = d.text()
 		default:
@@ -183,8 +184,8 @@ func (d *jsonLogs) logRecord() {
 	}
 }
 
-// digitsID returns an ID in hexadecimal, given in hexadecimal or base64.
-func digitsID(text string) string {
+// normalizeID returns an ID in hexadecimal, given in hexadecimal or base64.
+func normalizeID(text string) string {
 	if strings.Trim(text, "0") == "" {
 		return ""
 	}

@@ -16,7 +16,7 @@ import (
 type plainLogs struct {
 	scanner
 	cfg        *Config
-	room       int
+	bytesLeft  int // remaining memory for events, in bytes
 	size       int // total Size of the events
 	events     []model.Event
 	scratch    fields
@@ -47,7 +47,7 @@ func decodePlain(text string, cfg *Config) ([]model.Event, error) {
 // decode returns the events of a text. The next call overwrites the slice.
 func (d *plainLogs) decode(text string) ([]model.Event, error) {
 	d.scanner = scanner{in: strings.TrimPrefix(text, "\uFEFF")}
-	d.room = d.cfg.room()
+	d.bytesLeft = d.cfg.memoryLimit()
 	d.size = 0
 	d.events = d.events[:0]
 
@@ -72,7 +72,7 @@ func (d *plainLogs) decode(text string) ([]model.Event, error) {
 
 // next reads the next event.
 func (d *plainLogs) next() error {
-	if len(d.events) >= d.cfg.MaxEvents || d.room <= 0 || d.size >= plainBytes {
+	if len(d.events) >= d.cfg.MaxEvents || d.bytesLeft <= 0 || d.size >= plainBytes {
 		return errTooMany
 	}
 	if err := d.add(); err != nil {
@@ -91,9 +91,9 @@ func (d *plainLogs) add() error {
 		return err
 	}
 
-	d.room -= weight(&e)
+	d.bytesLeft -= estimatedSize(&e)
 	d.size += e.Size()
-	e.Fields = d.fieldArena.keep(e.Fields)
+	e.Fields = d.fieldArena.clone(e.Fields)
 	d.events = append(d.events, e)
 	return nil
 }
@@ -106,7 +106,7 @@ func (d *plainLogs) field(name string) {
 		return
 	}
 	for d.enter('{'); d.more('}'); {
-		if below := d.scratch.below(name, d.key()); d.scratch.err == nil {
+		if below := d.scratch.nestedName(name, d.key()); d.scratch.err == nil {
 			d.field(below)
 		} else {
 			d.skip()
@@ -150,7 +150,8 @@ func (d *plainLogs) bytes() ([]byte, bool) {
 	return raw, err == nil
 }
 
-// time reads a time: see spelledTime, or since 1970 in seconds, milliseconds, microseconds or nanoseconds, whichever gives a time between 1973 and 5138.
+// time reads a formatted time (see parseTimeText) or a Unix time. A Unix time is in seconds,
+// milliseconds, microseconds or nanoseconds, whichever gives a year between 1973 and 5138.
 func (d *plainLogs) time() (model.Time, bool) {
 	if d.peek() != '"' {
 		return unixTime(d.skip())
@@ -160,7 +161,7 @@ func (d *plainLogs) time() (model.Time, bool) {
 	case text == "":
 		return 0, true
 	case strings.Trim(text, "0123456789.") != "":
-		return spelledTime(text)
+		return parseTimeText(text)
 	default:
 		return unixTime(text)
 	}

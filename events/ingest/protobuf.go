@@ -2,7 +2,8 @@ package ingest
 
 import "banyan/model"
 
-// Tags of the fields that are read, by message, as opentelemetry/proto/{collector/logs,logs,resource,common}/v1 numbers them.
+// Tags of the fields that are read, grouped by message. The numbers are from
+// opentelemetry/proto/{collector/logs,logs,resource,common}/v1.
 const (
 	requestResourceLogs = 1<<3 | wireBytes
 
@@ -62,15 +63,15 @@ func decodeProtobuf(text string, into *batch) error {
 			d.resourceLogs(m.text)
 		}
 	}
-	d.ended(&m)
+	d.noteMalformed(&m)
 	if d.broken {
 		return errProtobuf
 	}
 	return nil
 }
 
-// ended records whether a message was malformed.
-func (d *protobufLogs) ended(m *message) { d.broken = d.broken || m.broken }
+// noteMalformed marks the request as broken if m turned out to be malformed.
+func (d *protobufLogs) noteMalformed(m *message) { d.broken = d.broken || m.broken }
 
 func (d *protobufLogs) resourceLogs(text string) {
 	d.valueBudget.reset()
@@ -84,11 +85,11 @@ func (d *protobufLogs) resourceLogs(text string) {
 					d.resource = d.pair(d.resource, resource.text, 0)
 				}
 			}
-			d.ended(&resource)
+			d.noteMalformed(&resource)
 		}
 	}
-	d.ended(&m)
-	d.origin.ofResource(d.resource, d.valueBudget.err)
+	d.noteMalformed(&m)
+	d.origin.setResource(d.resource, d.valueBudget.err)
 	m = message{rest: text}
 	for m.next() {
 		if m.tag == resourceLogsScopeLogs {
@@ -111,10 +112,10 @@ func (d *protobufLogs) scopeLogs(text string) {
 					name = scope.text
 				}
 			}
-			d.ended(&scope)
+			d.noteMalformed(&scope)
 		}
 	}
-	d.ended(&m)
+	d.noteMalformed(&m)
 	d.batch.expect(records)
 	var from *origin
 	m = message{rest: text}
@@ -156,7 +157,7 @@ func (d *protobufLogs) logRecord(text string) {
 			r.name = m.text
 		}
 	}
-	d.ended(&m)
+	d.noteMalformed(&m)
 }
 
 // pair appends a KeyValue.
@@ -174,7 +175,7 @@ func (d *protobufLogs) pair(to []member, text string, depth int) []member {
 			read.value = d.value(m.text, depth)
 		}
 	}
-	d.ended(&m)
+	d.noteMalformed(&m)
 	return append(to, read)
 }
 
@@ -200,7 +201,7 @@ func (d *protobufLogs) value(text string, depth int) (v value) {
 			v = value{inner: d.inner(m.text, m.tag == anyArray, depth+1)}
 		}
 	}
-	d.ended(&m)
+	d.noteMalformed(&m)
 	return v
 }
 
@@ -219,6 +220,6 @@ func (d *protobufLogs) inner(text string, list bool, depth int) *inner {
 			in.members = d.pair(in.members, m.text, depth)
 		}
 	}
-	d.ended(&m)
+	d.noteMalformed(&m)
 	return in
 }

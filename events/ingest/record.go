@@ -29,8 +29,8 @@ type origin struct {
 	shared fields
 }
 
-// ofResource sets the origin from a resource's attributes.
-func (o *origin) ofResource(attributes []member, err error) {
+// setResource sets the origin from a resource's attributes.
+func (o *origin) setResource(attributes []member, err error) {
 	o.source = ""
 	o.shared.reset()
 	for _, name := range []string{"host.name", "service.instance.id", "service.name"} {
@@ -41,7 +41,7 @@ func (o *origin) ofResource(attributes []member, err error) {
 		}
 	}
 	for i := range attributes {
-		if name := o.shared.below("resource", attributes[i].name); o.shared.err == nil {
+		if name := o.shared.nestedName("resource", attributes[i].name); o.shared.err == nil {
 			attributes[i].value.addTo(&o.shared, name)
 		}
 	}
@@ -134,6 +134,6 @@ func hexID(id string) string {
 	if strings.Trim(id, "\x00") == "" {
 		return ""
 	}
-	var room [64]byte
-	return string(hex.AppendEncode(room[:0], []byte(id)))
+	var buffer [64]byte
+	return string(hex.AppendEncode(buffer[:0], []byte(id)))
 }

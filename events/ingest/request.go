@@ -9,8 +9,9 @@ import (
 // maxRecords limits a plain JSON request. Vector's batch of 10 MB has fewer, at 40 bytes a record.
 const maxRecords = 250_000
 
-// rereadMargin is by how much the bytes that are read in vain may exceed a request's length. An
-// unclosed record can extend over all later lines before it fails, and so can each of those.
+// rereadMargin limits the work spent on broken records: the bytes scanned for them may exceed the
+// request's length by this much. An unclosed record can extend over all later lines before it
+// fails, and so can each of those lines.
 const rereadMargin = 1 << 20
 
 // request decodes plain JSON record by record, and sets the unusable records aside.
@@ -22,7 +23,7 @@ type request struct {
 
 // decodeRequest returns the usable records as events, and the others. Its only error is errTooMany.
 func decodeRequest(text string, cfg *Config) (*request, error) {
-	r := &request{plainLogs: plainLogs{scanner: scanner{in: strings.TrimPrefix(text, "\uFEFF")}, cfg: cfg, room: cfg.room()}}
+	r := &request{plainLogs: plainLogs{scanner: scanner{in: strings.TrimPrefix(text, "\uFEFF")}, cfg: cfg, bytesLeft: cfg.memoryLimit()}}
 	inArray := r.beginsArray()
 	if inArray {
 		r.at++
@@ -35,7 +36,7 @@ func decodeRequest(text string, cfg *Config) (*request, error) {
 		case c == ']' && inArray:
 			r.at++
 			inArray = false
-		case r.records() == maxRecords || r.room <= 0:
+		case r.records() == maxRecords || r.bytesLeft <= 0:
 			return r, errTooMany
 		default:
 			r.record(inArray)
@@ -51,20 +52,20 @@ func decodeRequest(text string, cfg *Config) (*request, error) {
 
 func (r *request) records() int { return len(r.events) + r.unusable.count }
 
-// beginsArray tells an array of records from a first line such as "[INFO] starting".
+// beginsArray distinguishes an array of records from a first line such as "[INFO] starting".
 func (r *request) beginsArray() bool {
 	if r.peek() != '[' {
 		return false
 	}
-	ahead := scanner{in: r.in, at: r.at + 1}
-	if ahead.peek() == '{' {
+	lookahead := scanner{in: r.in, at: r.at + 1}
+	if lookahead.peek() == '{' {
 		return true
 	}
 
-	ahead.at = r.at
-	ahead.skip()
-	ahead.end()
-	return ahead.err == nil
+	lookahead.at = r.at
+	lookahead.skip()
+	lookahead.end()
+	return lookahead.err == nil
 }
 
 // record consumes one record, usable or not.
@@ -85,8 +86,8 @@ func (r *request) record(inArray bool) {
 	r.unusable.add(r.records()+1, strings.TrimRight(r.in[start:r.at], "\r\n"), err)
 }
 
-// brokenLength returns the length, at least 1, of the record that a text begins with, which is no valid
-// JSON object. Lines of text that follow each other, such as a stack trace, are one record.
+// brokenLength returns the length, at least 1, of the malformed record at the start of text.
+// Consecutive lines of plain text, such as a stack trace, count as one record.
 func brokenLength(text string, inArray bool) int {
 	depth := 0
 	quoted, escaped := false, false
@@ -123,8 +124,8 @@ func endsRecord(c byte, inArray, isObject bool) bool {
 	return isObject && c == '{'
 }
 
-// beginsRecord reports whether a text's first line begins an object. An indented one must also end
-// there, or it is part of an indented record.
+// beginsRecord reports whether the first line of text begins an object. An indented object must
+// also end on that line; otherwise it is part of a pretty-printed record.
 func beginsRecord(text string) bool {
 	if strings.HasPrefix(text, "{") {
 		return true

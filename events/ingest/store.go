@@ -14,19 +14,20 @@ import (
 // together they are too large. The Recorder then gets them again in smaller parts.
 var ErrUnfit = errors.New("the log refuses it")
 
-// DropReporter is a Recorder that is told of the records which a successful request did not turn into
-// events. cause is the problem of the first.
+// DropReporter is an optional interface of a Recorder. It is notified of the records of a
+// successful request that did not become events. cause is the error of the first one.
 type DropReporter interface {
 	Dropped(ctx context.Context, count int, cause error)
 }
 
 func reportDropped(ctx context.Context, to Recorder, count int, cause error) {
-	if reporter, is := to.(DropReporter); is && count > 0 {
+	if reporter, ok := to.(DropReporter); ok && count > 0 {
 		reporter.Dropped(ctx, count, cause)
 	}
 }
 
-// maxQuarantined limits the warnings that one request causes. It is as many as the quarantine lists.
+// maxQuarantined limits the warnings that one request causes. It equals the number of entries that
+// the quarantine lists.
 const maxQuarantined = 1000
 
 // unusable collects the records of a plain JSON request that do not become events.
@@ -78,19 +79,21 @@ func (c *Config) storePlain(ctx context.Context, to Recorder, text string) (outc
 
 	w := writer{to: to, cfg: c, refused: func(e *model.Event, why error) { bad.add(0, jsonOf(e), why) }}
 	err = w.write(ctx, r.events, plainBytes+model.MaxEventBytes)
-	c.Counters.Kept.Add(int64(w.kept))
+	c.Counters.Kept.Add(int64(w.stored))
 	c.Counters.Refused.Add(int64(bad.count))
 	switch {
 	case err != nil, bad.count == 0:
-		return outcome{Kept: w.kept}, err
+		return outcome{Kept: w.stored}, err
 	case bad.count == records:
 		return outcome{}, bad.first
 	}
 
-	aside := writer{to: to, cfg: c, refused: func(*model.Event, error) {}}
-	_ = aside.write(ctx, bad.placeholders, partBytes) // counted as rejected: a refusal would have the stored events repeated
+	quarantiner := writer{to: to, cfg: c, refused: func(*model.Event, error) {}}
+	// If this fails, the records count as rejected. Refusing the request instead would make the sender
+	// repeat the events that are already stored.
+	_ = quarantiner.write(ctx, bad.placeholders, partBytes)
 	reportDropped(ctx, to, bad.count, bad.first)
-	return outcome{Kept: w.kept, Quarantined: aside.kept, Rejected: bad.count - aside.kept, Problem: bad.first.Error()}, nil
+	return outcome{Kept: w.stored, Quarantined: quarantiner.stored, Rejected: bad.count - quarantiner.stored, Problem: bad.first.Error()}, nil
 }
 
 // storeWhole stores all records of a text, or none.
@@ -114,14 +117,14 @@ func (c *Config) storeWhole(ctx context.Context, to Recorder, text string) (outc
 type writer struct {
 	to      Recorder
 	cfg     *Config
-	refused func(e *model.Event, why error) // for an event that the Recorder does not take even alone
-	kept    int
+	refused func(e *model.Event, why error) // called for an event that the Recorder refuses even alone
+	stored  int
 }
 
 // write stores events in order. After an error the first parts may be stored.
 func (w *writer) write(ctx context.Context, events []model.Event, maxBytes int) error {
 	for len(events) > 0 {
-		n := fitting(events, w.cfg.MaxEvents, maxBytes)
+		n := partLength(events, w.cfg.MaxEvents, maxBytes)
 		if err := w.writePart(ctx, events[:n]); err != nil {
 			return err
 		}
@@ -130,12 +133,12 @@ func (w *writer) write(ctx context.Context, events []model.Event, maxBytes int) 
 	return nil
 }
 
-// writePart halves a part until the Recorder takes it.
+// writePart stores a part, splitting it in half until the Recorder accepts the pieces.
 func (w *writer) writePart(ctx context.Context, part []model.Event) error {
-	kept, err := w.to.Record(ctx, slices.Clone(part)) // processors change events, also if storing then fails
+	kept, err := w.to.Record(ctx, slices.Clone(part)) // processors modify events, even if storing then fails
 	switch {
 	case err == nil:
-		w.kept += kept
+		w.stored += kept
 		return nil
 	case !errors.Is(err, ErrUnfit):
 		return err
@@ -151,8 +154,8 @@ func (w *writer) writePart(ctx context.Context, part []model.Event) error {
 	return w.writePart(ctx, part[half:])
 }
 
-// fitting returns how many of the first events fit in one part; at least one.
-func fitting(events []model.Event, maxEvents, maxBytes int) int {
+// partLength returns how many of the first events fit in one part; at least one.
+func partLength(events []model.Event, maxEvents, maxBytes int) int {
 	maxEvents = min(maxEvents, len(events))
 	size := events[0].Size()
 	for i := 1; i < maxEvents; i++ {
@@ -163,7 +166,7 @@ func fitting(events []model.Event, maxEvents, maxBytes int) int {
 	return maxEvents
 }
 
-// jsonOf writes an event as a record again, for the quarantine.
+// jsonOf encodes an event as a JSON record again, for the quarantine.
 func jsonOf(e *model.Event) string {
 	out := strconv.AppendInt([]byte(`{"time":`), int64(e.Time), 10)
 	for _, part := range [][2]string{{"name", e.Name}, {"severity", e.Severity.String()}, {"source", e.Source}, {"message", e.Message}} {

@@ -59,7 +59,8 @@ func hexRune(digits string) (r rune) {
 	return r
 }
 
-// appendText appends a string to a JSON text. Unlike encoding/json it leaves < > and & as they are, since people read it.
+// appendText appends text as a JSON string. Unlike encoding/json it does not escape <, > and &,
+// because users read the result.
 func appendText(to []byte, text string) []byte {
 	const digits = "0123456789abcdef"
 	to = append(to, '"')

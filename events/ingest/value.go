@@ -50,7 +50,7 @@ func (v *value) addTo(f *fields, name string) {
 	default:
 		for i := range v.inner.members {
 			m := &v.inner.members[i]
-			if below := f.below(name, m.name); f.err == nil {
+			if below := f.nestedName(name, m.name); f.err == nil {
 				m.value.addTo(f, below)
 			}
 		}

@@ -13,8 +13,8 @@ var cefHead = []string{"cef_version", "device_vendor", "device_product", "device
 // cefName matches an extension's key and equals sign, at the start or after white space.
 var cefName = regexp.MustCompile(`(?:^|[ \t])([A-Za-z0-9_.\[\]-]+)=`)
 
-// cefStart finds the version. rsyslog puts a blank behind "CEF:", and syslog parsers then take that for
-// the program's name, so the message may begin with the version.
+// cefStart finds the version. rsyslog puts a space after "CEF:", and syslog parsers then take "CEF"
+// for the program name, so the message may begin with the version.
 var cefStart = regexp.MustCompile(`(?:CEF: *|^ *)(\d(?:\.\d+)?)\|`)
 
 // parseCEF parses CEF:0|vendor|product|version|signature|name|severity|name=value name=value,

@@ -32,7 +32,7 @@ func (c Chain) Process(e *model.Event, at Place) bool {
 			began = time.Now()
 		}
 		if applies = r.when.Holds(subject); applies && !r.Drop {
-			if !r.change(subject, add) {
+			if !r.apply(subject, add) {
 				r.Unread.Add(1)
 			}
 			subject, changed = &condition.Subject{KeptEvent: &kept, Path: at.Path}, true

@@ -35,14 +35,14 @@ const (
 
 var grokName = regexp.MustCompile(`%\{(\w+)`)
 
-// expanded estimates the size in bytes of the regular expression that a pattern expands to.
-func expanded(pattern string, depth int) int {
+// expandedSize estimates the size in bytes of the regular expression that a pattern expands to.
+func expandedSize(pattern string, depth int) int {
 	size := len(pattern)
 	for _, name := range grokName.FindAllStringSubmatch(pattern, -1) {
 		if size > maxExpanded || depth > maxNested {
 			return maxExpanded + 1
 		}
-		size += expanded(grokNames[name[1]], depth+1)
+		size += expandedSize(grokNames[name[1]], depth+1)
 	}
 	return size
 }
@@ -67,8 +67,8 @@ type grok struct {
 	strict   bool      // numbers and addresses lie between word boundaries
 }
 
-// grokParser reads patterns like %{IP:client} %{NUMBER:bytes:int}. The library supplies the patterns
-// only: its own expansion takes a field name that it cannot read for literal text.
+// grokParser compiles patterns like %{IP:client} %{NUMBER:bytes:int}. The library supplies only the
+// predefined patterns, because its own expansion treats an invalid field name as literal text.
 //
 // Logstash keeps numbers and addresses whole with lookaround, which RE2 lacks. So a match is checked
 // afterwards, and one that splits a number is repeated with word boundaries.
@@ -76,7 +76,7 @@ func grokParser(pattern string) (parser, error) {
 	if err := checkPattern(pattern); err != nil {
 		return nil, err
 	}
-	if expanded(pattern, 0) > maxExpanded {
+	if expandedSize(pattern, 0) > maxExpanded {
 		return nil, invalid.Input("", "the pattern is too long: it expands to more than %d bytes", maxExpanded)
 	}
 	attempts := [...]grok{{}, {strict: true}}
@@ -90,7 +90,7 @@ func grokParser(pattern string) (parser, error) {
 			return nil, invalid.Input("", "the pattern cannot be read: %w", err)
 		}
 	}
-	longest := longestText(attempts[0].String())
+	longest := maxTextLength(attempts[0].String())
 	return func(text string) ([]model.Argument, bool) {
 		for i := 0; i < len(attempts) && len(text) <= longest; i++ {
 			groups := attempts[i].FindStringSubmatchIndex(text)
@@ -147,8 +147,8 @@ var grokTypes = map[string]string{
 	"": "", "string": "", "int": "int", "long": "int", "integer": "int", "float": "float", "double": "float", "bool": "bool", "boolean": "bool",
 }
 
-// each calls visit for each group that took part in a match.
-func (g *grok) each(groups []int, visit func(c *capture, from, to int)) {
+// eachCapture calls visit for each group that took part in a match.
+func (g *grok) eachCapture(groups []int, visit func(c *capture, from, to int)) {
 	for i, name := range g.SubexpNames() {
 		if name == "" || groups[2*i] >= groups[2*i+1] {
 			continue
@@ -162,7 +162,7 @@ func (g *grok) each(groups []int, visit func(c *capture, from, to int)) {
 // splitsNumber reports whether a number or an address was matched in part only.
 func (g *grok) splitsNumber(text string, groups []int) (splits bool) {
 	digit := func(at int) bool { return at >= 0 && at < len(text) && text[at]-'0' <= 9 }
-	g.each(groups, func(c *capture, from, to int) {
+	g.eachCapture(groups, func(c *capture, from, to int) {
 		if splits || !c.numeric {
 			return
 		}
@@ -177,7 +177,7 @@ func (g *grok) splitsNumber(text string, groups []int) (splits bool) {
 // fields returns the named captures, sorted by name. If a name is repeated, the last one wins.
 func (g *grok) fields(text string, groups []int) (found []model.Argument, ok bool) {
 	ok = true
-	g.each(groups, func(c *capture, from, to int) {
+	g.eachCapture(groups, func(c *capture, from, to int) {
 		if c.field == "" {
 			return
 		}

@@ -38,8 +38,8 @@ func grokDefinition(name string, strict bool) (definition string, known bool) {
 	return definition, known
 }
 
-// ipv6 is an address of RFC 4291 with an optional zone. The first alternative that matches wins, so an
-// IPv4 ending stands before the groups that would take its first number only.
+// ipv6 returns a pattern for an RFC 4291 address with an optional zone. The first matching
+// alternative wins, so an IPv4 suffix comes before the groups that would match only its first number.
 func ipv6() string {
 	const group = `[0-9A-Fa-f]{1,4}`
 	forms := []string{`(?:` + group + `:){7}(?:` + group + `|:)`, `(?:` + group + `:){6}(?:` + dotted + `|:` + group + `|:)`}

@@ -69,9 +69,9 @@ func checkSteps(expression string) error {
 // maxWork bounds the product of a pattern's steps and a text's bytes, which is what a match can cost.
 const maxWork = 100 << 20
 
-// longestText is how long a text may be for a valid expression. A longer one is not matched and
-// counts as unread. It is never cut: a number at the cut would come out as another number.
-func longestText(expression string) int {
+// maxTextLength returns the longest text that a valid expression may be run on. A longer text
+// counts as a parse failure. It is never truncated, because that could change a number at the cut.
+func maxTextLength(expression string) int {
 	steps := maxWork
 	if parsed, err := syntax.Parse(expression, syntax.Perl); err == nil {
 		if program, err := syntax.Compile(parsed.Simplify()); err == nil {
@@ -90,7 +90,7 @@ func regexpParser(pattern string) (parser, error) {
 	}
 	compiled := regexp.MustCompile(pattern)
 	names := compiled.SubexpNames()
-	longest := longestText(pattern)
+	longest := maxTextLength(pattern)
 	return func(text string) (found []model.Argument, ok bool) {
 		if len(text) > longest {
 			return nil, false
@@ -111,7 +111,7 @@ func parseLogfmt(text string) (found []model.Argument, ok bool) {
 	for decoder.ScanRecord() {
 		for decoder.ScanKeyval() {
 			if decoder.Value() != nil { // ignore keys without a value
-				found = append(found, model.Argument{Name: valid(string(decoder.Key())), Value: textValue(string(decoder.Value()))})
+				found = append(found, model.Argument{Name: validUTF8(string(decoder.Key())), Value: textValue(string(decoder.Value()))})
 			}
 		}
 	}
@@ -135,14 +135,14 @@ func parseJSON(text string) (found []model.Argument, ok bool) {
 func flatten(outer string, object map[string]any, into *[]model.Argument) {
 	for name, v := range object {
 		name = outer + name
-		if inner, is := v.(map[string]any); is {
+		if inner, ok := v.(map[string]any); ok {
 			if len(name) < model.MaxEventSource {
 				flatten(name+".", inner, into)
 			}
 			continue
 		}
 		if value := valueOf(v); !value.IsNone() {
-			*into = append(*into, model.Argument{Name: valid(name), Value: value})
+			*into = append(*into, model.Argument{Name: validUTF8(name), Value: value})
 		}
 	}
 }
@@ -174,8 +174,8 @@ func valueOf(v any) model.Value {
 	return textValue(strings.TrimSpace(text.String()))
 }
 
-func textValue(text string) model.Value { return model.String(valid(text)) }
+func textValue(text string) model.Value { return model.String(validUTF8(text)) }
 
-func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+func validUTF8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
-func cut(text string, most int) string { return clip.Prefix(text, most) }
+func truncate(text string, limit int) string { return clip.Prefix(text, limit) }

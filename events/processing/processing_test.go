@@ -125,7 +125,7 @@ func FuzzProcess(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		text = valid(text)
+		text = validUTF8(text)
 		for _, c := range chains {
 			e := &model.Event{Name: "message", Severity: model.SeverityInfo, Message: text}
 			if len(text) > model.MaxEventBytes/2 {

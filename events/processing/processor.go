@@ -101,21 +101,21 @@ func (r *Ready) index() error {
 	return nil
 }
 
-// change applies the processor to an event, and reports whether parsing succeeded.
-func (r *Ready) change(s *condition.Subject, add func(*model.Event, []model.Argument)) bool {
-	understood := true
+// apply applies the processor to an event, and reports whether parsing succeeded.
+func (r *Ready) apply(s *condition.Subject, add func(*model.Event, []model.Argument)) bool {
+	parsed := true
 	if r.parser != nil {
-		text, there := partOf(s, r.From)
+		text, exists := partOf(s, r.From)
 		found, ok := []model.Argument(nil), false
-		if there {
+		if exists {
 			found, ok = r.parser(text)
 		}
-		understood = ok
+		parsed = ok
 		add(&s.Event, found)
 	}
 	if r.rows != nil {
-		key, there := partOf(s, r.Key)
-		if row := r.rows[key]; there && row != nil {
+		key, exists := partOf(s, r.Key)
+		if row := r.rows[key]; exists && row != nil {
 			fields := make([]model.Argument, 0, len(row)-1)
 			for i, v := range row[1:] {
 				fields = append(fields, model.Argument{Name: r.Table.Columns[i+1].Name, Value: v})
@@ -124,21 +124,21 @@ func (r *Ready) change(s *condition.Subject, add func(*model.Event, []model.Argu
 		}
 	}
 	if r.Resolve != "" && r.names != nil {
-		if address, there := partOf(s, r.Resolve); there {
+		if address, exists := partOf(s, r.Resolve); exists {
 			if name := r.names(address); name != "" {
 				add(&s.Event, []model.Argument{{Name: "host", Value: model.String(name)}})
 			}
 		}
 	}
 	if r.Source != "" {
-		if source, there := partOf(s, r.Source); there && source != "" && s.Size()+model.MaxEventSource <= model.MaxEventBytes {
-			s.Source = cut(source, model.MaxEventSource)
+		if source, exists := partOf(s, r.Source); exists && source != "" && s.Size()+model.MaxEventSource <= model.MaxEventBytes {
+			s.Source = truncate(source, model.MaxEventSource)
 		}
 	}
 	if r.Severity != 0 {
 		s.Severity = r.Severity
 	}
-	return understood
+	return parsed
 }
 
 // partOf returns an attribute or field as text. The empty name means the message.
@@ -146,7 +146,7 @@ func partOf(s *condition.Subject, name string) (string, bool) {
 	if name == "" {
 		return s.Message, true
 	}
-	if text, there := s.WholeText(name); there {
+	if text, exists := s.WholeText(name); exists {
 		return text, true
 	}
 	return s.WholeText("fields." + name)
@@ -157,7 +157,7 @@ func add(e *model.Event, fields []model.Argument) {
 	own := len(e.Fields)
 	size := e.Size()
 	for _, f := range fields {
-		f.Name = cut(f.Name, model.MaxEventSource)
+		f.Name = truncate(f.Name, model.MaxEventSource)
 		more := len(f.Name) + f.Value.Size() + 8
 		empty := f.Name == "" || f.Value.IsNone()
 		fits := len(e.Fields) < model.MaxEventFields && size+more <= model.MaxEventBytes

@@ -23,7 +23,7 @@ func (r *Ready) Try(s *condition.Subject) (t Trial, applies bool) {
 	}
 	kept := *s.KeptEvent
 	names := map[string]bool{}
-	t.Unread = !r.change(&condition.Subject{KeptEvent: &kept, Path: s.Path}, func(e *model.Event, fields []model.Argument) {
+	t.Unread = !r.apply(&condition.Subject{KeptEvent: &kept, Path: s.Path}, func(e *model.Event, fields []model.Argument) {
 		found := map[string]bool{}
 		for _, f := range fields {
 			found[f.Name], names[f.Name] = true, true

@@ -39,7 +39,7 @@ func (e *Engine) Away(a Away) {
 				due = min(due, g.due+downtimeFactor*gap)
 			}
 			g.due = max(g.due, due)
-			heap.Fix(&r.due, g.at)
+			heap.Fix(&r.due, g.heapIndex)
 		}
 	}
 }

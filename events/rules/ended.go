@@ -20,36 +20,36 @@ func asIncident(s *condition.Subject) *condition.Subject {
 	return &condition.Subject{KeptEvent: &first, Path: s.Path}
 }
 
-// more returns how many events the current one represents, minus those that the rule already
-// counted with the finding's EventIncident.
-func (e *Engine) more(r *running, count uint64) uint64 {
-	if e.first == nil || !r.when.Holds(e.first) {
+// newEventCount returns how many events the current one represents, minus those that the rule
+// already counted with the finding's EventIncident.
+func (e *Engine) newEventCount(r *activeRule, count uint64) uint64 {
+	if e.incident == nil || !r.when.Holds(e.incident) {
 		return count
 	}
-	for i := range e.first.Fields {
-		if f := &e.first.Fields[i]; f.Name == FieldTold && f.Value.Type() == model.TypeInt64 {
+	for i := range e.incident.Fields {
+		if f := &e.incident.Fields[i]; f.Name == FieldTold && f.Value.Type() == model.TypeInt64 {
 			return count - min(uint64(max(f.Value.Int64(), 0)), count-1)
 		}
 	}
 	return count
 }
 
-// ended passes an EventEnded to the rules that match only the finding's EventIncident, so that
-// their groups also count the events in between. It never starts a new group, and it may arrive
-// late.
-func (e *Engine) ended(s *condition.Subject, at model.Time, depth int) {
+// observeEnded passes an EventEnded to the rules that match only the finding's EventIncident, so
+// that their groups also count the events in between. It never starts a new group, and the event
+// may arrive late.
+func (e *Engine) observeEnded(s *condition.Subject, at model.Time, depth int) {
 	e.observed++
-	e.index.each(e.first, func(r *running) {
-		if r.tried == e.observed || r.ID == s.Context || r.over != "" {
+	e.index.each(e.incident, func(r *activeRule) {
+		if r.tried == e.observed || r.ID == s.Context || r.stopReason != "" {
 			return
 		}
 		r.tried = e.observed
 		matchesItself := r.when.Holds(s) || r.then != nil && r.then.Holds(s)
-		if matchesItself || !r.counts(e.first, &e.parts) {
+		if matchesItself || !r.matchesWhen(e.incident, &e.parts) {
 			return
 		}
 		if g := e.group(r, at); g != nil && g.first <= at {
-			e.counted(r, s, at, depth)
+			e.handleWhen(r, s, at, depth)
 		}
 	})
 }

@@ -30,17 +30,19 @@ type Engine struct {
 	// four times as much. A rule that exceeds a limit is stopped.
 	Memory int
 
-	rules    []*running // sorted by ID
-	byID     map[model.ContextID]*running
+	rules    []*activeRule // sorted by ID
+	byID     map[model.ContextID]*activeRule
 	idle     map[model.ContextID]uint64 // last finding numbers of inactive rules
 	index    index
 	now      model.Time
-	observed uint64             // number of events observed
-	bytes    int                // state size of all rules
-	first    *condition.Subject // if the current event is an EventEnded, its copy as an EventIncident; otherwise nil
+	observed uint64 // number of events observed
+	bytes    int    // state size of all rules
+	// incident is the current event renamed to EventIncident if it is an EventEnded, and otherwise nil.
+	incident *condition.Subject
+
 	findings []model.Event
-	parts    []string
-	key      []byte
+	parts    []string // scratch: the current event's By and Distinct values
+	key      []byte   // scratch: its encoded group key
 }
 
 // Slack is how long after its commit an event may arrive without being late.
@@ -56,21 +58,21 @@ const (
 	EventEnded    = "incident_end" // a finding's window has closed; emitted only if it gained events after the EventIncident
 )
 
-// running is a rule with its state.
-type running struct {
+// activeRule is a rule with its state.
+type activeRule struct {
 	*matcher
 	Counts
-	groups map[string]*group
-	due    dueHeap // the same groups, by expiry
-	bytes  int     // size of this rule's state
-	all    *int    // size of all rules' state
-	over   string  // why it was stopped
-	tried  uint64  // the last event tried, to avoid trying one twice
-	number uint64  // of the last finding
-	missed Span
-	set    model.Time       // when the rule was last changed
-	recent recent           // recent events that matched Then or Unless
-	chains map[string]chain // nil except in a review of late events
+	groups     map[string]*group
+	due        dueHeap // the same groups, by expiry
+	bytes      int     // size of this rule's state
+	totalBytes *int    // size of all rules' state
+	stopReason string  // why it was stopped; empty while it runs
+	tried      uint64  // the last event tried, to avoid trying one twice
+	number     uint64  // of the last finding
+	missed     Span
+	changed    model.Time       // when the rule was last changed
+	recent     recent           // recent events that matched Then or Unless
+	chains     map[string]chain // nil except in a review of late events
 }
 
 // Counts holds a rule's statistics.
@@ -88,7 +90,7 @@ type Counts struct {
 // numbers continue, including those of the inactive rules listed in idle, because a reused number
 // would be mistaken for a finding already reported.
 func (e *Engine) Set(rules []Rule, idle ...model.ContextID) error {
-	next := make([]*running, 0, len(rules))
+	next := make([]*activeRule, 0, len(rules))
 	for _, rule := range rules {
 		if r := e.byID[rule.ID]; r != nil && r.revision == rule.Revision() {
 			r.Version = rule.Version
@@ -99,9 +101,9 @@ func (e *Engine) Set(rules []Rule, idle ...model.ContextID) error {
 		if err != nil {
 			return err
 		}
-		next = append(next, &running{matcher: m, groups: map[string]*group{}, number: e.number(rule.ID), set: e.setNow()})
+		next = append(next, &activeRule{matcher: m, groups: map[string]*group{}, number: e.number(rule.ID), changed: e.changeTime()})
 	}
-	slices.SortFunc(next, func(a, b *running) int { return cmp.Compare(a.ID.String(), b.ID.String()) })
+	slices.SortFunc(next, func(a, b *activeRule) int { return cmp.Compare(a.ID.String(), b.ID.String()) })
 	numbers := make(map[model.ContextID]uint64, len(idle))
 	for _, id := range idle {
 		numbers[id] = e.number(id)
@@ -109,11 +111,11 @@ func (e *Engine) Set(rules []Rule, idle ...model.ContextID) error {
 	e.idle = numbers
 	e.rules = next
 	e.index = indexOf(next)
-	e.byID = make(map[model.ContextID]*running, len(next))
+	e.byID = make(map[model.ContextID]*activeRule, len(next))
 	e.bytes = 0
 	for _, r := range next {
 		e.byID[r.ID] = r
-		r.all = &e.bytes
+		r.totalBytes = &e.bytes
 		e.bytes += r.bytes
 	}
 	return nil
@@ -129,20 +131,20 @@ func (e *Engine) number(id model.ContextID) uint64 {
 
 // Observe processes an event, after expiring the groups that ended before it.
 func (e *Engine) Observe(s *condition.Subject) {
-	at, late := happened(s), !e.Ordered && isLate(s)
+	at, late := eventTime(s), !e.Ordered && isLate(s)
 	now := s.Key.Time()
 	if e.Ordered {
 		now = at
 	}
-	for !e.Advance(now) { //nolint:revive // whoever minds many findings has advanced before
+	for !e.Advance(now) { //nolint:revive // a caller that limits findings has already called Advance
 	}
 	depth := depthOf(&s.Event)
 	if depth >= maxDepth {
 		return
 	}
-	e.observed, e.first = e.observed+1, asIncident(s)
-	e.index.each(s, func(r *running) {
-		if r.tried == e.observed || r.ID == s.Context || r.over != "" { // a rule never sees its own findings
+	e.observed, e.incident = e.observed+1, asIncident(s)
+	e.index.each(s, func(r *activeRule) {
+		if r.tried == e.observed || r.ID == s.Context || r.stopReason != "" { // a rule never sees its own findings
 			return
 		}
 		r.tried = e.observed
@@ -154,34 +156,34 @@ func (e *Engine) Observe(s *condition.Subject) {
 		e.try(r, s, at, late, depth)
 		r.Tries, r.Took = r.Tries+1, r.Took+e.Clock()-began
 	})
-	if e.first != nil {
-		e.ended(s, at, depth)
+	if e.incident != nil {
+		e.observeEnded(s, at, depth)
 	}
 }
 
 // try applies a rule to an event.
-func (e *Engine) try(r *running, s *condition.Subject, at model.Time, late bool, depth int) {
+func (e *Engine) try(r *activeRule, s *condition.Subject, at model.Time, late bool, depth int) {
 	if late {
-		if r.concerns(s, &e.parts) {
+		if r.matchesEither(s, &e.parts) {
 			r.Late++
-			r.missed.add(s, r.set)
+			r.missed.add(s, r.changed)
 		}
 		return
 	}
 	// Check Then and Unless first: an event that also matches When ends the previous wait and, for
 	// Unless, starts a new one.
-	if r.then != nil && r.follows(s, &e.parts) {
-		followed := e.followed(r, s, at)
-		e.bound(r)
-		if r.over != "" || followed && r.Unless == "" {
+	if r.then != nil && r.matchesThen(s, &e.parts) {
+		followed := e.handleThen(r, s, at)
+		e.checkMemory(r)
+		if r.stopReason != "" || followed && r.Unless == "" {
 			return
 		}
 	}
-	if !r.counts(s, &e.parts) {
+	if !r.matchesWhen(s, &e.parts) {
 		return
 	}
 	r.Matched++
-	e.counted(r, s, at, depth)
+	e.handleWhen(r, s, at, depth)
 }
 
 // Advance declares that no more events will arrive from before now minus Slack, and expires the
@@ -212,10 +214,10 @@ func (e *Engine) Findings() []model.Event {
 }
 
 // group returns the unexpired group for the current event's key, or nil.
-func (e *Engine) group(r *running, at model.Time) *group {
+func (e *Engine) group(r *activeRule, at model.Time) *group {
 	e.key = keyOf(e.parts[:len(r.By)], e.key)
 	if r.chains != nil {
-		r.link(e.key, at)
+		r.extendChain(e.key, at)
 	}
 	g := r.groups[string(e.key)]
 	if g != nil && g.due < at {
@@ -225,72 +227,72 @@ func (e *Engine) group(r *running, at model.Time) *group {
 	return g
 }
 
-// counted processes an event that matches a rule's When.
-func (e *Engine) counted(r *running, s *condition.Subject, at model.Time, depth int) {
+// handleWhen processes an event that matches a rule's When.
+func (e *Engine) handleWhen(r *activeRule, s *condition.Subject, at model.Time, depth int) {
 	g, count := e.group(r, at), max(s.Count, 1)
 	if r.then != nil && r.recent.after(e.key, at) {
-		r.missed.add(s, r.set)
+		r.missed.add(s, r.changed)
 	}
 	if g == nil {
-		g = e.begin(r)
+		g = e.startGroup(r)
 	}
 	g.depth = max(g.depth, depth)
-	count = e.more(r, count)
+	count = e.newEventCount(r, count)
 	switch {
 	case r.Usual > 0:
 		if g.baseline.add(r.matcher, at, count) {
 			g.count = g.baseline.Count
 			g.first = model.Time(g.baseline.Window * int64(r.Window))
 			g.last = at
-			e.find(r, g, EventIncident)
+			e.emit(r, g, EventIncident)
 		}
 	case g.phase == gathering:
 		before := g.bytes
 		enough := r.add(g, occurrence{at, count, e.distinct(r)})
 		if enough {
-			g.settle()
+			g.startWaiting()
 		}
 		r.addBytes(g.bytes - before)
 		if enough && r.then == nil {
 			g.phase = found
-			e.find(r, g, EventIncident)
+			e.emit(r, g, EventIncident)
 		}
 	default:
 		g.extend(at, count)
 		if r.Distinct != "" {
-			r.addBytes(g.name(e.parts[len(r.By)]))
+			r.addBytes(g.addDistinct(e.parts[len(r.By)]))
 		}
 		if g.phase == waiting && r.Unless != "" {
 			return // the deadline runs from the first event, and is not extended
 		}
 	}
 	r.touch(g, at)
-	e.fit(r, g)
+	e.enforceLimits(r, g)
 }
 
-// followed processes an event that matches Then or Unless, and reports whether a group was waiting
-// for it.
-func (e *Engine) followed(r *running, s *condition.Subject, at model.Time) bool {
+// handleThen processes an event that matches Then or Unless, and reports whether a group was
+// waiting for it.
+func (e *Engine) handleThen(r *activeRule, s *condition.Subject, at model.Time) bool {
 	g := e.group(r, at)
 	r.addBytes(r.recent.add(e.key, at))
 	if r.chains != nil && r.Unless != "" && r.Count == 1 {
-		r.cut(e.key, at)
+		r.endChain(e.key, at)
 	}
 	if g == nil || g.phase == gathering {
 		return false
 	}
 	if at < g.last && g.phase == waiting {
-		r.missed.add(s, r.set)
+		r.missed.add(s, r.changed)
 	}
 	if r.Unless != "" {
 		r.drop(g)
 		return true
 	}
-	g.extend(at, e.more(r, max(s.Count, 1)))
+	g.extend(at, e.newEventCount(r, max(s.Count, 1)))
 	r.touch(g, at)
 	if g.phase == waiting {
 		g.phase = found
-		e.find(r, g, EventIncident)
+		e.emit(r, g, EventIncident)
 	}
 	return true
 }

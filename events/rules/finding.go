@@ -9,35 +9,35 @@ import (
 )
 
 // expire ends a group whose deadline has passed.
-func (e *Engine) expire(r *running, g *group) {
+func (e *Engine) expire(r *activeRule, g *group) {
 	r.drop(g)
 	switch {
 	case g.phase == waiting && r.Unless != "":
 		g.last = g.due
-		e.find(r, g, EventIncident)
-	case g.phase == found && g.count > g.told:
-		e.find(r, g, EventEnded)
+		e.emit(r, g, EventIncident)
+	case g.phase == found && g.count > g.reported:
+		e.emit(r, g, EventEnded)
 	}
 }
 
-// find emits a finding for a group.
-func (e *Engine) find(r *running, g *group, name string) {
+// emit emits a finding for a group.
+func (e *Engine) emit(r *activeRule, g *group, name string) {
 	if name == EventIncident {
 		r.Found++
 	}
 	r.number++
 	e.findings = append(e.findings, r.finding(g, name, r.number))
-	g.told = g.count
+	g.reported = g.count
 }
 
 // finding builds the event that reports a group. The group's key becomes fields, and its number of
 // events becomes Count.
 func (m *matcher) finding(g *group, name string, number uint64) model.Event {
 	f := model.Event{
-		Time: g.last, Context: m.ID, Name: name, Severity: m.Severity, Message: valid(m.text(g)), Count: g.count, First: g.first, Last: g.last,
+		Time: g.last, Context: m.ID, Name: name, Severity: m.Severity, Message: validUTF8(m.text(g)), Count: g.count, First: g.first, Last: g.last,
 	}
 	for i, value := range g.key {
-		f.Fields = append(f.Fields, model.Argument{Name: m.parts[i].name, Value: model.String(valid(value))})
+		f.Fields = append(f.Fields, model.Argument{Name: m.parts[i].name, Value: model.String(validUTF8(value))})
 	}
 	f.Fields = append(f.Fields, model.Argument{Name: FieldFinding, Value: model.Int64(int64(number))})
 	if g.depth > 0 {
@@ -47,16 +47,16 @@ func (m *matcher) finding(g *group, name string, number uint64) model.Event {
 		f.Fields = append(f.Fields, model.Argument{Name: FieldVersion, Value: model.String(m.Version)})
 	}
 	if len(g.values) > 0 {
-		f.Fields = append(f.Fields, model.Argument{Name: FieldDistinct, Value: model.String(valid(g.different()))})
+		f.Fields = append(f.Fields, model.Argument{Name: FieldDistinct, Value: model.String(validUTF8(g.distinctText()))})
 	}
 	if paths := m.pathsIn(g); len(paths) > 0 {
-		f.Fields = append(f.Fields, model.Argument{Name: FieldPaths, Value: model.String(valid(strings.Join(paths, ", ")))})
+		f.Fields = append(f.Fields, model.Argument{Name: FieldPaths, Value: model.String(validUTF8(strings.Join(paths, ", ")))})
 	}
 	if name == EventEnded {
-		f.Fields = append(f.Fields, model.Argument{Name: FieldTold, Value: model.Int64(int64(g.told))})
+		f.Fields = append(f.Fields, model.Argument{Name: FieldTold, Value: model.Int64(int64(g.reported))})
 	}
 	if len(g.key) > 0 {
-		f.Source = cutSource(valid(g.key[0]))
+		f.Source = cutSource(validUTF8(g.key[0]))
 	}
 	return f
 }
@@ -64,14 +64,14 @@ func (m *matcher) finding(g *group, name string, number uint64) model.Event {
 // pathsIn returns the paths of contexts that a group's finding shows.
 func (m *matcher) pathsIn(g *group) (paths []string) {
 	for i, p := range m.parts {
-		if p.of != "path" && p.of != "fields.context" { // a processor adds that field
+		if p.attribute != "path" && p.attribute != "fields.context" { // a processor adds that field
 			continue
 		}
 		if i < len(g.key) {
 			paths = append(paths, g.key[i])
 		} else {
 			all := slices.Sorted(maps.Keys(g.values))
-			paths = append(paths, all[:min(len(all), strings.Count(g.different(), ",")+1)]...)
+			paths = append(paths, all[:min(len(all), strings.Count(g.distinctText(), ",")+1)]...)
 		}
 	}
 	return slices.DeleteFunc(paths, func(text string) bool { return !strings.HasPrefix(text, "/") })
@@ -138,9 +138,9 @@ func IsAbout(field string) bool {
 	return false
 }
 
-// valid removes invalid UTF-8, such as a character split by truncation.
-func valid(text string) string { return strings.ToValidUTF8(text, "") }
+// validUTF8 removes invalid UTF-8, such as a character split by truncation.
+func validUTF8(text string) string { return strings.ToValidUTF8(text, "") }
 
 func cutSource(text string) string {
-	return valid(text[:min(len(text), model.MaxEventSource)])
+	return validUTF8(text[:min(len(text), model.MaxEventSource)])
 }

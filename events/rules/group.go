@@ -12,20 +12,20 @@ import (
 
 // group is the state for the events that share a key.
 type group struct {
-	id       string         // the encoded key
-	key      []string       // the key's values, as substrings of id
-	seen     []occurrence   // events in the window, oldest first, until the threshold is reached
-	values   map[string]int // occurrences of each distinct value; after the threshold, just the set of values
-	count    uint64         // events since first
-	told     uint64         // count when last reported
-	first    model.Time
-	last     model.Time
-	due      model.Time // when it expires, unless more events arrive
-	phase    phase
-	depth    int // greatest depth among its events
-	baseline baseline
-	at       int // index in the heap
-	bytes    int // total size
+	id        string         // the encoded key
+	key       []string       // the key's values, as substrings of id
+	seen      []occurrence   // events in the window, oldest first, until the threshold is reached
+	values    map[string]int // occurrences of each distinct value; after the threshold, just the set of values
+	count     uint64         // events since first
+	reported  uint64         // count when last reported
+	first     model.Time
+	last      model.Time
+	due       model.Time // when it expires, unless more events arrive
+	phase     phase
+	depth     int // greatest depth among its events
+	baseline  baseline
+	heapIndex int // index in the heap
+	bytes     int // total size
 }
 
 // dueHeap orders groups by expiry, and then by key so that the order is deterministic.
@@ -39,13 +39,13 @@ func (h dueHeap) Less(i, j int) bool {
 
 func (h dueHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].at, h[j].at = i, j
+	h[i].heapIndex, h[j].heapIndex = i, j
 }
 
 // Push implements heap.Interface.
 func (h *dueHeap) Push(g any) {
 	added := g.(*group)
-	added.at = len(*h)
+	added.heapIndex = len(*h)
 	*h = append(*h, added)
 }
 
@@ -121,18 +121,18 @@ func (g *group) extend(at model.Time, count uint64) {
 // maxDistinctBytes is the maximum size in bytes of a finding's list of distinct values.
 const maxDistinctBytes = 32 << 10
 
-// settle drops the individual events of a group that has reached its threshold, keeping the
-// distinct values.
-func (g *group) settle() {
+// startWaiting moves a group that has reached its threshold to the waiting phase. It drops the
+// individual events and keeps the distinct values.
+func (g *group) startWaiting() {
 	g.seen, g.phase, g.bytes = nil, waiting, g.size()
 	for value := range g.values {
 		g.bytes += valueBytes + len(value)
 	}
 }
 
-// name adds a distinct value to a group that has reached its threshold, and returns the bytes
-// added.
-func (g *group) name(value string) (bytes int) {
+// addDistinct adds a distinct value to a group that has reached its threshold, and returns the
+// bytes added.
+func (g *group) addDistinct(value string) (bytes int) {
 	if _, known := g.values[value]; known || len(g.values) > MaxDistinct {
 		return 0
 	}
@@ -145,16 +145,16 @@ func (g *group) name(value string) (bytes int) {
 	return bytes
 }
 
-// named returns the distinct values of a group that has reached its threshold.
-func (g *group) named() []string {
+// distinctValues returns the distinct values of a group that has reached its threshold.
+func (g *group) distinctValues() []string {
 	if g.phase == gathering {
 		return nil
 	}
 	return slices.Collect(maps.Keys(g.values))
 }
 
-// different returns the distinct values as text, truncated to the limits.
-func (g *group) different() string {
+// distinctText returns the distinct values as text, truncated to the limits.
+func (g *group) distinctText() string {
 	all := slices.Sorted(maps.Keys(g.values))
 	text := strings.Join(all[:min(len(all), MaxDistinct)], ", ")
 	if len(all) > MaxDistinct || len(text) > maxDistinctBytes {
@@ -198,13 +198,13 @@ func (g *group) merge() {
 	}
 }
 
-// baseline is the baseline number of events per window. Its fields are part of the saved state.
+// baseline tracks the usual number of events per window. Its fields are part of the saved state.
 type baseline struct {
-	Window  int64 // index of the current window since 1970
-	Count   uint64
-	Usual   float64
-	Windows int // number of windows observed
-	Told    bool
+	Window  int64   // index of the current window since 1970
+	Count   uint64  // events in the current window
+	Usual   float64 // moving average of events per window
+	Windows int     // number of windows observed
+	Told    bool    // the current window has been reported
 }
 
 const (
@@ -234,8 +234,8 @@ func (h *baseline) add(m *matcher, at model.Time, count uint64) bool {
 	return true
 }
 
-// lasts returns how long a group lives after its last event.
-func (m *matcher) lasts() time.Duration {
+// lifetime returns how long a group lives after its last event.
+func (m *matcher) lifetime() time.Duration {
 	if m.Usual > 0 {
 		return idleWindows * m.Window
 	}

@@ -11,18 +11,18 @@ import (
 // such as a name or source. So even among thousands, only those that require the event's value, and
 // those that require none, are tried.
 type index struct {
-	parts  []partIndex                            // by built-in attribute
-	fields map[string]partIndex                   // by field name
-	others [model.SeverityCritical + 1][]*running // rules without a term, by the severities that they accept
+	parts  []partIndex                               // by built-in attribute
+	fields map[string]partIndex                      // by field name
+	others [model.SeverityCritical + 1][]*activeRule // rules without a term, by the severities that they accept
 }
 
 // partIndex maps the values of one attribute to the rules that require them.
 type partIndex struct {
 	name string
-	by   map[condition.TermValue][]*running
+	by   map[condition.TermValue][]*activeRule
 }
 
-func indexOf(rules []*running) index {
+func indexOf(rules []*activeRule) index {
 	x := index{fields: map[string]partIndex{}}
 	for _, r := range rules {
 		x.add(r.when, r)
@@ -33,7 +33,7 @@ func indexOf(rules []*running) index {
 	return x
 }
 
-func (x *index) add(c *condition.Condition, r *running) {
+func (x *index) add(c *condition.Condition, r *activeRule) {
 	term := c.Term()
 	if term == nil {
 		for severity := range x.others {
@@ -43,7 +43,7 @@ func (x *index) add(c *condition.Condition, r *running) {
 		}
 		return
 	}
-	by := x.of(term.Part)
+	by := x.forPart(term.Part)
 	for i, value := range term.Values {
 		if !seen(term.Values[:i], value) {
 			by[value] = append(by[value], r)
@@ -60,12 +60,12 @@ func seen(values []condition.TermValue, value condition.TermValue) bool {
 	return false
 }
 
-// of returns the index of an attribute, creating it if needed.
-func (x *index) of(part string) map[condition.TermValue][]*running {
-	if field, is := strings.CutPrefix(part, "fields."); is {
-		p, there := x.fields[field]
-		if !there {
-			p = partIndex{part, map[condition.TermValue][]*running{}}
+// forPart returns the index of an attribute, creating it if needed.
+func (x *index) forPart(part string) map[condition.TermValue][]*activeRule {
+	if field, ok := strings.CutPrefix(part, "fields."); ok {
+		p, exists := x.fields[field]
+		if !exists {
+			p = partIndex{part, map[condition.TermValue][]*activeRule{}}
 			x.fields[field] = p
 		}
 		return p.by
@@ -75,13 +75,13 @@ func (x *index) of(part string) map[condition.TermValue][]*running {
 			return p.by
 		}
 	}
-	p := partIndex{part, map[condition.TermValue][]*running{}}
+	p := partIndex{part, map[condition.TermValue][]*activeRule{}}
 	x.parts = append(x.parts, p)
 	return p.by
 }
 
 // each calls try for every rule that might match an event, possibly twice for the same rule.
-func (x *index) each(s *condition.Subject, try func(*running)) {
+func (x *index) each(s *condition.Subject, try func(*activeRule)) {
 	for i := range x.parts {
 		for _, r := range x.parts[i].by[s.Part(x.parts[i].name)] {
 			try(r)
@@ -89,7 +89,7 @@ func (x *index) each(s *condition.Subject, try func(*running)) {
 	}
 	if len(x.fields) > 0 {
 		for i := range s.Fields {
-			if p, there := x.fields[s.Fields[i].Name]; there {
+			if p, exists := x.fields[s.Fields[i].Name]; exists {
 				for _, r := range p.by[s.Part(p.name)] {
 					try(r)
 				}

@@ -7,40 +7,41 @@ import (
 	"banyan/model"
 )
 
-// counts reports whether an event matches When and Pattern, and extracts its By and Distinct
+// matchesWhen reports whether an event matches When and Pattern, and extracts its By and Distinct
 // values.
-func (m *matcher) counts(s *condition.Subject, found *[]string) bool {
+func (m *matcher) matchesWhen(s *condition.Subject, found *[]string) bool {
 	return m.when.Holds(s) && m.partsOf(s, found, true)
 }
 
-// follows is like counts, for Then or Unless. Such an event need not match Pattern.
-func (m *matcher) follows(s *condition.Subject, found *[]string) bool {
+// matchesThen is like matchesWhen, for Then or Unless. Such an event need not match Pattern.
+func (m *matcher) matchesThen(s *condition.Subject, found *[]string) bool {
 	return m.then.Holds(s) && m.partsOf(s, found, false)
 }
 
-// concerns reports whether an event matches either condition of the rule, and extracts its key.
-func (m *matcher) concerns(s *condition.Subject, found *[]string) bool {
-	return m.counts(s, found) || m.then != nil && m.follows(s, found)
+// matchesEither reports whether an event matches either condition of the rule, and extracts its key.
+func (m *matcher) matchesEither(s *condition.Subject, found *[]string) bool {
+	return m.matchesWhen(s, found) || m.then != nil && m.matchesThen(s, found)
 }
 
-// partsOf extracts an event's grouping values. It returns false if one is missing.
-func (m *matcher) partsOf(s *condition.Subject, found *[]string, must bool) bool {
+// partsOf extracts an event's grouping values. It returns false if one is missing. With forWhen,
+// the event must also match Pattern and have a Distinct value, if the rule sets them.
+func (m *matcher) partsOf(s *condition.Subject, found *[]string, forWhen bool) bool {
 	*found = (*found)[:0]
 	var groups []int
 	if m.pattern != nil {
-		if groups = m.pattern.FindStringSubmatchIndex(s.Message[:min(len(s.Message), condition.MostText)]); groups == nil && must {
+		if groups = m.pattern.FindStringSubmatchIndex(s.Message[:min(len(s.Message), condition.MostText)]); groups == nil && forWhen {
 			return false
 		}
 	}
 	parts := m.parts
-	if !must {
+	if !forWhen {
 		parts = parts[:len(m.By)]
 	}
 	for i := range parts {
 		p := &parts[i]
 		if p.group == 0 {
-			text, there := s.Text(p.of)
-			if !there {
+			text, exists := s.Text(p.attribute)
+			if !exists {
 				return false
 			}
 			*found = append(*found, text)
@@ -66,11 +67,11 @@ func keyOf(parts []string, into []byte) []byte {
 
 // nameOf returns the key for values as they appear in a finding's fields.
 func nameOf(parts []string) string {
-	told := make([]string, len(parts))
+	cleaned := make([]string, len(parts))
 	for i := range parts {
-		told[i] = valid(parts[i])
+		cleaned[i] = validUTF8(parts[i])
 	}
-	return string(keyOf(told, nil))
+	return string(keyOf(cleaned, nil))
 }
 
 // Behind returns a filter that matches the events from which a finding came.
@@ -93,10 +94,10 @@ func (r Rule) Behind(finding *model.Event) (func(*condition.Subject) bool, error
 	late := has(finding, FieldLate)
 	var parts []string
 	same := func() bool {
-		return slices.EqualFunc(parts[:len(key)], key, func(part, of string) bool { return valid(part) == of })
+		return slices.EqualFunc(parts[:len(key)], key, func(part, of string) bool { return validUTF8(part) == of })
 	}
 	return func(s *condition.Subject) bool {
-		at := happened(s)
+		at := eventTime(s)
 		outside := at < finding.First || at > finding.Last
 		if outside || s.Context == r.ID {
 			return false
@@ -104,10 +105,10 @@ func (r Rule) Behind(finding *model.Event) (func(*condition.Subject) bool, error
 		if !late && isLate(s) {
 			return false
 		}
-		if m.counts(s, &parts) && same() {
+		if m.matchesWhen(s, &parts) && same() {
 			return true
 		}
 		isSequence := m.then != nil && m.Unless == ""
-		return isSequence && m.follows(s, &parts) && same()
+		return isSequence && m.matchesThen(s, &parts) && same()
 	}, nil
 }

@@ -42,22 +42,23 @@ func (e *Engine) Settled(id model.ContextID, span Span) {
 	}
 }
 
-// setNow returns the change time for a new rule, or 0 if the engine has no time yet.
-func (e *Engine) setNow() model.Time {
+// changeTime returns the change time for a new rule, or 0 if the engine has no time yet.
+func (e *Engine) changeTime() model.Time {
 	if e.now == 0 {
 		return 0
 	}
 	return e.now + model.Time(Slack)
 }
 
-// happened returns an event's time for rules: its commit time, but no later than its arrival, in
+// eventTime returns an event's time for rules: its commit time, but no later than its arrival, in
 // case the origin's clock is ahead.
-func happened(s *condition.Subject) model.Time { return min(s.Committed, s.Key.Time()) }
+func eventTime(s *condition.Subject) model.Time { return min(s.Committed, s.Key.Time()) }
 
 func isLate(s *condition.Subject) bool { return s.Key.Time() > s.Committed+model.Time(Slack) }
 
 // recent holds the time of each group's latest Then or Unless event. It detects events that arrive
-// out of order, for example from another node.
+// out of order, for example from another node. It keeps two generations of entries, and starts a
+// new one every Slack.
 type recent struct {
 	now, before           map[string]model.Time
 	bytesNow, bytesBefore int // sizes of the two maps

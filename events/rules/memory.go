@@ -15,10 +15,10 @@ import (
 const maxGroups = 100_000
 
 // defaultMemory is the default limit in bytes on one rule's state, enough for maxGroups ordinary
-// groups. All rules together may use shares times as much.
+// groups. All rules together may use totalMemoryFactor times as much.
 const (
-	defaultMemory = 128 << 20
-	shares        = 4
+	defaultMemory     = 128 << 20
+	totalMemoryFactor = 4
 )
 
 // Estimated overhead of groups and events apart from their text, including spare capacity in maps
@@ -54,50 +54,50 @@ func newGroup(id string, parts []string) *group {
 	return g
 }
 
-// begin creates a group for the current key.
-func (e *Engine) begin(r *running) *group {
+// startGroup creates a group for the current key.
+func (e *Engine) startGroup(r *activeRule) *group {
 	g := newGroup(string(e.key), e.parts[:len(r.By)])
 	r.remember(g)
 	return g
 }
 
-func (r *running) remember(g *group) {
+func (r *activeRule) remember(g *group) {
 	r.groups[g.id] = g
 	r.addBytes(g.bytes)
 	heap.Push(&r.due, g)
 }
 
 // addBytes adjusts the state size by bytes, which may be negative.
-func (r *running) addBytes(bytes int) {
+func (r *activeRule) addBytes(bytes int) {
 	r.bytes += bytes
-	*r.all += bytes
+	*r.totalBytes += bytes
 }
 
-// fit evicts groups other than g beyond maxGroups, and stops a rule that still exceeds its memory
-// limit. Evicting for memory instead would make the rule miss findings silently.
-func (e *Engine) fit(r *running, g *group) {
+// enforceLimits evicts groups other than g beyond maxGroups, and stops a rule that still exceeds
+// its memory limit. Evicting for memory instead would make the rule miss findings silently.
+func (e *Engine) enforceLimits(r *activeRule, g *group) {
 	for len(r.groups) > maxGroups && r.due[0] != g {
 		r.drop(r.due[0])
 		r.Forgotten++
 	}
-	e.bound(r)
+	e.checkMemory(r)
 }
 
-// bound stops a rule that exceeds a memory limit.
-func (e *Engine) bound(r *running) {
-	most := cmp.Or(e.Memory, defaultMemory)
-	if r.bytes > most {
-		r.stop(fmt.Sprintf("it uses more than %d MiB of memory", most>>20))
+// checkMemory stops a rule that exceeds a memory limit.
+func (e *Engine) checkMemory(r *activeRule) {
+	limit := cmp.Or(e.Memory, defaultMemory)
+	if r.bytes > limit {
+		r.stop(fmt.Sprintf("it uses more than %d MiB of memory", limit>>20))
 	}
-	if e.bytes > shares*most {
-		biggest := slices.MaxFunc(e.rules, func(a, b *running) int { return cmp.Compare(a.bytes, b.bytes) })
-		biggest.stop(fmt.Sprintf("all rules together use more than %d MiB of memory, and this one uses the most", shares*most>>20))
+	if e.bytes > totalMemoryFactor*limit {
+		biggest := slices.MaxFunc(e.rules, func(a, b *activeRule) int { return cmp.Compare(a.bytes, b.bytes) })
+		biggest.stop(fmt.Sprintf("all rules together use more than %d MiB of memory, and this one uses the most", totalMemoryFactor*limit>>20))
 	}
 }
 
 // stop discards a rule's state and stops applying it.
-func (r *running) stop(why string) {
-	r.over = why + ": make `window` or `count` smaller, or let `by` or `distinct` name something shorter"
+func (r *activeRule) stop(why string) {
+	r.stopReason = why + ": make `window` or `count` smaller, or let `by` or `distinct` name something shorter"
 	r.addBytes(-r.bytes)
 	r.groups, r.due, r.recent = map[string]*group{}, nil, recent{}
 }
@@ -105,19 +105,20 @@ func (r *running) stop(why string) {
 // Stopped returns why a rule was stopped, or "" if it was not.
 func (e *Engine) Stopped(id model.ContextID) (why string) {
 	if r := e.byID[id]; r != nil {
-		return r.over
+		return r.stopReason
 	}
 	return ""
 }
 
-func (r *running) touch(g *group, at model.Time) {
-	g.due = max(g.due, at+model.Time(r.lasts()))
-	heap.Fix(&r.due, g.at)
+// touch extends a group's deadline for an event at this time.
+func (r *activeRule) touch(g *group, at model.Time) {
+	g.due = max(g.due, at+model.Time(r.lifetime()))
+	heap.Fix(&r.due, g.heapIndex)
 }
 
-func (r *running) drop(g *group) {
+func (r *activeRule) drop(g *group) {
 	r.addBytes(-g.bytes)
-	heap.Remove(&r.due, g.at)
+	heap.Remove(&r.due, g.heapIndex)
 	delete(r.groups, g.id)
 }
 
@@ -129,7 +130,7 @@ func (e *Engine) Counts(id model.ContextID) (Counts, int) {
 	return Counts{}, 0
 }
 
-func (e *Engine) distinct(r *running) string {
+func (e *Engine) distinct(r *activeRule) string {
 	if r.Distinct == "" {
 		return ""
 	}

@@ -70,16 +70,16 @@ func (m *matcher) readMessage() ([]piece, error) {
 		if !closed {
 			return nil, invalid.Input("", "the message has a { without its }")
 		}
-		at := m.partShown(name)
+		at := m.placeholderPart(name)
 		if at == noPart {
-			return nil, &model.Error{Kind: model.KindInvalid, Detail: "the message names {" + name + "}, which a finding does not have", Remedy: "use " + strings.Join(m.shown(), ", ")}
+			return nil, &model.Error{Kind: model.KindInvalid, Detail: "the message names {" + name + "}, which a finding does not have", Remedy: "use " + strings.Join(m.placeholders(), ", ")}
 		}
 		pieces, left = append(pieces, piece{part: at}), after
 	}
 	return pieces, nil
 }
 
-func (m *matcher) shown() []string {
+func (m *matcher) placeholders() []string {
 	names := []string{"{count}", "{window}"}
 	if m.Distinct != "" {
 		names = append(names, "{"+FieldDistinct+"}")
@@ -90,7 +90,7 @@ func (m *matcher) shown() []string {
 	return names
 }
 
-func (m *matcher) partShown(name string) int {
+func (m *matcher) placeholderPart(name string) int {
 	switch {
 	case name == "count":
 		return countPart
@@ -122,7 +122,7 @@ func (m *matcher) text(g *group) string {
 		case windowPart:
 			all.WriteString(m.Window.String())
 		case distinctPart:
-			all.WriteString(g.different())
+			all.WriteString(g.distinctText())
 		default:
 			all.WriteString(g.key[p.part])
 		}

@@ -18,9 +18,9 @@ func Corrects(e *model.Event, at model.Position) bool { return textOf(e, FieldCo
 // report is the latest report of one finding.
 type report struct {
 	model.Event
-	at   string     // position of the first report
-	kept model.Time // when the first report was stored
-	late bool       // it was made afterwards, from late events
+	position string     // position of the first report
+	stored   model.Time // when the first report was stored
+	late     bool       // it was made afterwards, from late events
 }
 
 // reports holds the reports of each group, in order.
@@ -28,7 +28,7 @@ type reports map[string][]*report
 
 // groupOf returns the key of a finding's group. It returns false if the rule grouped differently at
 // the time.
-func (m *matcher) groupOf(f *model.Event) (name string, is bool) {
+func (m *matcher) groupOf(f *model.Event) (name string, ok bool) {
 	parts := make([]string, len(m.By))
 	for i := range parts {
 		if i >= len(f.Fields) || f.Fields[i].Name != m.parts[i].name {
@@ -45,28 +45,28 @@ const reportBytes = 500
 // add applies a stored or replayed finding to a group's reports, and returns the change in size, in
 // bytes.
 func (w reports) add(name string, f *model.KeptEvent) (bytes int) {
-	of, corrects := w[name], textOf(&f.Event, FieldCorrects)
+	list, corrects := w[name], textOf(&f.Event, FieldCorrects)
 	updates := func(r *report) bool {
 		if corrects != "" {
-			return r.at == corrects
+			return r.position == corrects
 		}
 		return f.Name == EventEnded && !r.late
 	}
-	at := len(of) - 1
-	for at >= 0 && !updates(of[at]) {
+	at := len(list) - 1
+	for at >= 0 && !updates(list[at]) {
 		at--
 	}
 	switch {
 	case f.Name == EventRevoked && at >= 0:
-		bytes = -reportBytes - of[at].Size()
-		w[name] = slices.Delete(of, at, at+1)
+		bytes = -reportBytes - list[at].Size()
+		w[name] = slices.Delete(list, at, at+1)
 	case f.Name == EventRevoked:
 	case at >= 0:
-		bytes = f.Size() - of[at].Size()
-		of[at].Event = f.Event
+		bytes = f.Size() - list[at].Size()
+		list[at].Event = f.Event
 	default:
 		bytes = reportBytes + f.Size()
-		w[name] = append(of, &report{Event: f.Event, at: f.Position.String(), kept: f.Key.Time(), late: has(&f.Event, FieldLate)})
+		w[name] = append(list, &report{Event: f.Event, position: f.Position.String(), stored: f.Key.Time(), late: has(&f.Event, FieldLate)})
 	}
 	return bytes
 }
@@ -77,9 +77,9 @@ func (w *report) same(as *report) bool {
 	return w.First == as.First && w.Last == as.Last && w.Count == as.Count
 }
 
-// afterwards returns the event that reports w as a late finding. corrects is the report that it
+// asLateEvent returns the event that reports w as a late finding. corrects is the report that it
 // replaces, if any.
-func (w *report) afterwards(name string, corrects *report) model.Event {
+func (w *report) asLateEvent(name string, corrects *report) model.Event {
 	e := w.Event
 	e.Name = name
 	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), func(f model.Argument) bool {
@@ -87,48 +87,48 @@ func (w *report) afterwards(name string, corrects *report) model.Event {
 	})
 	e.Fields = append(e.Fields, model.Argument{Name: FieldLate, Value: model.Bool(true)})
 	if corrects != nil {
-		e.Fields = append(e.Fields, model.Argument{Name: FieldCorrects, Value: model.String(corrects.at)}, model.Argument{Name: FieldTold, Value: model.Int64(int64(corrects.Count))})
+		e.Fields = append(e.Fields, model.Argument{Name: FieldCorrects, Value: model.String(corrects.position)}, model.Argument{Name: FieldTold, Value: model.Int64(int64(corrects.Count))})
 	}
 	return e
 }
 
-// unreported returns incidents for the findings in is that overlap none of the reported ones in was.
-func unreported(is, was []*report) (say []model.Event) {
-	for _, w := range is {
-		if !slices.ContainsFunc(was, w.overlaps) {
-			say = append(say, w.afterwards(EventIncident, nil))
+// unreported returns incidents for the actual findings that overlap none of the reported ones.
+func unreported(actual, reported []*report) (events []model.Event) {
+	for _, w := range actual {
+		if !slices.ContainsFunc(reported, w.overlaps) {
+			events = append(events, w.asLateEvent(EventIncident, nil))
 		}
 	}
-	return say
+	return events
 }
 
-// corrected returns the events that turn the reported findings, was, into the true ones, is.
-// Findings from before the rule's last change are left alone.
-func corrected(is, was []*report, set model.Time) (say []model.Event) {
-	is = slices.DeleteFunc(is, func(w *report) bool {
-		at := slices.IndexFunc(was, w.same)
+// corrected returns the events that turn the reported findings into the actual ones. Findings from
+// before the rule's last change are left alone.
+func corrected(actual, reported []*report, ruleChanged model.Time) (events []model.Event) {
+	actual = slices.DeleteFunc(actual, func(w *report) bool {
+		at := slices.IndexFunc(reported, w.same)
 		if at >= 0 {
-			was = slices.Delete(was, at, at+1)
+			reported = slices.Delete(reported, at, at+1)
 		}
 		return at >= 0
 	})
-	for _, w := range is {
-		at := slices.IndexFunc(was, w.overlaps)
+	for _, w := range actual {
+		at := slices.IndexFunc(reported, w.overlaps)
 		if at < 0 {
-			say = append(say, w.afterwards(EventIncident, nil))
-		} else if was[at].kept >= set {
-			say = append(say, w.afterwards(EventEnded, was[at]))
-			was = slices.Delete(was, at, at+1)
+			events = append(events, w.asLateEvent(EventIncident, nil))
+		} else if reported[at].stored >= ruleChanged {
+			events = append(events, w.asLateEvent(EventEnded, reported[at]))
+			reported = slices.Delete(reported, at, at+1)
 		}
 	}
-	for _, w := range was {
-		if w.kept >= set {
-			e := w.afterwards(EventRevoked, w)
+	for _, w := range reported {
+		if w.stored >= ruleChanged {
+			e := w.asLateEvent(EventRevoked, w)
 			e.Message = "revoked: " + e.Message
-			say = append(say, e)
+			events = append(events, e)
 		}
 	}
-	return say
+	return events
 }
 
 func has(e *model.Event, field string) bool {

@@ -26,30 +26,32 @@ type Past interface {
 // until is the time up to which the rule's findings are final. If a group with late events is still
 // open then, only missing findings are returned, and again is when to repeat the review. Otherwise
 // again is 0.
-func (r Rule) Review(ctx context.Context, missed Span, until model.Time, past Past) (say []model.Event, again model.Time, err error) {
+func (r Rule) Review(ctx context.Context, missed Span, until model.Time, past Past) (events []model.Event, again model.Time, err error) {
 	return r.review(ctx, missed, until, past, 0)
 }
 
 // review is Review with a memory limit, as for Engine.Memory.
-func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Past, memory int) (say []model.Event, again model.Time, err error) {
+func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Past, memory int) (events []model.Event, again model.Time, err error) {
 	if until <= missed.Last {
 		return nil, missed.Last, nil
 	}
+	// Replay from ever earlier start times, until all affected groups begin inside the replay or the
+	// look-back limit is reached.
 	for back := 2 * r.Window; ; back *= 2 {
-		v := &review{missed: missed, from: missed.First - model.Time(back), open: missed.Last + model.Time(r.Window), groups: map[string]*reviewed{}, found: reports{}, told: reports{}}
+		v := &review{missed: missed, from: missed.First - model.Time(back), open: missed.Last + model.Time(r.Window), groups: map[string]*lateGroup{}, found: reports{}, stored: reports{}}
 		v.engine.Ordered, v.engine.Memory = true, memory
 		if err := v.engine.Set([]Rule{r}); err != nil {
 			return nil, 0, err
 		}
-		v.r = v.engine.rules[0]
-		v.r.chains = map[string]chain{}
+		v.rule = v.engine.rules[0]
+		v.rule.chains = map[string]chain{}
 		if err := past.Events(ctx, v.from, until, v.observe); err != nil {
 			return nil, 0, err
 		}
 		if v.full() {
 			return nil, 0, errFull
 		}
-		if v.cut && back < max(maxLookBackWindows*r.Window, maxLookBack) {
+		if v.truncated && back < max(maxLookBackWindows*r.Window, maxLookBack) {
 			continue
 		}
 		if err := past.Told(ctx, v.from, v.addStored); err != nil {
@@ -58,13 +60,13 @@ func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Pa
 		if v.full() {
 			return nil, 0, errFull
 		}
-		if !v.over {
+		if !v.finished {
 			v.at = until
 		}
-		if say, again = v.result(); v.full() {
+		if events, again = v.result(); v.full() {
 			return nil, 0, errFull
 		}
-		return say, again, nil
+		return events, again, nil
 	}
 }
 
@@ -73,22 +75,23 @@ func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Pa
 var errFull = model.Errorf(model.KindExhausted, "too many events around the late ones: the rule's memory limit was reached")
 
 func (v *review) full() bool {
-	return v.r.over != "" || v.r.Forgotten > 0 || len(v.r.chains) > maxGroups
+	return v.rule.stopReason != "" || v.rule.Forgotten > 0 || len(v.rule.chains) > maxGroups
 }
 
-// forget drops finished chains when there are too many, and stops the review if too many remain.
-func (v *review) forget() {
-	if len(v.r.chains) <= maxGroups {
+// pruneChains drops finished chains when there are too many, and stops the review if too many
+// remain.
+func (v *review) pruneChains() {
+	if len(v.rule.chains) <= maxGroups {
 		return
 	}
-	for key, c := range v.r.chains {
-		if c.last+model.Time(v.r.Window) < v.at {
-			v.r.addBytes(-len(key))
-			delete(v.r.chains, key)
+	for key, c := range v.rule.chains {
+		if c.last+model.Time(v.rule.Window) < v.at {
+			v.rule.addBytes(-len(key))
+			delete(v.rule.chains, key)
 		}
 	}
-	if len(v.r.chains) > maxGroups/2 { // otherwise every event would scan them
-		v.r.stop("it waits for too much at once")
+	if len(v.rule.chains) > maxGroups/2 { // otherwise every event would scan them
+		v.rule.stop("it waits for too much at once")
 	}
 }
 
@@ -99,27 +102,28 @@ const (
 	maxLookBack        = 6 * time.Hour
 )
 
+// review is the state of one replay by Rule.Review.
 type review struct {
-	engine Engine
-	r      *running
-	missed Span
-	from   model.Time
-	at     model.Time           // the replay's current time
-	open   model.Time           // the replay must continue at least until then
-	over   bool                 // all groups with late events have ended
-	cut    bool                 // a group may have started before from
-	groups map[string]*reviewed // groups with late events
-	found  reports
-	told   reports // stored findings about those groups
-	parts  []string
+	engine    Engine
+	rule      *activeRule
+	missed    Span
+	from      model.Time
+	at        model.Time            // the replay's current time
+	open      model.Time            // the replay must continue at least until then
+	finished  bool                  // all groups with late events have ended
+	truncated bool                  // a group may have started before from
+	groups    map[string]*lateGroup // groups with late events
+	found     reports               // findings of the replay
+	stored    reports               // stored findings about those groups
+	parts     []string
 }
 
-// reviewed is a group with late events.
-type reviewed struct {
-	key  string
-	from model.Time // start of the chain that has its first late event
-	last model.Time // time of its last late event
-	cut  bool       // the chain may have started before the replay
+// lateGroup is a group with late events.
+type lateGroup struct {
+	key       string
+	from      model.Time // start of the chain that has its first late event
+	last      model.Time // time of its last late event
+	truncated bool       // the chain may have started before the replay
 }
 
 // chain is a run of a group's events with no gap longer than a window. Earlier events cannot affect
@@ -129,13 +133,13 @@ type chain struct {
 	free        model.Time // the last time at which the group was certain to have no state
 }
 
-// link adds an event to a chain.
-func (r *running) link(key []byte, at model.Time) {
-	c, is := r.chains[string(key)]
-	if !is {
+// extendChain adds an event to a chain.
+func (r *activeRule) extendChain(key []byte, at model.Time) {
+	c, ok := r.chains[string(key)]
+	if !ok {
 		r.addBytes(len(key))
 	}
-	if !is || c.last+model.Time(r.Window) < at {
+	if !ok || c.last+model.Time(r.Window) < at {
 		c.began, c.free = at, at
 	} else if c.began == 0 {
 		c.began = at
@@ -144,23 +148,24 @@ func (r *running) link(key []byte, at model.Time) {
 	r.chains[string(key)] = c
 }
 
-// cut ends a chain at an event that clears the group's state.
-func (r *running) cut(key []byte, at model.Time) {
-	if _, is := r.chains[string(key)]; !is {
+// endChain ends a chain at an event that clears the group's state.
+func (r *activeRule) endChain(key []byte, at model.Time) {
+	if _, ok := r.chains[string(key)]; !ok {
 		r.addBytes(len(key))
 	}
 	r.chains[string(key)] = chain{last: at, free: at}
 }
 
+// observe replays one event, and reports whether the replay must continue.
 func (v *review) observe(s *condition.Subject) bool {
-	v.at = happened(s)
+	v.at = eventTime(s)
 	missed := s.Key.Time() >= v.missed.Since && s.Committed >= v.missed.First && s.Committed <= v.missed.Last
-	if missed && s.Context != v.r.ID && v.r.concerns(s, &v.parts) {
-		v.late(v.at)
+	if missed && s.Context != v.rule.ID && v.rule.matchesEither(s, &v.parts) {
+		v.noteLate(v.at)
 	}
 	v.engine.Observe(s)
-	v.take()
-	v.forget()
+	v.collectFindings()
+	v.pruneChains()
 	if v.full() {
 		return false
 	}
@@ -168,22 +173,22 @@ func (v *review) observe(s *condition.Subject) bool {
 		return true
 	}
 	for _, g := range v.groups {
-		v.open = max(v.open, v.lasts(g))
+		v.open = max(v.open, v.affectedUntil(g))
 	}
-	v.over = v.open < v.at
-	return !v.over
+	v.finished = v.open < v.at
+	return !v.finished
 }
 
-// late records the group of a late event.
-func (v *review) late(at model.Time) {
-	parts := v.parts[:len(v.r.By)]
+// noteLate records the group of a late event.
+func (v *review) noteLate(at model.Time) {
+	parts := v.parts[:len(v.rule.By)]
 	name := nameOf(parts)
 	g := v.groups[name]
 	if g == nil {
-		g = &reviewed{key: string(keyOf(parts, nil)), from: at}
-		if of, is := v.r.chains[g.key]; is && of.began > 0 && of.last+model.Time(v.r.Window) >= at {
-			g.from, g.cut = of.began, of.began < v.from+model.Time(v.r.Window)
-			v.cut = v.cut || g.cut
+		g = &lateGroup{key: string(keyOf(parts, nil)), from: at}
+		if c, ok := v.rule.chains[g.key]; ok && c.began > 0 && c.last+model.Time(v.rule.Window) >= at {
+			g.from, g.truncated = c.began, c.began < v.from+model.Time(v.rule.Window)
+			v.truncated = v.truncated || g.truncated
 		}
 		v.groups[name] = g
 		v.addBytes(groupBytes + len(name) + len(g.key))
@@ -191,16 +196,16 @@ func (v *review) late(at model.Time) {
 	g.last = at
 }
 
-// lasts returns the time until which late events can affect a group, as far as is known.
-func (v *review) lasts(g *reviewed) model.Time {
-	window := model.Time(v.r.Window)
+// affectedUntil returns the time until which late events can affect a group, as far as is known.
+func (v *review) affectedUntil(g *lateGroup) model.Time {
+	window := model.Time(v.rule.Window)
 	last := g.last + window
-	if v.r.Unless != "" { // the end of one wait determines which event starts the next
-		if c, is := v.r.chains[g.key]; is && c.free <= g.last {
+	if v.rule.Unless != "" { // the end of one wait determines which event starts the next
+		if c, ok := v.rule.chains[g.key]; ok && c.free <= g.last {
 			last = max(last, c.last+window)
 		}
-	} else if of := v.r.groups[g.key]; of != nil && of.phase != gathering {
-		last = max(last, of.due)
+	} else if open := v.rule.groups[g.key]; open != nil && open.phase != gathering {
+		last = max(last, open.due)
 	}
 	return last
 }
@@ -208,13 +213,14 @@ func (v *review) lasts(g *reviewed) model.Time {
 // addBytes counts the review's own state, which grows with findings and late events, against the
 // rule's memory limit.
 func (v *review) addBytes(bytes int) {
-	v.r.addBytes(bytes)
-	v.engine.bound(v.r)
+	v.rule.addBytes(bytes)
+	v.engine.checkMemory(v.rule)
 }
 
-func (v *review) take() {
+// collectFindings moves the engine's new findings into v.found.
+func (v *review) collectFindings() {
 	for _, f := range v.engine.Findings() {
-		if name, is := v.r.groupOf(&f); is {
+		if name, ok := v.rule.groupOf(&f); ok {
 			v.addBytes(v.found.add(name, &model.KeptEvent{Event: f}))
 		}
 	}
@@ -223,31 +229,35 @@ func (v *review) take() {
 // addStored records a stored finding, if it is about a group with late events. Other groups are left
 // alone.
 func (v *review) addStored(f *model.KeptEvent) bool {
-	if name, is := v.r.groupOf(&f.Event); is && v.groups[name] != nil {
-		v.addBytes(v.told.add(name, f))
+	if name, ok := v.rule.groupOf(&f.Event); ok && v.groups[name] != nil {
+		v.addBytes(v.stored.add(name, f))
 	}
 	return !v.full()
 }
 
 // result compares the replay's findings with the stored ones.
-func (v *review) result() (say []model.Event, again model.Time) {
-	for done := false; !done; v.take() {
+func (v *review) result() (events []model.Event, again model.Time) {
+	for done := false; !done; v.collectFindings() {
 		done = v.engine.Advance(v.at + model.Time(Slack))
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.groups)) {
 		g := v.groups[name]
-		last := v.lasts(g)
-		other := func(w *report) bool { return w.First < g.from || g.cut && w.First < v.from+model.Time(v.r.Window) } // or it may have started before the replay, and been reported
-		is, was := slices.DeleteFunc(v.found[name], other), v.told[name]
-		if last >= v.at || g.cut {
-			say = append(say, unreported(is, was)...)
-			if !g.cut {
+		last := v.affectedUntil(g)
+		// Skip findings from before the chain, and those that may have started before the replay and
+		// already been reported.
+		unrelated := func(w *report) bool {
+			return w.First < g.from || g.truncated && w.First < v.from+model.Time(v.rule.Window)
+		}
+		actual, reported := slices.DeleteFunc(v.found[name], unrelated), v.stored[name]
+		if last >= v.at || g.truncated {
+			events = append(events, unreported(actual, reported)...)
+			if !g.truncated {
 				again = max(again, last)
 			}
 			continue
 		}
-		other = func(w *report) bool { return w.First < g.from || w.Last >= v.at }
-		say = append(say, corrected(slices.DeleteFunc(is, other), slices.DeleteFunc(was, other), v.missed.Set)...)
+		unrelated = func(w *report) bool { return w.First < g.from || w.Last >= v.at }
+		events = append(events, corrected(slices.DeleteFunc(actual, unrelated), slices.DeleteFunc(reported, unrelated), v.missed.Set)...)
 	}
-	return say, again
+	return events, again
 }

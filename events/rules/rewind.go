@@ -20,6 +20,6 @@ func (e *Engine) Rewind(now model.Time) {
 		}
 
 		r.addBytes(-r.recent.bytesNow - r.recent.bytesBefore)
-		r.recent, r.missed, r.set = recent{}, Span{}, now
+		r.recent, r.missed, r.changed = recent{}, Span{}, now
 	}
 }

@@ -39,7 +39,7 @@ const (
 	MaxWindow      = 31 * 24 * time.Hour
 	maxPattern     = 4096
 	maxSteps       = 2000 // instructions of a compiled pattern
-	shortest       = time.Second
+	minWindow      = time.Second
 	maxMessage     = 4096
 	minUsualFactor = 1.1
 )
@@ -117,8 +117,8 @@ func (r *Rule) checkNumbers() error {
 		return invalid.Input("", "a count of %d: 1 to %d are allowed", r.Count, MaxCount)
 	case r.Distinct != "" && r.Count > MaxDistinct:
 		return invalid.Input("", "a count of %d distinct values: at most %d are allowed", r.Count, MaxDistinct)
-	case r.Window < shortest || r.Window > MaxWindow:
-		return invalid.Input("", "a window of %s: %s to %s are allowed", r.Window, shortest, MaxWindow)
+	case r.Window < minWindow || r.Window > MaxWindow:
+		return invalid.Input("", "a window of %s: %s to %s are allowed", r.Window, minWindow, MaxWindow)
 	case len(r.By) > MaxBy:
 		return invalid.Input("", "events are grouped by %d attributes, at most %d are allowed", len(r.By), MaxBy)
 	case r.Then != "" && r.Unless != "":
@@ -156,9 +156,9 @@ func (m *matcher) readPattern() error {
 
 // part says how to extract one grouping value from an event.
 type part struct {
-	name  string // as users write it
-	group int    // the pattern's capture group, or 0
-	of    string // the attribute's name in conditions
+	name      string // as users write it
+	group     int    // the pattern's capture group, or 0
+	attribute string // the attribute's name in conditions
 }
 
 func (m *matcher) partNamed(name string) (part, error) {
@@ -170,7 +170,7 @@ func (m *matcher) partNamed(name string) (part, error) {
 	case "":
 		return part{}, invalid.Input("", "a name in `by` or `distinct` is empty")
 	case "source", "name", "path", "node", "message":
-		return part{name: name, of: name}, nil
+		return part{name: name, attribute: name}, nil
 	}
 	if name == "severity" || name == "count" || name == "time" {
 		return part{}, &model.Error{Kind: model.KindInvalid, Detail: "events cannot be grouped by their " + name, Remedy: "use source, name, path, node, message, the name of a field, or a group of the pattern"}
@@ -178,5 +178,5 @@ func (m *matcher) partNamed(name string) (part, error) {
 	if short == "" || len(short) > model.MaxEventSource {
 		return part{}, invalid.Input("", "%.40q is not an attribute or field of an event", name)
 	}
-	return part{name: short, of: "fields." + short}, nil
+	return part{name: short, attribute: "fields." + short}, nil
 }

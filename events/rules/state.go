@@ -40,19 +40,19 @@ type savedGroup struct {
 func (e *Engine) Save(to io.Writer) error {
 	all := savedEngine{Now: e.now, Idle: e.idle}
 	for _, r := range e.rules {
-		rule := savedRule{ID: r.ID, Revision: r.revision, Number: r.number, Counts: r.Counts, Missed: r.missed, Set: r.set, Groups: make([]savedGroup, 0, len(r.groups))}
+		rule := savedRule{ID: r.ID, Revision: r.revision, Number: r.number, Counts: r.Counts, Missed: r.missed, Set: r.changed, Groups: make([]savedGroup, 0, len(r.groups))}
 		for _, g := range r.due {
-			rule.Groups = append(rule.Groups, savedGroup{Key: g.key, Count: g.count, Told: g.told, First: g.first, Last: g.last, Due: g.due, Phase: byte(g.phase), Depth: g.depth, Habit: g.baseline, Seen: g.seen, Different: g.named()})
+			rule.Groups = append(rule.Groups, savedGroup{Key: g.key, Count: g.count, Told: g.reported, First: g.first, Last: g.last, Due: g.due, Phase: byte(g.phase), Depth: g.depth, Habit: g.baseline, Seen: g.seen, Different: g.distinctValues()})
 		}
 		all.Rules = append(all.Rules, rule)
 	}
 	return gob.NewEncoder(to).Encode(all)
 }
 
-// Restore loads saved state for the rules that are unchanged. told holds each rule's last finding
-// number reported since the save. An unchanged rule reproduces those findings by replay, and a
-// changed rule continues after them. If the state cannot be decoded, nothing is restored.
-func (e *Engine) Restore(from []byte, told map[model.ContextID]uint64) error {
+// Restore loads saved state for the rules that are unchanged. reported holds each rule's last
+// finding number reported since the save. An unchanged rule reproduces those findings by replay,
+// and a changed rule continues after them. If the state cannot be decoded, nothing is restored.
+func (e *Engine) Restore(from []byte, reported map[model.ContextID]uint64) error {
 	var all savedEngine
 	if err := gob.NewDecoder(bytes.NewReader(from)).Decode(&all); err != nil {
 		return model.Errorf(model.KindCorrupt, "the saved state of rules cannot be read: %w", err)
@@ -63,40 +63,40 @@ func (e *Engine) Restore(from []byte, told map[model.ContextID]uint64) error {
 	}
 	e.now = all.Now
 	for id := range e.idle {
-		e.idle[id] = max(told[id], all.Idle[id])
-		if of := saved[id]; of != nil {
-			e.idle[id] = max(e.idle[id], of.Number)
+		e.idle[id] = max(reported[id], all.Idle[id])
+		if savedState := saved[id]; savedState != nil {
+			e.idle[id] = max(e.idle[id], savedState.Number)
 		}
 	}
 	for _, r := range e.rules {
-		of := saved[r.ID]
-		if of != nil && of.Revision == r.revision {
-			r.restore(of)
+		savedState := saved[r.ID]
+		if savedState != nil && savedState.Revision == r.revision {
+			r.restore(savedState)
 			continue
 		}
-		r.number, r.set = max(told[r.ID], all.Idle[r.ID]), e.setNow()
-		if of != nil {
-			r.number = max(r.number, of.Number)
+		r.number, r.changed = max(reported[r.ID], all.Idle[r.ID]), e.changeTime()
+		if savedState != nil {
+			r.number = max(r.number, savedState.Number)
 		}
 	}
 	return nil
 }
 
 // Continue makes finding numbers continue after those already reported.
-func (e *Engine) Continue(told map[model.ContextID]uint64) {
+func (e *Engine) Continue(reported map[model.ContextID]uint64) {
 	for _, r := range e.rules {
-		r.number = max(r.number, told[r.ID])
+		r.number = max(r.number, reported[r.ID])
 	}
 	for id := range e.idle {
-		e.idle[id] = max(e.idle[id], told[id])
+		e.idle[id] = max(e.idle[id], reported[id])
 	}
 }
 
-func (r *running) restore(from *savedRule) {
+func (r *activeRule) restore(from *savedRule) {
 	r.Counts = from.Counts
 	r.missed = from.Missed
 	r.number = from.Number
-	r.set = from.Set
+	r.changed = from.Set
 	for i := range from.Groups {
 		saved := &from.Groups[i]
 		key := string(keyOf(saved.Key, nil))
@@ -105,7 +105,7 @@ func (r *running) restore(from *savedRule) {
 		}
 		g := newGroup(key, saved.Key)
 		g.count = saved.Count
-		g.told = saved.Told
+		g.reported = saved.Told
 		g.first = saved.First
 		g.last = saved.Last
 		g.due = saved.Due
@@ -123,7 +123,7 @@ func (r *running) restore(from *savedRule) {
 			}
 		}
 		for _, value := range saved.Different {
-			g.name(value)
+			g.addDistinct(value)
 		}
 		r.remember(g)
 	}

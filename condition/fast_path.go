@@ -29,9 +29,9 @@ func verdictOf(holds bool) verdict {
 	return no
 }
 
-// quick evaluates an expression with the same result as CEL, about thirty times faster and without
-// allocating.
-type quick func(*Subject) verdict
+// fastFunc evaluates an expression with the same result as CEL, about thirty times faster and
+// without allocating.
+type fastFunc func(*Subject) verdict
 
 // maxMatches is the maximum number of regular expressions on the fast path, which does not track
 // cost.
@@ -44,27 +44,27 @@ type fastCompiler struct {
 	matches int
 }
 
-func (q *fastCompiler) all() quick {
-	made := q.expression(q.ast.Expr())
+func (q *fastCompiler) compile() fastFunc {
+	compiled := q.expression(q.ast.Expr())
 	if q.matches > maxMatches {
 		return nil
 	}
-	return made
+	return compiled
 }
 
 // Costly reports whether evaluation may be slow, because it uses a regular expression or CEL's
 // interpreter.
-func (c *Condition) Costly() bool { return c != nil && (c.quick == nil || c.matches) }
+func (c *Condition) Costly() bool { return c != nil && (c.fast == nil || c.matches) }
 
-func (q *fastCompiler) expression(e ast.Expr) quick {
+func (q *fastCompiler) expression(e ast.Expr) fastFunc {
 	if e.Kind() == ast.SelectKind && e.AsSelect().IsTestOnly() {
-		name, of := e.AsSelect().FieldName(), e.AsSelect().Operand()
-		if of.Kind() != ast.IdentKind || of.AsIdent() != "fields" {
+		name, operand := e.AsSelect().FieldName(), e.AsSelect().Operand()
+		if operand.Kind() != ast.IdentKind || operand.AsIdent() != "fields" {
 			return nil
 		}
 		return func(s *Subject) verdict {
-			_, there := s.field(name)
-			return verdictOf(there)
+			_, exists := s.field(name)
+			return verdictOf(exists)
 		}
 	}
 	if e.Kind() != ast.CallKind {
@@ -73,26 +73,26 @@ func (q *fastCompiler) expression(e ast.Expr) quick {
 	call := e.AsCall()
 	switch call.FunctionName() {
 	case operators.LogicalAnd:
-		return q.joined(call.Args(), no)
+		return q.logical(call.Args(), no)
 	case operators.LogicalOr:
-		return q.joined(call.Args(), yes)
+		return q.logical(call.Args(), yes)
 	case operators.LogicalNot:
-		of := q.expression(call.Args()[0])
-		if of == nil {
+		operand := q.expression(call.Args()[0])
+		if operand == nil {
 			return nil
 		}
-		return func(s *Subject) verdict { return [...]verdict{no: yes, yes: no, undecided: undecided}[of(s)] }
+		return func(s *Subject) verdict { return [...]verdict{no: yes, yes: no, undecided: undecided}[operand(s)] }
 	}
 	if call.IsMemberFunction() {
-		return q.texts(call)
+		return q.stringMethod(call)
 	}
-	return q.compared(call)
+	return q.comparison(call)
 }
 
-// joined compiles && or ||. decides is the operand value that determines the result on its own.
-func (q *fastCompiler) joined(of []ast.Expr, decides verdict) quick {
-	parts := make([]quick, len(of))
-	for i, e := range of {
+// logical compiles && or ||. decides is the operand value that determines the result on its own.
+func (q *fastCompiler) logical(operands []ast.Expr, decides verdict) fastFunc {
+	parts := make([]fastFunc, len(operands))
+	for i, e := range operands {
 		if parts[i] = q.expression(e); parts[i] == nil {
 			return nil
 		}
@@ -111,14 +111,14 @@ func (q *fastCompiler) joined(of []ast.Expr, decides verdict) quick {
 	}
 }
 
-// texts compiles a string method with a constant argument.
-func (q *fastCompiler) texts(call ast.CallExpr) quick {
+// stringMethod compiles a string method with a constant argument.
+func (q *fastCompiler) stringMethod(call ast.CallExpr) fastFunc {
 	if len(call.Args()) != 1 {
 		return nil
 	}
 	value := q.value(call.Target())
-	constant, is := q.constant(call.Args()[0]).(types.String)
-	if value == nil || !is {
+	constant, ok := q.constant(call.Args()[0]).(types.String)
+	if value == nil || !ok {
 		return nil
 	}
 	want, holds := string(constant), strings.Contains
@@ -140,16 +140,16 @@ func (q *fastCompiler) texts(call ast.CallExpr) quick {
 	default:
 		return nil
 	}
-	if text := texts[nameOf(call.Target())]; text != nil {
+	if text := stringGetters[nameOf(call.Target())]; text != nil {
 		return func(s *Subject) verdict { return verdictOf(holds(text(s), want)) }
 	}
 	return func(s *Subject) verdict {
-		v, there := value(s)
-		if there && v.Type() == model.TypeString { // the common case
-			return verdictOf(holds(cut(v.Text()), want))
+		v, exists := value(s)
+		if exists && v.Type() == model.TypeString { // the common case
+			return verdictOf(holds(truncate(v.Text()), want))
 		}
-		text, is := native(v).(string)
-		if !there || !is {
+		text, ok := native(v).(string)
+		if !exists || !ok {
 			return undecided
 		}
 		return verdictOf(holds(text, want))
@@ -159,19 +159,19 @@ func (q *fastCompiler) texts(call ast.CallExpr) quick {
 // value compiles a reference to an event attribute or field, and returns nil for any other
 // expression. The closure also reports whether the event has it.
 func (q *fastCompiler) value(e ast.Expr) func(*Subject) (model.Value, bool) {
-	if name, is := q.field(e); is {
+	if name, ok := q.field(e); ok {
 		return func(s *Subject) (model.Value, bool) { return s.field(name) }
 	}
 	if e.Kind() != ast.IdentKind {
 		return nil
 	}
-	return parts[e.AsIdent()]
+	return getters[e.AsIdent()]
 }
 
-// parts holds the getters of the string and integer attributes of an event.
-var parts = map[string]func(*Subject) (model.Value, bool){
-	"message":  func(s *Subject) (model.Value, bool) { return model.String(cut(s.Message)), true },
-	"source":   func(s *Subject) (model.Value, bool) { return model.String(cut(s.Source)), true },
+// getters holds the getters of the string and integer attributes of an event.
+var getters = map[string]func(*Subject) (model.Value, bool){
+	"message":  func(s *Subject) (model.Value, bool) { return model.String(truncate(s.Message)), true },
+	"source":   func(s *Subject) (model.Value, bool) { return model.String(truncate(s.Source)), true },
 	"name":     func(s *Subject) (model.Value, bool) { return model.String(s.Name), true },
 	"path":     func(s *Subject) (model.Value, bool) { return model.String(s.Path), true },
 	"node":     func(s *Subject) (model.Value, bool) { return model.String(s.Origin.String()), true },
@@ -179,10 +179,10 @@ var parts = map[string]func(*Subject) (model.Value, bool){
 	"count":    func(s *Subject) (model.Value, bool) { return model.Int64(int64(max(s.Count, 1))), true },
 }
 
-// texts holds raw string getters for the most used attributes. They avoid model.String, which
-// validates the whole text.
-var texts = map[string]func(*Subject) string{
-	"message": func(s *Subject) string { return cut(s.Message) },
+// stringGetters holds raw string getters for the most used attributes. They avoid model.String,
+// which validates the whole text.
+var stringGetters = map[string]func(*Subject) string{
+	"message": func(s *Subject) string { return truncate(s.Message) },
 	"source":  func(s *Subject) string { return s.Source },
 	"path":    func(s *Subject) string { return s.Path },
 }
@@ -194,13 +194,13 @@ func nameOf(e ast.Expr) string {
 	return e.AsIdent()
 }
 
-// compared compiles a comparison of an attribute with a constant, or with a list of constants.
-func (q *fastCompiler) compared(call ast.CallExpr) quick {
+// comparison compiles a comparison of an attribute with a constant, or with a list of constants.
+func (q *fastCompiler) comparison(call ast.CallExpr) fastFunc {
 	arguments := call.Args()
 	if len(arguments) != 2 {
 		return nil
 	}
-	if verdicts, is := q.onSeverity(call); is {
+	if verdicts, ok := q.onSeverity(call); ok {
 		return func(s *Subject) verdict { return verdicts[min(s.Severity, model.SeverityCritical)] }
 	}
 	value := q.value(arguments[0])
@@ -208,29 +208,29 @@ func (q *fastCompiler) compared(call ast.CallExpr) quick {
 		return nil
 	}
 	if call.FunctionName() == operators.In {
-		return q.among(value, arguments[1])
+		return q.inList(value, arguments[1])
 	}
 	holds, constant := comparisons[call.FunctionName()], q.constant(arguments[1])
 	if holds == nil || constant == nil {
 		return nil
 	}
 	return func(s *Subject) verdict {
-		v, there := value(s)
-		if !there {
+		v, exists := value(s)
+		if !exists {
 			return undecided
 		}
 		return holds(v, constant)
 	}
 }
 
-func (q *fastCompiler) among(value func(*Subject) (model.Value, bool), list ast.Expr) quick {
+func (q *fastCompiler) inList(value func(*Subject) (model.Value, bool), list ast.Expr) fastFunc {
 	constants := q.constants(list)
 	if constants == nil {
 		return nil
 	}
 	return func(s *Subject) verdict {
-		v, there := value(s)
-		if !there {
+		v, exists := value(s)
+		if !exists {
 			return undecided
 		}
 		for _, constant := range constants {
@@ -260,27 +260,27 @@ func (q *fastCompiler) constants(list ast.Expr) []ref.Val {
 
 // field returns the field name if e is fields.NAME or fields["NAME"].
 func (q *fastCompiler) field(e ast.Expr) (string, bool) {
-	of, name := e, ""
+	operand, name := e, ""
 	switch e.Kind() {
 	case ast.SelectKind:
 		if e.AsSelect().IsTestOnly() {
 			return "", false
 		}
-		of, name = e.AsSelect().Operand(), e.AsSelect().FieldName()
+		operand, name = e.AsSelect().Operand(), e.AsSelect().FieldName()
 	case ast.CallKind:
 		call := e.AsCall()
 		if call.FunctionName() != operators.Index {
 			return "", false
 		}
-		constant, is := q.constant(call.Args()[1]).(types.String)
-		if !is {
+		constant, ok := q.constant(call.Args()[1]).(types.String)
+		if !ok {
 			return "", false
 		}
-		of, name = call.Args()[0], string(constant)
+		operand, name = call.Args()[0], string(constant)
 	default:
 		return "", false
 	}
-	return name, of.Kind() == ast.IdentKind && of.AsIdent() == "fields"
+	return name, operand.Kind() == ast.IdentKind && operand.AsIdent() == "fields"
 }
 
 // constant returns the value of a literal or named constant, or nil for any other expression.
@@ -289,8 +289,8 @@ func (q *fastCompiler) constant(e ast.Expr) ref.Val {
 		return e.AsLiteral()
 	}
 	if e.Kind() == ast.IdentKind {
-		if of := q.ast.ReferenceMap()[e.ID()]; of != nil {
-			return of.Value
+		if reference := q.ast.ReferenceMap()[e.ID()]; reference != nil {
+			return reference.Value
 		}
 	}
 	return nil
