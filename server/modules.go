@@ -172,11 +172,11 @@ func (n *Node) list() []controller.Module {
 		n.cluster.Module(),
 		failovergaps.Module(n.env(), n.logs.All[model.LogEvent]),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
-		n.signin.Module(),
+		n.signIn.Module(),
 		n.acme.Module(),
 		browser.New(browser.Config{
 			ID: n.ID(), Now: n.cfg.Now, Reached: new(n.env()).Reached, Log: n.log.Named("browser"),
-			API: n.api, Auth: n.auth, FinishSSO: n.signin.FinishSso, Console: n.cluster.Console(n.cfg.Console),
+			API: n.api, Auth: n.auth, FinishSSO: n.signIn.FinishSso, Console: n.cluster.Console(n.cfg.Console),
 		}).Module(),
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
