@@ -87,7 +87,7 @@ func (h *Handler) addAlerts() {
 	})
 	register(h, operation{
 		id: "getAlert", tag: "alerts", method: http.MethodGet, path: "/alerts/{id}", summary: "Read an alert and its timeline",
-		description: "A closed alert is reconstructed from the event logs.", problems: []problemCase{badRequest, notThere},
+		description: "A closed alert is reconstructed from the event logs.", problems: []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *AlertParameter) (*alertAnswer, error) {
 		found, err := h.cfg.Alerts.GetAlert(ctx, &apiv1.GetAlertRequest{Id: in.ID})
 		return &alertAnswer{AlertDetailOf(found)}, err
@@ -95,7 +95,7 @@ func (h *Handler) addAlerts() {
 	register(h, operation{
 		id: "actOnAlert", tag: "alerts", method: http.MethodPost, path: "/alerts/{id}/actions", summary: "Acknowledge, shelve, assign or comment on an alert",
 		description: "The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.",
-		problems:    []problemCase{badRequest, denied, notThere},
+		problems:    []problemCase{badRequest, denied, notFound},
 	}, func(ctx context.Context, in *alertActionRequest) (*alertActionAnswer, error) {
 		a := &in.Body
 		done, err := h.cfg.Alerts.ActOnAlert(ctx, &apiv1.ActOnAlertRequest{Id: in.ID, Action: a.Action, Comment: a.Comment, Until: a.Until, Assignee: a.Assignee})

@@ -88,7 +88,7 @@ func (h *Handler) addAlertExplanation() {
 	register(h, operation{
 		id: "explainAlert", tag: "alerts", method: http.MethodGet, path: "/alerts/{id}/explanation", summary: "Explain who was notified of an alert, or why not",
 		description: "For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *AlertParameter) (*alertExplanationAnswer, error) {
 		explained, err := h.cfg.Alerts.ExplainAlert(ctx, &apiv1.ExplainAlertRequest{Id: in.ID})
 		return &alertExplanationAnswer{AlertExplanationOf(explained)}, err

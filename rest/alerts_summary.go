@@ -2,7 +2,7 @@ package rest
 
 import "banyan/proto/apiv1"
 
-// AlertExpiry says that a node has deleted its events from before a time.
+// AlertExpiry reports that a node has deleted its events from before a certain time.
 type AlertExpiry struct {
 	Node   string `json:"node" example:"berlin" doc:"The name of the node."`
 	Before string `json:"before" doc:"Its transitions from before this time may be missing."`

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ChangeLog is the handler that lists changes of settings, and takes them back.
+// ChangeLog is the handler that lists changes of settings, and undoes them.
 type ChangeLog interface {
 	ListChanges(context.Context, ChangeQuery) (*ChangeList, error)
 	Undo(context.Context, Undo) (*Undone, error)
@@ -32,7 +32,7 @@ type ChangeList struct {
 	Gaps    []ChangeGap `json:"gaps,omitempty" nullable:"false" doc:"What the list may lack."`
 }
 
-// Change is what one request has done to one context.
+// Change describes what one request did to one context.
 type Change struct {
 	ID    string `json:"id,omitempty" example:"3f9a1c02b7de" doc:"The same on every tier. A command has none."`
 	Batch string `json:"batch,omitempty" doc:"The ID of the whole apply, import, bulk edit or removal that it is part of."`
@@ -73,7 +73,7 @@ type ChangeGap struct {
 	Detail string `json:"detail" doc:"The same as a sentence."`
 }
 
-// Undo asks to take a change back.
+// Undo is a request to revert a change.
 type Undo struct {
 	ID          string `json:"id" example:"3f9a1c02b7de" doc:"Of a change, or of a batch."`
 	Path        string `json:"path,omitempty" doc:"Only its changes at or below this path. No other node is then asked."`
@@ -126,7 +126,7 @@ func (h *Handler) addChangeLog() {
 	register(h, operation{
 		id: "listChanges", tag: "contexts", method: http.MethodGet, path: "/changes", summary: "List changes of settings",
 		description: "Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.",
-		problems:    []problemCase{badRequest, notThere, unreachable},
+		problems:    []problemCase{badRequest, notFound, unreachable},
 	}, func(ctx context.Context, in *ChangeQuery) (*changeListAnswer, error) {
 		list, err := h.cfg.Changes.ListChanges(ctx, *in)
 		return &changeListAnswer{list}, err
@@ -136,7 +136,7 @@ func (h *Handler) addChangeLog() {
 		id: "undoChange", tag: "contexts", method: http.MethodPost, path: "/undos", summary: "Undo a change",
 		description: "Makes a new change, with the caller's rights, that takes back one change or a whole batch. " +
 			"It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.",
-		problems: changing(tooLarge, wrongType),
+		problems: changeProblems(tooLarge, wrongType),
 	}, func(ctx context.Context, in *undoRequest) (*undoneAnswer, error) {
 		done, err := h.cfg.Changes.Undo(ctx, in.Body)
 		return &undoneAnswer{done}, err
@@ -145,7 +145,7 @@ func (h *Handler) addChangeLog() {
 	register(h, operation{
 		id: "eraseChanges", tag: "contexts", method: http.MethodDelete, path: "/changes", summary: "Erase changes",
 		description: "Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.",
-		problems:    []problemCase{badRequest, denied, notThere},
+		problems:    []problemCase{badRequest, denied, notFound},
 	}, func(ctx context.Context, in *Erasure) (*erasedAnswer, error) {
 		erased, err := h.cfg.Changes.EraseChanges(ctx, *in)
 		return &erasedAnswer{erased}, err

@@ -9,18 +9,18 @@ import (
 
 // Error responses of operations that make changes.
 var (
-	conflict    = problemCase{http.StatusConflict, "The name is already taken, or the change conflicts with the current state."}
-	cannot      = problemCase{http.StatusUnprocessableEntity, "This kind of context, or the owner's version, does not support the operation."}
-	unreachable = problemCase{http.StatusServiceUnavailable, "The owner is unreachable. A later retry may succeed."}
-	tooLate     = problemCase{http.StatusGatewayTimeout, "The owner did not answer in time."}
-	unknownFate = problemCase{http.StatusBadGateway, "The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key."}
-	tooLarge    = problemCase{http.StatusRequestEntityTooLarge, "The body is too large."}
-	wrongType   = problemCase{http.StatusUnsupportedMediaType, "The body is not JSON, or is compressed."}
+	conflict       = problemCase{http.StatusConflict, "The name is already taken, or the change conflicts with the current state."}
+	unsupported    = problemCase{http.StatusUnprocessableEntity, "This kind of context, or the owner's version, does not support the operation."}
+	unreachable    = problemCase{http.StatusServiceUnavailable, "The owner is unreachable. A later retry may succeed."}
+	ownerTimeout   = problemCase{http.StatusGatewayTimeout, "The owner did not answer in time."}
+	unknownOutcome = problemCase{http.StatusBadGateway, "The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key."}
+	tooLarge       = problemCase{http.StatusRequestEntityTooLarge, "The body is too large."}
+	wrongType      = problemCase{http.StatusUnsupportedMediaType, "The body is not JSON, or is compressed."}
 )
 
-// changing returns the error responses common to all changes, plus more.
-func changing(more ...problemCase) []problemCase {
-	return append([]problemCase{badRequest, denied, notThere, conflict, cannot, unreachable, tooLate, unknownFate}, more...)
+// changeProblems returns the error responses common to all changes, plus more.
+func changeProblems(more ...problemCase) []problemCase {
+	return append([]problemCase{badRequest, denied, notFound, conflict, unsupported, unreachable, ownerTimeout, unknownOutcome}, more...)
 }
 
 // Done is the result of a change.
@@ -45,9 +45,9 @@ type doneAnswer struct {
 
 // doneOf builds the response to a change.
 func doneOf(revision string, mirrored bool, via []string, info *apiv1.RequestInfo) *doneAnswer {
-	kept := keptOf(info)
-	status, location := placeOf(kept, http.StatusOK)
-	return &doneAnswer{Status: status, ETag: etag(revision), Location: location, Body: Done{Revision: revision, Mirrored: mirrored, Via: via, Request: kept}}
+	queued := queuedRequestOf(info)
+	status, location := statusAndLocation(queued, http.StatusOK)
+	return &doneAnswer{Status: status, ETag: etag(revision), Location: location, Body: Done{Revision: revision, Mirrored: mirrored, Via: via, Request: queued}}
 }
 
 // NewContext is a context to be created.
@@ -96,30 +96,30 @@ func (h *Handler) addChanges() {
 	register(h, operation{
 		id: "createContext", tag: "contexts", method: http.MethodPost, path: "/contexts", summary: "Create a context", status: http.StatusCreated,
 		description: "The node that owns the path creates it. Requires the configure right there, and each setting's declared right.",
-		problems:    changing(tooLarge, wrongType),
+		problems:    changeProblems(tooLarge, wrongType),
 	}, h.create)
 	register(h, operation{
 		id: "removeContext", tag: "contexts", method: http.MethodDelete, path: "/contexts/{path}", summary: "Remove a context",
-		description: "The node that owns the context removes it. Requires the configure right.", problems: changing(preconditionFailed),
+		description: "The node that owns the context removes it. Requires the configure right.", problems: changeProblems(preconditionFailed),
 	}, h.remove)
 }
 
 func (h *Handler) create(ctx context.Context, in *createRequest) (*createdAnswer, error) {
 	path := rooted(in.Body.Path)
 	done, err := h.cfg.Core.Create(ctx, &apiv1.CreateRequest{
-		Path: path, Kind: in.Body.Kind, Label: in.Body.Label, Settings: values(in.Body.Settings), Texts: in.Body.Texts, Id: in.id(), Until: in.Until, Async: in.async(),
+		Path: path, Kind: in.Body.Kind, Label: in.Body.Label, Settings: protoValues(in.Body.Settings), Texts: in.Body.Texts, Id: in.id(), Until: in.Until, Async: in.async(),
 	})
 	if err != nil {
 		return nil, err
 	}
-	kept := keptOf(done.GetRequest())
-	status, location := placeOf(kept, http.StatusCreated)
+	queued := queuedRequestOf(done.GetRequest())
+	status, location := statusAndLocation(queued, http.StatusCreated)
 	if location == "" {
 		location = Prefix + "/contexts" + path
 	}
 	return &createdAnswer{
 		Status: status, ETag: etag(done.GetRevision()), Location: location,
-		Body: Created{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia(), Request: kept},
+		Body: Created{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia(), Request: queued},
 	}, nil
 }
 
@@ -130,7 +130,7 @@ func (h *Handler) remove(ctx context.Context, in *removeRequest) (*doneAnswer, e
 	}
 	done, err := h.cfg.Core.Remove(ctx, &apiv1.RemoveRequest{Path: in.path(), Expected: expected, Below: in.Below, Id: in.id(), Until: in.Until, Async: in.async()})
 	if err != nil {
-		return nil, h.stale(ctx, in.path(), expected, err)
+		return nil, h.asPreconditionFailed(ctx, in.path(), expected, err)
 	}
 	return doneOf("", done.GetMirrored(), done.GetVia(), done.GetRequest()), nil
 }

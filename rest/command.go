@@ -7,7 +7,7 @@ type Confirmation struct {
 	Confirm bool `query:"confirm" doc:"Wait until the device shows a command's effect, or its time is up. The status is 200 whether or not it has followed: read command.outcome."`
 }
 
-// CommandReport says what became of a command to equipment.
+// CommandReport describes the outcome of a command to equipment.
 type CommandReport struct {
 	Outcome     string   `json:"outcome" enum:"confirmed,sent,not-followed,unknown" doc:"Whether the device shows the value. Sent means that nothing can show it, or nothing has yet."`
 	Provisional bool     `json:"provisional,omitempty" doc:"The request did not wait, and the device may still follow."`

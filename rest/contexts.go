@@ -44,7 +44,7 @@ func (h *Handler) addContexts() {
 	register(h, operation{
 		id: "getContext", tag: "contexts", method: http.MethodGet, path: "/contexts/{path}", summary: "Read a context",
 		description: "Returns the settings, variables and functions that the caller may see, with their declarations.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *PathParameter) (*contextAnswer, error) {
 		info, err := h.cfg.Core.Describe(ctx, &apiv1.DescribeRequest{Path: in.path()})
 		if err != nil {
@@ -55,7 +55,7 @@ func (h *Handler) addContexts() {
 	register(h, operation{
 		id: "listChildren", tag: "contexts", method: http.MethodGet, path: "/children/{path}", summary: "List the children of a path",
 		description: "Paged, in name order. The root can always be listed. Any other path must be visible to the caller, or be an ancestor of one that is.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *childrenQuery) (*childrenAnswer, error) {
 		list, err := h.cfg.Core.List(ctx, &apiv1.ListRequest{Path: in.path(), After: in.After, Limit: in.Limit})
 		if err != nil {

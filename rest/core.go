@@ -30,7 +30,7 @@ const (
 	Complete              // the last part of the snapshot
 )
 
-// Acts is the part of Core that makes changes.
+// Acts is the part of Core that makes changes: writes, function calls and queued requests.
 type Acts interface {
 	Set(context.Context, *apiv1.SetRequest) (*apiv1.SetResponse, error)
 	Call(context.Context, *apiv1.CallRequest) (*apiv1.CallResponse, error)
@@ -41,7 +41,7 @@ type Acts interface {
 	CancelRequest(context.Context, *apiv1.CancelRequestRequest) (*apiv1.RequestInfo, error)
 }
 
-// Happened is the part of Core that reads events.
+// Happened is the part of Core that reads and searches events.
 type Happened interface {
 	Read(context.Context, *apiv1.ReadRequest) (*apiv1.ReadResponse, error)
 	Search(context.Context, *apiv1.SearchRequest) (*apiv1.SearchResponse, error)

@@ -54,7 +54,7 @@ func (h *Handler) addCount() {
 	register(h, operation{
 		id: "countEvents", tag: "events", method: http.MethodGet, path: "/count", summary: "Count events on all nodes",
 		description: "Counts the events of this node and all nodes below it, each once. Every node counts its own, and those that do not answer are listed.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *countQuery) (*countAnswer, error) {
 		counted, err := h.cfg.Core.Count(ctx, &apiv1.CountRequest{
 			Filter: in.filter(),

@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// CoverageReporter is the handler that finds the holes in monitoring.
+// CoverageReporter is the handler that finds gaps ("holes") in monitoring coverage.
 type CoverageReporter interface {
 	Coverage(context.Context, CoverageQuery) (*Coverage, error)
 }
@@ -17,7 +17,7 @@ type CoverageQuery struct {
 	MQTT    bool   `query:"mqtt" doc:"Also the devices that report to MQTT brokers, one by one. A summary leaves them out."`
 }
 
-// Coverage says where a failure would go unnoticed, or lose data.
+// Coverage reports where a failure would go unnoticed or would lose data.
 type Coverage struct {
 	Checked string `json:"checked" format:"date-time" doc:"When it was worked out."`
 
@@ -59,7 +59,7 @@ type CoverageReceiver struct {
 	Role   string `json:"role" example:"first" doc:"first, escalation, fallback, or heartbeat for a heartbeat that would stop."`
 }
 
-// CoverageHole is what one site lacks for one reason, however many devices that concerns.
+// CoverageHole is one coverage gap: one site and one cause, for any number of devices.
 type CoverageHole struct {
 	State   string   `json:"state" example:"hole" doc:"hole, unknown or accepted."`
 	Aspect  string   `json:"aspect" example:"history" doc:"watched, notified, routes, settings or history."`
@@ -83,7 +83,7 @@ func (h *Handler) addCoverage() {
 		id: "getCoverage", tag: "node", method: http.MethodGet, path: "/coverage", summary: "Find the holes in monitoring",
 		description: "Says for each site and device what is watched, who would be told of its failure, and what would survive " +
 			"the loss of its node, as far as the caller may see it. Nothing is sent.",
-		problems: []problemCase{notThere},
+		problems: []problemCase{notFound},
 	}, func(ctx context.Context, in *CoverageQuery) (*coverageAnswer, error) {
 		report, err := h.cfg.Coverage.Coverage(ctx, *in)
 		if err != nil {

@@ -2,7 +2,7 @@ package rest
 
 import "banyan/proto/apiv1"
 
-// DeviceSummary is what a list of devices shows of one. Its texts are the last known ones.
+// DeviceSummary is one entry in a list of devices. Its strings are the last known values.
 type DeviceSummary struct {
 	Address         string        `json:"address,omitempty" example:"10.2.0.1" doc:"The host, or host:port, from its settings."`
 	Model           string        `json:"model,omitempty" example:"WS-C3560G-48TS-E" doc:"The last known model of the device or its chassis."`

@@ -66,7 +66,7 @@ func problems(o operation, r access.Requirement) map[string]*huma.Response {
 	if !public(r) {
 		cases = append(cases, unauthenticated)
 	}
-	cases = append(cases, tooMany, broken)
+	cases = append(cases, tooMany, internalError)
 	schema := &huma.Schema{Ref: "#/components/schemas/Problem"}
 	out := map[string]*huma.Response{}
 	for _, c := range cases {
@@ -88,10 +88,11 @@ type document struct {
 	err        error
 }
 
-func (h *Handler) made() *document {
+// buildDocument returns the OpenAPI document, generating it on the first call.
+func (h *Handler) buildDocument() *document {
 	d := &h.document
 	d.once.Do(func() {
-		open(h.api.OpenAPI().Components.Schemas.Map())
+		allowNewFields(h.api.OpenAPI().Components.Schemas.Map())
 		var compact []byte
 		if compact, d.err = json.Marshal(h.api.OpenAPI()); d.err != nil {
 			return
@@ -106,9 +107,9 @@ func (h *Handler) made() *document {
 	return d
 }
 
-// open lets responses gain fields in later versions. Only requests stay closed, because an unknown
-// field there is a mistake.
-func open(schemas map[string]*huma.Schema) {
+// allowNewFields lets responses gain fields in later versions. Only requests stay closed, because
+// an unknown field there is a mistake.
+func allowNewFields(schemas map[string]*huma.Schema) {
 	for _, s := range schemas {
 		if s.AdditionalProperties == true {
 			s.AdditionalProperties = nil
@@ -117,16 +118,16 @@ func open(schemas map[string]*huma.Schema) {
 }
 
 // JSON returns the OpenAPI document as JSON.
-func (h *Handler) JSON() ([]byte, error) { d := h.made(); return d.json, d.err }
+func (h *Handler) JSON() ([]byte, error) { d := h.buildDocument(); return d.json, d.err }
 
 // YAML returns the OpenAPI document as YAML.
-func (h *Handler) YAML() ([]byte, error) { d := h.made(); return d.yaml, d.err }
+func (h *Handler) YAML() ([]byte, error) { d := h.buildDocument(); return d.yaml, d.err }
 
 // serveDocument serves the OpenAPI document. It is public, because it contains no data of the node.
 func (h *Handler) serveDocument() {
-	for form, make := range map[string]func() ([]byte, error){"json": h.JSON, "yaml": h.YAML} {
+	for form, render := range map[string]func() ([]byte, error){"json": h.JSON, "yaml": h.YAML} {
 		h.mux.HandleFunc("GET "+Prefix+"/openapi."+form, func(w http.ResponseWriter, _ *http.Request) {
-			raw, err := make()
+			raw, err := render()
 			if err != nil {
 				problemOf(err).write(w)
 				return

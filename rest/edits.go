@@ -52,11 +52,11 @@ func (h *Handler) addEdits() {
 	register(h, operation{
 		id: "applyEdits", tag: "contexts", method: http.MethodPost, path: "/edits", summary: "Apply several changes atomically",
 		description: "All edits are applied in one commit. If any is refused, none is applied, and the problem lists up to 20 refusals. Each edit is checked like a separate request, as if the earlier ones had been applied.",
-		problems:    changing(tooLarge, wrongType),
+		problems:    changeProblems(tooLarge, wrongType),
 	}, func(ctx context.Context, in *editsRequest) (*doneAnswer, error) {
 		request := &apiv1.ApplyRequest{DryRun: in.Body.DryRun, Id: in.id(), Until: in.Until, Async: in.async()}
 		for i := range in.Body.Edits {
-			edit, err := in.Body.Edits[i].wire()
+			edit, err := in.Body.Edits[i].toProto()
 			if err != nil {
 				return nil, model.Errorf(model.KindInvalid, "edit %d: %w", i+1, err)
 			}
@@ -72,17 +72,17 @@ func (h *Handler) addEdits() {
 	})
 }
 
-// wire converts the edit to its protobuf message.
-func (e *Edit) wire() (*apiv1.Edit, error) {
+// toProto converts the edit to its protobuf message.
+func (e *Edit) toProto() (*apiv1.Edit, error) {
 	out := &apiv1.Edit{Path: rooted(e.Path), Expected: e.Expected}
 	operations := 0
 	if c := e.Create; c != nil {
 		operations++
-		out.Operation = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: c.Kind, Label: c.Label, Settings: values(c.Settings), Texts: c.Texts, Tags: c.Tags}}
+		out.Operation = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: c.Kind, Label: c.Label, Settings: protoValues(c.Settings), Texts: c.Texts, Tags: c.Tags}}
 	}
 	if c := e.Change; c != nil {
 		operations++
-		out.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values(c.Settings), Texts: c.Texts, Label: c.Label, Position: c.Position.wire(), Tags: c.Tags}}
+		out.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: protoValues(c.Settings), Texts: c.Texts, Label: c.Label, Position: c.Position.toProto(), Tags: c.Tags}}
 	}
 	if e.Remove != nil {
 		operations++

@@ -16,8 +16,9 @@ type (
 	SeverityName string
 )
 
+// enumeration registers a string enum schema once, and returns a reference to it.
 func enumeration(r huma.Registry, name, description string, words ...any) *huma.Schema {
-	if _, there := r.Map()[name]; !there {
+	if _, exists := r.Map()[name]; !exists {
 		s := &huma.Schema{Type: huma.TypeString, Description: description, Enum: words}
 		s.PrecomputeMessages()
 		r.Map()[name] = s

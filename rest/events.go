@@ -90,7 +90,7 @@ func (h *Handler) addEvents() {
 	register(h, operation{
 		id: "listEvents", tag: "events", method: http.MethodGet, path: "/events", summary: "List events",
 		description: "Lists the events of contexts that the caller may see, including those replicated here from other nodes.",
-		problems:    []problemCase{badRequest, notThere, slowLog},
+		problems:    []problemCase{badRequest, notFound, slowLog},
 	}, func(ctx context.Context, in *eventsQuery) (*eventsAnswer, error) {
 		page, err := h.cfg.Core.Read(ctx, &apiv1.ReadRequest{
 			Filter: in.filter(),

@@ -69,11 +69,11 @@ func (h *Handler) addExport() {
 	register(h, operation{
 		id: "exportTree", tag: "contexts", method: http.MethodGet, path: "/export/{path}", summary: "Export a subtree with its settings",
 		description: "A consistent snapshot of what the caller may see, for keeping settings in files. The response is JSON lines (" + jsonLines + "), each an ExportPart. It is complete only if the last line says so.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 		success:     &huma.Response{Description: "The lines.", Content: map[string]*huma.MediaType{jsonLines: {Schema: part}}},
 	}, func(ctx context.Context, in *PathParameter) (*huma.StreamResponse, error) {
-		return &huma.StreamResponse{Body: func(around huma.Context) {
-			_, w := humago.Unwrap(around)
+		return &huma.StreamResponse{Body: func(humaCtx huma.Context) {
+			_, w := humago.Unwrap(humaCtx)
 			h.export(ctx, w, in.path())
 		}}, nil
 	})
@@ -90,7 +90,7 @@ func (h *Handler) export(ctx context.Context, w http.ResponseWriter, path string
 		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // writers without deadlines, as in tests, cannot stall
 		return json.NewEncoder(w).Encode(p)
 	}
-	err := endOf(ctx, h.cfg.Core.Export(ctx, &apiv1.ExportRequest{Path: path}, func(m *apiv1.ExportResponse) error { return line(exportPartOf(m)) }))
+	err := streamError(ctx, h.cfg.Core.Export(ctx, &apiv1.ExportRequest{Path: path}, func(m *apiv1.ExportResponse) error { return line(exportPartOf(m)) }))
 	switch {
 	case err == nil:
 	case !begun:

@@ -61,28 +61,28 @@ func (h *Handler) addFunctions() {
 	register(h, operation{
 		id: "callFunction", tag: "functions", method: http.MethodPost, path: "/functions/{address}", summary: "Call a function",
 		description: "The function runs on the node that owns the context, and requires its declared right. getContext lists a context's functions and their parameters. The response comes when the function has finished.",
-		problems:    changing(tooLarge, wrongType),
+		problems:    changeProblems(tooLarge, wrongType),
 	}, h.call)
 }
 
 func (h *Handler) call(ctx context.Context, in *callRequest) (*resultsAnswer, error) {
-	path, name, err := in.named("call")
+	path, name, err := in.split("call")
 	if err != nil {
 		return nil, err
 	}
 	request := &apiv1.CallRequest{Path: path, Function: name, Id: in.id(), Until: in.Until, Async: in.async(), Confirm: in.Confirm}
 	if in.Body != nil {
-		request.Arguments, request.Texts = values(in.Body.Arguments), in.Body.Texts
+		request.Arguments, request.Texts = protoValues(in.Body.Arguments), in.Body.Texts
 	}
 	done, err := h.cfg.Core.Call(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	kept := keptOf(done.GetRequest())
-	out := Results{Results: []Result{}, Via: done.GetVia(), Request: kept, Command: commandOf(done.GetCommand())}
+	queued := queuedRequestOf(done.GetRequest())
+	out := Results{Results: []Result{}, Via: done.GetVia(), Request: queued, Command: commandOf(done.GetCommand())}
 	for _, r := range done.GetResults() {
 		out.Results = append(out.Results, Result{Name: r.GetName(), Type: TypeName(r.GetType()), Value: Value{r.GetValue()}, Unit: r.GetUnit()})
 	}
-	status, location := placeOf(kept, http.StatusOK)
+	status, location := statusAndLocation(queued, http.StatusOK)
 	return &resultsAnswer{status, location, out}, nil
 }

@@ -127,19 +127,19 @@ var configureHuma = sync.OnceFunc(func() {
 
 // ServeHTTP routes, authenticates and serves a request. Every failure gets a problem response.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	defer h.recovered(w, r)
+	defer h.recoverPanic(w, r)
 	r, direct := canonical(r)
 	if !direct {
-		absent().write(w)
+		noSuchResource().write(w)
 		return
 	}
 	found, pattern := h.mux.Handler(r)
 	switch {
 	case pattern == "":
-		h.unknown(w, r, found)
+		h.serveUnmatched(w, r, found)
 		return
 	case redirects(r, pattern):
-		absent().write(w)
+		noSuchResource().write(w)
 		return
 	}
 	requirement, err := Routes.Of(routeName(pattern))
@@ -177,9 +177,9 @@ type bodiless struct{ http.ResponseWriter }
 func (bodiless) SetReadDeadline(time.Time) error { return nil }
 func (b bodiless) Unwrap() http.ResponseWriter   { return b.ResponseWriter }
 
-// unknown responds to a request that matches no operation. It asks the mux whether the URL exists
-// with another method, to choose between 404 and 405.
-func (h *Handler) unknown(w http.ResponseWriter, r *http.Request, found http.Handler) {
+// serveUnmatched responds to a request that matches no operation. It asks the mux whether the URL
+// exists with another method, to choose between 404 and 405.
+func (h *Handler) serveUnmatched(w http.ResponseWriter, r *http.Request, found http.Handler) {
 	seen := &statusOnly{header: http.Header{}}
 	found.ServeHTTP(seen, r)
 	if allow := seen.header.Get("Allow"); seen.status == http.StatusMethodNotAllowed {
@@ -188,10 +188,10 @@ func (h *Handler) unknown(w http.ResponseWriter, r *http.Request, found http.Han
 		p.write(w)
 		return
 	}
-	absent().write(w)
+	noSuchResource().write(w)
 }
 
-func absent() *Problem {
+func noSuchResource() *Problem {
 	return newProblem(model.KindNotFound, http.StatusNotFound, "there is no such resource", "see "+Prefix+"/openapi.json for the available operations")
 }
 
@@ -207,21 +207,22 @@ func (s *statusOnly) Header() http.Header         { return s.header }
 func (s *statusOnly) Write(p []byte) (int, error) { return len(p), nil }
 func (s *statusOnly) WriteHeader(status int)      { s.status = status }
 
-// recovered handles a panic in an operation. It logs the details, and tells the caller only that an
-// internal error occurred.
-func (h *Handler) recovered(w http.ResponseWriter, r *http.Request) {
+// recoverPanic handles a panic in an operation. It logs the details, and tells the caller only that
+// an internal error occurred.
+func (h *Handler) recoverPanic(w http.ResponseWriter, r *http.Request) {
 	what := recover()
 	if what == nil {
 		return
 	}
-	if what == http.ErrAbortHandler { //nolint:errorlint // whoever gives up panics with it as it is
+	if what == http.ErrAbortHandler { //nolint:errorlint // a handler that aborts panics with it unwrapped
 		panic(what)
 	}
 	h.cfg.Logger.Error("an operation panicked", "method", r.Method, "url", r.URL.Path, "panic", what, "stack", string(debug.Stack()))
 	problemOf(model.Errorf(model.KindInternal, "an internal error; the node's log has the detail")).write(w)
 }
 
-// register adds an operation.
+// register adds an operation to the router and the OpenAPI document. Errors that answer returns
+// become problem responses.
 func register[I, O any](h *Handler, o operation, answer func(context.Context, *I) (*O, error)) {
 	op := huma.Operation{
 		OperationID: o.id, Method: o.method, Path: o.path, Summary: o.summary, Description: o.description, Tags: []string{o.tag},
@@ -247,7 +248,7 @@ func register[I, O any](h *Handler, o operation, answer func(context.Context, *I
 		}
 		return out, nil
 	})
-	if _, keeps := any(new(I)).(keeping); keeps {
-		h.accepted(o)
+	if _, ok := any(new(I)).(queueable); ok {
+		h.documentAccepted(o)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// Historian answers the operations on past values.
+// Historian answers the operations on the history of variables.
 type Historian interface {
 	History(context.Context, *apiv1.HistoryRequest) (*apiv1.HistoryResponse, error)
 	ImportHistory(context.Context, *apiv1.ImportHistoryRequest) (*apiv1.ImportHistoryResponse, error)
@@ -43,7 +43,7 @@ type HistoryRollup struct {
 	Until            string   `json:"until,omitempty" format:"date-time" doc:"The end of the period."`
 }
 
-// History is the past of a variable.
+// History holds the past values of a variable.
 type History struct {
 	Type      string          `json:"type" example:"float64" doc:"The type of the variable; float64 for integers whose past has fractions."`
 	Unit      string          `json:"unit,omitempty" doc:"The unit of the variable."`
@@ -65,7 +65,7 @@ type History struct {
 	Corrected   int64    `json:"corrected,omitempty" doc:"How many samples in the time of this answer have replaced others."`
 }
 
-// HistoryImport is past samples of a variable.
+// HistoryImport holds past samples to import for a variable.
 type HistoryImport struct {
 	_       struct{}        `additionalProperties:"false"`
 	Samples []HistorySample `json:"samples" maxItems:"20000" doc:"In any order."`
@@ -119,16 +119,16 @@ func (h *Handler) addHistory() {
 	register(h, operation{
 		id: "getHistory", tag: "values", method: http.MethodGet, path: "/history/{address}", summary: "Read past values of a variable",
 		description: "Samples or rollups, read from the variable's owner through any number of tiers.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, h.history)
 	register(h, operation{
 		id: "importHistory", tag: "values", method: http.MethodPost, path: "/history/{address}", summary: "Add past values to a variable",
 		description: "For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.",
-		problems:    []problemCase{badRequest, denied, notThere, tooLarge, wrongType},
+		problems:    []problemCase{badRequest, denied, notFound, tooLarge, wrongType},
 	}, func(ctx context.Context, in *importRequest) (*importAnswer, error) {
 		q := &apiv1.ImportHistoryRequest{Address: in.address(), Hold: in.Body.Hold, Replace: in.Body.Replace}
 		for _, s := range in.Body.Samples {
-			q.Samples = append(q.Samples, &apiv1.HistorySample{Time: s.Time, Value: s.Value.of, Quality: s.Quality, Reason: s.Reason})
+			q.Samples = append(q.Samples, &apiv1.HistorySample{Time: s.Time, Value: s.Value.raw, Quality: s.Quality, Reason: s.Reason})
 		}
 		if in.Body.DryRun {
 			q.Samples, q.DryRunSamples = nil, q.GetSamples()
@@ -142,13 +142,13 @@ func (h *Handler) addHistory() {
 	register(h, operation{
 		id: "deleteHistory", tag: "values", method: http.MethodDelete, path: "/history/{address}", summary: "Delete past values of a variable",
 		description: "For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.",
-		problems:    []problemCase{badRequest, denied, notThere},
+		problems:    []problemCase{badRequest, denied, notFound},
 	}, h.deleteHistory)
 }
 
 func (h *Handler) deleteHistory(ctx context.Context, in *deleteHistoryRequest) (*deleteHistoryAnswer, error) {
-	deleter, can := h.cfg.History.(HistoryDeleter)
-	if !can {
+	deleter, ok := h.cfg.History.(HistoryDeleter)
+	if !ok {
 		return nil, model.Errorf(model.KindUnsupported, "this server cannot delete history")
 	}
 	done, err := deleter.DeleteHistory(ctx, &apiv1.DeleteHistoryRequest{Address: in.address(), From: in.From, Until: in.Until})

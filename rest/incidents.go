@@ -82,7 +82,7 @@ func (h *Handler) addIncidents() {
 
 	register(h, operation{
 		id: "openIncident", tag: "incidents", method: http.MethodPost, path: "/incidents", summary: "Open an incident",
-		description: "If the caller may not open it at this node, it is opened at the node of its alerts.", problems: changing(tooLarge, wrongType),
+		description: "If the caller may not open it at this node, it is opened at the node of its alerts.", problems: changeProblems(tooLarge, wrongType),
 	}, func(ctx context.Context, in *newIncidentRequest) (*incidentOutcomeAnswer, error) {
 		n := &in.Body
 		opened, err := h.cfg.Incidents.OpenIncident(ctx, &apiv1.OpenIncidentRequest{
@@ -93,7 +93,7 @@ func (h *Handler) addIncidents() {
 
 	register(h, operation{
 		id: "getIncident", tag: "incidents", method: http.MethodGet, path: "/incidents/{id}", summary: "Read an incident and its timeline",
-		description: "It has the alerts and entries of the incidents that were merged into it.", problems: []problemCase{badRequest, notThere},
+		description: "It has the alerts and entries of the incidents that were merged into it.", problems: []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *incidentQuery) (*incidentAnswer, error) {
 		found, err := h.cfg.Incidents.GetIncident(ctx, &apiv1.GetIncidentRequest{Id: in.ID, SkipNotified: in.SkipNotified, SkipEntries: uint32(max(in.SkipEntries, 0))})
 		return &incidentAnswer{IncidentDetailOf(found)}, err
@@ -102,7 +102,7 @@ func (h *Handler) addIncidents() {
 	register(h, operation{
 		id: "actOnIncident", tag: "incidents", method: http.MethodPost, path: "/incidents/{id}/actions", summary: "Add a note to an incident, or change it",
 		description: "While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.",
-		problems:    changing(tooLarge, wrongType),
+		problems:    changeProblems(tooLarge, wrongType),
 	}, func(ctx context.Context, in *incidentActionRequest) (*incidentOutcomeAnswer, error) {
 		a := &in.Body
 		done, err := h.cfg.Incidents.ActOnIncident(ctx, &apiv1.ActOnIncidentRequest{Id: in.ID, Action: a.Action, Value: a.Value, Text: a.Text, Nonce: a.Nonce, Confirm: a.Confirm})

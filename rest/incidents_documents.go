@@ -2,7 +2,7 @@ package rest
 
 import "banyan/proto/apiv1"
 
-// Incident is alerts under one owner, with one timeline.
+// Incident groups alerts under one owner, with one timeline.
 type Incident struct {
 	ID             string          `json:"id" doc:"The same on every tier."`
 	Title          string          `json:"title" doc:"What is wrong."`
@@ -150,7 +150,7 @@ type IncidentPage struct {
 	Unreachable []string   `json:"unreachable,omitempty" nullable:"false" doc:"Nodes whose newest incidents may be missing."`
 }
 
-// IncidentDetail is an incident with all that belongs to it.
+// IncidentDetail is an incident with its alerts, checklist and timeline.
 type IncidentDetail struct {
 	Incident    Incident        `json:"incident" doc:"As in a list."`
 	Alerts      []IncidentAlert `json:"alerts" nullable:"false" doc:"In the order in which they joined."`
@@ -161,7 +161,7 @@ type IncidentDetail struct {
 	MoreEntries uint32          `json:"more_entries,omitempty" doc:"Entries that did not fit into 2 MiB: ask again with skip_entries."`
 }
 
-// IncidentDetailOf converts an incident with all that belongs to it.
+// IncidentDetailOf converts an incident with its alerts, checklist and timeline.
 func IncidentDetailOf(m *apiv1.GetIncidentResponse) IncidentDetail {
 	return IncidentDetail{
 		Incident: IncidentOf(m.GetIncident()), Alerts: convertAll(m.GetAlerts(), incidentAlertOf), Steps: convertAll(m.GetSteps(), incidentStepOf),

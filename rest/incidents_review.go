@@ -11,12 +11,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// Reviewer makes the review of an incident, with the rights of the context's caller.
+// Reviewer generates the review of an incident, with the rights of the caller in ctx.
 type Reviewer interface {
 	Review(ctx context.Context, id, format, timezone string) (*Review, error)
 }
 
-// Review is a file, with the gaps that its content names.
+// Review is a generated file, together with the data gaps that it mentions.
 type Review struct {
 	Name, MediaType string
 	Content         []byte
@@ -35,7 +35,7 @@ func (h *Handler) addIncidentReview() {
 		id: "reviewIncident", tag: "incidents", method: http.MethodGet, path: "/incidents/{id}/review", summary: "Download the review of an incident",
 		description: "Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.",
 		problems: []problemCase{
-			badRequest, notThere,
+			badRequest, notFound,
 			{http.StatusConflict, "The timeline changed while it was being read. Try again."},
 			{http.StatusGatewayTimeout, "It took too long."},
 		},
@@ -49,6 +49,7 @@ func (h *Handler) addIncidentReview() {
 	})
 }
 
+// write sends the file as a download, and lists its data gaps in headers.
 func (r *Review) write(ctx huma.Context) {
 	const maxHeaders = 8 // proxies limit their size
 	for i, problem := range r.Problems {

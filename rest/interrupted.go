@@ -8,8 +8,9 @@ import (
 )
 
 // Interrupted turns a cancellation that the client did not cause into an error of kind unavailable,
-// so that a node that stops or fails over answers 503 and not 499. ctx is the request's; a node that
-// stops ends it with such an error as its cause. Other errors are returned as they are.
+// so that a node that stops or fails over responds with 503 instead of 499. ctx is the request's
+// context, which a stopping node cancels with such an error as the cause. Other errors are returned
+// unchanged.
 func Interrupted(ctx context.Context, err error) error {
 	switch cause := context.Cause(ctx); {
 	case err == nil || model.KindOf(err) != model.KindCanceled:

@@ -22,7 +22,7 @@ type moveRequest struct {
 	Body Move
 }
 
-// MoveReference is something that a move concerns.
+// MoveReference is a setting or right that a move affects.
 type MoveReference struct {
 	Node    string `json:"node" example:"hq" doc:"The node that has the setting."`
 	Path    string `json:"path,omitempty" example:"/routes/night" doc:"Its context, in this node's tree. Absent if the line is about the whole node."`
@@ -46,7 +46,7 @@ func (h *Handler) addMoves() {
 		id: "moveContext", tag: "contexts", method: http.MethodPost, path: "/moves", summary: "Rename or move a context or a site",
 		description: "With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. " +
 			"Settings that name the old path are rewritten if the caller may change them.",
-		problems: changing(tooLarge, wrongType),
+		problems: changeProblems(tooLarge, wrongType),
 	}, h.move)
 }
 

@@ -10,8 +10,8 @@ import (
 // Prefix is the URL prefix of the REST API.
 const Prefix = "/api/v1"
 
-// tails are the resources whose URL ends with a path or an address of the tree.
-var tails = map[string]bool{"contexts": true, "settings": true, "children": true, "export": true, "values": true, "history": true, "functions": true}
+// treeResources are the resources whose URL ends with a path or an address of the tree.
+var treeResources = map[string]bool{"contexts": true, "settings": true, "children": true, "export": true, "values": true, "history": true, "functions": true}
 
 // canonical rewrites a request so that the tree path at the end of its URL is a single segment.
 // These forms are equivalent:
@@ -26,7 +26,7 @@ func canonical(r *http.Request) (*http.Request, bool) {
 	escaped := r.URL.EscapedPath()
 	rest, ours := strings.CutPrefix(escaped, Prefix+"/")
 	resource, tail, deeper := strings.Cut(rest, "/")
-	if !ours || !deeper || !tails[resource] {
+	if !ours || !deeper || !treeResources[resource] {
 		return r, escaped == path.Clean(escaped) || escaped == path.Clean(escaped)+"/"
 	}
 	decoded, err := url.PathUnescape(tail)

@@ -24,7 +24,7 @@ type PositionChange struct {
 	Longitude *float64 `json:"longitude,omitempty" minimum:"-180" maximum:"180" example:"13.405" doc:"Degrees east (WGS 84)."`
 }
 
-func (p *PositionChange) wire() *apiv1.PositionChange {
+func (p *PositionChange) toProto() *apiv1.PositionChange {
 	if p == nil {
 		return nil
 	}

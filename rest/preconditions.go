@@ -14,7 +14,7 @@ type Precondition struct {
 	IfMatch string `header:"If-Match" maxLength:"256" example:"\"7-0123456789abcdef@42\"" doc:"The ETag from an earlier read. The change is applied only if the context still has that revision; otherwise the response is 412 with the current one. Omit it or send * to accept any revision."`
 }
 
-// Once makes a request idempotent.
+// Once holds the idempotency key of a request.
 type Once struct {
 	Key string `header:"Idempotency-Key" maxLength:"64" example:"00112233445566778899aabbccddeeff" doc:"32 random hexadecimal digits. If the same caller repeats the same request with this key within a day, it is not executed again, and the response gives its outcome."`
 }
@@ -52,19 +52,20 @@ func badTag() error {
 	}
 }
 
-// stale converts a conflict caused by an outdated revision into a 412 with the current revision.
-func (h *Handler) stale(ctx context.Context, path, expected string, err error) error {
+// asPreconditionFailed converts a conflict caused by an outdated revision into a 412 with the
+// current revision.
+func (h *Handler) asPreconditionFailed(ctx context.Context, path, expected string, err error) error {
 	if expected == "" || model.KindOf(err) != model.KindConflict {
 		return err
 	}
-	now, failed := h.cfg.Core.Describe(ctx, &apiv1.DescribeRequest{Path: path})
-	if failed != nil || now.GetRevision() == expected {
+	current, readErr := h.cfg.Core.Describe(ctx, &apiv1.DescribeRequest{Path: path})
+	if readErr != nil || current.GetRevision() == expected {
 		return err // it was removed meanwhile, or the conflict has another cause
 	}
 	p := problemOf(err)
 	p.Status = http.StatusPreconditionFailed
 	p.Title = http.StatusText(http.StatusPreconditionFailed)
-	p.Revision = now.GetRevision()
+	p.Revision = current.GetRevision()
 	p.Detail = "somebody changed it: its revision is " + p.Revision + " now, not " + expected
 	p.Remedy = "read it again and reapply your change"
 	p.header.Set("ETag", etag(p.Revision))

@@ -120,7 +120,7 @@ func (h *Handler) addReport() {
 		id: "runReport", tag: "values", method: http.MethodGet, path: "/report", summary: "Run a table or a report",
 		description: "A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.",
 		problems: []problemCase{
-			badRequest, notThere,
+			badRequest, notFound,
 			{http.StatusUnprocessableEntity, "The report would exceed a limit."},
 			{http.StatusServiceUnavailable, "The node cannot make it now."},
 			{http.StatusGatewayTimeout, "It took too long."},

@@ -12,18 +12,19 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// Keep asks the node to queue a request durably, and retry it until the owner answers.
+// Keep holds the parameters that ask the node to queue a request durably, and to retry it until the
+// owner answers.
 type Keep struct {
 	Until  string `query:"until" maxLength:"64" example:"10m" doc:"A duration such as 10m, or a time, at most 7 days ahead. The node queues the request and retries until the owner answers or this time passes. If it is still pending after 2 s, the response is 202 with its URL in Location."`
 	Prefer string `header:"Prefer" maxLength:"256" example:"respond-async" doc:"With until, respond-async returns as soon as the request is queued."`
 }
 
-// keeping is implemented by the requests that accept the parameter until.
-type keeping interface{ async() bool }
+// queueable is implemented by the requests that accept the parameter until.
+type queueable interface{ async() bool }
 
-// accepted documents the 202 response for a queued request that is still pending. It has the same
-// body as the success response.
-func (h *Handler) accepted(o operation) {
+// documentAccepted documents the 202 response for a queued request that is still pending. It has
+// the same body as the success response.
+func (h *Handler) documentAccepted(o operation) {
 	item := h.api.OpenAPI().Paths[o.path]
 	for _, op := range []*huma.Operation{item.Put, item.Post, item.Patch, item.Delete} {
 		if op == nil || op.OperationID != o.id {
@@ -66,7 +67,7 @@ type KeptRequest struct {
 	Command *CommandReport `json:"command,omitempty" doc:"Of a command to equipment: whether the device has followed it."`
 }
 
-func keptOf(info *apiv1.RequestInfo) *KeptRequest {
+func queuedRequestOf(info *apiv1.RequestInfo) *KeptRequest {
 	if info == nil {
 		return nil
 	}
@@ -81,12 +82,12 @@ func keptOf(info *apiv1.RequestInfo) *KeptRequest {
 	return k
 }
 
-// placeOf returns the response status and, for a pending request, its URL.
-func placeOf(kept *KeptRequest, usual int) (status int, location string) {
-	if kept == nil || kept.Fate == model.FateDone.String() {
+// statusAndLocation returns the response status and, for a pending request, its URL.
+func statusAndLocation(queued *KeptRequest, usual int) (status int, location string) {
+	if queued == nil || queued.Fate == model.FateDone.String() {
 		return usual, ""
 	}
-	return http.StatusAccepted, Prefix + "/requests/" + kept.ID
+	return http.StatusAccepted, Prefix + "/requests/" + queued.ID
 }
 
 type requestsQuery struct {
@@ -127,32 +128,32 @@ func (h *Handler) addRequests() {
 		}
 		out := KeptRequests{Requests: []KeptRequest{}, More: list.GetMore()}
 		for _, info := range list.GetRequests() {
-			out.Requests = append(out.Requests, *keptOf(info))
+			out.Requests = append(out.Requests, *queuedRequestOf(info))
 		}
 		return &requestsAnswer{out}, nil
 	})
 	register(h, operation{
 		id: "getRequest", tag: "requests", method: http.MethodGet, path: "/requests/{id}", summary: "Get the outcome of a request",
-		description: "With wait, the response is delayed until the request has finished.", problems: []problemCase{badRequest, notThere},
+		description: "With wait, the response is delayed until the request has finished.", problems: []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *oneRequest) (*requestAnswer, error) {
 		if in.ID == "" {
-			return nil, absent()
+			return nil, noSuchResource()
 		}
 		list, err := h.cfg.Core.Requests(ctx, &apiv1.RequestsRequest{Id: in.ID, Wait: in.Wait})
 		if err != nil {
 			return nil, err
 		}
-		return &requestAnswer{*keptOf(list.GetRequests()[0])}, nil
+		return &requestAnswer{*queuedRequestOf(list.GetRequests()[0])}, nil
 	})
 	register(h, operation{
 		id: "cancelRequest", tag: "requests", method: http.MethodDelete, path: "/requests/{id}", summary: "Cancel a request that has not been sent",
 		description: "Allowed for the request's author and the node's administrators. A request that has been sent may already have run, and cannot be cancelled.",
-		problems:    []problemCase{badRequest, denied, notThere, conflict},
+		problems:    []problemCase{badRequest, denied, notFound, conflict},
 	}, func(ctx context.Context, in *RequestParameter) (*requestAnswer, error) {
 		info, err := h.cfg.Core.CancelRequest(ctx, &apiv1.CancelRequestRequest{Id: in.ID})
 		if err != nil {
 			return nil, err
 		}
-		return &requestAnswer{*keptOf(info)}, nil
+		return &requestAnswer{*queuedRequestOf(info)}, nil
 	})
 }

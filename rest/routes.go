@@ -91,7 +91,7 @@ var (
 	badRequest      = problemCase{http.StatusBadRequest, "The request is malformed or invalid."}
 	unauthenticated = problemCase{http.StatusUnauthorized, "The token is missing, invalid or expired."}
 	denied          = problemCase{http.StatusForbidden, "The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule."}
-	notThere        = problemCase{http.StatusNotFound, "The resource does not exist, or is hidden from the caller."}
+	notFound        = problemCase{http.StatusNotFound, "The resource does not exist, or is hidden from the caller."}
 	tooMany         = problemCase{http.StatusTooManyRequests, "A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait."}
-	broken          = problemCase{http.StatusInternalServerError, "An internal error. The node's log has the details."}
+	internalError   = problemCase{http.StatusInternalServerError, "An internal error. The node's log has the details."}
 )

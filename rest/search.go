@@ -51,7 +51,7 @@ func (h *Handler) addSearch() {
 	register(h, operation{
 		id: "searchEvents", tag: "events", method: http.MethodGet, path: "/search", summary: "Search events on all nodes",
 		description: "Returns events of this node and all nodes below it, in commit order. Every node searches its own, and those that do not answer are listed.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *searchQuery) (*searchAnswer, error) {
 		page, err := h.cfg.Core.Search(ctx, &apiv1.SearchRequest{
 			Filter: in.filter(),

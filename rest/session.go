@@ -103,12 +103,12 @@ func (h *Handler) addSession() {
 	})
 	register(h, operation{
 		id: "getSession", tag: "session", method: http.MethodGet, path: "/session", summary: "Get the current user",
-		description: "Returns the caller's identity, access rules and sessions.", problems: []problemCase{badRequest, notThere},
+		description: "Returns the caller's identity, access rules and sessions.", problems: []problemCase{badRequest, notFound},
 	}, h.who)
 	register(h, operation{
 		id: "closeSession", tag: "session", method: http.MethodDelete, path: "/session", summary: "Log out",
 		description: "Ends one of the caller's sessions and closes its streams. To revoke an API token, remove its context.",
-		problems:    []problemCase{badRequest, denied, notThere, cannot},
+		problems:    []problemCase{badRequest, denied, notFound, unsupported},
 	}, func(ctx context.Context, in *closeRequest) (*closedAnswer, error) {
 		done, err := h.cfg.Core.Logout(ctx, &apiv1.LogoutRequest{Session: in.Session, All: in.All})
 		if err != nil {

@@ -55,7 +55,7 @@ func (h *Handler) addSettings() {
 	register(h, operation{
 		id: "getSettings", tag: "contexts", method: http.MethodGet, path: "/settings/{path}", summary: "Read the settings of a context as one document",
 		description: "Returns the current value, set or default, of every setting that the caller may see.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *PathParameter) (*settingsAnswer, error) {
 		info, err := h.cfg.Core.Describe(ctx, &apiv1.DescribeRequest{Path: in.path()})
 		if err != nil {
@@ -73,19 +73,19 @@ func (h *Handler) addSettings() {
 	register(h, operation{
 		id: "replaceSettings", tag: "contexts", method: http.MethodPut, path: "/settings/{path}", summary: "Replace the settings of a context",
 		description: "Replaces all settings atomically. Settings that the document omits return to their defaults, except secret ones, which are unchanged. If-Match is required. Each setting that changes requires its declared right.",
-		problems:    changing(preconditionFailed, preconditionRequired, tooLarge, wrongType),
+		problems:    changeProblems(preconditionFailed, preconditionRequired, tooLarge, wrongType),
 	}, h.replace)
 	register(h, operation{
 		id: "changeSettings", tag: "contexts", method: http.MethodPatch, path: "/settings/{path}", summary: "Change some settings of a context",
 		description: "Changes the settings in the body atomically. Each requires its declared right.",
-		problems:    changing(preconditionFailed, tooLarge, wrongType),
+		problems:    changeProblems(preconditionFailed, tooLarge, wrongType),
 	}, func(ctx context.Context, in *changeRequest) (*doneAnswer, error) {
 		expected, err := in.revision()
 		if err != nil {
 			return nil, err
 		}
 		return h.change(ctx, in.path(), expected, in.id(), nil, &apiv1.ChangeEdit{
-			Settings: values(in.Body.Settings), Texts: in.Body.Texts, Label: in.Body.Label, Position: in.Body.Position.wire(), Tags: in.Body.Tags,
+			Settings: protoValues(in.Body.Settings), Texts: in.Body.Texts, Label: in.Body.Label, Position: in.Body.Position.toProto(), Tags: in.Body.Tags,
 		})
 	})
 }
@@ -97,7 +97,7 @@ func (h *Handler) change(ctx context.Context, path, expected, id string, documen
 		Edits: []*apiv1.Edit{{Path: path, Expected: expected, Operation: &apiv1.Edit_Change{Change: edit}}}, Id: id, Document: document,
 	})
 	if err != nil {
-		p := problemOf(h.stale(ctx, path, expected, err))
+		p := problemOf(h.asPreconditionFailed(ctx, path, expected, err))
 		p.Errors = nil // the caller sent no batch
 		return nil, p
 	}
@@ -120,24 +120,24 @@ func (h *Handler) replace(ctx context.Context, in *replaceRequest) (*doneAnswer,
 			"send the ETag of the document that you read as If-Match, or * to replace any revision")
 	}
 	for try := 1; ; try++ {
-		now, err := h.cfg.Core.Describe(ctx, &apiv1.DescribeRequest{Path: in.path()})
+		current, err := h.cfg.Core.Describe(ctx, &apiv1.DescribeRequest{Path: in.path()})
 		if err != nil {
 			return nil, err
 		}
-		if in.Body.Kind != "" && in.Body.Kind != now.GetKind() {
-			return nil, model.Errorf(model.KindInvalid, "the context is a %s, not a %.64q: a kind cannot be changed", now.GetKind(), in.Body.Kind)
+		if in.Body.Kind != "" && in.Body.Kind != current.GetKind() {
+			return nil, model.Errorf(model.KindInvalid, "the context is a %s, not a %.64q: a kind cannot be changed", current.GetKind(), in.Body.Kind)
 		}
-		if expected != "" && expected != now.GetRevision() {
-			if done, err := h.replaced(ctx, in, expected); done != nil || err != nil {
+		if expected != "" && expected != current.GetRevision() {
+			if done, err := h.earlierSuccess(ctx, in, expected); done != nil || err != nil {
 				return done, err
 			}
-			return nil, h.stale(ctx, in.path(), expected, model.Errorf(model.KindConflict, "it has another revision"))
+			return nil, h.asPreconditionFailed(ctx, in.path(), expected, model.Errorf(model.KindConflict, "it has another revision"))
 		}
-		edit := difference(now, &in.Body)
+		edit := difference(current, &in.Body)
 		if len(edit.Settings) == 0 && edit.Label == nil {
-			return doneOf(now.GetRevision(), true, nil, nil), nil
+			return doneOf(current.GetRevision(), true, nil, nil), nil
 		}
-		done, err := h.change(ctx, in.path(), now.GetRevision(), in.id(), in.document(expected), edit)
+		done, err := h.change(ctx, in.path(), current.GetRevision(), in.id(), in.digest(expected), edit)
 		lostRace := err != nil && expected == "" && problemOf(err).Status == http.StatusPreconditionFailed
 		if lostRace && try < maxReplaceAttempts {
 			continue
@@ -146,28 +146,28 @@ func (h *Handler) replace(ctx context.Context, in *replaceRequest) (*doneAnswer,
 	}
 }
 
-// replaced returns the original response if this request is a retry of one that succeeded, and
-// otherwise nil. A retry's revision is outdated because of that success.
-func (h *Handler) replaced(ctx context.Context, in *replaceRequest, expected string) (*doneAnswer, error) {
+// earlierSuccess returns the original response if this request is a retry of one that succeeded,
+// and otherwise nil. A retry's revision is outdated because of that success.
+func (h *Handler) earlierSuccess(ctx context.Context, in *replaceRequest, expected string) (*doneAnswer, error) {
 	if in.id() == "" {
-		return nil, nil //nolint:nilnil // as told above
+		return nil, nil //nolint:nilnil // nil means that it is not a retry
 	}
 	done, err := h.cfg.Core.Apply(ctx, &apiv1.ApplyRequest{
 		Edits:  []*apiv1.Edit{{Path: in.path(), Expected: expected, Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{}}}},
-		DryRun: true, Id: in.id(), Document: in.document(expected),
+		DryRun: true, Id: in.id(), Document: in.digest(expected),
 	})
 	switch kind := model.KindOf(err); {
 	case err != nil && kind != model.KindConflict && kind != model.KindInvalid: // older owners do not support this query, and answer invalid
 		return nil, err
 	case err != nil || done.GetRevision() == "":
-		return nil, nil //nolint:nilnil // as told above
+		return nil, nil //nolint:nilnil // nil means that it is not a retry
 	}
 	return doneOf(done.GetRevision(), done.GetMirrored(), done.GetVia(), nil), nil
 }
 
-// document returns a digest of the request, or nil if it has no ID. The edit cannot identify the
+// digest returns a hash of the request, or nil if it has no ID. The edit cannot identify the
 // request, because it depends on the context's current state.
-func (r *replaceRequest) document(expected string) []byte {
+func (r *replaceRequest) digest(expected string) []byte {
 	if r.id() == "" {
 		return nil
 	}
@@ -177,17 +177,17 @@ func (r *replaceRequest) document(expected string) []byte {
 }
 
 // difference returns the edit that makes the context match the document.
-func difference(now *apiv1.ContextInfo, wanted *SettingsDocument) *apiv1.ChangeEdit {
-	edit := &apiv1.ChangeEdit{Settings: values(wanted.Settings)}
-	if wanted.Label != nil && *wanted.Label != now.GetLabel() {
+func difference(current *apiv1.ContextInfo, wanted *SettingsDocument) *apiv1.ChangeEdit {
+	edit := &apiv1.ChangeEdit{Settings: protoValues(wanted.Settings)}
+	if wanted.Label != nil && *wanted.Label != current.GetLabel() {
 		edit.Label = wanted.Label
 	}
-	for _, s := range now.GetSettings() {
+	for _, s := range current.GetSettings() {
 		name := s.GetReading().GetName()
 		value, named := wanted.Settings[name]
 		switch {
 		case !named && !s.GetSecret():
-			edit.Settings[name] = Value{}.wire()
+			edit.Settings[name] = Value{}.toProto()
 		case named && !s.GetSecret() && sameJSON(value, Value{s.GetReading().GetValue()}):
 			delete(edit.Settings, name)
 		}

@@ -26,7 +26,7 @@ type Retired struct {
 	Items []RetiredItem `json:"items" nullable:"false" doc:"What belongs to the site, or names it."`
 }
 
-// RetiredItem is something that belongs to a site, or names it.
+// RetiredItem is something that belongs to a site or refers to it.
 type RetiredItem struct {
 	Outcome string `json:"outcome" example:"removed" doc:"removed, cancelled, kept or left."`
 	What    string `json:"what" example:"link" doc:"link, mount, export, probe, contexts, backups, requests, history, events or setting."`
@@ -76,7 +76,7 @@ func (h *Handler) addSites() {
 	register(h, operation{
 		id: "retireSite", tag: "contexts", method: http.MethodPost, path: "/retirements", summary: "Retire a site",
 		description: "Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.",
-		problems:    changing(tooLarge, wrongType),
+		problems:    changeProblems(tooLarge, wrongType),
 	}, func(ctx context.Context, in *retirementRequest) (*retiredAnswer, error) {
 		r := &in.Body
 		done, err := h.cfg.Sites.Retire(ctx, &apiv1.RetireRequest{Path: rooted(r.Path), DeleteHistory: r.DeleteHistory, DryRun: r.DryRun})
@@ -89,7 +89,7 @@ func (h *Handler) addSites() {
 	register(h, operation{
 		id: "handOverDevice", tag: "contexts", method: http.MethodPost, path: "/handovers", summary: "Hand a device over to another node",
 		description: "Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.",
-		problems:    changing(tooLarge, wrongType),
+		problems:    changeProblems(tooLarge, wrongType),
 	}, func(ctx context.Context, in *handoverRequest) (*handedOverAnswer, error) {
 		d := &in.Body
 		done, err := h.cfg.Sites.HandOver(ctx, &apiv1.HandOverRequest{

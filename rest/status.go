@@ -89,7 +89,7 @@ func (h *Handler) addStatus() {
 	register(h, operation{
 		id: "getStatus", tag: "node", method: http.MethodGet, path: "/status", summary: "Get the status of the network",
 		description: "Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.",
-		problems:    []problemCase{notThere},
+		problems:    []problemCase{notFound},
 	}, func(ctx context.Context, in *statusQuery) (*statusAnswer, error) {
 		status, err := h.cfg.Overview.Status(ctx, &apiv1.StatusRequest{Path: in.Path, Limit: in.Limit})
 		if err != nil {

@@ -21,9 +21,9 @@ const (
 	finalWriteTimeout = 250 * time.Millisecond
 )
 
-// writtenAtOnce is the approximate size in bytes of one write. Small writes let a slow client make
+// writeChunkBytes is the approximate size of one write. Small writes let a slow client make
 // progress before the deadline.
-const writtenAtOnce = 64 << 10
+const writeChunkBytes = 64 << 10
 
 // retryAfter is the reconnection delay sent to browsers, in milliseconds.
 const retryAfter = 2000
@@ -33,18 +33,18 @@ const retryAfter = 2000
 type eventType struct{ name, data, id string }
 
 // eventStream documents a stream as an array of its events.
-func eventStream(sorts ...eventType) *huma.Response {
+func eventStream(types ...eventType) *huma.Response {
 	list := &huma.Schema{Type: huma.TypeArray, Description: "A sequence of server-sent events. Each data field is one line of JSON.", Items: &huma.Schema{}}
-	for _, sort := range sorts {
+	for _, t := range types {
 		event := &huma.Schema{
-			Type: huma.TypeObject, Title: "Event " + sort.name, Required: []string{"event", "data"},
+			Type: huma.TypeObject, Title: "Event " + t.name, Required: []string{"event", "data"},
 			Properties: map[string]*huma.Schema{
-				"event": {Type: huma.TypeString, Enum: []any{sort.name}, Description: "The event type."},
-				"data":  {Ref: "#/components/schemas/" + sort.data},
+				"event": {Type: huma.TypeString, Enum: []any{t.name}, Description: "The event type."},
+				"data":  {Ref: "#/components/schemas/" + t.data},
 			},
 		}
-		if sort.id != "" {
-			event.Properties["id"] = &huma.Schema{Type: huma.TypeString, Description: sort.id}
+		if t.id != "" {
+			event.Properties["id"] = &huma.Schema{Type: huma.TypeString, Description: t.id}
 			event.Required = []string{"event", "id", "data"}
 		}
 		list.Items.OneOf = append(list.Items.OneOf, event)
@@ -52,38 +52,38 @@ func eventStream(sorts ...eventType) *huma.Response {
 	return &huma.Response{Description: "The events.", Content: map[string]*huma.MediaType{"text/event-stream": {Schema: list}}}
 }
 
-// stream responds with the events that tell sends, until it returns or the client disconnects. An
-// error before the first event becomes an ordinary problem response. If numbered is true, events
+// stream responds with the events that produce sends, until it returns or the client disconnects.
+// An error before the first event becomes an ordinary problem response. If numbered is true, events
 // get sequential IDs instead of their own.
-func (h *Handler) stream(ctx context.Context, numbered bool, tell func(context.Context, *eventWriter) error) *huma.StreamResponse {
-	return &huma.StreamResponse{Body: func(around huma.Context) {
-		_, w := humago.Unwrap(around)
-		s := &eventWriter{w: w, control: http.NewResponseController(w), within: writeTimeout, numbered: numbered}
+func (h *Handler) stream(ctx context.Context, numbered bool, produce func(context.Context, *eventWriter) error) *huma.StreamResponse {
+	return &huma.StreamResponse{Body: func(humaCtx huma.Context) {
+		_, w := humago.Unwrap(humaCtx)
+		s := &eventWriter{w: w, control: http.NewResponseController(w), timeout: writeTimeout, numbered: numbered}
 		ctx, cancel := context.WithCancel(ctx)
-		var beating sync.WaitGroup
-		beating.Go(func() {
-			if s.beat(ctx, h.cfg.Heartbeat) != nil {
+		var heartbeats sync.WaitGroup
+		heartbeats.Go(func() {
+			if s.runHeartbeat(ctx, h.cfg.Heartbeat) != nil {
 				cancel()
 			}
 		})
-		err := endOf(ctx, tell(ctx, s))
+		err := streamError(ctx, produce(ctx, s))
 		cancel()
-		beating.Wait()
+		heartbeats.Wait()
 		switch {
 		case err == nil:
 		case s.sent == 0:
 			problemOf(err).write(w)
 		default:
-			s.within = finalWriteTimeout
+			s.timeout = finalWriteTimeout
 			_ = s.send(sentEvent{name: "problem", data: problemOf(err)}) // the client may have disconnected
 		}
 	}}
 }
 
-// endOf returns the error to report at the end of a streamed response. It is nil if the client
-// disconnected. If the context was cancelled with a cause, such as a node shutdown, it is that
-// cause.
-func endOf(ctx context.Context, err error) error {
+// streamError returns the error to report at the end of a streamed response. It is nil if the
+// client disconnected. If the context was cancelled with a cause, such as a node shutdown, it is
+// that cause.
+func streamError(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
 	switch {
 	case err == nil || cause == nil:
@@ -105,7 +105,7 @@ type sentEvent struct {
 type eventWriter struct {
 	w        http.ResponseWriter
 	control  *http.ResponseController
-	within   time.Duration // timeout of one write
+	timeout  time.Duration // timeout of one write
 	numbered bool          // event IDs count from 1
 
 	mu     sync.Mutex // guards writes and the fields below
@@ -142,7 +142,7 @@ func (s *eventWriter) send(events ...sentEvent) error {
 			}
 		}
 		s.buffer.WriteByte('\n')
-		if s.buffer.Len() >= writtenAtOnce {
+		if s.buffer.Len() >= writeChunkBytes {
 			if err := s.flush(); err != nil {
 				return err
 			}
@@ -152,27 +152,27 @@ func (s *eventWriter) send(events ...sentEvent) error {
 	return s.flush()
 }
 
-// beat sends heartbeat comments while the stream is idle, until ctx ends or a write fails.
-func (s *eventWriter) beat(ctx context.Context, every time.Duration) error {
-	beat := time.NewTimer(every)
-	defer beat.Stop()
+// runHeartbeat sends heartbeat comments while the stream is idle, until ctx ends or a write fails.
+func (s *eventWriter) runHeartbeat(ctx context.Context, every time.Duration) error {
+	timer := time.NewTimer(every)
+	defer timer.Stop()
 	for {
 		select {
-		case <-beat.C:
-			next, err := s.comment(every)
+		case <-timer.C:
+			next, err := s.heartbeatIfIdle(every)
 			if err != nil {
 				return err
 			}
-			beat.Reset(next)
+			timer.Reset(next)
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// comment sends a heartbeat if the stream has been idle for the interval, and returns when to check
-// again.
-func (s *eventWriter) comment(every time.Duration) (next time.Duration, err error) {
+// heartbeatIfIdle sends a heartbeat if the stream has been idle for the interval, and returns when
+// to check again.
+func (s *eventWriter) heartbeatIfIdle(every time.Duration) (next time.Duration, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sent == 0 {
@@ -189,7 +189,7 @@ func (s *eventWriter) comment(every time.Duration) (next time.Duration, err erro
 func (s *eventWriter) flush() error {
 	s.last = time.Now()
 	// Writers without deadlines, as in tests, cannot stall.
-	_ = s.control.SetWriteDeadline(time.Now().Add(s.within))
+	_ = s.control.SetWriteDeadline(time.Now().Add(s.timeout))
 	if _, err := s.w.Write(s.buffer.Bytes()); err != nil {
 		return err
 	}

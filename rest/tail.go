@@ -31,7 +31,7 @@ type tailQuery struct {
 func (h *Handler) addTail() {
 	register(h, operation{
 		id: "tailEvents", tag: "events", method: http.MethodGet, path: "/tail", summary: "Stream new events",
-		description: tailDescription, problems: []problemCase{badRequest, notThere, slowLog},
+		description: tailDescription, problems: []problemCase{badRequest, notFound, slowLog},
 		success: eventStream(eventType{"event", "Event", "Its key."}, eventType{"problem", "Problem", ""}),
 	}, func(ctx context.Context, in *tailQuery) (*huma.StreamResponse, error) {
 		q := &apiv1.TailRequest{Filter: in.filter(), Last: uint32(max(in.Last, 0)), Log: in.Log, After: in.After}

@@ -11,14 +11,14 @@ import (
 )
 
 // Value is a value in the JSON encoding of its type.
-type Value struct{ of *structpb.Value }
+type Value struct{ raw *structpb.Value }
 
 // MarshalJSON implements json.Marshaler.
 func (v Value) MarshalJSON() ([]byte, error) {
-	if v.of == nil {
+	if v.raw == nil {
 		return []byte("null"), nil
 	}
-	return json.Marshal(v.of.AsInterface())
+	return json.Marshal(v.raw.AsInterface())
 }
 
 // UnmarshalJSON accepts any JSON. It is checked against the type later, once that is known.
@@ -31,8 +31,8 @@ func (v *Value) UnmarshalJSON(raw []byte) error {
 	if err := json.Unmarshal(raw, &decoded); err != nil {
 		return err
 	}
-	of, err := structpb.NewValue(decoded)
-	v.of = of
+	value, err := structpb.NewValue(decoded)
+	v.raw = value
 	return err
 }
 
@@ -55,7 +55,7 @@ const valueDescription = `A value in the JSON form of its type, which is given n
 func (v Value) Schema(r huma.Registry) *huma.Schema {
 	const name = "Value"
 	ref := &huma.Schema{Ref: "#/components/schemas/" + name}
-	if _, there := r.Map()[name]; there {
+	if _, exists := r.Map()[name]; exists {
 		return ref
 	}
 	columns := &huma.Schema{Type: huma.TypeArray, Description: "The columns, in order.", Items: &huma.Schema{
@@ -93,19 +93,19 @@ func typeNames(first, last model.Type) []any {
 	return names
 }
 
-// values converts a request's values to protobuf.
-func values(of map[string]Value) map[string]*structpb.Value {
-	out := make(map[string]*structpb.Value, len(of))
-	for name, v := range of {
-		out[name] = v.wire()
+// protoValues converts a request's values to protobuf.
+func protoValues(byName map[string]Value) map[string]*structpb.Value {
+	out := make(map[string]*structpb.Value, len(byName))
+	for name, v := range byName {
+		out[name] = v.toProto()
 	}
 	return out
 }
 
-// wire converts the value to protobuf, where null is an explicit value.
-func (v Value) wire() *structpb.Value {
-	if v.of == nil {
+// toProto converts the value to protobuf, where null is an explicit value.
+func (v Value) toProto() *structpb.Value {
+	if v.raw == nil {
 		return structpb.NewNullValue()
 	}
-	return v.of
+	return v.raw
 }

@@ -15,8 +15,8 @@ type AddressParameter struct {
 
 func (p *AddressParameter) address() string { return rooted(p.Address) }
 
-// named splits the address into path and name. The name is required.
-func (p *AddressParameter) named(op string) (path, name string, err error) {
+// split splits the address into path and name. The name is required.
+func (p *AddressParameter) split(op string) (path, name string, err error) {
 	at, err := model.ParseAddress(p.address())
 	if err != nil {
 		return "", "", err
@@ -53,7 +53,7 @@ func (h *Handler) addValues() {
 	register(h, operation{
 		id: "getValue", tag: "values", method: http.MethodGet, path: "/values/{address}", summary: "Read a setting or a variable",
 		description: "Returns the current value with its type, unit, quality and timestamps.",
-		problems:    []problemCase{badRequest, notThere},
+		problems:    []problemCase{badRequest, notFound},
 	}, func(ctx context.Context, in *AddressParameter) (*readingAnswer, error) {
 		reading, err := h.cfg.Core.Get(ctx, &apiv1.GetRequest{Address: in.address()})
 		if err != nil {
@@ -64,12 +64,12 @@ func (h *Handler) addValues() {
 	register(h, operation{
 		id: "setValue", tag: "values", method: http.MethodPut, path: "/values/{address}", summary: "Set a setting or a writable variable",
 		description: "Runs on the owner, and requires the declared right. A setting is committed, and the response has the new revision; If-Match makes that conditional on the current revision. A variable's value is written to the device, and command in the response says whether the device shows it.",
-		problems:    changing(preconditionFailed, tooLarge, wrongType),
+		problems:    changeProblems(preconditionFailed, tooLarge, wrongType),
 	}, h.set)
 }
 
 func (h *Handler) set(ctx context.Context, in *setRequest) (*doneAnswer, error) {
-	path, name, err := in.named("set")
+	path, name, err := in.split("set")
 	if err != nil {
 		return nil, err
 	}
@@ -84,14 +84,14 @@ func (h *Handler) set(ctx context.Context, in *setRequest) (*doneAnswer, error) 
 	case in.Body.Text != nil:
 		request.Text = *in.Body.Text
 	default:
-		request.Value = in.Body.Value.wire()
+		request.Value = in.Body.Value.toProto()
 	}
 	done, err := h.cfg.Core.Set(ctx, request)
 	if err != nil {
-		p := problemOf(h.stale(ctx, path, expected, err))
+		p := problemOf(h.asPreconditionFailed(ctx, path, expected, err))
 		if p.Status == http.StatusPreconditionFailed {
-			if now, failed := h.cfg.Core.Get(ctx, &apiv1.GetRequest{Address: request.GetAddress()}); failed == nil {
-				reading := readingOf(now)
+			if current, readErr := h.cfg.Core.Get(ctx, &apiv1.GetRequest{Address: request.GetAddress()}); readErr == nil {
+				reading := readingOf(current)
 				p.Current = &reading
 			}
 		}

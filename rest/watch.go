@@ -39,7 +39,7 @@ func (h *Handler) addWatch() {
 	h.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[Readings](), true, "")
 	register(h, operation{
 		id: "watch", tag: "values", method: http.MethodGet, path: "/watch", summary: "Watch settings and variables",
-		description: watchDescription, problems: []problemCase{badRequest, notThere},
+		description: watchDescription, problems: []problemCase{badRequest, notFound},
 		success: eventStream(eventType{"snapshot", "Readings", number}, eventType{"change", "Readings", number}, eventType{"problem", "Problem", number}),
 	}, func(ctx context.Context, in *watchRequest) (*huma.StreamResponse, error) {
 		addresses := make([]string, len(in.Addresses))
