@@ -71,9 +71,9 @@ const (
 	closeWithin   = time.Second
 )
 
-// with connects and runs use on a channel. The library's calls take no context, so the socket is
-// closed a grace period after ctx ends; the broker then requeues what was not acknowledged.
-func (b *broker) with(ctx context.Context, grace time.Duration, use func(*amqp091.Channel) error) error {
+// withChannel connects and calls use with a channel. The library's calls take no context, so the
+// socket is closed a grace period after ctx ends. The broker then requeues unacknowledged messages.
+func (b *broker) withChannel(ctx context.Context, grace time.Duration, use func(*amqp091.Channel) error) error {
 	dialing, cancel := context.WithTimeout(ctx, connectWithin)
 	defer cancel()
 	socket, err := egress.Dial(dialing, "tcp", b.endpoint.String())
@@ -106,6 +106,7 @@ func (b *broker) with(ctx context.Context, grace time.Duration, use func(*amqp09
 	return b.explain(ctx, err)
 }
 
+// explain turns an error from the library into one that names the broker. It returns nil for nil.
 func (b *broker) explain(ctx context.Context, err error) error {
 	var refusal *amqp091.Error
 	switch {

@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// maxBatch messages share one write to the disk. Twice as many are prefetched, so that the next
-	// batch arrives meanwhile.
+	// maxBatch is how many messages share one write to disk. Twice as many are prefetched, so that
+	// the next batch arrives during the write.
 	maxBatch      = 100
 	backlogPeriod = 5 * time.Second
 )
 
-// device acknowledges a message only after its event or its values are on disk. A crash between the two delivers it again.
+// device acknowledges a message only after its event or its values are on disk. After a crash
+// between the two, the broker delivers the message again.
 type device struct {
 	broker *broker
 	view   *mapping.View
@@ -42,10 +43,11 @@ func (d *device) Shape() *model.Schema { return d.view.Shape() }
 
 func (*device) Subscribes() {}
 
-// Poll publishes the counters. While nothing is consumed, it finds out why.
+// Poll publishes the counters. While the stream is not consuming, it also connects to the broker,
+// so that the reason shows as the poll's error.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if !d.consuming.Load() {
-		err := d.broker.with(ctx, 0, func(channel *amqp091.Channel) error {
+		err := d.broker.withChannel(ctx, 0, func(channel *amqp091.Channel) error {
 			waiting, err := d.broker.prepare(channel)
 			d.backlog.Store(int64(waiting))
 			return err
@@ -72,9 +74,10 @@ func (d *device) report(publish devices.Publisher) {
 	})
 }
 
-// Stream consumes the queue. It lets the last acknowledgement out, so that a stop causes no duplicates.
+// Stream consumes the queue. When it is stopped it still sends the last acknowledgement, so that a
+// stop causes no duplicates.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
-	return d.broker.with(ctx, closeWithin, func(channel *amqp091.Channel) error {
+	return d.broker.withChannel(ctx, closeWithin, func(channel *amqp091.Channel) error {
 		waiting, err := d.broker.prepare(channel)
 		if err == nil {
 			err = channel.Qos(2*maxBatch, 0, false)
@@ -95,8 +98,9 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	})
 }
 
-// consume takes deliveries, of which the first old ones were waiting before the connection.
-func (d *device) consume(ctx context.Context, publish devices.Publisher, channel *amqp091.Channel, deliveries <-chan amqp091.Delivery, old uint64) (err error) {
+// consume processes deliveries. The first backlogAtStart of them were already in the queue when the
+// connection was made.
+func (d *device) consume(ctx context.Context, publish devices.Publisher, channel *amqp091.Channel, deliveries <-chan amqp091.Delivery, backlogAtStart uint64) (err error) {
 	expiry, measure := time.NewTicker(time.Second), time.NewTicker(backlogPeriod)
 	defer expiry.Stop()
 	defer measure.Stop()
@@ -107,9 +111,9 @@ func (d *device) consume(ctx context.Context, publish devices.Publisher, channel
 			case !open:
 				err = errors.New("the connection was lost, or the queue was deleted")
 			case d.events:
-				err = d.record(ctx, publish, gather(first, deliveries))
+				err = d.storeEvents(ctx, publish, gather(first, deliveries))
 			default:
-				err = d.take(ctx, publish, gather(first, deliveries), old)
+				err = d.storeValues(ctx, publish, gather(first, deliveries), backlogAtStart)
 			}
 		case now := <-expiry.C:
 			d.view.Expire(publish, model.TimeOf(now))
@@ -123,7 +127,7 @@ func (d *device) consume(ctx context.Context, publish devices.Publisher, channel
 	return err
 }
 
-// gather adds the deliveries that follow at once.
+// gather returns a batch of first and the deliveries that follow within 2 ms.
 func gather(first amqp091.Delivery, more <-chan amqp091.Delivery) []amqp091.Delivery {
 	batch, linger := []amqp091.Delivery{first}, time.After(2*time.Millisecond)
 	for len(batch) < maxBatch {
@@ -140,8 +144,9 @@ func gather(first amqp091.Delivery, more <-chan amqp091.Delivery) []amqp091.Deli
 	return batch
 }
 
-// record stores a batch and then settles it. A message that is too large leaves an event that says so.
-func (d *device) record(ctx context.Context, publish devices.Publisher, batch []amqp091.Delivery) error {
+// storeEvents stores a batch as events, and then acknowledges or rejects each message. A message
+// that is too large is rejected, and leaves an event that says so.
+func (d *device) storeEvents(ctx context.Context, publish devices.Publisher, batch []amqp091.Delivery) error {
 	events := make([]model.Event, len(batch))
 	for i := range batch {
 		events[i] = eventOf(&batch[i])
@@ -164,23 +169,24 @@ func (d *device) record(ctx context.Context, publish devices.Publisher, batch []
 	return last.Ack(true)
 }
 
-// take stores the values of a batch and then settles it. Without a timestamp, a message that has
-// waited is stale.
-func (d *device) take(ctx context.Context, publish devices.Publisher, batch []amqp091.Delivery, old uint64) error {
+// storeValues stores the values of a batch, and then acknowledges or rejects each message. A message
+// without a timestamp that has waited in the queue gives stale values.
+func (d *device) storeValues(ctx context.Context, publish devices.Publisher, batch []amqp091.Delivery, backlogAtStart uint64) error {
 	var delivery devices.Delivery
 	var unstored error
 	problems := make([]error, len(batch))
 	for i := range batch {
-		waited := batch[i].DeliveryTag <= old || batch[i].Redelivered
-		problems[i] = d.takeMessage(publish, &batch[i], waited, &delivery)
+		waited := batch[i].DeliveryTag <= backlogAtStart || batch[i].Redelivered
+		problems[i] = d.publishMessage(publish, &batch[i], waited, &delivery)
 		if problems[i] != nil && model.KindOf(problems[i]) == model.KindUnavailable {
 			unstored = problems[i]
 		}
 	}
-	within, cancel := context.WithCancel(context.WithoutCancel(ctx)) // so that a stop lets the acknowledgement out
+	// The wait outlasts ctx by closeWithin, so that a stop can still acknowledge the batch.
+	storeCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeWithin, cancel) })()
-	if err := cmp.Or(unstored, delivery.Wait(within)); err != nil {
+	if err := cmp.Or(unstored, delivery.Wait(storeCtx)); err != nil {
 		return model.Errorf(model.KindExhausted, "values cannot be stored, and stay in the queue: %v", err)
 	}
 	defer d.messages.Add(int64(len(batch)))
@@ -198,7 +204,7 @@ func (d *device) take(ctx context.Context, publish devices.Publisher, batch []am
 	return last.Ack(true)
 }
 
-func (d *device) takeMessage(publish devices.Publisher, m *amqp091.Delivery, waited bool, delivery *devices.Delivery) error {
+func (d *device) publishMessage(publish devices.Publisher, m *amqp091.Delivery, waited bool, delivery *devices.Delivery) error {
 	key := cmp.Or(m.RoutingKey, "values")
 	body, err := decompressed(m, mapping.MaxBytes)
 	if err != nil {

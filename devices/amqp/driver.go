@@ -28,8 +28,8 @@ const (
 	eventRefused = "rejected"
 )
 
-func text(name, standard, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(standard), Right: model.RightConfigure, Description: description}
+func textSetting(name, defaultText, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{
@@ -38,16 +38,16 @@ var schema = &model.Schema{
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."},
 		{Name: "queue", Type: model.TypeString, Right: model.RightConfigure, Description: "The queue to consume."},
-		text("user", "", "The user name; empty to sign in with the client certificate."),
+		textSetting("user", "", "The user name; empty to sign in with the client certificate."),
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
-		text("store_as", "events", "What messages become: events or values."),
-		text("exchange", "", "If set, the queue is declared as durable and bound to this exchange."),
-		text("routing_keys", "#", "Comma-separated binding keys for exchange."),
-		text(devices.SettingProfile, "", "For values: the device profile. Without one, each routing key becomes a context."),
+		textSetting("store_as", "events", "What messages become: events or values."),
+		textSetting("exchange", "", "If set, the queue is declared as durable and bound to this exchange."),
+		textSetting("routing_keys", "#", "Comma-separated binding keys for exchange."),
+		textSetting(devices.SettingProfile, "", "For values: the device profile. Without one, each routing key becomes a context."),
 		mapping.FormatSetting,
 		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
 			Description: "For values: how long a value stays good without a new message. 0s means forever."},
-		text(devices.SettingCA, "", "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
+		textSetting(devices.SettingCA, "", "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages consumed since the device was started."},

@@ -37,10 +37,10 @@ func TestCompressedBodies(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			view, _ := mapping.NewView(nil, schema, "", 0)
 			d, r := &device{view: view}, devicetest.NewRecorder(schema)
-			must(t, d.takeMessage(r, &amqp091.Delivery{Body: []byte("shut")}, false, nil))
+			must(t, d.publishMessage(r, &amqp091.Delivery{Body: []byte("shut")}, false, nil))
 
 			m := &amqp091.Delivery{ContentEncoding: c.encoding, Body: c.body}
-			err, e := d.takeMessage(r, m, false, nil), eventOf(m)
+			err, e := d.publishMessage(r, m, false, nil), eventOf(m)
 			value, message := "open good", "open"
 			if !c.readable {
 				value, message = "shut bad", "not plain text"

@@ -18,8 +18,8 @@ import (
 // maxBody leaves room in an event for a message's properties.
 const maxBody = 250 << 10
 
-// timeOf converts the timestamp property, in which many publishers put milliseconds for seconds.
-// It returns 0 for a missing or impossible one.
+// timeOf converts the timestamp property, in which many publishers put milliseconds instead of
+// seconds. It returns 0 if the timestamp is missing or implausible.
 func timeOf(t time.Time) model.Time {
 	if t.Unix() > 1e11 {
 		t = time.UnixMilli(t.Unix())
@@ -30,7 +30,8 @@ func timeOf(t time.Time) model.Time {
 	return model.TimeOf(t)
 }
 
-// eventOf makes a valid event of any message. It keeps the whole body, unless the event is eventRefused.
+// eventOf converts any message to a valid event. The event has the whole body, unless the body is
+// too large: then the event is eventRefused.
 func eventOf(m *amqp091.Delivery) model.Event {
 	e := model.Event{Name: eventMessage, Severity: model.SeverityInfo, Time: timeOf(m.Timestamp), Source: strings.ToValidUTF8(cmp.Or(m.AppId, m.RoutingKey), "")}
 	for _, property := range [][2]string{{"amqp.exchange", m.Exchange}, {"amqp.routing_key", m.RoutingKey}, {"amqp.message_id", m.MessageId}} {
@@ -68,13 +69,14 @@ func eventOf(m *amqp091.Delivery) model.Event {
 	return e
 }
 
-// withFields takes the well-known members of a JSON object into the event, and the others as fields.
+// withFields copies the well-known members of a JSON object, such as message and severity, into the
+// event. The other members become fields.
 func withFields(e model.Event, fields []model.Argument, body []byte) model.Event {
 	e.Fields = slices.Clone(e.Fields)
 	for _, f := range fields {
 		text := f.Value.Text()
 		level := severity.OfField(f.Value, fields)
-		at, noTime := time.Parse(time.RFC3339, text)
+		at, timeErr := time.Parse(time.RFC3339, text)
 		namesTime := f.Name == "time" || f.Name == "timestamp"
 		switch {
 		case f.Value.IsNone():
@@ -84,7 +86,7 @@ func withFields(e model.Event, fields []model.Argument, body []byte) model.Event
 			e.Severity = level
 		case f.Name == "source" && text != "":
 			e.Source = text
-		case namesTime && noTime == nil && timeOf(at) != 0:
+		case namesTime && timeErr == nil && timeOf(at) != 0:
 			e.Time = timeOf(at)
 		default:
 			e.Fields = append(e.Fields, f)
