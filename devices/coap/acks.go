@@ -12,18 +12,19 @@ import (
 	"github.com/plgd-dev/go-coap/v3/udp/client"
 )
 
-// acks holds back a connection's acknowledgements of notifications whose other blocks are yet to be
-// read and stored.
+// acks delays the acknowledgement of a multi-block notification until its other blocks have been
+// read and stored. There is one per connection.
 //
-// A device with NSTART=1 sends no confirmable message meanwhile. Piggybacked responses still come, but
-// a separate one (RFC 7252, 5.2.2) would wait forever, so all is acknowledged when one is overdue.
+// While a device with NSTART=1 waits for the acknowledgement, it sends no other confirmable message.
+// Piggybacked responses still arrive, but a separate response (RFC 7252, 5.2.2) never would. So when
+// a separate response is overdue, all held notifications are acknowledged.
 type acks struct {
-	tokens *client.MutexMap // of the messages that are being handled
+	tokens *client.MutexMap // serializes the handlers of messages with the same token
 
 	mu       sync.Mutex // guards the rest
 	conn     *client.Conn
 	held     map[int32]heldAck // by message ID
-	wait     time.Duration     // for a separate response
+	wait     time.Duration     // how long to wait for a separate response
 	separate *time.Timer       // nil unless a separate response is expected
 }
 
@@ -73,7 +74,7 @@ func (a *acks) monitor(conn *client.Conn, m *pool.Message) (drop bool, err error
 	return false, nil
 }
 
-// hold is called by the handler of a confirmable notification.
+// hold delays the acknowledgement of a confirmable notification. Its handler calls it.
 func (a *acks) hold(id int32, resource string, arrived time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -94,8 +95,8 @@ func (a *acks) holds(resource string) bool {
 	return false
 }
 
-// release acknowledges the notifications of a resource up to a time. The blocks of one that was
-// overtaken cannot be read any more, so it is acknowledged with its successor.
+// release acknowledges the notifications of a resource that arrived up to a time. This includes
+// those that a newer one has superseded, whose blocks can no longer be read.
 func (a *acks) release(resource string, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

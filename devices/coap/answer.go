@@ -12,8 +12,8 @@ import (
 	"github.com/plgd-dev/go-coap/v3/message/pool"
 )
 
-// textual are the content formats that are read: text, links, XML, bytes, and JSON with its SenML
-// and LwM2M forms. Others are refused: in CBOR, -18 is the byte that reads as the text "1".
+// textual lists the supported content formats: text, links, XML, bytes, and JSON with its SenML and
+// LwM2M forms. Others are rejected because they could be misread: in CBOR, -18 is the byte "1".
 var textual = []message.MediaType{0, 40, 41, 42, 50, 110, 11543}
 
 // answer is a response or a notification.

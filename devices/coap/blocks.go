@@ -13,12 +13,12 @@ import (
 	"github.com/plgd-dev/go-coap/v3/message/codes"
 )
 
-// Block-wise transfer (RFC 7959). The library's is switched off: it loses notifications of several
-// blocks without an error, and puts no limit on the size of a response.
+// This file implements block-wise transfer (RFC 7959). The library's implementation is turned off,
+// because it silently loses multi-block notifications and does not limit the size of a response.
 
 const (
 	maxExponent = 6 // blocks of 1024 bytes; 7 is reserved
-	maxAttempts = 3 // at a resource that changes during its transfer
+	maxAttempts = 3 // to read a resource that changes during the transfer
 )
 
 var errChanged = errors.New("the resource changes faster than its blocks can be read")
@@ -46,7 +46,8 @@ func (b block) option(id message.OptionID) message.Option {
 	return message.Option{ID: id, Value: bytes.TrimLeft([]byte{byte(value >> 16), byte(value >> 8), byte(value)}, "\x00")}
 }
 
-// get reads a whole resource. An error means that the device is silent.
+// get reads a whole resource. An error means that the device did not answer; other failures are in
+// answer.problem.
 func (d *device) get(ctx context.Context, resource string) (a answer, err error) {
 	for range maxAttempts {
 		if a, err = d.getBlock(ctx, resource); err == nil {
@@ -60,7 +61,7 @@ func (d *device) get(ctx context.Context, resource string) (a answer, err error)
 }
 
 func (d *device) getBlock(ctx context.Context, resource string, options ...message.Option) (answer, error) {
-	path, query := split(resource)
+	path, query := splitResource(resource)
 	response, err := d.conn.Get(ctx, path, append(query, options...)...)
 	if err != nil {
 		return answer{}, err
@@ -119,7 +120,7 @@ func (d *device) send(ctx context.Context, method codes.Code, resource string, f
 	for b := (block{exponent: maxExponent}); ; {
 		end := min(b.offset+b.size(), len(body))
 		b.more = end < len(body)
-		path, options := split(resource)
+		path, options := splitResource(resource)
 		if b.more || b.offset > 0 {
 			options = append(options, b.option(message.Block1))
 		}

@@ -46,14 +46,15 @@ func targetOf(s devices.Settings) (to target, err error) {
 		err = devices.BadSetting("url", "keys and certificates need coaps://")
 	case u.Scheme == "coap":
 	case identity != "" || key != "":
-		to.dtls, err = preShared(identity, key)
+		to.dtls, err = pskOptions(identity, key)
 	default:
-		to.dtls, err = certified(s, to.endpoint.Host)
+		to.dtls, err = certificateOptions(s, to.endpoint.Host)
 	}
 	return to, err
 }
 
-func preShared(identity, text string) ([]dtls.ClientOption, error) {
+// pskOptions returns the DTLS options for a pre-shared key, given as text or as hex:DIGITS.
+func pskOptions(identity, text string) ([]dtls.ClientOption, error) {
 	key := []byte(text)
 	if digits, isHex := strings.CutPrefix(text, "hex:"); isHex {
 		var err error
@@ -71,8 +72,9 @@ func preShared(identity, text string) ([]dtls.ClientOption, error) {
 	}, nil
 }
 
-// certified verifies the device's certificate as the TLS drivers do, in place of pion's own check.
-func certified(s devices.Settings, host string) ([]dtls.ClientOption, error) {
+// certificateOptions returns the DTLS options for certificates. They verify the device's certificate
+// in the same way as the TLS drivers do, instead of with pion's own check.
+func certificateOptions(s devices.Settings, host string) ([]dtls.ClientOption, error) {
 	config, err := devices.ClientTLS(s, host)
 	if err != nil {
 		return nil, err
@@ -131,8 +133,8 @@ func (t *target) dial(ctx context.Context, held *acks) (*client.Conn, error) {
 	return coapdtls.Client(secure, common...), nil
 }
 
-// retransmit drives the library's timers. With its default of 4 s, a lost datagram would not be sent
-// again within the default timeout of a poll.
+// retransmit runs the library's periodic check every 250 ms. With the default of 4 s, a lost datagram
+// would not be sent again within the default timeout of a poll.
 func retransmit(check func(time.Time) bool) {
 	go func() {
 		for check(time.Now()) {

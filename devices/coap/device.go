@@ -18,22 +18,22 @@ import (
 	"github.com/plgd-dev/go-coap/v3/udp/client"
 )
 
-// device reads every resource at each poll, even an observed one: over UDP nothing else shows that
-// a device is gone, or has forgotten its observers.
+// device reads every resource at each poll, even an observed one. Over UDP, nothing else shows that
+// a device is gone or has forgotten its observers.
 type device struct {
 	target    target
 	view      *mapping.View
 	resources []string
 	observe   bool
 	timeout   time.Duration // of a follow-up
-	grace     time.Duration // before an observation that has expired or ended is renewed
+	grace     time.Duration // extra wait before an expired or ended observation is renewed
 
 	stream        atomic.Pointer[devices.Publisher] // for notifications; nil while Stream is not running
 	followUps     *followUps
 	notifications atomic.Int64
 	unstored      atomic.Value // why a notification since the last poll was not stored, as a string
 
-	turn         chan struct{} // capacity 1; guards the rest
+	connLock     chan struct{} // a semaphore of capacity 1 that guards the fields below
 	conn         *client.Conn
 	acks         *acks // of conn
 	observations map[string]*observation
@@ -46,12 +46,12 @@ var (
 
 func (d *device) Shape() *model.Schema { return d.view.Shape() }
 
-// with runs an exchange on the connection. After a failure the next one starts a new DTLS session,
-// since the device may have restarted.
-func (d *device) with(ctx context.Context, exchange func() error) (err error) {
+// withConn takes connLock, connects if needed, and runs an exchange. After a failure it closes the
+// connection: the device may have restarted, so the next exchange starts a new DTLS session.
+func (d *device) withConn(ctx context.Context, exchange func() error) (err error) {
 	select {
-	case d.turn <- struct{}{}:
-		defer func() { <-d.turn }()
+	case d.connLock <- struct{}{}:
+		defer func() { <-d.connLock }()
 	case <-ctx.Done():
 		return devices.NetworkError("waiting for "+d.target.endpoint.String(), ctx.Err())
 	}
@@ -68,7 +68,7 @@ func (d *device) with(ctx context.Context, exchange func() error) (err error) {
 	return devices.NetworkError("asking "+d.target.endpoint.String(), err)
 }
 
-// connect dials unless the connection is open. The caller has the turn.
+// connect dials unless the connection is open. The caller holds connLock.
 func (d *device) connect(ctx context.Context) (err error) {
 	if d.conn != nil && d.conn.Context().Err() != nil {
 		_ = d.Close()
@@ -83,8 +83,8 @@ func (d *device) connect(ctx context.Context) (err error) {
 	return nil
 }
 
-// split returns the path of a resource and its query as options.
-func split(resource string) (string, []message.Option) {
+// splitResource returns the path of a resource and its query as options.
+func splitResource(resource string) (string, []message.Option) {
 	path, query, _ := strings.Cut(resource, "?")
 	var list []message.Option
 	for part := range strings.FieldsFuncSeq(query, func(r rune) bool { return r == '&' }) {
@@ -100,8 +100,8 @@ func unescape(text string) string {
 	return text
 }
 
-// take publishes an answer, and returns why it could not be read.
-func (d *device) take(publish devices.Publisher, resource string, a answer, at time.Time, delivery *devices.Delivery) error {
+// publishAnswer publishes the values in an answer, or marks them as bad and returns the reason.
+func (d *device) publishAnswer(publish devices.Publisher, resource string, a answer, at time.Time, delivery *devices.Delivery) error {
 	switch {
 	case a.code == codes.NotFound:
 		d.view.Mark(publish, resource, mapping.Unsupported)
@@ -118,7 +118,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	var problem string
 	var observed, refused int
 	if len(d.resources) == 0 { // any answer shows that the device is there
-		err := d.with(ctx, func() error {
+		err := d.withConn(ctx, func() error {
 			_, err := d.get(ctx, wellKnown)
 			return err
 		})
@@ -126,14 +126,14 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 			return err
 		}
 	}
-	for _, resource := range d.resources { // each in a turn of its own, so that a command need not wait for all
-		err := d.with(ctx, func() error {
-			asked := time.Now() // so that the response does not replace a notification that overtakes it
+	for _, resource := range d.resources { // the lock is released after each, so that a command need not wait for all
+		err := d.withConn(ctx, func() error {
+			asked := time.Now() // as the source time, so that the response cannot replace a newer notification
 			a, err := d.get(ctx, resource)
 			if err != nil {
 				return err
 			}
-			if err := d.take(publish, resource, a, asked, nil); err != nil && problem == "" {
+			if err := d.publishAnswer(publish, resource, a, asked, nil); err != nil && problem == "" {
 				problem = resource + ": " + err.Error()
 			}
 			if a.problem != nil {
@@ -176,7 +176,7 @@ func (d *device) Call(ctx context.Context, function int, _ []model.Argument, pub
 		return nil, nil
 	}
 	var a answer
-	err := d.with(ctx, func() (err error) {
+	err := d.withConn(ctx, func() (err error) {
 		a, err = d.get(ctx, wellKnown)
 		return err
 	})

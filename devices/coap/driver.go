@@ -32,7 +32,7 @@ const (
 	functionForget
 )
 
-func text(name, description string) model.Setting {
+func textSetting(name, description string) model.Setting {
 	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
 }
 
@@ -41,14 +41,14 @@ var schema = &model.Schema{
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
-		text("resources", "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
-		text(devices.SettingProfile, "The device profile: which resources are points."),
+		textSetting("resources", "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
+		textSetting(devices.SettingProfile, "The device profile: which resources are points."),
 		mapping.FormatSetting,
 		{Name: "observe", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether the device is asked to report changes between polls."},
-		text("psk_identity", "For DTLS with a pre-shared key: the client's identity."),
+		textSetting("psk_identity", "For DTLS with a pre-shared key: the client's identity."),
 		{Name: "psk", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The pre-shared key, as text or as hex:0a1b2c."},
-		text(devices.SettingCA, "For DTLS with certificates: trusted CA certificates, as PEM text. Empty uses the system's CAs."),
+		textSetting(devices.SettingCA, "For DTLS with certificates: trusted CA certificates, as PEM text. Empty uses the system's CAs."),
 	}, slices.DeleteFunc(devices.ClientTLSSettings(), func(s model.Setting) bool { return s.Name == devices.SettingLegacyTLS })),
 	Variables: []model.Variable{
 		variableObserved:      {Name: "observed", Type: model.TypeInt64, Description: "How many resources report their changes."},
@@ -73,7 +73,7 @@ func (Driver) Kind() string { return Kind }
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 
-// SecretsGoBy names the settings that decide to whom the keys are proved.
+// SecretsGoBy names the settings that decide which server the keys are used with.
 func (Driver) SecretsGoBy() []string {
 	return []string{"url", devices.SettingCA, devices.SettingInsecureSkipVerify}
 }
@@ -97,20 +97,20 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		paths = append(paths, p.Key)
 	}
 	slices.Sort(paths)
-	made := &device{
-		target: to, view: view, observe: s["observe"].Bool(), turn: make(chan struct{}, 1),
+	dev := &device{
+		target: to, view: view, observe: s["observe"].Bool(), connLock: make(chan struct{}, 1),
 		timeout: cmp.Or(s[devices.SettingTimeout].Duration(), devices.DefaultTimeout), grace: minGrace + rand.N(maxGrace-minGrace), followUps: newFollowUps(),
 	}
 	for _, path := range slices.Compact(paths) {
 		if !validResource(path) {
 			return nil, devices.BadSetting("resources", "%.80q is not a path like /sensors/temp", path)
 		}
-		made.resources = append(made.resources, path)
+		dev.resources = append(dev.resources, path)
 	}
-	if len(made.resources) > maxResources {
-		return nil, devices.BadSetting("resources", "%d are given, at most %d are allowed", len(made.resources), maxResources)
+	if len(dev.resources) > maxResources {
+		return nil, devices.BadSetting("resources", "%d are given, at most %d are allowed", len(dev.resources), maxResources)
 	}
-	return made, nil
+	return dev, nil
 }
 
 func validResource(path string) bool {

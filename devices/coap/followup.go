@@ -10,12 +10,13 @@ import (
 	"banyan/model"
 )
 
-// followUp is the requests that a notification calls for. They cannot be made by its handler, which
-// would block the responses to a poll that has the turn.
+// followUp is a request that a notification makes necessary: reading its other blocks, or renewing
+// the observation. The notification's handler cannot send it, because the handler would block the
+// responses to a poll that holds connLock.
 type followUp struct {
-	due   time.Time
-	of    *observation
-	first *answer // the block to complete; nil to read the resource and register again
+	due         time.Time
+	observation *observation
+	first       *answer // the block to complete; nil to read the resource and register again
 }
 
 // followUps holds the latest follow-up of each resource.
@@ -41,7 +42,8 @@ func (q *followUps) set(resource string, f *followUp) {
 	}
 }
 
-// finish replaces done with next, unless a notification has replaced it. It returns what was pending.
+// finish replaces done with next, unless a newer notification has already replaced done. It returns
+// the follow-up that was pending.
 func (q *followUps) finish(resource string, done, next *followUp) *followUp {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -64,8 +66,8 @@ func (q *followUps) earliest() (resource string, first *followUp) {
 	return resource, first
 }
 
-// Stream makes its publisher available to notifications, and follows them up, until ctx ends. Poll
-// registers the observations.
+// Stream makes its publisher available to the notification handlers, and runs follow-ups until ctx
+// ends. It is Poll that registers the observations.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	d.stream.Store(&publish)
 	defer d.stream.Store(nil)
@@ -79,7 +81,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 
 		select {
 		case <-due:
-			d.settle(ctx, publish, resource, f)
+			d.runAndAck(ctx, publish, resource, f)
 		case <-d.followUps.wake:
 		case <-ctx.Done():
 		}
@@ -87,27 +89,28 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
-// settle runs a follow-up, and acknowledges its notification when that is stored or reported as lost.
-func (d *device) settle(ctx context.Context, publish devices.Publisher, resource string, f *followUp) {
-	if !f.of.acks.holds(resource) {
-		d.follow(ctx, publish, resource, f, nil)
+// runAndAck runs a follow-up, and acknowledges its notification once the values are stored or
+// reported as lost.
+func (d *device) runAndAck(ctx context.Context, publish devices.Publisher, resource string, f *followUp) {
+	if !f.observation.acks.holds(resource) {
+		d.runFollowUp(ctx, publish, resource, f, nil)
 		return
 	}
 
 	var delivery devices.Delivery
-	done := d.follow(ctx, publish, resource, f, &delivery)
+	done := d.runFollowUp(ctx, publish, resource, f, &delivery)
 	d.report(resource, delivery.Wait(ctx))
 	if done && ctx.Err() == nil {
-		f.of.acks.release(resource, f.due)
+		f.observation.acks.release(resource, f.due)
 	}
 }
 
-// follow runs a follow-up, and returns false if it gives way to a newer one or is stopped. Unlike a
-// poll it keeps the connection after a failure, and with it the other observations.
-func (d *device) follow(running context.Context, publish devices.Publisher, resource string, f *followUp, delivery *devices.Delivery) bool {
+// runFollowUp runs a follow-up. It returns false if a newer one supersedes it, or if it is stopped.
+// Unlike a poll, it keeps the connection after a failure, so that the other observations survive.
+func (d *device) runFollowUp(running context.Context, publish devices.Publisher, resource string, f *followUp, delivery *devices.Delivery) bool {
 	select {
-	case d.turn <- struct{}{}:
-		defer func() { <-d.turn }()
+	case d.connLock <- struct{}{}:
+		defer func() { <-d.connLock }()
 	case <-running.Done():
 		return false
 	}
@@ -116,29 +119,29 @@ func (d *device) follow(running context.Context, publish devices.Publisher, reso
 
 	asked := time.Now()
 	a, err := d.fetch(ctx, resource, f.first)
-	next := d.expiryOf(f.of, a)
+	next := d.expiryOf(f.observation, a)
 	if err != nil && delivery != nil {
-		next = f // once more: the device may answer nothing until it has the acknowledgement
+		next = f // retry, since the device may not answer until it has the acknowledgement
 	}
 
 	pending := d.followUps.finish(resource, f, next)
-	overtaken := pending != f
+	superseded := pending != f
 	switch {
 	case running.Err() != nil:
 		return false
-	case overtaken && (pending == nil || pending.first == nil): // a newer state has been published
+	case superseded && (pending == nil || pending.first == nil): // a newer state has been published
 		return false
 	case err != nil:
 		d.view.Mark(publish, resource, model.QualityNoReply)
 		d.report(resource, devices.NetworkError("asking "+d.target.endpoint.String(), err))
-	case overtaken && a.etag == "" && a.isPartial(): // its blocks may be of two states
+	case superseded && a.etag == "" && a.isPartial(): // the blocks may mix two versions of the resource
 		d.view.Mark(publish, resource, model.QualityStale)
 		return false
 	case f.first != nil:
-		f.of.notified.Store(string(a.body))
-		d.report(resource, d.take(publish, resource, a, f.due, delivery))
+		f.observation.lastPayload.Store(string(a.body))
+		d.report(resource, d.publishAnswer(publish, resource, a, f.due, delivery))
 	default:
-		d.report(resource, d.take(publish, resource, a, asked, delivery))
+		d.report(resource, d.publishAnswer(publish, resource, a, asked, delivery))
 		if a.problem == nil {
 			d.register(ctx, resource)
 		}
@@ -146,7 +149,7 @@ func (d *device) follow(running context.Context, publish devices.Publisher, reso
 	return true
 }
 
-// fetch reads a resource, of which the first block may be known. The caller has the turn.
+// fetch reads a resource. first is its first block if that is known. The caller holds connLock.
 func (d *device) fetch(ctx context.Context, resource string, first *answer) (answer, error) {
 	if err := d.connect(ctx); err != nil {
 		return answer{}, err
@@ -165,10 +168,10 @@ func (d *device) expiryOf(o *observation, a answer) *followUp {
 	if a.maxAge == 0 {
 		return nil
 	}
-	return &followUp{due: time.Now().Add(a.maxAge + d.grace), of: o}
+	return &followUp{due: time.Now().Add(a.maxAge + d.grace), observation: o}
 }
 
-// report keeps a problem for the next poll.
+// report stores a problem, which the next poll publishes.
 func (d *device) report(resource string, err error) {
 	if err != nil {
 		d.unstored.Store(resource + ": " + err.Error())

@@ -25,22 +25,22 @@ const (
 
 // observation is the registration for one resource (RFC 7641).
 type observation struct {
-	handle   netclient.Observation // nil if the resource cannot be observed
-	acks     *acks                 // of its connection
-	since    time.Time
-	accepted atomic.Bool  // the device has confirmed it
-	notified atomic.Value // the last payload, as a string
+	handle      netclient.Observation // nil if the resource cannot be observed
+	acks        *acks                 // of its connection
+	since       time.Time
+	accepted    atomic.Bool  // the device has confirmed it
+	lastPayload atomic.Value // the last payload, as a string
 }
 
-// keepObserving registers for a resource where that is due, and reports whether it is observed. A
-// polled payload that no notification announced suggests that the device has lost the registration.
+// keepObserving registers for a resource if needed, and reports whether it is observed. If the polled
+// payload differs from the last notification, the device has probably lost the registration.
 func (d *device) keepObserving(ctx context.Context, resource string, polled []byte) bool {
 	old := d.observations[resource]
 	if old != nil && time.Since(old.since) < renewAfter {
 		if old.handle == nil {
 			return false
 		}
-		if !old.handle.Canceled() && old.notified.Load() == string(polled) {
+		if !old.handle.Canceled() && old.lastPayload.Load() == string(polled) {
 			return true
 		}
 	}
@@ -49,7 +49,7 @@ func (d *device) keepObserving(ctx context.Context, resource string, polled []by
 
 // register replaces the observation of a resource, and reports whether the device accepts it.
 func (d *device) register(ctx context.Context, resource string) bool {
-	path, query := split(resource)
+	path, query := splitResource(resource)
 	if old := d.observations[resource]; old != nil && old.handle != nil {
 		_ = old.handle.Cancel(ctx, query...) // the device may not know it any more
 	}
@@ -83,34 +83,35 @@ func (d *device) receive(resource string, o *observation, m *pool.Message) {
 		o.acks.release(resource, now)
 		return // the registration was refused, and the resource has just been read
 	}
-	o.notified.Store(string(a.body))
+	o.lastPayload.Store(string(a.body))
 	d.notifications.Add(1)
 
 	switch {
 	case a.isPartial() && continues:
-		d.followUps.set(resource, &followUp{due: now, of: o, first: &a})
+		d.followUps.set(resource, &followUp{due: now, observation: o, first: &a})
 	case a.isPartial():
-		d.followUps.set(resource, &followUp{due: now, of: o})
+		d.followUps.set(resource, &followUp{due: now, observation: o})
 	case continues:
 		d.followUps.set(resource, d.expiryOf(o, a))
 	default: // the device has ended the observation (RFC 7641, 3.2)
-		d.followUps.set(resource, &followUp{due: now.Add(a.maxAge + d.grace), of: o})
+		d.followUps.set(resource, &followUp{due: now.Add(a.maxAge + d.grace), observation: o})
 	}
 
 	if publish := d.stream.Load(); publish != nil && !a.isPartial() {
-		d.notified(*publish, resource, a, confirmable || o.acks.holds(resource))
+		d.storeNotification(*publish, resource, a, confirmable || o.acks.holds(resource))
 		o.acks.release(resource, now)
 	}
 }
 
-// notified takes a notification. The library acknowledges a confirmable one when this has returned,
-// and has no way to refuse it, so the next poll reports one that was not stored.
-func (d *device) notified(publish devices.Publisher, resource string, a answer, confirmable bool) {
+// storeNotification publishes a notification, and waits until a confirmable one is stored. The
+// library then acknowledges it and offers no way to reject it, so a failure to store it is reported
+// by the next poll.
+func (d *device) storeNotification(publish devices.Publisher, resource string, a answer, confirmable bool) {
 	var delivery *devices.Delivery
 	if confirmable {
 		delivery = &devices.Delivery{}
 	}
-	err := d.take(publish, resource, a, time.Now(), delivery)
+	err := d.publishAnswer(publish, resource, a, time.Now(), delivery)
 	if confirmable {
 		err = cmp.Or(delivery.Wait(context.Background()), err) // history limits the wait
 	}

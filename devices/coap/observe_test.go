@@ -20,7 +20,7 @@ func TestConfirmableNotificationWaitsForTheDisk(t *testing.T) {
 		resume, returned := r.Stall(), make(chan struct{})
 		go func() {
 			defer close(returned)
-			d.notified(r, "/temp", answer{code: codes.Content, body: []byte("21")}, true)
+			d.storeNotification(r, "/temp", answer{code: codes.Content, body: []byte("21")}, true)
 		}()
 		synctest.Wait()
 		devicetest.Await(t, r, "temp:value 21 good")

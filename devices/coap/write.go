@@ -30,7 +30,7 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 	var refusal error
 	var seen command.Observation
 	var code codes.Code
-	err = d.with(ctx, func() error {
+	err = d.withConn(ctx, func() error {
 		method := codes.PUT
 		if keys.Method == "post" {
 			method = codes.POST
@@ -53,7 +53,7 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 		command.Unverifiable(ctx, "the resource can be written but not read")
 		return nil
 	case confirmed:
-		look := func(ctx context.Context) command.Observation { return d.look(ctx, point, value, publish) }
+		look := func(ctx context.Context) command.Observation { return d.lockAndReadBack(ctx, point, value, publish) }
 		mapping.Expect(ctx, point.Point.Point, value, command.Check{Seen: seen, Look: look})
 		return nil
 	case sent:
@@ -63,14 +63,14 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 }
 
 // readBack reads and publishes a point's resource, and compares the point with what was sent. The
-// caller has the turn.
+// caller holds connLock.
 func (d *device) readBack(ctx context.Context, point *mapping.Mapped, sent model.Value, publish devices.Publisher) (command.Observation, codes.Code, error) {
 	asked := time.Now()
 	a, err := d.get(ctx, point.Key)
 	if err != nil {
 		return mapping.NotRead(err), codes.Empty, err
 	}
-	_ = d.take(publish, point.Key, a, asked, nil) // an error is reported through the value's quality
+	_ = d.publishAnswer(publish, point.Key, a, asked, nil) // an error is reported through the value's quality
 	if a.problem != nil {
 		return mapping.NotRead(a.problem), a.code, nil
 	}
@@ -79,9 +79,9 @@ func (d *device) readBack(ctx context.Context, point *mapping.Mapped, sent model
 	return mapping.Observe(found.Equal(sent), model.Value{}, found, quality), a.code, nil
 }
 
-// look is readBack with a turn of its own.
-func (d *device) look(ctx context.Context, point *mapping.Mapped, sent model.Value, publish devices.Publisher) (seen command.Observation) {
-	err := d.with(ctx, func() (err error) {
+// lockAndReadBack is readBack for a caller that does not hold connLock.
+func (d *device) lockAndReadBack(ctx context.Context, point *mapping.Mapped, sent model.Value, publish devices.Publisher) (seen command.Observation) {
+	err := d.withConn(ctx, func() (err error) {
 		seen, _, err = d.readBack(ctx, point, sent, publish)
 		return err
 	})
