@@ -25,9 +25,9 @@ type assignment struct {
 	*topic
 	member, instance string
 	generation       int32
-	claim            string             // starts the metadata of its commits; unique to it
-	inherited        map[int32]commit   // the commits before its own
-	next             map[int32]position // behind the last record that was read
+	claim            string             // a unique ID that starts the metadata of this assignment's commits
+	inherited        map[int32]commit   // the group's commits when the assignment began
+	next             map[int32]position // the next position to read in each partition
 }
 
 type offsets = map[string]map[int32]kgo.Offset
@@ -73,7 +73,7 @@ func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) 
 	return assigned, nil
 }
 
-// inspect returns the topic and the group's commits, which it has checked against the mark.
+// inspect returns the topic and the group's commits, after checking them for a rollback of this node.
 func (m *member) inspect(ctx context.Context) (*topic, map[int32]commit, error) {
 	t, err := m.describe(ctx, m.client)
 	if err != nil {
@@ -99,7 +99,8 @@ func (m *member) storeMark(ctx context.Context, next mark) error {
 
 func (d *device) subscription() string { return d.topic + " " + d.Group }
 
-// resume returns the positions to commit for newly assigned partitions, except unread ones that are offline.
+// resume returns the positions to commit for newly assigned partitions. It omits partitions that are
+// offline and have never been read.
 func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit, partitions []int32) (map[int32]position, error) {
 	if slices.ContainsFunc(partitions, func(p int32) bool { return !slices.Contains(t.partitions, p) }) {
 		return nil, errIncomplete // this broker has not heard of a new partition yet
@@ -107,8 +108,8 @@ func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit,
 
 	started := m.mark.Started == m.subscription()
 	if m.StartNow && !started && len(commits) == 0 {
-		// For the other members too, so that a partition without a commit is always a new one.
-		// One that is offline counts as new: nobody can tell where it ends now.
+		// Commit the ends of the other members' partitions too, so that a partition without a commit is
+		// always a new one. An offline partition counts as new, since its current end is unknown.
 		online := t.withLeader(t.partitions)
 		if len(online) == 0 {
 			return nil, errAllOffline

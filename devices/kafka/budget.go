@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// fetchBytes is what one broker sends at a time, compressed. It exceeds that for a larger batch.
+	// fetchBytes is how many compressed bytes a broker sends at a time, unless one batch is larger.
 	fetchBytes = 1 << 20
-	// fetchWait is how long a broker collects a small fetch, which costs a write and a commit too.
+	// fetchWait is how long a broker waits to fill a fetch. Even a small one costs a write and a commit.
 	fetchWait = 250 * time.Millisecond
 	// maxDecompressed limits one batch of a producer. It is also the budget between two polls.
 	maxDecompressed = 32 << 20

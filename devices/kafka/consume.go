@@ -29,7 +29,7 @@ func (m *member) consume(ctx context.Context) error {
 		m.budget.renew()
 
 		m.mu.Lock()
-		err := m.take(ctx, fetches)
+		err := m.storeFetches(ctx, fetches)
 		m.ended = m.ended || err != nil
 		m.mu.Unlock()
 		if err != nil {
@@ -39,8 +39,9 @@ func (m *member) consume(ctx context.Context) error {
 	}
 }
 
-// take stores and commits all that was fetched. After an error the rest is left to the next owner.
-func (m *member) take(ctx context.Context, fetches kgo.Fetches) error {
+// storeFetches stores and commits everything that was fetched. After an error, the rest is left to
+// the partitions' next owner.
+func (m *member) storeFetches(ctx context.Context, fetches kgo.Fetches) error {
 	if m.ended || m.assignment == nil {
 		return cmp.Or(ctx.Err(), fetches.Err())
 	}
@@ -50,7 +51,7 @@ func (m *member) take(ctx context.Context, fetches kgo.Fetches) error {
 				return errReplaced
 			}
 			for i := range t.Partitions {
-				if err := m.takePartition(ctx, &t.Partitions[i]); err != nil {
+				if err := m.storePartition(ctx, &t.Partitions[i]); err != nil {
 					return err
 				}
 			}
@@ -59,7 +60,7 @@ func (m *member) take(ctx context.Context, fetches kgo.Fetches) error {
 	return m.flush(ctx)
 }
 
-func (m *member) takePartition(ctx context.Context, p *kgo.FetchPartition) error {
+func (m *member) storePartition(ctx context.Context, p *kgo.FetchPartition) error {
 	if len(p.Records) > 0 {
 		if err := m.claimLate(ctx, p.Partition, p.Records[0].Offset); err != nil {
 			return err
@@ -84,7 +85,7 @@ func (m *member) takePartition(ctx context.Context, p *kgo.FetchPartition) error
 		return m.truncated(ctx, loss)
 	}
 
-	to, err := m.bypass(ctx, p.Partition, p.Err)
+	to, err := m.skipUnreadable(ctx, p.Partition, p.Err)
 	if err != nil {
 		return err
 	}
@@ -117,8 +118,9 @@ func metadataOf(r *kgo.Record) []model.Argument {
 	return fields
 }
 
-// bypass reports why a partition cannot be read at its position, and returns the offset to go on from.
-func (m *member) bypass(ctx context.Context, partition int32, problem error) (int64, error) {
+// skipUnreadable reports why a partition cannot be read at its position, and returns the offset at
+// which to continue.
+func (m *member) skipUnreadable(ctx context.Context, partition int32, problem error) (int64, error) {
 	where := fmt.Sprintf("%s, partition %d", m.topic, partition)
 	if batch, is := errors.AsType[*kgo.ErrDecompressTooLarge](problem); is {
 		m.batch.Quarantine(fmt.Sprintf("%s, offsets %d to %d", where, batch.Offset, batch.NextOffset-1), batch.NextOffset-batch.Offset, nil, errBatch)
@@ -140,8 +142,8 @@ func (m *member) bypass(ctx context.Context, partition int32, problem error) (in
 	return first, nil
 }
 
-// truncated reports that a partition's log was cut. The client has gone back by itself, and may have
-// returned records from there already.
+// truncated reports that the broker has truncated a partition's log. The client has already moved
+// back to the new end, and may have returned records from there.
 func (m *member) truncated(ctx context.Context, loss *kgo.ErrDataLoss) error {
 	m.batch.Gap(0, "%s, partition %d: the broker has lost its records from offset %d on; the group had read up to %d",
 		m.topic, loss.Partition, loss.ResetTo, loss.ConsumedTo)
@@ -156,7 +158,7 @@ func (m *member) truncated(ctx context.Context, loss *kgo.ErrDataLoss) error {
 	return m.advance(ctx, loss.Partition, next)
 }
 
-// reportDeleted reports a gap if a partition now starts behind the group's position.
+// reportDeleted reports a gap if a partition's first offset is now after the group's position.
 func (m *member) reportDeleted(partition int32, first int64) {
 	at, known := m.assignment.next[partition]
 	if next := at.Offset; known && next < first {
@@ -164,7 +166,8 @@ func (m *member) reportDeleted(partition int32, first int64) {
 	}
 }
 
-// advance notes that the batch has a partition's records before a position.
+// advance records that the batch has a partition's records up to a position, and flushes the batch
+// if it is full.
 func (m *member) advance(ctx context.Context, partition int32, to position) error {
 	m.pending[partition] = to
 	m.assignment.next[partition] = to

@@ -32,8 +32,9 @@ const (
 	variableOffline
 )
 
-// joinPatience exceeds an ordinary rebalance, and the 3 s by which brokers delay a new group.
-const joinPatience = 8 * time.Second
+// joinTimeout is how long joining the group may take before a poll fails. It exceeds an ordinary
+// rebalance, and the 3 s by which brokers delay a new group.
+const joinTimeout = 8 * time.Second
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a Kafka topic as events, alone or shared with other nodes.",
@@ -96,7 +97,7 @@ type device struct {
 
 	reporting sync.Mutex // guards the rest, and orders its publication
 	assigned  int
-	joining   time.Time // since when it waits for an assignment, if it does
+	joining   time.Time // when the wait for an assignment began; zero if not waiting
 }
 
 var _ devices.Streamer = (*device)(nil)
@@ -138,11 +139,11 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 // Repeatable is true: a poll only reads.
 func (*device) Repeatable() bool { return true }
 
-// checkJoined fails while the group keeps this node waiting.
+// checkJoined returns an error if this node has waited too long for an assignment.
 func (d *device) checkJoined() error {
 	d.reporting.Lock()
 	defer d.reporting.Unlock()
-	if d.joining.IsZero() || time.Since(d.joining) < joinPatience {
+	if d.joining.IsZero() || time.Since(d.joining) < joinTimeout {
 		return nil
 	}
 	return fmt.Errorf("waiting to join the group %s: a silent member holds it up until its session_timeout has passed", d.Group)

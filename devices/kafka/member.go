@@ -19,7 +19,7 @@ import (
 // leaveTimeout keeps a silent broker from delaying a stop.
 const leaveTimeout = 2 * time.Second
 
-// mark is stored with each batch of events.
+// mark is the consumer's checkpoint. It is stored together with each batch of events.
 type mark struct {
 	consumer.Progress
 
@@ -27,12 +27,14 @@ type mark struct {
 	Instance string `json:"instance"`
 	// Started is the group and topic to which the setting start has been applied.
 	Started string `json:"started"`
-	// Positions are those behind the batch. Each holds only while the partition's commit has Claim.
+	// Claim is the claim of the assignment that stored the batch, and Positions are the positions
+	// after the batch. A position is valid only while its partition's commit still has this claim.
 	Claim     string             `json:"claim"`
 	Positions map[int32]position `json:"positions"`
-	// Batches counts those stored. Commits repeat it, so a higher count there shows a rollback.
+	// Batches counts the stored batches. Each commit includes the count, so a higher count in a commit
+	// shows that this node's data were rolled back.
 	Batches uint64 `json:"batches"`
-	// Offsets has, by partition, how far the group had read at least.
+	// Offsets has, for each partition, an offset up to which the group had certainly read.
 	Offsets []int64 `json:"offsets"`
 }
 
@@ -50,7 +52,7 @@ type member struct {
 	batch       *consumer.Batch
 	mark        mark
 	assignment  *assignment
-	pending     map[int32]position // behind the records in batch
+	pending     map[int32]position // the positions after the records in batch
 	uncommitted bool               // the stored mark may be ahead of the group
 	ended       bool
 }
@@ -137,8 +139,9 @@ func (m *member) joined(ctx context.Context, _ *kgo.Client, assigned map[string]
 	m.reportAssigned(m.publish)
 }
 
-// leave hands the partitions over at once, unless the next owner would repeat a batch. Then they
-// wait for this node until its session expires, as they do if leaving fails.
+// leave leaves the group, so that the partitions are reassigned at once. It stays in the group if the
+// next owner would repeat a batch. The partitions then wait for this node until its session
+// expires, as they also do if leaving fails.
 func (m *member) leave(ctx context.Context, cause error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -147,7 +150,7 @@ func (m *member) leave(ctx context.Context, cause error) {
 	}
 	if errors.Is(cause, kerr.FencedInstanceID) { // a copy of this node is in the group
 		m.mark.Instance = ""
-		_ = m.NewBatch(m.publish).Store(ctx, m.mark) // or else at the next conflict
+		_ = m.NewBatch(m.publish).Store(ctx, m.mark) // if this fails, the next conflict tries again
 		return
 	}
 	if m.uncommitted {
@@ -155,10 +158,10 @@ func (m *member) leave(ctx context.Context, cause error) {
 	}
 	if len(m.mark.Positions) > 0 {
 		m.mark.Positions = nil
-		_ = m.NewBatch(m.publish).Store(ctx, m.mark) // only lets the next run leave before its first commit
+		_ = m.NewBatch(m.publish).Store(ctx, m.mark) // optional: it lets the next run leave before its first commit
 	}
 
-	// The member's own client is closed, since it would join again.
+	// Use a new client. The member's own has been closed, since it would join again.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	client, err := m.cluster.Client(ctx, kgo.WithContext(ctx), kgo.RequestRetries(2))

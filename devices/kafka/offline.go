@@ -63,14 +63,15 @@ func (t *topic) onlineEnds(ctx context.Context, which int64, partitions []int32)
 	return ends, nil
 }
 
-// isPermanent tells a broker's refusal, such as for a missing right, from an outage.
+// isPermanent reports whether err is a refusal by the broker, such as a missing right, and not an
+// outage.
 func isPermanent(err error) bool {
 	refusal, is := errors.AsType[*kerr.Error](err)
 	return is && !refusal.Retriable
 }
 
-// startOf returns where the client begins to read a partition. An unread one that is offline has no
-// position yet; the client finds its start when it is back.
+// startOf returns where the client begins to read a partition. A partition that is offline and was
+// never read has no position yet; the client finds its start when it comes back online.
 func (a *assignment) startOf(partition int32) kgo.Offset {
 	at, known := a.next[partition]
 	if !known {
@@ -79,8 +80,8 @@ func (a *assignment) startOf(partition int32) kgo.Offset {
 	return kgo.NewOffset().At(at.Offset).WithEpoch(at.Epoch)
 }
 
-// claimLate commits the start of such a partition before its first records are stored. Without that
-// commit, the mark would not count after a crash.
+// claimLate commits the start of a partition that had no position at assignment, before its first
+// records are stored. Without that commit, the mark would not be valid after a crash.
 func (m *member) claimLate(ctx context.Context, partition int32, first int64) error {
 	if _, known := m.assignment.next[partition]; known {
 		return nil

@@ -12,7 +12,7 @@ import (
 const (
 	// maxOwners is how many of a partition's latest owners its commit names.
 	maxOwners = 16
-	// maxTracked is the most partitions whose offsets fit into a mark beside those of a batch.
+	// maxTracked is how many partitions' offsets fit into a mark, besides the positions of a batch.
 	maxTracked = 128
 	// ownerSeparator precedes each owner in a commit's metadata: "CLAIM;MEMBER=BATCHES;...".
 	ownerSeparator = ";"
@@ -24,32 +24,34 @@ func ownerPrefix(instance string) string {
 	return fmt.Sprintf("%x=", sum[:6])
 }
 
-// otherOwners returns the end of the metadata with which a member replaces the commit.
+// otherOwners returns the commit's owners, except the one with prefix, as the tail of the metadata
+// for the next commit.
 func (c commit) otherOwners(prefix string) string {
-	kept := []string{""}
+	others := []string{""}
 	for _, owner := range c.owners {
-		if len(kept) < maxOwners && !strings.HasPrefix(owner, prefix) {
-			kept = append(kept, owner)
+		if len(others) < maxOwners && !strings.HasPrefix(owner, prefix) {
+			others = append(others, owner)
 		}
 	}
-	return strings.Join(kept, ownerSeparator)
+	return strings.Join(others, ownerSeparator)
 }
 
 // committedBatches returns how many batches the group knows a member to have stored.
-func committedBatches(commits map[int32]commit, instance string) (most uint64) {
+func committedBatches(commits map[int32]commit, instance string) (highest uint64) {
 	prefix := ownerPrefix(instance)
 	for _, c := range commits {
 		for _, owner := range c.owners {
 			if count, own := strings.CutPrefix(owner, prefix); own {
 				batches, _ := strconv.ParseUint(count, 10, 63) // 0 proves nothing
-				most = max(most, batches)
+				highest = max(highest, batches)
 			}
 		}
 	}
-	return most
+	return highest
 }
 
-// checkRollback reports if this node has lost batches that it had committed.
+// checkRollback records a warning if this node has lost batches that it had committed, for example
+// because a backup was restored.
 func (m *member) checkRollback(ctx context.Context, t *topic, commits map[int32]commit) error {
 	batches := committedBatches(commits, m.mark.Instance)
 	restored := m.restoreID != "" && m.restoreID != m.mark.Restore
@@ -105,7 +107,7 @@ func offsetsOf(t *topic, commits map[int32]commit) []int64 {
 	return all
 }
 
-// movedTo returns a copy of a list by partition, with new positions.
+// movedTo returns a copy of a list of offsets by partition, updated with positions.
 func movedTo(all []int64, positions map[int32]position) []int64 {
 	all = slices.Clone(all)
 	for p := range all {

@@ -45,8 +45,8 @@ type position struct {
 // commit is a position that the group has stored.
 type commit struct {
 	position
-	claim  string   // the start of its metadata
-	owners []string // the rest, latest first
+	claim  string   // the first part of the metadata; see assignment.claim
+	owners []string // the other parts: the members that committed, latest first
 }
 
 func (d *device) describe(ctx context.Context, client *kgo.Client) (*topic, error) {
@@ -72,7 +72,8 @@ func (d *device) describe(ctx context.Context, client *kgo.Client) (*topic, erro
 	return t, kerr.ErrorForCode(found.ErrorCode)
 }
 
-// ends returns the oldest or newest end of partitions. The newest lies before open transactions.
+// ends returns the oldest or newest position of each partition. The newest is before any open
+// transaction.
 func (t *topic) ends(ctx context.Context, which int64, partitions []int32) (map[int32]position, error) {
 	ends := map[int32]position{}
 	if len(partitions) == 0 {
@@ -155,8 +156,8 @@ func (t *topic) isForeign(claim string) bool {
 	return namesTopic && t.id != unknown && !strings.HasPrefix(claim, claimOn(t.id))
 }
 
-// lag counts the offsets that exist and that the group has not committed, and the partitions for which
-// that is unknown because they are offline.
+// lag returns how many existing offsets the group has not committed, and for how many partitions that
+// is unknown because they are offline.
 func (t *topic) lag(ctx context.Context) (lag int64, offline int, err error) {
 	commits, err := t.commits(ctx)
 	if err != nil {
@@ -164,12 +165,12 @@ func (t *topic) lag(ctx context.Context) (lag int64, offline int, err error) {
 	}
 
 	timeout := leaderTimeout
-	if deadline, limited := ctx.Deadline(); limited { // a silent leader must leave time to ask the others again
+	if deadline, limited := ctx.Deadline(); limited { // leave time for the second request, even if one leader does not answer
 		timeout = time.Until(deadline) * 3 / 4
 	}
-	briefly, cancel := context.WithTimeout(ctx, timeout)
+	shortCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	first, err := t.onlineEnds(briefly, oldest, t.partitions)
+	first, err := t.onlineEnds(shortCtx, oldest, t.partitions)
 	if err != nil {
 		return 0, 0, err
 	}
