@@ -14,15 +14,15 @@ import (
 )
 
 // allowedFile, in the exec folder, lists installed plugins and folders of them. It is a file and
-// not a setting, so that only who administers the machine decides what can run on it.
+// not a setting, so that only the machine's administrator decides what can run on it.
 const allowedFile = "allowed-plugins"
 
 // maxLinks limits the symbolic links on the way to a plugin.
 const maxLinks = 8
 
-// mayRunPlugin checks a plugin. One in the exec folder is checked like any program. Another must be
-// allowed, as must the file that it links to, and nobody but root and the node's user may be able to
-// change anything on the way. It may be setuid, as check_icmp often is.
+// mayRunPlugin checks that a plugin may run. A plugin in the exec folder is checked like any program.
+// Any other must be listed in allowedFile, as must the file that it links to, and only root and the
+// node's user may be able to change any part of its path. It may be setuid, as check_icmp often is.
 func (o *options) mayRunPlugin(dir string) error {
 	if dir == "" || within(dir, o.program) {
 		return o.mayRun(dir)
@@ -48,7 +48,7 @@ func (o *options) mayRunPlugin(dir string) error {
 			return refused("the plugin is a link to a file that is not allowed", hint)
 		}
 		if err != nil {
-			return trusted(at, "the plugin", installedPlugin)
+			return checkTrusted(at, "the plugin", installedPlugin)
 		}
 		if !filepath.IsAbs(target) {
 			target = filepath.Join(filepath.Dir(at), target)
@@ -58,18 +58,18 @@ func (o *options) mayRunPlugin(dir string) error {
 	return refused("the plugin is behind too many symbolic links", "")
 }
 
-// within reports whether a path is another one, or below it.
+// within reports whether path is folder, or is below it.
 func within(folder, path string) bool {
 	inside, err := filepath.Rel(folder, path)
 	return err == nil && filepath.IsLocal(inside)
 }
 
-// trustedFolders checks a folder and all above it. Those above may be sticky, like /tmp, where nobody
-// can replace what belongs to another.
+// trustedFolders checks a folder and all its ancestors. An ancestor may be writable by others if it
+// is sticky, like /tmp, because users cannot replace each other's files there.
 func trustedFolders(folder string) error {
-	err := trusted(folder, "the plugin's folder", ownFolder)
+	err := checkTrusted(folder, "the plugin's folder", ownFolder)
 	for ; err == nil && folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
-		err = trusted(filepath.Dir(folder), "a folder above the plugin", outerFolder)
+		err = checkTrusted(filepath.Dir(folder), "a folder above the plugin", outerFolder)
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func allowedPlugins(dir string) (paths []string, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err := cmp.Or(trusted(dir, "the folder exec of the node's directory", ownFolder), trusted(file, what, plainFile)); err != nil {
+	if err := cmp.Or(checkTrusted(dir, "the folder exec of the node's directory", ownFolder), checkTrusted(file, what, plainFile)); err != nil {
 		return nil, err
 	}
 	if err != nil || info.Size() > maxText {

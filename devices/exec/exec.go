@@ -71,7 +71,7 @@ type device struct {
 	outputAt int           // index of variablePluginOutput, or -1
 	plugin   bool          // the program has been recognised as a Nagios plugin; used only by Poll
 	hung     bool          // the last run timed out; used only by Poll
-	idle     chan struct{} // closed when nothing is left of the last run; used only by Poll and Close
+	idle     chan struct{} // closed when all processes of the last run are gone; used only by Poll and Close
 }
 
 var _ devices.Shaper = (*device)(nil)
@@ -81,7 +81,7 @@ func (d *device) Shape() *model.Schema { return d.shape }
 
 // Poll runs the program once. It publishes the valid points even if others are invalid.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	release, err := d.turn(ctx)
+	release, err := d.waitForSlot(ctx)
 	if err != nil {
 		return err
 	}
@@ -114,8 +114,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return d.options.secrets.Err(err)
 }
 
-// turn waits until the last run is over and another program may start.
-func (d *device) turn(ctx context.Context) (func(), error) {
+// waitForSlot waits until the last run is over and the concurrency limit allows another program.
+func (d *device) waitForSlot(ctx context.Context) (func(), error) {
 	select {
 	case <-d.idle:
 	case <-ctx.Done():
@@ -128,7 +128,7 @@ func (d *device) turn(ctx context.Context) (func(), error) {
 	return release, nil
 }
 
-// run runs the program, and calls release when nothing is left of it. It returns as soon as ctx
+// run runs the program, and calls release when all its processes are gone. It returns as soon as ctx
 // ends, without waiting for the cleanup: the search for leftover children reads every process of the
 // machine, which can take longer than the node waits for a cancelled poll.
 func (d *device) run(ctx context.Context, release func()) (result, error) {
@@ -176,7 +176,7 @@ func (d *device) Write(context.Context, int, model.Value, devices.Publisher) err
 	return model.Errorf(model.KindUnsupported, "an exec device has no writable variable")
 }
 
-// Close waits until nothing is left of the last run.
+// Close waits until all processes of the last run are gone.
 func (d *device) Close() error {
 	<-d.idle
 	return nil

@@ -30,8 +30,8 @@ const (
 
 const counterUnit = "c"
 
-// metricSchemas lets all metrics with one unit share a schema. Plugins choose the units, so it is
-// emptied when it has maxSchemas.
+// metricSchemas lets all metrics with the same unit share a schema. Plugins can print any unit, so
+// the cache is cleared when it reaches maxSchemas.
 var metricSchemas = struct {
 	sync.Mutex
 	byUnit map[string]*model.Schema

@@ -133,8 +133,8 @@ type plugin struct {
 
 var _ devices.Paced = (*plugin)(nil)
 
-// Paces lets timeout limit the run alone, so that the plugin's timeout is a result and not a failed
-// poll, and the wait for a turn does not count.
+// Paces makes the timeout apply to the run alone. A plugin that times out is then a result and not a
+// failed poll, and the wait for a free slot does not count.
 func (*plugin) Paces() {}
 
 // Poll runs the plugin once. It fails only if the plugin cannot be started.
@@ -144,7 +144,7 @@ func (p *plugin) Poll(ctx context.Context, publish devices.Publisher) error {
 		timeout = time.Until(deadline)
 	}
 	defer devices.PaceOf(ctx).Pause()()
-	release, err := p.runner.turn(ctx)
+	release, err := p.runner.waitForSlot(ctx)
 	if err != nil {
 		return err
 	}
@@ -191,9 +191,9 @@ func interpret(r result, timeout time.Duration) (state int, out perfdata.Output)
 	}
 	out = perfdata.Parse(r.output)
 	if r.code < stateOK || r.code > stateUnknown { // it has crashed, and its numbers may be cut off
-		return stateUnknown, perfdata.Output{Summary: strings.TrimSuffix("the plugin ended with "+r.how+": "+cmp.Or(out.Summary, r.complaint), ": "), Long: out.Long}
+		return stateUnknown, perfdata.Output{Summary: strings.TrimSuffix("the plugin ended with "+r.exitText+": "+cmp.Or(out.Summary, r.lastErrorLine), ": "), Long: out.Long}
 	}
-	out.Summary = cmp.Or(out.Summary, r.complaint, "the plugin printed no text")
+	out.Summary = cmp.Or(out.Summary, r.lastErrorLine, "the plugin printed no text")
 	return r.code, out
 }
 
@@ -215,5 +215,5 @@ func (*plugin) Write(context.Context, int, model.Value, devices.Publisher) error
 	return model.Errorf(model.KindUnsupported, "a nagios device has no writable variable")
 }
 
-// Close waits until nothing is left of the last run.
+// Close waits until all processes of the last run are gone.
 func (p *plugin) Close() error { return p.runner.Close() }

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// earlyChildrenAfter is when a program that still runs is searched for children that it started
-// before its score was raised. Later ones inherit the score.
+// earlyChildrenAfter is the delay after which a running program is searched for children that it
+// started before its OOM score was raised. Later children inherit the score.
 const earlyChildrenAfter = 50 * time.Millisecond
 
 // preferForOOMKill has the kernel kill a program and its children first when memory runs out. It

@@ -34,7 +34,7 @@ func (o *options) mayRun(dir string) error {
 		return model.Errorf(model.KindDenied, "the program is not in the folder exec of the node's directory")
 	}
 	at, what := dir, "the folder exec of the node's directory"
-	if err := trusted(at, what, ownFolder); err != nil {
+	if err := checkTrusted(at, what, ownFolder); err != nil {
 		return err
 	}
 	parts := strings.Split(inside, string(filepath.Separator))
@@ -44,7 +44,7 @@ func (o *options) mayRun(dir string) error {
 		if i == len(parts)-1 {
 			what, is = "the program", ownProgram
 		}
-		if err := trusted(at, what, is); err != nil {
+		if err := checkTrusted(at, what, is); err != nil {
 			return err
 		}
 	}
@@ -62,16 +62,17 @@ const (
 	installedPlugin // it may be setuid
 )
 
-// trusted checks one element of the program's path.
-func trusted(at, what string, is role) error {
-	folder := is == ownFolder || is == outerFolder
-	info, err := os.Lstat(at)
+// checkTrusted checks the type, mode and owner of one element of the program's path. what names the
+// element in errors.
+func checkTrusted(path, what string, wanted role) error {
+	folder := wanted == ownFolder || wanted == outerFolder
+	info, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return refused(what+" does not exist", "")
 	case err != nil:
 		return refused(what+" cannot be inspected", "")
-	case info.Mode()&fs.ModeSymlink != 0 && is == outerFolder:
+	case info.Mode()&fs.ModeSymlink != 0 && wanted == outerFolder:
 		return refused(what+" is a symbolic link", "use the path that realpath prints")
 	case info.Mode()&fs.ModeSymlink != 0:
 		return refused(what+" is a symbolic link", "replace it with a copy of its target")
@@ -79,11 +80,11 @@ func trusted(at, what string, is role) error {
 		return refused(what+" is not a folder", "")
 	case !folder && !info.Mode().IsRegular():
 		return refused(what+" is not a regular file", "")
-	case info.Mode().Perm()&0o022 != 0 && (is != outerFolder || info.Mode()&fs.ModeSticky == 0):
+	case info.Mode().Perm()&0o022 != 0 && (wanted != outerFolder || info.Mode()&fs.ModeSticky == 0):
 		return refused(what+" can be written by its group or by others", "chmod go-w")
-	case (is == ownProgram || is == installedPlugin) && info.Mode().Perm()&0o111 == 0:
+	case (wanted == ownProgram || wanted == installedPlugin) && info.Mode().Perm()&0o111 == 0:
 		return refused(what+" cannot be executed", "chmod u+x")
-	case is == ownProgram && info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) != 0:
+	case wanted == ownProgram && info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) != 0:
 		return refused(what+" would run as somebody else", "chmod ug-s")
 	}
 	owner, ok := info.Sys().(*syscall.Stat_t)
@@ -93,6 +94,6 @@ func trusted(at, what string, is role) error {
 	return nil
 }
 
-func refused(detail, remedy string) error {
-	return &model.Error{Kind: model.KindDenied, Detail: detail, Remedy: remedy}
+func refused(detail, hint string) error {
+	return &model.Error{Kind: model.KindDenied, Detail: detail, Remedy: hint}
 }

@@ -33,8 +33,9 @@ func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
 	return execChecks, true
 }
 
-// asPlugin reads a result as that of a Nagios plugin. A program is one from the first time that its
-// first line, which is valid in neither of the other formats, comes with performance data for a point.
+// asPlugin tries to read a result as the output of a Nagios plugin. A program is recognized as a
+// plugin once it prints performance data for a point, in output whose first line is neither JSON nor
+// name=value. It then stays recognized.
 func (d *device) asPlugin(r result) (values map[string]model.Value, summary string, is bool) {
 	first, _, _ := bytes.Cut(bytes.TrimSpace(r.output), []byte("\n"))
 	name, _, _ := bytes.Cut(first, []byte("="))
@@ -71,5 +72,5 @@ func (d *device) asPlugin(r result) (values map[string]model.Value, summary stri
 	if !d.plugin {
 		return nil, "", false
 	}
-	return values, fmt.Sprintf("%.*s", maxSummary, r.withHint(cmp.Or(d.options.secrets.Text(out.Summary), r.complaint, "the plugin printed no text"))), true
+	return values, fmt.Sprintf("%.*s", maxSummary, r.withHint(cmp.Or(d.options.secrets.Text(out.Summary), r.lastErrorLine, "the plugin printed no text"))), true
 }

@@ -44,13 +44,13 @@ const mark = "BANYAN_EXEC_RUN"
 
 // result is how a run ended.
 type result struct {
-	ended     bool // it exited without being killed
-	flooded   bool // it printed more than maxOutput
-	code      int
-	how       string // "exit status 3", "signal: killed"
-	output    []byte
-	complaint string // the last line of its error output
-	hint      string // what to do, if the service's sandbox has made it fail
+	ended         bool // it exited without being killed
+	flooded       bool // it printed more than maxOutput
+	code          int
+	exitText      string // "exit status 3", "signal: killed"
+	output        []byte
+	lastErrorLine string // the last line of its error output
+	hint          string // what to do, if the service's sandbox has made it fail
 }
 
 // run runs the program in its own process group and working directory. Both are gone when it
@@ -72,56 +72,56 @@ func run(ctx context.Context, o *options) (result, error) {
 	// The kernel kills the program when the thread that started it exits, so keep that thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	out := &sink{most: maxOutput, full: make(chan struct{})}
-	complaints := &sink{most: 4 << 10, last: true}
-	close1, err := out.from(&cmd.Stdout)
+	out := &sink{maxBytes: maxOutput, full: make(chan struct{})}
+	stderr := &sink{maxBytes: 4 << 10, keepTail: true}
+	closeStdout, err := out.attach(&cmd.Stdout)
 	if err != nil {
 		return result{}, err
 	}
-	defer close1()
-	close2, err := complaints.from(&cmd.Stderr)
+	defer closeStdout()
+	closeStderr, err := stderr.attach(&cmd.Stderr)
 	if err != nil {
 		return result{}, err
 	}
-	defer close2()
+	defer closeStderr()
 	if err := cmd.Start(); err != nil {
 		return result{}, startError(err)
 	}
 	defer preferForOOMKill(cmd.Process.Pid)()
 	out.started()
-	complaints.started()
+	stderr.started()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		awaitEnd(cmd.Process.Pid)
 	}()
-	itself, flooded := false, false
+	exitedItself, flooded := false, false
 	select {
 	case <-ended:
-		itself = true
+		exitedItself = true
 	case <-out.full:
 		flooded, err = true, fmt.Errorf("it printed more than %d bytes and was killed", maxOutput)
 	case <-ctx.Done():
 		err = errTimedOut()
 	}
-	end(cmd.Process.Pid, name)
+	killAll(cmd.Process.Pid, name)
 	<-ended
 	exit := cmd.Wait()
-	if !itself {
+	if !exitedItself {
 		return result{flooded: flooded}, err
 	}
 	out.wait(outputWait)
-	complaints.wait(outputWait)
-	return judge(cmd, out, o.secrets.Text(string(complaints.taken())), exit)
+	stderr.wait(outputWait)
+	return resultOf(cmd, out, o.secrets.Text(string(stderr.captured())), exit)
 }
 
 func errTimedOut() error {
 	return model.Errorf(model.KindTimeout, "the program timed out and was killed")
 }
 
-// judge converts a program's exit to a result and an error.
-func judge(cmd *exec.Cmd, out *sink, complaints string, err error) (result, error) {
-	r := result{ended: true, code: cmd.ProcessState.ExitCode(), how: cmd.ProcessState.String(), output: out.taken(), complaint: lastLine(complaints)}
+// resultOf converts a program's exit to a result and an error.
+func resultOf(cmd *exec.Cmd, out *sink, stderr string, err error) (result, error) {
+	r := result{ended: true, code: cmd.ProcessState.ExitCode(), exitText: cmd.ProcessState.String(), output: out.captured(), lastErrorLine: lastLine(stderr)}
 	select {
 	case <-out.full:
 		r.flooded = true
@@ -131,11 +131,11 @@ func judge(cmd *exec.Cmd, out *sink, complaints string, err error) (result, erro
 	if err == nil {
 		return r, nil
 	}
-	r.hint = sandbox.HintForOutput(string(r.output) + complaints)
-	if r.complaint != "" {
-		return r, errors.New(r.withHint(r.how + ": " + r.complaint))
+	r.hint = sandbox.HintForOutput(string(r.output) + stderr)
+	if r.lastErrorLine != "" {
+		return r, errors.New(r.withHint(r.exitText + ": " + r.lastErrorLine))
 	}
-	return r, errors.New(r.withHint(r.how))
+	return r, errors.New(r.withHint(r.exitText))
 }
 
 func (r *result) withHint(text string) string {
@@ -145,7 +145,7 @@ func (r *result) withHint(text string) string {
 	return text + " (" + r.hint + ")"
 }
 
-// startError tells why a program could not be started, without the path.
+// startError says why a program could not be started, without revealing the path.
 func startError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOEXEC):
@@ -153,16 +153,16 @@ func startError(err error) error {
 	case errors.Is(err, syscall.ENOENT):
 		return errors.New("the program cannot be started: the interpreter in its #! line does not exist")
 	}
-	var no syscall.Errno
-	if errors.As(err, &no) {
-		return fmt.Errorf("the program cannot be started: %w", no)
+	var errno syscall.Errno
+	if errors.As(err, &errno) {
+		return fmt.Errorf("the program cannot be started: %w", errno)
 	}
 	return errors.New("the program cannot be started")
 }
 
-// end kills the process group, and any process that has left it but has the run's mark. The program
-// has not been reaped yet, so the group ID cannot have been reused.
-func end(group int, name string) {
+// killAll kills the process group, and any process that has left it but has the run's mark. The
+// program has not been reaped yet, so the group ID cannot have been reused.
+func killAll(group int, name string) {
 	_ = syscall.Kill(-group, syscall.SIGKILL)
 	killed := map[int]bool{}
 	// Each scan finds processes forked in the meantime by those it killed. A process briefly shows
@@ -210,45 +210,45 @@ func killMarked(name string, killed map[int]bool) (found bool) {
 
 // sink captures one output stream of a program.
 type sink struct {
-	most int
-	last bool          // keep the end instead of the beginning
-	full chan struct{} // closed when the output exceeds most; nil if that is allowed
+	maxBytes int
+	keepTail bool          // keep the end instead of the beginning
+	full     chan struct{} // closed when the output exceeds maxBytes; nil if that is allowed
 
-	theirs *os.File
-	ours   *os.File
-	done   chan struct{}
+	writeEnd *os.File
+	readEnd  *os.File
+	done     chan struct{}
 
 	mu   sync.Mutex // guards text
 	text []byte
 }
 
-// from creates the pipe, and returns a function that closes it after the run.
-func (s *sink) from(to *io.Writer) (func(), error) {
+// attach creates the pipe, and returns a function that closes it after the run.
+func (s *sink) attach(to *io.Writer) (func(), error) {
 	var err error
-	if s.ours, s.theirs, err = os.Pipe(); err != nil {
+	if s.readEnd, s.writeEnd, err = os.Pipe(); err != nil {
 		return nil, errors.New("this node has no file descriptor left: raise its limit (LimitNOFILE)")
 	}
-	*to, s.done = s.theirs, make(chan struct{})
+	*to, s.done = s.writeEnd, make(chan struct{})
 	go s.read()
-	return func() { s.theirs.Close(); s.ours.Close(); <-s.done }, nil
+	return func() { s.writeEnd.Close(); s.readEnd.Close(); <-s.done }, nil
 }
 
 // started closes this process's copy of the program's end of the pipe.
-func (s *sink) started() { s.theirs.Close() }
+func (s *sink) started() { s.writeEnd.Close() }
 
 func (s *sink) read() {
 	defer close(s.done)
 	chunk := make([]byte, 4<<10)
 	for {
-		n, err := s.ours.Read(chunk)
+		n, err := s.readEnd.Read(chunk)
 		s.mu.Lock()
 		s.text = append(s.text, chunk[:n]...)
-		over := len(s.text) > s.most
+		over := len(s.text) > s.maxBytes
 		switch {
-		case over && s.last:
-			s.text = append(s.text[:0], s.text[len(s.text)-s.most:]...)
+		case over && s.keepTail:
+			s.text = append(s.text[:0], s.text[len(s.text)-s.maxBytes:]...)
 		case over:
-			s.text = s.text[:s.most]
+			s.text = s.text[:s.maxBytes]
 		}
 		s.mu.Unlock()
 		if over && s.full != nil {
@@ -262,8 +262,8 @@ func (s *sink) read() {
 }
 
 // wait waits briefly for the end of the output.
-func (s *sink) wait(most time.Duration) {
-	timer := time.NewTimer(most)
+func (s *sink) wait(timeout time.Duration) {
+	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
 	case <-s.done:
@@ -271,7 +271,7 @@ func (s *sink) wait(most time.Duration) {
 	}
 }
 
-func (s *sink) taken() []byte {
+func (s *sink) captured() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return bytes.Clone(s.text)
