@@ -13,11 +13,11 @@ import (
 	"strings"
 )
 
-// askAuthenticated sends a request, and repeats it once if the device's own server answers with a
+// sendAuthenticated sends a request, and repeats it once if the device's own server answers with a
 // digest challenge, as cameras and management cards do.
-func (x *exchange) askAuthenticated(ctx context.Context, to *url.URL, method, body string) (*http.Response, func(), error) {
+func (x *exchange) sendAuthenticated(ctx context.Context, to *url.URL, method, body string) (*http.Response, func(), error) {
 	o := &x.device.options
-	answer, done, err := x.ask(ctx, to, method, body)
+	answer, done, err := x.send(ctx, to, method, body)
 	challenged := err == nil && answer.StatusCode == http.StatusUnauthorized
 	mayAuthenticate := challenged && o.username != "" && sameOrigin(to, o.url)
 	if !mayAuthenticate || o.isExpected(answer.StatusCode) {
@@ -27,7 +27,7 @@ func (x *exchange) askAuthenticated(ctx context.Context, to *url.URL, method, bo
 		if x.authorization = digest(challenge, o.username, o.password, method, to.RequestURI(), rand.Text()); x.authorization != "" {
 			_ = answer.Body.Close()
 			done()
-			return x.ask(ctx, to, method, body)
+			return x.send(ctx, to, method, body)
 		}
 	}
 	return answer, done, nil

@@ -17,8 +17,9 @@ import (
 // maxExcerpt limits the quote from an error page, in bytes.
 const maxExcerpt = 160
 
-// quotesPage reports whether a response is quoted. Only an error page of the device's own host is,
-// so that neither expected_status nor a redirect lets somebody read other pages through the node.
+// quotesPage reports whether an error message may quote the response. Only error pages from the
+// device's own host are quoted, so that nobody can use expected_status or a redirect to read other
+// pages through the node.
 func (o *options) quotesPage(answer *http.Response) bool {
 	isError := answer.StatusCode >= http.StatusBadRequest && !o.isExpected(answer.StatusCode)
 	return o.quotes && isError && strings.EqualFold(answer.Request.URL.Hostname(), o.url.Hostname())
@@ -37,7 +38,7 @@ func (o *options) excerpt(body []byte, contentType string) string {
 		text = string(body)
 	}
 
-	// An alert reaches people who cannot see the URL, whose query may hold a token.
+	// An alert reaches users who cannot see the URL, whose query may hold a token.
 	hidden := devices.Redactor{o.url.RawQuery}
 	for _, values := range o.url.Query() {
 		hidden = append(hidden, values...)

@@ -26,20 +26,20 @@ type exchange struct {
 	cookies       *cookiejar.Jar // cookies of this poll only, so that every poll is a first visit
 	authorization string         // answer to a digest challenge, for the next request
 
-	phases    phases
-	latency   time.Duration
-	secured   bool
-	answered  bool
-	status    int
-	protocol  string
-	redirects int
-	final     string
-	read      bool
-	size      int64
-	complete  bool
-	judged    bool
-	matches   bool
-	body      []byte // unpacked; nil unless it is judged or has values
+	phases      phases
+	latency     time.Duration
+	secured     bool // the last response came over TLS
+	answered    bool // the last request got a response
+	status      int
+	protocol    string
+	redirects   int
+	finalURL    string // the URL of the last response, without credentials and query
+	read        bool   // the body was read without an error
+	size        int64
+	complete    bool   // the body was read to its end
+	bodyChecked bool   // the body was checked against expected or excluded text
+	matches     bool   // it passed that check
+	body        []byte // decompressed; nil unless it is needed for a check, a quote or values
 }
 
 // run sends the request, follows redirects, reads the body and checks the response.
@@ -50,7 +50,7 @@ func (x *exchange) run(ctx context.Context) error {
 	x.cookies, _ = cookiejar.New(nil) // it never fails
 	to, method, body := o.url, o.method, o.body
 	for {
-		answer, done, err := x.askAuthenticated(ctx, to, method, body)
+		answer, done, err := x.sendAuthenticated(ctx, to, method, body)
 		if err != nil {
 			return x.problem(err)
 		}
@@ -67,17 +67,17 @@ func (x *exchange) run(ctx context.Context) error {
 		}
 		x.redirects++
 		if x.redirects > o.maxRedirects {
-			return fmt.Errorf("there are more than %d redirects, the last one to %s", o.maxRedirects, shown(next))
+			return fmt.Errorf("there are more than %d redirects, the last one to %s", o.maxRedirects, displayURL(next))
 		}
-		if method, body = again(answer.StatusCode, method, body); ctx.Err() != nil {
+		if method, body = afterRedirect(answer.StatusCode, method, body); ctx.Err() != nil {
 			return x.problem(ctx.Err())
 		}
 		to = next
 	}
 }
 
-// ask sends one request. Call done after reading the response.
-func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (answer *http.Response, done func(), err error) {
+// send sends one request. Call done after reading the response.
+func (x *exchange) send(ctx context.Context, to *url.URL, method, body string) (answer *http.Response, done func(), err error) {
 	o := &x.device.options
 	host := endpointOf(to)
 	ctx = httptrace.WithClientTrace(ctx, x.phases.trace(host))
@@ -120,7 +120,7 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 	}
 	transport, done := x.device.transport(to, &x.phases)
 	x.answered = false
-	x.phases.see(devices.Certificate{})
+	x.phases.setCertificate(devices.Certificate{})
 	answer, err = transport.RoundTrip(request)
 	if err != nil {
 		done()
@@ -129,14 +129,14 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 	x.answered = true
 	x.status = answer.StatusCode
 	x.protocol = answer.Proto
-	x.final = shown(to)
+	x.finalURL = displayURL(to)
 	x.secured = answer.TLS != nil
 	x.cookies.SetCookies(to, answer.Cookies())
 	if o.keepAlive && sameOrigin(to, o.url) {
-		if shown := x.phases.seen(); shown.Leaf != nil {
-			x.device.kept = shown
+		if shown := x.phases.lastCertificate(); shown.Leaf != nil {
+			x.device.keptCertificate = shown
 		}
-		x.phases.see(x.device.kept) // on a reused connection, the certificate from an earlier poll
+		x.phases.setCertificate(x.device.keptCertificate) // on a reused connection, the certificate from an earlier poll
 	}
 	return answer, done, nil
 }
@@ -155,15 +155,15 @@ func (x *exchange) redirected(answer *http.Response, from *url.URL) (*url.URL, e
 	next, err := from.Parse(location)
 	isHTTP := err == nil && (next.Scheme == "http" || next.Scheme == "https")
 	if !isHTTP || len(location) > maxURL || next.Hostname() == "" {
-		return nil, fmt.Errorf("%s redirects to something that is not an HTTP URL", shown(from))
+		return nil, fmt.Errorf("%s redirects to something that is not an HTTP URL", displayURL(from))
 	}
 	next.User, next.Fragment = nil, ""
 	return next, nil
 }
 
-// again returns the method and body after a redirect: RFC 9110, 15.4. As in browsers, POST becomes
-// GET except for 307 and 308.
-func again(status int, method, body string) (string, string) {
+// afterRedirect returns the method and body to use after a redirect (RFC 9110, 15.4). As in browsers,
+// POST becomes GET except for 307 and 308.
+func afterRedirect(status int, method, body string) (string, string) {
 	preservesMethod := status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
 	switch {
 	case preservesMethod || method == "GET" || method == "HEAD":
@@ -180,8 +180,8 @@ func sameOrigin(a, b *url.URL) bool {
 	return a.Scheme == b.Scheme && strings.EqualFold(endpointOf(a), endpointOf(b))
 }
 
-// shown returns a URL without its credentials and query, which may be secret.
-func shown(u *url.URL) string {
+// displayURL returns a URL without its credentials and query, which may be secret.
+func displayURL(u *url.URL) string {
 	bare := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}
 	text := bare.String()
 	return text[:min(len(text), 1024)]
@@ -194,7 +194,7 @@ func (x *exchange) finish(answer *http.Response) error {
 	var body bytes.Buffer
 	to := io.Discard
 	quoted := o.quotesPage(answer)
-	needed := o.judges() || x.device.values != nil || quoted
+	needed := o.checksBody() || x.device.values != nil || quoted
 	if needed {
 		to = &body
 	}
@@ -203,7 +203,7 @@ func (x *exchange) finish(answer *http.Response) error {
 	// Do not wait to see whether anything follows max_body.
 	reachedEnd := size < o.maxBody || answer.ContentLength == size
 	x.complete = err == nil && (reachedEnd || answer.Request.Method == "HEAD")
-	x.phases.read()
+	x.phases.bodyRead()
 	if err != nil {
 		return x.problem(err)
 	}
@@ -211,8 +211,8 @@ func (x *exchange) finish(answer *http.Response) error {
 	contentType := answer.Header.Get("Content-Type")
 	var hasExpected, hasExcluded bool
 	if needed {
-		text, whole := unpacked(answer, body.Bytes(), o.maxBody)
-		x.judged = o.judges()
+		text, whole := decompress(answer, body.Bytes(), o.maxBody)
+		x.bodyChecked = o.checksBody()
 		x.body = text
 		x.complete = x.complete && whole
 		hasExpected = o.matches(text, contentType)
@@ -226,7 +226,7 @@ func (x *exchange) finish(answer *http.Response) error {
 		return fmt.Errorf("the status is %d %s%s", x.status, http.StatusText(x.status), o.excerpt(x.body, contentType))
 	case !o.isExpected(x.status):
 		return fmt.Errorf("the status is %d %s", x.status, http.StatusText(x.status))
-	case !x.judged || x.matches:
+	case !x.bodyChecked || x.matches:
 		return nil
 	case hasExcluded:
 		return fmt.Errorf("the body contains %.100q", o.excludes)
@@ -238,8 +238,9 @@ func (x *exchange) finish(answer *http.Response) error {
 	return fmt.Errorf("the expected text is not in the body of %d bytes", size)
 }
 
-// unpacked is up to limit bytes of a body that the server compressed, as some do without being asked.
-func unpacked(answer *http.Response, body []byte, limit int64) (text []byte, whole bool) {
+// decompress returns up to limit bytes of the body, and whether that is all. Some servers compress a
+// body without being asked.
+func decompress(answer *http.Response, body []byte, limit int64) (text []byte, whole bool) {
 	if !strings.EqualFold(answer.Header.Get("Content-Encoding"), "gzip") {
 		return body, true
 	}
@@ -253,7 +254,7 @@ func unpacked(answer *http.Response, body []byte, limit int64) (text []byte, who
 
 // problem adds the current phase to the error of a failed exchange.
 func (x *exchange) problem(err error) error {
-	what := x.phases.now()
+	what := x.phases.current()
 	var timeout net.Error
 	if x.answered && errors.As(err, &timeout) && timeout.Timeout() {
 		return model.Errorf(model.KindTimeout, "%s: timed out after the status %d and %d bytes of the body", what, x.status, x.size)

@@ -14,7 +14,7 @@ func (o *options) matches(body []byte, contentType string) bool {
 	return has(body) || has(decoded(body, contentType))
 }
 
-// hasExcluded does the same for the text that must not be there.
+// hasExcluded reports whether a body has the excluded text, as it is or in its declared encoding.
 func (o *options) hasExcluded(body []byte, contentType string) bool {
 	has := func(text []byte) bool { return bytes.Contains(text, []byte(o.excludes)) }
 	return o.excludes != "" && (has(body) || has(decoded(body, contentType)))

@@ -65,9 +65,9 @@ type device struct {
 	shape   *model.Schema
 	values  *mapping.Snapshot // nil without a profile
 
-	mu         sync.Mutex // held during a poll; guards what is below
-	connection *http.Transport
-	kept       devices.Certificate // the certificate of the kept connection
+	mu              sync.Mutex // held during a poll; guards what is below
+	connection      *http.Transport
+	keptCertificate devices.Certificate // the certificate of the kept connection
 
 	current atomic.Pointer[phases] // phase timings of the poll that is using the kept connection
 }
@@ -110,10 +110,10 @@ func (d *device) Shape() *model.Schema { return d.shape }
 // the device's URL is reused.
 func (d *device) transport(to *url.URL, p *phases) (t *http.Transport, done func()) {
 	own := d.options.keepAlive && sameOrigin(to, d.options.url)
-	see := p.see
+	see := p.setCertificate
 	if own {
 		d.current.Store(p)
-		see = func(c devices.Certificate) { d.current.Load().see(c) }
+		see = func(c devices.Certificate) { d.current.Load().setCertificate(c) }
 	}
 	if own && d.connection != nil {
 		return d.connection, func() {}
@@ -149,7 +149,7 @@ func (x *exchange) updates(all bool) []devices.Update {
 		}
 	}
 	p := &x.phases
-	certificate := p.seen()
+	certificate := p.lastCertificate()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	add(variableStatus, x.answered, model.Int64(int64(x.status)))
@@ -161,10 +161,10 @@ func (x *exchange) updates(all bool) []devices.Update {
 	add(variableBodyTime, x.read, model.Duration(p.body))
 	add(variableSize, x.answered, model.Int64(x.size))
 	add(variableBodyComplete, x.answered, model.Bool(x.complete))
-	add(variableBodyMatches, x.judged, model.Bool(x.matches))
+	add(variableBodyMatches, x.bodyChecked, model.Bool(x.matches))
 	add(variableProtocol, x.answered, model.String(x.protocol))
 	add(variableRedirects, x.answered, model.Int64(int64(x.redirects)))
-	add(variableFinalURL, x.answered, model.String(x.final))
+	add(variableFinalURL, x.answered, model.String(x.finalURL))
 	add(variableServerAddress, p.server != "", model.String(p.server))
 	if all || certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, certificate, now)...)

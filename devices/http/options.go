@@ -62,7 +62,7 @@ func parse(s devices.Settings) (options, error) {
 	}
 	o.maxRedirects = int(redirects)
 
-	// A page can repeat credentials in any encoding, and what it shows to them is not for every viewer.
+	// A page can echo credentials in any encoding, and a page behind a login is not for every viewer.
 	hasCredentials := o.username+s["secret_headers"].Text()+s["proxy_username"].Text() != ""
 	o.quotes = s["quote_errors"].Bool() && !hasCredentials
 
@@ -96,7 +96,7 @@ func (o *options) parseURL(s devices.Settings) error {
 	return err
 }
 
-// endpointOf is the host and port that a URL means.
+// endpointOf returns the host and port of a URL, with the scheme's default port if it has none.
 func endpointOf(u *url.URL) string {
 	port := u.Port()
 	if port == "" {
@@ -153,7 +153,7 @@ func readHeaders(setting, text string) (http.Header, error) {
 	return headers, nil
 }
 
-// notInName are the characters that RFC 9110, 5.6.2, leaves out of a token.
+// notInName reports whether RFC 9110, 5.6.2, forbids a character in a token.
 func notInName(r rune) bool {
 	return r <= ' ' || r >= 0x7f || strings.ContainsRune("\"(),/:;<=>?@[\\]{}", r)
 }
@@ -216,10 +216,10 @@ func (o *options) parseProxy(s devices.Settings) error {
 	return nil
 }
 
-// isExpected reports whether a status is right.
+// isExpected reports whether a status is one of expected_status.
 func (o *options) isExpected(status int) bool {
 	return slices.ContainsFunc(o.expected, func(r statusRange) bool { return status >= r.from && status <= r.to })
 }
 
-// judges reports whether the body is checked against a text or a pattern.
-func (o *options) judges() bool { return o.contains != "" || o.excludes != "" || o.pattern != nil }
+// checksBody reports whether the body is checked against a text or a pattern.
+func (o *options) checksBody() bool { return o.contains != "" || o.excludes != "" || o.pattern != nil }

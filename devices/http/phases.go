@@ -20,7 +20,7 @@ type phases struct {
 	firstByte time.Duration
 	body      time.Duration
 
-	doing    string // the current phase, for error messages
+	phase    string // the current phase, for error messages
 	dnsBegan time.Time
 	dialling map[string]time.Time // start time of each connection attempt, by address
 	tlsBegan time.Time
@@ -29,11 +29,11 @@ type phases struct {
 	server   string
 
 	certificate   devices.Certificate // certificate of the last server that presented one
-	firstToExpire *x509.Certificate   // of the chains of all servers
+	firstToExpire *x509.Certificate   // among the chains of all servers
 }
 
-// see notes a certificate.
-func (p *phases) see(c devices.Certificate) {
+// setCertificate records the certificate of the current server.
+func (p *phases) setCertificate(c devices.Certificate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.certificate = c
@@ -42,17 +42,17 @@ func (p *phases) see(c devices.Certificate) {
 	}
 }
 
-// seen is the certificate that was noted last.
-func (p *phases) seen() devices.Certificate {
+// lastCertificate returns the certificate that was recorded last.
+func (p *phases) lastCertificate() devices.Certificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.certificate
 }
 
-// trace notes the phases of one request to host.
+// trace returns hooks that time the phases of one request to host.
 func (p *phases) trace(host string) *httptrace.ClientTrace {
 	p.mu.Lock()
-	p.doing = "connecting to " + host
+	p.phase = "connecting to " + host
 	p.dialling = map[string]time.Time{}
 	p.answered = time.Time{}
 	p.mu.Unlock()
@@ -75,7 +75,7 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 				}
 			})
 		},
-		TLSHandshakeStart: func() { note(func(now time.Time) { p.tlsBegan, p.doing = now, "TLS with "+host }) },
+		TLSHandshakeStart: func() { note(func(now time.Time) { p.tlsBegan, p.phase = now, "TLS with "+host }) },
 		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			note(func(now time.Time) {
 				if err == nil {
@@ -85,7 +85,7 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 		},
 		GotConn: func(info httptrace.GotConnInfo) {
 			note(func(now time.Time) {
-				p.asked, p.doing = now, "waiting for the answer of "+host
+				p.asked, p.phase = now, "waiting for the answer of "+host
 				if a := info.Conn.RemoteAddr(); a != nil {
 					p.server = a.String()
 				}
@@ -95,14 +95,14 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 		GotFirstResponseByte: func() {
 			note(func(now time.Time) {
 				p.firstByte += max(0, now.Sub(p.asked))
-				p.answered, p.doing = now, "reading the answer of "+host
+				p.answered, p.phase = now, "reading the answer of "+host
 			})
 		},
 	}
 }
 
-// read records the time spent reading the body.
-func (p *phases) read() {
+// bodyRead records the time spent reading the body.
+func (p *phases) bodyRead() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.answered.IsZero() {
@@ -110,9 +110,9 @@ func (p *phases) read() {
 	}
 }
 
-// now returns the name of the current phase.
-func (p *phases) now() string {
+// current returns the name of the current phase.
+func (p *phases) current() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.doing
+	return p.phase
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/theory/jsonpath/spec"
 )
 
-// reserved are the names that no point can have. The other variables, such as status, yield theirs.
+// reserved lists the names that no point can have. A point may take the name of any other variable of
+// the driver, such as status.
 var reserved = []string{
 	"url", "method", "body", "headers", "secret_headers", "username", "password", "expected_status", "body_contains", "body_pattern",
 	"max_body", "max_redirects", "http2", "keep_alive", "proxy", "proxy_username", "proxy_password", "ca", "server_name",
@@ -159,6 +160,7 @@ func selectOne(path *jsonpath.Path, in any) (string, error) {
 	return text, nil
 }
 
+// lookupIn returns a function that finds the value of a point below a JSON node.
 func lookupIn(node any, now model.Time) mapping.Lookup {
 	return func(p *profiles.Point) (string, model.Time, error) {
 		point, _ := p.Driver.(*pointPlan)
@@ -172,7 +174,7 @@ func lookupIn(node any, now model.Time) mapping.Lookup {
 	}
 }
 
-// container returns the longest start of a path that can select only one value.
+// container returns the longest prefix of a path that selects at most one value.
 func container(path *jsonpath.Path) *jsonpath.Path {
 	segments := path.Query().Segments()
 	for spec.Query(true, segments...).Singular() == nil {
@@ -181,9 +183,9 @@ func container(path *jsonpath.Path) *jsonpath.Path {
 	return jsonpath.New(spec.Query(true, segments...))
 }
 
-// elements returns the rows of the table with their places: the elements or members of the one value
-// that its path names, or all that a path with a wildcard or a filter selects. What holds them must
-// exist, so that an empty table differs from a missing one.
+// elements returns the rows of the table with their locations. If the path names one value, the rows
+// are its elements or members. If it has a wildcard or a filter, they are everything that it selects.
+// The enclosing array or object must exist, so that an empty table differs from a missing one.
 func (t tablePlan) elements(document any) ([]*spec.LocatedNode, error) {
 	holder, path := container(t.path), t.path
 	nodes := holder.Select(document)
