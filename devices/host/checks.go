@@ -19,13 +19,14 @@ const transientMount = `^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|
 	`iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-`
 
 var checks = func() devices.FixedChecks {
-	// The node restarts with its host, so it cannot compare uptimes. What is learned survives,
-	// and tells a reboot from a node that is set up on a machine which has just started.
+	// The node restarts with its host, so it cannot compare uptimes. The check's learned state survives
+	// the restart, and distinguishes a reboot from a new node on a machine that has just started.
 	reboot := profiles.Standard("reboot", "", "uptime")
 	reboot.Measure = "double(value.getSeconds()) / 60.0"
 	reboot.Learn = `value > duration("16m")`
 
-	// Images are told by their type: in the service's sandbox nearly every mount is read-only.
+	// Disk images are recognized by their type, because nearly every mount is read-only in the service's
+	// sandbox.
 	disk := profiles.Standard("filesystem", "disks", "used_percent")
 	disk.Where = `!(vars.file_system in ["squashfs", "iso9660", "udf", "erofs", "cramfs", "romfs", "cd9660", "devfs", "tmpfs", "ramfs"])`
 	disk.Transient = `vars.mount_point.matches(r"` + transientMount + `") || vars.device.startsWith("/dev/loop")`
@@ -46,7 +47,7 @@ func (Driver) Checks() []profiles.DeviceCheck { return checks }
 var processSchema = devices.ProcessSchema(Kind)
 
 // countProcesses counts the processes of each watched program. Zombies do not count.
-func countProcesses(ctx context.Context, programs []string) ([]thing, error) {
+func countProcesses(ctx context.Context, programs []string) ([]component, error) {
 	all, err := process.ProcessesWithContext(ctx)
 	var running []string
 	for _, p := range all {
@@ -58,10 +59,10 @@ func countProcesses(ctx context.Context, programs []string) ([]thing, error) {
 			running = append(running, name)
 		}
 	}
-	things := make([]thing, len(programs))
+	components := make([]component, len(programs))
 	for i, program := range programs {
-		things[i].name = program
-		things[i].batch.add(0, model.Int64(devices.CountProcesses(program, running)), err)
+		components[i].name = program
+		components[i].batch.add(0, model.Int64(devices.CountProcesses(program, running)), err)
 	}
-	return things, nil
+	return components, nil
 }

@@ -11,8 +11,8 @@ import (
 	"banyan/model"
 )
 
-// addFirmware adds the first text that one of these files below /sys has. Like gopsutil, it honours
-// HOST_SYS, with which a container is shown its host.
+// addFirmware adds the first text found in these files below /sys. Like gopsutil, it honours
+// HOST_SYS, which lets a container see its host.
 func (b *batch) addFirmware(variable int, files ...string) {
 	for _, file := range files {
 		content, _ := os.ReadFile(filepath.Join(cmp.Or(os.Getenv("HOST_SYS"), "/sys"), file))

@@ -8,48 +8,48 @@ import (
 	"banyan/model"
 )
 
-// found is one type of host component, such as disks: a folder with a child for each.
-type found struct {
+// componentFolder is a folder for one type of host component, such as disks, with a child for each.
+type componentFolder struct {
 	devices.Rows
 	schema *model.Schema
-	read   func(ctx context.Context) ([]thing, error)
+	read   func(ctx context.Context) ([]component, error)
 
 	prepare func(publish devices.Publisher) error // called before read; may be nil
 }
 
-// maxThings bounds how many disks, and how many interfaces, are shown: a container host can have thousands of interfaces.
-const maxThings = 1000
+// maxComponents limits the children of each folder. A container host can have thousands of interfaces.
+const maxComponents = 1000
 
-// thing holds the readings of one disk or network interface.
-type thing struct {
+// component holds the readings of one disk, network interface, watched program or systemd unit.
+type component struct {
 	name  string
 	batch batch
 }
 
-func (f *found) poll(ctx context.Context, publish devices.Publisher) error {
+func (f *componentFolder) poll(ctx context.Context, publish devices.Publisher) error {
 	if f.prepare != nil {
 		if err := f.prepare(publish); err != nil {
 			return err
 		}
 	}
-	things, err := f.read(ctx)
+	components, err := f.read(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if err != nil {
 		return model.Errorf(model.KindInternal, "%s cannot be read: %w", f.Segment, err)
 	}
-	slices.SortFunc(things, func(a, b thing) int { return compareNames(a.name, b.name) })
-	things = things[:min(len(things), maxThings)]
-	rows := make([]devices.Row, len(things))
-	for i, t := range things {
+	slices.SortFunc(components, func(a, b component) int { return compareNames(a.name, b.name) })
+	components = components[:min(len(components), maxComponents)]
+	rows := make([]devices.Row, len(components))
+	for i, t := range components {
 		rows[i] = devices.Row{Name: t.name, Schema: f.schema}
 	}
 	children, err := f.Place(publish, rows)
 	if err != nil {
 		return err
 	}
-	for i, t := range things {
+	for i, t := range components {
 		children[i].Publish(t.batch)
 	}
 	return nil

@@ -1,6 +1,8 @@
-// Package host is the driver of the machine on which the node runs: its load, its memory, its disks and its network interfaces.
+// Package host is the driver of the machine on which the node runs: its load, memory, disks and
+// network interfaces.
 //
-// It owns what is read and under which names. It reads through gopsutil, starts no program, and needs no privilege.
+// It decides what is read and under which names. It reads through gopsutil, starts no program, and
+// needs no privileges.
 package host
 
 import (
@@ -24,9 +26,9 @@ import (
 // Kind is the driver's kind.
 const Kind = "host"
 
-// leastSpan is the shortest period over which cpu_percent is measured, because the kernel counts in
+// minCPUSpan is the shortest period over which cpu_percent is measured, because the kernel counts in
 // hundredths of a second.
-const leastSpan = 200 * time.Millisecond
+const minCPUSpan = 200 * time.Millisecond
 
 // Driver is the driver.
 type Driver struct{}
@@ -43,18 +45,18 @@ func (Driver) Schema() *model.Schema { return schema }
 func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 	d := &device{FixedChecks: checks}
 	if settings["disks"].Bool() {
-		d.found = append(d.found, &found{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: readDisks})
+		d.found = append(d.found, &componentFolder{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: readDisks})
 	}
 	if settings["interfaces"].Bool() {
-		d.found = append(d.found, &found{Rows: devices.Rows{Segment: "interfaces", Label: "Network interfaces"}, schema: interfaceSchema, read: readInterfaces})
+		d.found = append(d.found, &componentFolder{Rows: devices.Rows{Segment: "interfaces", Label: "Network interfaces"}, schema: interfaceSchema, read: readInterfaces})
 	}
 	programs, err := devices.WatchedNames(settings, devices.SettingWatchProcesses)
 	if err != nil {
 		return nil, err
 	}
 	if len(programs) > 0 {
-		read := func(ctx context.Context) ([]thing, error) { return countProcesses(ctx, programs) }
-		d.found = append(d.found, &found{Rows: *devices.ProcessRows(), schema: processSchema, read: read})
+		read := func(ctx context.Context) ([]component, error) { return countProcesses(ctx, programs) }
+		d.found = append(d.found, &componentFolder{Rows: *devices.ProcessRows(), schema: processSchema, read: read})
 	}
 	if socket := systemBus(); socket != "" && settings["systemd"].Bool() {
 		d.found, d.systemd = append(d.found, unitsOf(socket)), true
@@ -64,7 +66,7 @@ func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 
 type device struct {
 	devices.FixedChecks
-	found   []*found
+	found   []*componentFolder
 	systemd bool // one of them publishes failed_units
 
 	mu       sync.Mutex // guards what is below
@@ -91,13 +93,13 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return ctx.Err()
 	}
 	publish.Publish(b)
-	return d.pollFound(ctx, publish)
+	return d.pollComponents(ctx, publish)
 }
 
 // Repeatable is true: a poll only reads.
 func (*device) Repeatable() bool { return true }
 
-func (d *device) pollFound(ctx context.Context, publish devices.Publisher) error {
+func (d *device) pollComponents(ctx context.Context, publish devices.Publisher) error {
 	segments := make([]string, 0, len(d.found))
 	for _, f := range d.found {
 		if err := f.poll(ctx, publish); err != nil {
@@ -182,7 +184,8 @@ func (b *batch) readSystem(ctx context.Context, d *device) {
 	b.addFirmware(variableSerialNumber, "class/dmi/id/product_serial", "firmware/devicetree/base/serial-number")
 }
 
-// system reads once what does not change while the system runs: it takes some twenty files.
+// system returns the facts that do not change while the system runs. It reads them only once, since
+// that takes some twenty files.
 func (d *device) system(ctx context.Context) (*host.InfoStat, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -197,7 +200,7 @@ func (d *device) system(ctx context.Context) (*host.InfoStat, error) {
 	return info, nil
 }
 
-// cpuTime is what all cores together did since the system started, in seconds.
+// cpuTime is the CPU time of all cores since the system started, in seconds.
 type cpuTime struct {
 	at          time.Time
 	busy, total float64
@@ -219,7 +222,7 @@ func readCPU(ctx context.Context) (cpuTime, error) {
 }
 
 // cpuPercent returns the CPU utilization since the previous poll. The first poll, and one that
-// follows too closely, waits for leastSpan.
+// follows too closely, waits for minCPUSpan.
 func (d *device) cpuPercent(ctx context.Context) (float64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -230,7 +233,7 @@ func (d *device) cpuPercent(ctx context.Context) (float64, error) {
 		}
 		d.previous = first
 	}
-	if wait := leastSpan - time.Since(d.previous.at); wait > 0 {
+	if wait := minCPUSpan - time.Since(d.previous.at); wait > 0 {
 		timer := time.NewTimer(wait)
 		defer timer.Stop()
 		select {

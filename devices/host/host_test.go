@@ -112,10 +112,10 @@ func TestShare(t *testing.T) {
 // TestThingsComeAndGo: names that give the same segment, one that disappears, and one that takes the segment that became free.
 func TestThingsComeAndGo(t *testing.T) {
 	var names []string
-	f := &found{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: func(context.Context) ([]thing, error) {
-		var things []thing
+	f := &componentFolder{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: func(context.Context) ([]component, error) {
+		var things []component
 		for _, name := range names {
-			one := thing{name: name}
+			one := component{name: name}
 			one.batch.add(diskTotal, model.Int64(int64(len(name))), nil)
 			things = append(things, one)
 		}

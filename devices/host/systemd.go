@@ -20,7 +20,7 @@ const (
 	// shownFor is how long a unit is still shown after it was last failed, so that its alert clears.
 	shownFor = time.Hour
 
-	// busTimeout leaves the rest of a poll its time when systemd hangs.
+	// busTimeout leaves time for the rest of the poll if systemd hangs.
 	busTimeout = 2 * time.Second
 )
 
@@ -47,8 +47,8 @@ type units struct {
 	failed map[string]time.Time // when each was last seen to be failed; nil before the first poll
 }
 
-// recall starts with the units from before a restart of the node.
-func (u *units) recall(publish devices.Publisher, rows *devices.Rows) error {
+// restore loads the units that were shown before the node restarted.
+func (u *units) restore(publish devices.Publisher, rows *devices.Rows) error {
 	folder, err := publish.Child(rows.Segment, rows.Label, devices.FolderSchema)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (u *units) recall(publish devices.Publisher, rows *devices.Rows) error {
 
 // read returns the units to show and the number of failed ones. If systemd does not answer, their
 // states are bad.
-func (u *units) read(ctx context.Context) (things []thing, failed int64, err error) {
+func (u *units) read(ctx context.Context) (components []component, failed int64, err error) {
 	states, err := listUnits(ctx, u.socket)
 	now := time.Now()
 	for name, state := range states {
@@ -73,11 +73,11 @@ func (u *units) read(ctx context.Context) (things []thing, failed int64, err err
 	}
 	maps.DeleteFunc(u.failed, func(_ string, at time.Time) bool { return err == nil && now.Sub(at) > shownFor })
 	for name := range u.failed {
-		t := thing{name: name}
+		t := component{name: name}
 		t.batch.add(0, model.String(cmp.Or(states[name], "inactive")), err) // systemd unloads inactive units
-		things = append(things, t)
+		components = append(components, t)
 	}
-	return things, failed, err
+	return components, failed, err
 }
 
 // listUnits returns the active state of each loaded unit.
@@ -107,22 +107,22 @@ type unitStatus struct {
 }
 
 // unitsOf returns the folder of the failed units, which also publishes their number.
-func unitsOf(socket string) *found {
+func unitsOf(socket string) *componentFolder {
 	u := &units{socket: socket}
-	f := &found{Rows: devices.Rows{Segment: unitFolder, Label: "Failed systemd units"}, schema: unitSchema}
+	f := &componentFolder{Rows: devices.Rows{Segment: unitFolder, Label: "Failed systemd units"}, schema: unitSchema}
 	var device devices.Publisher
 	f.prepare = func(publish devices.Publisher) error {
 		if device = publish; u.failed != nil {
 			return nil
 		}
-		return u.recall(publish, &f.Rows)
+		return u.restore(publish, &f.Rows)
 	}
-	f.read = func(ctx context.Context) ([]thing, error) {
-		things, failed, err := u.read(ctx)
+	f.read = func(ctx context.Context) ([]component, error) {
+		components, failed, err := u.read(ctx)
 		var b batch
 		b.add(variableFailedUnits, model.Int64(failed), err)
 		device.Publish(b)
-		return things, nil
+		return components, nil
 	}
 	return f
 }

@@ -21,7 +21,7 @@ var errNotTold = errors.New("the operating system does not report it")
 // readDisks reads the mounted file systems on local devices. It skips network file systems, because
 // querying one whose server is down can block forever. A device with several mount points is shown
 // once, at the shortest.
-func readDisks(ctx context.Context) ([]thing, error) {
+func readDisks(ctx context.Context) ([]component, error) {
 	mounted, err := disk.PartitionsWithContext(ctx, false)
 	if err != nil {
 		return nil, err
@@ -29,16 +29,16 @@ func readDisks(ctx context.Context) ([]thing, error) {
 	slices.SortFunc(mounted, func(a, b disk.PartitionStat) int { return compareNames(a.Mountpoint, b.Mountpoint) })
 	counters, _ := disk.IOCountersWithContext(ctx) // on error, each disk's counters are published as bad
 	seen := map[string]bool{}
-	var things []thing
+	var components []component
 	for _, m := range mounted {
-		if seen[m.Device] || seen["at "+m.Mountpoint] || len(things) == maxThings {
+		if seen[m.Device] || seen["at "+m.Mountpoint] || len(components) == maxComponents {
 			continue
 		}
 		seen[m.Device], seen["at "+m.Mountpoint] = true, true
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		t := thing{name: m.Mountpoint}
+		t := component{name: m.Mountpoint}
 		usage, err := disk.UsageWithContext(ctx, m.Mountpoint)
 		if err != nil {
 			usage = &disk.UsageStat{}
@@ -59,13 +59,13 @@ func readDisks(ctx context.Context) ([]thing, error) {
 		t.batch.add(diskWrittenBytes, count(io.WriteBytes), err)
 		t.batch.add(diskReads, count(io.ReadCount), err)
 		t.batch.add(diskWrites, count(io.WriteCount), err)
-		things = append(things, t)
+		components = append(components, t)
 	}
-	return things, nil
+	return components, nil
 }
 
 // counterName returns a device's name in the I/O counters: dm-0 for /dev/mapper/data, C: for C:.
-// It asks sysfs first, because the service's sandbox hides /dev, and /dev/root is nowhere.
+// It asks sysfs first, because the service's sandbox hides /dev, and /dev/root does not exist.
 func counterName(device, mountPoint, sysfs string) string {
 	if !strings.HasPrefix(device, "/dev/") {
 		return device
@@ -79,7 +79,7 @@ func counterName(device, mountPoint, sysfs string) string {
 		}
 	}
 
-	// The files of Btrfs have the number of no device.
+	// Files on Btrfs have a device number that belongs to no block device.
 	mapped, _ := filepath.Glob(filepath.Join(sysfs, "block/dm-*"))
 	for _, folder := range mapped {
 		if name, _ := os.ReadFile(filepath.Join(folder, "dm/name")); "/dev/mapper/"+string(name) == device+"\n" {
@@ -94,7 +94,7 @@ func counterName(device, mountPoint, sysfs string) string {
 }
 
 // readInterfaces reads all network interfaces, those that are down too.
-func readInterfaces(ctx context.Context) ([]thing, error) {
+func readInterfaces(ctx context.Context) ([]component, error) {
 	interfaces, err := net.InterfacesWithContext(ctx)
 	if err != nil {
 		return nil, err
@@ -107,9 +107,9 @@ func readInterfaces(ctx context.Context) ([]thing, error) {
 	for _, c := range told {
 		counters[c.Name] = c
 	}
-	var things []thing
+	var components []component
 	for _, i := range interfaces {
-		t := thing{name: i.Name}
+		t := component{name: i.Name}
 		c, told := counters[i.Name]
 		var err error
 		if !told {
@@ -126,7 +126,7 @@ func readInterfaces(ctx context.Context) ([]thing, error) {
 		t.batch.add(interfaceSendErrors, count(c.Errout), err)
 		t.batch.add(interfaceReceiveDrops, count(c.Dropin), err)
 		t.batch.add(interfaceSendDrops, count(c.Dropout), err)
-		things = append(things, t)
+		components = append(components, t)
 	}
-	return things, nil
+	return components, nil
 }
