@@ -56,7 +56,7 @@ func (q *query) run(ctx context.Context) error {
 		q.answer = nil
 		return err
 	}
-	return q.judge()
+	return q.checkAnswer()
 }
 
 func (q *query) overUDP(ctx context.Context) error {
@@ -196,15 +196,15 @@ func (q *query) question() *dns.Msg {
 	return m
 }
 
-// judge compares the answer with what is expected.
-func (q *query) judge() error {
+// checkAnswer compares the answer with what is expected.
+func (q *query) checkAnswer() error {
 	o := q.options
 	have := map[string]bool{}
 	for _, record := range q.answer.Answer {
 		if record.Header().Rrtype == o.kind {
 			text := dataOf(record)
 			q.answers = append(q.answers, text)
-			have[sameForm(o.kind, text)] = true
+			have[normalize(o.kind, text)] = true
 		}
 	}
 	slices.Sort(q.answers)
@@ -219,7 +219,7 @@ func (q *query) judge() error {
 		}
 	}
 	for _, text := range q.answers {
-		if o.exactly && !slices.Contains(o.expected, sameForm(o.kind, text)) {
+		if o.exactly && !slices.Contains(o.expected, normalize(o.kind, text)) {
 			others = append(others, text)
 		}
 	}
@@ -233,15 +233,15 @@ func (q *query) judge() error {
 	case o.rcode != noData && code == dns.RcodeToString[dns.RcodeSuccess] && len(q.answers) == 0:
 		return fmt.Errorf("there is no record of the type %s", kind)
 	case len(missing) > 0:
-		return fmt.Errorf("the DNS response lacks %s", few(missing))
+		return fmt.Errorf("the DNS response lacks %s", listFirstFew(missing))
 	case len(others) > 0:
-		return fmt.Errorf("the DNS response contains %s, which is not expected", few(others))
+		return fmt.Errorf("the DNS response contains %s, which is not expected", listFirstFew(others))
 	}
 	return nil
 }
 
-// few lists the first few texts, for an error message.
-func few(texts []string) string {
+// listFirstFew lists the first few texts, for an error message.
+func listFirstFew(texts []string) string {
 	const most, longest = 3, 80
 	var parts []string
 	for i, text := range texts {
@@ -267,8 +267,8 @@ func dataOf(record dns.RR) string {
 	return strings.Join(strings.Split(text, "\t"), " ")
 }
 
-// sameForm normalises a record's text for comparison: names ignore case and the final dot.
-func sameForm(kind uint16, text string) string {
+// normalize prepares a record's text for comparison: names ignore case and the final dot.
+func normalize(kind uint16, text string) string {
 	if kind == dns.TypeTXT || kind == dns.TypeCAA {
 		return text
 	}
@@ -294,7 +294,7 @@ func (q *query) updates(all bool) []devices.Update {
 		add(variableLatency, there, model.Duration(q.latency))
 		add(variableAnswers, there, model.String(strings.Join(q.answers, "\n")))
 		add(variableCount, there, model.Int64(int64(len(q.answers))))
-		ttl, some := leastTTL(q.answer.Answer)
+		ttl, some := minTTL(q.answer.Answer)
 		add(variableTTLMin, some, model.Duration(ttl))
 		add(variableAuthoritative, there, model.Bool(q.answer.Authoritative))
 		serial, some := serialOf(q.answer.Answer)
@@ -311,13 +311,13 @@ func (q *query) updates(all bool) []devices.Update {
 	return batch
 }
 
-func leastTTL(records []dns.RR) (least time.Duration, some bool) {
+func minTTL(records []dns.RR) (lowest time.Duration, found bool) {
 	for _, r := range records {
-		if ttl := time.Duration(r.Header().Ttl) * time.Second; !some || ttl < least {
-			least, some = ttl, true
+		if ttl := time.Duration(r.Header().Ttl) * time.Second; !found || ttl < lowest {
+			lowest, found = ttl, true
 		}
 	}
-	return least, some
+	return lowest, found
 }
 
 func serialOf(records []dns.RR) (int64, bool) {

@@ -42,7 +42,7 @@ func FuzzRead(f *testing.F) {
 			o := o
 			o.kind = kind
 			q := query{options: &o, answer: answer}
-			_ = q.judge()
+			_ = q.checkAnswer()
 			_ = q.updates(true)
 		}
 	})

@@ -59,8 +59,8 @@ var schema = &model.Schema{
 	}, devices.CertificateVariables(), devices.FirstExpiryVariables()),
 }
 
-func configure(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Description: description, Default: standard, Right: model.RightConfigure}
+func configure(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // The values of the setting transport.
@@ -118,7 +118,7 @@ func parse(s devices.Settings) (options, error) {
 	}
 	for line := range strings.Lines(s["expected_answers"].Text()) {
 		if line = strings.TrimSpace(line); line != "" {
-			o.expected = append(o.expected, sameForm(o.kind, line))
+			o.expected = append(o.expected, normalize(o.kind, line))
 		}
 	}
 	switch {
