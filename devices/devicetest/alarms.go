@@ -27,7 +27,7 @@ func (r *Recorder) Alarms() []devices.Alarm {
 	return slices.Clone(r.alarms)
 }
 
-// Obligations returns those that were saved last.
+// Obligations returns the obligations that were saved last.
 func (r *Recorder) Obligations(context.Context) (devices.Obligations, error) {
 	defer r.lock()()
 	return r.obligations, nil

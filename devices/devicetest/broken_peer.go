@@ -19,10 +19,11 @@ import (
 type Peer = cuttest.Server
 
 // RunWithBrokenPeer polls and streams with a peer that stalls, hangs up or sends a wrong value, at each
-// byte of its answers in turn. Whatever comes of that, the device must not panic, must return when its
-// context ends, and must leave no goroutine behind. So a test defers the end of a server in its own process.
+// byte of its answers in turn. In every case the device must not panic, must return when its context
+// ends, and must leave no goroutine behind. Because of that last check, a test whose server runs in
+// its own process must stop the server with defer.
 //
-// instead overrides sample.yaml, as for Run. Wherever it has the peer's address, a proxy's takes its place.
+// instead overrides sample.yaml, as for Run. The peer's address in it is replaced with a proxy's.
 func RunWithBrokenPeer(t *testing.T, driver devices.Driver, peer Peer, instead devices.Settings) {
 	t.Helper()
 	before := goleak.IgnoreCurrent()
@@ -30,7 +31,7 @@ func RunWithBrokenPeer(t *testing.T, driver devices.Driver, peer Peer, instead d
 		waittest.Eventually(t, func() error { return goleak.Find(before) }) // a closed device may still cancel its subscriptions
 	})
 	s := &suite{driver: driver, own: driver.Schema(), schema: devices.Complete(driver.Schema()), instead: []devices.Settings{instead}}
-	given := s.there(s.read(t, "sample.yaml"))
+	given := s.withOverrides(s.read(t, "sample.yaml"))
 
 	cuttest.AtEachByte(t, peer, func(ctx context.Context, address string) error {
 		settings := maps.Clone(given)

@@ -43,8 +43,8 @@ func NewAuthority(t testing.TB) *Authority {
 	return a
 }
 
-// Issue makes a server's certificate with its key, both as PEM text. Names that are addresses become addresses.
-// A name like CN=web1 is only the subject.
+// Issue makes a server's certificate and its key, both as PEM text. A name that is an IP address is
+// added as an address. A name like CN=web1 only sets the subject.
 func (a *Authority) Issue(from, to time.Time, names ...string) (certificate, key string) {
 	a.t.Helper()
 	template := &x509.Certificate{
@@ -70,7 +70,7 @@ func (a *Authority) Issue(from, to time.Time, names ...string) (certificate, key
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}))
 }
 
-// Server is what a server in the test's own process needs to show such a certificate.
+// Server returns the TLS configuration for an in-process server with such a certificate.
 func (a *Authority) Server(from, to time.Time, names ...string) *tls.Config {
 	a.t.Helper()
 	certificate, key := a.Issue(from, to, names...)

@@ -58,7 +58,7 @@ func Run(t *testing.T, driver devices.Driver, instead ...devices.Settings) {
 		t.Errorf("there are no cases in testdata: %v", err)
 	}
 	for _, file := range cases {
-		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { s.passes(t, filepath.Dir(file), s.read(t, file)) })
+		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { s.runCase(t, filepath.Dir(file), s.read(t, file)) })
 	}
 }
 
@@ -92,11 +92,11 @@ func (s *suite) declares(t *testing.T) {
 	for _, e := range s.own.Functions {
 		described("function", e.Name, e.Description)
 	}
-	guarded(t, s.own)
+	checkGuarded(t, s.own)
 }
 
-// guarded checks that the right view is not enough to write a variable or call a function.
-func guarded(t *testing.T, schema *model.Schema) {
+// checkGuarded checks that the right "view" is not enough to write a variable or call a function.
+func checkGuarded(t *testing.T, schema *model.Schema) {
 	t.Helper()
 	for _, e := range schema.Variables {
 		if e.Writable && e.Right <= model.RightView {
@@ -138,8 +138,8 @@ func (s *suite) read(t *testing.T, file string) devices.Settings {
 	return settings
 }
 
-// there returns the settings with the test's overrides applied.
-func (s *suite) there(given devices.Settings) devices.Settings {
+// withOverrides returns the settings with the test's overrides applied.
+func (s *suite) withOverrides(given devices.Settings) devices.Settings {
 	given = maps.Clone(given)
 	for _, instead := range s.instead {
 		maps.Copy(given, instead)
@@ -149,7 +149,7 @@ func (s *suite) there(given devices.Settings) devices.Settings {
 
 func (s *suite) open(t *testing.T, given devices.Settings) devices.Device {
 	t.Helper()
-	resolved, err := devices.Resolve(s.schema, s.there(given))
+	resolved, err := devices.Resolve(s.schema, s.withOverrides(given))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -301,7 +301,7 @@ func (s *suite) runsManaged(t *testing.T, sample devices.Settings) {
 		}
 	}()
 	id := model.ContextID{Number: 1}
-	if err := m.Reconcile([]devices.Spec{{ID: id, Path: model.MustPath("/devices/test"), Kind: s.driver.Kind(), Settings: s.there(sample)}}); err != nil {
+	if err := m.Reconcile([]devices.Spec{{ID: id, Path: model.MustPath("/devices/test"), Kind: s.driver.Kind(), Settings: s.withOverrides(sample)}}); err != nil {
 		t.Fatal(err)
 	}
 	began := model.TimeOf(time.Now())
@@ -319,8 +319,8 @@ func (s *suite) runsManaged(t *testing.T, sample devices.Settings) {
 	}
 }
 
-// passes tries one case of testdata.
-func (s *suite) passes(t *testing.T, folder string, given devices.Settings) {
+// runCase runs one case from testdata.
+func (s *suite) runCase(t *testing.T, folder string, given devices.Settings) {
 	if refused, err := os.ReadFile(filepath.Join(folder, "refused.txt")); err == nil {
 		name, text, _ := strings.Cut(strings.TrimSpace(string(refused)), "\n")
 		err = s.manager(t, nil).Check(s.driver.Kind(), given)

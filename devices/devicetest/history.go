@@ -19,7 +19,7 @@ func (r *Recorder) Deliver(live []devices.Update, readings []devices.Reading) (d
 	}
 	defer r.lock()()
 	r.readings = append(r.readings, readings...)
-	return commit{r.top()}, nil
+	return commit{r.rootRecorder()}, nil
 }
 
 // Newest returns the source time of a variable's last value.
@@ -34,7 +34,7 @@ func (r *Recorder) Newest(variable int) model.Time {
 func (r *Recorder) Stall() (resume func()) {
 	defer r.lock()()
 	stalled := make(chan struct{})
-	r.top().stalled = stalled
+	r.rootRecorder().stalled = stalled
 	return func() { close(stalled) }
 }
 

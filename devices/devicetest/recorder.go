@@ -45,7 +45,7 @@ var _ devices.Sink = (*Recorder)(nil)
 // NewRecorder records for a context of this schema.
 func NewRecorder(schema *model.Schema) *Recorder { return &Recorder{schema: schema} }
 
-func (r *Recorder) top() *Recorder {
+func (r *Recorder) rootRecorder() *Recorder {
 	if r.root != nil {
 		return r.root
 	}
@@ -53,13 +53,13 @@ func (r *Recorder) top() *Recorder {
 }
 
 func (r *Recorder) lock() func() {
-	mu := &r.top().mu
+	mu := &r.rootRecorder().mu
 	mu.Lock()
 	return mu.Unlock
 }
 
 func (r *Recorder) complain(format string, args ...any) {
-	top := r.top()
+	top := r.rootRecorder()
 	if len(top.complaints) < 20 {
 		top.complaints = append(top.complaints, fmt.Sprintf(format, args...))
 	}
@@ -163,7 +163,7 @@ func (r *Recorder) Child(segment, label string, schema *model.Schema) (devices.P
 	}
 	child := r.children[segment]
 	if child == nil {
-		child = &Recorder{schema: schema, label: label, root: r.top()}
+		child = &Recorder{schema: schema, label: label, root: r.rootRecorder()}
 		if r.children == nil {
 			r.children = map[string]*Recorder{}
 		}
@@ -215,7 +215,7 @@ func (r *Recorder) Keep(segments []string) {
 	maps.DeleteFunc(r.children, func(segment string, _ *Recorder) bool { return !slices.Contains(segments, segment) })
 }
 
-// Record keeps events and their mark, in the order in which they come.
+// Record stores events and their mark, in the order of arrival.
 func (r *Recorder) Record(ctx context.Context, events []model.Event, mark []byte) error {
 	defer r.lock()()
 	if err := ctx.Err(); err != nil {
@@ -245,13 +245,13 @@ func (r *Recorder) Mark(context.Context) ([]byte, error) {
 	return slices.Clone(r.mark), nil
 }
 
-// Refuse has Record fail with err from now on, as a full disk does; with nil it keeps events again.
+// Refuse makes Record fail with err from now on, as a full disk would. With nil, it succeeds again.
 func (r *Recorder) Refuse(err error) {
 	defer r.lock()()
 	r.refuse = err
 }
 
-// Events are those that were recorded so far.
+// Events returns the events recorded so far.
 func (r *Recorder) Events() []model.Event {
 	defer r.lock()()
 	return slices.Clone(r.events)
@@ -320,13 +320,13 @@ func (r *Recorder) Counts() (batches int, updates int64) {
 	return r.batches, r.updates
 }
 
-// Complaints say how the contract was broken, here or in a child.
+// Complaints lists the violations of the Publisher contract, here or in a child.
 func (r *Recorder) Complaints() []string {
 	defer r.lock()()
-	return slices.Clone(r.top().complaints)
+	return slices.Clone(r.rootRecorder().complaints)
 }
 
-// All is everything that was published last, by "name" or "segment/segment:name".
+// All returns the last update of every variable, by "name" or "segment/segment:name".
 func (r *Recorder) All() map[string]devices.Update {
 	defer r.lock()()
 	all := map[string]devices.Update{}

@@ -32,7 +32,7 @@ func (s *suite) keepsItsShape(t *testing.T, sample devices.Settings) {
 	if err := devices.Complete(shape).Validate(); err != nil {
 		t.Error(err)
 	}
-	guarded(t, shape)
+	checkGuarded(t, shape)
 	second, _ := s.open(t, sample).(devices.Shaper)
 	if again := second.Shape(); !reflect.DeepEqual(shape, again) {
 		t.Errorf("opened again the device has another shape: %+v, first it was %+v", again, shape)
@@ -53,7 +53,7 @@ func (s *suite) childrenAreGuarded(t *testing.T, sample devices.Settings) {
 	ended, end := context.WithCancel(t.Context())
 	end()
 	record.each(nil, func(at []string, schema *model.Schema) {
-		guarded(t, schema)
+		checkGuarded(t, schema)
 		if len(schema.Settings) > 0 {
 			t.Errorf("child %v has settings, which nobody acts by", at)
 		}
