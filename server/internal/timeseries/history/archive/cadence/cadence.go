@@ -1,5 +1,5 @@
-// Package cadence works out what follows from the interval at which a series is expected to have
-// readings: which silences are only the wait for the next one, and where one is missing. It does no
+// Package cadence interprets a series by the interval at which readings are expected. It decides
+// which silences are just the wait for the next reading, and where a reading is missing. It does no
 // I/O. All times are Unix milliseconds.
 package cadence
 
@@ -11,7 +11,7 @@ import (
 	"banyan/tree"
 )
 
-// Mode is what a reader wants. The numbers are sent over links.
+// Mode is the interpretation that a reader wants. The numbers are sent over links.
 type Mode uint32
 
 // The modes.
@@ -21,7 +21,7 @@ const (
 	Counted              // for a sum: missing readings are listed, and no other silence matters
 )
 
-// The values of Question.Interval that are no intervals.
+// Special values of Question.Interval: learn the interval from the readings, or expect none.
 const (
 	Learn = 0
 	None  = -1
@@ -30,8 +30,8 @@ const (
 // Neighbours is how many points on each side of a range Apply needs.
 const Neighbours = 4 * learnFrom
 
-// UsualAge is for how long a sender that has lost, say, every other reading is not taken to have
-// become slower.
+// UsualAge is how far back the usual interval is learnt. For that long, a sender that loses, say,
+// every other reading counts as missing readings and not as having become slower.
 const UsualAge = 7 * codec.Day
 
 const minute = 60_000
@@ -39,10 +39,10 @@ const minute = 60_000
 // Hole is the time from a missing reading until the next one that exists.
 type Hole struct{ From, Until int64 }
 
-// MaxHoles is how many holes of a series are told apart.
+// MaxHoles is how many separate holes are reported for a series.
 const MaxHoles = 16
 
-// Bounded returns at most MaxHoles, of which the last covers all the rest.
+// Bounded limits holes to MaxHoles, by widening the last one to cover all the rest.
 func Bounded(holes []Hole) []Hole {
 	for i := MaxHoles; i < len(holes); i++ {
 		last := &holes[MaxHoles-1]
@@ -51,10 +51,10 @@ func Bounded(holes []Hole) []Hole {
 	return holes[:min(len(holes), MaxHoles)]
 }
 
-// Question is about the time from From until just before Until.
+// Question holds the parameters for interpreting the range [From, Until) of a series.
 type Question struct {
 	Mode             Mode
-	Interval         int64 // as it is declared
+	Interval         int64 // the declared interval, or Learn or None
 	From, Until, Now int64
 	// Usual is the interval that was learnt UsualAge before, or 0.
 	Usual int64
@@ -66,7 +66,7 @@ func reasonOf(p codec.Point) model.Reason {
 	return model.QualityFromCode(p.Code &^ tree.NoValue).Reason
 }
 
-// IsWait reports whether a point says no more than that no reading has come.
+// IsWait reports whether a point says only that no reading has arrived.
 func IsWait(p codec.Point) bool {
 	switch {
 	case p.Good():
@@ -85,10 +85,10 @@ func isRestart(p codec.Point) bool {
 	return p.Code == codec.GapStopped || !p.IsGap() && reasonOf(p) == model.ReasonNotRead
 }
 
-// ExpiresByDefault reports whether a point ends a reading after one of the times that apply where
-// nobody has said how long it is valid. Any other is the user's choice, and outranks what is learnt.
+// ExpiresByDefault reports whether end expires a reading after one of the default validity times, 5
+// or 15 minutes. Any other time was chosen by a user, and takes precedence over a learnt interval.
 func ExpiresByDefault(reading, end codec.Point) bool {
-	const noticedWithin = 15_000 // by a driver
+	const noticedWithin = 15_000 // a driver notices an expiry within this time
 	return isExpiry(end) && slices.ContainsFunc([]int64{5 * minute, 15 * minute}, func(hold int64) bool {
 		over := end.Time - reading.Time - hold
 		return over >= -noticedWithin && over <= noticedWithin
@@ -99,19 +99,20 @@ func ExpiresByDefault(reading, end codec.Point) bool {
 type stretch struct {
 	rhythm
 	reading codec.Point
-	waits   []codec.Point // that follow it
-	end     int64         // of the first other point; 0 if there is none
-	closed  bool          // that is a reading
+	waits   []codec.Point // the points right after it for which IsWait is true
+	end     int64         // the time of the next other point; 0 if there is none
+	closed  bool          // that point is a reading
 }
 
-// Apply returns points as the mode has them. They include the Neighbours of the range.
+// Apply returns the points as q.Mode interprets them, and the holes. points must include Neighbours
+// points on each side of the range.
 func (q *Question) Apply(points []codec.Point) (out []codec.Point, holes []Hole) {
 	readings := readingsIn(points)
 	done, shortest := 0, q.shortest(points, readings)
 	for n, i := range readings {
 		s := stretchAt(points[i:])
 		prompt := n > 0 && s.closed && !shortest.isLate(s.end-s.reading.Time)
-		if len(s.waits) == 0 && (prompt || q.Mode != Counted) { // most are, and learning is slow
+		if len(s.waits) == 0 && (prompt || q.Mode != Counted) { // the common case, which avoids the cost of learning
 			continue
 		}
 		if s.rhythm = q.rhythmAt(points, readings, n); s.interval == 0 {
@@ -146,8 +147,8 @@ func stretchAt(points []codec.Point) stretch {
 	return s
 }
 
-// beginsLate reports whether a sum has only the later part of its range. That is not held against a
-// device that is polled often and has just been added.
+// beginsLate reports whether the readings of a sum begin only late in its range. That does not count
+// as a hole for a device that is polled often, which has probably just been added.
 func (q *Question) beginsLate(first *stretch) bool {
 	logged := first.interval >= minute || q.Interval != Learn
 	lacks := first.reading.Time < q.Until && first.reading.Time-first.interval-first.jitter >= q.From
@@ -172,7 +173,7 @@ func (q *Question) holeIn(s *stretch) (_ Hole, lacks bool) {
 	return hole, due < overdue && due-s.jitter < q.Until
 }
 
-// waitsOf returns what is left of the waits of a stretch.
+// waitsOf returns the waits of a stretch that remain once the expected interval is considered.
 func (q *Question) waitsOf(s *stretch, lacks bool) []codec.Point {
 	first, due := s.waits[0], s.reading.Time+s.interval
 	onTime := s.closed && !s.isLate(s.end-s.reading.Time)

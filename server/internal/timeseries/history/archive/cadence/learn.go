@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	// learnFrom is how many distances between readings an interval is learnt from, and minDistances
-	// how many it takes at the start of a series.
+	// An interval is learnt from learnFrom distances between readings. At the start of a series,
+	// minDistances are enough.
 	learnFrom, minDistances = 16, 3
 	// minInterval is a second, less jitter. Faster readings come in bursts.
 	minInterval = 800
 )
 
-// rhythm is the interval of readings, and by how much they miss it. The zero value means irregular.
+// rhythm is the interval of readings, and their largest deviation from it. The zero value means irregular.
 type rhythm struct{ interval, jitter int64 }
 
-// learn finds the interval that most distances are, or are multiples of. It sorts them.
+// learn finds the interval that most distances equal or are multiples of. It sorts distances.
 func learn(distances []int64) rhythm {
 	if len(distances) < minDistances {
 		return rhythm{}
@@ -41,7 +41,8 @@ func learn(distances []int64) rhythm {
 	return r
 }
 
-// fit counts the distances that are within a fifth of the interval, and of any of its multiples.
+// fit counts the distances that match the interval (singles) and that match any multiple of it,
+// within a fifth of the interval.
 func fit(distances []int64, interval int64) (r rhythm, singles, multiples int) {
 	r.interval = interval
 	for _, d := range distances {
@@ -59,7 +60,7 @@ func fit(distances []int64, interval int64) (r rhythm, singles, multiples int) {
 	return r, singles, multiples
 }
 
-// isLate reports whether a reading is missing between two that have a distance.
+// isLate reports whether two readings are so far apart that one is missing between them.
 func (r rhythm) isLate(distance int64) bool { return distance > r.interval*3/2 }
 
 // readingsIn returns the indexes of the readings.
@@ -69,7 +70,7 @@ func readingsIn(points []codec.Point) []int {
 		if p.IsGap() || IsWait(p) {
 			continue
 		}
-		if n := len(readings); n > 0 && points[readings[n-1]].Time == p.Time-1 { // they came with one time
+		if n := len(readings); n > 0 && points[readings[n-1]].Time == p.Time-1 { // both arrived with the same timestamp
 			readings = readings[:n-1]
 		}
 		readings = append(readings, i)
@@ -91,8 +92,8 @@ func (q *Question) shortest(points []codec.Point, readings []int) rhythm {
 	return r
 }
 
-// rhythmAt looks back from the nth reading, so that later ones do not change the answer. Only at
-// the start of a series does it look ahead.
+// rhythmAt returns the rhythm at the nth reading. It looks back, so that later readings do not change
+// the answer, and looks ahead only at the start of a series.
 func (q *Question) rhythmAt(points []codec.Point, readings []int, n int) rhythm {
 	distances := make([]int64, 0, learnFrom)
 	for i := max(0, n-learnFrom) + 1; i < len(readings) && len(distances) < learnFrom; i++ {

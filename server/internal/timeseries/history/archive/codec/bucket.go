@@ -16,6 +16,7 @@ type (
 
 const EndOfTime = rollup.EndOfTime
 
+// BucketOf returns the bucket that summarizes a single point.
 func BucketOf(p Point, t model.Type) Bucket {
 	b := Bucket{Time: p.Time, Begin: p.Time, LastTime: p.Time}
 	if v := p.Number(t); p.Usable() && !math.IsNaN(v) && !math.IsInf(v, 0) {
@@ -28,7 +29,7 @@ func BucketOf(p Point, t model.Type) Bucket {
 		b.FirstTime, b.ReadTime, b.Holds = p.Time, p.Time, true
 		b.Estimated = !p.Good()
 	} else {
-		b.Gap = p.Code != GapNoData // the end of an import is no fault
+		b.Gap = p.Code != GapNoData // the end of an imported sample is not a failure
 	}
 	return b
 }

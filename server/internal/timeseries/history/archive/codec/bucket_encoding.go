@@ -50,8 +50,8 @@ var bucketColumns = [...]func(*Bucket) *float64{
 	func(b *Bucket) *float64 { return &b.Sum }, func(b *Bucket) *float64 { return &b.Last },
 }
 
-// A rollup has seven numbers, of which a counter needs four and a constant none. So each has a
-// guess from the numbers before it in this list, and is stored only where the guess is wrong.
+// A rollup has seven numbers, of which a counter needs four and a constant none. So each number is
+// predicted from the earlier ones in this list, and is stored only where that guess is wrong.
 var rollupColumns = [...]struct {
 	field func(*Bucket) *float64
 	guess func(b *Bucket, lastBefore float64) float64
@@ -70,14 +70,15 @@ const (
 	flagHolds = 1 << iota
 	flagGap
 	flagEstimated
-	flagTimes // FirstTime, ReadTime and Held are stored, because they are not as plainTimes has them
+	flagTimes // FirstTime, ReadTime and Held are stored, because they differ from plainTimes
 )
 
-// RollupsMark begins the output of EncodeRollups. EncodeBuckets begins so only an empty list, which
-// is never stored.
+// RollupsMark is the first byte of the output of EncodeRollups. The output of EncodeBuckets begins
+// with it only for an empty list, which is never stored.
 const RollupsMark = 0
 
-// plainTimes returns FirstTime, ReadTime and Held of a stored bucket whose points are all alike.
+// plainTimes returns the FirstTime, ReadTime and Held that a stored bucket has if its points are
+// either all good or all bad.
 func plainTimes(b *Bucket) [3]int64 {
 	if b.Count == 0 {
 		return [3]int64{}
@@ -87,7 +88,7 @@ func plainTimes(b *Bucket) [3]int64 {
 
 func RollupTimesSize(buckets []Bucket) int { return len(EncodeRollupTimes(buckets)) }
 
-// EncodeRollupTimes returns the beginning of EncodeRollups, which has no values. It is the same for
+// EncodeRollupTimes returns the prefix of EncodeRollups that holds no values. It is the same for
 // variables that are polled together.
 func EncodeRollupTimes(buckets []Bucket) []byte {
 	to := AppendTimes(binary.AppendUvarint([]byte{RollupsMark}, uint64(len(buckets))), buckets)
@@ -114,12 +115,13 @@ func EncodeRollupTimes(buckets []Bucket) []byte {
 func EncodeRollups(buckets []Bucket) []byte { return encodeRollups(buckets, [len(rollupColumns)]int{}) }
 
 // EncodeRollupBlock is EncodeRollups for the disk. Where Increase and Area use all their digits it
-// rounds them to eleven, and Sum to thirteen. The values of samples stay exact.
+// rounds them to eleven digits, and Sum to thirteen. The values of samples stay exact.
 func EncodeRollupBlock(buckets []Bucket) []byte {
 	return encodeRollups(buckets, [len(rollupColumns)]int{4: 16, 5: 8, 6: 16})
 }
 
-// encodeRollups rounds off some bits of each column that is not decimal.
+// encodeRollups encodes rollups. In each column that is not stored as decimals, it rounds off the
+// lowest spareBits bits.
 func encodeRollups(buckets []Bucket, spareBits [len(rollupColumns)]int) []byte {
 	to := EncodeRollupTimes(buckets)
 	var columns [len(rollupColumns)][]float64
@@ -144,8 +146,8 @@ func encodeRollups(buckets []Bucket, spareBits [len(rollupColumns)]int) []byte {
 // rawColumn stands in place of the number of decimals before a column of plain floats.
 const rawColumn = 0x7f
 
-// appendColumn appends values as decimals, unless they use all their digits. Then it appends the
-// first bytes of all, the second ones and so on, which lets their exponents be compressed.
+// appendColumn appends values as decimals, unless they use all their digits. In that case it appends
+// the first byte of every value, then the second byte and so on, so that the exponents compress.
 func appendColumn(to []byte, values []float64, spareBits int) []byte {
 	if decimal := appendFloats(to, len(values), func(i int) float64 { return values[i] }); len(decimal)-len(to) <= 1+(8-spareBits/8)*len(values) {
 		return decimal
@@ -164,6 +166,7 @@ func appendColumn(to []byte, values []float64, spareBits int) []byte {
 	return to
 }
 
+// column reads what appendColumn wrote.
 func (in *Input) column(values []float64) {
 	n := len(values)
 	if len(in.Data) <= 8*n || in.Data[0] != rawColumn {

@@ -7,9 +7,11 @@ import (
 	"banyan/model"
 )
 
-// A buffer has items of two forms. A whole one is what AppendLoose writes, and its first byte is 0x80 or
-// more. A difference is a good number or a MarkRepeat, relative to the item before. Its first byte has
-// one of these kinds, and below that by how much its distance in time differs from the last such distance.
+// A buffer has items of two forms:
+//   - A whole item is what AppendLoose writes. Its first byte is 0x80 or more.
+//   - A difference is a good number or a MarkRepeat, relative to the previous item. The high bits of
+//     its first byte are one of the kinds below. The low stepBits bits are the delta of deltas of its
+//     time: how much its distance from the previous item differs from the previous distance.
 const (
 	differenceOfBits    = iota << stepBits
 	differenceOfWholes  // of a float without a fraction
@@ -17,17 +19,17 @@ const (
 	differenceRepeat    // it has the length of the run instead of a value
 
 	stepBits = 5
-	// stepFollows is in the first byte if the change of the distance is too large for it.
+	// stepFollows in the low bits means that the delta of deltas is too large, and follows as a varint.
 	stepFollows = 1<<stepBits - 1
 
 	powerBits, maxPower = 4, 7
 )
 
-// Trail is the end of a buffer, as far as the next item depends on it. With the zero value, that is whole.
+// Trail is the encoder's state at the end of a buffer. With the zero value, the next item is whole.
 type Trail struct {
 	Bits uint64
-	ran  int32  // how long the last point has been repeated
-	step uint16 // the last distance in time, up to a minute; 0 if there is no number to refer to
+	ran  int32  // for how many milliseconds the last point has been repeated
+	step uint16 // the last distance in time, capped at about a minute; 0 if there is no number to refer to
 }
 
 // HasNumber reports whether the buffer ends with a good number, whose value is Bits.
@@ -36,7 +38,7 @@ func (tr *Trail) HasNumber() bool { return tr.step != 0 }
 // Repeat notes that the last point holds for some more milliseconds.
 func (tr *Trail) Repeat(millis int64) { tr.ran = int32(min(int64(tr.ran)+millis, math.MaxInt32)) }
 
-// Append appends a point or a mark that comes some milliseconds after the last point or repeat.
+// Append appends a point or a mark that comes after milliseconds later than the last point or repeat.
 func (tr *Trail) Append(to []byte, t model.Type, p Point, after int64) []byte {
 	ran := tr.ran
 	tr.ran = 0
@@ -95,7 +97,7 @@ func decimalOf(v float64) (digits int64, power int, ok bool) {
 	if v != math.Trunc(v) {
 		scaled, power = math.Round(v*1e7), -maxPower
 	}
-	const tooLong = 1e14 // any large float is such a decimal, but no shorter as one
+	const tooLong = 1e14 // any large float is such a decimal, but is no shorter in that form
 	if !(math.Abs(scaled) < tooLong || power == 0 && math.Abs(scaled) < 1<<53) {
 		return 0, 0, false
 	}
@@ -179,7 +181,8 @@ func (b *Buffer) Next(t model.Type) Point {
 	return Point{Time: b.time, Bits: b.bits}
 }
 
-// PadTimes turns the output of AppendLoose into a buffer. Nearly always it is one already.
+// PadTimes converts the output of AppendLoose to a buffer, by padding times of one byte. There are
+// almost never any.
 func PadTimes(t model.Type, data []byte) []byte {
 	for in := (Input{Data: data}); len(in.Data) > 0; in.Loose(t) {
 		if in.Data[0] < 0x80 {

@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// Columns is encoded points that are taken apart, so that a reader pays for making only those that
-// it needs. It reuses its memory.
+// Columns holds encoded points decoded into columns, so that a reader pays only for building the
+// Points that it needs. It reuses its memory.
 type Columns struct {
 	Times []int64
 	// AllGood is set if every point is a value of good quality.
@@ -18,7 +18,7 @@ type Columns struct {
 
 	typ           model.Type
 	codes         []uint16
-	values, rests []int64
+	values, rests []int64 // a float is values[i]/scale, with rests[i] added to its bits; see split
 	scale         float64
 	texts         [][]byte
 }
@@ -36,7 +36,7 @@ func DecodePoints(t model.Type, data []byte, limit int) ([]Point, error) {
 	return points, err
 }
 
-// Decode reads what EncodePoints has written, as DecodePoints does. Texts stay in data.
+// Decode reads the output of EncodePoints, as DecodePoints does. Texts still refer to data.
 func (c *Columns) Decode(t model.Type, data []byte, limit int) error {
 	in := &Input{Data: data}
 	n := in.Count(limit)
@@ -126,7 +126,7 @@ func (c *Columns) bits(i int) uint64 {
 // AppendAll appends every point.
 func (c *Columns) AppendAll(points []Point) []Point { return c.AppendRange(points, 0, len(c.Times)) }
 
-// AppendRange appends the points from one index until just before another.
+// AppendRange appends the points with indexes in [from, until).
 func (c *Columns) AppendRange(points []Point, from, until int) []Point {
 	start := len(points)
 	points = slices.Grow(points, until-from)[:start+until-from]
@@ -147,7 +147,7 @@ func (c *Columns) AppendRange(points []Point, from, until int) []Point {
 	return points
 }
 
-// skipZeros reads n numbers if each of them is a zero byte.
+// skipZeros skips n numbers if each of them is a zero byte, and reports whether it did.
 func (in *Input) skipZeros(n int) bool {
 	if n > len(in.Data) || bytes.Count(in.Data[:n], []byte{0}) < n {
 		return false

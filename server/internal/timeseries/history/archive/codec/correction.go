@@ -9,12 +9,12 @@ import (
 	"banyan/model"
 )
 
-// Correction says that the sample of a time has replaced others. Members of a cluster send it to each
-// other: add fields, rename none.
+// Correction records that the sample at a time has replaced other samples. Members of a cluster send
+// it to each other, so fields may be added but not renamed.
 type Correction struct {
 	Time int64
-	// Stamp is when it was made, and above that of any before it. The highest wins, so corrections can
-	// be applied in any order.
+	// Stamp is when the correction was made, and is higher than that of any earlier one. The highest
+	// wins, so corrections can be applied in any order.
 	Stamp int64
 	// Former has the hashes of the last maxFormer samples that were replaced, to recognize a redelivery.
 	Former []byte
@@ -31,7 +31,7 @@ func hashOf(p Point, t model.Type) []byte {
 	return h.Sum(nil)
 }
 
-// Replaced reports whether a sample is one of the former ones.
+// Replaced reports whether p is one of the samples that were replaced.
 func (c Correction) Replaced(p Point, t model.Type) bool {
 	for hash := range slices.Chunk(c.Former, hashSize) {
 		if bytes.Equal(hash, hashOf(p, t)) {
@@ -41,7 +41,8 @@ func (c Correction) Replaced(p Point, t model.Type) bool {
 	return false
 }
 
-// Next returns the correction that follows c, which may be the zero value.
+// Next returns the correction that replaces old with corrected. c is the previous correction at that
+// time, or the zero value.
 func (c Correction) Next(old, corrected Point, t model.Type, now int64) Correction {
 	next := Correction{Time: old.Time, Stamp: max(now, c.Stamp+1), Former: hashOf(old, t)}
 	for hash := range slices.Chunk(c.Former, hashSize) {

@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 )
 
+// ErrDamaged is the error for data that cannot be decoded.
 var ErrDamaged = model.Errorf(model.KindCorrupt, "recorded samples are damaged")
 
 // EncodePoints encodes points of a type: times as differences of differences, codes, then values.
@@ -41,9 +42,10 @@ func EncodePoints(t model.Type, points []Point) []byte {
 	return to
 }
 
-// Row is what a block holds.
+// Row is a row of a block: a point or a rollup.
 type Row interface{ At() int64 }
 
+// AppendTimes appends the times of rows as deltas of deltas.
 func AppendTimes[T Row](to []byte, rows []T) []byte {
 	var before, distance int64
 	for i, r := range rows {
@@ -56,15 +58,16 @@ func AppendTimes[T Row](to []byte, rows []T) []byte {
 	return to
 }
 
+// AppendText appends a text with a length prefix.
 func AppendText[T string | []byte](to []byte, text T) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
 }
 
 const maxDecimals = 15
 
-// split writes v as an integer with some decimals, and the difference between the bits of that
-// number and of v. The difference is 0 for what a sensor reports, small for 51.846000000000004, and
-// makes every other value exact too, NaN and -0 included.
+// split represents v as whole/scale plus a correction, rest, which is the difference between the bits
+// of that quotient and of v. rest is 0 for what a sensor reports and small for 51.846000000000004.
+// It makes every other value exact too, including NaN and -0.
 func split(v, scale float64) (whole, rest int64) {
 	if scaled := math.Round(v * scale); math.Abs(scaled) < 1<<53 {
 		whole = int64(scaled)
@@ -72,8 +75,8 @@ func split(v, scale float64) (whole, rest int64) {
 	return whole, int64(math.Float64bits(v) - math.Float64bits(float64(whole)/scale))
 }
 
-// appendFloats appends the number of decimals that is shortest for a sample of the values, then the
-// differences of the integers, then the rests.
+// appendFloats appends n floats: first the number of decimals that encodes a sample of them most
+// compactly, then the deltas of the scaled integers, then the corrections. See split.
 func appendFloats(to []byte, n int, value func(int) float64) []byte {
 	length := func(v int64) int { return bits.Len64(uint64(v<<1 ^ v>>63)) }
 	best, shortest := 0, math.MaxInt
@@ -102,7 +105,7 @@ func appendFloats(to []byte, n int, value func(int) float64) []byte {
 	return append(to, rests...)
 }
 
-// Input reads varints. After an error it returns zeros, and end reports it.
+// Input reads varints. After an error it returns zeros, and End reports the error.
 type Input struct {
 	Data   []byte
 	failed bool
@@ -110,6 +113,7 @@ type Input struct {
 
 func (in *Input) fail() { in.Data, in.failed = nil, true }
 
+// End returns ErrDamaged if a read has failed, or if data is left over.
 func (in *Input) End() error {
 	if in.failed || len(in.Data) > 0 {
 		return ErrDamaged
@@ -136,7 +140,7 @@ func (in *Input) Signed() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// Count reads a number of things that follow, each of at least a byte.
+// Count reads the number of items that follow, each of at least a byte. It fails beyond limit.
 func (in *Input) Count(limit int) int {
 	n := in.Unsigned()
 	if n > uint64(max(0, min(limit, len(in.Data)))) {

@@ -32,7 +32,7 @@ func NewestLoose(t model.Type, data []byte) (newest Point) {
 	return newest
 }
 
-// AppendLoose appends a point or a mark with its time, its code and its value.
+// AppendLoose appends a point or a mark in self-contained form: its time, its code and its value.
 func AppendLoose(to []byte, t model.Type, p Point) []byte {
 	if !t.IsScalar() || p.Code != 0 {
 		return AppendContent(binary.AppendUvarint(to, uint64(p.Time)), t, p)
@@ -48,6 +48,7 @@ func AppendLoose(to []byte, t model.Type, p Point) []byte {
 // TimeSize returns how many bytes precede the content in what AppendLoose writes.
 func TimeSize(time int64) int { return uvarintSize(uint64(time)) }
 
+// AppendContent appends the code and the value of a point.
 func AppendContent(to []byte, t model.Type, p Point) []byte {
 	if to = binary.AppendUvarint(to, uint64(p.Code)); t.IsScalar() && p.Code != MarkUnit {
 		return binary.AppendUvarint(to, p.Bits)
@@ -55,7 +56,7 @@ func AppendContent(to []byte, t model.Type, p Point) []byte {
 	return AppendText(to, p.Text)
 }
 
-// Loose reads what appendLoose has written.
+// Loose reads what AppendLoose has written.
 func (in *Input) Loose(t model.Type) Point {
 	// Nearly all points are good numbers, which are read here without updating the input for each part.
 	at, n := uvarint(in.Data)
@@ -76,8 +77,8 @@ func (in *Input) Loose(t model.Type) Point {
 	return p
 }
 
-// DecodeLoose returns in order the points that appendLoose has written, without repeats or units,
-// and the time of the last markThrough.
+// DecodeLoose decodes the output of AppendLoose, which must have no repeat or unit marks. It returns
+// the points in order, and the time of the last MarkThrough.
 func DecodeLoose(t model.Type, data []byte) (points []Point, through int64, err error) {
 	points = make([]Point, 0, len(data)/16)
 	in := &Input{Data: data}

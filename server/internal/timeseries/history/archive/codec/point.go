@@ -33,8 +33,8 @@ type Point struct {
 	Bits uint64 // of a scalar
 	Text string // of a string or bytes
 	Code uint16 // model.Quality.Code, with tree.NoValue if there is no value; or one of the gaps
-	// Float is set in a series of integers if Bits is a float64: the value has a fraction, because
-	// the variable had another type or unit then. Encodings do not have it; see Widen.
+	// Float is set in a series of integers if Bits is a float64. The value then has a fraction,
+	// because the variable had another type or unit at that time. It is not encoded; see Widen.
 	Float bool
 }
 
@@ -53,16 +53,16 @@ const (
 	GapFailover                   // between two leaders of a cluster
 	GapOtherUnit                  // the values have another unit than the variable has now; added to answers, never stored
 	GapDeleted                    // a user deleted the history of this time
-	GapLost                       // the node has lost its history.db or a segment; stored only when that segment goes
+	GapLost                       // history.db or a segment was lost; stored only when that segment is removed
 	GapClock                      // the clock jumped away from this time, or ahead to the next sample
 )
 
-// MarkThrough is the code of Addition.Through in a buffer. It is never stored in a block.
+// MarkThrough is the code of archive.Addition.Through in a buffer. It is never stored in a block.
 const MarkThrough = gapFlag + 0xff
 
-// CodeRepeat is the code of a point which says that the sample right after it is no new reading: a
-// broker has sent the last one again, so its value holds once more. It is an uncertain quality with a
-// reason that no live value has, so that earlier releases pass it on. It is stored, and sent over links.
+// CodeRepeat marks the sample right after it as not being a new reading: a broker has resent the last
+// one, so its value holds again. The code is an uncertain quality with a reason that no live value
+// has, so that earlier releases pass it on. It is stored, and sent over links.
 const CodeRepeat = uint16(model.Uncertain)<<8 | 0x80
 
 var gapNames = [...]string{
@@ -144,8 +144,8 @@ func InOrder(points []Point) []Point {
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Time == b.Time })
 }
 
-// Silent reports whether a point says only that the node heard nothing, so that a late reading
-// knows better. A gap for samples that were shed or too long stays true whatever else arrives.
+// Silent reports whether a point is a mark of silence: it says only that the node received nothing,
+// so a late reading may replace it. A gap for samples that were shed or too long is not silent.
 func (p Point) Silent() bool {
 	if p.IsGap() {
 		return p.Code != GapOverload && p.Code != GapStorage && p.Code != GapTooLong
@@ -154,12 +154,13 @@ func (p Point) Silent() bool {
 	return reason == model.ReasonStale || reason == model.ReasonNoReply || reason == model.ReasonParent
 }
 
+// SameAs reports whether two points are equal apart from their times.
 func (p Point) SameAs(other Point) bool {
 	other.Time = p.Time
 	return p == other
 }
 
-// Repeats reports whether the point before a sample marks it as no new reading; see CodeRepeat.
+// Repeats reports whether the preceding point marks p as a resent reading; see CodeRepeat.
 func (p Point) Repeats(before Point) bool {
 	before.Code ^= CodeRepeat
 	return p.Good() && p.SameAs(before)

@@ -19,7 +19,7 @@ func OtherType(t model.Type) model.Type {
 	return model.TypeNone
 }
 
-// Continues reports whether a series goes on when its type changes so.
+// Continues reports whether a series continues when its variable changes from one type to another.
 func Continues(from, to model.Type) bool { return from == to || OtherType(from) == to }
 
 // WithNumber returns the point with another value, in a series of integers or floats.
@@ -46,7 +46,7 @@ func Retype(points []Point, from, to model.Type) []Point {
 	return points
 }
 
-// Widen returns points in a type that can be encoded: as a copy in floats if one has Float set.
+// Widen returns points in a type that can be encoded. If any has Float set, that is a copy as floats.
 func Widen(t model.Type, points []Point) (model.Type, []Point) {
 	if t != model.TypeInt64 || !slices.ContainsFunc(points, func(p Point) bool { return p.Float }) {
 		return t, points
@@ -54,12 +54,12 @@ func Widen(t model.Type, points []Point) (model.Type, []Point) {
 	return model.TypeFloat64, Retype(slices.Clone(points), t, model.TypeFloat64)
 }
 
-// UnitRange gives a unit to the values from one time until just before another, or until the next
-// change of unit if Until is 0. Members of a cluster send it to each other.
+// UnitRange gives a unit to the values in [From, Until), or until the next change of unit if Until
+// is 0. Members of a cluster send it to each other.
 type UnitRange struct {
 	From, Until int64
 	Unit        string
 }
 
-// Contains takes a range without an end to last for ever.
+// Contains reports whether the range includes a time. A range with Until 0 has no end.
 func (u UnitRange) Contains(at int64) bool { return at >= u.From && (u.Until == 0 || at < u.Until) }

@@ -10,13 +10,13 @@ import (
 	"banyan/server/internal/timeseries/history/archive/rollup"
 )
 
-// Coarse is the rollups of the time for which a series has no samples any more.
+// Coarse holds the rollups for the time range in which a series no longer has samples.
 type Coarse struct {
 	Days, Hours                  []byte // as EncodeRollups writes them; nil if there are none
 	Expired, HoursFrom, KeptFrom int64
 }
 
-// CoarseOf returns what cannot be computed from the samples of a numeric series.
+// CoarseOf returns the rollups of a numeric series that cannot be computed from its samples.
 func (d *DB) CoarseOf(ctx context.Context, s Series) (c Coarse, err error) {
 	if s.Expired == 0 {
 		return c, nil
@@ -35,7 +35,7 @@ func (d *DB) CoarseOf(ctx context.Context, s Series) (c Coarse, err error) {
 	return c, err
 }
 
-// Adopt takes over rollups where they tell more than those of the series.
+// Adopt stores another member's rollups where they hold more information than the local ones.
 func (tx *Tx) Adopt(ctx context.Context, key Key, c Coarse) (err error) {
 	var rows [2][]Bucket
 	for i, data := range [][]byte{c.Days, c.Hours} {
@@ -49,6 +49,7 @@ func (tx *Tx) Adopt(ctx context.Context, key Key, c Coarse) (err error) {
 	return tx.adopt(ctx, key, c, rows[0], rows[1])
 }
 
+// adopt is Adopt for decoded rollups.
 func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Bucket) error {
 	clear(tx.DB.cache)
 	s, err := tx.DB.FindSeries(ctx, tx, key)
@@ -63,7 +64,8 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 		return err
 	}
 	if c.HoursFrom > r.HoursFrom {
-		// Own hours give way to their days only if those have more samples.
+		// The other member has only daily rollups where this one has hourly ones. Switch to the daily
+		// ones only if they cover more samples.
 		lacking := CountOf(daily)
 		for _, l := range r.Parts(c.HoursFrom) {
 			err = l.replace(ctx, tx, &s, 0, l.Until-1, func(own []Bucket) []Bucket {
@@ -109,11 +111,12 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 	return err
 }
 
-// NoteExpired says that the samples of a series up to a time may have been deleted.
+// NoteExpired records that the samples of a series up to a time may have been deleted.
 func (tx *Tx) NoteExpired(ctx context.Context, series, through int64) error {
 	return tx.updateEnds(ctx, "expired = max(expired, ?)", through, series)
 }
 
+// CountOf returns the total number of samples in buckets.
 func CountOf(buckets []Bucket) (samples int64) {
 	for i := range buckets {
 		samples += buckets[i].Count

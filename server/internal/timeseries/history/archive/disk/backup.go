@@ -28,8 +28,8 @@ func segmentsOfCopy(ctx context.Context, copied string) ([]segment.ID, error) {
 	return segmentIDs(ctx, db, "state = ?", stateInUse)
 }
 
-// VerifySegments reads all segments of a copy of the database, and returns the names of those that are
-// missing or damaged. They then count as damaged in d too. It is safe for concurrent use.
+// VerifySegments reads all segments of a copy of the database, and returns the names of those that
+// are missing or damaged. It marks them as damaged in d too. It is safe for concurrent use.
 func (d *DB) VerifySegments(ctx context.Context, copied string) (damaged []string, err error) {
 	ids, err := segmentsOfCopy(ctx, copied)
 	if err != nil {
@@ -52,8 +52,8 @@ func (d *DB) VerifySegments(ctx context.Context, copied string) (damaged []strin
 	return damaged, nil
 }
 
-// LinkSegments gives a copy of the database the segments that it uses, as hard links if it can. They
-// must have been pinned before the copy was made. It is safe for concurrent use.
+// LinkSegments gives a copy of the database the segments that it uses, as hard links if possible.
+// Call Pin before making the copy. It is safe for concurrent use.
 func (d *DB) LinkSegments(ctx context.Context, copied string) error {
 	ids, err := segmentsOfCopy(ctx, copied)
 	if err != nil || len(ids) == 0 {
@@ -68,7 +68,7 @@ func (d *DB) LinkSegments(ctx context.Context, copied string) error {
 		if os.Link(from, to) == nil {
 			continue
 		}
-		// The copy shows the same gap for a missing file.
+		// A missing file is no error: the copy will show the same gap as the original.
 		if err := copyFile(ctx, from, to); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -11,15 +11,17 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// The variables of a context are polled together, so their blocks begin with the same times, which
-// jitter makes the larger part of a block whose value does not change. Such a beginning is stored
-// once, in the table common. The data of the block is then sharing, the ID, and the packed rest.
+// The variables of a context are polled together, so their encoded blocks begin with the same
+// timestamps. Because of jitter, that prefix is most of a block whose value does not change. Such a
+// prefix is therefore stored once, in the table "common". The data of the block then consists of
+// the byte sharedPrefixMark, the ID of the prefix, and the compressed rest.
 const (
-	sharing     = 1 // zstd begins with another byte
-	sharingSize = 9
-	// worthSharing is how many bytes other than 0 a beginning needs. Regular times pack to nothing anyway.
-	worthSharing = 24
-	maxCommon    = 512 // that a connection remembers
+	sharedPrefixMark = 1 // a zstd frame begins with a different byte
+	sharedHeaderSize = 9
+	// minSharedBytes is how many non-zero bytes a prefix needs to be shared. Regular timestamps
+	// compress to almost nothing anyway.
+	minSharedBytes = 24
+	maxCommon      = 512 // prefixes that a connection caches
 )
 
 // put stores rows, which are in order, as new blocks.
@@ -33,13 +35,13 @@ func (l level[T]) put(ctx context.Context, tx *Tx, series int64, rows []T) error
 				return err
 			}
 		}
-		common, err := tx.share(ctx, encoded[:size])
+		common, err := tx.sharePrefix(ctx, encoded[:size])
 		if err != nil {
 			return err
 		}
 		var data []byte
 		if common.Valid {
-			data = binary.LittleEndian.AppendUint64([]byte{sharing}, uint64(common.Int64))
+			data = binary.LittleEndian.AppendUint64([]byte{sharedPrefixMark}, uint64(common.Int64))
 			encoded = encoded[size:]
 		}
 		_, err = tx.ExecContext(ctx, "INSERT INTO blocks (series, level, first, last, count, common, data) VALUES (?, ?, ?, ?, ?, ?, ?)",
@@ -52,42 +54,44 @@ func (l level[T]) put(ctx context.Context, tx *Tx, series int64, rows []T) error
 	return nil
 }
 
-// offer is a beginning that a recent block had. It is empty until a second block has the same.
-type offer struct {
+// seenPrefix is a prefix that a recent block had. It stays empty until a second block has the same.
+type seenPrefix struct {
 	id     int64
 	packed []byte
 }
 
-// nextCommonID begins with a serial number, so that new rows of the table lie together and take few
-// pages to write. The rest is from the hash: readers cache by ID, and a serial number can recur.
+// nextCommonID returns the ID for a new prefix. The high bits are a serial number, so that new rows
+// of the table are adjacent and touch few pages. The low bits come from the hash, because readers
+// cache by ID and a serial number can recur.
 func (d *DB) nextCommonID(sum [sha256.Size]byte) int64 {
 	const hashBits = 40
 	d.serial++
 	return int64(d.serial<<hashBits | binary.LittleEndian.Uint64(sum[:])>>(64-hashBits))
 }
 
-func isWorthSharing(beginning []byte) bool {
-	return len(beginning)-bytes.Count(beginning, []byte{0}) >= worthSharing
+func isWorthSharing(prefix []byte) bool {
+	return len(prefix)-bytes.Count(prefix, []byte{0}) >= minSharedBytes
 }
 
-// share stores the beginning of a block if a recent block had the same, and returns its ID.
-func (tx *Tx) share(ctx context.Context, beginning []byte) (id sql.NullInt64, err error) {
-	if !isWorthSharing(beginning) {
+// sharePrefix stores the prefix of a block in the table "common" if a recent block had the same.
+// The ID is valid only if the prefix is shared.
+func (tx *Tx) sharePrefix(ctx context.Context, prefix []byte) (id sql.NullInt64, err error) {
+	if !isWorthSharing(prefix) {
 		return id, nil
 	}
 
-	d, sum := tx.DB, sha256.Sum256(beginning)
-	o, seen := d.offered[sum]
+	d, sum := tx.DB, sha256.Sum256(prefix)
+	o, seen := d.seenPrefixes[sum]
 	if !seen {
-		if len(d.offered) >= maxCommon {
-			clear(d.offered)
+		if len(d.seenPrefixes) >= maxCommon {
+			clear(d.seenPrefixes)
 		}
-		d.offered[sum] = offer{}
+		d.seenPrefixes[sum] = seenPrefix{}
 		return id, nil
 	}
 	if o.packed == nil {
-		o = offer{d.nextCommonID(sum), d.Pack(beginning)}
-		d.offered[sum] = o
+		o = seenPrefix{d.nextCommonID(sum), d.Pack(prefix)}
+		d.seenPrefixes[sum] = o
 	}
 
 	var stored []byte
@@ -98,15 +102,16 @@ func (tx *Tx) share(ctx context.Context, beginning []byte) (id sql.NullInt64, er
 	return sql.NullInt64{Int64: o.id, Valid: bytes.Equal(stored, o.packed)}, err
 }
 
-// open decodes the data of a block. In a transaction, the block may have been deleted already.
-func (l level[T]) open(d *DB, packed []byte) (rows []T, err error) {
+// unpack decodes the data of a block from the table. In a transaction, the block's row may already
+// have been deleted.
+func (l level[T]) unpack(d *DB, packed []byte) (rows []T, err error) {
 	data := d.unpacked[:0]
-	if len(packed) > sharingSize && packed[0] == sharing {
-		beginning, err := d.beginning(int64(binary.LittleEndian.Uint64(packed[1:])))
+	if len(packed) > sharedHeaderSize && packed[0] == sharedPrefixMark {
+		prefix, err := d.sharedPrefix(int64(binary.LittleEndian.Uint64(packed[1:])))
 		if err != nil {
 			return nil, err
 		}
-		data, packed = append(data, beginning...), packed[sharingSize:]
+		data, packed = append(data, prefix...), packed[sharedHeaderSize:]
 	}
 	if data, err = d.UnpackTo(data, packed); err != nil {
 		return nil, err
@@ -122,7 +127,8 @@ func (d *DB) keepUnpacked(data []byte) {
 	}
 }
 
-func (d *DB) beginning(id int64) ([]byte, error) {
+// sharedPrefix returns a prefix from the table "common".
+func (d *DB) sharedPrefix(id int64) ([]byte, error) {
 	if data, cached := d.common[id]; cached {
 		return data, nil
 	}

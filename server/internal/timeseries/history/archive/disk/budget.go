@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/plan"
 )
 
-// usage is the bytes of the files, of what is in use in them, and of the rollups in that.
+// usage holds the size of the files, the bytes in use in them, and the bytes of each rollup level.
 type usage struct {
 	Size, Used int64
 	Levels     [plan.Levels]plan.Usage
@@ -32,14 +32,14 @@ func (d *DB) Usage(ctx context.Context) (usage, error) {
 	if err != nil {
 		return u, err
 	}
-	c, err := d.segments(ctx)
+	c, err := d.loadCatalog(ctx)
 	if err != nil {
 		return u, err
 	}
 
-	filed := c.levels[LevelSamples].bytes + c.levels[LevelRollups].bytes
-	u.Size += filed
-	u.Used += filed
+	segmentBytes := c.levels[LevelSamples].bytes + c.levels[LevelRollups].bytes
+	u.Size += segmentBytes
+	u.Used += segmentBytes
 	u.Levels[LevelRollups].Bytes += c.levels[LevelRollups].bytes
 	return u, nil
 }
@@ -57,15 +57,15 @@ func (u *usage) Age(ctx context.Context, d *DB, now int64) error {
 	return nil
 }
 
-// Oldest is the block in the table or the segment that ends first on a level.
+// Oldest describes the oldest data of a level: the block in the table, or the segment, that ends first.
 type Oldest struct {
-	First int64 // how far back the level reaches
+	First int64 // the start of the level's oldest data
 	Last  int64 // math.MaxInt64 if there is none
 	// Segments are those that end before all blocks in the table, in order.
 	Segments []*Segment
 }
 
-// Oldest returns what is to give way first on a level.
+// Oldest returns the data that is evicted first on a level.
 func (d *DB) Oldest(ctx context.Context, level int) (Oldest, error) {
 	o := Oldest{Last: math.MaxInt64}
 	const query = "SELECT first, last FROM blocks WHERE level = ? AND count > 0 ORDER BY last LIMIT 1"
@@ -87,24 +87,24 @@ func (d *DB) Oldest(ctx context.Context, level int) (Oldest, error) {
 	return o, err
 }
 
-// segmentsOf returns the segments of a level by their last time.
+// segmentsOf returns the segments of a level, ordered by their last time.
 func (d *DB) segmentsOf(ctx context.Context, level int) ([]*Segment, error) {
-	c, err := d.segments(ctx)
+	c, err := d.loadCatalog(ctx)
 	if err != nil || level >= len(c.levels) {
 		return nil, err
 	}
 	return c.levels[level].byLast, nil
 }
 
-// OldBlock is a block that is about to give way.
+// OldBlock is a block that is about to be evicted.
 type OldBlock struct {
 	Series, Through, Bytes int64
 	Level                  int
 	Key                    string
 }
 
-// OldestBlocks returns the oldest blocks of a level in the table: at most 64, and no more than add up to
-// some bytes. They give way to others, so the caller measures again.
+// OldestBlocks returns the oldest blocks of a level in the table: at most 64, and only as many as
+// needed to reach bytes. Evicting them creates coarser rollups, so the caller must measure again.
 func OldestBlocks(ctx context.Context, q querier, bytes int64, level int) (chosen []OldBlock, err error) {
 	const query = `SELECT series, last, length(data), coalesce((SELECT key FROM series WHERE id = blocks.series), '')
 		FROM blocks WHERE count > 0 AND level = ? ORDER BY last LIMIT 64`
@@ -113,19 +113,19 @@ func OldestBlocks(ctx context.Context, q querier, bytes int64, level int) (chose
 		if bytes <= 0 {
 			return ErrEnough
 		}
-		b.Through += lengthOf[level] - 1
+		b.Through += rowDuration[level] - 1
 		chosen, bytes = append(chosen, b), bytes-b.Bytes
 		return nil
 	})
 	return chosen, err
 }
 
-// EachOldest visits the blocks of a level in the order in which they would give way, until visit returns
-// true.
+// EachOldest visits the blocks of a level in eviction order, until visit returns true.
 func (d *DB) EachOldest(ctx context.Context, level int, visit func(OldBlock) (enough bool)) error {
 	segments, err := d.segmentsOf(ctx, level)
 	enough := false
-	passSegments := func(through int64) error {
+	// visitSegments visits the blocks of the segments that end by a time.
+	visitSegments := func(through int64) error {
 		for ; len(segments) > 0 && segments[0].Last <= through && !enough; segments = segments[1:] {
 			r := Rewrite{Inputs: segments[:1], Evicted: true}
 			if err := r.Load(ctx, d); err != nil {
@@ -149,7 +149,7 @@ func (d *DB) EachOldest(ctx context.Context, level int, visit func(OldBlock) (en
 		WHERE level = ? AND count > 0 ORDER BY blocks.last`
 	b := OldBlock{Level: level}
 	err = EachRow(ctx, d.SQL, oldest, []any{plan.BlockOverhead, level}, []any{&b.Key, &b.Through, &b.Bytes}, func() error {
-		if err := passSegments(b.Through); err != nil {
+		if err := visitSegments(b.Through); err != nil {
 			return err
 		}
 		enough = enough || visit(b)
@@ -161,7 +161,7 @@ func (d *DB) EachOldest(ctx context.Context, level int, visit func(OldBlock) (en
 	if err != nil {
 		return err
 	}
-	return passSegments(codec.EndOfTime)
+	return visitSegments(codec.EndOfTime)
 }
 
 // NewestBlocks describes the last few blocks of a level of a series.
@@ -175,14 +175,14 @@ func (d *DB) NewestBlocks(ctx context.Context, series int64, level int) (all pla
 		}
 
 		bytes := int64(len(b.data))
-		if b.in != nil {
-			bytes = b.Size() * b.in.Size / b.in.Total
+		if b.seg != nil {
+			bytes = b.Size() * b.seg.Size / b.seg.Total
 		} else {
 			const shared = "SELECT coalesce((SELECT length(data) / max(users, 1) FROM common WHERE id = (SELECT common FROM blocks WHERE rowid = ?)), 0) + ?"
 			err = d.SQL.QueryRowContext(context.WithoutCancel(ctx), shared, b.rowid, bytes).Scan(&bytes)
 		}
 		if all.Blocks == 0 {
-			all.Last, all.InSegments = b.Last, b.in != nil
+			all.Last, all.InSegments = b.Last, b.seg != nil
 		}
 		all.Blocks++
 		all.Rows += int64(max(b.Count, 1))
@@ -192,7 +192,7 @@ func (d *DB) NewestBlocks(ctx context.Context, series int64, level int) (all pla
 	return all, err
 }
 
-// BusySeries returns those that write far more than most.
+// BusySeries returns the IDs of the series that write far more than most.
 func (d *DB) BusySeries(ctx context.Context) (map[int64]bool, error) {
 	query := "SELECT series FROM (SELECT series FROM blocks ORDER BY rowid DESC LIMIT 20000) GROUP BY series HAVING count(*) >= 4"
 	if d.IsSegmented() {

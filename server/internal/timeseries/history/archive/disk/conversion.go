@@ -10,7 +10,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// Declaration is a user's word on the unit that a series had from one time until just before another.
+// Declaration is a user's statement of the unit that a series had in [From, Until).
 type Declaration struct {
 	From, Until int64
 	RecordedAs  string // it applies to values that were recorded with this unit, or with any if AnyUnit
@@ -25,11 +25,11 @@ func unitAt(spans []UnitSince, at int64) int {
 	return max(0, sort.Search(len(spans), func(i int) bool { return spans[i].Time > at })-1)
 }
 
-// lasting returns a copy without the spans that another of the same time overrides.
-func lasting(spans []UnitSince) (left []UnitSince) {
+// effectiveSpans returns a copy of spans without those that a later one with the same time overrides.
+func effectiveSpans(spans []UnitSince) (left []UnitSince) {
 	for i, s := range spans {
 		if i == 0 {
-			left = append(left, UnitSince{Unit: s.Unit}) // it applies to all before it
+			left = append(left, UnitSince{Unit: s.Unit}) // the first span also applies to all earlier times
 		} else if i+1 == len(spans) || spans[i+1].Time != s.Time {
 			left = append(left, s)
 		}
@@ -37,7 +37,7 @@ func lasting(spans []UnitSince) (left []UnitSince) {
 	return left
 }
 
-// withDeclared returns the spans that result from declarations, of which the first that fits applies.
+// withDeclared applies declarations to the recorded spans. The first matching declaration wins.
 func withDeclared(recorded []UnitSince, declared []Declaration) []UnitSince {
 	if len(declared) == 0 || len(recorded) == 0 {
 		return recorded
@@ -65,15 +65,16 @@ func withDeclared(recorded []UnitSince, declared []Declaration) []UnitSince {
 	return withUnits("", marks)
 }
 
-// Conversion is between the units that a series has had and its present one. The zero value changes
-// nothing.
+// Conversion converts between the units that a series has had and its current unit. The zero value
+// changes nothing.
 type Conversion struct {
 	typ     model.Type
 	spans   []UnitSince
 	present string
 }
 
-// NewConversion takes values that have no unit to be in the next one that the variable was given.
+// NewConversion returns the conversion of a series to the unit present. Values without a unit are
+// assumed to be in the next unit that the variable was given.
 func NewConversion(t model.Type, recorded []UnitSince, declared []Declaration, present string) Conversion {
 	if len(recorded) == 0 && len(declared) > 0 {
 		recorded = []UnitSince{{Unit: present}}
@@ -83,7 +84,7 @@ func NewConversion(t model.Type, recorded []UnitSince, declared []Declaration, p
 		return Conversion{}
 	}
 
-	spans = lasting(spans)
+	spans = effectiveSpans(spans)
 	next := present
 	for i, s := range slices.Backward(spans) {
 		next = cmp.Or(s.Unit, next)
@@ -100,7 +101,7 @@ func (c *Conversion) Changes() (times []int64) {
 	return times
 }
 
-// UnitAt returns the unit of the stored values of a time.
+// UnitAt returns the unit of the values stored for a time.
 func (c *Conversion) UnitAt(at int64) string {
 	if c.spans == nil {
 		return c.present
@@ -119,7 +120,8 @@ func (c *Conversion) convert(p Point, from, to string) (_ Point, ok bool) {
 	return p.WithNumber(c.typ, v), true
 }
 
-// Stored returns a point in the unit of its time, or as it is if that is impossible.
+// Stored converts a point from the current unit to the unit of its time. If that is impossible, it
+// returns the point unchanged and false.
 func (c *Conversion) Stored(p Point) (_ Point, ok bool) {
 	return c.convert(p, c.present, c.UnitAt(p.Time))
 }
@@ -147,8 +149,8 @@ func (c *Conversion) mixes(b *Bucket) bool {
 	return unitAt(c.spans, b.FirstTime) != unitAt(c.spans, b.ReadTime)
 }
 
-// Bucket puts a rollup into the present unit, or makes it a gap. Of one that mixes units, only the
-// first and the last sample can be converted, and the rest is estimated from them.
+// Bucket converts a rollup to the current unit, or turns it into a gap. If the rollup mixes units,
+// only its first and last sample can be converted, and the rest is estimated from them.
 func (c *Conversion) Bucket(b *Bucket) {
 	if c.spans == nil || b.Count == 0 && !b.Holds {
 		return
@@ -176,6 +178,8 @@ func (c *Conversion) Bucket(b *Bucket) {
 	}
 }
 
+// convertTotals converts the aggregates of a rollup. Units such as °C and °F differ by an offset,
+// which counts once for each sample in Sum and for each millisecond in Area.
 func convertTotals(b *Bucket, from, to string) {
 	zero, _ := units.Convert(0, from, to)
 	scaled := func(v float64) float64 {
@@ -189,7 +193,7 @@ func convertTotals(b *Bucket, from, to string) {
 	b.Max, _ = units.Convert(b.Max, from, to)
 }
 
-// Convert puts a result whose values all have one unit into another.
+// Convert converts a result, all of whose values are in the unit from, to another unit.
 func (r *Result) Convert(t model.Type, from, to string) {
 	c := NewConversion(t, []UnitSince{{Unit: from}}, nil, to)
 	c.Points(r.Points)

@@ -6,12 +6,13 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// createCorrections runs at the first one. Only series with the column corrected have rows.
+// createCorrections runs at the first correction. Only series with the column "corrected" set have
+// rows in this table.
 const createCorrections = `CREATE TABLE IF NOT EXISTS corrections (
     series INTEGER NOT NULL, time INTEGER NOT NULL, stamp INTEGER NOT NULL, former BLOB NOT NULL, PRIMARY KEY (series, time)
 ) STRICT, WITHOUT ROWID`
 
-// Corrections lists those from one time until just before another, in order.
+// Corrections lists the corrections in [from, until), in order.
 func (v *View) Corrections(ctx context.Context, from, until int64) (list []codec.Correction, err error) {
 	if !v.corrected {
 		return nil, nil
@@ -25,7 +26,7 @@ func (v *View) Corrections(ctx context.Context, from, until int64) (list []codec
 	return list, err
 }
 
-// CountCorrections is the length of Corrections.
+// CountCorrections returns how many corrections there are in [from, until).
 func (v *View) CountCorrections(ctx context.Context, from, until int64) (count int64, err error) {
 	if v.corrected {
 		const query = "SELECT count(*) FROM corrections WHERE series = ? AND time >= ? AND time < ?"
@@ -34,8 +35,8 @@ func (v *View) CountCorrections(ctx context.Context, from, until int64) (count i
 	return count, err
 }
 
-// Correct makes the points that have corrections replace the stored ones, unless those are later
-// corrections. Both lists are in order, and the points have been merged.
+// Correct replaces stored points with those of points that have a correction, unless the stored
+// ones are later corrections. Both lists must be in order, and points must already be merged.
 func (tx *Tx) Correct(ctx context.Context, key Key, points []Point, corrections []codec.Correction) error {
 	if len(corrections) == 0 {
 		return nil
@@ -54,7 +55,7 @@ func (tx *Tx) Correct(ctx context.Context, key Key, points []Point, corrections 
 	var winners []Point
 	for _, c := range corrections {
 		p := between(points, c.Time, c.Time+1)
-		if len(p) == 0 { // it was deleted since
+		if len(p) == 0 { // the point was deleted since
 			continue
 		}
 		err := EachRow(ctx, tx, upsert, []any{s.ID, c.Time, c.Stamp, c.Former}, []any{new(int)}, func() error {

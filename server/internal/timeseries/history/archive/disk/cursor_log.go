@@ -95,7 +95,8 @@ func (d *cursorDecoder) decode(row []byte) error {
 	return nil
 }
 
-// endNumbering moves the numbered cursors into the result. Rows that still use their numbers are refused.
+// endNumbering moves the numbered cursors into the result. Later rows that still use their numbers
+// are refused.
 func (d *cursorDecoder) endNumbering() {
 	for _, c := range d.numbered {
 		if at, known := d.cursors[c.Identity]; !known || c.Time > at {

@@ -37,8 +37,8 @@ func (d *DB) Cursors(ctx context.Context, sink string) (map[Identity]int64, erro
 	})
 }
 
-// LoggedCursors returns the cursors of a sink that are in the log. It skips a damaged row and those
-// that depend on it, since an older cursor only repeats samples.
+// LoggedCursors returns the cursors of a sink that are in the log. It skips a damaged row and the
+// rows that depend on it. That is safe, since an older cursor only makes the sink repeat samples.
 func (d *DB) LoggedCursors(ctx context.Context, sink string) (map[Identity]int64, error) {
 	decoder := cursorDecoder{cursors: map[Identity]int64{}}
 	exists, err := d.hasCursorLog(ctx)
@@ -98,21 +98,22 @@ func (tx *Tx) TrimCursorLog(ctx context.Context, last int64) error {
 	return err
 }
 
-// PutCursors writes cursors to their table. Unless replace is set, it lowers none.
+// PutCursors writes cursors to their table. Unless replace is set, it never moves a cursor back.
 func (tx *Tx) PutCursors(ctx context.Context, sink string, cursors []Cursor, replace bool) error {
-	// On trial, several jobs of a large site must save all their cursors within the time that a stop has.
+	// Several cursors go into one statement for speed. During the trial of an upgrade the log is not
+	// used, and several jobs of a large site must still save all their cursors within a stop.
 	const cursorsPerStatement = 10
 	update := " ON CONFLICT DO UPDATE SET time = max(time, excluded.time)"
 	if replace {
 		update = " ON CONFLICT DO UPDATE SET time = excluded.time"
 	}
 
-	for some := range slices.Chunk(cursors, cursorsPerStatement) {
-		values := make([]any, 0, 3*len(some))
-		for i := range some {
-			values = append(values, sink, some[i].Identity[:], some[i].Time)
+	for batch := range slices.Chunk(cursors, cursorsPerStatement) {
+		values := make([]any, 0, 3*len(batch))
+		for i := range batch {
+			values = append(values, sink, batch[i].Identity[:], batch[i].Time)
 		}
-		insert := "INSERT INTO cursors (sink, identity, time) VALUES (?, ?, ?)" + strings.Repeat(", (?, ?, ?)", len(some)-1)
+		insert := "INSERT INTO cursors (sink, identity, time) VALUES (?, ?, ?)" + strings.Repeat(", (?, ?, ?)", len(batch)-1)
 		if _, err := tx.ExecContext(ctx, insert+update, values...); err != nil {
 			return err
 		}

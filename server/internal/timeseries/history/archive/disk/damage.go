@@ -8,22 +8,23 @@ import (
 	"banyan/server/internal/timeseries/history/archive/segment"
 )
 
-// A damaged file can be put back, and its blocks would then overlap what was written to their series
-// meanwhile. So such a write leaves one of these in superseded.first, for all blocks that the series has
-// there. It goes on showing a gap.
+// A damaged segment file can be restored, and its blocks would then overlap what was written to
+// their series meanwhile. Such a write therefore stores one of these markers in superseded.first.
+// The marker disables all blocks of the series in that segment, so reads continue to show a gap.
 const (
-	withheld  = -1 // until Reclaim merges them
-	abandoned = -2 // for good: they may have deleted samples, or are rollups
+	withheld  = -1 // disabled until Reclaim merges them
+	abandoned = -2 // disabled for good: they may hold deleted samples, or are rollups
 )
 
-// withhold precedes a change of a series from one time until just before another.
+// withhold is called before a series changes in [from, until). It stores mark for the series in
+// each damaged segment that overlaps that range.
 func (tx *Tx) withhold(ctx context.Context, s *Series, level int, from, until, mark int64) error {
-	shelf, err := tx.DB.shelfOf(ctx, s, level)
-	if err != nil || shelf == nil || from > s.endOf(level) {
+	index, err := tx.DB.indexOf(ctx, s, level)
+	if err != nil || index == nil || from > s.endOf(level) {
 		return err
 	}
 
-	for _, g := range shelf.endingFrom(from) {
+	for _, g := range index.endingFrom(from) {
 		if g.First >= until {
 			break
 		}
@@ -33,7 +34,7 @@ func (tx *Tx) withhold(ctx context.Context, s *Series, level int, from, until, m
 		_, err := tx.DB.files.Lookup(nil, g.ID, s.ID)
 		if errors.Is(err, codec.ErrDamaged) {
 			tx.DB.touch(s.ID, 0)
-			tx.DB.changeOf(g.ID).scrub = true // so that it is looked at when it is back
+			tx.DB.changeOf(g.ID).scrub = true // so that it is checked again once it is restored
 			err = tx.supersede(ctx, g, s.ID, mark)
 		}
 		if err != nil {
@@ -58,8 +59,8 @@ func (d *DB) Withheld(ctx context.Context, g *Segment) (series []int64, err erro
 // Reclaim merges the withheld samples of a series into the table, if their segment can be read again.
 func (tx *Tx) Reclaim(ctx context.Context, g *Segment, series int64) error {
 	s, err := tx.DB.SeriesByID(ctx, series)
-	key, damage := s.Key()
-	if err != nil || damage != nil {
+	key, damageErr := s.Key()
+	if err != nil || damageErr != nil {
 		return err
 	}
 	blocks, points, err := tx.DB.withheldSamples(ctx, g, &s, key)
@@ -81,22 +82,25 @@ func (tx *Tx) Reclaim(ctx context.Context, g *Segment, series int64) error {
 	return tx.Revise(ctx, key, points[0].Time, points[len(points)-1].Time+1, false)
 }
 
+// withheldSamples returns the blocks of a series in a segment that are neither superseded nor
+// expired, and their points.
 func (d *DB) withheldSamples(ctx context.Context, g *Segment, s *Series, key Key) (blocks []block, points []Point, err error) {
 	var found []segment.Block
 	if found, err = d.files.Lookup(nil, g.ID, s.ID); err == nil {
 		found, _, err = d.withoutSuperseded(ctx, g, s.ID, found)
 	}
 	for i := 0; i < len(found) && err == nil; i++ {
-		if b := (block{Block: found[i], in: g}); b.Last > s.cut {
+		if b := (block{Block: found[i], seg: g}); b.Last > s.cut {
 			var more []Point
-			more, err = s.samples(key.Type).filedRows(d, &b)
+			more, err = s.samples(key.Type).segmentRows(d, &b)
 			blocks, points = append(blocks, b), append(points, more...)
 		}
 	}
 	return blocks, points, err
 }
 
-// lostFrom returns the time from which a level of a series has lost blocks in a range, or else the end of time.
+// lostFrom returns the time of the first lost block of a series on a level within a range, or
+// codec.EndOfTime if there is none.
 func (d *DB) lostFrom(ctx context.Context, s *Series, level int, from, until int64) (int64, error) {
 	lost := int64(codec.EndOfTime)
 	if !d.files.hasDamage.Load() {

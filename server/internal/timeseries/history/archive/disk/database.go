@@ -34,15 +34,16 @@ var (
 	extension string
 	// migrations[n] leads from version n to the next.
 	migrations = []string{Schema1, Schema2, schema3}
-	// layout is the comments and indentation of a script, which SQLite would store with the schema.
-	layout = regexp.MustCompile(`(\s|--.*)+`)
+	// sqlWhitespace matches the comments and indentation of a script, which SQLite would otherwise
+	// store with the schema.
+	sqlWhitespace = regexp.MustCompile(`(\s|--.*)+`)
 )
 
 // maxUnpacked bounds a decompressed block or journal row.
 const maxUnpacked = 256 << 20
 
-// DB is a connection to history.db, and is used by one goroutine at a time. Only read is safe
-// for concurrent use.
+// DB is a connection to history.db, and is used by one goroutine at a time. Only Read, and the
+// methods that say so, are safe for concurrent use.
 type DB struct {
 	// SQL is one connection, so that a query can run while the rows of another are open, and sees the
 	// current transaction.
@@ -52,44 +53,46 @@ type DB struct {
 	tree     *tree.Tree
 	cache    map[Key]Series
 	version  int64            // state.edits when a reader filled its cache
-	common   map[int64][]byte // see blocks.go
+	common   map[int64][]byte // cache of shared prefixes; see blocks.go
 	unpacker *zstd.Decoder
 	tables   *tables
 	files    *files
-	catalog  *catalog // nil if it has to be read
+	catalog  *catalog // nil until it is loaded
 	reader   segment.Reader
 
-	// Reused by reads: an unpacked and a decoded block.
+	// Scratch space that reads reuse, for an unpacked and a decoded block.
 	unpacked []byte
 	block    *blockDecoder
 
 	// Only the writer has these.
-	packer  *zstd.Encoder
-	offered map[[sha256.Size]byte]offer
-	serial  uint64 // see nextCommonID
-	readers readers
-	log     writeAheadLog
-	row     journal.Row
-	changes map[segment.ID]*segmentChange // of the current transaction
+	packer       *zstd.Encoder
+	seenPrefixes map[[sha256.Size]byte]seenPrefix
+	serial       uint64 // see nextCommonID
+	readers      readers
+	log          writeAheadLog
+	row          journal.Row
+	changes      map[segment.ID]*segmentChange // of the current transaction
 
-	// See Draft.
+	// Change tracking while a segment is written; see Draft and Watch.
 	lastDraft        segment.ID
-	touched          map[int64]int64
+	touched          map[int64]int64 // by series ID, the earliest time that was changed; nil if not tracking
 	deletedMeanwhile bool
 
 	// Expected is as in View.
 	Expected func(Key) int64
 }
 
+// DataSource returns the SQLite data source name for a history file.
 func DataSource(file string) string {
 	options := url.Values{"_synchronous": {"FULL"}, "_busy_timeout": {"5000"}, "_cache_size": {"-1024"}, "_stmt_cache_size": {"48"}}
-	// This keeps the index of the write-ahead log on the heap, and other processes out. As a mapped
-	// file it is written back all the time, which is more than the flushes of an idle node.
+	// This keeps the index of the write-ahead log on the heap, and locks other processes out. As a
+	// mapped file the index is written back constantly, which costs more than an idle node's flushes.
 	options.Set("vfs", "unix-excl")
 	name := url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: options.Encode()}
 	return name.String()
 }
 
+// OpenDatabase opens or creates a history file, migrates it, and returns the writer's connection.
 func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 	// SQLite would create the file readable by everybody.
 	created, err := os.OpenFile(file, os.O_CREATE|os.O_RDWR, 0o600)
@@ -104,9 +107,9 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 		return nil, err
 	}
 	d.changes = map[segment.ID]*segmentChange{}
-	d.offered = map[[sha256.Size]byte]offer{}
-	d.readers.turns = make(chan struct{}, maxReaders)
-	d.serial = uint64(time.Now().Unix()) // apart from those of earlier runs
+	d.seenPrefixes = map[[sha256.Size]byte]seenPrefix{}
+	d.readers.slots = make(chan struct{}, maxReaders)
+	d.serial = uint64(time.Now().Unix()) // differs from the serial numbers of earlier runs
 	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -144,6 +147,7 @@ func connect(ctx context.Context, other *DB, options string) (*DB, error) {
 	return d, nil
 }
 
+// prepare configures the connection and migrates the schema.
 func (d *DB) prepare(ctx context.Context) error {
 	// The first two take effect only in a new file, and only before the third. A block has 0.2 to 3 KB:
 	// with pages of 4 KB, nearly half of the file would be empty.
@@ -153,10 +157,10 @@ func (d *DB) prepare(ctx context.Context) error {
 	if _, err := d.SQL.ExecContext(ctx, pragmas); err != nil {
 		return err
 	}
-	const look = "SELECT user_version, EXISTS (SELECT 1 FROM pragma_table_info('series') WHERE name = 'corrected') FROM pragma_user_version"
+	const versionQuery = "SELECT user_version, EXISTS (SELECT 1 FROM pragma_table_info('series') WHERE name = 'corrected') FROM pragma_user_version"
 	var version int
 	var extended bool
-	switch err := d.SQL.QueryRowContext(ctx, look).Scan(&version, &extended); {
+	switch err := d.SQL.QueryRowContext(ctx, versionQuery).Scan(&version, &extended); {
 	case err != nil:
 		return err
 	case version < 0 || version > segmentedVersion:
@@ -169,7 +173,7 @@ func (d *DB) prepare(ctx context.Context) error {
 	}
 	return d.Write(ctx, func(ctx context.Context, tx *Tx) error {
 		script := strings.Join(migrations[min(version, len(migrations)):], "\n") + extension
-		if _, err := tx.ExecContext(ctx, layout.ReplaceAllString(script, " ")); err != nil {
+		if _, err := tx.ExecContext(ctx, sqlWhitespace.ReplaceAllString(script, " ")); err != nil {
 			return err
 		}
 		return tx.joinRetyped(ctx)
@@ -190,14 +194,15 @@ func (d *DB) Close() error {
 type Tx struct {
 	*sql.Tx
 	DB *DB
-	// KeepsRows promises that no row of series changes, so that readers need not forget those they have.
+	// KeepsRows promises that no row of the table "series" changes, so readers can keep their caches.
 	KeepsRows bool
-	// Blocks counts the blocks and series that it has written or deleted in the table. They are what takes time.
+	// Blocks counts the blocks and series written or deleted in the table, which dominate the time
+	// that a transaction takes.
 	Blocks int
 }
 
-// Write runs a transaction. It is not cancelled: transactions are short, and the driver would start
-// a goroutine for each statement.
+// Write runs a transaction. It ignores the cancellation of ctx: transactions are short, and the
+// driver would start a goroutine for each statement.
 func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error) error {
 	ctx = context.WithoutCancel(ctx)
 	tx, err := d.SQL.BeginTx(ctx, nil)
@@ -213,7 +218,7 @@ func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error)
 		_, err = tx.ExecContext(ctx, "UPDATE state SET edits = edits + 1")
 	}
 	if err == nil && !w.KeepsRows {
-		_, err = tx.ExecContext(ctx, "DELETE FROM common WHERE users = 0") // only now, since blocks are deleted and then opened
+		_, err = tx.ExecContext(ctx, "DELETE FROM common WHERE users = 0") // last, since blocks are decoded after they are deleted
 	}
 	if err != nil {
 		_ = tx.Rollback() // SQLite has done so already after an I/O error
@@ -228,8 +233,10 @@ func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error)
 	return nil
 }
 
+// Pack compresses data. Only the writer can call it.
 func (d *DB) Pack(data []byte) []byte { return d.packer.EncodeAll(data, nil) }
 
+// Unpack decompresses the output of Pack.
 func (d *DB) Unpack(packed []byte) ([]byte, error) { return d.UnpackTo(nil, packed) }
 
 // UnpackTo is Unpack, and appends to a slice.
@@ -246,7 +253,7 @@ type querier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// ErrEnough ends eachRow without an error.
+// ErrEnough is returned by a visitor to end EachRow or a walk without an error.
 var ErrEnough = errors.New("enough rows")
 
 // EachRow scans each row of a query into the same variables and calls visit.

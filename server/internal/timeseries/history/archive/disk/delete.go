@@ -9,7 +9,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/rollup"
 )
 
-// DeleteRange returns the gap that it has stored, which has no time if there was nothing to delete.
+// DeleteRange replaces the points and rollups of a series in [from, until) with a gap. It returns
+// the number of samples deleted, and the gap, whose time is 0 if there was nothing to delete.
 func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (deleted int, gap Point, err error) {
 	clear(tx.DB.cache)
 	s, err := tx.DB.FindSeries(ctx, tx, key)
@@ -25,9 +26,9 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 		return 0, gap, err
 	}
 	first := oldest.First
-	// Those that have a rollup are counted there.
+	// Count the samples. Before the time complete, some have expired, so the rollups are counted instead.
 	found, complete := false, codec.RoundUp(s.Expired+min(s.Expired, 1), Hour)
-	var parts []part
+	var parts []rollupSpan
 	if codec.Numeric(key.Type) {
 		parts = r.Parts(s.rolled + 1)
 	} else {
@@ -76,7 +77,7 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	return deleted, gap, err
 }
 
-// deletePoints replaces the points from a gap until just before a time with that gap.
+// deletePoints replaces the points in [gap.Time, until) with the gap.
 func (tx *Tx) deletePoints(ctx context.Context, s Series, t model.Type, gap Point, until int64) error {
 	var inner []block
 	err := tx.DB.walk(ctx, &s, LevelSamples, gap.Time, until, func(b *block) error {
@@ -101,25 +102,26 @@ func (tx *Tx) deletePoints(ctx context.Context, s Series, t model.Type, gap Poin
 	return err
 }
 
-// deleteRollups makes the rollups of a part follow deletePoints.
-func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l part, gap Point, until int64) error {
+// deleteRollups updates the rollups of one level after deletePoints.
+func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l rollupSpan, gap Point, until int64) error {
 	periods := Periods{Step: l.Step}
 	if gap.Time >= l.Until || until <= l.from {
 		return nil
 	}
 	from, end := periods.Start(max(gap.Time, l.from)), min(periods.End(until-1), l.Until)
-	var left []Bucket // of the points that are left in those periods
+	var left []Bucket // rollups of the points that remain in those periods
 	if err := tx.DB.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
 		return err
 	}
+	// Where samples have expired, the stored rollups cannot be recomputed, and are edited instead.
 	return l.replace(ctx, tx, &s, from, end-1, func(rows []Bucket) []Bucket {
 		for _, b := range between(rows, from, min(end, s.Expired+1)) {
 			switch {
 			case b.Begin >= gap.Time && b.LastTime < until: // wholly deleted
 				continue
 			case b.LastTime < gap.Time:
-				one := codec.BucketOf(gap, t)
-				b.Add(&one)
+				gapBucket := codec.BucketOf(gap, t)
+				b.Add(&gapBucket)
 			case b.Begin < until || b.Time <= gap.Time:
 				b.Erase(gap.Time, until)
 			}

@@ -7,8 +7,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/segment"
 )
 
-// Draft is a segment that is being written. That takes seconds, so transactions go on meanwhile, and
-// its commit looks at what they have changed. There is at most one at a time.
+// Draft is a segment that is being written. Writing takes seconds, so other transactions continue
+// meanwhile, and the draft's commit checks what they have changed. Only one exists at a time.
 type Draft struct {
 	Segment
 	db     *DB
@@ -16,8 +16,8 @@ type Draft struct {
 	err    error
 }
 
-// Watch begins to note which series are changed, and forgets earlier changes. Call it before reading
-// what a draft is made of, and Unwatch after its commit.
+// Watch starts tracking which series are changed, and forgets earlier changes. Call it before
+// reading the data for a draft, and call Unwatch after the draft's commit.
 func (d *DB) Watch() { d.touched, d.deletedMeanwhile = map[int64]int64{}, false }
 
 // Unwatch ends Watch.
@@ -48,7 +48,7 @@ func (tx *Tx) NewDraft(ctx context.Context, level int, class, now int64) (*Draft
 	return draft, err
 }
 
-// open reports whether blocks can be added.
+// open creates the file if necessary, and reports whether blocks can be added.
 func (f *Draft) open() bool {
 	if f.writer == nil && f.err == nil {
 		f.writer, f.err = f.db.files.Create(f.ID)
@@ -56,7 +56,8 @@ func (f *Draft) open() bool {
 	return f.err == nil
 }
 
-// write adds ordered rows that follow a row at a time, and returns the bytes that they take.
+// write adds ordered rows to a draft, and returns the bytes that they take. previous is the time of
+// the series' last row before them.
 func (l level[T]) write(f *Draft, series, previous int64, rows []T) (size int64) {
 	for len(rows) > 0 && f.open() {
 		n, encoded, times := l.firstBlock(rows)
@@ -70,8 +71,8 @@ func (l level[T]) write(f *Draft, series, previous int64, rows []T) (size int64)
 	return size
 }
 
-// Finish makes the file durable. If it fails, or is given an error, the file is deleted at once, so
-// that a full disk has room again.
+// Finish makes the file durable. If that fails, or if err is not nil, it deletes the file at once,
+// to free the space on a full disk.
 func (f *Draft) Finish(err error) error {
 	if err == nil {
 		err = f.err
@@ -89,8 +90,8 @@ func (f *Draft) Finish(err error) error {
 	return err
 }
 
-// add puts a finished draft to use, unless it is empty.
-func (tx *Tx) add(ctx context.Context, f *Draft) error {
+// commitDraft marks a finished draft as in use, or deletes its row if it is empty.
+func (tx *Tx) commitDraft(ctx context.Context, f *Draft) error {
 	if f.writer == nil {
 		_, err := tx.ExecContext(ctx, "DELETE FROM segments WHERE id = ?", f.ID)
 		return err
@@ -108,8 +109,8 @@ func (tx *Tx) add(ctx context.Context, f *Draft) error {
 	return tx.catalogChanged(ctx)
 }
 
-// withdraw takes back what a draft has of a series that was changed meanwhile. If that may have been a
-// deletion, the file is rewritten.
+// withdraw supersedes a draft's blocks of a series that was changed meanwhile. If the change may
+// have been a deletion, it also marks the file to be rewritten.
 func (tx *Tx) withdraw(ctx context.Context, f *Draft, series int64) error {
 	if f.writer == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// DropPoints removes the stored points at some ordered times.
+// DropPoints removes the stored points at the given times, which must be in order.
 func (tx *Tx) DropPoints(ctx context.Context, key Key, times []int64) error {
 	if len(times) == 0 {
 		return nil
@@ -26,8 +26,8 @@ func (tx *Tx) DropPoints(ctx context.Context, key Key, times []int64) error {
 	return tx.exchange(ctx, s, key.Type, marks, nil)
 }
 
-// exchange removes the stored points at the times of some, and stores others as they are. Both lists
-// are in order.
+// exchange removes the stored points at the times of out, and stores the points of in, replacing any
+// at their times. It updates the rollups and the end of the series. Both lists must be in order.
 func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Point) error {
 	samples, touched := s.samples(t), codec.InOrder(slices.Concat(out, in))
 	var removed []Point
@@ -42,7 +42,7 @@ func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Po
 		return codec.InOrder(append(old, between(in, here[0].Time, here[len(here)-1].Time+1)...))
 	})
 	if err == nil {
-		err = tx.amend(ctx, s, t, between(in, 0, s.rolled+1), between(removed, 0, s.rolled+1))
+		err = tx.updateRollups(ctx, s, t, between(in, 0, s.rolled+1), between(removed, 0, s.rolled+1))
 	}
 	if err != nil || touched[len(touched)-1].Time < s.Last {
 		return err

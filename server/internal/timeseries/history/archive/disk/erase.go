@@ -37,7 +37,7 @@ func (tx *Tx) DropKeys(ctx context.Context, keys []Key) error {
 	return nil
 }
 
-// Erase is DropSeries, and has the segments rewritten that hold anything of the series.
+// Erase is DropSeries, and also marks the segments that hold any data of the series for a rewrite.
 func (tx *Tx) Erase(ctx context.Context, s *Series) error {
 	if err := tx.Scrub(ctx, s, 0, math.MaxInt64); err != nil {
 		return err
@@ -45,15 +45,15 @@ func (tx *Tx) Erase(ctx context.Context, s *Series) error {
 	return tx.dropRows(ctx, s.ID)
 }
 
-// maxRewritten is the number of series up to which RewriteKeys does anything. So many take some 6 s
-// and 75 MB of log, and flushes wait meanwhile.
+// maxRewritten is the most series for which RewriteKeys does anything. That many take about 6 s and
+// 75 MB of log, and flushes wait meanwhile.
 const maxRewritten = 100_000
 
-// RewriteKeys writes the tables that have keys anew. secure_delete zeroes a deleted row, but not the
-// copies that SQLite left in the unused part of a page when it moved the row.
+// RewriteKeys rebuilds the tables that contain keys. secure_delete zeroes a deleted row, but not
+// the copies that SQLite left in the unused part of a page when it moved the row.
 //
-// SQLite does not clear a free page that it reuses to deepen a tree. So there should be none at the
-// start, and those that become free here are zeroed.
+// SQLite does not clear a free page that it reuses to deepen a tree. The caller should therefore
+// release all free pages first. Pages that become free here are zeroed.
 func (tx *Tx) RewriteKeys(ctx context.Context) error {
 	var count int
 	if err := tx.QueryRowContext(ctx, "SELECT count(*) FROM series").Scan(&count); err != nil || count > maxRewritten {
@@ -70,12 +70,12 @@ func (tx *Tx) RewriteKeys(ctx context.Context) error {
 		INSERT INTO reach SELECT * FROM old_reach;
 		INSERT INTO revisions SELECT * FROM old_revisions;
 		DROP TABLE old_series; DROP TABLE old_reach; DROP TABLE old_revisions`)
-	_, restored := tx.ExecContext(ctx, "PRAGMA secure_delete = FAST")
-	return errors.Join(err, restored)
+	_, restoreErr := tx.ExecContext(ctx, "PRAGMA secure_delete = FAST")
+	return errors.Join(err, restoreErr)
 }
 
-// ReleasePages returns some free pages, which keep their content, to the file system. It reports
-// whether there may be more.
+// ReleasePages returns some free pages to the file system, since they still hold their old content.
+// It reports whether there may be more.
 func (tx *Tx) ReleasePages(ctx context.Context) (more bool, err error) {
 	// More would not fit into SQLite's cache, and would be written to the log before they are cut off.
 	err = EachRow(ctx, tx, "PRAGMA incremental_vacuum(500)", nil, nil, func() error {

@@ -22,20 +22,20 @@ func SegmentDir(file string) string { return file + "-blocks" }
 // AsideDir returns the directory for the files that a database does not know.
 func AsideDir(file string) string { return filepath.Join(SegmentDir(file), "unknown") }
 
-// files is what the connections to one database share of its segments.
+// files is the state of the segment files that all connections to one database share.
 type files struct {
 	segment.Store
-	catalog atomic.Pointer[catalog] // that a reader has loaded last
-	bytes   atomic.Int64            // of all that are in use, or wait to be deleted
+	catalog atomic.Pointer[catalog] // the one that a reader loaded last
+	bytes   atomic.Int64            // total size of the segments that are in use or wait to be deleted
 
 	hasDamage atomic.Bool // damaged is not empty
 
 	mu      sync.Mutex // guards the fields below
 	damaged map[segment.ID]time.Time
-	// A file is deleted when all snapshots have ended that began before it was found obsolete.
+	// A file is deleted once all snapshots that began before it was found obsolete have ended.
 	generation uint64
-	snapshots  map[uint64]int
-	obsolete   map[segment.ID]uint64
+	snapshots  map[uint64]int        // number of open snapshots by the generation in which they began
+	obsolete   map[segment.ID]uint64 // the generation in which each file was found obsolete
 }
 
 func newFiles(file string) *files {
@@ -62,7 +62,8 @@ func (d *DB) Damaged() map[segment.ID]time.Time {
 // SegmentBytes returns the size of all segments. It is safe for concurrent use.
 func (d *DB) SegmentBytes() int64 { return d.files.bytes.Load() }
 
-// Pin keeps the files of a snapshot that begins after it from being deleted. It is safe for concurrent use.
+// Pin keeps all files that a later snapshot may use from being deleted, until release is called.
+// It is safe for concurrent use.
 func (d *DB) Pin() (release func()) {
 	f := d.files
 	f.mu.Lock()
@@ -99,8 +100,8 @@ func (d *DB) countBytes(ctx context.Context) error {
 	return err
 }
 
-// checkFiles compares the directory with the database. A file without a row may be all that is left of
-// another database, so it is set aside, and is taken back if that database returns.
+// checkFiles compares the directory with the database. A file without a row may be all that is left
+// of another database, so it is moved to AsideDir. It is moved back if that database is restored.
 func (d *DB) checkFiles(ctx context.Context) error {
 	states := map[segment.ID]int{}
 	if d.IsSegmented() {
@@ -140,7 +141,7 @@ func (d *DB) checkFiles(ctx context.Context) error {
 	return nil
 }
 
-// move need not be durable: a file is found in either directory.
+// move moves a file between directories. That need not be durable, since checkFiles looks in both.
 func move(name, from, to string) error {
 	if _, err := os.Stat(filepath.Join(from, name)); err != nil {
 		return err
@@ -151,9 +152,9 @@ func move(name, from, to string) error {
 	return os.Rename(filepath.Join(from, name), filepath.Join(to, name))
 }
 
-// Abandon makes the segments obsolete whose writing has not ended in a commit, and returns the obsolete
-// ones. None may be being written. A commit that has failed may yet take effect after a crash, so their
-// files can be deleted only after this transaction.
+// Abandon marks the segments that were never committed as obsolete, and returns all obsolete ones.
+// No segment may be in the middle of being written. A failed commit may still take effect after a
+// crash, so the files can be deleted only after this transaction.
 func (tx *Tx) Abandon(ctx context.Context) ([]segment.ID, error) {
 	tx.KeepsRows = true
 	if _, err := tx.ExecContext(ctx, "UPDATE segments SET state = ? WHERE state = ?", stateObsolete, stateWriting); err != nil {

@@ -11,12 +11,12 @@ var schema5 string
 // segmentedVersion is the schema version of a file that can have segments.
 const segmentedVersion = 5
 
-// tables says where the columns of a series are, which differs with the schema version.
+// tables says which SQL tables hold the columns of a series. That depends on the schema version.
 type tables struct {
-	joined string // has all of them
-	ends   string // has those that change whenever the series is stored
+	joined string // a FROM clause with all the columns
+	ends   string // the table with the columns that change whenever the series is stored
 
-	selectSeries string // is followed by a condition
+	selectSeries string // a query that ends in WHERE
 	columns      string
 }
 
@@ -33,10 +33,10 @@ var (
 // IsSegmented reports whether the file can have segments and a columnar journal.
 func (d *DB) IsSegmented() bool { return d.tables == segmentedTables }
 
-// Segment raises the file to the version that can have segments. Its blocks stay where they are.
+// Segment upgrades the file to the version that can have segments. Its blocks stay where they are.
 func (d *DB) Segment(ctx context.Context) error {
 	err := d.Write(ctx, func(ctx context.Context, tx *Tx) error {
-		_, err := tx.ExecContext(ctx, layout.ReplaceAllString(schema5, " "))
+		_, err := tx.ExecContext(ctx, sqlWhitespace.ReplaceAllString(schema5, " "))
 		return err
 	})
 	if err == nil {
@@ -46,8 +46,8 @@ func (d *DB) Segment(ctx context.Context) error {
 	return err
 }
 
-// followFormat makes a reader see the schema version and the segments of its snapshot.
-func (d *DB) followFormat(ctx context.Context) error {
+// refreshFormat makes a reader use the schema version and the segments of its snapshot.
+func (d *DB) refreshFormat(ctx context.Context) error {
 	if !d.IsSegmented() {
 		var version int
 		if err := d.SQL.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err != nil || version < segmentedVersion {
@@ -66,7 +66,7 @@ func (d *DB) followFormat(ctx context.Context) error {
 	}
 
 	d.catalog = nil
-	c, err := d.segments(ctx)
+	c, err := d.loadCatalog(ctx)
 	if err == nil {
 		c.version = version
 		d.files.catalog.Store(c)
@@ -74,7 +74,7 @@ func (d *DB) followFormat(ctx context.Context) error {
 	return err
 }
 
-// updateEnds changes columns of a series that tables.ends has. The last argument is its ID.
+// updateEnds updates columns of a series in tables.ends. The last argument is the series ID.
 func (tx *Tx) updateEnds(ctx context.Context, assignments string, args ...any) error {
 	_, err := tx.ExecContext(ctx, "UPDATE "+tx.DB.tables.ends+" SET "+assignments+" WHERE id = ?", args...)
 	return err

@@ -18,6 +18,7 @@ import (
 // They are appended by their receiver, and the recorder leaves them alone.
 const KindReceived = "metrics.series"
 
+// ViaReceiver is the Key.Via of a series whose context has the kind KindReceived.
 const ViaReceiver = "received"
 
 // Key names a series. A series follows its context when that is moved, and passes to the next
@@ -47,7 +48,8 @@ func KeyOf(c *tree.Context, v *model.Variable) Key {
 // IsCopy reports whether another node owns the series.
 func (k Key) IsCopy() bool { return k.Via != "" && k.Via != ViaReceiver }
 
-// Slot is the key of the series in memory, where a new context continues the one that it replaces.
+// Slot returns the key of the series in memory. For a recorded series it omits the context ID, so
+// that a new context continues the one that it replaces.
 func (k Key) Slot() Key {
 	if k.Via == "" {
 		k.Context = model.ContextID{}
@@ -55,10 +57,12 @@ func (k Key) Slot() Key {
 	return k
 }
 
+// Place returns the address, the kind and the type as text.
 func (k Key) Place() string { return k.Address.String() + " " + k.Kind + " " + k.Type.String() }
 
 func (k Key) placeOfAnyType() string { return k.Address.String() + " " + k.Kind }
 
+// Text returns the form in which the key is stored.
 func (k Key) Text() string {
 	if k.Context.IsZero() {
 		return k.Place()
@@ -78,6 +82,7 @@ func (k Key) Identity() Identity {
 	return Identity(sum[:len(Identity{})])
 }
 
+// ParseKey is the inverse of Key.Text.
 func ParseKey(text string) (k Key, err error) {
 	parts := strings.Split(text, " ")
 	if len(parts) < 3 || len(parts) > 5 {
@@ -102,17 +107,25 @@ func Moved(t *tree.Tree, k Key) bool {
 	return len(paths) > 0 && !slices.Contains(paths, k.Path)
 }
 
-// Series is a row of the table series. Its ID is 0 if there is none.
+// Series is a row of the table "series". Its ID is 0 if there is no such row.
 type Series struct {
-	ID, Last, Expired, rolled, Through int64
-	open, corrected                    bool
-	blockType                          model.Type // 0 for that of the key
-	key, units                         string
+	ID         int64
+	Last       int64      // time of the newest point
+	Expired    int64      // samples up to this time may have been deleted
+	rolled     int64      // stored rollups cover the samples up to this time
+	Through    int64      // the last value of an appended series is valid until this time
+	open       bool       // the newest point is not a gap
+	corrected  bool       // the series has rows in the table "corrections"
+	blockType  model.Type // the type in which samples are encoded; 0 for that of the key
+	key, units string
 
-	// See schema5.sql. filed is one more than there, so that it is 0 in a series without segments.
-	cut, filed int64
+	// cut is the time up to which its blocks of samples in segments have expired.
+	cut int64
+	// filed is the bytes of its blocks in segments, plus one so that it is 0 if it never had any.
+	filed int64
 }
 
+// Columns returns the scan targets for a row that selects tables.columns.
 func (s *Series) Columns() []any {
 	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units, &s.corrected, &s.blockType, &s.cut, &s.filed}
 }
@@ -120,13 +133,13 @@ func (s *Series) Columns() []any {
 // Key returns the key that the row has.
 func (s *Series) Key() (Key, error) { return ParseKey(s.key) }
 
-// HasKey reports whether the row has just that key.
+// HasKey reports whether the row has exactly that key.
 func (s *Series) HasKey(key Key) bool { return s.key == key.Text() }
 
 // HasSegments reports whether blocks of the series were ever written to a segment.
 func (s *Series) HasSegments() bool { return s.filed > 0 }
 
-// cutOf returns the time up to which the blocks of a level in segments no longer count.
+// cutOf returns the time up to which the blocks of a level in segments have expired.
 func (s *Series) cutOf(level int) int64 {
 	if level == LevelSamples {
 		return s.cut
@@ -160,8 +173,8 @@ func (d *DB) EachOpenEnd(ctx context.Context, now int64, visit func(key string, 
 	return EachRow(ctx, d.SQL, query, []any{now}, []any{&key, &last, &open}, func() error { return visit(key, last, open) })
 }
 
-// FindSeries returns the series of a context, or else the one that a removed context left at its path.
-// It may have had the other type of numbers.
+// FindSeries returns the series of a context, or else the series that a removed context left at the
+// same path. The result may have been stored with the other numeric type.
 func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, err error) {
 	byIdentity := func(k Key) error {
 		identity := k.Identity()
@@ -198,8 +211,8 @@ func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, 
 // maxCached bounds the rows of series that are held for reads.
 const maxCached = 20_000
 
-// cachedSeries is findSeries outside a transaction. Whatever changes a row clears the writer's cache,
-// and state.edits tells readers.
+// cachedSeries is FindSeries with a cache, for use outside a transaction. Every change of a row
+// clears the writer's cache, and readers notice changes by state.edits.
 func (d *DB) cachedSeries(ctx context.Context, key Key) (Series, error) {
 	if s, cached := d.cache[key]; cached {
 		return s, nil

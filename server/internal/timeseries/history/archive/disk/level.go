@@ -12,16 +12,17 @@ type row interface {
 	comparable
 }
 
-// level is how rows of one resolution are kept in blocks.
+// level describes how the rows of one resolution, samples or rollups, are stored in blocks.
 type level[T row] struct {
 	number int
-	span   int64 // of a block at most, so that retention does not wait for a slow series to fill it
+	span   int64 // the longest time in a block, so that retention need not wait for a slow series
 	encode func([]T) []byte
 	decode func([]byte) ([]T, error)
-	common func([]T) int // how many of the first encoded bytes depend on the times alone
-	lost   func(at int64) T
+	common func([]T) int    // the length of the encoded prefix that depends only on the times
+	lost   func(at int64) T // returns the gap row that stands for a lost block
 }
 
+// The levels of a series, and the most rows in a block.
 const (
 	LevelSamples = 0
 	LevelRollups = 1
@@ -46,22 +47,23 @@ func (l level[T]) Scan(ctx context.Context, d *DB, s *Series, from, until int64,
 	})
 }
 
-// rows decodes a block. A damaged one is an error in the table, and a gap in a segment.
+// rows decodes a block. Damage is an error for a block in the table, and a gap for one in a segment.
 func (l level[T]) rows(d *DB, b *block) (rows []T, err error) {
 	switch {
 	case b.lost:
 		return []T{l.lost(b.First)}, nil
-	case b.in == nil:
-		return l.open(d, b.data)
+	case b.seg == nil:
+		return l.unpack(d, b.data)
 	}
 
-	if rows, err = l.filedRows(d, b); errors.Is(err, codec.ErrDamaged) {
+	if rows, err = l.segmentRows(d, b); errors.Is(err, codec.ErrDamaged) {
 		return []T{l.lost(b.First)}, nil
 	}
 	return rows, err
 }
 
-func (l level[T]) filedRows(d *DB, b *block) ([]T, error) {
+// segmentRows decodes a block that is in a segment.
+func (l level[T]) segmentRows(d *DB, b *block) ([]T, error) {
 	data, err := d.reader.Read(d.unpacked[:0], &b.Block)
 	if err != nil {
 		return nil, err
@@ -70,8 +72,9 @@ func (l level[T]) filedRows(d *DB, b *block) ([]T, error) {
 	return l.decode(data)
 }
 
-// continueLost wraps a visitor of the points from a time on. If the samples before that time are lost, it
-// first gets a gap: rollups that end there do not know of the loss, and their last value would seem to hold.
+// continueLost wraps a visitor of the points from a time on. If the samples just before that time
+// are lost, the visitor first gets a gap. Rollups that end there do not show the loss, so their last
+// value would otherwise seem to hold. Call each for every point, and end afterwards.
 func continueLost(from int64, visit func(Point)) (each func(Point), end func()) {
 	lost := false
 	end = func() {
@@ -92,25 +95,25 @@ func continueLost(from int64, visit func(Point)) (each func(Point), end func()) 
 	}, end
 }
 
-// firstBlock returns how many of some ordered rows make a block, their encoding, and the length of
-// its beginning that depends on their times alone.
+// firstBlock encodes the first block of some ordered rows. It returns the number of rows in it, the
+// encoding, and the length of the prefix that depends only on their times.
 func (l level[T]) firstBlock(rows []T) (n int, encoded []byte, times int) {
 	n = codec.FirstFrom(rows[:min(len(rows), BlockRows)], rows[0].At()+l.span)
 	return n, l.encode(rows[:n]), l.common(rows[:n])
 }
 
-// remove deletes a block, or makes it no longer count if it is in a segment.
+// remove deletes a block from the table, or supersedes it if it is in a segment.
 func (tx *Tx) remove(ctx context.Context, series int64, b *block) error {
 	tx.DB.touch(series, b.First)
 	switch {
 	case b.lost:
 		return nil
-	case b.in == nil:
+	case b.seg == nil:
 		_, err := tx.ExecContext(ctx, "DELETE FROM blocks WHERE rowid = ?", b.rowid)
 		return err
 	}
 
-	if err := tx.supersede(ctx, b.in, series, b.First); err != nil {
+	if err := tx.supersede(ctx, b.seg, series, b.First); err != nil {
 		return err
 	}
 	return tx.updateEnds(ctx, "filed = max(0, filed - ?)", tx.release(b), series)

@@ -9,18 +9,18 @@ import (
 	"banyan/tree"
 )
 
-// Locator parses the keys of stored series, and gives those of own contexts the path that they have
-// now. It is quick while they belong to the same context.
+// Locator parses the keys of stored series, and gives the keys of own contexts their current path.
+// It caches the last context, so it is fast for consecutive keys of the same context.
 type Locator struct {
 	Tree interface {
 		ByID(model.ContextID) []model.Path
 	}
 	text  string
 	key   Key
-	Moved bool
+	Moved bool // the last context is now at another path than in its key
 }
 
-// Context returns the key of a text that has "v" and "bool" for the name and the type.
+// Context parses the key text of a context, which has the placeholder name "v" and type "bool".
 func (l *Locator) Context(text string) (Key, error) {
 	if text != l.text {
 		key, err := ParseKey(text)
@@ -36,6 +36,7 @@ func (l *Locator) Context(text string) (Key, error) {
 	return l.key, nil
 }
 
+// Parse parses the key text of a series.
 func (l *Locator) Parse(text string) (Key, error) {
 	address, rest, _ := strings.Cut(text, " ")
 	kind, rest, _ := strings.Cut(rest, " ")

@@ -19,11 +19,11 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	if err != nil || nothingToStore {
 		return 0, err
 	}
-	if err := tx.name(ctx, &s, key); err != nil {
+	if err := tx.setKey(ctx, &s, key); err != nil {
 		return 0, err
 	}
-	var added, removed []Point // as far as rollups cover them
-	newest, filled := s, false
+	var added, removed []Point // the changes at times that stored rollups cover
+	newest, rollUpDue := s, false
 	err = s.samples(key.Type).rewrite(ctx, tx, &s, points, func(old, incoming []Point) []Point {
 		merged := interleave(old, incoming, key.Via != "", func(p Point) {
 			if !p.IsGap() {
@@ -40,7 +40,7 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 			removed = append(removed, droppedGaps(old, merged, s.rolled)...)
 		}
 		behind := len(old) == 0 && leavesRollupsBehind(&s, incoming)
-		filled = filled || behind || fillsDenseBlock(merged)
+		rollUpDue = rollUpDue || behind || fillsDenseBlock(merged)
 		return merged
 	})
 	if err != nil {
@@ -49,19 +49,20 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	if err := tx.updateEnds(ctx, "last = ?, open = ?, through = ?", newest.Last, newest.open, cmp.Or(through, s.Through), s.ID); err != nil {
 		return 0, err
 	}
-	if err := tx.amend(ctx, s, key.Type, added, removed); err != nil || !filled {
+	if err := tx.updateRollups(ctx, s, key.Type, added, removed); err != nil || !rollUpDue {
 		return samples, err
 	}
 	return samples, tx.RollUp(ctx, &newest, key.Type, newest.Last, maxRollUpBlocks)
 }
 
-// Row returns the row of a series, which it adds or gives that key if necessary. If the series' buffer
-// begins with a unit, a new row gets that at once, so that its page is not written again for it.
+// Row returns the row of a series. It adds the row, or updates its key, if necessary. first is the
+// first item of the series' buffer. If that is a unit mark, a new row gets the unit at once, which
+// saves writing its page again.
 func (tx *Tx) Row(ctx context.Context, key Key, first Point) (Series, error) {
 	s, err := tx.DB.FindSeries(ctx, tx, key)
 	isNew := s.ID == 0
 	if err == nil {
-		err = tx.name(ctx, &s, key)
+		err = tx.setKey(ctx, &s, key)
 	}
 	if err == nil && isNew && first.Code == codec.MarkUnit {
 		err = tx.putUnits(ctx, s, []UnitSince{{first.Time, first.Text}})
@@ -69,8 +70,8 @@ func (tx *Tx) Row(ctx context.Context, key Key, first Point) (Series, error) {
 	return s, err
 }
 
-// name gives a key to the result of FindSeries.
-func (tx *Tx) name(ctx context.Context, s *Series, key Key) (err error) {
+// setKey gives the result of FindSeries a key. It inserts the row if there is none.
+func (tx *Tx) setKey(ctx context.Context, s *Series, key Key) (err error) {
 	text := key.Text()
 	if s.key == text {
 		return nil
@@ -102,20 +103,23 @@ func droppedGaps(old, merged []Point, through int64) (dropped []Point) {
 	return dropped
 }
 
-// interleave merges two ordered lists and reports each incoming point that it keeps. The gap that
-// ends an imported sample is dropped where a point of the other list comes before or with it: that
-// one has taken over, and has its own end. If verbatim is set, every such incoming gap stays.
+// interleave merges two ordered lists, and calls added for each incoming point that it keeps. At
+// equal times the old point wins, except that a sample replaces a no-data, deleted or lost gap.
 //
-// A gap of lost samples is dropped if both lists have the point before it, and the other list goes on.
-// Only a verbatim list closes a stored gap that way, because others need not be complete.
+// A GapNoData, which ends an imported sample, is dropped if it directly follows a point of the other
+// list: that point has taken over, and has its own end. If verbatim is set, such incoming gaps stay.
+//
+// A GapLost is dropped if both lists have the point before it, and the other list continues. Only a
+// verbatim list closes a stored gap that way, because other lists need not be complete.
 func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point {
 	merged := make([]Point, 0, len(old)+len(incoming))
+	// repeated is the last time that both lists had.
 	lastIsNew, repeated := false, int64(0)
 	for len(old)+len(incoming) > 0 {
 		isNew := len(old) == 0 || len(incoming) > 0 && incoming[0].Time < old[0].Time
 		if !isNew && len(incoming) > 0 && incoming[0].Time == old[0].Time {
-			givesWay := old[0].Code == codec.GapNoData || old[0].Code == codec.GapDeleted || old[0].Code == codec.GapLost
-			if givesWay && !incoming[0].IsGap() {
+			replaceable := old[0].Code == codec.GapNoData || old[0].Code == codec.GapDeleted || old[0].Code == codec.GapLost
+			if replaceable && !incoming[0].IsGap() {
 				old = old[1:]
 			} else {
 				repeated, incoming = incoming[0].Time, incoming[1:]
@@ -147,7 +151,7 @@ func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point
 	return merged
 }
 
-// rewrite combines ordered rows with the blocks that they fall into or follow, one block at a time.
+// rewrite merges ordered rows into the blocks that contain or precede them, one block at a time.
 func (l level[T]) rewrite(ctx context.Context, tx *Tx, s *Series, rows []T, combine func(old, incoming []T) []T) error {
 	if len(rows) > 0 {
 		if err := tx.withhold(ctx, s, l.number, rows[0].At(), rows[len(rows)-1].At()+1, withheld); err != nil {
@@ -182,33 +186,33 @@ func (l level[T]) rewrite(ctx context.Context, tx *Tx, s *Series, rows []T, comb
 	return nil
 }
 
-// roomBelow returns the number of rows below which a block is rewritten to append to it. Filling one
-// that is half full saves little space if the new rows then need as many blocks anyway, and would
-// write many samples twice. A few rows do fill it.
-func roomBelow(adding int) int {
+// appendLimit returns how few rows a block must have to be rewritten when rows are appended to it.
+// Filling a block that is half full saves little space if the new rows need as many blocks anyway,
+// and would write many samples twice. A small addition may fill any block that has space.
+func appendLimit(adding int) int {
 	if adding < BlockRows/4 {
 		return BlockRows
 	}
 	return max(BlockRows/2, BlockRows-(adding-1)%BlockRows)
 }
 
-// takes reports whether rows from a time on belong into a block that begins by then: it contains that
-// time, or is in the table and has fewer than some rows.
-func (l level[T]) takes(b *block, at int64, below int) bool {
-	isInTable := b.in == nil && !b.lost
+// accepts reports whether rows from a time on belong in a block that begins by then. That is so if
+// the block contains the time, or if it is in the table and has fewer than below rows.
+func (l level[T]) accepts(b *block, at int64, below int) bool {
+	isInTable := b.seg == nil && !b.lost
 	hasRoom := b.Count < below && b.First+l.span > at
 	return b.Last >= at || isInTable && hasRoom
 }
 
-// take removes and returns the block that contains a time, or that precedes it and has room.
-func (l level[T]) take(ctx context.Context, tx *Tx, s *Series, at int64, adding int) (rows []T, damage error) {
+// take removes the block that contains a time, or that precedes it and has space, and returns its rows.
+func (l level[T]) take(ctx context.Context, tx *Tx, s *Series, at int64, adding int) (rows []T, damageErr error) {
 	var taken []block
 	err := tx.DB.walk(ctx, s, l.number, at+1, at+1, func(b *block) error {
-		if b.lost { // a block that went on after it would hide the gap
-			taken, rows, damage = nil, nil, nil
-		} else if l.takes(b, at, roomBelow(adding)) {
+		if b.lost { // extending a block past a lost one would hide the gap
+			taken, rows, damageErr = nil, nil, nil
+		} else if l.accepts(b, at, appendLimit(adding)) {
 			taken = append(taken, *b)
-			rows, damage = l.rows(tx.DB, b)
+			rows, damageErr = l.rows(tx.DB, b)
 		}
 		return nil
 	})
@@ -218,16 +222,17 @@ func (l level[T]) take(ctx context.Context, tx *Tx, s *Series, at int64, adding 
 	if err := tx.removeAll(ctx, s.ID, taken); err != nil {
 		return nil, err
 	}
-	return rows, damage
+	return rows, damageErr
 }
 
-// replace passes the rows of all blocks that overlap a time range, both ends included, through
-// change. That may add rows within the range. A damaged block is deleted, and is the only change.
+// replace rewrites all blocks that overlap [from, through] with the rows that change returns for
+// theirs. change may add rows within the range. If a block is damaged, replace only deletes that
+// block and returns the error.
 func (l level[T]) replace(ctx context.Context, tx *Tx, s *Series, from, through int64, change func([]T) []T) error {
 	return l.rebuild(ctx, tx, s, from, through, false, change)
 }
 
-// rebuild is replace. Unless always is set, rows that do not change stay in their segments.
+// rebuild implements replace. Unless always is set, unchanged rows stay in their segments.
 func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through int64, always bool, change func([]T) []T) error {
 	if err := tx.withhold(ctx, s, l.number, from, through+1, abandoned); err != nil {
 		return err
@@ -236,8 +241,8 @@ func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through 
 	var rows []T
 	var taken []block
 	err := tx.DB.walk(ctx, s, l.number, from+1, through+1, func(b *block) error {
-		if !l.takes(b, from, BlockRows) {
-			if b.lost { // the block before it is no neighbour of the range
+		if !l.accepts(b, from, BlockRows) {
+			if b.lost { // the block before a lost one is not adjacent to the range
 				rows, taken = nil, nil
 			}
 			return nil
@@ -256,7 +261,7 @@ func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through 
 	}
 
 	var old []T
-	if !always && slices.ContainsFunc(taken, func(b block) bool { return b.in != nil }) {
+	if !always && slices.ContainsFunc(taken, func(b block) bool { return b.seg != nil }) {
 		old = slices.Clone(rows)
 	}
 	rows = change(rows)

@@ -10,8 +10,8 @@ import (
 // minPrefetched is how many unknown series make it worth looking them up together.
 const minPrefetched = 8
 
-// Prefetch caches the rows of some views with two statements, where loading them would take one or
-// two for each. It leaves to FindSeries those that were moved, or may be inherited.
+// Prefetch caches the rows of some views with two statements, instead of one or two for each view.
+// Series that were moved, or that may inherit a row, are left to FindSeries.
 func (d *DB) Prefetch(ctx context.Context, views []View) error {
 	var keys []*Key
 	for i := range views {
@@ -33,7 +33,7 @@ func (d *DB) Prefetch(ctx context.Context, views []View) error {
 	return d.cacheAbsent(ctx, keys)
 }
 
-// cacheStored returns the keys that have no row of their own.
+// cacheStored caches the rows that match the keys, and returns the keys that have no row of their own.
 func (d *DB) cacheStored(ctx context.Context, keys []*Key) ([]*Key, error) {
 	query := "SELECT " + d.tables.columns + `, n FROM (SELECT key AS n, value FROM json_each(?))
 		CROSS JOIN ` + d.tables.joined + " WHERE identity = unhex(value)"
@@ -55,7 +55,7 @@ func (d *DB) cacheStored(ctx context.Context, keys []*Key) ([]*Key, error) {
 	return slices.DeleteFunc(keys, func(k *Key) bool { return k == nil }), err
 }
 
-// cacheAbsent notes which of some keys without a row have none to inherit either.
+// cacheAbsent caches the absence of a row for each key that has no row to inherit either.
 func (d *DB) cacheAbsent(ctx context.Context, keys []*Key) error {
 	const query = `SELECT place.key FROM json_each(?) AS place
 		WHERE EXISTS (SELECT 1 FROM series WHERE series.key >= place.value AND series.key < place.value || '!')`

@@ -38,14 +38,14 @@ func (tx *Tx) EraseBetween(ctx context.Context, from, until string) error {
 	return err
 }
 
-// DeleteOldest makes some of the oldest blocks of the series in a range of keys give way, until they
-// add up to some bytes. Samples go before rollups. When none can, it deletes whole series.
+// DeleteOldest evicts some of the oldest blocks of the series in a range of keys, until that frees
+// bytes. It evicts samples before rollups. When no block can be evicted, it deletes whole series.
 func (tx *Tx) DeleteOldest(ctx context.Context, from, until string, bytes int64) error {
 	all, err := tx.DB.seriesBetween(ctx, from, until, -1)
 	if err != nil {
 		return err
 	}
-	for level := range lengthOf {
+	for level := range rowDuration {
 		blocks, err := tx.DB.oldestOf(ctx, all, level)
 		for i := 0; i < len(blocks) && bytes > 0 && err == nil; i++ {
 			bytes -= blocks[i].Bytes
@@ -56,7 +56,7 @@ func (tx *Tx) DeleteOldest(ctx context.Context, from, until string, bytes int64)
 		}
 	}
 
-	// Bytes that are counted for segments by now are those of damaged ones.
+	// Any bytes that are still counted for segments belong to damaged ones.
 	if i := slices.IndexFunc(all, func(s Series) bool { return s.filed > 1 }); i >= 0 {
 		return tx.updateEnds(ctx, "filed = 0", all[i].ID)
 	}
@@ -70,8 +70,8 @@ func (tx *Tx) DeleteOldest(ctx context.Context, from, until string, bytes int64)
 	return err
 }
 
-// oldestOf returns the oldest of the blocks that some series have on a level, in order. It leaves none
-// out that is older than one that it returns.
+// oldestOf returns the oldest blocks that some series have on a level, in order. The result is a
+// prefix of the full list: no block is left out that is older than a returned one.
 func (d *DB) oldestOf(ctx context.Context, all []Series, level int) (oldest []OldBlock, err error) {
 	perSeries := max(8, maxTrimmed/max(1, len(all)))
 	complete := int64(math.MaxInt64)
@@ -81,7 +81,7 @@ func (d *DB) oldestOf(ctx context.Context, all []Series, level int) (oldest []Ol
 			if b.Count == 0 || b.lost {
 				return nil
 			}
-			old := OldBlock{Series: all[i].ID, Level: level, Through: b.Last + lengthOf[level] - 1, Bytes: int64(len(b.data)) + b.Size()}
+			old := OldBlock{Series: all[i].ID, Level: level, Through: b.Last + rowDuration[level] - 1, Bytes: int64(len(b.data)) + b.Size()}
 			oldest = append(oldest, old)
 			n++
 			if n < perSeries {
@@ -91,7 +91,7 @@ func (d *DB) oldestOf(ctx context.Context, all []Series, level int) (oldest []Ol
 			return ErrEnough
 		})
 	}
-	oldest = slices.DeleteFunc(oldest, func(b OldBlock) bool { return b.Through-lengthOf[level]+1 >= complete })
+	oldest = slices.DeleteFunc(oldest, func(b OldBlock) bool { return b.Through-rowDuration[level]+1 >= complete })
 	slices.SortFunc(oldest, func(a, b OldBlock) int { return cmp.Compare(a.Through, b.Through) })
 	return oldest[:min(len(oldest), maxTrimmed)], err
 }

@@ -11,22 +11,23 @@ import (
 // maxReaders is how many reads use the file at once. Each connection has a cache of 1 MB.
 const maxReaders = 8
 
-// readers are the connections that read beside the writer. They are opened as they are needed.
+// readers is the pool of connections that read concurrently with the writer. They open on demand.
 type readers struct {
-	turns chan struct{} // has an element for each that is in use
+	slots chan struct{} // a semaphore, with one element for each connection in use
 
 	mu     sync.Mutex // guards the fields below
 	idle   []*DB
 	closed bool
 }
 
+// ErrStopping is the error for a use of the database after Close.
 var ErrStopping = model.Errorf(model.KindUnavailable, "the node is stopping")
 
-// Read calls work with a connection that sees the file as it is now, whatever is written meanwhile.
+// Read calls work with a connection that sees a snapshot of the file, unaffected by later writes.
 func (d *DB) Read(ctx context.Context, work func(*DB) error) error {
 	select {
-	case d.readers.turns <- struct{}{}:
-		defer func() { <-d.readers.turns }()
+	case d.readers.slots <- struct{}{}:
+		defer func() { <-d.readers.slots }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -44,13 +45,13 @@ func (d *DB) Read(ctx context.Context, work func(*DB) error) error {
 	if err == nil && version != reader.version {
 		clear(reader.cache)
 		reader.version = version
-		err = reader.followFormat(ctx)
+		err = reader.refreshFormat(ctx)
 	}
 	if err != nil {
 		return errors.Join(err, reader.Close())
 	}
 	err = work(reader)
-	if _, failure := reader.SQL.ExecContext(ctx, "ROLLBACK"); failure != nil {
+	if _, rollbackErr := reader.SQL.ExecContext(ctx, "ROLLBACK"); rollbackErr != nil {
 		return errors.Join(err, reader.Close())
 	}
 	d.readers.mu.Lock()
@@ -75,8 +76,8 @@ func (d *DB) takeReader(ctx context.Context) (reader *DB, err error) {
 
 // close waits for the reads that have begun, and refuses later ones.
 func (r *readers) close() (err error) {
-	for range cap(r.turns) {
-		r.turns <- struct{}{}
+	for range cap(r.slots) {
+		r.slots <- struct{}{}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -84,8 +85,8 @@ func (r *readers) close() (err error) {
 		err = errors.Join(err, reader.Close())
 	}
 	r.idle, r.closed = nil, true
-	for range cap(r.turns) {
-		<-r.turns
+	for range cap(r.slots) {
+		<-r.slots
 	}
 	return err
 }

@@ -7,20 +7,21 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// maxSpans bounds what late readings add to the units of a series. Further ones are converted.
+// maxSpans bounds the unit spans that late readings add to a series. Beyond it, readings are converted.
 const maxSpans = 1000
 
-// Relabeler stores late values with the unit that their variable has now. In that of their time they
-// would share its fate, if it cannot be converted or is declared to have been wrong.
+// Relabeler prepares late values to be stored in the current unit of their variable. If they were
+// stored in the unit that applied at their time, they would become unreadable or wrong whenever that
+// unit cannot be converted, or is later declared to have been wrong.
 type Relabeler struct {
 	View     *View
 	Declared []Declaration
 	Present  string
-	Stored   []Point // around the late ones
+	Stored   []Point // the stored points around the late ones
 }
 
-// Comparable returns the stored points in the present unit. One that cannot be converted equals no
-// reading.
+// Comparable returns the stored points in the current unit. A point that cannot be converted is
+// altered so that it equals no reading.
 func (r *Relabeler) Comparable() []Point {
 	c := NewConversion(r.View.Typ, r.View.Spans, r.Declared, r.Present)
 	points := slices.Clone(r.Stored)
@@ -33,8 +34,8 @@ func (r *Relabeler) Comparable() []Point {
 	return points
 }
 
-// Store changes ordered points of the present unit into what is to be stored, and returns the times
-// that then have that unit.
+// Store converts ordered points, in place, from the current unit to what is to be stored. It returns
+// the time ranges that must then be labeled with the current unit.
 func (r *Relabeler) Store(points []Point, corrections []codec.Correction) (ranges []codec.UnitRange) {
 	spans := r.View.Spans
 	if len(r.Declared) == 0 && !slices.ContainsFunc(spans, func(s UnitSince) bool { return s.Unit != r.Present }) {
@@ -59,13 +60,14 @@ func (r *Relabeler) Store(points []Point, corrections []codec.Correction) (range
 			points[i], _ = asRelabeled.Stored(p)
 			ranges = append(ranges, r.rangeAround(p.Time, staying[:n], staying[n:]))
 		default:
-			points[i], _ = asRecorded.Stored(p) // otherwise reads show a gap
+			points[i], _ = asRecorded.Stored(p) // if it cannot be converted, reads show a gap
 		}
 	}
 	return ranges
 }
 
-// rangeAround is as wide as the neighbours allow, so that a backlog needs only one.
+// rangeAround returns the widest range around a time that includes no stored neighbor, so that a
+// whole backlog needs only one range.
 func (r *Relabeler) rangeAround(at int64, before, after []Point) codec.UnitRange {
 	spans := r.View.Spans
 	u, i := codec.UnitRange{From: r.View.Expired + 1, Unit: r.Present}, unitAt(spans, at)
@@ -75,7 +77,7 @@ func (r *Relabeler) rangeAround(at int64, before, after []Point) codec.UnitRange
 	if len(before) > 0 {
 		u.From = max(u.From, before[len(before)-1].Time+1)
 	} else {
-		u.From = at // what lies before was not read
+		u.From = at // the earlier points were not read
 	}
 
 	if i+1 < len(spans) {
@@ -87,8 +89,8 @@ func (r *Relabeler) rangeAround(at int64, before, after []Point) codec.UnitRange
 	return u
 }
 
-// Relabel gives some times of a series other units. It only adds to the list, because members of a
-// cluster take the longer one for the newer. Of entries with one time, the last counts.
+// Relabel changes the unit of some time ranges of a series. It only adds to the list of spans,
+// because cluster members treat the longer list as the newer. Among equal times the last span wins.
 func (tx *Tx) Relabel(ctx context.Context, key Key, ranges []codec.UnitRange) error {
 	if len(ranges) == 0 {
 		return nil

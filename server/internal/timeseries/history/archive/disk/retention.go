@@ -6,40 +6,40 @@ import (
 )
 
 const (
-	// maxLateness is how long before the end of its retention a block may begin, and still stay.
+	// maxLateness is how far past its retention the start of a block may be before the block is split.
 	maxLateness = 6 * Day
 	// segmentGrace covers the time from the last sample of a segment to the next of the same series.
 	segmentGrace = Hour / 4
 )
 
-// Due returns up to which time a level of a series should give way if its retention has ended by a
-// time, or 0 if that is not worth it yet. The series of a segment leave it together, so that it need not
-// be rewritten.
+// Due returns the time up to which a level of a series should be evicted, given that its retention
+// has ended up to through. It returns 0 if that is not worthwhile yet. The series of a segment
+// expire together, so that the segment need not be rewritten.
 func (d *DB) Due(ctx context.Context, s *Series, level int, through int64) (due int64, err error) {
 	if through == 0 {
 		return 0, nil
 	}
 
-	ended := through - lengthOf[level] + 1
+	ended := through - rowDuration[level] + 1
 	err = d.walk(ctx, s, level, 0, math.MaxInt64, func(b *block) error {
 		end := b.Last
-		if b.in != nil && b.in.Last-end <= Day { // a backfill does not wait for the samples beside it
-			end = b.in.Last + segmentGrace
+		if b.seg != nil && b.seg.Last-end <= Day { // a much older backfill does not wait for the rest of its segment
+			end = b.seg.Last + segmentGrace
 		}
 
 		switch {
-		case b.Count == 0, b.lost: // the first is a remnant
+		case b.Count == 0, b.lost: // Count is 0 in a remnant; see markRemnant
 			return nil
 		case min(end, b.First+maxLateness) > ended:
-			if due != 0 && b.in == nil {
+			if due != 0 && b.seg == nil {
 				due = through
 			}
 			return ErrEnough
-		case b.in == nil && !s.HasSegments(), b.Last > ended:
+		case b.seg == nil && !s.HasSegments(), b.Last > ended:
 			due = through
 			return ErrEnough
 		}
-		due = b.Last + lengthOf[level] - 1
+		due = b.Last + rowDuration[level] - 1
 		return nil
 	})
 	return due, err

@@ -14,17 +14,18 @@ import (
 // A variable that changes between int64 and float64 keeps its row and its blocks. The row remembers
 // the type that they had, and a block in the other one begins with otherTypeMark.
 const (
-	otherTypeMark = 0 // the encoding begins with the number of points, and no block is empty
+	otherTypeMark = 0 // an ordinary block begins with its number of points, which is never 0
 	// mixedVersion is the schema version of a file with such a series, which an older release would misread.
 	mixedVersion = 4
 )
 
-// Retyped returns the key that the same series has with the other type of numbers, if there is one.
+// Retyped returns the key that the same series has with the other numeric type, if there is one.
 func (k Key) Retyped() (Key, bool) {
 	k.Type = codec.OtherType(k.Type)
 	return k, k.Type != model.TypeNone
 }
 
+// noteMixed raises the file to mixedVersion, unless its version is higher already.
 func (tx *Tx) noteMixed(ctx context.Context) error {
 	if tx.DB.IsSegmented() {
 		return nil
@@ -33,7 +34,7 @@ func (tx *Tx) noteMixed(ctx context.Context) error {
 	return err
 }
 
-// samples returns the level of the series' samples, as values of a type.
+// samples returns the level of the series' samples, which reads and writes them as values of type t.
 func (s *Series) samples(t model.Type) level[Point] {
 	stored := cmp.Or(s.blockType, t)
 	return level[Point]{
@@ -68,6 +69,7 @@ func decodeSamples(data []byte, stored, wanted model.Type) ([]Point, error) {
 	return codec.Retype(points, stored, wanted), err
 }
 
+// joinOlder merges the series that has the other numeric type into the series of key, and drops it.
 func (tx *Tx) joinOlder(ctx context.Context, key Key) error {
 	former, _ := key.Retyped()
 	old, err := tx.DB.FindSeries(ctx, tx, former)
@@ -108,8 +110,8 @@ func (tx *Tx) joinOlder(ctx context.Context, key Key) error {
 	return tx.DropSeries(ctx, old.ID)
 }
 
-// joinedUnits returns the units of two series together. Imports can make their samples alternate, so
-// where they overlap each one counts. At equal times the second series wins.
+// joinedUnits returns the combined unit spans of two series. Imports can make their samples
+// alternate, so where the series overlap every sample is checked. At equal times the second wins.
 func (tx *Tx) joinedUnits(ctx context.Context, both [2]View) (_ []UnitSince, err error) {
 	var marks []UnitSince
 	var from int64
@@ -140,5 +142,5 @@ func (tx *Tx) joinedUnits(ctx context.Context, both [2]View) (_ []UnitSince, err
 			return p.Time <= both[1-i].Last
 		})
 	}
-	return withUnits("", lasting(SortUnits(marks))), err
+	return withUnits("", effectiveSpans(SortUnits(marks))), err
 }

@@ -10,16 +10,18 @@ import (
 	"banyan/server/internal/timeseries/history/archive/segment"
 )
 
-// Rewrite replaces segments of one level and shard with one that has those of their blocks that still
-// count. It is the only way in which a segment goes, so none does that is still needed.
+// Rewrite replaces segments of one level and shard with one segment that has their live blocks. It
+// is the only way to remove a segment, so no segment with live blocks can be deleted.
+//
+// Call Load, then Write if IsNeeded, and then Tx.Replace.
 type Rewrite struct {
 	Inputs []*Segment
-	// Evicted says that all their series give way up to their end, so that damage does not matter.
-	// Otherwise a damaged segment stays: it may be put back.
+	// Evicted says that the data of all series is evicted up to the end of the inputs, so damage does
+	// not matter. Otherwise a damaged segment is kept, because the file may be restored.
 	Evicted bool
 
 	db         *DB
-	series     []rewritten
+	series     []rewrittenSeries
 	superseded map[supersededBlock]bool
 }
 
@@ -28,18 +30,19 @@ type supersededBlock struct {
 	series, first int64
 }
 
-type rewritten struct {
+// rewrittenSeries is a series that may have blocks in the inputs of a Rewrite.
+type rewrittenSeries struct {
 	Series
-	mingled bool  // it has blocks in the table among those of the inputs
-	lacking bool  // it has abandoned blocks
-	growth  int64 // in bytes, if its blocks were joined
-	last    int64 // of the blocks that it has in the draft
+	interleaved bool  // it has blocks in the table between those in the inputs
+	lacking     bool  // it has abandoned blocks
+	growth      int64 // the change in bytes from joining its blocks
+	last        int64 // the last time of its blocks in the draft
 }
 
 // ErrChanged means that a rewrite has to begin again.
 var ErrChanged = errors.New("a series was changed while its segment was rewritten")
 
-// bounds returns the series and the times of all inputs.
+// bounds returns the range of series IDs and of times that the inputs cover.
 func (r *Rewrite) bounds() segment.Summary {
 	all := r.Inputs[0].Summary
 	for _, g := range r.Inputs {
@@ -58,9 +61,9 @@ func (r *Rewrite) Load(ctx context.Context, d *DB) error {
 	query := "SELECT " + d.tables.columns + `, ?3 AND EXISTS (SELECT 1 FROM blocks WHERE series = series.id AND level = ?4 AND first BETWEEN ?5 AND ?6)
 		FROM ` + d.tables.joined + " WHERE series.id BETWEEN ?1 AND ?2 AND filed >= 0 AND (?4 OR cut < ?6) ORDER BY series.id"
 
-	var s rewritten
+	var s rewrittenSeries
 	args := []any{all.Low, all.High, joins, r.Inputs[0].Level, all.First, all.Last}
-	err := EachRow(ctx, d.SQL, query, args, append(s.Columns(), &s.mingled), func() error {
+	err := EachRow(ctx, d.SQL, query, args, append(s.Columns(), &s.interleaved), func() error {
 		r.series = append(r.series, s)
 		return nil
 	})
@@ -75,7 +78,8 @@ func (r *Rewrite) Load(ctx context.Context, d *DB) error {
 	return err
 }
 
-// blocksOf returns in order the blocks of a series in the inputs that still count.
+// blocksOf appends the live blocks that a series has in the inputs to a list, in order. lacking
+// reports that some of its blocks are damaged, withheld or abandoned.
 func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err error) {
 	var found []segment.Block
 	for _, g := range r.Inputs {
@@ -100,7 +104,7 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 		}
 		for _, b := range found {
 			if b.Last > cut && b.First <= s.endOf(g.Level) && !r.superseded[supersededBlock{g.ID, s.ID, b.First}] {
-				to = append(to, block{Block: b, in: g})
+				to = append(to, block{Block: b, seg: g})
 			}
 		}
 	}
@@ -108,8 +112,8 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 	return to, lacking, nil
 }
 
-// EachOldBlock visits the series that the inputs may have, with how far each has to give way so that
-// nothing is left in them. The bytes are divided evenly.
+// EachOldBlock visits each series that may have blocks in the inputs, with the time up to which it
+// must be evicted to leave nothing in them. The bytes are divided evenly among the series.
 func (r *Rewrite) EachOldBlock(visit func(*Series, OldBlock) error) (err error) {
 	all, b := r.bounds(), OldBlock{Level: r.Inputs[0].Level}
 	for _, g := range r.Inputs {
@@ -129,14 +133,14 @@ func (r *Rewrite) EachOldBlock(visit func(*Series, OldBlock) error) (err error) 
 			last = blocks[len(blocks)-1].Last
 		}
 		b.Series = s.ID
-		b.Through = last + lengthOf[b.Level] - 1
+		b.Through = last + rowDuration[b.Level] - 1
 		b.Key = s.key
 		err = visit(s, b)
 	}
 	return err
 }
 
-// IsNeeded reports whether the inputs may have any block that still counts.
+// IsNeeded reports whether the inputs may have a live block, so that a new segment is needed.
 func (r *Rewrite) IsNeeded() (bool, error) {
 	for i := range r.series {
 		blocks, lacking, err := r.blocksOf(&r.series[i].Series, nil)
@@ -148,8 +152,8 @@ func (r *Rewrite) IsNeeded() (bool, error) {
 	return false, nil
 }
 
-// Write fills a draft, with a reader of its own. Where the inputs have consecutive small blocks of a series,
-// it joins them.
+// Write copies the live blocks into a draft, using a reader of its own. It joins consecutive small
+// blocks of a series.
 func (r *Rewrite) Write(ctx context.Context, f *Draft) error {
 	reader, err := r.db.decoder()
 	if err != nil {
@@ -172,16 +176,16 @@ func (r *Rewrite) Write(ctx context.Context, f *Draft) error {
 	}
 
 	f.Fresh = slices.ContainsFunc(r.Inputs, func(g *Segment) bool { return g.Fresh })
-	if f.Partial { // even without blocks, it says where some may be missing
+	if f.Partial { // even without blocks, the segment records where some may be missing
 		f.open()
 	}
 	return nil
 }
 
-func (r *Rewrite) writeSeries(reader *DB, f *Draft, s *rewritten, blocks []block) error {
+func (r *Rewrite) writeSeries(reader *DB, f *Draft, s *rewrittenSeries, blocks []block) error {
 	for len(blocks) > 0 && f.open() {
 		n := 1
-		if len(r.Inputs) > 1 && !s.mingled {
+		if len(r.Inputs) > 1 && !s.interleaved {
 			n = joinable(blocks)
 		}
 		s.last = blocks[n-1].Last
@@ -209,7 +213,7 @@ func joinable(blocks []block) int {
 	return n
 }
 
-func (r *Rewrite) join(reader *DB, f *Draft, s *rewritten, blocks []block) error {
+func (r *Rewrite) join(reader *DB, f *Draft, s *rewrittenSeries, blocks []block) error {
 	if f.Level == LevelRollups {
 		return rollups.join(reader, f, s, blocks)
 	}
@@ -220,10 +224,10 @@ func (r *Rewrite) join(reader *DB, f *Draft, s *rewritten, blocks []block) error
 	return s.samples(key.Type).join(reader, f, s, blocks)
 }
 
-func (l level[T]) join(d *DB, f *Draft, s *rewritten, blocks []block) error {
+func (l level[T]) join(d *DB, f *Draft, s *rewrittenSeries, blocks []block) error {
 	var rows []T
 	for i := range blocks {
-		more, err := l.filedRows(d, &blocks[i])
+		more, err := l.segmentRows(d, &blocks[i])
 		if err != nil {
 			return err
 		}
@@ -234,7 +238,7 @@ func (l level[T]) join(d *DB, f *Draft, s *rewritten, blocks []block) error {
 	return nil
 }
 
-// Replace puts a finished draft in place of the inputs. f is nil if nothing of them counts any more.
+// Replace puts a finished draft in place of the inputs. f is nil if they have no live blocks.
 func (tx *Tx) Replace(ctx context.Context, r *Rewrite, f *Draft) error {
 	all := r.bounds()
 	for i := range r.series {
@@ -263,7 +267,7 @@ func (tx *Tx) Replace(ctx context.Context, r *Rewrite, f *Draft) error {
 		f.First = all.First
 		f.Last = all.Last
 	}
-	if err := tx.add(ctx, f); err != nil {
+	if err := tx.commitDraft(ctx, f); err != nil {
 		return err
 	}
 	for i := range r.series {

@@ -18,15 +18,16 @@ var (
 )
 
 const (
-	// denseBelow is the mean distance of samples, in milliseconds, below which rollups are stored
-	// whenever a block is full. Those of a sparser series would take about as much space as its
-	// samples, so they are computed when they are read, and stored only when the samples are deleted.
+	// A series whose samples are on average less than denseBelow milliseconds apart is dense, and its
+	// rollups are stored whenever a block is full. The rollups of a sparser series would take about as
+	// much space as its samples, so reads compute them until the samples are deleted.
 	denseBelow = 4 * 60_000
-	// maxRollUpBlocks bounds how long a merge takes that finds many samples without rollups.
+	// maxRollUpBlocks bounds the work of a merge that finds many samples without rollups.
 	maxRollUpBlocks = 2048
-	// maxUnrolled trades the samples that a read rolls up itself against the pages that storing rollups rewrites.
+	// maxUnrolled is how many samples may lack stored rollups. A higher value slows reads, which must
+	// roll them up, and a lower one rewrites more pages.
 	maxUnrolled = 4 * BlockRows
-	// tailRows is how many new rollups gather in a block of their own before they join the older ones.
+	// tailRows is how many new rollups collect in a block of their own before they join the older ones.
 	tailRows = 24
 )
 
@@ -37,10 +38,11 @@ func fillsDenseBlock(points []Point) bool {
 	return n >= BlockRows && points[n-1].Time-points[0].Time < int64(n)*denseBelow
 }
 
-// leavesRollupsBehind reports whether dense points that begin a block make about maxUnrolled samples
-// without rollups. Such blocks may never fill; see roomBelow.
+// leavesRollupsBehind reports whether dense points that begin a new block bring the samples without
+// rollups to about maxUnrolled. Such blocks may never fill (see appendLimit), so fillsDenseBlock
+// alone would never trigger their rollups.
 func leavesRollupsBehind(s *Series, points []Point) bool {
-	if roomBelow(len(points)) == BlockRows || points[0].Time <= s.Last {
+	if appendLimit(len(points)) == BlockRows || points[0].Time <= s.Last {
 		return false
 	}
 
@@ -49,9 +51,11 @@ func leavesRollupsBehind(s *Series, points []Point) bool {
 	return distance < denseBelow && last-s.rolled >= maxUnrolled*distance
 }
 
-// reach is a row of the table of that name.
+// reach is a row of the table "reach". Before HoursFrom a series has only daily rollups, and before
+// KeptFrom those were deleted too.
 type reach struct{ HoursFrom, KeptFrom int64 }
 
+// ReachOf returns how far back the rollups of a series go.
 func ReachOf(ctx context.Context, q querier, s Series) (r reach, err error) {
 	if s.Expired == 0 {
 		return r, nil
@@ -63,22 +67,22 @@ func ReachOf(ctx context.Context, q querier, s Series) (r reach, err error) {
 	return r, err
 }
 
-// part is the time that one level of rollups covers.
-type part struct {
+// rollupSpan is one level of rollups, with its step and the time range that it covers.
+type rollupSpan struct {
 	level[Bucket]
 	Step, from, Until int64
 }
 
 // Parts returns the levels of rollups that cover the time before until, the oldest first.
-func (r reach) Parts(until int64) []part {
+func (r reach) Parts(until int64) []rollupSpan {
 	if r.HoursFrom == 0 {
-		return []part{{rollups, Hour, 0, until}}
+		return []rollupSpan{{rollups, Hour, 0, until}}
 	}
-	return []part{{days, Day, 0, r.HoursFrom}, {rollups, Hour, r.HoursFrom, until}}
+	return []rollupSpan{{days, Day, 0, r.HoursFrom}, {rollups, Hour, r.HoursFrom, until}}
 }
 
-// EachPoint visits the stored points from one time until just before another. It skips a damaged
-// block, because it must remain possible to delete that.
+// EachPoint visits the stored points in [from, until). It skips a damaged block, because deleting
+// such a block must remain possible.
 func (d *DB) EachPoint(ctx context.Context, s *Series, t model.Type, from, until int64, visit func(Point)) error {
 	samples, decoder := s.samples(t), d.takeDecoder()
 	defer d.returnDecoder(decoder)
@@ -102,8 +106,8 @@ func (d *DB) EachPoint(ctx context.Context, s *Series, t model.Type, from, until
 	})
 }
 
-// RollUp makes the rollups of a series cover its samples up to a time, or as far as a number of
-// blocks reach; 0 is no limit.
+// RollUp extends the rollups of a series to cover its samples up to through. If limit is not 0, it
+// stops after about that many blocks.
 func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64, limit int) error {
 	if s.rolled >= through || !codec.Numeric(t) {
 		return nil
@@ -133,25 +137,25 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 	return tx.updateEnds(ctx, "rolled = ?", through, s.ID)
 }
 
-// appendRollups stores the rollups of the samples after s.rolled. A block has three weeks, and is too
-// large to rewrite for each hour. So the last block is kept short, and is merged into the one before
-// when it has tailRows.
+// appendRollups stores the rollups of the samples after s.rolled. A full block holds three weeks,
+// and is too large to rewrite for each hour. So the last block is kept short, and is merged into
+// the one before once it has tailRows.
 func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) error {
 	newest, err := tx.DB.blockBefore(ctx, s, LevelRollups, math.MaxInt64)
 	if err != nil {
 		return err
 	}
-	from, merging := buckets[0].Time, newest.in == nil && newest.Count >= tailRows
+	from, merging := buckets[0].Time, newest.seg == nil && newest.Count >= tailRows
 	if merging {
 		from = min(from, newest.First-1)
 	}
 
 	var tail []Bucket
 	err = rollups.replace(ctx, tx, s, from, codec.EndOfTime, func(old []Bucket) []Bucket {
-		// Later ones were made by an older release.
+		// Stored rollups after s.rolled were made by an older release, and are replaced.
 		all := append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
 		if merging {
-			tail = all[len(all)-1:] // its hour is not over
+			tail = all[len(all)-1:] // its hour is not over yet
 		}
 		return all[:len(all)-len(tail)]
 	})
@@ -161,16 +165,16 @@ func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) er
 	return rollups.put(ctx, tx, s.ID, tail)
 }
 
-// amend brings the rollups up to date with points that were added to the samples or removed from
-// them. Both lists are in order.
-func (tx *Tx) amend(ctx context.Context, s Series, t model.Type, added, removed []Point) error {
+// updateRollups brings the rollups up to date after points were added to the samples or removed
+// from them. Both lists are in order.
+func (tx *Tx) updateRollups(ctx context.Context, s Series, t model.Type, added, removed []Point) error {
 	if len(added)+len(removed) == 0 || !codec.Numeric(t) {
 		return nil
 	}
 	r, err := ReachOf(ctx, tx, s)
 	changed := codec.InOrder(slices.Concat(added, removed))
 	for _, l := range r.Parts(s.rolled + 1) {
-		// Changes that are far apart are handled apart, to spare reading the samples between them.
+		// Changes that are far apart are handled separately, to avoid reading the samples between them.
 		for run := between(changed, l.from, l.Until); len(run) > 0 && err == nil; {
 			n := 1
 			for n < len(run) && run[n].Time-run[n-1].Time < 6*l.Step {
@@ -178,22 +182,22 @@ func (tx *Tx) amend(ctx context.Context, s Series, t model.Type, added, removed 
 			}
 			span, periods := l, Periods{Step: l.Step}
 			span.from, span.Until = periods.Start(run[0].Time), min(periods.End(run[n-1].Time), l.Until)
-			err = tx.amendPart(ctx, s, t, span, r.KeptFrom, between(added, span.from, span.Until), between(removed, span.from, span.Until))
+			err = tx.updateRollupSpan(ctx, s, t, span, r.KeptFrom, between(added, span.from, span.Until), between(removed, span.from, span.Until))
 			run = run[n:]
 		}
 	}
 	return err
 }
 
-// between returns the rows from one time until just before another.
+// between returns the rows in [from, until).
 func between[T codec.Row](rows []T, from, until int64) []T {
 	return rows[codec.FirstFrom(rows, from):codec.FirstFrom(rows, max(from, until))]
 }
 
-// amendPart computes the changed periods of a part again from their samples. A rollup that has lost
-// some of its samples absorbs the change instead.
-func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, keptFrom int64, added, removed []Point) error {
-	var before, after []Bucket // of the stored samples without the change, and with it
+// updateRollupSpan recomputes the changed periods of a span from their samples. A rollup that has
+// lost some of its samples cannot be recomputed, and absorbs the change instead.
+func (tx *Tx) updateRollupSpan(ctx context.Context, s Series, t model.Type, l rollupSpan, keptFrom int64, added, removed []Point) error {
+	var before, after []Bucket // rollups of the stored samples before and after the change
 	toAdd, toRemove := added, removed
 	lost := false
 	err := tx.DB.EachPoint(ctx, &s, t, l.from, l.Until, func(p Point) {
@@ -224,7 +228,7 @@ func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, kep
 			old := between(rows, start, end)
 			exact := between(after, start, end)
 			incomplete := start <= s.Expired || lost
-			if incomplete && len(old) > 0 && !isOf(&old[0], between(before, start, end)) {
+			if incomplete && len(old) > 0 && !coversSamePoints(&old[0], between(before, start, end)) {
 				var replaced int64
 				for _, p := range gone {
 					if !p.Usable() { // a corrected sample is in the sum already
@@ -243,8 +247,9 @@ func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, kep
 	})
 }
 
-// isOf reports whether a stored rollup has just the points of the bucket in a list of at most one.
-func isOf(b *Bucket, list []Bucket) bool {
+// coversSamePoints reports whether a stored rollup summarizes exactly the same points as the bucket
+// in list, which has at most one element.
+func coversSamePoints(b *Bucket, list []Bucket) bool {
 	if len(list) == 0 || b.Estimated {
 		return false
 	}

@@ -7,17 +7,18 @@ import (
 	"banyan/model"
 )
 
-// Appendix is what a draft adds at the end of one level of a series.
+// Appendix is what a draft appends to one level of a series. Series holds the row's new values.
 type Appendix struct {
 	Series
-	before int64 // Last, or rolled for rollups, as it was
+	before int64 // the previous value of Last, or of rolled for rollups
 	bytes  int64
 }
 
-// AddSamples adds ordered points to a draft, unless they have to be merged with those that are stored.
+// AddSamples adds ordered points to a draft. It returns false, and adds nothing, if they do not come
+// after all stored points and so have to be merged.
 func (f *Draft) AddSamples(s Series, t model.Type, points []Point, through int64) (_ Appendix, ok bool) {
 	a := Appendix{Series: s, before: s.Last}
-	a.key, a.units = "", "" // a draft has tens of thousands
+	a.key, a.units = "", "" // to save memory: a draft has tens of thousands of appendices
 	if through != 0 {
 		a.Through = through
 	}
@@ -35,11 +36,11 @@ func (f *Draft) AddSamples(s Series, t model.Type, points []Point, through int64
 	return a, true
 }
 
-// Append puts a finished draft to use. wanted is asked for each appendix whether it still applies, and
-// done is told if it was stored: it is not if its series was changed since Watch.
+// Append commits a finished draft. An appendix is stored if wanted returns true for it and its series
+// was not changed since Watch. Then done is called for it. Otherwise its blocks are superseded.
 func (tx *Tx) Append(ctx context.Context, f *Draft, all []Appendix, wanted func(i int) bool, done func(i int) error) error {
 	clear(tx.DB.cache)
-	if err := tx.add(ctx, f); err != nil {
+	if err := tx.commitDraft(ctx, f); err != nil {
 		return err
 	}
 	for i := range all {
@@ -61,6 +62,7 @@ func (tx *Tx) Append(ctx context.Context, f *Draft, all []Appendix, wanted func(
 	return nil
 }
 
+// append updates the row of a series for an appendix, unless the row has changed since it was read.
 func (tx *Tx) append(ctx context.Context, level int, a *Appendix) (stored bool, err error) {
 	const filed = "filed = iif(?1 > 0, max(filed, 0) + ?1, filed)"
 	update := "UPDATE ends SET " + filed + ", rolled = ?4 WHERE id = ?2 AND rolled = ?3"

@@ -20,28 +20,30 @@ const (
 	Overlapping // the first hour has a rollup already, so RollUpTo has to store them
 )
 
-// AddRollups adds to a draft the hourly rollups of a series up to the end of an hour. If its samples are
-// expiring, it skips a series whose holds have to be stored first. Otherwise it skips for a week one that has
-// lost some, since their file may be put back.
+// AddRollups adds the hourly rollups of a series to a draft, up to the end of an hour.
+//
+// If the samples are expiring, it skips a series with marks of silence, for which storeHolds must run
+// first. Otherwise it skips a series that lost samples within the last week, since their file may
+// still be restored.
 func (f *Draft) AddRollups(ctx context.Context, d *DB, series, through int64, expiring bool) (Appendix, Outcome, error) {
 	s, err := d.SeriesByID(ctx, series)
-	key, damage := s.Key()
-	if err != nil || damage != nil || s.rolled >= through {
+	key, damageErr := s.Key()
+	if err != nil || damageErr != nil || s.rolled >= through {
 		return Appendix{}, Skipped, err
 	}
 
 	var buckets []Bucket
-	waits := false
+	skip := false
 	err = d.EachPoint(ctx, &s, key.Type, s.rolled+1, through+1, func(p Point) {
 		mayReturn := p.Code == codec.GapLost && p.Time > s.Last-7*Day
 		if expiring {
-			waits = waits || !p.Good() && cadence.IsWait(p)
+			skip = skip || !p.Good() && cadence.IsWait(p)
 		} else {
-			waits = waits || mayReturn
+			skip = skip || mayReturn
 		}
 		buckets = rollup.Fold(buckets, codec.BucketOf(p, key.Type), Hour)
 	})
-	if err != nil || waits {
+	if err != nil || skip {
 		return Appendix{}, Skipped, err
 	}
 	newest, err := d.blockBefore(ctx, &s, LevelRollups, math.MaxInt64)
@@ -55,21 +57,22 @@ func (f *Draft) AddRollups(ctx context.Context, d *DB, series, through int64, ex
 	return a, Added, nil
 }
 
-// RollUpTo makes the rollups of a series cover its samples up to a time, in the table.
+// RollUpTo extends the rollups of a series, in the table, to cover its samples up to a time.
 func (tx *Tx) RollUpTo(ctx context.Context, series, through int64) error {
 	clear(tx.DB.cache)
 	s, err := tx.DB.SeriesByID(ctx, series)
-	key, damage := s.Key()
-	if err != nil || damage != nil {
+	key, damageErr := s.Key()
+	if err != nil || damageErr != nil {
 		return err
 	}
 	if err := tx.RollUp(ctx, &s, key.Type, through, 0); !errors.Is(err, codec.ErrDamaged) {
 		return err
 	}
-	return nil // that block is gone, and the next attempt gets further
+	return nil // the damaged block was removed, so the next attempt gets further
 }
 
-// denseEnd returns the end of the last whole hour of a series that has had many samples lately, or else 0.
+// denseEnd returns the end of the last whole hour of a series if it had many samples recently, and
+// otherwise 0.
 func (d *DB) denseEnd(ctx context.Context, s *Series) (end int64, err error) {
 	const lately = Day / 2
 	var count int64
@@ -84,8 +87,9 @@ func (d *DB) denseEnd(ctx context.Context, s *Series) (end int64, err error) {
 	return end, err
 }
 
-// EachUnrolled visits some of the series after an ID that have half a day of dense samples without rollups,
-// and end at or after a time. next is 0 when all were looked at.
+// EachUnrolled checks the next batch of series after an ID. It visits those that have half a day of
+// dense samples without rollups and end at or after since. next is the ID to continue after, or 0
+// when all series were checked.
 func (d *DB) EachUnrolled(ctx context.Context, after, since int64, visit func(id int64, key Key, through int64)) (next int64, err error) {
 	var s Series
 	query := d.tables.selectSeries + "series.id > ? ORDER BY series.id LIMIT 1024"
@@ -94,8 +98,8 @@ func (d *DB) EachUnrolled(ctx context.Context, after, since int64, visit func(id
 		if !s.HasSegments() || s.Last < max(since, s.rolled+Day/2) {
 			return nil
 		}
-		key, damage := s.Key()
-		if damage != nil || !codec.Numeric(key.Type) {
+		key, damageErr := s.Key()
+		if damageErr != nil || !codec.Numeric(key.Type) {
 			return nil
 		}
 
@@ -108,8 +112,8 @@ func (d *DB) EachUnrolled(ctx context.Context, after, since int64, visit func(id
 	return next, err
 }
 
-// UnrolledBefore returns how far a series with segments should be rolled up before its samples give way
-// up to a time, or 0 if it need not be.
+// UnrolledBefore returns how far a series with segments should be rolled up before its samples are
+// evicted up to through, or 0 if that is not needed.
 func (d *DB) UnrolledBefore(ctx context.Context, s *Series, key Key, through int64) (int64, error) {
 	if !s.HasSegments() || s.rolled >= through || !codec.Numeric(key.Type) {
 		return 0, nil

@@ -16,8 +16,8 @@ const (
 	stateObsolete
 )
 
-// shardBits divides the series by their IDs. A segment has those of one shard, which bounds the
-// transaction that adds it, and the files that a read has to consider.
+// shardBits divides the series into shards by their IDs. A segment holds series of one shard, which
+// bounds both the transaction that adds it and the files that a read has to consider.
 const shardBits = 15
 
 // Shard returns the shard of a series.
@@ -36,14 +36,14 @@ type Segment struct {
 	amended bool // some of its blocks are superseded
 
 	// These are up to date only in the result of DB.Segments.
-	Live  int64 // how much of Total still counts; a hint, on which no deletion relies
+	Live  int64 // how much of Total is live; only a hint, which no deletion relies on
 	Fresh bool  // its samples were not considered for rollups yet
 	Scrub bool  // it has samples that must be removed from the disk
 }
 
 func (g *Segment) covers(series int64) bool { return g.Low <= series && series <= g.High }
 
-// Segments returns those that are in use, by their last time.
+// Segments returns the segments that are in use, ordered by their last time.
 func (d *DB) Segments(ctx context.Context) (all []*Segment, err error) {
 	if !d.IsSegmented() {
 		return nil, nil
@@ -59,30 +59,30 @@ func (d *DB) Segments(ctx context.Context) (all []*Segment, err error) {
 	return all, err
 }
 
-// catalog is the segments of one snapshot, arranged for reads. It is immutable.
+// catalog holds the segments of one snapshot, indexed for reads. It is immutable.
 type catalog struct {
 	version int64 // state.segments, if readers share it
-	shelves map[shelfKey]*shelf
+	indexes map[indexKey]*segmentIndex
 	levels  [LevelRollups + 1]struct {
 		bytes  int64
 		byLast []*Segment
 	}
 }
 
-type shelfKey struct {
+type indexKey struct {
 	level int
 	shard int64
 }
 
-// shelf is the segments of one level and shard. Their times can overlap in any way.
-type shelf struct {
+// segmentIndex finds the segments of one level and shard by time. Their times can overlap in any way.
+type segmentIndex struct {
 	byFirst, byLast []*Segment
-	latest          []int64 // the last time of all in byFirst up to an index
-	earliest        []int64 // the first time of all in byLast from an index on
+	latest          []int64 // latest[i] is the maximum Last of byFirst[:i+1]
+	earliest        []int64 // earliest[i] is the minimum First of byLast[i:]
 }
 
-// segments returns the catalog, and reads it if that is necessary.
-func (d *DB) segments(ctx context.Context) (*catalog, error) {
+// loadCatalog returns the catalog, and reads it from the database if necessary.
+func (d *DB) loadCatalog(ctx context.Context) (*catalog, error) {
 	if d.catalog != nil {
 		return d.catalog, nil
 	}
@@ -91,26 +91,27 @@ func (d *DB) segments(ctx context.Context) (*catalog, error) {
 		return nil, err
 	}
 
-	c := &catalog{shelves: map[shelfKey]*shelf{}}
+	c := &catalog{indexes: map[indexKey]*segmentIndex{}}
 	for _, g := range all {
-		key := shelfKey{g.Level, Shard(g.Low)}
-		if c.shelves[key] == nil {
-			c.shelves[key] = &shelf{}
+		key := indexKey{g.Level, Shard(g.Low)}
+		if c.indexes[key] == nil {
+			c.indexes[key] = &segmentIndex{}
 		}
-		c.shelves[key].byLast = append(c.shelves[key].byLast, g)
+		c.indexes[key].byLast = append(c.indexes[key].byLast, g)
 
 		level := &c.levels[min(g.Level, LevelRollups)]
 		level.bytes += g.Size
 		level.byLast = append(level.byLast, g)
 	}
-	for _, s := range c.shelves {
-		s.index()
+	for _, s := range c.indexes {
+		s.build()
 	}
 	d.catalog = c
 	return c, nil
 }
 
-func (s *shelf) index() {
+// build derives the other fields from byLast.
+func (s *segmentIndex) build() {
 	s.byFirst = slices.SortedFunc(slices.Values(s.byLast), func(a, b *Segment) int { return cmp.Compare(a.First, b.First) })
 	n := len(s.byLast)
 	s.latest, s.earliest = make([]int64, n), make([]int64, n)
@@ -123,25 +124,25 @@ func (s *shelf) index() {
 }
 
 // endingFrom returns, by their first time, all segments that end at or after a time, and perhaps others.
-func (s *shelf) endingFrom(at int64) []*Segment {
+func (s *segmentIndex) endingFrom(at int64) []*Segment {
 	return s.byFirst[sort.Search(len(s.latest), func(i int) bool { return s.latest[i] >= at }):]
 }
 
 // beginningBefore returns, by their last time, all segments that begin before a time, and perhaps others.
-func (s *shelf) beginningBefore(at int64) []*Segment {
+func (s *segmentIndex) beginningBefore(at int64) []*Segment {
 	return s.byLast[:sort.Search(len(s.earliest), func(i int) bool { return s.earliest[i] >= at })]
 }
 
-// shelfOf returns nil if no segment can have blocks of a series on a level.
-func (d *DB) shelfOf(ctx context.Context, s *Series, level int) (*shelf, error) {
+// indexOf returns the index of the segments that may hold a series on a level, or nil if there are none.
+func (d *DB) indexOf(ctx context.Context, s *Series, level int) (*segmentIndex, error) {
 	if !s.HasSegments() || level > LevelRollups {
 		return nil, nil
 	}
-	c, err := d.segments(ctx)
+	c, err := d.loadCatalog(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return c.shelves[shelfKey{level, Shard(s.ID)}], nil
+	return c.indexes[indexKey{level, Shard(s.ID)}], nil
 }
 
 // segmentChange is what a transaction has yet to write into the row of a segment.
@@ -157,7 +158,7 @@ func (d *DB) changeOf(id segment.ID) *segmentChange {
 	return d.changes[id]
 }
 
-// storeChanges ends a transaction.
+// storeChanges writes the pending segmentChanges at the end of a transaction.
 func (tx *Tx) storeChanges(ctx context.Context) error {
 	for id, c := range tx.DB.changes {
 		const update = "UPDATE segments SET live = live - ?, amended = amended OR ?, scrub = scrub OR ? WHERE id = ?"
@@ -173,13 +174,14 @@ func (tx *Tx) storeChanges(ctx context.Context) error {
 	return nil
 }
 
+// catalogChanged makes all connections reload the catalog.
 func (tx *Tx) catalogChanged(ctx context.Context) error {
 	tx.KeepsRows, tx.DB.catalog = false, nil
 	_, err := tx.ExecContext(ctx, "UPDATE state SET segments = segments + 1")
 	return err
 }
 
-// supersede makes a block of a segment no longer count.
+// supersede marks a block of a segment as no longer live.
 func (tx *Tx) supersede(ctx context.Context, g *Segment, series, first int64) error {
 	if !g.amended {
 		tx.DB.changeOf(g.ID).amended = true
@@ -188,21 +190,20 @@ func (tx *Tx) supersede(ctx context.Context, g *Segment, series, first int64) er
 	return err
 }
 
-// Scrub has the segments rewritten that hold anything of a series from one time until just before
-// another, whether that still counts or not.
+// Scrub marks for a rewrite the segments that hold any block of a series in [from, until), live or not.
 func (tx *Tx) Scrub(ctx context.Context, s *Series, from, until int64) error {
 	tx.DB.deletedMeanwhile = true
 	var found []segment.Block
 	for level := range LevelRollups + 1 {
-		shelf, err := tx.DB.shelfOf(ctx, s, level)
+		index, err := tx.DB.indexOf(ctx, s, level)
 		if err != nil {
 			return err
-		} else if shelf == nil {
+		} else if index == nil {
 			continue
 		}
 
-		from := from - lengthOf[level] + 1
-		for _, g := range shelf.endingFrom(from) {
+		from := from - rowDuration[level] + 1
+		for _, g := range index.endingFrom(from) {
 			marked := tx.DB.changes[g.ID] != nil && tx.DB.changes[g.ID].scrub
 			if marked || g.First >= until || !g.covers(s.ID) {
 				continue

@@ -11,14 +11,15 @@ import (
 	"banyan/server/internal/timeseries/history/archive/rollup"
 )
 
-// Shorten makes a level of a series give way up to a time: samples to hourly rollups, those to daily
-// ones, and those to nothing. The last sample and the last daily rollup stay, because their values may
-// hold for long after. A sample in a segment goes if the next one comes within an hour.
+// Shorten evicts a level of a series up to a time. Samples are replaced by hourly rollups, hourly
+// rollups by daily ones, and daily ones by nothing. The last sample and the last daily rollup stay,
+// because their values may hold for long afterwards. A last sample in a segment is dropped too if
+// the next sample follows within an hour.
 func (tx *Tx) Shorten(ctx context.Context, series int64, level int, through int64) error {
 	return tx.shorten(ctx, series, level, through, through+Hour)
 }
 
-// shorten is Shorten for a series whose value has to be known from a time on.
+// shorten is Shorten for a series whose value must stay known from the time needed on.
 func (tx *Tx) shorten(ctx context.Context, series int64, level int, through, needed int64) error {
 	clear(tx.DB.cache)
 	for {
@@ -40,7 +41,7 @@ func (tx *Tx) shorten(ctx context.Context, series int64, level int, through, nee
 		default:
 			err = tx.shortenDays(ctx, &s, through)
 		}
-		// A damaged block of rollups has been dropped by now, and must not keep the others alive.
+		// A damaged block of rollups has been dropped by now. Retry, so that the other blocks are evicted.
 		if !errors.Is(err, codec.ErrDamaged) {
 			return err
 		}
@@ -56,7 +57,7 @@ func (s *Series) EndedBy(at int64) bool {
 // hasCoarserLevel reports whether anything of a series outlasts its samples: rollups, or its changes.
 func hasCoarserLevel(key Key) bool { return codec.Numeric(key.Type) || KeepsChanges(key) }
 
-// DropSeries deletes a series. Its blocks in segments go when those do.
+// DropSeries deletes a series. Its blocks in segments stay on disk until those are rewritten.
 func (tx *Tx) DropSeries(ctx context.Context, series int64) error {
 	s, err := tx.DB.SeriesByID(ctx, series)
 	for level := 0; level <= LevelRollups && s.HasSegments() && err == nil; level++ {
@@ -73,10 +74,10 @@ func (tx *Tx) DropSeries(ctx context.Context, series int64) error {
 
 // release counts a block of a segment as unused, and returns its size.
 func (tx *Tx) release(b *block) int64 {
-	if b.in == nil {
+	if b.seg == nil {
 		return 0
 	}
-	tx.DB.changeOf(b.in.ID).released += b.Size()
+	tx.DB.changeOf(b.seg.ID).released += b.Size()
 	return b.Size()
 }
 
@@ -100,18 +101,19 @@ func (tx *Tx) dropRows(ctx context.Context, series int64) error {
 	return tx.forgetCorrections(ctx, &s, 0, codec.EndOfTime)
 }
 
-// markRemnant hides the blocks up to a time from the disk budget, once they have given way.
+// markRemnant marks the blocks up to a time as remnants. A remnant remains after eviction only to
+// tell which value held. It has the count 0, and the disk budget skips it.
 const markRemnant = "UPDATE blocks SET count = 0 WHERE series = ?1 AND level = ?2 AND first <= ?3 AND last <= ?3"
 
-// maxChanges is how many changes of a state outlive its samples, as Point.Cost counts them.
+// maxChanges is how many changes of a state outlive its samples, measured in Point.Cost.
 const maxChanges = 8192
 
-// KeepsChanges reports whether the changes of a series stand in for rollups. Availability is
-// computed from the states of devices.
+// KeepsChanges reports whether a series keeps its changes of value in place of rollups. That applies
+// to the states of devices, from which availability is computed.
 func KeepsChanges(key Key) bool { return key.Type == model.TypeString && key.Name == "state" }
 
-// Thin deletes the points up to a time that repeat the one before, and those that ended by an
-// earlier time.
+// Thin reduces the points up to through to the changes of value. It also deletes the changes whose
+// value ended by the time ended, and the oldest ones beyond maxChanges.
 func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	clear(tx.DB.cache)
 	expired := s.Expired
@@ -141,6 +143,7 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	return s.samples(model.TypeString).put(ctx, tx, s.ID, rest)
 }
 
+// shortenSamples rolls up and deletes the samples up to a time. For needed, see shorten.
 func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, through, needed int64) error {
 	if err := tx.storeHolds(ctx, s, through); err != nil {
 		return err
@@ -161,7 +164,7 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	}
 
 	newest := &old[len(old)-1]
-	if newest.in == nil || newest.Last > through || next.First == 0 {
+	if newest.seg == nil || newest.Last > through || next.First == 0 {
 		return tx.keepLastSample(ctx, s, t, through, old)
 	}
 	if err := tx.RollUp(ctx, s, t, newest.Last, 0); err != nil {
@@ -170,7 +173,8 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	return tx.dropOld(ctx, s, old, next.First-1)
 }
 
-// keepLastSample deletes the oldest blocks of a series, but not their last sample up to a time, or later ones.
+// keepLastSample deletes the old blocks of a series, but keeps the last sample up to through, as a
+// remnant, and all later samples.
 func (tx *Tx) keepLastSample(ctx context.Context, s *Series, t model.Type, through int64, old []block) error {
 	newest := &old[len(old)-1]
 	var points []Point // none if the block is damaged
@@ -202,7 +206,8 @@ func (tx *Tx) keepLastSample(ctx context.Context, s *Series, t model.Type, throu
 	return err
 }
 
-// dropOld deletes the oldest blocks of samples of a series. For those in segments it only raises the cut.
+// dropOld deletes the oldest blocks of samples of a series. For blocks in segments it only raises
+// Series.cut.
 func (tx *Tx) dropOld(ctx context.Context, s *Series, old []block, expired int64) error {
 	tx.DB.touch(s.ID, 0)
 	newest := &old[len(old)-1]
@@ -244,7 +249,7 @@ func (tx *Tx) shortenHours(ctx context.Context, s *Series, t model.Type, through
 	if err != nil {
 		return err
 	}
-	// This finds a damaged block of days before the hours are taken out of theirs.
+	// This changes nothing, but detects a damaged block of days before any hours are removed.
 	if err := days.replace(ctx, tx, s, r.HoursFrom, end, func(rows []Bucket) []Bucket { return rows }); err != nil {
 		return err
 	}
@@ -277,7 +282,7 @@ func (tx *Tx) noteReach(ctx context.Context, series int64, r reach) error {
 	return err
 }
 
-// shortenDays deletes the daily rollups whose points are all up to a time.
+// shortenDays deletes the daily rollups that end by a time, and leaves a remnant with the last value.
 func (tx *Tx) shortenDays(ctx context.Context, s *Series, through int64) error {
 	var remnant Bucket
 	err := days.replace(ctx, tx, s, 0, through, func(rows []Bucket) []Bucket {
@@ -307,5 +312,5 @@ func (tx *Tx) shortenDays(ctx context.Context, s *Series, through int64) error {
 	return err
 }
 
-// lengthOf is how long the last row of a block of a level lasts.
-var lengthOf = [...]int64{LevelSamples: 1, LevelRollups: Hour, LevelDays: Day}
+// rowDuration is the time that one row of each level covers, in milliseconds.
+var rowDuration = [...]int64{LevelSamples: 1, LevelRollups: Hour, LevelDays: Day}

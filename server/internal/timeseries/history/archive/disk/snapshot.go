@@ -9,17 +9,19 @@ import (
 
 // Snapshot is what a series has in memory at one moment. It can be decoded without a lock.
 type Snapshot struct {
-	Buffer           []byte
-	Beats            []int64
-	Repeats, Through int64 // the time of the last repeat if a run is open, and as in Addition
+	Buffer  []byte
+	Beats   []int64
+	Repeats int64 // the time of the last repeat, if a run of repeats is open
+	Through int64 // as in archive.Addition
 }
 
-// Decode appends the points in order to a list that is empty. Of the repeats before from it may
-// leave out all but the last.
+// Decode returns the points in order, and the unit marks. It uses the memory of points, which must be
+// empty. It may omit all but the last of the repeats before from.
 func (b Snapshot) Decode(points []Point, t model.Type, from int64) (_ []Point, units []UnitSince, err error) {
 	const usualSize = 5 // of a point in a buffer
 	points = slices.Grow(points, len(b.Buffer)/usualSize)
 	ordered := true
+	// expand repeats the last point at each beat up to a time.
 	expand := func(until int64) {
 		if len(points) == 0 {
 			return

@@ -12,14 +12,14 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// UnitSince is the unit of a series from a time until the next one's. The first of a series also
-// applies to all before it, which was imported, or recorded by a release that noted no units.
+// UnitSince is a span: the unit of a series from a time until the next span begins. The first span
+// also applies to all earlier data, which was imported or recorded by a release without units.
 type UnitSince struct {
 	Time int64
 	Unit string
 }
 
-// withUnits decodes the column series.units, and adds those of some marks that change the unit.
+// withUnits decodes the column series.units, and appends those of marks that change the unit.
 func withUnits(column string, marks []UnitSince) (spans []UnitSince) {
 	for in := (codec.Input{Data: []byte(column)}); len(in.Data) > 0; {
 		spans = append(spans, UnitSince{int64(in.Unsigned()), string(in.Bytes())})
@@ -58,7 +58,7 @@ func (tx *Tx) putUnits(ctx context.Context, s Series, spans []UnitSince) (err er
 	return err
 }
 
-// NoteUnit gives a series that has no unit yet that of its variable.
+// NoteUnit gives a series that has no unit yet the unit of its variable.
 func (tx *Tx) NoteUnit(ctx context.Context, key Key) error {
 	s, err := tx.DB.FindSeries(ctx, tx, key)
 	if v := VariableOf(tx.DB.tree, key); err == nil && s.units == "" && v != nil {
@@ -73,8 +73,8 @@ func SortUnits(marks []UnitSince) []UnitSince {
 	return marks
 }
 
-// NoteDeclared has copies and sinks read a series again, if declarations give its past other units
-// than when it was last called.
+// NoteDeclared adds a revision for a whole series if the declarations that affect its past units
+// have changed since the last call. Copies and sinks then read the series again.
 func (tx *Tx) NoteDeclared(ctx context.Context, key Key, declared []Declaration) error {
 	s, err := tx.DB.FindSeries(ctx, tx, key)
 	if err != nil {

@@ -23,9 +23,9 @@ type Range struct {
 	// AnyUnit asks for values whatever their unit. Otherwise those with another unit than the
 	// variable has now are converted, or are a gap if they cannot be.
 	AnyUnit bool
-	// Cadence says what follows from the interval at which readings are expected.
+	// Cadence says how the expected interval of readings affects the result.
 	Cadence cadence.Mode
-	// Steps allows the points that it does not need to be left out.
+	// Steps allows the result to omit points that a query at those steps does not need.
 	Steps steps.Grid
 }
 
@@ -34,18 +34,18 @@ type Range struct {
 type Result struct {
 	Points    []Point
 	Buckets   []Bucket // only those that have points
-	Step      int64    // of the buckets: whole hours from an hour on, or where samples were deleted
+	Step      int64    // of the buckets; rounded up to whole hours from an hour on, or where samples expired
 	Next      int64    // if not 0, the limit was reached and the rest begins at this time
 	Recording bool     // the variable is being recorded now
 
 	Unrecorded bool        // a policy wants it recorded, but MaxSeries keeps it out
 	Unit       string      // of the variable, or its last one if it is gone
-	Units      []UnitSince // all that the series has had, if AnyUnit was set
+	Units      []UnitSince // all units that the series has had, if AnyUnit was set
 
 	Holes     []cadence.Hole // for cadence.Counted
 	Corrected int64          // samples of this part that have replaced others
-	// SameTime is the first time of this part that has several readings, of which the later ones may
-	// be corrections, because no policy says what they are. It is 0 if there is none.
+	// SameTime is the first time in this result with several readings, of which the later ones may be
+	// corrections because no policy says what they are. It is 0 if there is none.
 	SameTime int64
 
 	// How far back each level reaches; 0 if it has lost nothing. Before SamplesFrom only rollups are
@@ -57,12 +57,12 @@ type Result struct {
 type View struct {
 	Series
 	DB       *DB
-	Asked    Key
+	Asked    Key // the key that was asked for, which may differ from that of the row
 	Typ      model.Type
 	Memory   Snapshot
-	Retyped  Snapshot // the buffer that it has with the other type of numbers
-	Buffered []Point
-	Newest   Point // of a series that is being recorded; its block may have been deleted
+	Retyped  Snapshot // the buffer of the same variable under the other numeric type
+	Buffered []Point  // the decoded buffers
+	Newest   Point    // of a series that is being recorded; its block may have been deleted
 	Spans    []UnitSince
 	Unit     string // of the variable, if bound
 	// Conversion is applied by Buckets.
@@ -70,11 +70,13 @@ type View struct {
 	// Expected returns the interval that is declared for a series, as in cadence.Question.
 	Expected func(Key) int64
 
-	Recording, Bound bool
-	Full             bool // MaxSeries keeps some variables out
+	Recording bool // new points are being recorded or received
+	Bound     bool // the recorder records the series from the tree
+	Full      bool // MaxSeries keeps some variables out
 }
 
-// Load completes a view. Of the buffered points before from it may leave out all but the last.
+// Load decodes the buffers and reads the row of the series. It may omit all but the last of the
+// buffered points before from.
 func (v *View) Load(ctx context.Context, scratch []Point, from int64) (err error) {
 	var marks []UnitSince
 	if v.Buffered, marks, err = v.Memory.Decode(scratch, v.Typ, from); err != nil {
@@ -98,6 +100,7 @@ func (v *View) Load(ctx context.Context, scratch []Point, from int64) (err error
 	return err
 }
 
+// Tail returns the end of a loaded series.
 func (v *View) Tail() Tail {
 	if n := len(v.Buffered); n > 0 && v.Buffered[n-1].Time > v.Last {
 		return Tail{v.Buffered[n-1].Time, !v.Buffered[n-1].IsGap(), v.Through}
@@ -110,6 +113,8 @@ func (v *View) Scan(ctx context.Context, from, until int64, visit func(Point) bo
 	return v.scan(ctx, &Range{From: from, Until: until}, visit)
 }
 
+// scan implements Scan. It merges the stored points with the buffered ones, and a stored point wins
+// at equal times.
 func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err error) {
 	from, until := r.From, r.Until
 	var previous Point
@@ -117,7 +122,8 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 		previous = v.Newest
 	}
 	more := true
-	pass := func(p Point) bool {
+	// emit holds back the last point before from, until the first point of the range comes.
+	emit := func(p Point) bool {
 		if p.Time < from {
 			if p.Time >= previous.Time {
 				previous = p
@@ -132,7 +138,7 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 		return more
 	}
 	buffered := v.Buffered[max(0, codec.FirstFrom(v.Buffered, from)-1):]
-	// The blocks have nothing to add if a later point than theirs is before the range already.
+	// The blocks need not be read if a point in memory is newer than all of them and precedes the range.
 	bufferSupersedes := len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
 	superseded := previous.Time >= v.Last || bufferSupersedes
 	if v.ID != 0 && !superseded {
@@ -143,17 +149,17 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 		err = samples.Scan(ctx, v.DB, &v.Series, from, until, func(p Point) bool {
 			for ; len(buffered) > 0 && buffered[0].Time <= p.Time; buffered = buffered[1:] {
 				if buffered[0].Time < p.Time {
-					pass(buffered[0])
+					emit(buffered[0])
 				}
 			}
-			return pass(p)
+			return emit(p)
 		})
 	}
 	if buffered = buffered[:codec.FirstFrom(buffered, until)]; r.Steps.Sparse() && len(buffered) > BlockRows {
 		buffered = r.Steps.AppendNeeded(nil, buffered)
 	}
 	for _, p := range buffered {
-		if !pass(p) {
+		if !emit(p) {
 			break
 		}
 	}
@@ -163,18 +169,19 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 	return err
 }
 
+// Points appends the points of a range to result, and sets result.Next if r.Limit is reached.
 func (v *View) Points(ctx context.Context, r Range, result *Result) error {
-	left, some := r.Limit, false
+	left, hasPoint := r.Limit, false
 	if v.hasCadence(r.Cadence) {
 		r.Steps.Margin = cadence.Neighbours
 	}
 	return v.scan(ctx, &r, func(p Point) bool {
-		if some && left <= 0 {
+		if hasPoint && left <= 0 {
 			result.Next = p.Time
 			return false
 		}
 		if p.Time >= r.From {
-			left, some = left-p.Cost(), true
+			left, hasPoint = left-p.Cost(), true
 		}
 		result.Points = append(result.Points, p)
 		return true
@@ -185,13 +192,13 @@ func (v *View) Points(ctx context.Context, r Range, result *Result) error {
 type Tail struct {
 	Time    int64 // of the newest point; 0 if there is none
 	Open    bool  // that point is not a gap
-	Through int64 // as in Addition
+	Through int64 // as in archive.Addition
 }
 
 // Ended is a series whose context or variable is gone.
 type Ended struct {
 	Key         Key
-	Unit        string // its last
+	Unit        string // its last unit
 	From, Until int64  // the times of its oldest and its newest point or rollup
 }
 
@@ -216,7 +223,7 @@ func (v *View) Ended(ctx context.Context) (Ended, error) {
 
 // beginningOf returns the time of the oldest row of a series on any level, or 0 if it has none.
 func (d *DB) beginningOf(ctx context.Context, s *Series) (from int64, err error) {
-	for level := range lengthOf {
+	for level := range rowDuration {
 		b, found, err := d.blockFrom(ctx, s, level, 0)
 		if err != nil {
 			return 0, err

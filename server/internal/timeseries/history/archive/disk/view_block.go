@@ -7,14 +7,14 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// blockDecoder reads blocks of samples, each into the memory of the one before.
+// blockDecoder decodes blocks of samples, reusing its memory from one block to the next.
 type blockDecoder struct {
 	columns codec.Columns
 	picked  []int
 	points  []Point
 }
 
-// takeDecoder lends out the connection's decoder. A visitor that scans too gets another.
+// takeDecoder borrows the connection's decoder. A nested scan gets a new one.
 func (d *DB) takeDecoder() *blockDecoder {
 	b := cmp.Or(d.block, &blockDecoder{})
 	d.block = nil
@@ -23,8 +23,9 @@ func (d *DB) takeDecoder() *blockDecoder {
 
 func (d *DB) returnDecoder(b *blockDecoder) { d.block = b }
 
-// decode returns the points of a block that a range needs, and the last one before it. It takes
-// the buffered points that are still to come, since those among the block's may change the quality.
+// decode returns the points of a block that a range needs, and the last point before the range.
+// buffered holds the buffered points that are still to come. If one falls within the block it may
+// change the quality, so no points are skipped then.
 func (b *blockDecoder) decode(data []byte, v *View, r *Range, buffered []Point) ([]Point, error) {
 	stored, data := typeOfBlock(data, cmp.Or(v.blockType, v.Typ))
 	c := &b.columns

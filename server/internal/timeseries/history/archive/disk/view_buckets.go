@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/rollup"
 )
 
-// Reach fills in how far back each level of the series reaches, and returns the stored times.
+// Reach sets in result how far back each level of the series goes, and returns the stored times.
 func (v *View) Reach(ctx context.Context, now int64, result *Result) (r reach, err error) {
 	if v.Expired == 0 {
 		return r, nil
@@ -20,8 +20,8 @@ func (v *View) Reach(ctx context.Context, now int64, result *Result) (r reach, e
 		result.KeptFrom = v.Expired + 1
 		return r, nil
 	}
-	// Whole periods let a reader go on with the finer level where the coarser one ends.
-	whole := func(at, step, latest int64) int64 {
+	// Rounding to whole periods lets a reader continue with the finer level where the coarser one ends.
+	roundUp := func(at, step, latest int64) int64 {
 		if rounded := codec.RoundUp(at, step); rounded <= latest {
 			return rounded
 		}
@@ -29,21 +29,24 @@ func (v *View) Reach(ctx context.Context, now int64, result *Result) (r reach, e
 	}
 	r, err = ReachOf(ctx, v.DB.SQL, v.Series)
 	complete := max(v.Expired+1, r.KeptFrom)
-	result.SamplesFrom = whole(complete, Hour, max(now, complete))
-	result.HoursFrom = whole(r.HoursFrom, Day, result.SamplesFrom)
+	result.SamplesFrom = roundUp(complete, Hour, max(now, complete))
+	result.HoursFrom = roundUp(r.HoursFrom, Day, result.SamplesFrom)
 	result.KeptFrom = r.KeptFrom
 	return r, err
 }
 
+// Buckets sets the rollups of a range in result. It uses stored rollups as far as they go, and
+// computes the rest from samples.
 func (v *View) Buckets(ctx context.Context, r Range, now int64, result *Result) error {
 	stored, err := v.Reach(ctx, now, result)
 	if err != nil {
 		return err
 	}
+	// Where the finer levels have expired, the step must be a multiple of the level that is left.
 	p := Periods{Step: r.Step, Zone: r.Zone}
-	if gone := v.Expired > 0 && v.Expired >= p.Start(r.From); gone && stored.HoursFrom > max(r.From, codec.RoundUp(stored.KeptFrom, Hour)) {
+	if expired := v.Expired > 0 && v.Expired >= p.Start(r.From); expired && stored.HoursFrom > max(r.From, codec.RoundUp(stored.KeptFrom, Hour)) {
 		p.Step = codec.RoundUp(p.Step, Day)
-	} else if gone || p.Step >= Hour {
+	} else if expired || p.Step >= Hour {
 		p.Step = codec.RoundUp(p.Step, Hour)
 	}
 	c := p.Collect(r.From, r.Until)
@@ -55,7 +58,7 @@ func (v *View) Buckets(ctx context.Context, r Range, now int64, result *Result) 
 	}
 	samples := *v
 	if v.Last < rest {
-		samples.ID = 0
+		samples.ID = 0 // only the buffer needs to be read
 	}
 	scan := samples.Scan
 	if r.Cadence != cadence.Verbatim {
@@ -71,7 +74,7 @@ func (v *View) Buckets(ctx context.Context, r Range, now int64, result *Result) 
 // scanner is View.Scan, or a function like it.
 type scanner func(ctx context.Context, from, until int64, visit func(Point) bool) error
 
-// collectPoints adds the points from one time until just before another.
+// collectPoints adds the points in [from, until) to c.
 func (v *View) collectPoints(ctx context.Context, scan scanner, c *rollup.Collector, from, until int64) error {
 	each, end := continueLost(from, func(p Point) {
 		if p.Time < until {
@@ -86,9 +89,10 @@ func (v *View) collectPoints(ctx context.Context, scan scanner, c *rollup.Collec
 	})
 }
 
-// collectRollups adds the stored rollups, and returns the time from which points must follow.
+// collectRollups adds the stored rollups to c, and returns the time from which samples must be read.
 func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored reach) (rest int64, err error) {
-	// Rollups know nothing of late points in the buffer, and may be lost. Where the samples exist, those are read.
+	// Stored rollups lack the late points in the buffer, and may be lost. From there on, read the
+	// samples instead if they exist.
 	first, err := v.DB.lostFrom(ctx, &v.Series, LevelRollups, c.From, c.Until)
 	if err != nil {
 		return 0, err
@@ -97,6 +101,7 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 		first = min(first, v.Buffered[0].Time)
 	}
 	rest = min(v.rolled+1, max(first-first%Hour, codec.RoundUp(v.Expired+min(v.Expired, 1), Hour), stored.HoursFrom))
+	// Earlier buffered points are folded into the rollups as estimates.
 	late := slices.DeleteFunc(slices.Clone(v.Buffered[:codec.FirstFrom(v.Buffered, rest)]), func(p Point) bool { return p.Time == v.Last })
 	v.Conversion.Points(late)
 	addLate := func(before int64) {

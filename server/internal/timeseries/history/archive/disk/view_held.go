@@ -13,11 +13,11 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// heldPage is how many points scanHeld has in memory.
+// heldPage is how many points scanHeld holds in memory at a time.
 const heldPage = 16 * BlockRows
 
-// hasCadence reports whether a mode can change a series. Prometheus's rules say how long a scraped or
-// received sample holds.
+// hasCadence reports whether a cadence mode can change the points of this series. For scraped and
+// received series, the rules of Prometheus say how long a sample holds.
 func (v *View) hasCadence(mode cadence.Mode) bool {
 	switch {
 	case mode == cadence.Verbatim, v.Expected == nil, !codec.Numeric(v.Typ):
@@ -28,7 +28,8 @@ func (v *View) hasCadence(mode cadence.Mode) bool {
 	return v.Asked.Kind != devices.KindScraped && v.Asked.Kind != devices.KindScrapeTarget
 }
 
-// mayBeWaiting reports whether cadence.Held can change a point. The one before it may be unknown.
+// mayBeWaiting reports whether cadence.Held can change a point. before is the previous point, or
+// zero if that is unknown.
 func (v *View) mayBeWaiting(before, p Point) bool {
 	if !cadence.IsWait(p) || cadence.IsWait(before) {
 		return false
@@ -36,7 +37,7 @@ func (v *View) mayBeWaiting(before, p Point) bool {
 	return before.Time == 0 || cadence.ExpiresByDefault(before, p) || v.Expected(v.Asked) > 0
 }
 
-// ApplyCadence changes the result of Points as the range asks.
+// ApplyCadence applies r.Cadence to a result that Points has filled.
 func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Result) error {
 	if len(result.Points) == 0 || !v.hasCadence(r.Cadence) {
 		return nil
@@ -62,7 +63,7 @@ func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Res
 	points, result.Holes = q.Apply(points)
 
 	first, last := codec.FirstFrom(points, r.From), codec.FirstFrom(points, end)
-	if first == last && result.Next != 0 { // a page that others follow must have a point
+	if first == last && result.Next != 0 { // a page that is not the last must have a point, so read further
 		r.Limit = len(result.Points) + 1
 		result.Points, result.Next = nil, 0
 		if err := v.Points(ctx, r, result); err != nil {
@@ -74,7 +75,8 @@ func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Res
 	return nil
 }
 
-// usualInterval returns Question.Usual. It costs another block, which only a sum of few points is worth.
+// usualInterval returns the value for cadence.Question.Usual. That takes reading another block, which
+// is worthwhile only for a sum of few points.
 func (v *View) usualInterval(ctx context.Context, q *cadence.Question, points []Point) int64 {
 	dense := points[len(points)-1].Time-points[0].Time < int64(len(points))*time.Minute.Milliseconds()
 	if q.Mode != cadence.Counted || q.Interval != cadence.Learn || dense {
@@ -82,14 +84,14 @@ func (v *View) usualInterval(ctx context.Context, q *cadence.Question, points []
 	}
 
 	var earlier []Point
-	_ = v.Scan(ctx, max(1, q.From-cadence.UsualAge), q.From, func(p Point) bool { // the range does not depend on that block
+	_ = v.Scan(ctx, max(1, q.From-cadence.UsualAge), q.From, func(p Point) bool { // an error outside the range must not fail the read
 		earlier = append(earlier, p)
 		return len(earlier) < cadence.Neighbours
 	})
 	return cadence.IntervalOf(earlier)
 }
 
-// withNeighbours adds to the points of a page those before it, and those from its end on.
+// withNeighbours returns the points of a page together with cadence.Neighbours points on each side.
 func (v *View) withNeighbours(ctx context.Context, page []Point, end int64) (points []Point, err error) {
 	from, err := v.lookBack(ctx, page[0].Time)
 	if err != nil {
@@ -109,13 +111,14 @@ func (v *View) withNeighbours(ctx context.Context, page []Point, end int64) (poi
 			return len(points) < enough
 		})
 	}
-	if errors.Is(err, codec.ErrDamaged) { // it is outside the range
+	if errors.Is(err, codec.ErrDamaged) { // the damage is outside the range
 		err = nil
 	}
 	return points, err
 }
 
-// lookBack returns a time from which there are cadence.Neighbours points before another, or else 1.
+// lookBack returns a time early enough to have cadence.Neighbours points between it and before, or
+// 1 if the series has fewer.
 func (v *View) lookBack(ctx context.Context, before int64) (from int64, err error) {
 	if n := codec.FirstFrom(v.Buffered, before); n >= cadence.Neighbours {
 		return v.Buffered[n-cadence.Neighbours].Time, nil
@@ -139,13 +142,13 @@ func (v *View) lookBack(ctx context.Context, before int64) (from int64, err erro
 	}
 }
 
-// scanHeld is Scan for cadence.Held, and visits all points.
+// scanHeld is Scan with cadence.Held applied. visit must always return true.
 func (v *View) scanHeld(ctx context.Context, from, until, now int64, visit func(Point) bool) error {
 	if !v.hasCadence(cadence.Held) {
 		return v.Scan(ctx, from, until, visit)
 	}
 
-	// Most series never wait, and need no pages.
+	// Most series have no point that the cadence could change, and need no paging.
 	var last Point
 	var next int64
 	err := v.Scan(ctx, from, until, func(p Point) bool {
@@ -172,8 +175,8 @@ func (v *View) scanHeld(ctx context.Context, from, until, now int64, visit func(
 	return err
 }
 
-// storeHolds makes the stored points up to a time those of cadence.Held, before they give way to
-// rollups. It reads the series' row anew.
+// storeHolds applies cadence.Held permanently to the stored points up to a time, before they are
+// replaced by rollups. It reloads the series' row into s.
 func (tx *Tx) storeHolds(ctx context.Context, s *Series, through int64) error {
 	key, err := ParseKey(s.key)
 	v := View{Series: *s, DB: tx.DB, Asked: key, Typ: key.Type, Expected: tx.DB.Expected}
@@ -181,7 +184,7 @@ func (tx *Tx) storeHolds(ctx context.Context, s *Series, through int64) error {
 		return err
 	}
 
-	// The range ends with a reading, because a wait can be moved up to the next one.
+	// The range must end with a reading, because a mark of silence can be moved up to the next reading.
 	var waits, held []Point
 	until := int64(math.MaxInt64)
 	err = v.Scan(ctx, s.rolled+1, until, func(p Point) bool {

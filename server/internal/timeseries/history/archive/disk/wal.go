@@ -19,7 +19,7 @@ const (
 	frameBytes = 1024 + 24
 )
 
-// writeAheadLog says when SQLite's log is copied into the database.
+// writeAheadLog is the state that controls when SQLite's log is copied into the database.
 type writeAheadLog struct {
 	extension atomic.Int64 // bytes; see ExtendLog
 	busyUntil time.Time    // see restartLog
@@ -53,7 +53,7 @@ func (d *DB) LogIsNearlyFull() bool {
 	return d.logSize() > max(maxLog, d.log.extension.Load()*7/8)
 }
 
-// LogIsLong is LogIsNearlyFull with time to spare for choosing the moment.
+// LogIsLong is like LogIsNearlyFull with a lower threshold, which leaves time to choose a good moment.
 func (d *DB) LogIsLong() bool {
 	return d.logSize() > max(maxLog, d.log.extension.Load()*5/8)
 }

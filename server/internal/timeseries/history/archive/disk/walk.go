@@ -12,32 +12,33 @@ import (
 	"banyan/server/internal/timeseries/history/archive/segment"
 )
 
-// block is a block of a series, wherever it is. Those of one series and level do not overlap.
+// block is a block of a series, in the table or in a segment. The blocks of one series and level do
+// not overlap.
 type block struct {
-	segment.Block          // without a segment, only its Span is set
-	in            *Segment // nil in the table
+	segment.Block          // for a block in the table, only Span is set
+	seg           *Segment // nil for a block in the table
 	rowid         int64
 	data          sql.RawBytes // of one in the table; valid only while it is visited
-	// lost stands for the blocks that a damaged segment may have had. Its only row is a gap.
+	// lost marks a placeholder for the blocks that a damaged segment may have had. Its only row is a gap.
 	lost bool
 }
 
-// unknownPrevious is Span.Previous of a block in the table, before which anything may be missing.
+// unknownPrevious is Span.Previous of a block in the table, which does not record what precedes it.
 const unknownPrevious = math.MaxInt64
 
-// walk visits in order the last block of a level that begins before from, and then those that begin
-// before until. ErrEnough ends it.
+// walk visits, in order, the last block of a level that begins before from, and then all later ones
+// that begin before until. visit can end the walk by returning ErrEnough.
 func (d *DB) walk(ctx context.Context, s *Series, level int, from, until int64, visit func(*block) error) error {
 	from = min(from, until)
-	shelf, err := d.shelfOf(ctx, s, level)
+	index, err := d.indexOf(ctx, s, level)
 	if err != nil {
 		return err
 	}
-	if shelf == nil {
+	if index == nil {
 		return d.walkTable(ctx, s.ID, level, 0, from, until, visit)
 	}
 
-	w := &walker{db: d, series: s, level: level, shelf: shelf, from: from, until: until, visit: visit}
+	w := &walker{db: d, series: s, level: level, index: index, from: from, until: until, visit: visit}
 	if err := w.run(ctx); !errors.Is(err, ErrEnough) {
 		return err
 	}
@@ -54,7 +55,8 @@ func (d *DB) walkTable(ctx context.Context, series int64, level int, floor, from
 	return EachRow(ctx, d.SQL, query, []any{series, level, floor, from, until}, into, func() error { return visit(&b) })
 }
 
-// blockBefore returns the last block that begins before a time, without its data. Its Last is 0 if there is none.
+// blockBefore returns the last block that begins before a time, without its data. Its Last is 0 if
+// there is none.
 func (d *DB) blockBefore(ctx context.Context, s *Series, level int, at int64) (found block, err error) {
 	err = d.walk(ctx, s, level, at, at, func(b *block) error {
 		if !b.lost {
@@ -65,7 +67,7 @@ func (d *DB) blockBefore(ctx context.Context, s *Series, level int, at int64) (f
 	return found, err
 }
 
-// blockFrom is blockBefore for the first block that begins at or after a time. That can be a lost one.
+// blockFrom returns the first block that begins at or after a time, which can be a lost block.
 func (d *DB) blockFrom(ctx context.Context, s *Series, level int, at int64) (found block, ok bool, err error) {
 	err = d.walk(ctx, s, level, at, math.MaxInt64, func(b *block) error {
 		if b.First < at {
@@ -77,24 +79,24 @@ func (d *DB) blockFrom(ctx context.Context, s *Series, level int, at int64) (fou
 	return found, ok, err
 }
 
-// walker merges the blocks of the table with those of segments, which it opens as late as it can.
+// walker merges the blocks in the table with those in segments, which it opens as late as possible.
 type walker struct {
 	db          *DB
 	series      *Series
 	level       int
-	shelf       *shelf
+	index       *segmentIndex
 	from, until int64
 	visit       func(*block) error
 
-	unread  []*Segment // by their first time
-	pending []block    // in order
+	unread  []*Segment // the segments not yet opened, by their first time
+	pending []block    // blocks from opened segments that are not yet visited, in order
 	damaged []*Segment
-	found   []segment.Block // is reused
+	found   []segment.Block // scratch space
 	reached int64           // the last time of the blocks that were visited; -1 before the first
 }
 
 func (w *walker) run(ctx context.Context) error {
-	w.reached, w.unread = -1, w.shelf.endingFrom(w.from)
+	w.reached, w.unread = -1, w.index.endingFrom(w.from)
 	if err := w.findPreceding(ctx); err != nil {
 		return err
 	}
@@ -108,32 +110,33 @@ func (w *walker) run(ctx context.Context) error {
 		if b.First < w.from {
 			w.pending = w.pending[:0]
 		}
-		stopped = w.passBefore(ctx, b.First)
+		stopped = w.visitBefore(ctx, b.First)
 		if stopped == nil {
-			stopped = w.pass(b)
+			stopped = w.visitBlock(b)
 		}
 		return stopped
 	})
 	if err != nil || stopped != nil {
 		return cmp.Or(err, stopped)
 	}
-	if err := w.passBefore(ctx, w.until); err != nil || len(w.damaged) == 0 {
+	if err := w.visitBefore(ctx, w.until); err != nil || len(w.damaged) == 0 {
 		return err
 	}
 
+	// A damaged segment may have had blocks after the last one that was visited.
 	next := segment.Span{First: w.until, Previous: w.end()}
 	if len(w.pending) > 0 && w.pending[0].Previous == w.reached {
 		next.Previous = w.reached
 	}
-	return w.passLost(next)
+	return w.visitLost(next)
 }
 
 func (w *walker) end() int64 { return w.series.endOf(w.level) }
 
-// findPreceding makes the last block of a segment that begins before from the pending one.
+// findPreceding sets pending to the last block in any segment that begins before w.from.
 func (w *walker) findPreceding(ctx context.Context) error {
 	before := min(w.from, w.end()+1)
-	for _, g := range slices.Backward(w.shelf.beginningBefore(before)) {
+	for _, g := range slices.Backward(w.index.beginningBefore(before)) {
 		isFound := len(w.pending) > 0 && (w.pending[0].Last >= g.Last || w.pending[0].Last >= before-1)
 		if isFound || g.Last <= w.series.cutOf(w.level) {
 			break
@@ -146,7 +149,7 @@ func (w *walker) findPreceding(ctx context.Context) error {
 	return nil
 }
 
-// read adds those blocks of a segment to the pending ones that count, and begin in a range of time.
+// read adds to pending the live blocks of a segment that begin in [from, until).
 func (w *walker) read(ctx context.Context, g *Segment, from, until int64) (err error) {
 	cut := w.series.cutOf(w.level)
 	if !g.covers(w.series.ID) || g.First >= until || g.Last < max(from, cut+1) {
@@ -177,12 +180,13 @@ func (w *walker) read(ctx context.Context, g *Segment, from, until int64) (err e
 		for i > 0 && w.pending[i-1].First > b.First {
 			i--
 		}
-		w.pending = slices.Insert(w.pending, i, block{Block: b, in: g})
+		w.pending = slices.Insert(w.pending, i, block{Block: b, seg: g})
 	}
 	return nil
 }
 
-// withoutSuperseded also reports whether all blocks of the series are withheld or abandoned.
+// withoutSuperseded removes the superseded blocks from a list. It also reports whether all blocks of
+// the series in that segment are withheld or abandoned.
 func (d *DB) withoutSuperseded(ctx context.Context, g *Segment, series int64, blocks []segment.Block) (_ []segment.Block, all bool, err error) {
 	amended := g.amended || d.changes[g.ID] != nil && d.changes[g.ID].amended
 	if !amended || len(blocks) == 0 && !g.Partial {
@@ -198,8 +202,8 @@ func (d *DB) withoutSuperseded(ctx context.Context, g *Segment, series int64, bl
 	return blocks, all, err
 }
 
-// passBefore visits the blocks of segments that begin before a time.
-func (w *walker) passBefore(ctx context.Context, at int64) error {
+// visitBefore visits the blocks of segments that begin before a time.
+func (w *walker) visitBefore(ctx context.Context, at int64) error {
 	for {
 		next := min(at, w.end()+1)
 		if len(w.pending) > 0 {
@@ -216,7 +220,7 @@ func (w *walker) passBefore(ctx context.Context, at int64) error {
 		case len(w.pending) > 0 && w.pending[0].First < at:
 			b := &w.pending[0]
 			w.pending = w.pending[1:]
-			if err := w.pass(b); err != nil {
+			if err := w.visitBlock(b); err != nil {
 				return err
 			}
 		default:
@@ -225,9 +229,10 @@ func (w *walker) passBefore(ctx context.Context, at int64) error {
 	}
 }
 
-func (w *walker) pass(b *block) error {
+// visitBlock visits a block, after a lost block if something may be missing before it.
+func (w *walker) visitBlock(b *block) error {
 	if b.First >= w.from {
-		if err := w.passLost(b.Span); err != nil {
+		if err := w.visitLost(b.Span); err != nil {
 			return err
 		}
 	}
@@ -235,8 +240,8 @@ func (w *walker) pass(b *block) error {
 	return w.visit(b)
 }
 
-// passLost visits a lost block if a damaged segment may have had blocks before the next one.
-func (w *walker) passLost(next segment.Span) error {
+// visitLost visits a lost block if a damaged segment may have had blocks before next.
+func (w *walker) visitLost(next segment.Span) error {
 	known := max(w.reached, w.series.cutOf(w.level))
 	if next.Previous <= known {
 		return nil
@@ -245,7 +250,7 @@ func (w *walker) passLost(next segment.Span) error {
 	at := next.First
 	for _, g := range w.damaged {
 		if g.Last > known && g.First <= w.end() {
-			at = min(at, max(known+lengthOf[w.level], g.First))
+			at = min(at, max(known+rowDuration[w.level], g.First))
 		}
 	}
 	if at >= next.First {

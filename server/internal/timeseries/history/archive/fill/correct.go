@@ -8,24 +8,24 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// Claim is what a reading means for a sample that has its time. With the zero value, both are kept.
+// Claim says how a reading treats a stored sample with the same time. With the zero value, both are kept.
 type Claim struct {
-	Corrects bool
-	// Yields is set besides if the stored sample is to stay, as when the message has no usable value.
+	Corrects bool // the reading replaces the sample
+	// Yields is also set if the stored sample is to stay, as when the message has no usable value.
 	Yields bool
-	// Redelivered is set if its message may have been taken before, and corrected since.
+	// Redelivered is set if its message may have been accepted before, and corrected since.
 	Redelivered bool
 	// Prompt is set if the reading before it had the same time, and came only seconds earlier.
 	Prompt bool
 	// Source is its exact time. Readings within one millisecond are distinct if that differs.
 	Source model.Time
-	// Nth counts the variable's earlier readings with this time in the same message, and Of the
-	// message's records with it.
+	// Nth is how many earlier readings of the variable in the same message have this time. Of is how
+	// many records of the message have it.
 	Nth, Of int32
 }
 
-// correct lets a reading replace the sample that it stands for, if there is one, which makes it a
-// repeat. It returns false if the reading is to be dropped.
+// correct lets a reading replace the stored sample that it corrects, if there is one. Place then
+// treats the reading as a repeat. It returns false if the reading is to be dropped.
 func (f *Filling) correct(r *Reading) bool {
 	if !r.Corrects || r.IsGap() {
 		return true
@@ -59,8 +59,8 @@ func (f *Filling) correct(r *Reading) bool {
 	return true
 }
 
-// target returns the time of the sample that a reading stands for. Distinct readings of one time are
-// stored a millisecond apart, so a neighbour at that distance leaves it open which one is meant.
+// target returns the time of the sample that a reading corrects. Distinct readings with the same time
+// are stored a millisecond apart, so a neighbor at that distance can make the target ambiguous.
 func (f *Filling) target(r *Reading) (at int64, found bool) {
 	_, clash := f.taken[r.Time]
 	_, follows := f.taken[r.Time-1]
@@ -70,7 +70,7 @@ func (f *Filling) target(r *Reading) (at int64, found bool) {
 	switch {
 	case !clash:
 		return 0, false
-	case f.Imported: // of two rows with one time the first counts
+	case f.Imported: // of two imported rows with the same time, the first wins
 		return r.Time, !placed
 	case follows, placed && source != r.Source:
 		return 0, false
@@ -80,7 +80,7 @@ func (f *Filling) target(r *Reading) (at int64, found bool) {
 	return r.Time + int64(r.Nth), r.Nth < r.Of && f.storedTogether(r.Time) == int(r.Of)
 }
 
-// storedTogether counts the stored samples that follow each other by a millisecond from a time on.
+// storedTogether counts the stored samples at consecutive milliseconds, starting at a time.
 func (f *Filling) storedTogether(at int64) (n int) {
 	for _, p := range f.Stored[codec.FirstFrom(f.Stored, at):] {
 		if p.Time != at+int64(n) || p.IsGap() || p.Silent() {
@@ -101,8 +101,8 @@ func (f *Filling) lastCorrection(at int64) codec.Correction {
 	return codec.Correction{}
 }
 
-// Corrections returns those that Place has made, in order, and their samples. Each holds for as long
-// as the one that it replaces.
+// Corrections returns the corrections that Place has made, in order, and their samples. Each sample
+// holds for as long as the one that it replaces.
 func (f *Filling) Corrections() (points []codec.Point, corrections []codec.Correction) {
 	for _, at := range slices.Sorted(maps.Keys(f.corrected)) {
 		points = append(points, f.taken[at])

@@ -9,26 +9,27 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// Reading is a reading that does not simply continue its series.
+// Reading is a late reading: one that cannot simply be appended to its series.
 type Reading struct {
 	codec.Point
 	Hold  int64 // how long readings of its kind are valid
 	Until int64 // it is known to hold until then, unless another follows
-	Live  bool  // it was the live value until then, so the recorder will note its end
+	Live  bool  // it was the live value until then, so the recorder will record its end
 	Claim
 }
 
-// ValidUntil is the end of a reading that is not the live value. Nothing is known of the future.
+// ValidUntil returns when a reading that is not the live value stops holding: after hold, but no
+// later than just after now.
 func ValidUntil(at, hold, now int64) int64 { return max(min(at+hold, now+1), at+1) }
 
 // Filling fits late readings into the stored points around them.
 type Filling struct {
 	Stored []codec.Point
-	// Imported readings yield to every stored sample. A device's own readings also replace the marks
-	// of its silence, and one whose time is taken by another value gets the next free millisecond.
-	// Neither applies to a reading that corrects.
+	// Imported readings never replace a stored sample. A device's own readings also replace marks of
+	// silence, and get the next free millisecond if another value has their time. Neither rule applies
+	// to a reading that corrects.
 	Imported    bool
-	Conflicting int
+	Conflicting int // how many readings were skipped because another sample has their time
 	Fresh       int // how many samples are not stored yet
 	// PromptlyReplaced counts the samples that readings with Claim.Prompt have replaced.
 	PromptlyReplaced int
@@ -38,19 +39,19 @@ type Filling struct {
 	Now     int64
 	Earlier []codec.Correction // of the stored points, in order
 
-	taken     map[int64]codec.Point // the samples by time, those that have been placed included
-	sources   map[int64]model.Time  // of the readings that have been placed
+	taken     map[int64]codec.Point // the samples by time, including those that have been placed
+	sources   map[int64]model.Time  // the source times of the readings that have been placed
 	corrected map[int64]codec.Correction
 }
 
-// firm reports whether a stored point stays.
-func (f *Filling) firm(p codec.Point) bool { return !p.Silent() || f.Imported && !p.IsGap() }
+// survives reports whether a stored point stays when a late reading covers its time.
+func (f *Filling) survives(p codec.Point) bool { return !p.Silent() || f.Imported && !p.IsGap() }
 
 // Place returns the readings that have something to add, in order and with distinct times.
 func (f *Filling) Place(readings []Reading) (placed []Reading) {
 	taken := make(map[int64]codec.Point, len(readings))
 	for _, p := range f.Stored {
-		if !p.IsGap() && f.firm(p) {
+		if !p.IsGap() && f.survives(p) {
 			taken[p.Time] = p
 		}
 	}
@@ -75,7 +76,7 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 			f.Conflicting++
 		}
 	}
-	rank := func(r Reading) int64 { // of several at one time, the first is kept
+	rank := func(r Reading) int64 { // of several with the same time, the lowest rank is kept
 		if r.IsGap() {
 			return 0
 		}
@@ -85,8 +86,9 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 	return slices.CompactFunc(placed, func(a, b Reading) bool { return a.Time == b.Time })
 }
 
-// Fill returns an addition for placed readings. Each is followed by a gap where its validity ends,
-// and preceded by the stored sample before it if only a short silence lies between them.
+// Fill returns the points to insert for placed readings, and the time until which they are complete.
+// Each reading is followed by a gap where its validity ends. If only a short silence separates it
+// from the previous stored sample, that sample is included too, which removes the silence.
 func (f *Filling) Fill(readings []Reading) (points []codec.Point, through int64) {
 	emit := func(p codec.Point) {
 		if n := len(points); n > 0 && points[n-1].Time >= p.Time {
@@ -100,7 +102,7 @@ func (f *Filling) Fill(readings []Reading) (points []codec.Point, through int64)
 	for i, r := range readings {
 		at := sort.Search(len(f.Stored), func(j int) bool { return f.Stored[j].Time >= r.Time })
 		before := at - 1
-		for before >= 0 && !f.firm(f.Stored[before]) {
+		for before >= 0 && !f.survives(f.Stored[before]) {
 			before--
 		}
 		if before >= 0 && before < at-1 && !r.IsGap() {
@@ -121,15 +123,15 @@ func (f *Filling) Fill(readings []Reading) (points []codec.Point, through int64)
 }
 
 // endOf returns when a reading stops holding. If that is the time of a stored point, the gap that
-// fill puts there only delimits the addition, since the stored point wins.
+// Fill puts there only delimits the addition, since the stored point wins.
 func (f *Filling) endOf(r *Reading, after []codec.Point) (end int64, ends bool) {
 	for _, p := range after {
 		switch {
 		case p.Time == r.Time:
-		case p.Time <= r.Until && f.firm(p), p.Time >= r.Until && r.Live:
+		case p.Time <= r.Until && f.survives(p), p.Time >= r.Until && r.Live:
 			return p.Time, true
 		case p.Time == r.Until && p.Code == codec.GapNoData:
-			return r.Until + 1, true // a merge would take the two gaps for the ends of each other's samples
+			return r.Until + 1, true // a merge would mistake the two gaps for the ends of each other's samples
 		case p.Time >= r.Until:
 			return r.Until, true
 		}
@@ -137,7 +139,7 @@ func (f *Filling) endOf(r *Reading, after []codec.Point) (end int64, ends bool) 
 	return r.Until, !r.Live
 }
 
-// HiddenBy returns the times of the stored marks of silence that an addition contradicts.
+// HiddenBy returns the times of the stored marks of silence that the points of an addition replace.
 func HiddenBy(points []codec.Point, through int64, stored []codec.Point) (times []int64) {
 	for _, p := range stored {
 		i := sort.Search(len(points), func(i int) bool { return points[i].Time > p.Time }) - 1

@@ -20,8 +20,9 @@ const (
 	Columnar Format = 2
 )
 
-// The columns. A part's data is usually one point: a byte for its time, and a varint. The first byte goes
-// to shapes and the last to tails, which leaves bytes with seven bits of information each.
+// The columns. A part's data is usually one point: a byte for its time, and a varint. The first byte
+// goes to shapes and the last to tails. The bytes that remain all have their high bit set, and so
+// compress better.
 const (
 	heads = iota
 	times
@@ -42,15 +43,15 @@ type Name struct {
 	Pulse    uint64 // 0 if it has none
 }
 
-// Part is a change of one series, or all that its changes add up to.
+// Part is a change of one series. Replay also uses it for the sum of all changes of a series.
 type Part struct {
 	Number int64
-	Name   Name   // needed in the first part of a number; without a Context it stays as it was
+	Name   Name   // required in the first part of a number; an empty Context keeps the earlier name
 	Data   []byte // is appended to the buffer
 
 	// These replace those of earlier parts.
 	Repeats, Through int64
-	Placed           bool
+	Placed           bool // the series counts against the archive's MaxSeries
 
 	Cleared bool // the earlier data is in blocks now
 	Floats  bool // the data is of floats, whose bytes are distributed differently; it is not replayed
@@ -78,7 +79,7 @@ type previous struct {
 
 	// In an interleaved row these stay 0.
 	pulse uint64
-	beat  int64 // the first of that pulse
+	beat  int64 // the first beat of that pulse
 }
 
 // Row is a row that is being built.
@@ -180,8 +181,8 @@ func (r *Row) addData(p *Part) {
 	}
 }
 
-// Cut says that the first bytes of a buffer are in blocks now, and leaves the rest of the series as it
-// is. The journal may have fewer of them. Only a columnar row can say so.
+// Cut records that the first bytes of a buffer are in blocks now, and leaves the rest of the series
+// unchanged. The journal may hold fewer bytes than that. Only a columnar row supports it.
 func (r *Row) Cut(number int64, bytes int) {
 	r.head(isCut, number)
 	r.unsigned(shapes, uint64(bytes))
@@ -197,11 +198,11 @@ func (r *Row) AddBeats(pulse uint64, at []int64) {
 		r.signed(beats, time-before)
 		before = time
 	}
-	r.follow(r.Format, pulse, at)
+	r.notePulse(r.Format, pulse, at)
 }
 
-// follow makes the next pulse relative to one whose beats were just added.
-func (p *previous) follow(format Format, pulse uint64, at []int64) {
+// notePulse makes the encoding of the next pulse relative to the one whose beats were just added.
+func (p *previous) notePulse(format Format, pulse uint64, at []int64) {
 	if format == Columnar && len(at) > 0 {
 		p.pulse, p.beat = pulse, at[0]
 	}

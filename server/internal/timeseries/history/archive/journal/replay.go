@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// Replay adds up rows. Its zero value is ready for the first.
+// Replay rebuilds the buffers by applying rows in order. Its zero value is ready to use.
 type Replay struct {
 	Pulses map[uint64][]int64
 
@@ -18,7 +18,7 @@ type Replay struct {
 
 type replayed struct {
 	Part
-	next *replayed // what followed it last time, and probably will again
+	next *replayed // the series that followed it in the last row, to save a map lookup
 }
 
 var errDamaged = model.Errorf(model.KindCorrupt, "the journal of recorded samples is damaged")
@@ -52,7 +52,7 @@ func (r *Replay) Apply(format Format, row []byte) error {
 	return nil
 }
 
-// after finds or adds the series of a number, which follows another in a row.
+// after finds or adds the series with a number. s is the series before it in the row.
 func (r *Replay) after(s *replayed, number int64) *replayed {
 	if s.next == nil || s.next.Number != number {
 		s.next = r.series[number]
@@ -79,7 +79,7 @@ func (r *Replay) applyBeats(in *input) {
 		at += in.signed(beats)
 		r.Pulses[id] = append(r.Pulses[id], at)
 	}
-	in.follow(in.format, id, r.Pulses[id][known:])
+	in.notePulse(in.format, id, r.Pulses[id][known:])
 }
 
 func (r *Replay) applyPart(in *input, flags byte, p *Part) {
@@ -113,8 +113,8 @@ func (r *Replay) applyPart(in *input, flags byte, p *Part) {
 	}
 }
 
-// Series returns what the rows add up to for each number, in order, and ends the replay. A number whose
-// first part was never committed has no name.
+// Series returns the accumulated state of each series, ordered by number, and ends the replay. A
+// number whose first part was never committed has no name.
 func (r *Replay) Series() []*Part {
 	all := make([]*Part, 0, len(r.series))
 	for _, s := range r.series {

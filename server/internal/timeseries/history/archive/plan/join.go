@@ -5,13 +5,13 @@ import "time"
 // File is a segment of samples or of hourly rollups. Times are milliseconds.
 type File struct {
 	Level        int
-	Shard, Class int64 // only files with the same are joined
+	Shard, Class int64 // only files with the same values are joined
 	Retention    int64 // of its class; 0 if there is none
 	Last, Size   int64
 	Apart        bool // it is not to be joined
 }
 
-// joinRules are by level. A file is written once more when it is joined, so large ones are left alone.
+// joinRules has a rule for each level. Joining rewrites a file, so large files are left alone.
 var joinRules = [...]struct {
 	period         time.Duration
 	small, largest int64
@@ -20,8 +20,8 @@ var joinRules = [...]struct {
 	Hours:   {7 * day, 16 << 20, 64 << 20},
 }
 
-// Joins returns the runs of files that should become one file each, as indexes. The files are in the
-// order of Last. A run is within one period, and is joined once a later period has begun.
+// Joins returns the runs of files that should each become one file, as indexes into files, which must
+// be ordered by Last. A run lies within one period, and is joined once a later period has begun.
 func Joins(files []File, budget int64) (runs [][]int) {
 	type kind struct {
 		level        int

@@ -15,12 +15,12 @@ const (
 const day = 24 * time.Hour
 
 const (
-	// Horizon is the longest reach that is predicted.
+	// Horizon is the longest reach that is predicted. The reach of a level is the age of its oldest data.
 	Horizon = 3650 * day
 	// When samples and hourly rollups compete, their reaches are kept in this proportion.
 	sampleDays, hourDays = 14, 400
-	// Hourly rollups never give way while they take less than a half of the budget, nor daily ones
-	// with less than a thirty-second.
+	// Hourly rollups are evicted only after samples while they take less than half of the budget, and
+	// daily ones while they take less than a thirty-second.
 	hourShare, dayShare = 2, 32
 )
 
@@ -31,7 +31,7 @@ type Usage struct {
 	Empty bool          // it has nothing that can be deleted
 }
 
-// Next returns the level that gives way when a budget is used up, or -1 if all are empty.
+// Next returns the level to evict from when a budget is used up, or -1 if all are empty.
 func Next(budget int64, levels [Levels]Usage) int {
 	samples := levels[Samples]
 	hours := levels[Hours]
@@ -58,24 +58,26 @@ type Load struct {
 
 // Reach returns how far back each level reaches once a budget is used up, at most Horizon.
 func Reach(budget int64, loads []Load) (reach [Levels]time.Duration) {
+	// need returns the bytes that a level takes if it goes back to an age.
 	need := func(level int, age time.Duration) (bytes float64) {
 		for _, l := range loads {
-			kept := age
+			retained := age
 			if l.Retention[level] > 0 {
-				kept = min(age, l.Retention[level])
+				retained = min(age, l.Retention[level])
 			}
-			bytes += l.BytesPerDay[level] * float64(kept) / float64(day)
+			bytes += l.BytesPerDay[level] * float64(retained) / float64(day)
 		}
 		return bytes
 	}
-	whole := float64(max(budget, 0))
-	forDays := min(whole/dayShare, need(Days, Horizon))
+	// Divide the budget as Next does.
+	total := float64(max(budget, 0))
+	forDays := min(total/dayShare, need(Days, Horizon))
 	proportion := func(hours time.Duration) time.Duration { return hours / hourDays * sampleDays }
 	inProportion := longest(func(hours time.Duration) bool {
-		return need(Samples, proportion(hours))+need(Hours, hours) <= whole-forDays
+		return need(Samples, proportion(hours))+need(Hours, hours) <= total-forDays
 	})
-	forHours := max(need(Hours, inProportion), min(whole/hourShare, need(Hours, Horizon)))
-	reach[Samples] = longest(func(age time.Duration) bool { return need(Samples, age) <= whole-forDays-forHours })
+	forHours := max(need(Hours, inProportion), min(total/hourShare, need(Hours, Horizon)))
+	reach[Samples] = longest(func(age time.Duration) bool { return need(Samples, age) <= total-forDays-forHours })
 	// Rollups can be computed for as long as the samples of all series exist.
 	ofAll := reach[Samples]
 	for _, l := range loads {
@@ -85,7 +87,7 @@ func Reach(budget int64, loads []Load) (reach [Levels]time.Duration) {
 	}
 	reach[Hours] = max(ofAll, longest(func(age time.Duration) bool { return need(Hours, age) <= forHours }))
 	if reach[Hours] == Horizon { // no daily rollups are made
-		reach[Samples] = longest(func(age time.Duration) bool { return need(Samples, age) <= whole-forHours })
+		reach[Samples] = longest(func(age time.Duration) bool { return need(Samples, age) <= total-forHours })
 	}
 	// Daily rollups begin where hourly ones end.
 	reach[Days] = max(reach[Hours], longest(func(age time.Duration) bool { return need(Days, age)-need(Days, reach[Hours]) <= forDays }))

@@ -14,8 +14,8 @@ const (
 	BlockOverhead = 64
 	// slack accounts for pages that are not full.
 	slack = 1.1
-	// Until a series has a day of rollups, one is taken to cost as much as so many samples, and its
-	// times a few bytes more.
+	// Until a series has a day of rollups, a rollup is assumed to cost as much as samplesPerRollup
+	// samples, plus timesOfRollup bytes for its times.
 	samplesPerRollup, timesOfRollup = 6, 1
 	// unstored is how long the newest samples of a series may wait in memory.
 	unstored = 8 * time.Hour
@@ -27,7 +27,7 @@ func Rate(samples, hours Blocks, numeric bool, now int64) (bytesPerDay [Levels]f
 		return bytesPerDay
 	}
 	span := time.Duration(max(samples.Last, now-unstored.Milliseconds())-samples.First) * time.Millisecond
-	if samples.Rows < 8 { // such as those of a start, which tell nothing of the rate
+	if samples.Rows < 8 { // so few samples, such as those of a start, say nothing about the rate
 		span = max(span, day)
 	}
 	perDay := float64(samples.Rows-1) * float64(day) / float64(max(span, time.Second))

@@ -20,7 +20,7 @@ type Bucket struct {
 	Increase float64 // the sum of Rise from First to Last
 
 	Holds bool // the last point is a good sample
-	Gap   bool // the period has a point that is not
+	Gap   bool // the period has a point that is not a good sample
 	// Estimated is set if an older release made the rollup, if it was changed after its samples were
 	// deleted, if it was cut out of a longer one, or if it has incomplete results of a recording rule.
 	Estimated bool
@@ -46,7 +46,7 @@ func Rise(before, after float64) float64 {
 	return max(after, 0)
 }
 
-// hold includes a time during which a value held.
+// hold adds a time during which a value held to Area and Held.
 func (b *Bucket) hold(value float64, millis int64) {
 	if millis > 0 {
 		// The conversion forbids a fused multiply-add, so that all CPUs compute the same.
@@ -54,7 +54,7 @@ func (b *Bucket) hold(value float64, millis int64) {
 	}
 }
 
-// Add includes the points that follow those of b. b may have none.
+// Add extends b with next, whose points follow those of b. b may be empty.
 func (b *Bucket) Add(next *Bucket) {
 	if b.LastTime == 0 {
 		b.Begin = next.Begin
@@ -63,7 +63,7 @@ func (b *Bucket) Add(next *Bucket) {
 	}
 	b.addSamples(next)
 	if next.Holds {
-		b.Last = next.Last // a deletion can leave it without its sample
+		b.Last = next.Last // after a deletion, a value can hold without its sample
 	}
 	b.Area = b.Area + next.Area
 	b.Held = b.Held + next.Held
@@ -71,7 +71,7 @@ func (b *Bucket) Add(next *Bucket) {
 	b.Holds = next.Holds
 	b.Gap = b.Gap || next.Gap
 	b.Estimated = b.Estimated || next.Estimated
-	if b.Min == b.Max && b.Count > 0 && !b.Estimated { // products have no rounding errors to store
+	if b.Min == b.Max && b.Count > 0 && !b.Estimated { // for a constant, exact products need not be stored
 		b.Sum, b.Area = b.Last*float64(b.Count), b.First*float64(b.Held)
 	}
 }
@@ -99,7 +99,7 @@ func (b *Bucket) addSamples(next *Bucket) {
 	b.Last, b.ReadTime = next.Last, next.ReadTime
 }
 
-// Fold adds b to the period of length step that contains it. It follows all that is in the list.
+// Fold adds b to the period of length step that contains it. b must follow everything in buckets.
 func Fold(buckets []Bucket, b Bucket, step int64) []Bucket {
 	b.Time -= b.Time % step
 	if n := len(buckets); n > 0 && buckets[n-1].Time == b.Time {
@@ -109,27 +109,28 @@ func Fold(buckets []Bucket, b Bucket, step int64) []Bucket {
 	return append(buckets, b)
 }
 
-// Absorb includes late points in a bucket whose own points are gone. One that lies among those may
-// be a repetition, so it only widens Min and Max. replaced is the time of the last gap that they replace.
+// Absorb adds late points to a bucket whose own points were deleted. A late point within the bucket's
+// range may be a repetition, so it only widens Min and Max. replaced is the time of the last gap that
+// the late points replace.
 func (b *Bucket) Absorb(late []Bucket, replaced int64) {
 	early, extended := Bucket{Time: b.Time}, false
-	for _, one := range late {
-		isEndMark := one.Count == 0 && !one.Gap
+	for _, point := range late {
+		isEndMark := point.Count == 0 && !point.Gap
 		switch {
-		case one.Time < b.Begin:
-			early.Add(&one)
-		case isEndMark && !extended && b.Holds: // the end of a reading that others follow
-		case one.Time > b.LastTime || one.Time == b.LastTime && one.Time == replaced:
-			b.Add(&one)
+		case point.Time < b.Begin:
+			early.Add(&point)
+		case isEndMark && !extended && b.Holds: // ignore the end of a reading that later ones follow
+		case point.Time > b.LastTime || point.Time == b.LastTime && point.Time == replaced:
+			b.Add(&point)
 			extended = true
-		case one.Count > 0 && (b.Count == 0 || one.Time > b.ReadTime):
+		case point.Count > 0 && (b.Count == 0 || point.Time > b.ReadTime):
 			last := b.Last
-			b.addSamples(&one)
+			b.addSamples(&point)
 			if b.Holds {
 				b.Last = last
 			}
-		case one.Count > 0:
-			b.Min, b.Max = min(b.Min, one.Min), max(b.Max, one.Max)
+		case point.Count > 0:
+			b.Min, b.Max = min(b.Min, point.Min), max(b.Max, point.Max)
 		}
 	}
 	if early.LastTime != 0 {
@@ -171,8 +172,9 @@ func (b Bucket) split(at int64) (early, late Bucket) {
 	return early, late
 }
 
-// Erase applies a deletion to a rollup without samples that has points outside the range. If it has
-// some inside too, they cannot be told apart, so only the value at its end can stay.
+// Erase applies the deletion of [from, until) to a rollup whose samples have expired, and that has
+// points outside that range. If it also has points inside, they cannot be separated from the others,
+// so only the value at its end is kept.
 func (b *Bucket) Erase(from, until int64) {
 	if b.Begin >= until {
 		b.Begin, b.Gap = from, true
@@ -190,9 +192,9 @@ func (b *Bucket) Erase(from, until int64) {
 	*b = left
 }
 
-// Union joins the stored buckets that two nodes have of one series. Two of the same period are
-// added if they cover different times; otherwise the one with more samples stays. It returns the
-// time of the last point that it took from theirs, or 0.
+// Union merges the stored buckets that two nodes have of one series. Two buckets of the same period
+// are added if they cover different times, and otherwise the one with more samples is kept. taken is
+// the time of the last point that was taken from theirs, or 0.
 func Union(own, theirs []Bucket) (all []Bucket, taken int64) {
 	for _, b := range theirs {
 		for ; len(own) > 0 && own[0].Time < b.Time; own = own[1:] {

@@ -11,7 +11,7 @@ type Collector struct {
 	buckets     []Bucket
 }
 
-// Collect returns a collector of the periods that overlap the time from one until just before another.
+// Collect returns a collector for the periods that overlap [from, until).
 func (p Periods) Collect(from, until int64) *Collector {
 	return &Collector{Periods: p, From: p.Start(from), Until: p.End(max(until, 1) - 1)}
 }
@@ -44,7 +44,7 @@ func (c *Collector) Add(b *Bucket) {
 	}
 }
 
-// Finish returns the buckets, after the last one before the range if there is one.
+// Finish returns the buckets, preceded by the last bucket before the range if there is one.
 func (c *Collector) Finish(now int64) []Bucket {
 	c.spread(c.previous, c.buckets, now)
 	if c.previous.LastTime != 0 {

@@ -20,6 +20,7 @@ func (p Periods) Start(at int64) int64 { return p.boundary(at, 0) }
 // End returns the beginning of the next period.
 func (p Periods) End(at int64) int64 { return p.boundary(at, 1) }
 
+// boundary returns the beginning of the period that comes later periods after the one containing at.
 func (p Periods) boundary(at, later int64) int64 {
 	at = min(at, EndOfTime)
 	if p.Zone == nil || p.Step%day != 0 {
@@ -34,7 +35,7 @@ func (p Periods) boundary(at, later int64) int64 {
 	return start
 }
 
-// midnight returns the first moment in the zone of the date that begins at a time in UTC.
+// midnight returns the first moment of a date in the zone. date is the start of that date in UTC.
 func (p Periods) midnight(date int64) int64 {
 	year, month, number := time.UnixMilli(date).UTC().Date()
 	t := time.Date(year, month, number, 0, 0, 0, 0, p.Zone)
@@ -60,8 +61,8 @@ func (p Periods) spread(previous Bucket, buckets []Bucket, now int64) {
 	}
 }
 
-// Fill returns a bucket for each period from the one that contains from, until just before until,
-// which should not be in the future. The buckets are those of a Collector.
+// Fill returns a bucket for each period that overlaps [from, until). until should not be in the
+// future. buckets is the result of a Collector.
 //
 // A period without points has Count 0 and no times but Time. If a value held throughout, it has
 // that as Min, Max, First and Last, with Holds, Area and Held. If none did, it has Gap.

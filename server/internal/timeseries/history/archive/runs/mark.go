@@ -7,25 +7,26 @@ import (
 	"banyan/server/internal/timeseries/history/archive/rollup"
 )
 
-// Mark ends the value that held when the hole began, in the buckets of a range from a time. Only the
-// first may precede the range. Area and Held of the others include the hole so far.
+// Mark applies a hole to the buckets of a range that begins at from: it ends the value that held when
+// the hole began. Only the first bucket may precede the range. On entry, Area and Held of the others
+// assume that the value held through the hole.
 func (hole Hole) Mark(buckets []rollup.Bucket, periods rollup.Periods, from, now int64) []rollup.Bucket {
 	first, start := periods.Start(from), periods.Start(hole.From)
 	next := sort.Search(len(buckets), func(i int) bool { return buckets[i].Begin >= hole.From })
 	switch {
 	case next == 0:
-	case buckets[next-1].LastTime >= hole.From: // which value held is not known any more
+	case buckets[next-1].LastTime >= hole.From: // the hole begins inside a bucket, so the value that held then is unknown
 		if b := &buckets[next-1]; b.Held > 0 {
-			release(b, b.Mean(), min(hole.Until, b.LastTime)-hole.From)
+			removeHeld(b, b.Mean(), min(hole.Until, b.LastTime)-hole.From)
 			b.Estimated = true
 		}
 	case !buckets[next-1].Holds:
 	case next < len(buckets) && buckets[next].Time == start:
-		release(&buckets[next], buckets[next-1].Last, buckets[next].Begin-hole.From)
+		removeHeld(&buckets[next], buckets[next-1].Last, buckets[next].Begin-hole.From)
 	default:
 		value := buckets[next-1].Last
 		if next < len(buckets) {
-			release(&buckets[next], value, buckets[next].Begin-buckets[next].Time)
+			removeHeld(&buckets[next], value, buckets[next].Begin-buckets[next].Time)
 		}
 		if start >= first && buckets[next-1].Time < start {
 			b := rollup.Bucket{Time: start, Begin: hole.From, Held: min(periods.End(start), now) - start}
@@ -34,9 +35,10 @@ func (hole Hole) Mark(buckets []rollup.Bucket, periods rollup.Periods, from, now
 		}
 		b := &buckets[next-1]
 		if b.Gap, b.Holds, b.LastTime = true, false, hole.From; start >= first {
-			release(b, value, min(periods.End(start), now)-hole.From)
+			removeHeld(b, value, min(periods.End(start), now)-hole.From)
 		}
 	}
+	// If another member may have the data, mark all periods of the hole as having a gap.
 	if from = max(from, hole.From); !hole.Lacking || from >= hole.Until {
 		return buckets
 	}
@@ -50,8 +52,8 @@ func (hole Hole) Mark(buckets []rollup.Bucket, periods rollup.Periods, from, now
 	return buckets
 }
 
-// release takes out a time during which a value did not hold after all.
-func release(b *rollup.Bucket, value float64, millis int64) {
+// removeHeld subtracts from a bucket a time during which a value did not hold after all.
+func removeHeld(b *rollup.Bucket, value float64, millis int64) {
 	if millis <= 0 {
 		return
 	}

@@ -18,8 +18,8 @@ type Run struct {
 	Known int64 // the highest number that any member is known to have
 	// Closed says that the leader has stopped, so that Known is final.
 	Closed bool
-	// Earlier marks what a member stored before it copied history: as a single node, or under an older release.
-	// It counts as one frame, which no log has, and its gaps are stored in its series.
+	// Earlier marks history that a member stored before replication began, as a single node or under
+	// an older release. It counts as one frame that no log has, and its gaps are stored in its series.
 	Earlier bool
 	Own     bool // this member recorded it
 }
@@ -75,8 +75,8 @@ func (l List) Learn(theirs List) (changed []Run) {
 	return changed
 }
 
-// Reach returns the runs that change when this member has come as far as one list says, and has
-// learnt what another says.
+// Reach returns the runs that change when this member has replicated as far as reached says, and has
+// learnt what another member's list, theirs, says.
 func (l List) Reach(reached, theirs List) (changed []Run) {
 	after := l.With(l.Learn(theirs)...)
 	for _, lack := range after.Lacks(reached) {
@@ -90,7 +90,7 @@ func (l List) Reach(reached, theirs List) (changed []Run) {
 	return slices.DeleteFunc(slices.Clone(after), func(r Run) bool { return r == before[r.ID] })
 }
 
-// Lack is a run of which one member has less than another.
+// Lack is a run of which this member has fewer frames than another.
 type Lack struct{ Has, Offered Run }
 
 // Lacks lists what another member has and this one does not.
@@ -109,7 +109,7 @@ func (l List) Lacks(theirs List) (lacks []Lack) {
 }
 
 // Behind returns how many milliseconds of another member's history this one lacks, and whether it
-// also lacks history from before the copying began.
+// also lacks history from before replication began.
 func (l List) Behind(theirs List) (millis int64, earlier bool) {
 	for _, lack := range l.Lacks(theirs) {
 		if lack.Offered.Earlier {
@@ -155,7 +155,7 @@ func (l List) Holes(unheard bool) (holes []Hole) {
 	return holes
 }
 
-// Between returns the holes that end after one time and begin before another.
+// Between returns the holes that overlap [from, until).
 func Between(holes []Hole, from, until int64) []Hole {
 	holes = holes[sort.Search(len(holes), func(i int) bool { return holes[i].Until > from }):]
 	return holes[:sort.Search(len(holes), func(i int) bool { return holes[i].From >= until })]

@@ -31,7 +31,7 @@ func ParseName(name string) (id ID, ok bool) {
 	return ID(n), err == nil && ID(n).Name() == name
 }
 
-// Span is the times of a block.
+// Span describes the time range and the number of rows of a block.
 type Span struct {
 	First, Last int64
 	// Previous is the time of the last row that the series had before, or 0. It shows whether
@@ -44,7 +44,7 @@ type Span struct {
 type Block struct {
 	Span
 	file   ID
-	times  extent // of length 0 if the block has its own
+	times  extent // its shared prefix; of length 0 if it shares none
 	data   []byte
 	packed bool
 }
@@ -52,7 +52,7 @@ type Block struct {
 // Size returns about how many bytes the block takes, without its share of the times.
 func (b *Block) Size() int64 { return int64(len(b.data)) + 2 }
 
-// extent is where a record is, with its checksum.
+// extent is the position of a record in the file, including its checksum.
 type extent struct{ offset, length uint32 }
 
 // header is what neighbouring blocks usually have in common.
@@ -63,7 +63,7 @@ type header struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksum fails for a record that is intact, but in another file or at another place.
+// checksum covers the file's ID and the offset too, so that it fails for an intact but misplaced record.
 func checksum(id ID, offset uint32, record []byte) uint32 {
 	return crc32.Update(uint32(id)^uint32(id>>32)^offset, castagnoli, record)
 }
@@ -88,7 +88,7 @@ func appendHeaders(to []byte, headers []header) []byte {
 // page is a record of blocks whose headers are decoded.
 type page struct {
 	extent
-	first   int64 // series
+	first   int64 // the ID of its first series
 	headers []header
 	series  []byte
 }
@@ -139,7 +139,7 @@ func (p *page) appendBlocks(to []Block, file ID, series int64) ([]Block, error) 
 }
 
 type directoryEntry struct {
-	first int64 // series
+	first int64 // the ID of the page's first series
 	extent
 }
 

@@ -50,7 +50,7 @@ func (s *Store) Path(id ID) string { return filepath.Join(s.Dir, id.Name()) }
 // Lookup appends the blocks that a file has of a series, in order.
 func (s *Store) Lookup(to []Block, id ID, series int64) (found []Block, err error) {
 	found = to
-	err = s.with(id, func(f *file) error {
+	err = s.withFile(id, func(f *file) error {
 		i := sort.Search(len(f.pages), func(i int) bool { return f.pages[i].first > series }) - 1
 		if i < 0 {
 			return nil
@@ -66,7 +66,7 @@ func (s *Store) Lookup(to []Block, id ID, series int64) (found []Block, err erro
 
 // Verify compares every record of a file with its checksum.
 func (s *Store) Verify(id ID) error {
-	return s.with(id, func(f *file) error {
+	return s.withFile(id, func(f *file) error {
 		verified := map[extent]bool{{}: true}
 		for _, at := range f.pages {
 			record, err := f.record(at.extent)
@@ -88,15 +88,15 @@ func (s *Store) Verify(id ID) error {
 }
 
 func (s *Store) record(id ID, at extent) (data []byte, err error) {
-	err = s.with(id, func(f *file) (err error) {
+	err = s.withFile(id, func(f *file) (err error) {
 		data, err = f.record(at)
 		return err
 	})
 	return data, err
 }
 
-// with calls use with an open file, and again if that was closed meanwhile to make room for another.
-func (s *Store) with(id ID, use func(*file) error) error {
+// withFile calls use with an open file, and again if that was closed meanwhile to make room for another.
+func (s *Store) withFile(id ID, use func(*file) error) error {
 	for {
 		f, err := s.file(id)
 		if err == nil {

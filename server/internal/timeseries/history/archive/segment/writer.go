@@ -24,8 +24,8 @@ type Summary struct {
 	Total       int64 // the sum of Block.Size
 }
 
-// Writer writes a new file. Blocks are added in the order of their series, and then of their times.
-// An error is returned by Finish.
+// Writer writes a new file. Blocks must be added in the order of their series, and then of their
+// times. Write errors are returned by Finish.
 type Writer struct {
 	Summary
 	id     ID
@@ -69,8 +69,8 @@ func (s *Store) Create(id ID) (*Writer, error) {
 	return w, nil
 }
 
-// Add appends a block, and returns its Block.Size. Its content is times and then rest. Times that are
-// not empty are stored once for all blocks that have the same.
+// Add appends a block, and returns its Block.Size. Its content is times followed by rest. If times is
+// not empty, it is stored once for all blocks that have the same.
 func (w *Writer) Add(series int64, span Span, times, rest []byte) int64 {
 	b := Block{Span: span, data: rest}
 	if len(times) > 0 {
@@ -189,8 +189,8 @@ func (w *Writer) Finish() error {
 	return durable.SyncDir(filepath.Dir(w.file.Name()))
 }
 
-// Discard deletes the file. It is for one that nothing can refer to yet.
+// Discard deletes a file that nothing refers to yet.
 func (w *Writer) Discard() {
 	_ = w.file.Close()
-	_ = os.Remove(w.file.Name()) // otherwise its owner does so later
+	_ = os.Remove(w.file.Name()) // if this fails, package disk deletes it later
 }

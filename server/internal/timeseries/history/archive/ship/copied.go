@@ -2,9 +2,9 @@ package ship
 
 import "math"
 
-// CopiedUntil returns the time up to which the other members have what this leader has recorded. A
-// failover can take back later samples, and puts its gap before them. A member that is further behind
-// than confirmWithin is not waited for.
+// CopiedUntil returns the time up to which the other members have replicated what this leader has
+// recorded. A failover can lose later samples, and puts its gap before them. A member that lags by
+// more than confirmWithin is not waited for.
 func (l *Log) CopiedUntil() int64 {
 	l.mu.Lock()
 	run, alone := l.run, len(l.members) == 0

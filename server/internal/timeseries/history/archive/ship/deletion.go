@@ -10,11 +10,11 @@ import (
 	"banyan/server/internal/timeseries/history/archive/runs"
 )
 
-// Deletion is a deleted range of one series, or of all below a path, or an Erasure. Members store
-// deletions for good and exchange them before any points, so that no member brings back what
-// another has deleted.
+// Deletion is a deleted range of one series or of all series below a path, or an Erasure. Members
+// store deletions permanently and exchange them before any points, so that no member brings back
+// what another has deleted.
 type Deletion struct {
-	Stamp       int64 // identifies it; points in frames with a higher one came later, and stay
+	Stamp       int64 // identifies it; points in frames with a higher stamp came later, and stay
 	Key, Below  string
 	From, Until int64
 }
@@ -34,15 +34,15 @@ func (l *Log) digest() (d Digest) {
 // confirmWithin is how long a deletion waits for the other members.
 const confirmWithin = 10 * time.Second
 
-// Asker is the connection on which another member asks for offers.
+// Asker represents another member that is connected and asks this one for offers.
 type Asker struct {
 	log *Log
-	// Both are nil until it has asked.
+	// What that member has. Both are nil until it has asked.
 	has  atomic.Pointer[Digest]
 	runs atomic.Pointer[runs.List]
 }
 
-// NewAsker makes deletions wait for a member until Close is called.
+// NewAsker registers a connected member. Deletions wait for it until Close is called.
 func (l *Log) NewAsker() *Asker {
 	a := &Asker{log: l}
 	l.askers.Store(a, true)
@@ -58,8 +58,8 @@ func (a *Asker) Asked(want *Want) {
 // Close says that the connection has ended.
 func (a *Asker) Close() { a.log.askers.Delete(a) }
 
-// Delete calls perform to carry out a deletion here. A leader then waits for the members that are
-// connected, or the next leader would show the deleted samples until this one returns.
+// Delete calls perform to apply a deletion here. A leader then waits until the connected members
+// have it. Otherwise the next leader would show the deleted samples until this one returns.
 func (l *Log) Delete(ctx context.Context, d Deletion, perform func() error) error {
 	if l.cfg.Role != Leader {
 		return perform()
@@ -83,7 +83,7 @@ func (l *Log) Delete(ctx context.Context, d Deletion, perform func() error) erro
 func (l *Log) deleteHere(ctx context.Context, d Deletion, perform func() error) error {
 	l.gate.Lock()
 	defer l.gate.Unlock()
-	// This cuts a frame, which has what came before the deletion.
+	// An empty write cuts a frame, which then holds all that came before the deletion.
 	if err := l.cfg.File.Write(ctx, func(context.Context, SQL) error { return nil }); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (l *Log) deleteHere(ctx context.Context, d Deletion, perform func() error) 
 	l.mu.Lock()
 	d.Stamp, d.Until = l.nextStamp(now), min(d.Until, now+1)
 	l.mu.Unlock()
-	if d.IsErasure() { // noted first: after a crash, this member finds again what it has left
+	if d.IsErasure() { // recorded first, so that the erasure can be completed after a crash
 		if err := l.noteDeletion(ctx, &d); err != nil {
 			return err
 		}
@@ -126,7 +126,7 @@ func (l *Log) noteDeletion(ctx context.Context, d *Deletion) error {
 	return nil
 }
 
-// acceptDeletions carries out those that are new to this member.
+// acceptDeletions applies the deletions that are new to this member.
 func (l *Log) acceptDeletions(ctx context.Context, deletions []Deletion) error {
 	if len(deletions) == 0 {
 		return nil
@@ -151,7 +151,8 @@ func (l *Log) acceptDeletions(ctx context.Context, deletions []Deletion) error {
 	return nil
 }
 
-// dropDeleted removes from the parts of a frame what was deleted after it was cut. The gate is held.
+// dropDeleted removes from the parts of a frame what was deleted after the frame was cut. The gate
+// is held.
 func (l *Log) dropDeleted(parts []Part, stamp int64) []Part {
 	for _, d := range l.deletions {
 		if d.IsErasure() && d.Stamp >= stamp {

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// An erasure's Key is erasureMark and then the sorted identities in hex, because it is stored for
-	// good and must name nothing. Older members pass it on, and delete nothing.
+	// An erasure's Key is erasureMark followed by the sorted identities in hex. It is stored
+	// permanently, so it must reveal no names. Older members pass it on, and delete nothing.
 	erasureMark  = "erase:"
 	identityText = 2 * 16
-	// keptFrames is how many of the newest frames an erasure rewrites. It drops the others, and a
-	// member that needs those sweeps.
-	keptFrames = 32
+	// erasureFrames is how many of the newest frames an erasure rewrites. It drops the older ones, and
+	// a member that needs those must sweep.
+	erasureFrames = 32
 )
 
 // Erasure returns the deletion of whole series, which leaves neither a gap nor their keys.
@@ -60,7 +60,7 @@ func (l *Log) eraseFromLog(ctx context.Context, tx SQL, d *Deletion) error {
 	l.logBytes.Store(0)
 	const dropOld = `DELETE FROM replica_frames AS f WHERE stamp <= ? AND id <= (SELECT max(id) FROM replica_frames) - ?
 		AND NOT EXISTS (SELECT 1 FROM replica_synced s WHERE s.run = f.run AND s.number < f.number)`
-	if _, err := tx.ExecContext(ctx, dropOld, d.Stamp, keptFrames); err != nil {
+	if _, err := tx.ExecContext(ctx, dropOld, d.Stamp, erasureFrames); err != nil {
 		return err
 	}
 

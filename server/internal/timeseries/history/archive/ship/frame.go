@@ -16,20 +16,20 @@ import (
 )
 
 const (
-	// maxPending bounds the points that wait for a frame while the disk does not take it.
+	// maxPending bounds the points that wait for a frame while the disk cannot be written.
 	maxPending = 500_000
-	// The log of frames takes a sixteenth of the budget, within these limits. A member that needs older
-	// frames sweeps.
+	// The log of frames takes a sixteenth of the budget, within these limits. A member that needs
+	// older frames must sweep.
 	maxLogBytes = 128 << 20
 	maxLogAge   = 24 * 3_600_000
 	// sweepMargin is how old a point may be, when its frame is cut, without a row in replica_late.
 	sweepMargin = 10 * 60_000
 )
 
-// Frame is what a leader accepted between two moments.
+// Frame is a unit of replication: all that a leader accepted since its previous frame.
 type Frame struct {
 	Run, Number int64
-	Cut         int64  // the later moment
+	Cut         int64  // the time at which the frame ended
 	Stamp       int64  // orders it against deletions
 	Data        []byte // a content, in gob and compressed; empty for none
 }
@@ -39,7 +39,7 @@ type content struct {
 	Cursors []Cursor
 }
 
-// Point is as in the archive.
+// Point mirrors codec.Point.
 type Point struct {
 	Time  int64
 	Bits  uint64
@@ -53,7 +53,7 @@ type Part struct {
 	Key      string
 	Points   []Point
 	Through  int64
-	Inserted bool // it may lie behind the end of the series
+	Inserted bool // it may lie before the end of the series
 
 	Corrections []codec.Correction // of some inserted points
 	Units       []codec.UnitRange  // likewise
@@ -64,15 +64,16 @@ type Cursor struct {
 	Sink     string
 	Identity []byte
 	Time     int64
-	// Logged says that the leader has appended it to its cursor log, and so that every member can read one.
+	// Logged says that the leader appended it to its cursor log, which implies that every member can
+	// read such a log.
 	Logged bool
 }
 
-// pending is the next frame.
+// pending is the content of the next frame.
 type pending struct {
 	content
 	points int
-	// oldest is the time of the oldest point that was dropped for lack of room, or 0.
+	// oldest is the time of the oldest point that was dropped because of maxPending, or 0.
 	oldest int64
 }
 
@@ -83,7 +84,8 @@ func (l *Log) Add(part Part) {
 	l.pending.add(part)
 }
 
-// Inserting holds off deletions and sweeps while what was added is not yet in its series.
+// Inserting blocks deletions and sweeps until done is called. Use it while points that were added to
+// a frame are not yet in their series.
 func (l *Log) Inserting() (done func()) {
 	l.gate.RLock()
 	return l.gate.RUnlock
@@ -129,7 +131,8 @@ func (l *Log) AddCursors(cursors []Cursor) {
 }
 
 // Cut ends the pending frame, if there is one. Every transaction of the archive runs store first, so
-// that whatever is on a leader's disk is in its log too, and then calls done before the next begins.
+// that whatever is on a leader's disk is in its log too. It then calls done with its result, before
+// the next transaction begins.
 func (l *Log) Cut() (store func(context.Context, SQL) error, done func(error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -144,7 +147,7 @@ func (l *Log) Cut() (store func(context.Context, SQL) error, done func(error)) {
 	l.pending = pending{}
 	frame := Frame{Run: run.ID, Number: run.Have, Cut: run.End, Stamp: l.nextStamp(run.End)}
 	store = func(ctx context.Context, tx SQL) (err error) {
-		if p.oldest != 0 { // the log lacks this number, so that the others sweep
+		if p.oldest != 0 { // points were dropped: leave this number out, so that the others sweep
 			err = noteLate(ctx, tx, [16]byte{}, p.oldest, frame.Cut)
 		} else if frame.Data, err = encodeContent(&p.content); err == nil {
 			err = l.logFrame(ctx, tx, &frame)
@@ -164,6 +167,7 @@ func (l *Log) Cut() (store func(context.Context, SQL) error, done func(error)) {
 			l.setRuns(l.runs.With(run))
 			return
 		}
+		// The transaction failed, so the frame's content is pending again, before what was added since.
 		l.logBytes.Store(0)
 		for _, part := range l.pending.Parts {
 			p.add(part)
@@ -205,7 +209,8 @@ func (l *Log) logFrame(ctx context.Context, tx SQL, f *Frame) error {
 	return err
 }
 
-// noteLateIn notes the series of a frame that a sweep from shortly before its time would not cover.
+// noteLateIn records the series with points so old that a sweep from shortly before the frame's time
+// would miss them.
 func (l *Log) noteLateIn(ctx context.Context, tx SQL, parts []Part, cut int64) error {
 	for i := range parts {
 		if oldest := oldestOf(parts[i].Points); oldest < cut-sweepMargin {

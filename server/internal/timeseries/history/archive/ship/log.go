@@ -1,8 +1,10 @@
-// Package ship keeps the archives of a cluster's members equal. A leader cuts what it accepts into
-// frames, every member logs the recent ones, and one that lacks older ones sweeps another's series.
-// It owns the replica_ tables of history.db. Series are opaque to it, and it makes no connections.
+// Package ship replicates history between the archives of a cluster's members. A leader groups what
+// it accepts into frames, and every member logs the recent frames. A member that needs older ones
+// sweeps instead: it copies a time range of all series from another member. The package owns the
+// replica_ tables of history.db. It does not look into series, and it makes no connections.
 //
-// The exported types that members send each other travel between versions: add fields, rename none.
+// The exported types that members send each other travel between versions, so fields may be added but
+// not renamed.
 package ship
 
 import (
@@ -17,7 +19,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/runs"
 )
 
-// Role is what an archive is in a cluster.
+// Role is the role of an archive in a cluster.
 type Role int
 
 // The roles. A follower records nothing, and stores what it accepts from other members.
@@ -34,24 +36,24 @@ type SQL interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// File is history.db. Write creates and opens it if necessary, and stores the result of Log.Cut first.
-// Read is called only after that.
+// File gives access to history.db. Write creates and opens the file if necessary, and stores the
+// result of Log.Cut first. Read is called only after a Write.
 type File interface {
 	Write(ctx context.Context, change func(context.Context, SQL) error) error
 	Read(ctx context.Context, work func(SQL) error) error
 }
 
-// Series is the series of an archive, by the texts of their keys.
+// Series gives access to the series of an archive, by the texts of their keys.
 type Series interface {
-	// Store does what the leader did. current says that nothing here is newer. Sync makes it durable.
+	// Store applies the parts of a frame. current says that nothing here is newer. Sync makes them durable.
 	Store(ctx context.Context, parts []Part, current bool) error
 	Sync(ctx context.Context) error
-	// Delete carries out a deletion, and Covers reports whether one is about a series.
+	// Delete applies a deletion, and Covers reports whether a deletion affects a series.
 	Delete(ctx context.Context, d *Deletion) error
 	Covers(d *Deletion, key string) bool
 	// Identity is the same wherever a series is moved.
 	Identity(key string) [16]byte
-	// Keys lists the series from one key until just before another, in order.
+	// Keys lists the keys in [from, until), in order.
 	Keys(ctx context.Context, from, until string) ([]string, error)
 	// Scan fills in about limit points of a series, and returns where the rest begins, or 0.
 	Scan(ctx context.Context, part *Swept, from, until int64, limit int) (next int64, err error)
@@ -62,7 +64,7 @@ type Series interface {
 	MergeCursorLog(ctx context.Context) error
 }
 
-// Config is what a Log is made of.
+// Config holds the dependencies of a Log.
 type Config struct {
 	Role     Role
 	File     File
@@ -95,7 +97,7 @@ CREATE TABLE IF NOT EXISTS replica_synced (run INTEGER PRIMARY KEY, number INTEG
 -- The members whose runs are known. The empty key says that a member opened the file last.
 CREATE TABLE IF NOT EXISTS replica_members (key TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;`
 
-// Log is one member's part in the copying.
+// Log is one member's replication log.
 type Log struct {
 	cfg      Config
 	holes    atomic.Pointer[[]runs.Hole]
@@ -105,7 +107,7 @@ type Log struct {
 
 	// The locks are taken in this order, and all but mu before those of the archive.
 	accepting sync.Mutex   // several members may offer the same frames
-	gate      sync.RWMutex // a deletion excludes insertions, offers and whatever is accepted
+	gate      sync.RWMutex // a deletion excludes insertions, offers and accepting
 	changing  sync.Mutex   // held during changeRuns
 
 	mu sync.Mutex // guards the fields below
@@ -114,27 +116,27 @@ type Log struct {
 	members []string // the keys of the others
 }
 
-// state is what the file says.
+// state is the in-memory copy of the replica_ tables.
 type state struct {
 	run       int64 // the ID of the run that is being recorded
 	runs      runs.List
 	stamp     int64 // the highest of any frame or deletion
 	deletions []Deletion
-	heard     map[string]bool
+	heard     map[string]bool // replica_members: the members whose runs are known
 }
 
 // New makes a Log. It does no I/O.
 func New(cfg Config) *Log { return &Log{cfg: cfg} }
 
-// Open loads the state while the file is being opened, and begins the run of a leader at a time. It
-// reports whether the series continue: then the time since the file was closed is a hole, and not a
-// gap to store.
+// Open loads the state while the file is being opened. A leader begins a new run at started. Open
+// reports whether the series continue, in which case the time since the file was closed is a hole,
+// and no gap must be stored for it.
 func (l *Log) Open(ctx context.Context, started int64, write func(func(context.Context, SQL) error) error) (continues bool, err error) {
 	s := state{heard: map[string]bool{}}
 	err = write(func(ctx context.Context, tx SQL) error {
 		var wasMember, used bool
-		const look = "SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'replica_runs'), alive OR EXISTS (SELECT 1 FROM series) FROM state"
-		if err := tx.QueryRowContext(ctx, look).Scan(&wasMember, &used); err != nil || !wasMember && l.cfg.Role == Single {
+		const stateQuery = "SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'replica_runs'), alive OR EXISTS (SELECT 1 FROM series) FROM state"
+		if err := tx.QueryRowContext(ctx, stateQuery).Scan(&wasMember, &used); err != nil || !wasMember && l.cfg.Role == Single {
 			return err
 		}
 		if _, err := tx.ExecContext(ctx, schema+"UPDATE replica_runs SET closed = 1 WHERE own AND NOT closed"); err != nil {
@@ -147,6 +149,7 @@ func (l *Log) Open(ctx context.Context, started int64, write func(func(context.C
 			_, err := tx.ExecContext(ctx, "DELETE FROM replica_members; DELETE FROM replica_frames; DELETE FROM replica_synced")
 			return err
 		}
+		// History that was stored outside the cluster becomes a run of its own.
 		var begun []runs.Run
 		if continues = s.heard[""]; !continues && used {
 			begun = append(begun, runs.Run{ID: newRunID(), End: l.cfg.Now(), Have: 1, Known: 1, Closed: true, Earlier: true, Own: true})
@@ -223,14 +226,14 @@ func putRuns(ctx context.Context, tx SQL, changed []runs.Run) error {
 	return nil
 }
 
-// setRuns also derives the holes. mu is held.
+// setRuns sets the runs, and derives the holes from them. mu is held.
 func (l *Log) setRuns(list runs.List) {
 	holes := list.Holes(slices.ContainsFunc(l.members, func(key string) bool { return !l.heard[key] }))
 	l.runs = list
 	l.holes.Store(&holes)
 }
 
-// Runs returns what this member has. It is empty until the file is open.
+// Runs returns the runs that this member has. It is empty until the file is open.
 func (l *Log) Runs() runs.List {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -264,7 +267,7 @@ func (l *Log) Ready(ctx context.Context) error {
 	if noted {
 		return nil
 	}
-	// Only after the archive's recovery are the gaps of what was stored earlier complete.
+	// The gaps of the history that was stored earlier are complete only after the archive's recovery.
 	if err := l.cfg.File.Write(ctx, func(context.Context, SQL) error { return nil }); err != nil {
 		return err
 	}
@@ -274,8 +277,8 @@ func (l *Log) Ready(ctx context.Context) error {
 	return l.changeRuns(ctx, "", nil, nil, nil)
 }
 
-// changeRuns notes that a member was heard, what it has, and how far this one has come. also may add
-// to the transaction.
+// changeRuns records that a member was heard from, the runs that it has, and the runs that this member
+// has now reached. If also is not nil, it runs in the same transaction.
 func (l *Log) changeRuns(ctx context.Context, member string, theirs, reached runs.List, also func(context.Context, SQL) error) error {
 	l.changing.Lock()
 	defer l.changing.Unlock()
@@ -303,7 +306,7 @@ func (l *Log) changeRuns(ctx context.Context, member string, theirs, reached run
 	return nil
 }
 
-// nextStamp returns a number above all that this member has seen, and near the time. mu is held.
+// nextStamp returns a stamp that is above all that this member has seen, and close to now. mu is held.
 func (l *Log) nextStamp(now int64) int64 {
 	l.stamp = max(l.stamp+1, now)
 	return l.stamp

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// maxOfferBytes ends the frames of one offer.
+	// maxOfferBytes is the size of frames at which an offer is full.
 	maxOfferBytes = 1 << 20
-	// A leader inserts what it accepts, at a cost for each series in each frame. If it lacks more than
-	// leaderSweepsFrom milliseconds, a sweep is cheaper.
+	// A leader inserts what it accepts, which has a cost for each series in each frame. If it lacks
+	// more than leaderSweepsFrom milliseconds, a sweep is cheaper.
 	leaderSweepsFrom = 2 * 60_000
 )
 
-// Want is what a member has, and so asks another for the rest.
+// Want is a request for replication. It says what a member has, so that another can offer the rest.
 type Want struct {
 	Runs      runs.List
 	Deletions Digest
@@ -29,7 +29,7 @@ type Offer struct {
 	Deletions []Deletion // all, if the two members have different ones
 	Frames    []Frame
 	More      bool    // ask again at once: further frames did not fit, or a deletion is to be confirmed
-	Beyond    []int64 // the runs whose next frames are not in the log
+	Beyond    []int64 // the runs whose next frames are not in the log, and need a sweep
 }
 
 // Want returns what this member has.
@@ -83,8 +83,8 @@ func (l *Log) Offer(ctx context.Context, want *Want) (*Offer, error) {
 	return offer, nil
 }
 
-// Accept stores the offer of the member with a key. Repeating it changes nothing. The run of a
-// damaged frame is added to those beyond the offer.
+// Accept stores the offer of the member with the given key. It is idempotent. The run of a damaged
+// frame is added to offer.Beyond, so that it is swept.
 func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 	had := l.digest()
 	if err := l.acceptDeletions(ctx, offer.Deletions); err != nil {
@@ -92,15 +92,15 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 	}
 	offer.More = offer.More || l.digest() != had
 	l.mu.Lock()
-	news := !l.heard[member] || slices.ContainsFunc(l.runs.Learn(offer.Runs), func(run runs.Run) bool {
-		// While a run goes on, its length is noted with its frames.
+	hasNews := !l.heard[member] || slices.ContainsFunc(l.runs.Learn(offer.Runs), func(run runs.Run) bool {
+		// The growth of a run that is still going is recorded with its frames instead.
 		before, known := l.runs.Find(run.ID)
 		stillRunning := known && before.Closed == run.Closed && l.runs.IsNewest(run.ID)
 		fellBehind := before.Have == before.Known && len(offer.Beyond) > 0
 		return !stillRunning || fellBehind
 	})
 	l.mu.Unlock()
-	if news {
+	if hasNews {
 		if err := l.changeRuns(ctx, member, offer.Runs, nil, nil); err != nil {
 			return err
 		}
@@ -108,10 +108,10 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 	if len(offer.Frames) == 0 {
 		return nil
 	}
-	// New frames would push those that are to be replayed out of the log.
 	if err := l.cfg.Writable(); err != nil {
 		return err
 	}
+	// Replay first, since new frames would push those that are to be replayed out of the log.
 	if err := l.replay(ctx); err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 	return l.acceptFrames(ctx, member, offer)
 }
 
-// acceptFrames stores the content of the frames that continue a run, and only then the frames.
+// acceptFrames applies the frames that continue a run. It logs them only once their content is durable.
 func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) error {
 	var frames []Frame
 	var contents []content
@@ -159,7 +159,7 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 	if err := l.cfg.Series.Sync(ctx); err != nil {
 		return err
 	}
-	if err := l.raise(ctx, cursors); err != nil {
+	if err := l.raiseCursors(ctx, cursors); err != nil {
 		return err
 	}
 	return l.changeRuns(ctx, member, offer.Runs, reached, func(ctx context.Context, tx SQL) error {
@@ -178,9 +178,9 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 	})
 }
 
-// raise advances cursors. A leader leaves its own alone: its sinks have read them already, and an
-// older cursor only repeats samples.
-func (l *Log) raise(ctx context.Context, cursors []Cursor) error {
+// raiseCursors advances cursors. A leader leaves its own unchanged: its sinks have already read them,
+// and an older cursor only repeats samples.
+func (l *Log) raiseCursors(ctx context.Context, cursors []Cursor) error {
 	if l.cfg.Role == Leader {
 		return nil
 	}

@@ -1,11 +1,14 @@
 package ship
 
-// Reconcile returns the incoming points that are new, and the times of own points to remove. That one
-// member stopped is no gap where another had recorded a sample since: that member went on.
-// stopped is the code of such a gap. isRemoved is asked about own points that the sender lacks.
-func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Point) bool) (fresh []Point, void []int64) {
+// Reconcile compares the points of a series on two members. It returns the incoming points that are
+// new, and the times of own points to remove.
+//
+// A gap with the code stopped is dropped if it directly follows a sample that only the other member
+// has, because that member continued recording. isRemoved decides whether to remove an own point
+// that the sender lacks.
+func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Point) bool) (fresh []Point, obsolete []int64) {
 	var previous Point
-	from := 0 // of previous: -1 for own, 1 for incoming, 0 for both
+	from := 0 // the source of previous: -1 for own, 1 for incoming, 0 for both
 	for len(own)+len(incoming) > 0 {
 		var p Point
 		side := 0
@@ -16,7 +19,7 @@ func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Poin
 			p, incoming, side = incoming[0], incoming[1:], 1
 		default:
 			if p = own[0]; isGap(p) && !isGap(incoming[0]) {
-				p, void, side = incoming[0], append(void, p.Time), 1
+				p, obsolete, side = incoming[0], append(obsolete, p.Time), 1
 			}
 			own, incoming = own[1:], incoming[1:]
 		}
@@ -24,12 +27,12 @@ func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Poin
 		hides := p.Code == stopped && !isGap(previous) && followsOtherSide
 		switch {
 		case side < 0 && (hides || isRemoved(p)):
-			void = append(void, p.Time)
+			obsolete = append(obsolete, p.Time)
 		case !hides:
 			if previous, from = p, side; side > 0 {
 				fresh = append(fresh, p)
 			}
 		}
 	}
-	return fresh, void
+	return fresh, obsolete
 }

@@ -17,14 +17,14 @@ const (
 	pageSeries = 128
 )
 
-// Sweep asks for a time of all series, in the order of their keys. It is how a member gets what
-// the log of frames no longer has.
+// Sweep asks for a time range of all series, in the order of their keys. It is how a member catches
+// up when the log no longer has the frames that it needs.
 type Sweep struct {
 	From, Until int64
-	Runs        runs.List // that the member has when it is done
+	Runs        runs.List // the runs that the member has when the sweep is done
 	After       string    // the key of the last series that it has stored
-	// Covered is a time before which the sender has had all that the member has, or 0. A mark of
-	// silence that the sender lacks there was removed by a late reading.
+	// Covered is a time before which the sender has had everything that the member has, or 0. If the
+	// sender lacks a mark of silence before then, a late reading has removed that mark.
 	Covered int64
 }
 
@@ -38,14 +38,14 @@ type Page struct {
 	Last      bool
 }
 
-// Swept is a part of a series.
+// Swept is a part of a series in a Page.
 type Swept struct {
 	Key    string
 	From   int64 // where its first part begins
 	Points []Point
 	// Corrections name the points that have replaced others.
 	Corrections []codec.Correction
-	// The other fields are set in its last part, and mean what they do in the archive.
+	// The other fields are set in the last part of a series, and mean what they do in the archive.
 	Through                      int64
 	Units, Days, Hours           []byte
 	Expired, HoursFrom, KeptFrom int64
@@ -57,7 +57,7 @@ type Late struct {
 	Oldest, Cut int64
 }
 
-// PlanSweep returns the sweep for the runs that are beyond an offer, or nil if none is needed any more.
+// PlanSweep returns the sweep for the runs in offer.Beyond, or nil if none is needed any more.
 func (l *Log) PlanSweep(offer *Offer) *Sweep {
 	sweep, mine := &Sweep{From: math.MaxInt64}, l.Runs()
 	if len(offer.Runs.Lacks(mine)) == 0 {
@@ -105,8 +105,8 @@ func (l *Log) Export(ctx context.Context, sweep *Sweep, send func(*Page) error) 
 	}
 	e := exporter{Log: l, send: send, page: Page{Deletions: l.digest()}}
 	oldest, err := e.addLate(ctx, sweep.From)
-	keys, failure := l.cfg.Series.Keys(ctx, sweep.After, "0") // '0' follows '/'
-	err = errors.Join(err, failure)
+	keys, keysErr := l.cfg.Series.Keys(ctx, sweep.After, "0") // '0' follows '/'
+	err = errors.Join(err, keysErr)
 	for i := 0; i < len(keys) && err == nil; i++ {
 		from := sweep.From
 		for _, identity := range [][16]byte{{}, l.cfg.Series.Identity(keys[i])} {
@@ -131,7 +131,8 @@ func (e *exporter) sendPage() error {
 	return err
 }
 
-// addLate returns the oldest point of each series that got late ones since a time.
+// addLate adds the rows of replica_late since a time to the page, and returns the oldest point of each
+// of their series.
 func (e *exporter) addLate(ctx context.Context, since int64) (oldest map[[16]byte]int64, err error) {
 	oldest = map[[16]byte]int64{}
 	return oldest, e.cfg.File.Read(ctx, func(db SQL) error {
@@ -145,6 +146,7 @@ func (e *exporter) addLate(ctx context.Context, since int64) (oldest map[[16]byt
 	})
 }
 
+// addSeries adds a range of one series, and sends the page whenever it is full.
 func (e *exporter) addSeries(ctx context.Context, key string, from, until int64) (err error) {
 	for first, more := from, true; more && err == nil; {
 		part := Swept{Key: key, From: first}
@@ -183,7 +185,7 @@ func (e *exporter) addCursors(ctx context.Context) (err error) {
 	return err
 }
 
-// AcceptPage stores a page of the member with a key, and advances the sweep.
+// AcceptPage stores a page from the member with the given key, and advances the sweep.
 func (l *Log) AcceptPage(ctx context.Context, member string, sweep *Sweep, page *Page) error {
 	if err := l.cfg.Writable(); err != nil {
 		return err
@@ -198,7 +200,7 @@ func (l *Log) AcceptPage(ctx context.Context, member string, sweep *Sweep, page 
 	if err := l.cfg.Series.Merge(ctx, page.Series, sweep.Covered); err != nil {
 		return err
 	}
-	if err := l.raise(ctx, page.Cursors); err != nil {
+	if err := l.raiseCursors(ctx, page.Cursors); err != nil {
 		return err
 	}
 	if page.Last || len(page.Late) > 0 {

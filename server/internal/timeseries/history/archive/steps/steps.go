@@ -8,12 +8,12 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// minMargin is the margin that lets a reader follow changes of quality as if it had all points.
+// minMargin is the smallest margin with which a reader sees changes of quality as if it had all points.
 const minMargin = 2
 
-// Grid is the times Phase + n*Step. At each, a query needs the points of the Length before it, and
-// the last point. It also needs each gap, and the points around each change of quality, because its
-// warnings name them. The zero value needs all points.
+// Grid describes the times Phase + n*Step at which a query evaluates a series. At each, the query
+// needs the points within the preceding Length, and the last point. It also needs each gap and the
+// points around each change of quality, because its warnings name them. The zero value needs all points.
 type Grid struct {
 	Step, Phase, Length int64
 
@@ -23,7 +23,7 @@ type Grid struct {
 	Margin int
 }
 
-// Sparse reports whether the grid can do without some points.
+// Sparse reports whether the grid allows any points to be omitted.
 func (g *Grid) Sparse() bool { return g.Step > max(1, g.Length) }
 
 // CutAt returns a copy with more cuts.
@@ -35,13 +35,13 @@ func (g Grid) CutAt(times ...int64) Grid {
 	return g
 }
 
-// Next returns the first time of the grid at or after another.
+// Next returns the first time of the grid that is not before at.
 func (g *Grid) Next(at int64) int64 {
 	return at + ((g.Phase-at)%g.Step+g.Step)%g.Step
 }
 
-// Pick appends the indexes of the needed points among some that have the same quality. It does not
-// know what precedes or follows them, so it keeps a margin at each end.
+// Pick appends the indexes of the needed points to picked. times belong to consecutive points of the
+// same quality. What precedes or follows them is unknown, so it keeps a margin at each end.
 func (g *Grid) Pick(picked []int, times []int64) []int {
 	if len(times) == 0 {
 		return picked
@@ -84,7 +84,7 @@ func (g *Grid) pickUncut(picked []int, times []int64, from int) []int {
 	return picked
 }
 
-// Thin removes in place the points that are not needed. Doing so again removes nothing that is.
+// Thin removes, in place, the points that are not needed. It is safe to apply it again to its result.
 func (g *Grid) Thin(points []codec.Point) []codec.Point {
 	if !g.Sparse() || len(points) <= 2*minMargin {
 		return points
@@ -92,9 +92,9 @@ func (g *Grid) Thin(points []codec.Point) []codec.Point {
 	return g.AppendNeeded(points[:0], points)
 }
 
-// AppendNeeded appends those of some points that a sparse grid needs.
-func (g *Grid) AppendNeeded(kept, points []codec.Point) []codec.Point {
-	// Margins at the ends of each part cost little, and let the scratch space be small.
+// AppendNeeded appends to dst the points that a sparse grid needs.
+func (g *Grid) AppendNeeded(dst, points []codec.Point) []codec.Point {
+	// Work in parts to keep the scratch space small. The margins at their ends cost little.
 	const part = 512
 	times, picked := make([]int64, 0, part), make([]int, 0, part)
 	for len(points) > 0 {
@@ -106,12 +106,12 @@ func (g *Grid) AppendNeeded(kept, points []codec.Point) []codec.Point {
 		alike := points[:len(times)]
 		points = points[len(times):]
 		if alike[0].IsGap() {
-			kept = append(kept, alike...)
+			dst = append(dst, alike...)
 			continue
 		}
 		for _, i := range g.Pick(picked, times) {
-			kept = append(kept, alike[i])
+			dst = append(dst, alike[i])
 		}
 	}
-	return kept
+	return dst
 }

@@ -2,7 +2,7 @@ package disk
 
 import "banyan/server/internal/timeseries/history/archive/codec"
 
-// What blocks hold, and the periods of rollups.
+// Aliases for the rows of blocks, and for the periods of rollups.
 type (
 	Point   = codec.Point
 	Bucket  = codec.Bucket

@@ -8,8 +8,8 @@ import (
 
 const noteSynced = "REPLACE INTO replica_synced (run, number) VALUES (?, ?)"
 
-// Beat is to be called every few seconds. A leader stores a frame, even an empty one, which says
-// that it still records.
+// Beat is the heartbeat, and must be called every few seconds. A leader stores a frame, even an empty
+// one, to show that it is still recording.
 func (l *Log) Beat(ctx context.Context) error {
 	if err := l.Ready(ctx); err != nil {
 		return err
@@ -34,8 +34,8 @@ func (l *Log) Beat(ctx context.Context) error {
 	return errors.Join(err, l.replay(ctx))
 }
 
-// replay stores the last frames of this member's former runs again, once. A frame is on disk before
-// its points are, so after a crash the member would lack samples that it believes to have.
+// replay applies the last frames of this member's former runs again, once after a start. A frame
+// reaches the disk before its points do, so after a crash the member may lack samples of its frames.
 func (l *Log) replay(ctx context.Context) error {
 	if l.replayed.Load() {
 		return nil
@@ -78,11 +78,12 @@ func (l *Log) replay(ctx context.Context) error {
 	return err
 }
 
-// correctedRun is no run. Its row in replica_synced says that the corrections of all logged frames
-// were stored. An older release logs them without storing them, and deletes that row when it starts.
+// correctedRun is a pseudo run ID. Its row in replica_synced says that the corrections of all logged
+// frames were stored. An older release logs corrections without storing them, and deletes that row
+// when it starts.
 const correctedRun = -1
 
-// replayCorrections stores those that this member has ignored before it was upgraded.
+// replayCorrections stores the corrections that this member ignored before it was upgraded.
 func (l *Log) replayCorrections(ctx context.Context) error {
 	var parts []Part
 	err := l.cfg.File.Read(ctx, func(db SQL) error {
