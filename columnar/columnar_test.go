@@ -228,7 +228,7 @@ func TestEncodersMakeTheSameFile(t *testing.T) {
 }
 
 func TestDigitsAreFoundAtEveryPosition(t *testing.T) {
-	for shift := range span {
+	for shift := range maskBytes {
 		text := bytes.Repeat([]byte("x"), shift)
 		for c := range 256 {
 			text = append(text, byte(c), '7', byte(255-c))

@@ -7,14 +7,14 @@ import (
 
 func isDigit(c byte) bool { return c-'0' <= 9 }
 
-// span is how many bytes one mask describes.
-const span = 64
+// maskBytes is how many bytes one mask describes.
+const maskBytes = 64
 
 // digitMask returns a bit for each digit among the first span bytes of a text. It tests eight bytes
 // at a time, because a branch on each byte is mispredicted at both ends of every number.
 func digitMask(text []byte) (mask uint64) {
 	const each = 0x0101010101010101
-	text = text[:min(len(text), span)]
+	text = text[:min(len(text), maskBytes)]
 	at := 0
 	for ; at+8 <= len(text); at += 8 {
 		values := binary.LittleEndian.Uint64(text[at:]) ^ '0'*each
@@ -29,9 +29,10 @@ func digitMask(text []byte) (mask uint64) {
 	return mask
 }
 
-// takeDigits appends the digits of a text to a list, and turns the text into its template.
+// takeDigits appends the digits of a text to a list. It replaces them with 0 in the text, which
+// turns the text into its template.
 func takeDigits(to, text []byte) []byte {
-	for from := 0; from < len(text); from += span {
+	for from := 0; from < len(text); from += maskBytes {
 		for mask := digitMask(text[from:]); mask != 0; mask &= mask - 1 {
 			at := from + bits.TrailingZeros64(mask)
 			to, text[at] = append(to, text[at]), '0'
@@ -40,11 +41,12 @@ func takeDigits(to, text []byte) []byte {
 	return to
 }
 
-// putDigits turns a template into a text. Its digits begin at next, and lie step bytes apart.
+// putDigits turns a template back into a text, in place. The text's digits begin at digits[next],
+// and lie step bytes apart.
 func putDigits(template, digits []byte, next, step int) {
-	for from := 0; from < len(template); from += span {
+	for from := 0; from < len(template); from += maskBytes {
 		for mask := digitMask(template[from:]); mask != 0; mask &= mask - 1 {
-			if at := from + bits.TrailingZeros64(mask); template[at] == '0' { // a malformed one has other digits
+			if at := from + bits.TrailingZeros64(mask); template[at] == '0' { // a malformed template has other digits
 				template[at] = digits[next]
 				next += step
 			}

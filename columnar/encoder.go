@@ -21,9 +21,9 @@ type Encoder struct {
 
 	// The block that is being filled.
 	block    summary
-	bytes    int
-	numbers  [8][]int64
-	texts    [3]textWriter
+	bytes    int           // the total size of its texts
+	numbers  [8][]int64    // the numeric columns, in the order of the list in Add
+	texts    [3]textWriter // message, header and fields
 	words    wordSet
 	numbered [][]byte // for each template of a message, its words that have digits
 	scratch  []byte
@@ -39,8 +39,8 @@ type Block struct {
 // NewEncoder returns an encoder whose filters have the words that split finds in the messages.
 func NewEncoder(split Splitter) (*Encoder, error) {
 	thorough, err := newCompressor(zstd.SpeedDefault)
-	fast, another := newCompressor(zstd.SpeedFastest)
-	return &Encoder{split: split, thorough: thorough, fast: fast}, errors.Join(err, another)
+	fast, fastErr := newCompressor(zstd.SpeedFastest)
+	return &Encoder{split: split, thorough: thorough, fast: fast}, errors.Join(err, fastErr)
 }
 
 func newCompressor(level zstd.EncoderLevel) (*zstd.Encoder, error) {
@@ -48,8 +48,8 @@ func newCompressor(level zstd.EncoderLevel) (*zstd.Encoder, error) {
 		zstd.WithAllLitEntropyCompression(true), zstd.WithZeroFrames(true))
 }
 
-// Add appends a row, whose key must be positive and above all before it. The caller ends a block at
-// MaxBlockRows, or once it has BlockBytes.
+// Add appends a row, whose key must be positive and higher than all earlier ones. The caller must
+// end a block at MaxBlockRows, or once it has BlockBytes.
 func (e *Encoder) Add(r *Row) error {
 	b, committed := &e.block, r.Committed()
 	size := len(r.Message) + len(r.Header) + len(r.Fields)
@@ -75,8 +75,8 @@ func (e *Encoder) Add(r *Row) error {
 	return nil
 }
 
-// addWords adds a message to the filter. Messages of one template differ only in the words that
-// have digits, so a template is split once.
+// addWords adds the words of a message to the filter. Messages with the same template differ only in
+// the words that have digits, so each template is split only once.
 func (e *Encoder) addWords(id int64, template, digits []byte) {
 	if id == int64(len(e.numbered)) {
 		e.scratch = e.split(e.scratch[:0], template)
@@ -96,7 +96,8 @@ func (e *Encoder) addWords(id int64, template, digits []byte) {
 	e.words.add(e.scratch)
 }
 
-// Finish returns the rows added so far, at least one, as the block with this index in its file.
+// Finish encodes the rows added so far, of which there must be at least one, as the block with this
+// index in its file.
 func (e *Encoder) Finish(index int) *Block {
 	b := &Block{index: index, summary: e.block}
 	n, parts := &e.numbers, &b.parts
@@ -118,7 +119,7 @@ func (e *Encoder) Finish(index int) *Block {
 		case partMessageDigits, partHeaderDigits, partFieldsDigits:
 			compressor = e.fast
 		case partFilter:
-			compressor = nil // it is random
+			compressor = nil // a Bloom filter does not compress
 		}
 		parts[part] = pack(partID(index, part), content, compressor)
 	}

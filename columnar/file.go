@@ -9,7 +9,7 @@ import (
 	"weak"
 )
 
-// Source fetches a part into memory that it does not use again. For a part that is missing or can
+// Source fetches a part. It must not reuse the returned memory. For a part that is missing or can
 // never be read, the error wraps ErrDamaged. Any other error ends a scan.
 type Source func(id int64) ([]byte, error)
 
@@ -20,8 +20,8 @@ type File struct {
 	damaged atomic.Bool
 
 	mu sync.Mutex // guards recent
-	// recent are decoded blocks, for readers that go through one page by page. They last until the
-	// next garbage collection, so they need no limit in bytes.
+	// recent caches decoded blocks, for readers that page through one. The pointers are weak, so the
+	// cache needs no limit in bytes.
 	recent [8]weak.Pointer[block]
 }
 
@@ -57,10 +57,11 @@ func decodeDirectory(content []byte) (blocks []summary, err error) {
 	return blocks, in.end()
 }
 
-// Damaged reports whether a reader has met a damaged part, even one that it could do without.
+// Damaged reports whether a reader has found a damaged part, even one that it did not need.
 func (f *File) Damaged() bool { return f.damaged.Load() }
 
-// Blocks returns the blocks whose summaries admit rows of a query, in its order.
+// Blocks returns the blocks that may have rows for a query, judging by their summaries, in the
+// query's order.
 func (f *File) Blocks(q *Query) (found []int) {
 	from := sort.Search(len(f.blocks), func(i int) bool { return f.blocks[i].last > q.After })
 	until := sort.Search(len(f.blocks), func(i int) bool { return f.blocks[i].first >= q.Before })
@@ -83,6 +84,7 @@ func (f *File) Keys(block int) (first, last int64) {
 	return f.blocks[block].first, f.blocks[block].last
 }
 
+// content fetches, verifies and decompresses a part.
 func (f *File) content(from Source, id int64, scratch *Scratch) ([]byte, error) {
 	part, err := from(id)
 	if err == nil {
@@ -94,10 +96,11 @@ func (f *File) content(from Source, id int64, scratch *Scratch) ([]byte, error) 
 	return part, err
 }
 
+// contentOrSpare is content for a part that is stored twice. It falls back to the second copy.
 func (f *File) contentOrSpare(from Source, id int64, scratch *Scratch) ([]byte, error) {
 	content, err := f.content(from, id, scratch)
 	if err != nil {
-		if spare, failed := f.content(from, id+1, scratch); failed == nil {
+		if spare, spareErr := f.content(from, id+1, scratch); spareErr == nil {
 			return spare, nil
 		}
 	}
@@ -149,12 +152,12 @@ func (l *lazy[T]) get(fetch func() ([]byte, error), decode func([]byte) (*T, err
 	return column, nil
 }
 
-func decodeIdentity(in input, of *summary) (*identity, error) {
-	c := &identity{in.deltas(of.rows), in.deltas(of.rows), in.values(of.rows)}
-	for row := 1; row < of.rows; row++ {
+func decodeIdentity(in input, block *summary) (*identity, error) {
+	c := &identity{in.deltas(block.rows), in.deltas(block.rows), in.values(block.rows)}
+	for row := 1; row < block.rows; row++ {
 		in.bad = in.bad || c.keys[row] <= c.keys[row-1]
 	}
-	in.bad = in.bad || c.keys[0] != of.first || c.keys[of.rows-1] != of.last
+	in.bad = in.bad || c.keys[0] != block.first || c.keys[block.rows-1] != block.last
 	return c, in.end()
 }
 

@@ -6,17 +6,18 @@ import (
 	"strings"
 )
 
-// A Bloom filter with 8 bits a word and 5 probes lets about 2 % of the blocks without a word pass.
+// A Bloom filter with 8 bits a word and 5 probes has about 2 % false positives.
 const (
 	filterBytesPerWord = 1
 	filterProbes       = 5
 )
 
-// splitMarks are in every filter that is written today. Older filters lack the words that
-// touch a script without spaces, such as Chinese. There are so many that no filter has all by chance.
+// splitMarks are pseudo words that mark a filter as having the current word splitting. Filters without
+// them lack the words that touch a script without spaces, such as Chinese. There are eight, so that
+// an older filter does not match all of them by chance.
 var splitMarks = []string{"#1", "#2", "#3", "#4", "#5", "#6", "#7", "#8"}
 
-// firstUnspaced begins Thai, the first of those scripts in Unicode.
+// firstUnspaced is the first code point of Thai, the lowest script without spaces in Unicode.
 const firstUnspaced = 0x0e00
 
 // hashWord is FNV-1a with a final mix. It is part of the format.
@@ -29,7 +30,7 @@ func hashWord[T string | []byte](word T) uint64 {
 	return h ^ h>>29 | 1 // 0 marks a free slot of wordSet
 }
 
-// probe is the nth bit of a word, in a filter of so many bytes.
+// probe returns the position of the nth bit for a word's hash, in a filter of the given size.
 func probe(hash uint64, n, bytes int) uint64 {
 	h := hash + uint64(n)*0x9e3779b97f4a7c15
 	h = (h ^ h>>31) * 0xbf58476d1ce4e5b9
@@ -60,7 +61,7 @@ func (c *Cursor) mayHaveWords() bool {
 	}
 	filter, err := c.file.content(c.from, partID(c.block.index, partFilter), nil)
 	if errors.Is(err, ErrDamaged) {
-		return true // the messages decide
+		return true // without the filter, the messages have to be read
 	}
 	if c.err = err; err != nil {
 		return false
@@ -88,13 +89,13 @@ func (c *Cursor) mayHaveUnspaced() bool {
 	return false
 }
 
-// wordSet has the hashes of distinct words, by open addressing. Their number sizes the filter.
+// wordSet is a hash set of word hashes, with open addressing. Their number determines the filter's size.
 type wordSet struct {
 	slots []uint64
 	count int
 }
 
-// add takes words that each end with a space.
+// add adds words, each of which ends with a space.
 func (s *wordSet) add(words []byte) {
 	from := 0
 	for at, c := range words {

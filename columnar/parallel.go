@@ -34,26 +34,26 @@ func Parallel(blocks []int, worker func(next func() (block int, more bool)) erro
 	return nil
 }
 
-// SkipEmpty tries blocks on all CPUs, and returns how many at the start of the list have no row of
-// interest. It gives up after so many blocks.
+// SkipEmpty tests blocks on all CPUs, and returns how many at the start of the list are empty. It
+// tests at most limit blocks.
 func SkipEmpty(blocks []int, limit int, empty func(block int) bool) int {
-	places := make([]int, min(len(blocks), limit))
-	for i := range places {
-		places[i] = i
+	indexes := make([]int, min(len(blocks), limit))
+	for i := range indexes {
+		indexes[i] = i
 	}
 	var mu sync.Mutex
-	first := len(places)
-	_ = Parallel(places, func(next func() (int, bool)) error { // no worker fails
-		for place, more := next(); more; place, more = next() {
-			found := !empty(blocks[place])
+	first := len(indexes)
+	_ = Parallel(indexes, func(next func() (int, bool)) error { // no worker fails
+		for index, more := next(); more; index, more = next() {
+			found := !empty(blocks[index])
 			mu.Lock()
 			if found {
-				first = min(first, place)
+				first = min(first, index)
 			}
-			done := first < len(places)
+			done := first < len(indexes)
 			mu.Unlock()
 			if done {
-				break // earlier places were taken already, and their workers finish them
+				break // the earlier blocks are already taken, and their workers finish them
 			}
 		}
 		return nil

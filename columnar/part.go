@@ -58,7 +58,7 @@ func checksum(id int64, content []byte) uint32 {
 	return crc32.Update(uint32(id)+1, castagnoli, content)
 }
 
-// pack makes a part. Without an encoder, the content is stored as it is.
+// pack builds a part from its content. With a nil encoder, the content is not compressed.
 func pack(id int64, content []byte, encoder *zstd.Encoder) []byte {
 	part := make([]byte, 5, 64+len(content)/2)
 	if encoder != nil {
@@ -101,7 +101,7 @@ func unpack(id int64, part []byte, scratch *Scratch) ([]byte, error) {
 
 var errMalformed = fmt.Errorf("%w: a part cannot be decoded", ErrDamaged)
 
-// input reads the content of a part. After a value that does not fit, it returns zeros.
+// input reads the content of a part. After a malformed value, it returns zeros.
 type input struct {
 	left    []byte
 	bad     bool
@@ -160,7 +160,7 @@ func (in *input) deltas(rows int) []int64 {
 	return column
 }
 
-// end reports whether the content was read exactly.
+// end returns an error unless the content was well-formed and read completely.
 func (in *input) end() error {
 	if in.bad || len(in.left) > 0 {
 		return errMalformed
@@ -189,9 +189,9 @@ func appendValues(to []byte, column []int64) []byte {
 	return to
 }
 
-// appendDeltas writes the differences between neighbours, in the largest power of 1,000 that divides
-// them all: most timestamps have seconds or milliseconds only. Differences may overflow, as the sums
-// that restore them overflow alike. It overwrites the column.
+// appendDeltas writes the differences between consecutive values, in units of the largest power of
+// 1,000 that divides them all, since most timestamps have only seconds or milliseconds. A difference
+// may overflow, because the sum that restores it overflows in the same way. It overwrites column.
 func appendDeltas(to []byte, column []int64) []byte {
 	first, unit := column[0], int64(1e9)
 	deltas := column

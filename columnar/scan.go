@@ -14,11 +14,12 @@ type Query struct {
 	Severity      int64 // the minimum
 	Timed         bool  // whether From and To apply
 	From, To      int64 // commit times, both inclusive
-	// Words all occur in a matching message. They only skip blocks; the functions below decide.
+	// Words must all occur in a matching message. They serve only to skip blocks, and the functions
+	// below decide on each row.
 	Words []string
 	// Template reports whether a message with this template can match; nil if any can.
 	Template func(string) bool
-	// Message decides on a message whose template can match; nil if that is enough.
+	// Message tests a message whose template can match; nil if the template alone decides.
 	Message func(string) bool
 }
 
@@ -42,7 +43,7 @@ type Cursor struct {
 	// Row has the key, the number, the severity and what Load has added. Its texts are valid until
 	// the next call of Next.
 	Row Row
-	// Template is that of the message, once it is loaded. It needs no digits to be read.
+	// Template is the message's template, once MessageTemplate is loaded. That reads no digits.
 	Template string
 	// Damaged is set for a row that needs a damaged part, to be matched or to be loaded. Only its
 	// key, number and severity are valid.
@@ -54,22 +55,22 @@ type Cursor struct {
 	block   *block
 	scratch *Scratch
 	err     error
-	broken  uint16 // parts that are damaged
+	broken  uint16 // a bit for each part that is damaged
 
-	identity   *identity
-	row, step  int
-	left       int
-	loaded     Columns
-	buffers    [3][]byte
-	admissible []int8  // by template: 1 or -1, and 0 before Query.Template was asked
-	templateOf []int64 // by row; set with admissible
+	identity        *identity
+	row, step       int // the current row, and 1 or -1 for the direction
+	left            int // the number of rows still to visit
+	loaded          Columns
+	buffers         [3][]byte
+	templateResults []int8  // the result of Query.Template by template: 1, -1, or 0 if not asked yet
+	templateOf      []int64 // by row; set with admissible
 }
 
 // Scan returns a cursor before the first row of a block.
 func (f *File) Scan(from Source, block int, q *Query) *Cursor { return f.ScanWith(nil, from, block, q) }
 
-// ScanWith is Scan for a reader that does not come back to the block. It ends the previous cursor
-// with the same scratch.
+// ScanWith is Scan for a reader that will not return to the block, so that it can be decoded into
+// scratch. The previous cursor with the same scratch becomes invalid.
 func (f *File) ScanWith(scratch *Scratch, from Source, index int, q *Query) *Cursor {
 	c := &Cursor{file: f, from: from, query: q, scratch: scratch, step: 1}
 	if scratch == nil {
@@ -105,7 +106,7 @@ func (c *Cursor) Next() bool {
 	for c.left > 0 && c.err == nil {
 		c.left--
 		c.row += c.step
-		if c.identity.severities[c.row] < c.query.Severity || c.admissible != nil && c.admissible[c.templateOf[c.row]] < 0 {
+		if c.identity.severities[c.row] < c.query.Severity || c.templateResults != nil && c.templateResults[c.templateOf[c.row]] < 0 {
 			continue
 		}
 		c.Row.Key = c.identity.keys[c.row]
@@ -121,34 +122,34 @@ func (c *Cursor) Next() bool {
 
 func (c *Cursor) matches() bool {
 	q := c.query
-	if q.Template != nil && !c.admits() && !c.Damaged {
+	if q.Template != nil && !c.templateMatches() && !c.Damaged {
 		return false
 	}
 	if q.Timed && c.Load(Attributes) {
 		if committed := c.Row.Committed(); committed < q.From || committed > q.To {
-			c.Damaged = false // whatever else is damaged, the row is not asked for
+			c.Damaged = false // the row is out of range, so its damage does not matter
 			return false
 		}
 	}
 	return q.Message == nil || c.Load(Message) && q.Message(unsafe.String(unsafe.SliceData(c.Row.Message), len(c.Row.Message)))
 }
 
-// admits reports whether the template of the row's message can match.
-func (c *Cursor) admits() bool {
+// templateMatches reports whether the template of the row's message can match.
+func (c *Cursor) templateMatches() bool {
 	column := c.templates(0)
 	if column == nil {
 		return false
 	}
-	if c.admissible == nil {
-		c.admissible, c.templateOf = make([]int8, len(column.templates)), column.rows
+	if c.templateResults == nil {
+		c.templateResults, c.templateOf = make([]int8, len(column.templates)), column.rows
 	}
 	id := column.rows[c.row]
-	if c.admissible[id] == 0 {
-		if c.admissible[id] = -1; c.query.Template(column.templates[id]) {
-			c.admissible[id] = 1
+	if c.templateResults[id] == 0 {
+		if c.templateResults[id] = -1; c.query.Template(column.templates[id]) {
+			c.templateResults[id] = 1
 		}
 	}
-	return c.admissible[id] > 0
+	return c.templateResults[id] > 0
 }
 
 // Load adds columns to Row. If it reports false, either Damaged or Err is set.
@@ -156,7 +157,7 @@ func (c *Cursor) Load(columns Columns) bool {
 	return columns&^c.loaded == 0 || c.load(columns&^c.loaded)
 }
 
-// Loaded returns a cursor that has no block. Its user fills in Row, Template and Damaged, so that
+// Loaded returns a cursor without a block. The caller fills in Row, Template and Damaged, so that
 // rows from another source can pass through the same code.
 func Loaded() *Cursor { return &Cursor{loaded: All | MessageTemplate} }
 
@@ -172,6 +173,7 @@ func (c *Cursor) load(columns Columns) bool {
 		r.Source = a.sources[c.row]
 		r.Name = a.names[c.row]
 	}
+
 	if columns&Time != 0 {
 		times := column(c, &c.block.times, partTimes, func(content []byte) (*[]int64, error) { return decodeTimes(c.input(content), rows) })
 		if times == nil {
@@ -186,6 +188,7 @@ func (c *Cursor) load(columns Columns) bool {
 		}
 		c.Template = messages.templates[messages.rows[c.row]]
 	}
+
 	if columns&Message != 0 && !c.text(0, &r.Message) {
 		return false
 	}
@@ -199,12 +202,14 @@ func (c *Cursor) load(columns Columns) bool {
 	return true
 }
 
+// templates returns the templates of a text column: 0 for the message, 1 for the header, 2 for the fields.
 func (c *Cursor) templates(text int) *templateColumn {
 	return column(c, &c.block.templates[text], partMessage+2*text, func(content []byte) (*templateColumn, error) {
 		return decodeTemplates(c.input(content), c.file.blocks[c.block.index].rows)
 	})
 }
 
+// text rebuilds the current row's value of a text column.
 func (c *Cursor) text(text int, to *[]byte) bool {
 	templates := c.templates(text)
 	if templates == nil {
@@ -220,12 +225,12 @@ func (c *Cursor) text(text int, to *[]byte) bool {
 }
 
 // column returns a decoded part. If it returns nil, it has marked the row as damaged or ended the cursor.
-func column[T any](c *Cursor, of *lazy[T], part int, decode func([]byte) (*T, error)) *T {
-	if decoded := of.Load(); decoded != nil {
+func column[T any](c *Cursor, cached *lazy[T], part int, decode func([]byte) (*T, error)) *T {
+	if decoded := cached.Load(); decoded != nil {
 		return decoded
 	}
 	if c.broken&(1<<part) == 0 {
-		decoded, err := of.get(func() ([]byte, error) { return c.file.content(c.from, partID(c.block.index, part), c.scratch) }, decode)
+		decoded, err := cached.get(func() ([]byte, error) { return c.file.content(c.from, partID(c.block.index, part), c.scratch) }, decode)
 		if !errors.Is(err, ErrDamaged) {
 			if err != nil {
 				c.err = err

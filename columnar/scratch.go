@@ -1,14 +1,15 @@
 package columnar
 
-// Scratch is memory that one reader decodes block after block into. Without it, a scan spends more
-// on garbage collection than on its rows. The zero value is ready to use, and nil allocates anew.
+// Scratch is reusable memory into which one reader decodes one block after another. Without it, a
+// scan spends more time on garbage collection than on its rows. The zero value is ready to use, and
+// a nil Scratch allocates each time.
 type Scratch struct {
 	columns  [][]int64
 	used     int
 	contents [partsPerBlock][]byte
 }
 
-// column returns a column with any values in it.
+// column returns a column, which may still hold old values.
 func (s *Scratch) column(rows int) []int64 {
 	if s == nil {
 		return make([]int64, rows)

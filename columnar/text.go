@@ -61,7 +61,9 @@ func (t *textWriter) finish() (templates, digits []byte) {
 		templates = binary.AppendUvarint(templates, uint64(len(template)))
 		next[id], total = total, total+t.widths[id]*t.uses[id]
 	}
-	// Each row that brings a new template is written as 0, so a column of unique texts costs nothing here.
+
+	// The first use of each template is written as 0, so a column of unique texts costs nothing here.
+	// The digits are transposed: all first digits of a template's rows, then all second digits, and so on.
 	refs, seen := t.rows, int64(0)
 	digits = slices.Grow(t.parts[1][:0], total)[:total]
 	left := t.digits
@@ -77,10 +79,12 @@ func (t *textWriter) finish() (templates, digits []byte) {
 		next[id]++
 		left = left[t.widths[id]:]
 	}
+
 	templates = appendValues(templates, refs)
 	for _, template := range t.templates {
 		templates = append(templates, template...)
 	}
+
 	t.parts = [2][]byte{templates, digits}
 	clear(t.ids)
 	t.templates = t.templates[:0]
@@ -106,6 +110,7 @@ func decodeTemplates(in input, rows int) (*templateColumn, error) {
 	for id := range lengths {
 		lengths[id] = in.uvarint()
 	}
+
 	c := &templateColumn{templates: make([]string, count), rows: in.values(rows)}
 	seen := int64(0)
 	for row, ref := range c.rows {
@@ -117,6 +122,7 @@ func decodeTemplates(in input, rows int) (*templateColumn, error) {
 			return nil, errMalformed
 		}
 	}
+
 	for id, length := range lengths {
 		if length > uint64(len(in.left)) {
 			return nil, errMalformed
@@ -130,34 +136,34 @@ func decodeTemplates(in input, rows int) (*templateColumn, error) {
 // digitColumn is the second part of a text column.
 type digitColumn struct {
 	digits []byte
-	first  []int32 // of each row: where its first digit is
-	steps  []int32 // of each template: how far apart the digits of one row are
+	first  []int32 // for each row, the position of its first digit
+	steps  []int32 // for each template, how far apart the digits of one row are
 }
 
-func decodeDigits(content []byte, of *templateColumn) (*digitColumn, error) {
-	c := &digitColumn{digits: content, first: make([]int32, len(of.rows)), steps: make([]int32, len(of.templates))}
-	for row, id := range of.rows {
+func decodeDigits(content []byte, templates *templateColumn) (*digitColumn, error) {
+	c := &digitColumn{digits: content, first: make([]int32, len(templates.rows)), steps: make([]int32, len(templates.templates))}
+	for row, id := range templates.rows {
 		c.first[row] = c.steps[id]
 		c.steps[id]++
 	}
-	begin, total := make([]int32, len(of.templates)), int64(0)
-	for id, template := range of.templates {
+	begin, total := make([]int32, len(templates.templates)), int64(0)
+	for id, template := range templates.templates {
 		begin[id] = int32(total)
 		total += int64(strings.Count(template, "0")) * int64(c.steps[id])
 	}
 	if total != int64(len(content)) {
 		return nil, errMalformed
 	}
-	for row, id := range of.rows {
+	for row, id := range templates.rows {
 		c.first[row] += begin[id]
 	}
 	return c, nil
 }
 
 // text rebuilds the text of a row in a buffer.
-func (c *digitColumn) text(buffer []byte, of *templateColumn, row int) []byte {
-	id := of.rows[row]
-	buffer = append(buffer[:0], of.templates[id]...)
+func (c *digitColumn) text(buffer []byte, templates *templateColumn, row int) []byte {
+	id := templates.rows[row]
+	buffer = append(buffer[:0], templates.templates[id]...)
 	putDigits(buffer, c.digits, int(c.first[row]), int(c.steps[id]))
 	return buffer
 }

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 )
 
-// A block ends at either limit. Larger blocks compress better; smaller ones make reading a few rows
-// cheaper, and lose fewer to one damaged part.
+// A block ends at either limit. Larger blocks compress better. Smaller ones make reading a few rows
+// cheaper, and lose fewer rows to one damaged part.
 const (
 	MaxBlockRows = 8192
 	BlockBytes   = 4 << 20
@@ -21,13 +21,13 @@ type Row struct {
 	Header, Fields        []byte
 }
 
-// keyCounterBits is how many low bits of a key are not its time.
+// keyCounterBits is how many low bits of a key are a counter. The high bits are a time.
 const keyCounterBits = 11
 
 // Committed is when the row was committed, in microseconds.
 func (r *Row) Committed() int64 { return r.Key>>keyCounterBits - r.Late }
 
-// summary is what the directory says of a block.
+// summary is the directory's entry for a block.
 type summary struct {
 	rows             int
 	first, last      int64 // keys
@@ -43,8 +43,8 @@ type Writer struct {
 	encoder   *Encoder // for Add
 }
 
-// NewWriter returns a writer that hands each part to put. Blocks have at most so many rows; 0 is
-// MaxBlockRows.
+// NewWriter returns a writer that hands each part to put. Blocks have at most blockRows rows, and 0
+// means MaxBlockRows.
 func NewWriter(put func(id int64, part []byte) error, blockRows int) (*Writer, error) {
 	if blockRows <= 0 || blockRows > MaxBlockRows {
 		blockRows = MaxBlockRows
@@ -53,8 +53,8 @@ func NewWriter(put func(id int64, part []byte) error, blockRows int) (*Writer, e
 	return &Writer{put: put, encoder: encoder, blockRows: blockRows}, err
 }
 
-// Add appends a row, whose key must be positive and above all before it. words are those of its
-// message, each followed by a space.
+// Add appends a row, whose key must be positive and higher than all earlier ones. words holds the
+// words of its message, each followed by a space.
 func (w *Writer) Add(r *Row, words []byte) error {
 	e := w.encoder
 	if err := e.Add(r); err != nil {
@@ -74,8 +74,8 @@ func (w *Writer) flush() error {
 	return w.Put(w.encoder.Finish(len(w.blocks)))
 }
 
-// Put writes a block of an Encoder, instead of Add. Blocks may come in any order, but their keys
-// must rise with their indexes, and none may be missing in the end.
+// Put writes a block from an Encoder, and is used instead of Add. Blocks may come in any order, but
+// their keys must rise with their indexes, and none may be missing at Close.
 func (w *Writer) Put(b *Block) error {
 	for len(w.blocks) <= b.index {
 		w.blocks = append(w.blocks, summary{})
