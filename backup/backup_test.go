@@ -518,7 +518,7 @@ func TestShelf(t *testing.T) {
 }
 
 func sumOf(content []byte) Sum {
-	o := origin{bytes: content}
+	o := partSource{bytes: content}
 	p, _ := o.measure(context.Background())
 	return p.Sum
 }

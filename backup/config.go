@@ -17,6 +17,7 @@ func relocateConfig(text []byte, api, links string) ([]byte, error) {
 	if root.Kind == yaml.DocumentNode && len(root.Content) == 1 {
 		root = root.Content[0]
 	}
+
 	edits := map[*yaml.Node]string{}
 	if data := field(root, "data"); data != nil {
 		edits[data] = "."
@@ -26,18 +27,19 @@ func relocateConfig(text []byte, api, links string) ([]byte, error) {
 		if address == "" {
 			continue
 		}
-		at := field(listeners, name)
-		if at == nil {
+		node := field(listeners, name)
+		if node == nil {
 			return nil, &model.Error{
 				Kind: model.KindInvalid, Detail: "the node's configuration does not say where it listens for " + name,
 				Remedy: "restore it without an address, and write listeners." + name + " into " + partConfig,
 			}
 		}
-		edits[at] = address
+		edits[node] = address
 	}
-	for at, value := range edits {
-		at.SetString(value)
-		at.Style = yaml.DoubleQuotedStyle
+
+	for node, value := range edits {
+		node.SetString(value)
+		node.Style = yaml.DoubleQuotedStyle
 	}
 	changed, err := yaml.Dump(&document)
 	if err != nil {

@@ -17,16 +17,16 @@ import (
 	"filippo.io/age"
 )
 
-// open decrypts a whole backup, and passes each part to take. It checks the parts against the
-// manifest, the manifest against the header, and that nothing follows the end. What take received
-// is valid only if open succeeds. An error from take is returned unchanged; any other describes a
+// open decrypts a whole backup, and passes each part to consume. It checks the parts against the
+// manifest, the manifest against the header, and that nothing follows the end. What consume received
+// is valid only if open succeeds. An error from consume is returned unchanged. Any other describes a
 // fault of the backup or the key.
-func open(ctx context.Context, from io.Reader, identity age.Identity, take func(Part, io.Reader) error) (Manifest, error) {
+func open(ctx context.Context, from io.Reader, identity age.Identity, consume func(Part, io.Reader) error) (Manifest, error) {
 	var m Manifest
 	source := bufio.NewReaderSize(&contextReader{ctx: ctx, from: from}, 256<<10)
 	header, front, err := readHeader(source)
 	if err != nil {
-		return m, unreadable(ctx, err)
+		return m, explainReadError(ctx, err)
 	}
 	plain, err := age.Decrypt(source, identity)
 	var noMatch *age.NoIdentityMatchError
@@ -34,30 +34,32 @@ func open(ctx context.Context, from io.Reader, identity age.Identity, take func(
 	case errors.As(err, &noMatch):
 		return m, wrongKey(err)
 	case err != nil:
-		return m, unreadable(ctx, err)
+		return m, explainReadError(ctx, err)
 	}
+
 	unpacked, err := gzip.NewReader(plain)
 	if err != nil {
-		return m, unreadable(ctx, err)
+		return m, explainReadError(ctx, err)
 	}
 	archive := tar.NewReader(unpacked)
 	if m, err = readManifest(archive, maxManifest+int64(header.BlockFiles)*maxBlockEntry); err != nil {
-		return m, unreadable(ctx, err)
+		return m, explainReadError(ctx, err)
 	}
 	if m.Header != header || m.Front != front {
 		return m, damaged("its header was changed: it is not the one that was sealed")
 	}
+
 	for _, part := range m.Parts {
-		if err := readPart(archive, part, take); err != nil {
-			return m, unreadable(ctx, err)
+		if err := readPart(archive, part, consume); err != nil {
+			return m, explainReadError(ctx, err)
 		}
 	}
 	if _, err := archive.Next(); !errors.Is(err, io.EOF) {
-		return m, unreadable(ctx, errors.Join(err, damaged("something follows its last part")))
+		return m, explainReadError(ctx, errors.Join(err, damaged("something follows its last part")))
 	}
 	for _, rest := range []io.Reader{unpacked, plain} { // reading both to the end verifies their checksums
 		if n, err := io.Copy(io.Discard, rest); err != nil || n > 0 && rest == plain {
-			return m, unreadable(ctx, errors.Join(err, damaged("something follows its end")))
+			return m, explainReadError(ctx, errors.Join(err, damaged("something follows its end")))
 		}
 	}
 	return m, nil
@@ -84,7 +86,7 @@ func readManifest(archive *tar.Reader, maxSize int64) (Manifest, error) {
 
 const manifestName = "manifest.json"
 
-func readPart(archive *tar.Reader, part Part, take func(Part, io.Reader) error) error {
+func readPart(archive *tar.Reader, part Part, consume func(Part, io.Reader) error) error {
 	entry, err := archive.Next()
 	if errors.Is(err, io.EOF) {
 		return damaged("it holds no " + part.Name)
@@ -95,13 +97,14 @@ func readPart(archive *tar.Reader, part Part, take func(Part, io.Reader) error) 
 	if entry.Name != part.Name || entry.Size != part.Size || entry.Typeflag != tar.TypeReg {
 		return damaged("its parts are not those of its manifest")
 	}
+
 	sum := sha256.New()
 	source := &errorTrackingReader{from: io.TeeReader(archive, sum)}
-	if err := take(part, source); err != nil {
+	if err := consume(part, source); err != nil {
 		if source.failed != nil {
 			return source.failed
 		}
-		return taken{err}
+		return consumeError{err}
 	}
 	if _, err := io.Copy(sum, archive); err != nil {
 		return err
@@ -127,14 +130,14 @@ func (m *errorTrackingReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// taken wraps an error of the take callback.
-type taken struct{ error }
+// consumeError wraps an error of the consume callback.
+type consumeError struct{ error }
 
-func (t taken) Unwrap() error { return t.error }
+func (t consumeError) Unwrap() error { return t.error }
 
-// unreadable explains a read error to the user.
-func unreadable(ctx context.Context, err error) error {
-	var own taken
+// explainReadError turns an error from reading a backup into one that a user can understand.
+func explainReadError(ctx context.Context, err error) error {
+	var own consumeError
 	var known *model.Error
 	var disk *fs.PathError
 	switch {
@@ -149,9 +152,9 @@ func unreadable(ctx context.Context, err error) error {
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF):
 		return damaged("it is cut off")
 	}
-	told := damaged("what is sealed was altered, or is cut off")
-	told.Err = quiet{err}
-	return told
+	explained := damaged("what is sealed was altered, or is cut off")
+	explained.Err = hiddenCause{err}
+	return explained
 }
 
 // contextReader is a reader that fails once its context ends.

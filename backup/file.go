@@ -23,6 +23,7 @@ func PutFile(name string, write func(*os.File) error) error {
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return errors.Join(f.Close(), &model.Error{Kind: model.KindConflict, Detail: temporary + " is being written already", Err: err})
 	}
+
 	err = f.Truncate(0)
 	if err == nil {
 		err = f.Chmod(0o600)
@@ -42,20 +43,20 @@ func PutFile(name string, write func(*os.File) error) error {
 	return errors.Join(f.Close(), durable.SyncDir(filepath.Dir(name)))
 }
 
-// RoomError adds an operation to an error, and reports a full disk as such.
+// RoomError returns a copy of known with the operation op. If cause is a full disk, it says so.
 func RoomError(known *model.Error, op string, cause error) error {
-	told := *known
-	if told.Op == "" {
-		told.Op = op
+	result := *known
+	if result.Op == "" {
+		result.Op = op
 	}
 	explained := known.Kind == model.KindExhausted && known.Remedy != ""
 	if !explained && (errors.Is(cause, syscall.ENOSPC) || errors.Is(cause, syscall.EDQUOT)) {
-		told.Kind = model.KindExhausted
-		told.Detail = "there is no room on the disk"
-		told.Err = cause
-		told.Remedy = "make room and try again; nothing was left behind"
+		result.Kind = model.KindExhausted
+		result.Detail = "there is no room on the disk"
+		result.Err = cause
+		result.Remedy = "make room and try again; nothing was left behind"
 	}
-	return &told
+	return &result
 }
 
 // Sweep removes the temporary files that a killed PutFile left for names that match a pattern.

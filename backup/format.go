@@ -28,8 +28,9 @@ const (
 	maxParts       = 4096    // likewise
 )
 
-// The versions of the format. A backup has the lowest that can hold it, so that a program that knows
-// no block files reads every backup without them, and refuses the others by their first line.
+// The versions of the format. A backup uses the lowest version that can hold it. A program that does
+// not know block files can then read every backup without them, and refuses the others by their
+// first line.
 const (
 	formatPlain  = 1
 	formatBlocks = 2
@@ -174,6 +175,7 @@ func (m *Manifest) check() error {
 		seen[p.Name] = true
 		total += p.Size
 	}
+
 	for _, name := range required {
 		if !seen[name] {
 			return damaged("it holds no " + name)
@@ -202,8 +204,8 @@ func (h *Header) line() ([]byte, error) {
 func readHeader(from *bufio.Reader) (h Header, front Sum, err error) {
 	line, err := readLine(from)
 	front = sha256.Sum256(append(line, '\n'))
-	text, ours := bytes.CutPrefix(line, []byte(magic))
-	if !ours {
+	text, hasMagic := bytes.CutPrefix(line, []byte(magic))
+	if !hasMagic {
 		if len(line) == 0 && err != nil {
 			return h, front, damaged("it is empty")
 		}
@@ -212,6 +214,7 @@ func readHeader(from *bufio.Reader) (h Header, front Sum, err error) {
 	if err != nil {
 		return h, front, damaged("it is cut off in its header")
 	}
+
 	number, encoded, _ := bytes.Cut(text, []byte(" "))
 	version, err := strconv.ParseUint(string(number), 10, 16)
 	switch {

@@ -21,17 +21,19 @@ const (
 
 var blockFile = regexp.MustCompile(`^history\.db-blocks/[0-9a-f]{16}\.seg$`)
 
-// historyParts has the node put its history into scratch, lists the files, and counts the block files
-// in the header. A file with a wrong name is listed too, so that the backup fails instead of lacking it.
-func (s *Source) historyParts(ctx context.Context, scratch string, m *Manifest) ([]origin, error) {
+// historyParts copies the node's history into scratch, lists the files, and counts the block files in
+// the header. A file with an unexpected name is listed too, so that the backup fails instead of
+// silently omitting it.
+func (s *Source) historyParts(ctx context.Context, scratch string, m *Manifest) ([]partSource, error) {
 	database := filepath.Join(scratch, partHistory)
 	if err := s.History(ctx, database); err != nil {
 		return nil, err
 	}
-	var parts []origin
+	var parts []partSource
 	if _, err := os.Stat(database); err == nil {
-		parts = append(parts, origin{name: partHistory, file: database, copied: true})
+		parts = append(parts, partSource{name: partHistory, file: database, copied: true})
 	}
+
 	if len(parts) > 0 && s.VerifyHistory != nil {
 		problem, err := s.VerifyHistory(ctx, database)
 		if err != nil {
@@ -50,7 +52,7 @@ func (s *Source) historyParts(ctx context.Context, scratch string, m *Manifest) 
 			return nil, err
 		}
 		name := blockDir + "/" + entry.Name()
-		parts = append(parts, origin{name: name, file: filepath.Join(scratch, name), linked: true})
+		parts = append(parts, partSource{name: name, file: filepath.Join(scratch, name), linked: true})
 		m.BlockFiles++
 		m.BlockBytes += info.Size()
 	}

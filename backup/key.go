@@ -22,11 +22,11 @@ type Key struct{ identity func() *age.X25519Identity }
 
 // NewKey generates a recovery key.
 func NewKey() (Key, error) {
-	drawn, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		return Key{}, model.Errorf(model.KindInternal, "cannot generate a recovery key: %w", err)
 	}
-	return keyOf(drawn), nil
+	return keyOf(identity), nil
 }
 
 func keyOf(identity *age.X25519Identity) Key {
@@ -49,6 +49,7 @@ func ParseKey(text string) (Key, error) {
 		}
 		found = line
 	}
+
 	switch {
 	case found == "":
 		return Key{}, badKey("it is empty")
@@ -112,15 +113,15 @@ func CheckRecipient(text string) error {
 // other data decrypted by presenting it as a challenge. The answer covers the number and both node
 // IDs, so it cannot be relayed to another node.
 const (
-	challengeWords = "banyan recovery challenge 1\n"
-	answerWords    = "banyan recovery answer 1\n"
+	challengePrefix = "banyan recovery challenge 1\n"
+	answerPrefix    = "banyan recovery answer 1\n"
 	// MaxChallenge is the maximum size of an encrypted challenge, in bytes.
 	MaxChallenge = 4 << 10
 )
 
 // Challenge is a single-use question that only the holder of a recovery key can answer.
 type Challenge struct {
-	Sealed []byte
+	Sealed []byte // the encrypted question
 	answer []byte
 }
 
@@ -128,8 +129,8 @@ type Challenge struct {
 func NewChallenge(recipient string, asker, asked model.NodeID) (Challenge, error) {
 	var number [32]byte
 	_, _ = rand.Read(number[:]) // it never fails
-	sealed, err := encryptBytes(recipient, append([]byte(challengeWords), number[:]...))
-	return Challenge{sealed, answerOf(number[:], asker, asked)}, err
+	encrypted, err := encryptBytes(recipient, append([]byte(challengePrefix), number[:]...))
+	return Challenge{encrypted, answerOf(number[:], asker, asked)}, err
 }
 
 // Matches reports, in constant time, whether an answer is correct.
@@ -138,17 +139,17 @@ func (c Challenge) Matches(answer []byte) bool {
 }
 
 // Answer answers a challenge from asker to asked.
-func (k Key) Answer(sealed []byte, asker, asked model.NodeID) ([]byte, error) {
-	if len(sealed) > MaxChallenge {
+func (k Key) Answer(encrypted []byte, asker, asked model.NodeID) ([]byte, error) {
+	if len(encrypted) > MaxChallenge {
 		return nil, model.Errorf(model.KindInvalid, "a challenge has %d bytes at most", MaxChallenge)
 	}
-	opened, err := age.Decrypt(strings.NewReader(string(sealed)), k.identity())
+	opened, err := age.Decrypt(strings.NewReader(string(encrypted)), k.identity())
 	if err != nil {
 		return nil, wrongKey(err)
 	}
 	plain, err := io.ReadAll(io.LimitReader(opened, MaxChallenge))
-	number, ours := strings.CutPrefix(string(plain), challengeWords)
-	if err != nil || !ours || len(number) != sha256.Size {
+	number, hasPrefix := strings.CutPrefix(string(plain), challengePrefix)
+	if err != nil || !hasPrefix || len(number) != sha256.Size {
 		return nil, model.Errorf(model.KindCorrupt, "the other node sent an invalid challenge")
 	}
 	return answerOf([]byte(number), asker, asked), nil
@@ -156,7 +157,7 @@ func (k Key) Answer(sealed []byte, asker, asked model.NodeID) ([]byte, error) {
 
 func answerOf(number []byte, asker, asked model.NodeID) []byte {
 	mac := hmac.New(sha256.New, number)
-	mac.Write([]byte(answerWords))
+	mac.Write([]byte(answerPrefix))
 	mac.Write(asker[:])
 	mac.Write(asked[:])
 	return mac.Sum(nil)
@@ -167,27 +168,27 @@ func encryptBytes(recipient string, plain []byte) ([]byte, error) {
 	if err != nil {
 		return nil, CheckRecipient(recipient)
 	}
-	var sealed strings.Builder
-	w, err := age.Encrypt(&sealed, to)
+	var encrypted strings.Builder
+	w, err := age.Encrypt(&encrypted, to)
 	if err == nil {
 		_, err = w.Write(plain)
 	}
 	if err == nil {
 		err = w.Close()
 	}
-	return []byte(sealed.String()), err
+	return []byte(encrypted.String()), err
 }
 
 // wrongKey is the error for a key that cannot decrypt something.
 func wrongKey(cause error) error {
 	return &model.Error{
-		Kind: model.KindDenied, Detail: "the recovery key does not open this backup", Err: quiet{cause},
+		Kind: model.KindDenied, Detail: "the recovery key does not open this backup", Err: hiddenCause{cause},
 		Remedy: "give the key that was printed when the node was made, or when its key was renewed before this backup was made",
 	}
 }
 
-// quiet wraps a cause and hides its text.
-type quiet struct{ error }
+// hiddenCause wraps a cause and hides its text.
+type hiddenCause struct{ error }
 
-func (quiet) Error() string   { return "" }
-func (q quiet) Unwrap() error { return q.error }
+func (hiddenCause) Error() string   { return "" }
+func (q hiddenCause) Unwrap() error { return q.error }

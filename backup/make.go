@@ -52,10 +52,10 @@ type Progress struct {
 	Done, Total int64
 }
 
-// Tell receives progress, and must return quickly. It may be nil.
+// Tell is a progress callback, and must return quickly. It may be nil.
 type Tell func(Progress)
 
-func (t Tell) say(doing string, done, total int64) {
+func (t Tell) report(doing string, done, total int64) {
 	if t != nil {
 		t(Progress{doing, done, total})
 	}
@@ -72,15 +72,15 @@ func Tidy(dir string) {
 	}
 }
 
-// Make writes a backup to file. The file gets its name once it is complete and verified; an
-// existing one stays until then. The node's directory needs free space for a copy of the databases,
-// which the file takes over as it grows. Events and history's block files take space only in the
+// Make writes a backup to file. The file gets its name once it is complete and verified, and an
+// existing one stays until then. The node's directory needs free space for a copy of the databases.
+// That space is released as the file grows. Events and history's block files take space only in the
 // file. A disk that is down to its reserve gives an error of kind exhausted.
-func Make(ctx context.Context, s Source, file string, tell Tell) (Manifest, error) {
+func Make(ctx context.Context, s Source, file string, onProgress Tell) (Manifest, error) {
 	if s.Recipient == "" {
 		return Manifest{}, NoRecipient()
 	}
-	m, err := produce(ctx, s, file, tell)
+	m, err := makeBackup(ctx, s, file, onProgress)
 	if err != nil {
 		var known *model.Error
 		if !errors.As(err, &known) {
@@ -99,24 +99,28 @@ func NoRecipient() error {
 	}
 }
 
-func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, error) {
-	reserved := diskspace.ForEvents(diskspace.Of(s.Dir)) // before the copies have taken their part
+// makeBackup implements Make. It copies the databases, hashes all parts for the manifest, encrypts
+// them, and verifies the result.
+func makeBackup(ctx context.Context, s Source, file string, onProgress Tell) (Manifest, error) {
+	reserved := diskspace.ForEvents(diskspace.Of(s.Dir)) // measured before the copies use any space
 	floor := func(diskspace.Disk) int64 { return reserved }
 	scratch, err := os.MkdirTemp(s.Dir, ScratchPrefix+"*")
 	if err != nil {
 		return Manifest{}, err
 	}
 	defer os.RemoveAll(scratch)
-	tell.say("copying", 0, 0)
+
+	onProgress.report("copying", 0, 0)
 	copied := filepath.Join(scratch, partDatabase)
 	if err := s.Copy(ctx, copied); err != nil {
 		return Manifest{}, err
 	}
-	tell.say("checking", 0, 0)
+	onProgress.report("checking", 0, 0)
 	m, err := s.manifest(ctx, copied)
 	if err != nil {
 		return Manifest{}, err
 	}
+
 	parts, err := s.parts(copied)
 	if err != nil {
 		return Manifest{}, err
@@ -127,6 +131,7 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		}
 		parts = append(parts, eventParts(scratch)...)
 	}
+
 	if s.History != nil {
 		history, err := s.historyParts(ctx, scratch, &m)
 		if err != nil {
@@ -134,12 +139,14 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		}
 		parts = append(parts, history...)
 	}
+
 	if m.BlockBytes > 0 && diskspace.Same(s.Dir, filepath.Dir(file)) {
 		// Refuse before reading gigabytes. Blocks are compressed already, and hardly shrink by half.
 		if err := diskspace.Check(s.Dir, m.BlockBytes/2, floor); err != nil {
 			return Manifest{}, err
 		}
 	}
+
 	for _, p := range parts {
 		part, err := p.measure(ctx)
 		if err != nil {
@@ -148,6 +155,7 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		m.Parts = append(m.Parts, part)
 		m.Bytes += part.Size
 	}
+
 	if err := m.check(); err != nil {
 		return Manifest{}, err
 	}
@@ -156,21 +164,22 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		return Manifest{}, err
 	}
 	m.Front = sha256.Sum256(line)
+
 	verifyKey, err := age.GenerateX25519Identity()
 	if err != nil {
 		return Manifest{}, err
 	}
 	return m, PutFile(file, func(to *os.File) error {
-		// If the file is on another disk, the node's only gains space.
+		// If the file is on another disk, the node's own disk only gains space meanwhile.
 		err := diskspace.Write(ctx, s.Dir, 0, floor, func(ctx context.Context) error {
-			return encrypt(ctx, to, &m, parts, verifyKey.Recipient(), tell)
+			return encrypt(ctx, to, &m, parts, verifyKey.Recipient(), onProgress)
 		})
 		if err != nil {
 			return err
 		}
 		// The backup is also encrypted to a throwaway key, which is never stored. That lets the
 		// node verify exactly what the recovery key will decrypt.
-		return s.verifyWritten(ctx, to, &m, verifyKey, tell)
+		return s.verifyWritten(ctx, to, &m, verifyKey, onProgress)
 	})
 }
 
@@ -189,8 +198,8 @@ func (s *Source) manifest(ctx context.Context, copied string) (Manifest, error) 
 	}, err
 }
 
-// origin is the source of a part: bytes, or a file.
-type origin struct {
+// partSource is the source of a part: bytes, or a file.
+type partSource struct {
 	name   string
 	bytes  []byte
 	file   string
@@ -202,52 +211,53 @@ type origin struct {
 
 // parts lists the files of every backup. Small ones are read only once, so that they cannot change
 // between hashing and encryption.
-func (s *Source) parts(copied string) ([]origin, error) {
-	parts := []origin{{name: partConfig, bytes: s.Config}}
+func (s *Source) parts(copied string) ([]partSource, error) {
+	parts := []partSource{{name: partConfig, bytes: s.Config}}
 	for _, name := range []string{partRoot, partSecret} {
 		content, err := readSmall(filepath.Join(s.Dir, name), maxPartBytes(name))
 		if err != nil {
 			return nil, err
 		}
-		parts = append(parts, origin{name: name, bytes: content})
+		parts = append(parts, partSource{name: name, bytes: content})
 	}
 	parts = append(parts, s.profiles()...)
-	slices.SortStableFunc(parts, func(a, b origin) int { return strings.Compare(a.name, b.name) })
-	return append(parts, origin{name: partDatabase, file: copied, copied: true}), nil
+	slices.SortStableFunc(parts, func(a, b partSource) int { return strings.Compare(a.name, b.name) })
+	return append(parts, partSource{name: partDatabase, file: copied, copied: true}), nil
 }
 
 // eventParts lists the files of the event logs in a directory.
-func eventParts(dir string) (parts []origin) {
+func eventParts(dir string) (parts []partSource) {
 	for _, folder := range eventDirs {
 		files, _ := filepath.Glob(filepath.Join(dir, folder, "*.db")) // the pattern is valid, and the result sorted
 		for _, file := range files {
-			parts = append(parts, origin{name: folder + "/" + filepath.Base(file), file: file})
+			parts = append(parts, partSource{name: folder + "/" + filepath.Base(file), file: file})
 		}
 	}
 	return parts
 }
 
-func readSmall(file string, most int64) ([]byte, error) {
+func readSmall(file string, maxBytes int64) ([]byte, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, most+1))
-	if err == nil && int64(len(content)) > most {
-		err = model.Errorf(model.KindExhausted, "%s has more than %d bytes", file, most)
+	content, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	if err == nil && int64(len(content)) > maxBytes {
+		err = model.Errorf(model.KindExhausted, "%s has more than %d bytes", file, maxBytes)
 	}
 	return content, err
 }
 
-func (o *origin) open() (io.ReadCloser, error) {
+func (o *partSource) open() (io.ReadCloser, error) {
 	if o.file == "" {
 		return io.NopCloser(bytes.NewReader(o.bytes)), nil
 	}
 	return os.Open(o.file)
 }
 
-func (o *origin) measure(ctx context.Context) (Part, error) {
+// measure returns the manifest entry of a part, with its size and checksum.
+func (o *partSource) measure(ctx context.Context) (Part, error) {
 	p := Part{Name: o.name}
 	from, err := o.open()
 	if err != nil {
@@ -261,7 +271,7 @@ func (o *origin) measure(ctx context.Context) (Part, error) {
 }
 
 // encrypt writes the header and the encrypted parts.
-func encrypt(ctx context.Context, to io.Writer, m *Manifest, parts []origin, verifyKey age.Recipient, tell Tell) error {
+func encrypt(ctx context.Context, to io.Writer, m *Manifest, parts []partSource, verifyKey age.Recipient, onProgress Tell) error {
 	line, err := m.line()
 	if err != nil {
 		return err
@@ -273,37 +283,40 @@ func encrypt(ctx context.Context, to io.Writer, m *Manifest, parts []origin, ver
 	if err != nil {
 		return CheckRecipient(m.Recipient)
 	}
-	sealed, err := age.Encrypt(to, recovery, verifyKey)
+
+	encrypted, err := age.Encrypt(to, recovery, verifyKey)
 	if err != nil {
 		return err
 	}
-	packed, _ := gzip.NewWriterLevel(sealed, gzip.BestSpeed) // the level is valid
+	packed, _ := gzip.NewWriterLevel(encrypted, gzip.BestSpeed) // the level is valid
 	archive := tar.NewWriter(packed)
 	encoded, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	list := append([]origin{{name: manifestName, bytes: encoded}}, parts...)
+
+	list := append([]partSource{{name: manifestName, bytes: encoded}}, parts...)
 	sizes := append([]Part{{Size: int64(len(encoded))}}, m.Parts...)
 	done := int64(0)
 	for i := range list {
-		if err := writePart(ctx, archive, &list[i], sizes[i].Size, func(n int64) { tell.say("sealing", done+n, m.Bytes) }); err != nil {
+		if err := writePart(ctx, archive, &list[i], sizes[i].Size, func(n int64) { onProgress.report("sealing", done+n, m.Bytes) }); err != nil {
 			return err
 		}
 		if i > 0 {
 			done += sizes[i].Size
 		}
 	}
+
 	if err := archive.Close(); err != nil {
 		return err
 	}
 	if err := packed.Close(); err != nil {
 		return err
 	}
-	return sealed.Close()
+	return encrypted.Close()
 }
 
-func writePart(ctx context.Context, archive *tar.Writer, o *origin, size int64, tell func(int64)) error {
+func writePart(ctx context.Context, archive *tar.Writer, o *partSource, size int64, onProgress func(int64)) error {
 	if err := archive.WriteHeader(&tar.Header{Name: o.name, Size: size, Mode: 0o600, Typeflag: tar.TypeReg}); err != nil {
 		return err
 	}
@@ -316,7 +329,7 @@ func writePart(ctx context.Context, archive *tar.Writer, o *origin, size int64, 
 		return err
 	}
 	defer from.Close()
-	_, err = io.Copy(archive, &progressReader{from: &contextReader{ctx: ctx, from: from}, tell: tell})
+	_, err = io.Copy(archive, &progressReader{from: &contextReader{ctx: ctx, from: from}, onProgress: onProgress})
 	if err == nil && o.linked {
 		return os.Remove(o.file)
 	}
@@ -325,21 +338,21 @@ func writePart(ctx context.Context, archive *tar.Writer, o *origin, size int64, 
 
 // progressReader is a reader that reports its progress.
 type progressReader struct {
-	from io.Reader
-	done int64
-	tell func(int64)
+	from       io.Reader
+	done       int64
+	onProgress func(int64)
 }
 
 // Read implements io.Reader.
 func (c *progressReader) Read(b []byte) (int, error) {
 	n, err := c.from.Read(b)
 	c.done += int64(n)
-	c.tell(c.done)
+	c.onProgress(c.done)
 	return n, err
 }
 
 // verifyWritten decrypts the written file, and compares it with the manifest.
-func (s *Source) verifyWritten(ctx context.Context, written *os.File, m *Manifest, verifyKey age.Identity, tell Tell) error {
+func (s *Source) verifyWritten(ctx context.Context, written *os.File, m *Manifest, verifyKey age.Identity, onProgress Tell) error {
 	if _, err := written.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -347,7 +360,7 @@ func (s *Source) verifyWritten(ctx context.Context, written *os.File, m *Manifes
 	found, err := open(ctx, written, verifyKey, func(p Part, from io.Reader) error {
 		n, err := io.Copy(io.Discard, from)
 		read += n
-		tell.say("verifying", read, m.Bytes)
+		onProgress.report("verifying", read, m.Bytes)
 		return err
 	})
 	if err != nil {

@@ -15,12 +15,12 @@ const maxProfiles = 1000
 // profiles returns the profiles that the node uses: files, and symbolic links to files, which are
 // common in configuration folders. Unusable ones are skipped and reported, because a backup without
 // them is better than none.
-func (s *Source) profiles() []origin {
+func (s *Source) profiles() []partSource {
 	entries, err := os.ReadDir(filepath.Join(s.Dir, profileDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.leaveOut(profileDir, err)
 	}
-	var found []origin
+	var found []partSource
 	for _, entry := range entries {
 		name := profileDir + "/" + entry.Name()
 		if checkName(name) != nil {
@@ -35,7 +35,7 @@ func (s *Source) profiles() []origin {
 			s.leaveOut(name, err)
 			continue
 		}
-		found = append(found, origin{name: name, bytes: content})
+		found = append(found, partSource{name: name, bytes: content})
 	}
 	return found
 }

@@ -54,29 +54,31 @@ func Restore(ctx context.Context, file string, r Restoring) (Restored, error) {
 	if err := CheckHosts(r.Hosts); err != nil {
 		return Restored{}, err
 	}
-	there, err := bare(dir)
+	exists, err := checkEmpty(dir)
 	if err != nil {
 		return Restored{}, err
 	}
-	if _, err := readThrough(ctx, file, r.Key, "checking", r.Tell, discard); err != nil {
+
+	if _, err := readBackup(ctx, file, r.Key, "checking", r.Tell, discard); err != nil {
 		return Restored{}, err
 	}
-	work := workDir(dir, there)
-	if err := durable.MakeDirs(filepath.Dir(work), 0o755); err != nil {
+	staging := stagingDir(dir, exists)
+	if err := durable.MakeDirs(filepath.Dir(staging), 0o755); err != nil {
 		return Restored{}, cannotWrite(dir, err)
 	}
-	if err := os.Mkdir(work, 0o700); err != nil {
+	if err := os.Mkdir(staging, 0o700); err != nil {
 		return Restored{}, cannotWrite(dir, err)
 	}
-	result, err := r.fill(ctx, file, work)
+
+	result, err := r.stage(ctx, file, staging)
 	if err == nil {
 		err = ctx.Err()
 	}
 	if err == nil {
-		err = place(work, dir, there)
+		err = moveIntoPlace(staging, dir, exists)
 	}
 	if err != nil {
-		_ = os.RemoveAll(work)
+		_ = os.RemoveAll(staging)
 		return Restored{}, cannotWrite(dir, err)
 	}
 	result.Config = filepath.Join(r.Dir, partConfig)
@@ -101,14 +103,14 @@ func CheckHosts(hosts []string) error {
 func CheckBare(dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err == nil {
-		_, err = bare(dir)
+		_, err = checkEmpty(dir)
 	}
 	return err
 }
 
-// bare refuses a directory that is not empty, and reports whether it exists. Hidden files are
+// checkEmpty refuses a directory that is not empty, and reports whether it exists. Hidden files are
 // allowed, because a service's data directory is often its home directory.
-func bare(dir string) (there bool, err error) {
+func checkEmpty(dir string) (exists bool, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -124,14 +126,15 @@ func bare(dir string) (there bool, err error) {
 			other = e.Name()
 		}
 	}
+
 	refused := &model.Error{Kind: model.KindExists, Op: "restore to " + dir, Remedy: "choose another directory"}
 	switch {
-	case names[partRoot], names[partDatabase] && !names[workName]:
+	case names[partRoot], names[partDatabase] && !names[stagingName]:
 		refused.Detail = "a node is there already"
 		refused.Remedy += "; to replace that node, stop it and move its directory away"
-	case names[workName]: // the root key is moved last, so this is not yet a node
+	case names[stagingName]: // the root key is moved last, so this is not yet a node
 		refused.Detail = "a restore is under way there, or was cut off"
-		refused.Remedy = "if none is under way, remove " + filepath.Join(dir, workName) + ", which has the keys of a node in it, and what else is there of that node"
+		refused.Remedy = "if none is under way, remove " + filepath.Join(dir, stagingName) + ", which has the keys of a node in it, and what else is there of that node"
 	case other != "":
 		refused.Detail = "the directory is not empty: " + other + " is in it"
 	default:
@@ -140,16 +143,16 @@ func bare(dir string) (there bool, err error) {
 	return true, refused
 }
 
-// workName is the staging directory inside a target directory that already exists.
-const workName = ".restoring"
+// stagingName is the staging directory inside a target directory that already exists.
+const stagingName = ".restoring"
 
-// workDir returns the staging directory. It is beside the target, so that one rename completes the
+// stagingDir returns the staging directory. It is beside the target, so that one rename completes the
 // restore, or inside an existing target, which may be a separate file system.
-func workDir(dir string, there bool) string {
-	if there {
-		return filepath.Join(dir, workName)
+func stagingDir(dir string, exists bool) string {
+	if exists {
+		return filepath.Join(dir, stagingName)
 	}
-	return filepath.Join(filepath.Dir(dir), "."+filepath.Base(dir)+workName)
+	return filepath.Join(filepath.Dir(dir), "."+filepath.Base(dir)+stagingName)
 }
 
 func cannotWrite(dir string, err error) error {
@@ -164,33 +167,35 @@ func cannotWrite(dir string, err error) error {
 	return RoomError(known, "restore to "+dir, err)
 }
 
-// fill extracts and prepares a node in the staging directory.
-func (r *Restoring) fill(ctx context.Context, file, work string) (Restored, error) {
+// stage extracts and prepares a node in the staging directory.
+func (r *Restoring) stage(ctx context.Context, file, staging string) (Restored, error) {
 	header, err := ReadHeader(file)
 	if err != nil {
 		return Restored{}, err
 	}
-	if err := diskspace.Check(filepath.Dir(work), header.Bytes, diskspace.ForEvents); err != nil {
+	if err := diskspace.Check(filepath.Dir(staging), header.Bytes, diskspace.ForEvents); err != nil {
 		return Restored{}, err
 	}
-	m, err := readThrough(ctx, file, r.Key, "writing", r.Tell, func(p Part, from io.Reader) error { return extract(work, p, from) })
+	m, err := readBackup(ctx, file, r.Key, "writing", r.Tell, func(p Part, from io.Reader) error { return extract(staging, p, from) })
 	if err != nil {
 		return Restored{}, err
 	}
-	if err := inspect(ctx, work, &m); err != nil {
+
+	if err := inspect(ctx, staging, &m); err != nil {
 		return Restored{}, err
 	}
 	done := Restored{Manifest: m, Restore: store.Restore{Time: r.Now(), Backup: m.Made, After: m.Chain.Last().Epoch}}
 	done.Restore.Hosts = strings.Join(r.Hosts, ",")
 	done.Restore.Holder, done.Restore.HolderAddresses = r.Holder, strings.Join(r.HolderAddresses, ",")
 	_, _ = rand.Read(done.Restore.ID[:]) // it never fails
-	if err := store.MarkRestored(ctx, filepath.Join(work, partDatabase), done.Restore); err != nil {
+	if err := store.MarkRestored(ctx, filepath.Join(staging, partDatabase), done.Restore); err != nil {
 		return Restored{}, err
 	}
-	if err := SetRecipient(work, m.Recipient); err != nil {
+
+	if err := SetRecipient(staging, m.Recipient); err != nil {
 		return Restored{}, err
 	}
-	config := filepath.Join(work, partConfig)
+	config := filepath.Join(staging, partConfig)
 	text, err := os.ReadFile(config)
 	if err != nil {
 		return Restored{}, err
@@ -204,26 +209,27 @@ func (r *Restoring) fill(ctx context.Context, file, work string) (Restored, erro
 	})
 }
 
-// place moves the staged node to its directory: by one rename, or file by file if the directory
+// moveIntoPlace moves the staged node to its directory: by one rename, or file by file if the directory
 // exists. The root key goes last, because no node starts without it.
-func place(work, dir string, there bool) error {
-	if err := syncTree(work); err != nil {
+func moveIntoPlace(staging, dir string, exists bool) error {
+	if err := syncTree(staging); err != nil {
 		return err
 	}
-	if !there {
-		if err := os.Rename(work, dir); err != nil {
+	if !exists {
+		if err := os.Rename(staging, dir); err != nil {
 			return err
 		}
 		return durable.SyncDir(filepath.Dir(dir))
 	}
-	entries, err := os.ReadDir(work)
+
+	entries, err := os.ReadDir(staging)
 	if err != nil {
 		return err
 	}
-	if err := chownToOwner(work, dir); err != nil {
+	if err := chownToOwner(staging, dir); err != nil {
 		return err
 	}
-	move := func(name string) error { return os.Rename(filepath.Join(work, name), filepath.Join(dir, name)) }
+	move := func(name string) error { return os.Rename(filepath.Join(staging, name), filepath.Join(dir, name)) }
 	for _, e := range entries {
 		if e.Name() != partRoot {
 			if err := move(e.Name()); err != nil {
@@ -231,6 +237,7 @@ func place(work, dir string, there bool) error {
 			}
 		}
 	}
+
 	if err := durable.SyncDir(dir); err != nil {
 		return err
 	}
@@ -240,7 +247,7 @@ func place(work, dir string, there bool) error {
 	if err := os.Chmod(dir, 0o700); err != nil {
 		return err
 	}
-	if err := os.Remove(work); err != nil {
+	if err := os.Remove(staging); err != nil {
 		return err
 	}
 	return durable.SyncDir(dir)
@@ -248,7 +255,7 @@ func place(work, dir string, there bool) error {
 
 // chownToOwner gives files that root restored to the directory's owner. The node runs as that user, and
 // could not read its keys otherwise.
-func chownToOwner(work, dir string) error {
+func chownToOwner(staging, dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return err
@@ -257,7 +264,7 @@ func chownToOwner(work, dir string) error {
 	if !known || os.Geteuid() != 0 || owner.Uid == 0 {
 		return nil
 	}
-	return filepath.WalkDir(work, func(path string, _ fs.DirEntry, err error) error {
+	return filepath.WalkDir(staging, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ func TestRestoreAfterCut(t *testing.T) {
 	file, _ := f.make()
 	for name, moved := range map[string][]string{"while writing": nil, "while moving": {"ca.pem", partDatabase}} {
 		dir := t.TempDir()
-		if err := os.Mkdir(filepath.Join(dir, workName), 0o700); err != nil {
+		if err := os.Mkdir(filepath.Join(dir, stagingName), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		for _, part := range moved {
@@ -58,7 +58,7 @@ func TestRestoreAfterCut(t *testing.T) {
 		}
 		_, err := f.restore(file, dir)
 		kindIs(t, name, err, model.KindExists)
-		if !strings.Contains(err.Error(), "was cut off") || !strings.Contains(err.Error(), "remove "+filepath.Join(dir, workName)) {
+		if !strings.Contains(err.Error(), "was cut off") || !strings.Contains(err.Error(), "remove "+filepath.Join(dir, stagingName)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

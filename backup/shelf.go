@@ -26,13 +26,13 @@ type Shelf struct {
 	dir  string
 	keep int
 
-	mu     sync.Mutex // guards taking
-	taking map[model.NodeID]bool
+	mu        sync.Mutex // guards receiving
+	receiving map[model.NodeID]bool
 }
 
 // NewShelf keeps the newest keep backups of each node in dir, which is created when needed.
 func NewShelf(dir string, keep int) *Shelf {
-	return &Shelf{dir: dir, keep: max(1, keep), taking: map[model.NodeID]bool{}}
+	return &Shelf{dir: dir, keep: max(1, keep), receiving: map[model.NodeID]bool{}}
 }
 
 // Kept is a stored backup.
@@ -47,8 +47,8 @@ type Kept struct {
 }
 
 const (
-	keptSuffix = ".banyan"
-	partSuffix = ".part"
+	storedSuffix = ".banyan"
+	partSuffix   = ".part"
 )
 
 // Newest returns the last backup received from a node, or the zero Kept.
@@ -101,10 +101,10 @@ func compare(a, b uint64) int {
 
 // splitName reads NUMBER-SHA256.banyan.
 func splitName(name string) (number uint64, sum Sum, ok bool) {
-	text, ours := strings.CutSuffix(name, keptSuffix)
+	text, hasSuffix := strings.CutSuffix(name, storedSuffix)
 	first, second, _ := strings.Cut(text, "-")
 	number, err := strconv.ParseUint(first, 10, 64)
-	return number, sum, ours && err == nil && sum.UnmarshalText([]byte(second)) == nil
+	return number, sum, hasSuffix && err == nil && sum.UnmarshalText([]byte(second)) == nil
 }
 
 // Open opens a backup for reading.
@@ -127,38 +127,39 @@ type Offer struct {
 	Sum  Sum
 }
 
-// Take starts or resumes receiving a node's backup. It refuses one of more than most bytes.
-func (s *Shelf) Take(node model.NodeID, offer Offer, most int64) (*Incoming, error) {
-	if offer.Size <= 0 || offer.Size > most {
+// Take starts or resumes receiving a node's backup. It refuses one of more than maxBytes.
+func (s *Shelf) Take(node model.NodeID, offer Offer, maxBytes int64) (*Incoming, error) {
+	if offer.Size <= 0 || offer.Size > maxBytes {
 		return nil, &model.Error{
-			Kind: model.KindExhausted, Detail: fmt.Sprintf("the backup has %d bytes, %d are kept for this node at most", offer.Size, most),
+			Kind: model.KindExhausted, Detail: fmt.Sprintf("the backup has %d bytes, %d are kept for this node at most", offer.Size, maxBytes),
 			Remedy: "on the node that stores the backups, increase the link's setting keep_backups",
 		}
 	}
 	if err := durable.MakeDirs(s.dir, 0o700); err != nil {
 		return nil, RoomError(&model.Error{Kind: model.KindInternal, Err: err}, "keep a backup", err)
 	}
-	if err := s.hasRoom(offer.Size); err != nil {
+
+	if err := s.checkFreeSpace(offer.Size); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.taking[node] {
+	if s.receiving[node] {
 		return nil, model.Errorf(model.KindConflict, "a backup of this node is already being received")
 	}
 	i := &Incoming{shelf: s, node: node, offer: offer, sum: sha256.New()}
 	if err := i.begin(); err != nil {
 		return nil, RoomError(&model.Error{Kind: model.KindInternal, Err: err}, "keep a backup", err)
 	}
-	s.taking[node] = true
+	s.receiving[node] = true
 	return i, nil
 }
 
 // reserve is the least free disk space that other nodes' backups must leave for this node, in bytes.
 const reserve = 32 << 20
 
-// hasRoom refuses bytes that would use that, or the disk's own reserve.
-func (s *Shelf) hasRoom(size int64) error {
+// checkFreeSpace refuses a write that would use that reserve, or the disk's own reserve.
+func (s *Shelf) checkFreeSpace(size int64) error {
 	if disk := diskspace.Of(s.dir); disk.Size > 0 && disk.Free < size+max(reserve, diskspace.ForEvents(disk)) {
 		return &model.Error{
 			Kind: model.KindExhausted, Detail: fmt.Sprintf("the node that stores the backups has only %d bytes of free disk space", disk.Free), Remedy: "free some disk space on that node",
@@ -182,6 +183,7 @@ func (i *Incoming) begin() error {
 			}
 		}
 	}
+
 	var err error
 	if i.file, err = os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
@@ -204,7 +206,7 @@ func (i *Incoming) Write(b []byte) (int, error) {
 	if int64(len(b)) > i.offer.Size-i.offset {
 		return 0, model.Errorf(model.KindInvalid, "the backup is larger than its announced size")
 	}
-	if err := i.shelf.hasRoom(int64(len(b))); err != nil { // other nodes send at the same time
+	if err := i.shelf.checkFreeSpace(int64(len(b))); err != nil { // other nodes send at the same time
 		return 0, err
 	}
 	n, err := i.file.Write(b)
@@ -221,7 +223,7 @@ func (i *Incoming) Stop() { _ = i.end() }
 
 func (i *Incoming) end() error {
 	i.shelf.mu.Lock()
-	delete(i.shelf.taking, i.node)
+	delete(i.shelf.receiving, i.node)
 	i.shelf.mu.Unlock()
 	return i.file.Close()
 }
@@ -229,11 +231,11 @@ func (i *Incoming) end() error {
 // Finish stores the backup if it is complete and belongs to its sender, and deletes the oldest
 // ones.
 func (i *Incoming) Finish() (Kept, error) {
-	kept, err := i.finish()
+	stored, err := i.finish()
 	if err != nil {
 		_ = os.Remove(i.file.Name()) // the next attempt starts over
 	}
-	return kept, errors.Join(err, i.end())
+	return stored, errors.Join(err, i.end())
 }
 
 func (i *Incoming) finish() (Kept, error) {
@@ -247,6 +249,7 @@ func (i *Incoming) finish() (Kept, error) {
 	if err != nil {
 		return Kept{}, err
 	}
+
 	if header.Node != i.node {
 		return Kept{}, model.Errorf(model.KindDenied, "the backup belongs to another node, %s", header.Node.Short())
 	}
@@ -255,22 +258,23 @@ func (i *Incoming) finish() (Kept, error) {
 		return Kept{}, err // its number must exceed those of the others
 	}
 	dir := filepath.Dir(i.file.Name())
-	kept := Kept{Header: header, Sum: i.offer.Sum, Size: i.offset, number: last + 1}
-	kept.file = filepath.Join(dir, fmt.Sprintf("%d-%s%s", kept.number, kept.Sum, keptSuffix))
-	if err := os.Rename(i.file.Name(), kept.file); err != nil {
+	stored := Kept{Header: header, Sum: i.offer.Sum, Size: i.offset, number: last + 1}
+	stored.file = filepath.Join(dir, fmt.Sprintf("%d-%s%s", stored.number, stored.Sum, storedSuffix))
+	if err := os.Rename(i.file.Name(), stored.file); err != nil {
 		return Kept{}, err
 	}
+
 	if err := durable.SyncDir(dir); err != nil {
 		return Kept{}, err
 	}
-	if info, err := os.Stat(kept.file); err == nil {
-		kept.Came = model.TimeOf(info.ModTime())
+	if info, err := os.Stat(stored.file); err == nil {
+		stored.Came = model.TimeOf(info.ModTime())
 	}
 	for len(before) > i.shelf.keep-1 {
 		_ = os.Remove(before[0].file) // a leftover is harmless, and is removed next time
 		before = before[1:]
 	}
-	return kept, nil
+	return stored, nil
 }
 
 // Drop deletes all backups of a node.

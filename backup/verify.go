@@ -44,7 +44,7 @@ func openFile(file string) (*os.File, error) {
 // Verify decrypts a backup and runs all checks of a restore. It extracts the backup below scratch,
 // which needs the free space, and removes it afterwards. History's block files are only compared with
 // their checksums, and need no space.
-func Verify(ctx context.Context, file string, key Key, scratch string, tell Tell) (Manifest, error) {
+func Verify(ctx context.Context, file string, key Key, scratch string, onProgress Tell) (Manifest, error) {
 	dir, err := os.MkdirTemp(scratch, ScratchPrefix+"*")
 	if err != nil {
 		return Manifest{}, err
@@ -59,7 +59,7 @@ func Verify(ctx context.Context, file string, key Key, scratch string, tell Tell
 		return Manifest{}, err
 	}
 
-	m, err := readThrough(ctx, file, key, "verifying", tell, func(p Part, from io.Reader) error {
+	m, err := readBackup(ctx, file, key, "verifying", onProgress, func(p Part, from io.Reader) error {
 		if blockFile.MatchString(p.Name) {
 			return discard(p, from)
 		}
@@ -90,15 +90,15 @@ func extract(dir string, p Part, from io.Reader) error {
 	if err == nil {
 		err = durable.Sync(f)
 	}
-	if closed := f.Close(); err == nil {
-		err = closed
+	if closeErr := f.Close(); err == nil {
+		err = closeErr
 	}
 	return err
 }
 
-// readThrough decrypts a backup file. It first compares the key with the header, to tell a wrong
-// key from a damaged backup.
-func readThrough(ctx context.Context, file string, key Key, doing string, tell Tell, take func(Part, io.Reader) error) (Manifest, error) {
+// readBackup decrypts a backup file. It first compares the key with the header, to distinguish a
+// wrong key from a damaged backup.
+func readBackup(ctx context.Context, file string, key Key, doing string, onProgress Tell, consume func(Part, io.Reader) error) (Manifest, error) {
 	header, err := ReadHeader(file)
 	if err != nil {
 		return Manifest{}, err
@@ -110,6 +110,7 @@ func readThrough(ctx context.Context, file string, key Key, doing string, tell T
 			Remedy: "give the key that was printed when the node was made, or when its key was renewed before this backup was made",
 		}
 	}
+
 	f, err := openFile(file)
 	if err != nil {
 		return Manifest{}, err
@@ -118,7 +119,7 @@ func readThrough(ctx context.Context, file string, key Key, doing string, tell T
 	done := int64(0)
 	return open(ctx, f, key.identity(), func(p Part, from io.Reader) error {
 		before := done
-		err := take(p, &progressReader{from: from, tell: func(n int64) { tell.say(doing, before+n, header.Bytes) }})
+		err := consume(p, &progressReader{from: from, onProgress: func(n int64) { onProgress.report(doing, before+n, header.Bytes) }})
 		done += p.Size
 		return err
 	})
@@ -137,6 +138,7 @@ func inspect(ctx context.Context, dir string, m *Manifest) error {
 			Remedy: "do not use it: nobody but that node itself can make a backup of it",
 		}
 	}
+
 	if _, err := pki.LoadSealer(dir); err != nil {
 		return err
 	}

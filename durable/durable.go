@@ -43,22 +43,23 @@ func MakeDirs(dir string, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	there := dir
-	for there != filepath.Dir(there) {
-		if _, err := os.Stat(there); err == nil {
+	existing := dir
+	for existing != filepath.Dir(existing) {
+		if _, err := os.Stat(existing); err == nil {
 			break
 		}
-		there = filepath.Dir(there)
+		existing = filepath.Dir(existing)
 	}
+
 	if err := os.MkdirAll(dir, mode); err != nil {
 		return err
 	}
-	for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
-		if err := SyncDir(filepath.Dir(at)); err != nil {
-			if len(at) > len(there) {
+	for current := dir; current != filepath.Dir(current); current = filepath.Dir(current) {
+		if err := SyncDir(filepath.Dir(current)); err != nil {
+			if len(current) > len(existing) {
 				return err
 			}
-			return nil //nolint:nilerr // as said above
+			return nil //nolint:nilerr // the entry of a directory that existed already; see the doc comment
 		}
 	}
 	return nil
@@ -66,7 +67,7 @@ func MakeDirs(dir string, mode fs.FileMode) error {
 
 // Replace atomically writes data to path: after a crash, the file has the old content or the new.
 func Replace(path string, data []byte, mode fs.FileMode) error {
-	return put(path, data, mode, os.Rename)
+	return writeAtomically(path, data, mode, os.Rename)
 }
 
 // ReplaceAsOwner is like Replace, but if root calls it, the file belongs to the owner of its
@@ -81,7 +82,7 @@ func ReplaceAsOwner(path string, data []byte, mode fs.FileMode) error {
 		return Replace(path, data, mode)
 	}
 
-	return put(path, data, mode, func(temporary, path string) error {
+	return writeAtomically(path, data, mode, func(temporary, path string) error {
 		if err := os.Lchown(temporary, int(owner.Uid), int(owner.Gid)); err != nil {
 			return err
 		}
@@ -92,7 +93,7 @@ func ReplaceAsOwner(path string, data []byte, mode fs.FileMode) error {
 // Create is like Replace, but fails with fs.ErrExist if the file exists, even when two processes
 // race.
 func Create(path string, data []byte, mode fs.FileMode) error {
-	return put(path, data, mode, func(temporary, path string) error {
+	return writeAtomically(path, data, mode, func(temporary, path string) error {
 		if err := os.Link(temporary, path); err != nil {
 			return err
 		}
@@ -100,7 +101,9 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	})
 }
 
-func put(path string, data []byte, mode fs.FileMode, place func(temporary, path string) error) (err error) {
+// writeAtomically writes and syncs a temporary file, lets install give it its name, and syncs the
+// directory.
+func writeAtomically(path string, data []byte, mode fs.FileMode, install func(temporary, path string) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // created with mode 0600
 	if err != nil {
 		return err
@@ -113,7 +116,7 @@ func put(path string, data []byte, mode fs.FileMode, place func(temporary, path 
 	_, err = f.Write(data)
 	err = errors.Join(err, f.Chmod(mode), Sync(f), f.Close())
 	if err == nil {
-		err = place(f.Name(), path)
+		err = install(f.Name(), path)
 	}
 	if err == nil {
 		err = SyncDir(filepath.Dir(path))
