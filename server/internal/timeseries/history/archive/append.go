@@ -41,6 +41,7 @@ func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 			variables = append(append(variables, make([]*model.Variable, i-len(variables))...), disk.VariableOf(a.cfg.Tree, *add.Key))
 		}
 	}
+
 	for a.mu.Lock(); a.buffered >= a.settings.Load().bufferLimit()/2; a.mu.Lock() {
 		failure := a.status.WriteErr
 		a.mu.Unlock()
@@ -112,6 +113,7 @@ func (a *Archive) CopyTo(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
+
 	// The copy is smaller, since its pages are full.
 	return diskspace.Write(ctx, filepath.Dir(file), usage.Used/2, diskspace.ForEvents, func(ctx context.Context) error {
 		if _, err := reader.ExecContext(ctx, "VACUUM INTO ?", file); err != nil {

@@ -144,6 +144,7 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 			}
 		}
 	}
+
 	clear(r.leftOut)
 	clear(r.exactRules)
 	r.status.LeftOut = 0
@@ -240,6 +241,7 @@ func (r *recorder) bind(c *tree.Context) {
 		}
 		r.retire(c.ID, old)
 	}
+
 	// If the context has moved, its series move with it.
 	if old := r.former[c.ID]; old != nil && old.path != c.Path {
 		for _, s := range old.series {
@@ -250,6 +252,7 @@ func (r *recorder) bind(c *tree.Context) {
 			}
 		}
 	}
+
 	b, left := &binding{path: c.Path, slots: c.Slots}, leftOut{path: c.Path}
 	for i := range c.Schema.Variables {
 		var s *series
@@ -265,6 +268,7 @@ func (r *recorder) bind(c *tree.Context) {
 		}
 		r.slots.set(slot, s)
 	}
+
 	r.leaveOut(c.ID, left)
 	if len(b.series) == 0 {
 		return

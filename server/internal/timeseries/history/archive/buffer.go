@@ -70,6 +70,7 @@ func (a *Archive) repeat(s *series, p Point) bool {
 	if i < 0 || times[i] != p.Time {
 		i, found = slices.BinarySearch(times, p.Time)
 	}
+
 	switch {
 	case i > 0 && times[i-1] > s.until: // the series has missed a beat
 		return false

@@ -51,6 +51,7 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err 
 		s = &series{}
 		a.rekey(s, r.Key)
 	}
+
 	p, hold := r.Point, cmp.Or(r.Hold, defaultHold)
 	if len(p.Text) > MaxText {
 		p = Point{Time: p.Time, Code: GapTooLong}
@@ -58,6 +59,7 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err 
 	if r.Timed && p.Time > s.clock(now) {
 		s.ahead = p.Time
 	}
+
 	// Decide whether the reading may correct a stored one with the same time.
 	sameMillisecond := r.Source != s.source && millis(r.Source) == millis(s.source)
 	s.untimed = s.untimed || !r.Timed
@@ -81,6 +83,7 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err 
 		}
 		return c, nil
 	}
+
 	// The reading is too old to be the live value, so it is always late.
 	until := fill.ValidUntil(p.Time, hold, now)
 	if r.Published {
@@ -108,6 +111,7 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 	if end >= now+2*maxLead { // the clock was set back
 		end, s.fence = 0, 0
 	}
+
 	// Handle a reading that has the same time as the previous one, or no usable time.
 	sameSourceTime := r.Timed && millis(r.Source) == millis(s.source)
 	sameAsPrevious := sameSourceTime && s.since != 0 && !s.last.Silent()
@@ -131,6 +135,7 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 	case !r.Timed && implausibleTime, rule.checkAge(r.Key.Type, p.Time, now) != nil:
 		p.Time = max(now, end+1)
 	}
+
 	// The first reading of a backlog may show that nothing was missed since the last mark of silence.
 	backlog := r.Timed && s.last.Silent() && p.Time < now-2*maxLead
 	// A burst of the previous run may have used this millisecond, which only the journal can tell.

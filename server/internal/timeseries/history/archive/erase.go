@@ -110,6 +110,7 @@ func (a *Archive) erase(ctx context.Context, keys []Key) error {
 	if err != nil {
 		return err
 	}
+
 	err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.RewriteKeys(ctx) })
 	a.scrubs.Store(3) // now and at the next flushes, since a follower has yet to rewrite its frames
 	if err != nil {

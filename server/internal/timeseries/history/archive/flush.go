@@ -106,6 +106,7 @@ func (a *Archive) beginCheckpoint(dirty []*series) []*series {
 			p.needed = min(cmp.Or(p.needed, math.MaxInt64), cmp.Or(s.runsFrom, math.MaxInt64))
 		}
 	}
+
 	maps.DeleteFunc(a.pulses, func(_ uint64, p *pulse) bool { return p.needed == 0 })
 	a.dirtyPulses = slices.Collect(maps.Values(a.pulses))
 	for _, p := range a.dirtyPulses {

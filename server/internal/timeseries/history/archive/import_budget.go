@@ -67,6 +67,7 @@ func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, ownB
 		}
 		return excess <= 0 || retention > 0
 	}
+
 	newest := add.Points[len(add.Points)-1].Time
 	err = a.db.EachOldest(ctx, level, func(b disk.OldBlock) (enough bool) {
 		if ownBytes > 0 && newest <= b.Through {

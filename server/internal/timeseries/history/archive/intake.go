@@ -86,11 +86,13 @@ func (a *Archive) Take(readings []Reading, publish func() uint64) (commit *Commi
 			commit.add(readings[i].Key, c.late)
 		}
 	}
+
 	full := commit != nil && commit.count >= maxLate
 	a.mu.Unlock()
 	if full {
 		err = cmp.Or(err, commit.Wait(context.Background()))
 	}
+
 	// A series has one point a millisecond, so a faster sender pushes its times ahead of the clock.
 	time.Sleep(time.Duration(min(lead-maxLead/2, maxLead)) * time.Millisecond)
 	return commit, err
@@ -141,6 +143,7 @@ func (a *Archive) storeTaken(ctx context.Context, late map[Key][]fill.Reading) e
 	if err := a.Sync(ctx); err != nil || len(late) == 0 {
 		return err
 	}
+
 	// A sample that is appended between planning and insertion may take the millisecond that was
 	// planned for a reading. The next round finds another millisecond for that reading, and treats
 	// the readings that are already stored as redelivered.

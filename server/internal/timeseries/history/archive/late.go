@@ -88,6 +88,7 @@ func (a *Archive) insertBatch(ctx context.Context, additions []Addition) (added 
 			revised = append(revised, in.key)
 		}
 	}
+
 	if err := a.storeBuffers(ctx, revised...); err != nil {
 		return 0, err
 	}
@@ -131,6 +132,7 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 	if err == nil {
 		err = tx.Relabel(ctx, in.key, in.units)
 	}
+
 	revisesOwnPast := in.beforeEnd && !in.key.IsCopy() && added+len(in.hidden) != 0
 	if err != nil || !revisesOwnPast {
 		return added, err
@@ -186,6 +188,7 @@ func (a *Archive) ImportPart(ctx context.Context, key Key, part Part) (imported 
 		}
 		readings[i] = fill.Reading{Point: p, Hold: hold, Until: fill.ValidUntil(p.Time, hold, now), Claim: fill.Claim{Corrects: part.Replace}}
 	}
+
 	a.intake.lateMu.Lock()
 	defer a.intake.lateMu.Unlock()
 	p, err := a.planLate(ctx, key, readings, true)

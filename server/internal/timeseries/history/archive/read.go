@@ -86,6 +86,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	if err != nil {
 		return err
 	}
+
 	// An appended series is known only up to its Through, so a gap follows.
 	if tail := v.Tail(); tail.Open && tail.Through != 0 {
 		if end := max(tail.Through, tail.Time+1); key.IsCopy() {

@@ -218,6 +218,7 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 			return // the same observation, published again after a change of schema
 		}
 	}
+
 	s.source, p.Time = source, millis(source)
 	isNew := !repeated && p.Time > newest.Time
 	plausible := isNew && p.Time >= max(r.started, published-Hour) && p.Time <= published
@@ -309,6 +310,7 @@ func (r *recorder) housekeep(stopping bool) {
 	if len(r.retired) == 0 {
 		r.released.Store(r.seen)
 	}
+
 	r.committed = r.scrapes.markRecorded(r.reader.Position())
 	now := r.now()
 	if stopping {

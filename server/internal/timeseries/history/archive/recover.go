@@ -39,6 +39,7 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	if err != nil {
 		return err
 	}
+
 	parts, locator := replay.Series(), disk.Locator{Tree: a.cfg.Tree}
 	found := make([]*series, 0, len(parts))
 	for i, p := range parts {
@@ -57,6 +58,7 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 		}
 		found = append(found, s)
 	}
+
 	var open []openEnd
 	err = db.EachOpenEnd(ctx, a.now(), func(text string, last int64, sampled bool) error {
 		key, err := locator.Parse(text)
@@ -119,6 +121,7 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		}
 		a.register(s)
 	}
+
 	// A stored series may need a closing gap even if the journal has nothing of it.
 	for _, end := range open {
 		s := a.inMemory(end.key.unpack())
@@ -133,6 +136,7 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			s.last = Point{Time: end.last, Code: GapStopped}
 		}
 	}
+
 	// End the series where the previous run stopped.
 	now, newest := a.now(), int64(0)
 	a.setBack.start(now, alive, a.cfg.SetBackFrom().UnixMilli())
@@ -156,10 +160,12 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			a.reserved++
 		}
 	}
+
 	a.setBack.closeAll()
 	if newest != 0 {
 		a.setBack.futureGaps = append(a.setBack.futureGaps, newest)
 	}
+
 	// Put the early series back. Each takes over the recovered buffer of the same variable.
 	for _, s := range early {
 		if old := a.inMemory(s.key.unpack()); old != nil && !s.displaced && early[old.slot()] != old {

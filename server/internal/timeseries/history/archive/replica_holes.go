@@ -47,6 +47,7 @@ func markPoints(points []Point, hole runs.Hole, from int64) []Point {
 			gap.Time = max(gap.Time, from)
 		}
 	}
+
 	i := sort.Search(len(points), func(i int) bool { return points[i].Time >= gap.Time })
 	for ; i < len(points) && points[i].Time == gap.Time; i++ {
 		gap.Time++

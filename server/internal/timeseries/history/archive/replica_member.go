@@ -236,6 +236,7 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 			return err
 		})
 	}
+
 	finished := err == nil && next == 0
 	if finished && v.Expired > 0 && part.From <= v.Expired {
 		var c Coarse
@@ -304,6 +305,7 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 	if err != nil {
 		return err
 	}
+
 	added, err := tx.Merge(ctx, key, convert[Point](fresh), through)
 	if err == nil {
 		err = tx.Correct(ctx, key, convert[Point](part.Points), part.Corrections)

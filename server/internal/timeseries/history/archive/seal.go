@@ -225,6 +225,7 @@ func (a *Archive) commitSealed(ctx context.Context, f *disk.Draft, appendices []
 		}
 		return tx.AddUnits(ctx, b.key.unpack(), b.units)
 	}
+
 	err := a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
 		err := tx.Append(ctx, f, appendices, func(i int) bool { return states[i].wanted }, func(i int) error { return done(ctx, tx, i) })
 		if err != nil {

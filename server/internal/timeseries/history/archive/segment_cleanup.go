@@ -92,6 +92,7 @@ func (a *Archive) joinSegments(ctx context.Context) error {
 			Apart: g.Partial || g.Scrub || isSuspect,
 		}
 	}
+
 	for _, run := range plan.Joins(files, a.Budget()) {
 		var r disk.Rewrite
 		for _, i := range run {

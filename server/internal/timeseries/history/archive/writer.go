@@ -43,6 +43,7 @@ func (a *Archive) maintain(ctx context.Context) {
 	if swept.UnitsOf != nil { // the node may have stopped before it told copies of a declared unit
 		swept = nil
 	}
+
 	var damageLogged time.Time // when damaged files were last logged
 	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
 	for wake, first := a.compactWake, true; ; {
@@ -138,6 +139,7 @@ func (a *Archive) compact(ctx context.Context) error {
 	if err != nil || none {
 		return err
 	}
+
 	// Write segments, and merge what does not fit there into the table.
 	if list, err = a.seal(ctx, list); err != nil {
 		return err

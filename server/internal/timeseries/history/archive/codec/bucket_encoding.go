@@ -200,6 +200,7 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 		b.Gap = set&flagGap != 0
 		b.Estimated = set&flagEstimated != 0
 	}
+
 	var count, begin, span int64
 	for i := range buckets {
 		if count += in.Signed(); count < 0 {
@@ -211,6 +212,7 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 		begin += in.Signed()
 		buckets[i].Begin = buckets[i].Time + begin
 	}
+
 	for i := range buckets {
 		span += in.Signed()
 		buckets[i].LastTime = buckets[i].Begin + span

@@ -19,6 +19,7 @@ func EncodePoints(t model.Type, points []Point) []byte {
 	for _, p := range points {
 		to = binary.AppendUvarint(to, uint64(p.Code))
 	}
+
 	// A point without a value repeats the one before, which costs least.
 	values := make([]uint64, len(points))
 	for i, p := range points {

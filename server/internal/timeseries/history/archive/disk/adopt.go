@@ -59,6 +59,7 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 	if err := tx.RollUp(ctx, &s, key.Type, max(codec.RoundUp(c.Expired+1, Hour), c.HoursFrom)-1, 0); err != nil {
 		return err
 	}
+
 	r, err := ReachOf(ctx, tx, s)
 	if err != nil {
 		return err
@@ -88,6 +89,7 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 			}
 		}
 	}
+
 	for _, b := range between(hourly, 0, r.HoursFrom) {
 		daily = rollup.Fold(daily, b, Day)
 	}

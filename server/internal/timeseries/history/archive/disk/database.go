@@ -102,6 +102,7 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 	if err := created.Close(); err != nil {
 		return nil, err
 	}
+
 	d, err := connect(ctx, &DB{file: file, tree: t, files: newFiles(file)}, "")
 	if err != nil {
 		return nil, err
@@ -114,6 +115,7 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
+
 	if err := d.prepare(ctx); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
@@ -157,6 +159,7 @@ func (d *DB) prepare(ctx context.Context) error {
 	if _, err := d.SQL.ExecContext(ctx, pragmas); err != nil {
 		return err
 	}
+
 	const versionQuery = "SELECT user_version, EXISTS (SELECT 1 FROM pragma_table_info('series') WHERE name = 'corrected') FROM pragma_user_version"
 	var version int
 	var extended bool

@@ -21,6 +21,7 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	if err != nil {
 		return 0, gap, err
 	}
+
 	oldest, _, err := tx.DB.blockFrom(ctx, &s, LevelSamples, 0)
 	if err != nil {
 		return 0, gap, err
@@ -34,6 +35,7 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	} else {
 		complete = 0
 	}
+
 	err = tx.DB.EachPoint(ctx, &s, key.Type, from, until, func(p Point) {
 		found = found || p.Code != codec.GapDeleted
 		countedInRollup := p.Time < complete && p.Time <= s.rolled
@@ -58,6 +60,7 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	if err != nil || !found {
 		return 0, gap, err
 	}
+
 	gap = Point{Time: max(from, first), Code: codec.GapDeleted}
 	if err := tx.deletePoints(ctx, s, key.Type, gap, until); err != nil {
 		return 0, gap, err
@@ -113,6 +116,7 @@ func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l rollu
 	if err := tx.DB.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
 		return err
 	}
+
 	// Where samples have expired, the stored rollups cannot be recomputed, and are edited instead.
 	return l.replace(ctx, tx, &s, from, end-1, func(rows []Bucket) []Bucket {
 		for _, b := range between(rows, from, min(end, s.Expired+1)) {

@@ -22,6 +22,7 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	if err := tx.setKey(ctx, &s, key); err != nil {
 		return 0, err
 	}
+
 	var added, removed []Point // the changes at times that stored rollups cover
 	newest, rollUpDue := s, false
 	err = s.samples(key.Type).rewrite(ctx, tx, &s, points, func(old, incoming []Point) []Point {
@@ -46,6 +47,7 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	if err != nil {
 		return 0, err
 	}
+
 	if err := tx.updateEnds(ctx, "last = ?, open = ?, through = ?", newest.Last, newest.open, cmp.Or(through, s.Through), s.ID); err != nil {
 		return 0, err
 	}

@@ -50,6 +50,7 @@ func (d *DB) Read(ctx context.Context, work func(*DB) error) error {
 	if err != nil {
 		return errors.Join(err, reader.Close())
 	}
+
 	err = work(reader)
 	if _, rollbackErr := reader.SQL.ExecContext(ctx, "ROLLBACK"); rollbackErr != nil {
 		return errors.Join(err, reader.Close())

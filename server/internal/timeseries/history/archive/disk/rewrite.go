@@ -267,6 +267,7 @@ func (tx *Tx) Replace(ctx context.Context, r *Rewrite, f *Draft) error {
 		f.First = all.First
 		f.Last = all.Last
 	}
+
 	if err := tx.commitDraft(ctx, f); err != nil {
 		return err
 	}

@@ -125,6 +125,7 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 			return err
 		}
 	}
+
 	var buckets []Bucket
 	err := tx.DB.EachPoint(ctx, s, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
 	if err == nil && len(buckets) > 0 {
@@ -214,6 +215,7 @@ func (tx *Tx) updateRollupSpan(ctx context.Context, s Series, t model.Type, l ro
 	if err != nil {
 		return err
 	}
+
 	for _, p := range toRemove {
 		before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
 	}

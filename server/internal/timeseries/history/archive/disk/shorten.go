@@ -134,6 +134,7 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	if err != nil {
 		return err
 	}
+
 	if _, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelSamples, through); err != nil {
 		return err
 	}
@@ -249,6 +250,7 @@ func (tx *Tx) shortenHours(ctx context.Context, s *Series, t model.Type, through
 	if err != nil {
 		return err
 	}
+
 	// This changes nothing, but detects a damaged block of days before any hours are removed.
 	if err := days.replace(ctx, tx, s, r.HoursFrom, end, func(rows []Bucket) []Bucket { return rows }); err != nil {
 		return err
@@ -261,6 +263,7 @@ func (tx *Tx) shortenHours(ctx context.Context, s *Series, t model.Type, through
 	if err != nil || len(hours) == 0 {
 		return err
 	}
+
 	err = days.replace(ctx, tx, s, hours[0].Time-hours[0].Time%Day, end, func(rows []Bucket) []Bucket {
 		for _, b := range hours {
 			rows = rollup.Fold(rows, b, Day)
@@ -302,6 +305,7 @@ func (tx *Tx) shortenDays(ctx context.Context, s *Series, through int64) error {
 	if err != nil || remnant.LastTime == 0 {
 		return err
 	}
+
 	if err := days.put(ctx, tx, s.ID, []Bucket{remnant}); err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ func (b Snapshot) Decode(points []Point, t model.Type, from int64) (_ []Point, u
 			points = append(points, p)
 		}
 	}
+
 	in := codec.NewBuffer(b.Buffer)
 	for len(in.Data) > 0 {
 		switch p := in.Next(t); p.Code {

@@ -137,6 +137,7 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 		previous = Point{}
 		return more
 	}
+
 	buffered := v.Buffered[max(0, codec.FirstFrom(v.Buffered, from)-1):]
 	// The blocks need not be read if a point in memory is newer than all of them and precedes the range.
 	bufferSupersedes := len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
@@ -158,6 +159,7 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 	if buffered = buffered[:codec.FirstFrom(buffered, until)]; r.Steps.Sparse() && len(buffered) > BlockRows {
 		buffered = r.Steps.AppendNeeded(nil, buffered)
 	}
+
 	for _, p := range buffered {
 		if !emit(p) {
 			break

@@ -42,6 +42,7 @@ func (v *View) Buckets(ctx context.Context, r Range, now int64, result *Result) 
 	if err != nil {
 		return err
 	}
+
 	// Where the finer levels have expired, the step must be a multiple of the level that is left.
 	p := Periods{Step: r.Step, Zone: r.Zone}
 	if expired := v.Expired > 0 && v.Expired >= p.Start(r.From); expired && stored.HoursFrom > max(r.From, codec.RoundUp(stored.KeptFrom, Hour)) {
@@ -56,6 +57,7 @@ func (v *View) Buckets(ctx context.Context, r Range, now int64, result *Result) 
 			return err
 		}
 	}
+
 	samples := *v
 	if v.Last < rest {
 		samples.ID = 0 // only the buffer needs to be read
@@ -100,6 +102,7 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 	if len(v.Buffered) > 0 {
 		first = min(first, v.Buffered[0].Time)
 	}
+
 	rest = min(v.rolled+1, max(first-first%Hour, codec.RoundUp(v.Expired+min(v.Expired, 1), Hour), stored.HoursFrom))
 	// Earlier buffered points are folded into the rollups as estimates.
 	late := slices.DeleteFunc(slices.Clone(v.Buffered[:codec.FirstFrom(v.Buffered, rest)]), func(p Point) bool { return p.Time == v.Last })
@@ -111,6 +114,7 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 			c.Add(&b)
 		}
 	}
+
 	for _, l := range stored.Parts(rest) {
 		for from, done := max(0, c.From-c.From%l.Step), int64(0); from >= 0 && err == nil; {
 			// The scan stops at a rollup that has to be split, if its samples can be read instead.

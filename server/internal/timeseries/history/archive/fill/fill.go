@@ -76,6 +76,7 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 			f.Conflicting++
 		}
 	}
+
 	rank := func(r Reading) int64 { // of several with the same time, the lowest rank is kept
 		if r.IsGap() {
 			return 0
@@ -99,6 +100,7 @@ func (f *Filling) Fill(readings []Reading) (points []codec.Point, through int64)
 		}
 		points = append(points, p)
 	}
+
 	for i, r := range readings {
 		at := sort.Search(len(f.Stored), func(j int) bool { return f.Stored[j].Time >= r.Time })
 		before := at - 1

@@ -69,6 +69,7 @@ func Reach(budget int64, loads []Load) (reach [Levels]time.Duration) {
 		}
 		return bytes
 	}
+
 	// Divide the budget as Next does.
 	total := float64(max(budget, 0))
 	forDays := min(total/dayShare, need(Days, Horizon))
@@ -85,10 +86,12 @@ func Reach(budget int64, loads []Load) (reach [Levels]time.Duration) {
 			ofAll = min(ofAll, l.Retention[Samples])
 		}
 	}
+
 	reach[Hours] = max(ofAll, longest(func(age time.Duration) bool { return need(Hours, age) <= forHours }))
 	if reach[Hours] == Horizon { // no daily rollups are made
 		reach[Samples] = longest(func(age time.Duration) bool { return need(Samples, age) <= total-forHours })
 	}
+
 	// Daily rollups begin where hourly ones end.
 	reach[Days] = max(reach[Hours], longest(func(age time.Duration) bool { return need(Days, age)-need(Days, reach[Hours]) <= forDays }))
 	return reach

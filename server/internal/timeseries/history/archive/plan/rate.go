@@ -38,6 +38,7 @@ func Rate(samples, hours Blocks, numeric bool, now int64) (bytesPerDay [Levels]f
 		// The newest block is not full yet.
 		return slack * (float64(b.Bytes)/float64(b.Rows) + BlockOverhead/max(rowsPerBlock, float64(b.Rows)/float64(b.Blocks)))
 	}
+
 	bytesPerDay[Samples] = perDay * cost(samples, min(512, 7*perDay))
 	if numeric {
 		rollup := min(samplesPerRollup, 1+perDay/24)*float64(samples.Bytes)/float64(samples.Rows) + timesOfRollup

@@ -38,6 +38,7 @@ func (hole Hole) Mark(buckets []rollup.Bucket, periods rollup.Periods, from, now
 			removeHeld(b, value, min(periods.End(start), now)-hole.From)
 		}
 	}
+
 	// If another member may have the data, mark all periods of the hole as having a gap.
 	if from = max(from, hole.From); !hole.Lacking || from >= hole.Until {
 		return buckets

@@ -19,7 +19,7 @@ const (
 	crcSize = 4
 	// maxOpen is enough for three weeks of one series. Each file has its directory and a page in memory.
 	maxOpen = 512
-	// maxCachedPage keeps out the pages of single series with very many samples.
+	// maxCachedPage keeps the large pages of single series with very many samples out of the cache.
 	maxCachedPage = 4 * pageSize
 )
 
@@ -41,7 +41,7 @@ type file struct {
 	id    ID
 	size  int64
 	pages []directoryEntry
-	last  atomic.Pointer[page] // queries and sweeps go from one series to its neighbours
+	last  atomic.Pointer[page] // the last page read, since queries and sweeps visit adjacent series in turn
 }
 
 // Path returns where a file is.
@@ -95,7 +95,7 @@ func (s *Store) record(id ID, at extent) (data []byte, err error) {
 	return data, err
 }
 
-// withFile calls use with an open file, and again if that was closed meanwhile to make room for another.
+// withFile calls use with an open file, and retries if the file was evicted from the cache meanwhile.
 func (s *Store) withFile(id ID, use func(*file) error) error {
 	for {
 		f, err := s.file(id)
@@ -146,9 +146,9 @@ func (s *Store) file(id ID) (*file, error) {
 	if s.open == nil {
 		s.open = map[ID]*file{}
 	}
-	s.close(id) // another reader was as quick
+	s.close(id) // another reader may have opened it at the same time
 
-	// A random one goes. The least recently used would be the next that a long query needs.
+	// Evict a random file. The least recently used one is the next that a long query needs.
 	for other := range s.open {
 		if len(s.open) < maxOpen {
 			break
@@ -176,7 +176,7 @@ func (s *Store) Close() {
 	}
 }
 
-// Remove deletes a file if it exists. That is not durable yet.
+// Remove deletes a file if it exists. The caller must sync the directory to make that durable.
 func (s *Store) Remove(id ID) error {
 	s.mu.Lock()
 	s.close(id)

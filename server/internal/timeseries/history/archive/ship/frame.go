@@ -193,6 +193,7 @@ func (l *Log) logFrame(ctx context.Context, tx SQL, f *Frame) error {
 	if _, err := tx.ExecContext(ctx, insert, f.Run, f.Number, f.Cut, f.Stamp, f.Data); err != nil {
 		return err
 	}
+
 	total += int64(len(f.Data)) + rowBytes
 	limit := min(maxLogBytes, l.cfg.Budget()/16)
 	var id, cut, size, through int64

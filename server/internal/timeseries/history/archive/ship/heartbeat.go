@@ -67,6 +67,7 @@ func (l *Log) replay(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	err = l.cfg.File.Write(ctx, func(ctx context.Context, tx SQL) error {
 		_, err := tx.ExecContext(ctx, "DELETE FROM replica_synced WHERE run != ?", l.run)
 		if err == nil {

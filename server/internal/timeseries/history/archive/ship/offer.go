@@ -49,6 +49,7 @@ func (l *Log) Offer(ctx context.Context, want *Want) (*Offer, error) {
 	if l.digest() != want.Deletions {
 		offer.Deletions = slices.Clone(l.deletions)
 	}
+
 	for _, lack := range want.Runs.Lacks(offer.Runs) {
 		run, next := lack.Offered, lack.Has.Have+1
 		othersOpenRun := !run.Own && !run.Closed && offer.Runs.IsNewest(run.ID)
@@ -108,6 +109,7 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 	if len(offer.Frames) == 0 {
 		return nil
 	}
+
 	if err := l.cfg.Writable(); err != nil {
 		return err
 	}
@@ -156,6 +158,7 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 	if len(frames) == 0 {
 		return nil
 	}
+
 	if err := l.cfg.Series.Sync(ctx); err != nil {
 		return err
 	}

@@ -103,6 +103,7 @@ func (l *Log) Export(ctx context.Context, sweep *Sweep, send func(*Page) error) 
 	if len(lacks) > 0 {
 		return model.Errorf(model.KindConflict, "this member no longer has the history that it offered")
 	}
+
 	e := exporter{Log: l, send: send, page: Page{Deletions: l.digest()}}
 	oldest, err := e.addLate(ctx, sweep.From)
 	keys, keysErr := l.cfg.Series.Keys(ctx, sweep.After, "0") // '0' follows '/'
@@ -197,6 +198,7 @@ func (l *Log) AcceptPage(ctx context.Context, member string, sweep *Sweep, page 
 	if page.Deletions != l.digest() {
 		return model.Errorf(model.KindConflict, "the two members have yet to exchange a deletion")
 	}
+
 	if err := l.cfg.Series.Merge(ctx, page.Series, sweep.Covered); err != nil {
 		return err
 	}
