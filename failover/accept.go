@@ -21,6 +21,7 @@ func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
 		_ = raw.Close()
 		return
 	}
+
 	state := secured.ConnectionState()
 	conn := g.network.track(secured, keyOf(&state))
 	handedOff := false
@@ -69,6 +70,7 @@ func (g *Group) dispatch(ctx context.Context, conn *memberConn, q *request) (han
 	default:
 		return false, refuse(conn, errTooOld)
 	}
+
 	if err := errors.Join(send(conn, &reply{}), conn.SetDeadline(time.Time{})); err != nil {
 		return false, err
 	}

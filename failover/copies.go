@@ -69,6 +69,7 @@ func (c *copier) round(ctx context.Context, leader *Member) error {
 	if listed.Term != c.term {
 		c.term, c.caches = listed.Term, map[string]uint64{}
 	}
+
 	var wanted []string
 	names := map[string]bool{}
 	for _, f := range listed.Files {
@@ -80,6 +81,7 @@ func (c *copier) round(ctx context.Context, leader *Member) error {
 	if err := send(conn, wanted); err != nil {
 		return err
 	}
+
 	err = receiveFiles(conn, c.path(scratchFolder), func(f *fileHeader, path string) error {
 		err := c.asFollower(func() error { return replaceCopy(path, filepath.Join(c.dir, f.Name)) })
 		if err == nil {
@@ -169,6 +171,7 @@ func (g *Group) serveCopies(conn net.Conn) error {
 	if err != nil {
 		return err
 	}
+
 	copyOf := map[string]func(string) error{}
 	for _, cache := range caches {
 		files = append(files, fileHeader{Name: cache.Name, Writes: cache.Writes + 1})
@@ -178,6 +181,7 @@ func (g *Group) serveCopies(conn net.Conn) error {
 	if err := send(conn, &reply{Term: t.number, Files: files}); err != nil {
 		return err
 	}
+
 	if err := receive(conn, &wanted); err != nil {
 		return err
 	}

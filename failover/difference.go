@@ -76,6 +76,7 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 	if err != nil {
 		return nil, 0, err
 	}
+
 	conn, answer, err := g.network.call(ctx, m, &request{Kind: kindItems})
 	if err != nil {
 		return nil, 0, memberError(m, err)
@@ -85,6 +86,7 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 	if len(answer.Progress) < files {
 		return nil, 0, errBadMessage
 	}
+
 	var found differences
 	for kind := range model.Logs {
 		if p := &answer.Progress[kind]; g.shared(int(kind), p) < p.Number {
@@ -95,6 +97,7 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 	if err != nil {
 		return nil, 0, memberError(m, err)
 	}
+
 	found.lostEvents(r.Events, g.report().Events)
 	if err := send(conn, g.shared(fileNode, &answer.Progress[fileNode])); err != nil {
 		return nil, 0, memberError(m, err)

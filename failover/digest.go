@@ -55,6 +55,7 @@ func (r *replica) startDigest(index uint64) {
 		}
 		events[kind.String()] = p.Number ^ p.Random
 	}
+
 	snapshot, err := r.store.Snapshot()
 	if err != nil {
 		r.failIfCorrupt(err)

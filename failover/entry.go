@@ -65,6 +65,7 @@ func parseEntry(raw []byte) (*entry, error) {
 	if head[0] < uint64(entryCommits) || head[0] > uint64(entryRoster) || head[3] >= uint64(model.Logs) {
 		return nil, errTooOld
 	}
+
 	e := &entry{
 		kind: entryKind(head[0]), term: head[1], firstChange: head[2], log: model.Log(head[3]),
 		epoch: model.Epoch{Ordinal: head[4], Random: head[5]}, retention: store.Retention{Age: time.Duration(head[6]), Bytes: int64(head[7])},

@@ -36,6 +36,7 @@ func (g *Group) route(memberCtx context.Context, listener string, client net.Con
 	if noLeader && g.cfg.Refuse != nil && memberCtx.Err() == nil {
 		g.cfg.Refuse(listener, client, g.whyNoLeader())
 	}
+
 	<-g.waiting
 	if taken {
 		return

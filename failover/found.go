@@ -53,6 +53,7 @@ func Found(ctx context.Context, cfg store.Config, f Founding) (err error) {
 	if err := r.openState(ctx, cfg); err != nil {
 		return err
 	}
+
 	// The files may hold applied indexes of an earlier cluster.
 	applied := r.appliedIndexes()
 	index := slices.Max(applied[:]) + 1
@@ -110,6 +111,7 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	if err != nil {
 		return plan, err
 	}
+
 	self := r.roster.Load().byKey(r.self.public())
 	if self == nil || snapshot.Index == 0 {
 		return plan, model.Errorf(model.KindConflict, "this member was removed, or never received the node's data: recover another one")
@@ -125,6 +127,7 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	if plan.Ahead, plan.Silent, err = r.askOthers(ctx, max(last, snapshot.Index)); err != nil || !apply {
 		return plan, err
 	}
+
 	if err := durable.Replace(r.path(recoveringFile), nil, 0o600); err != nil {
 		return plan, err
 	}
@@ -138,6 +141,7 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 			r.Apply(&l)
 		}
 	}
+
 	restore := store.Restore{Time: cfg.Now(), Backup: model.TimeOf(cmp.Or(plan.Through, cfg.Now().Std())), After: r.store.Epoch()}
 	_, _ = rand.Read(restore.ID[:]) // it never fails
 	if err := errors.Join(r.err(), r.closeState()); err != nil {

@@ -61,6 +61,7 @@ func (s *gossip) run(ctx context.Context) {
 		}
 		return conn, nil
 	}
+
 	options := memberlist.DefaultLANConfig()
 	options.Name = string(g.id)
 	options.Transport = s

@@ -138,6 +138,7 @@ func runOnce(ctx context.Context, cfg GroupConfig) error {
 	if err != nil {
 		return err
 	}
+
 	cfg.HungAfter = cmp.Or(cfg.HungAfter, max(memberHungAfter, 3*r.roster.Load().Timeout))
 	g := &Group{
 		replica: r, cfg: cfg, log: cfg.Logger, snapshotWanted: make(chan raft.SnapshotMeta),
@@ -169,6 +170,7 @@ func (g *Group) run(ctx context.Context) (err error) {
 			Remedy: othersMayServe + "; if they are, replace this member, and otherwise run `banyan cluster recover` again",
 		}
 	}
+
 	if err := g.checkFloor(); err != nil {
 		return err
 	}
@@ -183,6 +185,7 @@ func (g *Group) run(ctx context.Context) (err error) {
 	if g.network.addresses, err = loadAddresses(g.dir, g.Roster); err != nil {
 		return err
 	}
+
 	g.network.onUnlisted = func(index uint64) {
 		if index > g.Roster().Index {
 			g.fail(errRemoved)
@@ -199,6 +202,7 @@ func (g *Group) run(ctx context.Context) (err error) {
 	if err := g.startRaft(memberCtx); err != nil {
 		return err
 	}
+
 	work := g.startWorkers(memberCtx, listener)
 	g.log.Info("member started", "member", g.member.Name, "listen", listener.Addr())
 	if d := g.diverged.Load(); d != nil {
@@ -233,6 +237,7 @@ func (g *Group) startRaft(memberCtx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	g.transport, g.gossip = newTransport(memberCtx, g), newGossip(g)
 	// The library panics when it cannot read an entry. The log has recorded the cause by then.
 	defer func() {

@@ -121,6 +121,7 @@ func (r *Roster) admit(q *request, key string, now time.Time) error {
 	if err := m.Validate(); err != nil {
 		return err
 	}
+
 	switch other := r.find(func(o *Member) bool { return o.Name == m.Name || o.Address == m.Address }); {
 	case q.Format < r.Format:
 		return errTooOld
@@ -132,6 +133,7 @@ func (r *Roster) admit(q *request, key string, now time.Time) error {
 	case len(r.Members) >= MaxMembers || r.Numbered >= maxMemberNumber:
 		return model.Errorf(model.KindExhausted, "a cluster has at most %d members at a time, and %d in all", MaxMembers, maxMemberNumber)
 	}
+
 	r.Numbered++
 	m.Number = r.Numbered
 	m.Key = key

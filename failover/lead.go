@@ -111,6 +111,7 @@ func (g *Group) serveTerm(ctx, memberCtx context.Context, t *Term) (err error) {
 			err = nil
 		}
 	}
+
 	switch {
 	case errors.Is(err, errDeposed):
 		return nil

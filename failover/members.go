@@ -58,6 +58,7 @@ func (t *Term) reconcile(ctx context.Context, committed uint64) error {
 			ready = append(ready, m)
 		}
 	}
+
 	// An even number of voters tolerates no more failures than one fewer does, so members get their
 	// votes in pairs.
 	if staying < MaxVoters && len(ready) > staying%2 {
@@ -153,6 +154,7 @@ func checkRemovable(r *Roster, status []MemberStatus, m *Member) error {
 			Remedy: "first repair the network paths that `banyan cluster status` names",
 		}
 	}
+
 	replaceable := voters == 0 && successor
 	if !votes || Tolerance(rest) >= 0 || replaceable {
 		return nil
@@ -178,6 +180,7 @@ func (t *Term) Transfer(ctx context.Context, name string) error {
 	if leaderIntact && slices.ContainsFunc(status, func(s MemberStatus) bool { return s.Name == name && s.State == StateDamaged }) {
 		return &model.Error{Kind: model.KindConflict, Detail: "member " + name + " has lost event files", Remedy: "wait until it is rebuilt; see `banyan cluster status`"}
 	}
+
 	at := slices.IndexFunc(status, func(s MemberStatus) bool {
 		eligible := s.Works() && (!leaderIntact || s.State != StateDamaged)
 		requestedVoter := s.Role == RoleVoter && (name == "" || s.Name == name)
@@ -190,6 +193,7 @@ func (t *Term) Transfer(ctx context.Context, name string) error {
 			Remedy: "check `banyan cluster status`; a standby must be given by name",
 		}
 	}
+
 	to := status[at]
 	if to.Voter {
 		t.yield(&to.Member)

@@ -115,6 +115,7 @@ func Readdress(dir string, to Move) (Member, error) {
 	if before == nil {
 		return Member{}, errRemoved
 	}
+
 	book, err := loadAddresses(dir, func() *Roster { return roster })
 	if err == nil {
 		err = book.set(to.Addresses)

@@ -67,6 +67,7 @@ func (q *queue) add(ctx context.Context, p *pending) error {
 			return model.Errorf(model.KindOf(ctx.Err()), "waiting for the commits before this one: %w", ctx.Err())
 		}
 	}
+
 	q.mu.Lock()
 	closed := q.closed
 	if closed == nil {

@@ -121,6 +121,7 @@ func repair(ctx context.Context, cfg *GroupConfig, cause error) error {
 	if repairedWithin(dir, minRepairInterval) {
 		return refused("was already rebuilt within the last hour", "check its disk, and use `banyan cluster replace`")
 	}
+
 	cfg.Logger.Error("this member is damaged; it is rebuilt from the others if they have a leader", "error", cause)
 	for began := time.Now(); time.Since(began) < repairTimeout && backoff.Sleep(ctx, reconcileEvery); {
 		roster, reports, err := askFrom(ctx, dir, cfg.Dial)
@@ -161,6 +162,7 @@ func (r *replica) setAside(ctx context.Context) error {
 	if plan.Moved {
 		return nil
 	}
+
 	aside := filepath.Join(r.dir, ReplacedFolder, filepath.Base(plan.Folder))
 	if err := durable.MakeDirs(aside, 0o700); err != nil {
 		return err
@@ -172,6 +174,7 @@ func (r *replica) setAside(ctx context.Context) error {
 	for kind := range model.Logs {
 		moved = append(moved, filepath.Join(r.dir, logFolder(kind)))
 	}
+
 	for _, database := range []string{filepath.Join(r.dir, databaseFile), r.path(logFile)} {
 		moved = append(moved, database+"-shm", database+"-wal", database)
 	}
@@ -184,6 +187,7 @@ func (r *replica) setAside(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := errors.Join(durable.SyncDir(aside), durable.SyncDir(r.dir), durable.SyncDir(r.path())); err != nil {
 		return err
 	}
@@ -213,6 +217,7 @@ func (g *Group) finishRebuild(ctx context.Context, leader *Member) {
 	if !caughtUp {
 		return
 	}
+
 	// The events of a damaged member would double its disk usage for good. Its database stays.
 	damaged := filepath.Join(g.dir, ReplacedFolder, damagedFolder, logFolder(model.LogEvent))
 	if err := os.RemoveAll(damaged); err != nil {

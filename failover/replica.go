@@ -72,6 +72,7 @@ func (r *replica) open(ctx context.Context, cfg store.Config) error {
 	if err != nil {
 		return err
 	}
+
 	r.self, r.lock = self, lock
 	r.roster.Store(roster)
 	if err := os.RemoveAll(r.path(scratchFolder)); err != nil {
@@ -83,6 +84,7 @@ func (r *replica) open(ctx context.Context, cfg store.Config) error {
 	if err := r.setAside(ctx); err != nil {
 		return err
 	}
+
 	if err := r.loadDivergence(); err != nil {
 		return err
 	}
@@ -236,6 +238,7 @@ func (r *replica) applyCommits(at store.Stamp, e *entry, out *outcome) error {
 			return failure
 		}
 	}
+
 	if err := tx.SetStamp(at); err != nil {
 		return err
 	}
@@ -247,6 +250,7 @@ func (r *replica) applyCommits(at store.Stamp, e *entry, out *outcome) error {
 	if err != nil {
 		return err
 	}
+
 	r.noteCommits(at)
 	if len(e.items) == 0 {
 		r.startDigest(at.Index)

@@ -103,6 +103,7 @@ func (s *snapshotSink) Close() error {
 		}
 		return g.raftLog.setSnapshot(&s.meta)
 	}
+
 	have, err := g.raftLog.snapshot()
 	if err != nil {
 		return err
@@ -114,6 +115,7 @@ func (s *snapshotSink) Close() error {
 		}
 		return errors.New("the leader's files are being fetched")
 	}
+
 	// The library is about to clear the log, but keeps its cached last index. If that lies beyond the
 	// snapshot, it would reject every append (hashicorp/raft#697).
 	if last, err := g.raftLog.LastIndex(); err == nil && last > s.meta.Index {
@@ -147,6 +149,7 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 	if leader == nil {
 		return errNoLeader
 	}
+
 	// The files that are about to be replaced may hold writes that the leader lacks.
 	if err := g.compareHistory(ctx, leader); err != nil {
 		return err
@@ -168,6 +171,7 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 	if err := os.RemoveAll(incoming); err != nil {
 		return err
 	}
+
 	if err := durable.MakeDirs(incoming, 0o700); err != nil {
 		return err
 	}
@@ -201,6 +205,7 @@ func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) 
 	if g.betterVoter(ctx) != nil {
 		return refuse(conn, errLeaderDamaged)
 	}
+
 	if err := send(conn, &reply{Roster: g.Roster()}); err != nil {
 		return err
 	}
@@ -215,6 +220,7 @@ func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) 
 			return err
 		}
 	}
+
 	if err := g.store.CopyTo(ctx, filepath.Join(dir, databaseFile)); err != nil {
 		return err
 	}
@@ -248,6 +254,7 @@ func (r *replica) install() error {
 	if meta.Index == 0 || meta.Index < have.Index || r.diverged.Load() != nil {
 		return discard(incoming)
 	}
+
 	if err := r.raftLog.file.Put(floorKey, nil); err != nil {
 		return err
 	}
@@ -257,6 +264,7 @@ func (r *replica) install() error {
 	if err := r.raftLog.setSnapshot(&meta); err != nil {
 		return err
 	}
+
 	r.testHook("snapshot recorded")
 	// A log that agrees with the snapshot stays, because a leader may have counted its later entries.
 	if e, found, _ := r.raftLog.file.Entry(meta.Index); !found || e.Term != meta.Term {

@@ -288,6 +288,7 @@ func (s *Solo) applyGroup(group []*pending) ([]answer, error) {
 			}
 		}
 	}
+
 	first := uint64(0)
 	if n := tx.Changes(); n > 0 {
 		first = s.cfg.Numbers.Reserve(n)
@@ -297,6 +298,7 @@ func (s *Solo) applyGroup(group []*pending) ([]answer, error) {
 	if fault.Planted(fault.AnswerBeforeCommit) {
 		s.answerEarly(group, results, answers)
 	}
+
 	shown, err := tx.Commit(first)
 	if err != nil {
 		return answers, err

@@ -214,6 +214,7 @@ func (l *eventWriter) record(ctx context.Context, group []*recording) error {
 		}
 		first, err = l.log.Write(recordings)
 	}
+
 	answer := err
 	if store.IsFull(err) {
 		answer = fullDisk(err)
@@ -231,6 +232,7 @@ func (l *eventWriter) record(ctx context.Context, group []*recording) error {
 	if err != nil && !store.IsFull(err) {
 		return err
 	}
+
 	// A write that has started is completed even if the node is stopping.
 	err = l.log.Tend(context.WithoutCancel(ctx), model.TimeOf(l.solo.cfg.Now()), l.solo.cfg.Retention(l.kind))
 	if err == nil || store.IsFull(err) {

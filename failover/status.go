@@ -187,6 +187,7 @@ func surveyOf(roster *Roster, reports []*report) []MemberStatus {
 			newest = r
 		}
 	}
+
 	all := statusOf(roster.Members, reports, func(i int) bool { return reports[i] != nil && reports[i].Voter })
 	for i := range all {
 		s := &all[i]

@@ -104,6 +104,7 @@ func (t *transport) run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+
 	t.NetworkTransport.SetHeartbeatHandler(func(call raft.RPC) {
 		heartbeat, is := call.Command.(*raft.AppendEntriesRequest)
 		if !is || heartbeat.Term != t.group.raft.CurrentTerm() || t.group.diverged.Load() != nil {

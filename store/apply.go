@@ -36,6 +36,7 @@ func (t *Transaction) create(c *Create) error {
 		}
 		return model.Errorf(model.KindExists, "there is a context with the ID %s", c.ID)
 	}
+
 	switch _, err := t.find(At(c.Path)); model.KindOf(err) {
 	case model.KindNotFound:
 	default:
@@ -142,6 +143,7 @@ func (t *Transaction) rebind(c *Rebind) error {
 	if err != nil {
 		return err
 	}
+
 	after, err := t.schema(c.Schema)
 	if err != nil {
 		return err
@@ -175,6 +177,7 @@ func (t *Transaction) remove(c *Remove) error {
 	if c.Below {
 		limit = maxBelow + 1
 	}
+
 	below, err := t.below(row.path, limit)
 	if err != nil {
 		return err
@@ -185,6 +188,7 @@ func (t *Transaction) remove(c *Remove) error {
 	case len(below) > maxBelow:
 		return model.Errorf(model.KindExhausted, "more than %d contexts are below it", maxBelow)
 	}
+
 	// Bottom up, so that a reader applying these in order never sees an orphan.
 	slices.Reverse(below)
 	for _, gone := range append(below, *row) {
@@ -216,6 +220,7 @@ func (t *Transaction) move(c *Move) error {
 			return err
 		}
 	}
+
 	if err := t.retag(row, c.tags()); err != nil {
 		return err
 	}
@@ -226,6 +231,7 @@ func (t *Transaction) move(c *Move) error {
 	if row.path.Contains(c.Path) {
 		return model.Errorf(model.KindInvalid, "%s cannot be moved below itself, to %s", row.path, c.Path)
 	}
+
 	below, err := t.below(row.path, maxBelow+1)
 	if err != nil {
 		return err

@@ -55,6 +55,7 @@ func (s *Store) Audit(ctx context.Context, q AuditQuery) (found []AuditRow, more
 		from, to := pathBounds(q.Path)
 		and("(path = ? OR path > ? AND path < ?)", q.Path.String(), from, to)
 	}
+
 	order := " ORDER BY seq DESC LIMIT ?"
 	if q.Oldest {
 		order = " ORDER BY seq LIMIT ?"
@@ -143,6 +144,7 @@ func (s *Store) verifyAudit(ctx context.Context, remembered AuditHead) (report A
 	if v.last.Seq == 0 {
 		v.last.Hash = beginAudit(s.cfg.Node)
 	}
+
 	for full := true; full && v.report.Broken == 0; {
 		read := 0
 		err := s.eachAuditRow(ctx, func(r *AuditRow) bool {
@@ -155,6 +157,7 @@ func (s *Store) verifyAudit(ctx context.Context, remembered AuditHead) (report A
 		}
 		full = read == verifyChunk
 	}
+
 	// A row and its counter are written in one commit, so the counters now cover every row read
 	// above.
 	after, err := s.auditEnds(ctx)

@@ -125,6 +125,7 @@ func UnmarshalCommit(encoded []byte) (*Commit, error) {
 	if m.GetClass() > uint32(ClassEvents) {
 		return nil, model.Errorf(model.KindUnsupported, "a commit has no class %d", m.GetClass())
 	}
+
 	c := &Commit{Class: Class(m.GetClass()), Time: model.Time(m.GetTime())}
 	for _, condition := range m.GetConditions() {
 		target, err := toTarget(condition.GetTarget())
@@ -140,6 +141,7 @@ func UnmarshalCommit(encoded []byte) (*Commit, error) {
 		}
 		c.Changes = append(c.Changes, decoded)
 	}
+
 	var err error
 	if start := m.GetStart(); start != nil {
 		c.Start = &RequestStart{Digest: start.GetDigest(), Expiry: model.Time(start.GetExpiry())}

@@ -31,6 +31,7 @@ func (s *Store) CopyTo(ctx context.Context, file string) error {
 		}
 		return os.WriteFile(file, content, 0o600)
 	}
+
 	s.copying.Add(1)
 	defer s.copying.Add(-1)
 	db := authoritative.open(s.nodeFile(), 1, false) // a read-only connection refuses to write even to another file
@@ -110,6 +111,7 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 	if err != nil {
 		return c, err
 	}
+
 	if err := db.QueryRowContext(ctx, "PRAGMA user_version").Scan(&c.Layout); err != nil {
 		return c, err
 	}
@@ -119,6 +121,7 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 			Remedy: "use the version of the program that made it, or a newer one",
 		}
 	}
+
 	conn, err := db.Conn(ctx)
 	if err != nil {
 		return c, err
@@ -130,6 +133,7 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 	if err := conn.Close(); err != nil {
 		return c, err
 	}
+
 	own, err := s.Own(ctx)
 	if err != nil {
 		return c, err
@@ -191,6 +195,7 @@ func expectClean(ctx context.Context, db *sql.DB, query string) error {
 	if err != nil {
 		return err
 	}
+
 	for rows.Next() {
 		row := make([]sql.NullString, len(columns))
 		into := make([]any, len(columns))

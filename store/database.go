@@ -77,6 +77,7 @@ func (d durability) open(file string, connections int, readOnly bool) *sql.DB {
 		values.Set("_cache_size", strconv.Itoa(-max(d.cachePages/16, 1<<10)))
 		values.Set("mode", "rw")
 	}
+
 	name := (&url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: values.Encode()}).String()
 	hook := func(c *sqlite3.SQLiteConn) error {
 		// The store runs checkpoints itself (see KeepLogShort), because automatic ones hide their
@@ -164,6 +165,7 @@ func migrate(ctx context.Context, conn *sql.Conn, kind string) error {
 	if have < 0 {
 		return model.Errorf(model.KindCorrupt, "the database has layout %d", have)
 	}
+
 	for number := have + 1; number <= newest; number++ {
 		script, err := migrations.ReadFile(path.Join("sql", kind, fmt.Sprintf("%04d.sql", number)))
 		if err != nil {

@@ -130,6 +130,7 @@ func (s *Snapshot) Items(ctx context.Context, visit func(Item) error) error {
 	if err != nil {
 		return err
 	}
+
 	for i := range comparedTables {
 		p := &comparedTables[i]
 		if !p.listed {

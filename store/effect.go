@@ -86,6 +86,7 @@ func (t *Transaction) assignNumbers(first uint64) error {
 			return err
 		}
 	}
+
 	for i := range t.ops {
 		o := &t.ops[i]
 		shown := o

@@ -34,6 +34,7 @@ func (s *Store) loadState(ctx context.Context) error {
 	} else {
 		copy(st.audit.Hash[:], head)
 	}
+
 	copy(st.auditTrimmed.Hash[:], trimmed)
 	// Rows that someone added after the last genuine one stay as evidence; new rows follow them.
 	var last uint64

@@ -125,6 +125,7 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 	if err := removeIfThere(filepath.Join(l.dir, compactingFile)); err != nil {
 		return err
 	}
+
 	end := x
 	if l.replica { // the extent is from before the cluster was founded
 		end = nil
@@ -149,6 +150,7 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 	if err := l.inferUnreadableStarts(ctx); err != nil {
 		return err
 	}
+
 	l.findKept(x)
 	if err := l.findMissing(ctx); err != nil {
 		return err
@@ -158,6 +160,7 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 	if err := l.openCounted(ctx); err != nil {
 		return err
 	}
+
 	l.markUnreadable()
 	lastSegmentGone := end != nil && end.ordinal < l.active.ordinal && !slices.Contains(ordinals, end.ordinal)
 	if lastSegmentGone && end.now.key == l.Last() {

@@ -108,6 +108,7 @@ func (w *segmentWriter) limitChoices(source model.EventSource, setID int64) erro
 	if there || count < maxChoices {
 		return nil
 	}
+
 	for _, s := range oldest {
 		if err := w.cover(source, numbersMixed, s.first, s.last); err != nil {
 			return err

@@ -24,6 +24,7 @@ func (s *segment) chunk(ctx context.Context, q *EventQuery, page *EventPage) err
 		page.Reached = reached // these events have not been checked against Where
 		return err
 	}
+
 	for i := range found {
 		if err := ctx.Err(); err != nil {
 			page.Reached = reached
@@ -97,6 +98,7 @@ func (s *segment) blockRows(ctx context.Context, q *EventQuery, page *EventPage)
 	if err != nil || q.full(page) {
 		return err
 	}
+
 	done := 0
 	if !matched {
 		done = columnar.SkipEmpty(blocks[1:], blocksTried*runtime.GOMAXPROCS(0), func(block int) bool {
@@ -108,6 +110,7 @@ func (s *segment) blockRows(ctx context.Context, q *EventQuery, page *EventPage)
 			return empty && err == nil // the error recurs when the block is read
 		})
 	}
+
 	first, last := file.Keys(blocks[done])
 	page.Reached = model.EventKey(min(last, query.Before-1))
 	if q.Newest {

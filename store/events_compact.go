@@ -127,6 +127,7 @@ func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
 		l.log.Debug("a segment was compacted", "file", s.file, "from", before, "to", sizeOf(s.file), "took", time.Since(began))
 		return nil
 	}
+
 	removeErr := removeIfThere(file)
 	s.mu.RLock()
 	gone := s.db == nil

@@ -71,6 +71,7 @@ func (l *EventLog) writeAndVerify(ctx context.Context, from compactable, file st
 	if c.to.conn, err = db.Conn(ctx); err == nil {
 		err = c.write(ctx)
 	}
+
 	if err := errors.Join(err, c.to.close()); err != nil {
 		return nil, err
 	}

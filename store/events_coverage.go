@@ -204,6 +204,7 @@ func (l *EventLog) ownRanges() []model.EventRange {
 	if horizon := l.segments[0].begin.number; horizon > 0 {
 		gone, _ = gone.add(1, horizon)
 	}
+
 	chain := *l.chain.Load()
 	var ranges []model.EventRange
 	for i, begin := range chain {

@@ -76,6 +76,7 @@ func (s *segment) loadWords(ctx context.Context) ([]string, error) {
 	if len(s.words) == 0 {
 		s.words = []string{""} // IDs begin at 1
 	}
+
 	for rows.Next() {
 		var id int64
 		var text []byte

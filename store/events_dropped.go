@@ -19,6 +19,7 @@ func (l *EventLog) noteDropped(w *segmentWriter, oldest *segment) error {
 			upTo[source] = max(upTo[source], r.last)
 		}
 	}
+
 	// Include earlier drops: mergeAcross merges them too, and must not span stored events.
 	for source := range upTo {
 		if before := w.covered[source].known[numbersDropped]; len(before) > 0 {
@@ -29,6 +30,7 @@ func (l *EventLog) noteDropped(w *segmentWriter, oldest *segment) error {
 	for source := range left {
 		left[source] = union(left[source])
 	}
+
 	dropped := map[model.EventSource][]span{}
 	for r := range oldest.runs.all() {
 		if source := r.source(); upTo[source] > 0 {

@@ -47,6 +47,7 @@ func (l *EventLog) Holding() Holding {
 			gone[s] = true
 		}
 	}
+
 	l.mu.RLock() // retention takes a segment off the list before it removes the file
 	defer l.mu.RUnlock()
 	h := Holding{After: l.keptAfter.key, Through: l.Last()}

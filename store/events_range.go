@@ -62,6 +62,7 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, maxBytes int) 
 		}
 		read, piece.Last = events, min(piece.Last, through)
 	}
+
 	// Check only now, since a segment may have been dropped during the read.
 	here := l.has(piece.EventRange)
 	if len(here) == 0 {

@@ -62,6 +62,7 @@ func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
 	if q.Before == 0 {
 		q.Before = math.MaxInt64
 	}
+
 	// Events committed meanwhile are readable but have no run yet, so leave them for the next page.
 	q.Before = min(q.Before, l.Last()+1)
 	var segments []*segment
@@ -71,6 +72,7 @@ func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
 	if q.Newest {
 		slices.Reverse(segments)
 	}
+
 	page := &EventPage{Full: true}
 	for i, s := range segments {
 		if i > 0 && q.Newest {
@@ -85,6 +87,7 @@ func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
 			return page, nil
 		}
 	}
+
 	page.Full = false
 	if q.Newest {
 		page.Reached = q.After + 1

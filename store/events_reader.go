@@ -105,6 +105,7 @@ func (r *eventReader) admits(c *columnar.Cursor) (bool, error) {
 	if !c.Load(r.tested) {
 		return false, nil
 	}
+
 	// The filter reads only the columns that were loaded, so the others may hold anything.
 	e.Message, e.Time = c.Template, model.Time(c.Row.Time)
 	if r.tested&columnar.Message != 0 {

@@ -58,6 +58,7 @@ func (l *EventLog) Tend(ctx context.Context, now model.Time, keep Retention) err
 	if full != nil && !IsFull(full) {
 		return full
 	}
+
 	if err := l.sealOld(ctx); err != nil {
 		return eventFailure("sealing a segment", err)
 	}
@@ -218,6 +219,7 @@ func (l *EventLog) drop(oldest *segment) error {
 	}); err != nil {
 		return err
 	}
+
 	if err := l.noteBeginning(after); err != nil {
 		return err
 	}

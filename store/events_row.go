@@ -61,6 +61,7 @@ func appendDetails(to []byte, e *model.Event, wordOf func(string) (int64, error)
 	if len(e.Fields) == 0 {
 		return to, nil
 	}
+
 	to[flags] |= detailFields
 	to = binary.AppendUvarint(to, uint64(len(e.Fields)))
 	for i := range e.Fields {
@@ -244,6 +245,7 @@ func (w *segmentWriter) encode(e *model.Event, number uint64, arrived model.Time
 	if err != nil {
 		return err
 	}
+
 	name, err := w.id(e.Name)
 	if err != nil {
 		return err
@@ -260,6 +262,7 @@ func (w *segmentWriter) encode(e *model.Event, number uint64, arrived model.Time
 			committed = new(arrived)
 		}
 	}
+
 	late := int64(0)
 	if committed != nil {
 		late = int64(w.now.key.Time()-max(*committed, 0)) / 1000

@@ -174,6 +174,7 @@ func (w *scanWorker) add(c *columnar.Cursor) error {
 	if c.Damaged || !w.grouped {
 		return nil
 	}
+
 	key := sumKey{w.current.id, row.Committed() / w.period, row.Severity, row.Context, row.Source, row.Name}
 	if place, there := w.indexes[key]; there {
 		w.groups[place].count++

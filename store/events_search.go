@@ -71,6 +71,7 @@ func (l *EventLog) Search(ctx context.Context, q EventSearch) (*EventsFound, err
 	if q.Newest && !q.After.IsZero() && q.After.Compare(r.end) < 0 {
 		r.end = q.After
 	}
+
 	segments := l.segmentList()
 	if q.Newest {
 		slices.Reverse(segments)

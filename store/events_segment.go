@@ -86,6 +86,7 @@ func (l *EventLog) openSealed(ctx context.Context, ordinal uint64) (*segment, er
 			return nil, err
 		}
 	}
+
 	s.db = openCopy(s.file)
 	s.length.freeze(s.file)
 	s.sealed.Store(true)
@@ -105,6 +106,7 @@ func (s *segment) load(ctx context.Context) error {
 	if err := s.loadLate(ctx); err != nil {
 		return err
 	}
+
 	rows, err := s.db.QueryContext(ctx, "SELECT first_key, last_key, origin, ordinal, random, first, last FROM runs ORDER BY first_key")
 	if err != nil {
 		return err
@@ -165,6 +167,7 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 	if err != nil {
 		return nil, err
 	}
+
 	w := newWriter(session)
 	if before != nil {
 		w.now = before.now
@@ -176,6 +179,7 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 		w.applied = before.applied
 		w.keptAfter = before.keptAfter
 	}
+
 	err = durable.SyncDir(l.dir)
 	if err == nil {
 		err = l.cfg.Fault("events begin")

@@ -96,6 +96,7 @@ func (l *EventLog) Stats(ctx context.Context) (EventStats, error) {
 		}
 		s.mu.RUnlock()
 	}
+
 	newest := segments[len(segments)-1]
 	newest.mu.RLock()
 	defer newest.mu.RUnlock()

@@ -53,6 +53,7 @@ func (s *sums) add(r *columnar.Row, of model.EventSource) {
 			s.indexes = map[sumKey]int{}
 		}
 	}
+
 	s.events++
 	s.last = model.EventKey(r.Key)
 	s.earliest = min(s.earliest, committed)
@@ -63,6 +64,7 @@ func (s *sums) add(r *columnar.Row, of model.EventSource) {
 			s.sources = append(s.sources, summedSource{of, number, number})
 		}
 	}
+
 	known := &s.sources[s.lastSource]
 	known.first, known.last = min(known.first, number), max(known.last, number)
 	key := sumKey{int64(s.lastSource), committed / summedTime, r.Severity, r.Context, r.Source, r.Name}
@@ -131,6 +133,7 @@ func decodeSums(raw []byte) (*sums, error) {
 		left = left[max(n, 0):]
 		return v
 	}
+
 	signed := func() int64 {
 		v, n := binary.Varint(left)
 		bad = bad || n <= 0
@@ -149,6 +152,7 @@ func decodeSums(raw []byte) (*sums, error) {
 		of.first, of.last = unsigned(), unsigned()
 		s.sources = append(s.sources, of)
 	}
+
 	s.groups = make([]summedGroup, 0, len(left)/7) // each has seven numbers
 	for len(left) > 0 && !bad {
 		k := sumKey{signed(), signed(), signed(), signed(), signed(), signed()}

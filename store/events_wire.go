@@ -105,6 +105,7 @@ func UnmarshalRecording(encoded []byte) (*Recording, error) {
 	for i := range r.Events {
 		d.event(&r.Events[i])
 	}
+
 	for i := range r.Pieces {
 		d.piece(&r.Pieces[i])
 	}

@@ -50,6 +50,7 @@ func ParseWords(text string) (Words, error) {
 		}
 		words = append(words, found...)
 	}
+
 	slices.Sort(words)
 	words = slices.Compact(words)
 	if len(words) == 0 && text != "" || len(words) > maxQueried {

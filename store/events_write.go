@@ -96,6 +96,7 @@ func (l *EventLog) write(group []*Recording, at Stamp) ([]model.Position, error)
 	if at.Index > l.active.applied.Index {
 		l.active.applied = at
 	}
+
 	l.noteEnd()
 	for _, r := range group {
 		if r.Mark != nil {
@@ -123,6 +124,7 @@ func (l *EventLog) transaction(do func(*segmentWriter) error) error {
 		l.publish(w)
 		return nil
 	}
+
 	w.undo(&before, known)
 	if isIndexFull(err) {
 		if problem := w.session.eraseFailedCommit(); problem != nil {
@@ -187,6 +189,7 @@ func (w *segmentWriter) write(l *EventLog, group []*Recording) ([]model.Position
 		}
 		w.epochs = append(w.epochs[:len(w.epochs):len(w.epochs)], begin)
 	}
+
 	first := make([]model.Position, len(group))
 	w.rows, w.arena = w.rows[:0], w.arena[:0]
 	for i, r := range group {
@@ -198,6 +201,7 @@ func (w *segmentWriter) write(l *EventLog, group []*Recording) ([]model.Position
 	if err := w.insert(); err != nil {
 		return nil, err
 	}
+
 	for i := range w.changed {
 		if err := w.putRun(&w.changed[i]); err != nil {
 			return nil, err
@@ -230,6 +234,7 @@ func (w *segmentWriter) record(l *EventLog, r *Recording) error {
 			}
 		}
 	}
+
 	for i := range r.Pieces {
 		if err := w.copyPiece(l, &r.Pieces[i], r.Arrived); err != nil {
 			return err
@@ -251,6 +256,7 @@ func (w *segmentWriter) copyPiece(l *EventLog, p *Piece, arrived model.Time) err
 	if err != nil {
 		return err
 	}
+
 	for i := range p.Events {
 		e := &p.Events[i]
 		if here[e.Position.Number] || w.has(p.EventSource, e.Position.Number, e.Severity) {
@@ -265,6 +271,7 @@ func (w *segmentWriter) copyPiece(l *EventLog, p *Piece, arrived model.Time) err
 		}
 		settled = e.Position.Number + 1
 	}
+
 	setID := int64(max(p.Least, model.SeverityDebug))
 	if p.Choice != 0 && !p.Lost {
 		setID = int64(p.Choice)

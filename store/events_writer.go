@@ -57,6 +57,7 @@ func (l *EventLog) resume(ctx context.Context, ordinal uint64) (*segmentWriter, 
 	if err != nil {
 		return nil, err
 	}
+
 	w := newWriter(session)
 	if w.now, err = readCounters(ctx, session.conn, 1); errors.Is(err, sql.ErrNoRows) {
 		return nil, session.close()
@@ -123,6 +124,7 @@ func (w *segmentWriter) carryOver() error {
 			return err
 		}
 	}
+
 	for source, c := range w.covered {
 		var problem error
 		c.sets(func(setID int64, set numberSet) {
@@ -136,6 +138,7 @@ func (w *segmentWriter) carryOver() error {
 			return problem
 		}
 	}
+
 	if err := w.putLate(); err != nil {
 		return err
 	}
@@ -145,6 +148,7 @@ func (w *segmentWriter) carryOver() error {
 	if err := w.putCounters(1); err != nil {
 		return err
 	}
+
 	if err := w.session.putApplied(w.applied); err != nil {
 		return err
 	}

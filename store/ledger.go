@@ -113,6 +113,7 @@ func (t *Transaction) writeLedger(l *Ledger) error {
 	if err != nil {
 		return err
 	}
+
 	sameRequest := known.role == l.Role && known.person == l.Person && known.link == l.Link
 	if found && !sameRequest {
 		return model.RequestIDReusedError()

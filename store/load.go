@@ -117,6 +117,7 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 		horizon = max(horizon, r.mirror.horizon)
 		sources = append(sources, r.found)
 	}
+
 	for _, m := range s.mirrors.all() {
 		if !wanted[m.id] {
 			s.log.Info("deleting the cache of a removed mount", "mount", m.id.Number)
@@ -202,6 +203,7 @@ func merge(sources []*fileContents, into Tree) (contexts int) {
 		contexts += len(puts)
 		puts, stones = puts[:0], nil // the tree keeps pointers to tombstones
 	}
+
 	for order := newChangeOrder(sources); order.Len() > 0; order.advance() {
 		source := (*order)[0]
 		if source.stone {

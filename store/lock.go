@@ -39,6 +39,7 @@ func lockDirectory(dir string) (*os.File, error) {
 			Remedy: "stop it, or give this node a directory of its own",
 		}
 	}
+
 	// Overwrite in place, which needs no space on a full disk. The lock works without the ID.
 	if _, err := file.WriteAt(fmt.Appendf(nil, "%-11d\n", os.Getpid()), 0); err != nil && !IsFull(err) {
 		file.Close()

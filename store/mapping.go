@@ -25,6 +25,7 @@ func newMapping(name string, parts ...[]byte) (*mapping, error) {
 	if err := os.Remove(name); err != nil {
 		return nil, err
 	}
+
 	size := 0
 	for _, part := range parts {
 		if _, err := file.Write(part); err != nil {
@@ -32,6 +33,7 @@ func newMapping(name string, parts ...[]byte) (*mapping, error) {
 		}
 		size += len(part)
 	}
+
 	// A write that fails in the background would otherwise read back as zeros.
 	if err := file.Sync(); err != nil {
 		return nil, err

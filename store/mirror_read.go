@@ -65,6 +65,7 @@ func (m *Mirror) readRows(mount Mount) (*fileContents, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	err = m.session.decode(func(rows *sql.Rows) error {
 		var stone tree.Tombstone
 		var below string
@@ -103,6 +104,7 @@ func (m *Mirror) scanRow(rows *sql.Rows) (*MirrorRow, error) {
 	if r.Path, err = model.ParsePath(path); err != nil {
 		return nil, err
 	}
+
 	o, known := m.interned.origins[origin]
 	if len(schema) == len(model.SchemaHash{}) {
 		r.Schema = m.interned.schemas[model.SchemaHash(schema)]

@@ -48,6 +48,7 @@ func (m *Mirror) scrub() {
 	if m.session == nil {
 		return
 	}
+
 	var err error
 	if !m.appendedOnly {
 		err = m.session.transaction(m.dropUnused)
@@ -87,6 +88,7 @@ func (m *Mirror) dropUnused() error {
 	if err != nil {
 		return err
 	}
+
 	for _, hash := range schemas {
 		delete(t.schemas, model.SchemaHash(hash))
 		if err := m.session.exec("DELETE FROM schemas WHERE hash = ?1", hash); err != nil {
@@ -98,6 +100,7 @@ func (m *Mirror) dropUnused() error {
 	if err != nil {
 		return err
 	}
+
 	t.last.key = 0
 	for _, key := range routes {
 		hops, err := encodeRoute(t.routes[key])
@@ -110,6 +113,7 @@ func (m *Mirror) dropUnused() error {
 			return err
 		}
 	}
+
 	var origins []int64
 	err = m.session.query(collect(&origins), `SELECT key FROM origins WHERE key NOT IN (SELECT origin FROM contexts)
 		AND key NOT IN (SELECT origin FROM tombstones)`)

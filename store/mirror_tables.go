@@ -65,6 +65,7 @@ func (m *mirrorTables) load(s *session) error {
 	if err != nil {
 		return err
 	}
+
 	err = s.decode(func(rows *sql.Rows) error {
 		var key int64
 		var hops []byte

@@ -186,6 +186,7 @@ func (m *Mirror) flush() {
 	if m.session == nil || batch.state == nil {
 		return
 	}
+
 	err := m.session.transaction(func() error { return m.write(&batch) })
 	if IsFull(err) {
 		if err = m.load(m.session); err == nil { // reload, since write cached state that was rolled back
@@ -292,6 +293,7 @@ func (m *Mirror) write(b *mirrorBatch) error {
 			return err
 		}
 	}
+
 	heard := m.storableContact(b.state.Heard)
 	m.state = *b.state
 	m.state.Heard = heard
@@ -349,6 +351,7 @@ func (m *Mirror) writeRows(by map[model.Path]MirrorRow) error {
 		rows = append(rows, r)
 		m.change = max(m.change, row.Change)
 	}
+
 	slices.SortFunc(rows, func(a, b keyedRow) int { return strings.Compare(a.Path.String(), b.Path.String()) })
 	before, err := m.lastKey()
 	if err != nil {

@@ -121,6 +121,7 @@ func (t *Transaction) schema(hash model.SchemaHash) (*model.Schema, error) {
 		t.schemas[hash] = known
 		return known, nil
 	}
+
 	var schema *model.Schema
 	err = t.query(func(rows *sql.Rows) error {
 		var body sql.RawBytes

@@ -83,6 +83,7 @@ func (s *Store) sealSet(ctx context.Context, c *Set, created map[model.Path]*Cre
 		}
 		id, hash = row.id, row.schema
 	}
+
 	schema := put[hash]
 	if schema == nil {
 		var err error
@@ -187,6 +188,7 @@ func (s *Store) Secret(ctx context.Context, id model.ContextID, name string) (mo
 	if s.cfg.Sealer == nil {
 		return model.Value{}, model.Errorf(model.KindUnsupported, "this node has no key to decrypt secrets")
 	}
+
 	plain, err := s.cfg.Sealer.Open(sealed, id, name)
 	if err != nil {
 		return model.Value{}, &model.Error{

@@ -167,6 +167,7 @@ func (s *Store) open(ctx context.Context) error {
 	if s.cfg.WatchClock {
 		s.clock = newClockWatch(s.cfg.Dir, s.cfg.Now, s.log)
 	}
+
 	if err := rewriteLog(s.logFile()); err != nil {
 		return fmt.Errorf("rewriting the write-ahead log: %w", err)
 	}
@@ -178,6 +179,7 @@ func (s *Store) open(ctx context.Context) error {
 	if err := durable.SyncDir(s.cfg.Dir); err != nil {
 		return err
 	}
+
 	if err := s.checkOwner(ctx); err != nil {
 		return err
 	}
@@ -191,6 +193,7 @@ func (s *Store) open(ctx context.Context) error {
 		s.publish()
 		return nil
 	}
+
 	if err := s.openCaches(ctx); err != nil {
 		return err
 	}

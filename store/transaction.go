@@ -132,6 +132,7 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 			return nil, err
 		}
 	}
+
 	// Open the epoch first, so that this commit's own revision belongs to it.
 	for _, change := range c.Changes {
 		if open, ok := change.(OpenEpoch); ok {
