@@ -11,28 +11,29 @@ import (
 	"banyan/model"
 )
 
-// presence is what a message says about whether a device is there.
+// presence is what a message says about whether its device is online.
 type presence uint8
 
 const (
-	unsaid presence = iota
-	saysOnline
-	saysOffline
+	presenceUnknown presence = iota
+	presenceOnline
+	presenceOffline
 )
 
-var presenceWords = map[string]presence{"online": saysOnline, "offline": saysOffline}
+var presenceWords = map[string]presence{"online": presenceOnline, "offline": presenceOffline}
 
-// booleanPresence counts only on a topic that is about nothing else: a status of 0 can mean anything.
+// booleanPresence applies only to a dedicated availability topic. On a general status topic, 0 can
+// mean anything.
 var booleanPresence = map[string]presence{
-	"true": saysOnline, "1": saysOnline, "connected": saysOnline,
-	"false": saysOffline, "0": saysOffline, "disconnected": saysOffline,
+	"true": presenceOnline, "1": presenceOnline, "connected": presenceOnline,
+	"false": presenceOffline, "0": presenceOffline, "disconnected": presenceOffline,
 }
 
 // presenceOf reads the payload of an availability topic.
 func presenceOf(payload []byte, dedicated bool) presence {
 	text := bytes.Trim(payload, "\"\x00 \t\r\n")
 	if len(text) > maxTextBytes {
-		return unsaid
+		return presenceUnknown
 	}
 	if !bytes.HasPrefix(text, []byte("{")) {
 		word := strings.ToLower(string(text))
@@ -42,34 +43,35 @@ func presenceOf(payload []byte, dedicated bool) presence {
 		return presenceWords[word]
 	}
 
-	said := onlineField(text)
+	reported := onlineField(text)
 	var object struct{ State, Status string }
 	if bytes.Contains(bytes.ToLower(text), []byte(`line"`)) {
 		_ = json.Unmarshal(text, &object) // a field of another type stays empty
 	}
-	return max(said, presenceWords[strings.ToLower(object.State)], presenceWords[strings.ToLower(object.Status)])
+	return max(reported, presenceWords[strings.ToLower(object.State)], presenceWords[strings.ToLower(object.Status)])
 }
 
 // onlineField reads the boolean field online of a JSON object.
 func onlineField(payload []byte) presence {
 	if !bytes.Contains(payload, []byte(`"online"`)) {
-		return unsaid
+		return presenceUnknown
 	}
 	var object struct{ Online *bool }
 	switch {
 	case json.Unmarshal(payload, &object) != nil, object.Online == nil:
-		return unsaid
+		return presenceUnknown
 	case *object.Online:
-		return saysOnline
+		return presenceOnline
 	}
-	return saysOffline
+	return presenceOffline
 }
 
 // availability describes a topic that says whether the topics around it are online.
 type availability struct {
-	scope     []string // names of the contexts down to the one that it speaks for; nil for any other topic
-	dedicated bool     // it carries nothing else
-	// sticky means that values do not show that the device is back, because a gateway sends cached ones.
+	scope     []string // the names of the contexts down to the one that it reports on; nil for other topics
+	dedicated bool     // the topic carries nothing but availability
+	// sticky means that new values do not prove that the device is back, because a gateway may be
+	// sending cached ones.
 	sticky bool
 }
 
@@ -126,7 +128,7 @@ var leftSchema = &model.Schema{
 	Kind: devices.KindAvailability, Description: "Whether a device that has left its Zigbee network is down.", Variables: statusSchema.Variables,
 }
 
-// status is what the context that device-down watches says about a device.
+// status is the content of a device's status context, which the alert device-down watches.
 type status struct {
 	label  string
 	why    string     // empty unless it is down
@@ -161,7 +163,7 @@ func (s status) show(device devices.Publisher) error {
 	return err
 }
 
-// storedStatus returns what is left of a device's status from an earlier run.
+// storedStatus recovers as much of a device's status as its stored context from an earlier run shows.
 func storedStatus(device devices.Publisher) (s status, found bool) {
 	for _, child := range devices.StoredChildren(device) {
 		if child.Schema.Kind == devices.KindAvailability {

@@ -14,15 +14,17 @@ import (
 // packetOverhead is what a packet may take beyond its payload, in bytes.
 const packetOverhead = 64 << 10
 
-// oversized stands in for the payload of a message that was too large. No publisher can guess it.
+// oversized replaces the payload of a message that was too large. It is random, so that no publisher
+// can send it.
 var oversized = rand.Text()
 
 func (m *message) tooLarge() bool { return string(m.payload) == oversized }
 
-// bounded is a connection whose packets have a maximum size; the libraries would allocate whatever is
-// announced, up to 256 MiB. A larger PUBLISH arrives with the payload oversized, so that its topic can be
-// marked. MQTT 5's Maximum Packet Size is not used, since the broker then drops such messages silently.
-// One goroutine reads at a time.
+// bounded is a connection that limits the size of incoming packets. The libraries would otherwise
+// allocate whatever length a packet announces, up to 256 MiB. A larger PUBLISH is delivered with its
+// payload replaced by oversized, so that the topic's values can be marked as bad. MQTT 5's Maximum
+// Packet Size is not used, because the broker then drops such messages silently.
+// Only one goroutine may read at a time.
 type bounded struct {
 	net.Conn
 	from    *bufio.Reader
@@ -54,6 +56,7 @@ func (b *bounded) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// nextPacket reads the fixed header of the next packet, and shortens the packet if it is too large.
 func (b *bounded) nextPacket() error {
 	const publish, maxLength = 3, 1<<28 - 1
 	first, err := b.from.ReadByte()
@@ -74,17 +77,17 @@ func (b *bounded) nextPacket() error {
 	if err != nil {
 		return err
 	}
-	kept := make([]byte, 2+int(binary.BigEndian.Uint16(size))+2*min(int(first>>1&3), 1)) // topic, and packet identifier above QoS 0
-	if _, err := io.ReadFull(b.from, kept); err != nil {
+	header := make([]byte, 2+int(binary.BigEndian.Uint16(size))+2*min(int(first>>1&3), 1)) // topic, and packet identifier above QoS 0
+	if _, err := io.ReadFull(b.from, header); err != nil {
 		return err
 	}
-	if _, err := b.from.Discard(int(length) - len(kept)); err != nil {
+	if _, err := b.from.Discard(int(length) - len(header)); err != nil {
 		return err
 	}
 	if b.version == version5 {
-		kept = append(kept, 0) // no properties
+		header = append(header, 0) // no properties
 	}
-	kept = append(kept, oversized...)
-	b.head = slices.Concat(binary.AppendUvarint([]byte{first}, uint64(len(kept))), kept)
+	header = append(header, oversized...)
+	b.head = slices.Concat(binary.AppendUvarint([]byte{first}, uint64(len(header))), header)
 	return nil
 }

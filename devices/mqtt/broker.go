@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	keepAlive     = 15 // seconds
-	packetTimeout = 10 * time.Second
-	goodbyeWithin = 200 * time.Millisecond
-	tickInterval  = time.Second
+	keepAlive         = 15 // seconds
+	packetTimeout     = 10 * time.Second
+	bestEffortTimeout = 200 * time.Millisecond
+	tickInterval      = time.Second
 
 	filtersAtOnce = 8    // AWS IoT Core closes the connection on more in one SUBSCRIBE
 	firstFailure  = 0x80 // reason codes from here on are refusals
@@ -37,14 +37,15 @@ type session interface {
 	// subscribe returns the broker's reason code for each filter.
 	subscribe(ctx context.Context, filters []string) ([]byte, error)
 	// publish returns when the message is sent, with QoS 1 when the broker has acknowledged it.
-	publish(ctx context.Context, m send) error
+	publish(ctx context.Context, m outgoing) error
 	// ended delivers why the connection has ended.
 	ended() <-chan error
 	// close disconnects, which discards the will. No message is delivered after it has returned.
 	close()
 }
 
-// broker is the connection to a broker. One is open at a time, since a broker throws out the first of two clients with one ID.
+// broker is the connection to a broker. Only one is open at a time, because a broker disconnects the
+// older of two clients with the same ID.
 type broker struct {
 	url                               *url.URL
 	address, clientID, user, password string
@@ -52,8 +53,8 @@ type broker struct {
 	maxPayload                        int
 	hostID                            string // ID of the Sparkplug host application to announce; may be empty
 
-	room     chan struct{} // capacity 1: held while a connection is open or being made
-	versions []byte        // protocol versions to try, the most likely first; guarded by room
+	connLock chan struct{} // a semaphore of capacity 1, held while a connection is open or being made
+	versions []byte        // protocol versions to try, the most likely first; guarded by connLock
 
 	mu     sync.Mutex // guards client
 	client session
@@ -64,7 +65,7 @@ type message struct {
 	topic    string
 	payload  []byte
 	retained bool
-	replayed bool // a bridge has sent it because it has connected
+	replayed bool // a bridge has sent it on connecting, so it may be old
 	at       model.Time
 	will     bool     // the message is a last will; known only on the node's own broker
 	receipt  *receipt // may be nil
@@ -74,25 +75,26 @@ type message struct {
 	cached   bool // it has values of a device that is reported offline
 
 	duplicate bool            // it has the DUP flag
-	origin    *devices.Origin // of its timed readings
+	origin    *devices.Origin // shared by its readings that have timestamps
 }
 
 // redelivered reports whether the message may have come before.
 func (m *message) redelivered() bool { return m.duplicate || m.retained }
 
-// handlers are what run calls. take may run at the same time as the others.
+// handlers are the callbacks of run. handle may run at the same time as the others.
 type handlers struct {
 	begun     func()                 // called before the first message
 	connected func(refused []string) // called once messages can be sent, with the topic filters that the broker denied
-	take      func(message)          // called for one message at a time, in order of arrival
+	handle    func(message)          // called for one message at a time, in order of arrival
 	tick      func(time.Time)        // called every tickInterval once connected
 }
 
-// probe connects and disconnects, to see whether the broker is there. It answers at once while a connection is open.
+// probe connects and disconnects to test whether the broker is reachable. It succeeds at once while a
+// connection is open.
 func (b *broker) probe(ctx context.Context) error {
 	select {
-	case b.room <- struct{}{}:
-		defer func() { <-b.room }()
+	case b.connLock <- struct{}{}:
+		defer func() { <-b.connLock }()
 	default:
 		return b.waitOpen(ctx)
 	}
@@ -103,14 +105,15 @@ func (b *broker) probe(ctx context.Context) error {
 	return err
 }
 
-// waitOpen waits for the connection that is being made. If that fails it tries itself, to learn why.
+// waitOpen waits for the connection that is being made. If that attempt fails, waitOpen connects
+// itself in order to get the error.
 func (b *broker) waitOpen(ctx context.Context) error {
 	ticker := time.NewTicker(10 * time.Millisecond)
 	defer ticker.Stop()
 	for b.open() == nil {
 		select {
-		case b.room <- struct{}{}:
-			<-b.room
+		case b.connLock <- struct{}{}:
+			<-b.connLock
 			return b.probe(ctx)
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -137,16 +140,16 @@ func (b *broker) set(client session) {
 // if the broker denies every filter, or any of them where needsAll is set.
 func (b *broker) run(ctx context.Context, filters []string, needsAll bool, h handlers) error {
 	select {
-	case b.room <- struct{}{}:
-		defer func() { <-b.room }()
+	case b.connLock <- struct{}{}:
+		defer func() { <-b.connLock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	host := joinHost(b.address, b.hostID)
 	defer host.leave()
 	client, err := b.connect(ctx, host.will(), func(m message) {
-		if !host.hear(m) {
-			h.take(m)
+		if !host.handleState(m) {
+			h.handle(m)
 		}
 	})
 	if err != nil {
@@ -214,10 +217,11 @@ type refusal struct {
 
 func (r *refusal) Error() string { return "the broker refuses: " + r.text }
 
-// connect opens a session in the first version that the broker speaks. An older broker refuses a newer
-// CONNECT, closes the connection or stays silent, so any failed handshake but a clear refusal leads to
-// the next version, also across calls. The error is that of the first attempt, unless a later one is clearer.
-func (b *broker) connect(ctx context.Context, will *send, take func(message)) (session, error) {
+// connect opens a session in the first protocol version that the broker supports. An older broker may
+// reject a newer CONNECT, close the connection or not answer. So any failed handshake, except a clear
+// refusal, moves on to the next version, and the next call starts with that version. The error is
+// that of the first attempt, unless a later one is a clear refusal.
+func (b *broker) connect(ctx context.Context, will *outgoing, handle func(message)) (session, error) {
 	var first error
 	for range b.versions {
 		version := b.versions[0]
@@ -229,7 +233,7 @@ func (b *broker) connect(ctx context.Context, will *send, take func(message)) (s
 		if version == version5 {
 			handshake = b.connect5
 		}
-		client, err := handshake(ctx, conn, will, take)
+		client, err := handshake(ctx, conn, will, handle)
 		if err == nil {
 			return client, nil
 		}
@@ -263,7 +267,7 @@ func explain(ctx context.Context, what string, err error) error {
 }
 
 // publish sends a message and waits until the broker has it.
-func (b *broker) publish(ctx context.Context, m send) error {
+func (b *broker) publish(ctx context.Context, m outgoing) error {
 	client := b.open()
 	if client == nil {
 		return errNotConnected()

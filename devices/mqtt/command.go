@@ -14,22 +14,23 @@ import (
 	"banyan/model"
 )
 
-// order is the message that sets a variable, with what shows its effect.
-type order struct {
-	send
-	query    send   // asks for a report afterwards; no topic if the device reports by itself
-	fallback send   // for a device that only looks like one with a known firmware; may have no topic
-	caution  string // why the value is outside the device's declared limits
-	operable bool   // the right operate suffices for it
-	echoes   bool   // the variable is read from the topic that sets it
+// setCommand is the message that sets a variable, together with the rules for confirming its effect.
+type setCommand struct {
+	outgoing
+	query    outgoing // asks the device for a report afterwards; no topic if it reports by itself
+	fallback outgoing // the generic command, in case the firmware was misidentified; may have no topic
+	caution  string   // a warning, such as that the value is outside the device's declared limits
+	operable bool     // the right "operate" is enough to send it
+	echoes   bool     // the variable is read from the same topic that sets it
 
-	unverifiable string // why nothing can show the effect; the fields below are then unused
+	unverifiable string // why the effect cannot be confirmed; the fields below are then unused
 	wanted       model.Value
 	tolerance    float64
 	anyCase      bool
 	canonical    func(string) string // for a text with several spellings; may be nil
 	within       time.Duration
-	// motion returns what a shutter has said about its travel. It needs the view's lock, and is nil for others.
+	// motion returns a shutter's last reported movement. It needs the view's lock. It is nil for other
+	// devices.
 	motion func() motion
 	// latest returns the variable's value, and a count of its reports. It needs the view's lock.
 	latest func() (devices.Update, uint32)
@@ -38,14 +39,15 @@ type order struct {
 // isLive reports whether a message was published just now by a client that is running.
 func (m *message) isLive() bool { return !m.redelivered() && !m.will }
 
-// confirms reports whether a reading of the message can show the effect of an earlier command. One
-// from a backlog cannot.
+// confirms reports whether a reading in the message can confirm an earlier command. A reading from a
+// backlog cannot.
 func (m *message) confirms(u *devices.Update) bool {
 	return m.isLive() && time.Duration(m.at-u.Source) <= mapping.MaxSkew
 }
 
-// issue sends a command once, and says how to find its outcome. The caller must not hold the view's lock.
-func (o *order) issue(ctx context.Context, strict bool, view sync.Locker, publish func(send) error) error {
+// issue sends a command once, and registers with ctx how to check its outcome. The caller must not
+// hold the view's lock.
+func (o *setCommand) issue(ctx context.Context, strict bool, view sync.Locker, publish func(outgoing) error) error {
 	if o.caution != "" {
 		if err := command.Caution(ctx, strict, o.caution); err != nil {
 			return err
@@ -55,7 +57,7 @@ func (o *order) issue(ctx context.Context, strict bool, view sync.Locker, publis
 	view.Lock()
 	before, reportsBefore := o.latest()
 	view.Unlock()
-	if err := publish(o.send); err != nil {
+	if err := publish(o.outgoing); err != nil {
 		return err
 	}
 	if o.unverifiable != "" {
@@ -75,14 +77,15 @@ func (o *order) issue(ctx context.Context, strict bool, view sync.Locker, publis
 		view.Lock()
 		defer view.Unlock()
 		found, reports := o.latest()
-		return trip.judge(o.observe(before.Value, found, reports != reportsBefore), found)
+		return trip.refine(o.observe(before.Value, found, reports != reportsBefore), found)
 	}
 	command.Expect(ctx, check)
 	return nil
 }
 
-// observe judges the variable's latest value, which the device may not have reported since the command.
-func (o *order) observe(before model.Value, found devices.Update, isNew bool) command.Observation {
+// observe compares the variable's latest value with the command. isNew says whether the device has
+// reported the value since the command.
+func (o *setCommand) observe(before model.Value, found devices.Update, isNew bool) command.Observation {
 	switch {
 	case found.Quality == model.QualityNoReply:
 		return command.Observation{Reason: "the device is offline, or has not reported the value since it was"}
@@ -97,7 +100,7 @@ func (o *order) observe(before model.Value, found devices.Update, isNew bool) co
 }
 
 // matches reports whether a value is the wanted one, within the device's resolution.
-func (o *order) matches(found model.Value) bool {
+func (o *setCommand) matches(found model.Value) bool {
 	switch {
 	case found.Type() != o.wanted.Type():
 		return false
@@ -140,8 +143,9 @@ func (l limits) check(value model.Value) string {
 	return ""
 }
 
-// admitOffline refuses a command to a device that is offline. A retained one is meant to wait for it.
-func (o *order) admitOffline(ctx context.Context, state string) error {
+// admitOffline rejects a command to a device that is offline. A retained command is allowed with a
+// warning, since it is meant to wait for the device.
+func (o *setCommand) admitOffline(ctx context.Context, state string) error {
 	if !o.retain {
 		return model.Errorf(model.KindUnavailable, "the device is %s, so the command was not sent", state)
 	}

@@ -41,7 +41,7 @@ type wire struct {
 	to *site
 }
 
-func (w wire) publish(_ context.Context, m send) error {
+func (w wire) publish(_ context.Context, m outgoing) error {
 	return w.to.cfg.Send(m.topic, m.payload, m.qos, m.retain)
 }
 
@@ -60,11 +60,11 @@ func (s *site) client(given devices.Settings) (*device, func(text string, retain
 	d, _ := opened.(*device)
 	s.record = devicetest.NewRecorder(d.shape)
 	d.broker.set(wire{to: s})
-	d.broker.room <- struct{}{}
+	d.broker.connLock <- struct{}{}
 	d.view.begin(s.record)
 	return d, func(text string, retained bool) {
 		topic, payload, _ := strings.Cut(text, " ")
-		d.take(s.record, message{topic: topic, payload: []byte(payload), retained: retained, at: model.TimeOf(time.Now())})
+		d.handle(s.record, message{topic: topic, payload: []byte(payload), retained: retained, at: model.TimeOf(time.Now())})
 	}
 }
 
@@ -92,7 +92,7 @@ func (r route) open(s *site, b commandtest.Behaviour) commandtest.Rig {
 		var d *device
 		d, say = s.client(r.client)
 		die = func() { say(r.will, false) }
-		write = func(ctx context.Context) error { return d.send(ctx, at, "v", variablesOwn, wanted) }
+		write = func(ctx context.Context) error { return d.sendCommand(ctx, at, "v", variablesOwn, wanted) }
 	}
 
 	say(r.report(0, commandtest.Initial), false)

@@ -10,7 +10,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Templates, data sets, arrays and properties of Sparkplug B (specification 3.0.0, 6.4.8 to 6.4.17).
+// This file decodes the templates, data sets, arrays and properties of Sparkplug B (specification
+// 3.0.0, 6.4.8 to 6.4.17).
 
 // template is a definition or an instance of a user-defined type.
 type template struct {
@@ -19,7 +20,7 @@ type template struct {
 	metrics            []metric
 }
 
-// Numbers of fields.
+// Protobuf field numbers.
 const (
 	templateVersion    = 1
 	templateMetrics    = 2
@@ -81,15 +82,15 @@ func decodeScalar(raw []byte, first protowire.Number) (metric, error) {
 			return nil
 		}
 		f.number += metricFirstValue - first
-		return m.take(f)
+		return m.readValue(f)
 	})
 	return m, err
 }
 
 const maxUnitBytes = 32
 
-// takeProperties reads a metric's quality and engineering unit out of its property set.
-func (m *metric) takeProperties(raw []byte) error {
+// readProperties reads a metric's quality, engineering unit and limits from its property set.
+func (m *metric) readProperties(raw []byte) error {
 	var keys, values [][]byte
 	err := fields(raw, func(f field) error {
 		switch f.number {
@@ -128,7 +129,7 @@ func (m *metric) asLimit() *float64 {
 	return &number
 }
 
-// dataSet makes a table of a data set. A cell that is empty or does not fit its column has no value.
+// dataSet converts a data set to a table. A cell that is empty or does not fit its column has no value.
 func dataSet(raw []byte) (model.Value, bool) {
 	var names []string
 	var types []uint32
@@ -190,7 +191,8 @@ func dataSetRow(raw []byte, types []uint32) (row []model.Value, err error) {
 	return row, err
 }
 
-// array makes a table with the one column "value" of an array with elements of a data type.
+// array converts a packed array to a table with the single column "value". element is the data type
+// of its elements.
 func array(element uint32, packed string) (model.Value, bool) {
 	table := &model.Table{Columns: []model.Column{{Name: "value", Type: valueType(element)}}}
 	count, at := unpack(element, packed)
@@ -208,8 +210,9 @@ func array(element uint32, packed string) (model.Value, bool) {
 	return model.TableValue(table), table.Validate() == nil
 }
 
-// unpack returns the number of an array's elements, negative if it is malformed, and their accessor.
-// Numbers are little-endian, strings end with NUL, and booleans are bits after their count, highest first.
+// unpack returns the number of elements in a packed array, or -1 if it is malformed, and a function
+// that returns an element. Numbers are little-endian and strings end with NUL. Booleans are a count
+// followed by bits, highest bit first.
 func unpack(element uint32, packed string) (count int, at func(i int) metric) {
 	kind, width := kindLong, 8
 	switch {

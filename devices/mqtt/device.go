@@ -43,15 +43,15 @@ type view interface {
 	// begin is called for each new connection, before its messages. The previous connection's
 	// publishers are then invalid, and values may have changed in the meantime.
 	begin(publish devices.Publisher)
-	// take publishes a message's values.
-	take(publish devices.Publisher, m message, tell func(send)) outcome
+	// handle publishes a message's values.
+	handle(publish devices.Publisher, m message, sendNow func(outgoing)) outcome
 	// connected is called once messages can be sent.
-	connected(tell func(send))
+	connected(sendNow func(outgoing))
 	// tick is called every second while connected.
-	tick(now time.Time, tell func(send))
+	tick(now time.Time, sendNow func(outgoing))
 	// write returns the message that sets a variable of the device, or of the child at the given
 	// segments.
-	write(at []string, variable string, index int, value model.Value) (order, error)
+	write(at []string, variable string, index int, value model.Value) (setCommand, error)
 	// forget removes the children for which no message has arrived.
 	forget(publish devices.Publisher) error
 }
@@ -60,13 +60,13 @@ type view interface {
 type outcome uint8
 
 const (
-	taken outcome = iota
-	refused
-	leftOut
+	accepted outcome = iota
+	refused          // it could not be parsed or stored
+	leftOut          // it was dropped, wholly or in part, because of a limit
 )
 
-// send is a message to be sent.
-type send struct {
+// outgoing is a message to be sent.
+type outgoing struct {
 	topic   string
 	payload []byte
 	qos     byte
@@ -123,19 +123,19 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		connected: func(refused []string) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			refusedFilters := shown([]byte(strings.Join(refused, ", ")))
+			refusedFilters := displayText([]byte(strings.Join(refused, ", ")))
 			d.refusedFilters.Store(refusedFilters)
 			now := model.TimeOf(time.Now())
 			publish.Publish([]devices.Update{
 				{Variable: variableConnected, Value: model.Bool(true), Source: now},
 				{Variable: variableRefusedFilters, Value: model.String(refusedFilters), Source: now},
 			})
-			d.view.connected(d.tell)
+			d.view.connected(d.sendBestEffort)
 		},
-		take: func(m message) {
+		handle: func(m message) {
 			begin()
 			wasOffline := d.isOffline()
-			d.take(publish, m)
+			d.handle(publish, m)
 			if d.isOffline() != wasOffline {
 				devices.PollSoon(ctx)
 			}
@@ -143,16 +143,16 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		tick: func(now time.Time) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.view.tick(now, d.tell)
+			d.view.tick(now, d.sendBestEffort)
 		},
 	})
 }
 
-func (d *device) take(publish devices.Publisher, m message) {
+func (d *device) handle(publish devices.Publisher, m message) {
 	d.messages.Add(1)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	switch d.view.take(publish, m, d.tell) {
+	switch d.view.handle(publish, m, d.sendBestEffort) {
 	case refused:
 		why := "not understood"
 		if m.tooLarge() {
@@ -189,7 +189,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		if v, discovers := d.view.(*discovery); discovers {
 			v.sending(topic, []byte(payload))
 		}
-		if err := d.broker.publish(ctx, send{topic, []byte(payload), 1, devices.Argument(arguments, "retain").Bool()}); err != nil {
+		if err := d.broker.publish(ctx, outgoing{topic, []byte(payload), 1, devices.Argument(arguments, "retain").Bool()}); err != nil {
 			return nil, err
 		}
 		command.Unverifiable(ctx, "no variable shows the effect of a message")
@@ -205,16 +205,16 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 // Write sends the message that sets a point, and returns when the broker has it. The new value is
 // published when the device reports it.
 func (d *device) Write(ctx context.Context, variable int, value model.Value, _ devices.Publisher) error {
-	return d.send(ctx, nil, "", variable, value)
+	return d.sendCommand(ctx, nil, "", variable, value)
 }
 
 // WriteChild sends the message that sets a child's variable.
 func (d *device) WriteChild(ctx context.Context, at []string, variable string, value model.Value, _ devices.Publisher) error {
-	return d.send(ctx, at, variable, 0, value)
+	return d.sendCommand(ctx, at, variable, 0, value)
 }
 
-func (d *device) send(ctx context.Context, at []string, variable string, index int, value model.Value) error {
-	publish := func(m send) error { return d.broker.publish(ctx, m) }
+func (d *device) sendCommand(ctx context.Context, at []string, variable string, index int, value model.Value) error {
+	publish := func(m outgoing) error { return d.broker.publish(ctx, m) }
 	if v, is := d.view.(*discovery); is && len(at) > 0 {
 		return v.command(ctx, at, variable, value, publish)
 	}
@@ -236,9 +236,9 @@ func (d *device) send(ctx context.Context, at []string, variable string, index i
 	return o.issue(ctx, d.strict, &d.mu, publish)
 }
 
-// tell sends a message and ignores errors.
-func (d *device) tell(m send) {
-	ctx, cancel := context.WithTimeout(context.Background(), goodbyeWithin)
+// sendBestEffort sends a message and ignores errors.
+func (d *device) sendBestEffort(m outgoing) {
+	ctx, cancel := context.WithTimeout(context.Background(), bestEffortTimeout)
 	defer cancel()
 	_ = d.broker.publish(ctx, m) // if it is lost, the request is repeated later
 }

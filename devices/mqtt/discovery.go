@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// discovery is the view that treats the topics of another broker as the node's own broker treats those
-// of its clients. All messages seem to come from one client.
+// discovery is the view for the setting "discover". It passes the messages of an external broker to a
+// Gateway, as the node's own broker does. The Gateway sees all of them as coming from one client.
 type discovery struct {
 	wanted  []string
 	cfg     GatewayConfig
@@ -29,7 +29,7 @@ func (v *discovery) begin(publish devices.Publisher) {
 	v.gateway.Store(NewGateway(v.cfg))
 }
 
-func (v *discovery) take(_ devices.Publisher, m message, _ func(send)) outcome {
+func (v *discovery) handle(_ devices.Publisher, m message, _ func(outgoing)) outcome {
 	g := v.gateway.Load()
 	place, err := v.cfg.Mapping.Place(m.topic)
 	if err != nil {
@@ -51,19 +51,19 @@ func (v *discovery) take(_ devices.Publisher, m message, _ func(send)) outcome {
 		m.unreadable(v.sender.receipt.unread)
 		return refused
 	}
-	return taken
+	return accepted
 }
 
-func (*discovery) connected(func(send)) {}
+func (*discovery) connected(func(outgoing)) {}
 
-func (v *discovery) tick(now time.Time, _ func(send)) { v.gateway.Load().Tick(now) }
+func (v *discovery) tick(now time.Time, _ func(outgoing)) { v.gateway.Load().Tick(now) }
 
 // write is not used: see command.
-func (*discovery) write([]string, string, int, model.Value) (order, error) {
-	return order{}, model.Errorf(model.KindUnsupported, "this cannot be written")
+func (*discovery) write([]string, string, int, model.Value) (setCommand, error) {
+	return setCommand{}, model.Errorf(model.KindUnsupported, "this cannot be written")
 }
 
-func (v *discovery) command(ctx context.Context, at []string, variable string, value model.Value, publish func(send) error) error {
+func (v *discovery) command(ctx context.Context, at []string, variable string, value model.Value, publish func(outgoing) error) error {
 	if g := v.gateway.Load(); g != nil {
 		return g.command(ctx, at, variable, value, publish)
 	}
@@ -83,7 +83,7 @@ func (v *discovery) forget(devices.Publisher) error {
 	return errNotConnected()
 }
 
-// discover replaces the view of plain topics.
+// discover replaces the view of plain topics with a discovery view.
 func (d *device) discover(s devices.Settings) error {
 	plain, is := d.view.(*topics)
 	if !is {
@@ -100,12 +100,12 @@ func (d *device) discover(s devices.Settings) error {
 		return err
 	}
 
-	tell := func(topic string, payload []byte, qos byte, retain bool) error {
-		d.tell(send{topic, payload, qos, retain})
+	sendNow := func(topic string, payload []byte, qos byte, retain bool) error {
+		d.sendBestEffort(outgoing{topic, payload, qos, retain})
 		return nil
 	}
 	d.view = &discovery{wanted: plain.wanted, cfg: GatewayConfig{
-		Mapping: m, Send: tell, MaxDevices: plain.most, Strict: d.strict, OperateOutputs: s[SettingOperateOutputs].Bool(),
+		Mapping: m, Send: sendNow, MaxDevices: plain.maxTopics, Strict: d.strict, OperateOutputs: s[SettingOperateOutputs].Bool(),
 	}}
 	d.broker.maxPayload = maxSparkplugPayload
 	return nil

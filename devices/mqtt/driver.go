@@ -126,8 +126,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	made := &device{broker: b, shape: schema, strict: s[command.SettingStrict].Bool()}
-	most := s["max_topics"].Int64()
-	made.view, made.shape, err = d.viewOf(s, int(most))
+	limit := s["max_topics"].Int64()
+	made.view, made.shape, err = d.viewOf(s, int(limit))
 	if _, ok := made.view.(*sparkplug); ok {
 		b.hostID, b.maxPayload = s["host_id"].Text(), maxSparkplugPayload
 	}
@@ -142,7 +142,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 
 // viewOf returns the view that converts messages. Exactly one of profile, topics and sparkplug
 // selects it.
-func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error) {
+func (d Driver) viewOf(s devices.Settings, limit int) (view, *model.Schema, error) {
 	profile := s["profile"].Text()
 	topics := s["topics"].Text()
 	edge := s["sparkplug"].Text()
@@ -158,10 +158,10 @@ func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error
 	case given > 1:
 		return nil, nil, devices.BadSetting("topics", "give only one of profile, topics and sparkplug")
 	case edge != "":
-		v, err := newSparkplug(edge, s["host_id"].Text(), most)
+		v, err := newSparkplug(edge, s["host_id"].Text(), limit)
 		return v, devices.WithParts(schema), err
 	case topics != "":
-		v, err := newTopics(topics, most)
+		v, err := newTopics(topics, limit)
 		return v, devices.WithParts(schema), err
 	}
 	if d.Profiles == nil {
@@ -175,12 +175,12 @@ func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error
 	if !ok {
 		return nil, nil, devices.BadSetting("profile", "the profile %s was not made for this driver", profile)
 	}
-	v := newProfiled(l, most)
+	v := newProfiled(l, limit)
 	v.checks = p.Checks
 	return v, devices.ShapeOfProfile(p, schema), nil
 }
 
-func drawClientID() string {
+func generateClientID() string {
 	var seed [16]byte
 	_, _ = rand.Read(seed[:]) // it never fails
 	sum := sha256.Sum256(seed[:])

@@ -73,13 +73,13 @@ func (r *rig) send(verb string, metrics ...[]byte) outcome {
 	}
 	raw := append(slices.Concat(metrics...), num(3, r.next)...)
 	r.next = (r.next + 1) % 256
-	return r.take(r.record, message{topic: r.topic(verb, device), payload: raw, at: model.TimeOf(r.now)}, func(send) { r.asked++ })
+	return r.handle(r.record, message{topic: r.topic(verb, device), payload: raw, at: model.TimeOf(r.now)}, func(outgoing) { r.asked++ })
 }
 
 func (r *rig) wait(seconds int) {
 	for range seconds {
 		r.now = r.now.Add(time.Second)
-		r.tick(r.now, func(send) { r.asked++ })
+		r.tick(r.now, func(outgoing) { r.asked++ })
 	}
 }
 
@@ -222,7 +222,7 @@ func TestGapsAndRebirths(t *testing.T) {
 
 func TestDoubtfulBirthsAndDeaths(t *testing.T) {
 	r := newRig(t)
-	r.take(nil, message{topic: r.topic("NBIRTH", ""), payload: int32s("a", 1), retained: true, at: model.TimeOf(r.now)}, func(send) {})
+	r.handle(nil, message{topic: r.topic("NBIRTH", ""), payload: int32s("a", 1), retained: true, at: model.TimeOf(r.now)}, func(outgoing) {})
 	r.shows("node:a 1 uncertain/stale")
 	r.send("NBIRTH", named(metricBirth, typeInt64, num(11, 1)), int32s("a", 1))
 	r.send("NDEATH", named(metricBirth, typeInt64, num(11, 0)))
@@ -269,7 +269,7 @@ func TestArraysDataSetsAndTemplates(t *testing.T) {
 	}
 	r.shows("node:ints [[-30000] [30000]] good", "node:floats [[1.5]] good", "node:ragged - bad/out-of-range", "node:bits [[false] [false] [true] [true] [false]] good",
 		"node:texts [[a] [b]] good", "node:set [[-1 bolt]] good", "node:M1.rpm 900 good", "node:M1.fan.rpm 30 good")
-	if r.send("NDATA", complexMetrics()...) != taken || r.record.At("node").Schema().VariableIndex("Motor.rpm") >= 0 {
+	if r.send("NDATA", complexMetrics()...) != accepted || r.record.At("node").Schema().VariableIndex("Motor.rpm") >= 0 {
 		t.Error("declared metrics are refused, or a definition is shown")
 	}
 	r.send("NDATA", sub(2, num(2, 7), sub(18, sub(2, str(1, "rpm"), num(10, 901)))))
@@ -298,7 +298,7 @@ func TestLargeBirth(t *testing.T) {
 	}
 	slices.Reverse(metrics)
 	r.restart()
-	if r.send("NBIRTH", metrics...) != taken || r.send("NDATA", metrics...) != taken || len(before) != 3000+len(r.node.pages) {
+	if r.send("NBIRTH", metrics...) != accepted || r.send("NDATA", metrics...) != accepted || len(before) != 3000+len(r.node.pages) {
 		t.Errorf("%d variables on %d pages", len(before), len(r.node.pages))
 	}
 	for address, u := range r.record.All() {

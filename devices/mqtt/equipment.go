@@ -12,22 +12,23 @@ const (
 	KindSparkplug  = Kind + ".sparkplug"  // an edge node, one of its devices, or a further page of their metrics
 )
 
-// KindRemoved is the kind of what is left of a device that a user has removed at its gateway. It has no variables.
+// KindRemoved is the kind of the context that remains after a user has removed a device at its
+// gateway. It has no variables.
 const KindRemoved = Kind + ".removed"
 
 // KindRenamed is the kind of the old name of a device that a user has renamed at its gateway. Its values stay
 // stale, and no alert watches them.
 const KindRenamed = Kind + ".renamed"
 
-// announcements begin the topics on which devices describe themselves to others.
+// announcements are the prefixes of the topics on which devices describe themselves.
 var announcements = []string{"tasmota/discovery/", "shellies/announce/"}
 
 // bridgeTopics are the levels that Zigbee2MQTT has below bridge.
 var bridgeTopics = []string{"state", "info", "devices", "groups", "logging", "extensions", "definitions", "converters", "event", "health", "request", "response"}
 
-// DeviceOfTopic returns the context that stands for the device of a discovered topic, as segments below
-// the broker. It is the topic's own unless its levels show a firmware or an availability topic. It is nil
-// for a command or an announcement.
+// DeviceOfTopic returns the context of the device to which a discovered topic belongs, as segments
+// below the broker. That is the topic's own context, unless the topic matches a known firmware or is
+// an availability topic. It returns nil for a command or an announcement.
 func DeviceOfTopic(levels []string) []string {
 	topic := strings.Join(levels, "/") + "/"
 	isAnnouncement := slices.ContainsFunc(announcements, func(prefix string) bool { return strings.HasPrefix(topic, prefix) }) ||

@@ -9,18 +9,19 @@ import (
 	"banyan/model"
 )
 
-// firmware is a built-in profile: what is known about one discovered topic of a common kind of device.
-// Unlike a profile in YAML it declares no variables, so paths, names and types are those of discovery.
-// Fields are named by JSON pointer, without the first slash; that of a plain payload is empty.
+// firmware is built-in knowledge about one discovered topic of a common kind of device, such as
+// Tasmota. Unlike a profile it declares no variables: paths, names and types come from discovery.
+// A field is named by its JSON pointer without the first slash. A plain payload has the name "".
 type firmware interface {
 	// unit returns the unit of a numeric field, or nothing if it is not known.
 	unit(field string, message []jsonField) string
-	// output names what a field shows, if the device reports that on several topics.
+	// output returns a name that identifies a field across the device's topics, or "" if the device
+	// reports it on only one.
 	output(field string) string
 	// controls reports whether setting a field operates the device, as opposed to configuring it.
 	controls(field string) bool
-	// adapt turns the command for TOPIC/set into the one that the device takes.
-	adapt(o *order, field string)
+	// adapt rewrites the generic command for TOPIC/set into the one that the device understands.
+	adapt(o *setCommand, field string)
 }
 
 // sleeper is a firmware that announces its sleep.
@@ -53,7 +54,7 @@ func firmwareOf(levels []string) (firmware, []string) {
 	if t, is := tasmotaOf(levels); is {
 		return t, t.under("tele")
 	}
-	if s, is := firstShellyOf(levels); is {
+	if s, is := shellyGen1Of(levels); is {
 		return s, levels[:2]
 	}
 	if s, is := shellyOf(levels); is {
@@ -62,7 +63,7 @@ func firmwareOf(levels []string) (firmware, []string) {
 	return nil, nil
 }
 
-// isRequest reports whether a topic is sent to a device, and so does not show that the device is there.
+// isRequest reports whether a topic carries messages to a device. These do not show that it is online.
 func isRequest(levels []string) bool {
 	if last := len(levels) - 1; last > 0 && levels[last] == "rpc" {
 		return levels[last-1] != "events"
@@ -77,12 +78,12 @@ func keyOfTopic(topic string) string {
 }
 
 // adapt applies what the firmware knows to the command for a field.
-func (d *discovered) adapt(o *order, field string) {
+func (d *discovered) adapt(o *setCommand, field string) {
 	if d.firmware != nil {
 		d.firmware.adapt(o, field)
 	}
 	if o.within == travelTime {
-		variable := d.whole
+		variable := d.wholeVariable
 		if field != "" {
 			variable = d.index[field]
 		}
@@ -90,9 +91,9 @@ func (d *discovered) adapt(o *order, field string) {
 	}
 }
 
-// redirect gives a command the firmware's topic and payload.
-func (o *order) redirect(topic, payload string) {
-	o.fallback = o.send
+// redirect gives a command the firmware's topic and payload, and keeps the old ones as its fallback.
+func (o *setCommand) redirect(topic, payload string) {
+	o.fallback = o.outgoing
 	o.topic = topic
 	o.payload = []byte(payload)
 }
@@ -103,7 +104,7 @@ func noCommand(firmware string) string {
 }
 
 // expectSwitch expects on or off, however the command spells it.
-func (o *order) expectSwitch() {
+func (o *setCommand) expectSwitch() {
 	if o.wanted.Type() != model.TypeString {
 		return
 	}
@@ -119,7 +120,7 @@ func (o *order) expectSwitch() {
 }
 
 // expectWhole expects a whole number in a range.
-func (o *order) expectWhole(low, high float64) {
+func (o *setCommand) expectWhole(low, high float64) {
 	o.caution = between(low, high).check(o.wanted)
 	o.tolerance = 0.5
 }
@@ -134,9 +135,9 @@ func valueAt(message []jsonField, field string) model.Value {
 	return model.Value{}
 }
 
-// pointerOf returns the field of a variable.
+// pointerOf returns the JSON pointer of a variable's field, without the first slash.
 func (d *discovered) pointerOf(variable int) string {
-	if variable == d.whole {
+	if variable == d.wholeVariable {
 		return ""
 	}
 	if pointer, is := strings.CutPrefix(d.variables[variable].Description, derivedPrefix); is {
@@ -145,8 +146,8 @@ func (d *discovered) pointerOf(variable int) string {
 	return strings.TrimPrefix(d.variables[variable].Description, "/")
 }
 
-// annotate gives the variables their units. The next publish stores a change.
-func (d *discovered) annotate(message []jsonField) {
+// assignUnits sets the units of the variables. If one changes, the next publish stores the schema.
+func (d *discovered) assignUnits(message []jsonField) {
 	for i := 1; i < len(d.variables); i++ {
 		if v := &d.variables[i]; v.Type == model.TypeFloat64 {
 			if unit := d.firmware.unit(d.fieldOf(i), message); unit != "" && unit != v.Unit {
@@ -157,11 +158,11 @@ func (d *discovered) annotate(message []jsonField) {
 	}
 }
 
-// interpret applies what the firmware knows to the message that is being taken.
+// interpret applies the firmware's rules to the current message.
 func (d *discovered) interpret() {
 	d.declare()
 	d.derive()
-	d.annotate(d.fields)
+	d.assignUnits(d.fields)
 	if s, can := d.firmware.(sleeper); can {
 		if period := s.sleeps(d.fields); period > 0 {
 			d.member.sleeps.Store(int64(min(period, maxSleep)))
@@ -171,10 +172,10 @@ func (d *discovered) interpret() {
 	case tasmota:
 		f.withdrawMissing(d)
 		f.reconcileOutputs(d)
-	case firstShelly:
+	case shellyGen1:
 		f.markInvalid(d)
 	case shelly:
-		f.withdrawPassed(d)
+		f.withdrawEnded(d)
 	}
 }
 
@@ -192,9 +193,9 @@ func (d *discovered) noteReport(u *devices.Update) {
 	}
 }
 
-// share passes a live message on to the other topics of its device. Otherwise a relay that has just
-// switched would show its old state there until the next periodic report.
-func (g *Gateway) share(m *member, from *Sender, said presence) {
+// shareOutputs copies the outputs in a live message to the other topics of the same device. Otherwise a
+// relay that has just switched would show its old state there until the next periodic report.
+func (g *Gateway) shareOutputs(m *member, from *Sender, reported presence) {
 	m.mu.Lock()
 	source, _ := m.view.(*discovered)
 	outputs := source.outputs
@@ -206,7 +207,7 @@ func (g *Gateway) share(m *member, from *Sender, said presence) {
 		return
 	}
 
-	for _, other := range g.within(m.family, false) {
+	for _, other := range g.membersIn(m.family, false) {
 		if other == m || other.family != m.family {
 			continue
 		}
@@ -214,15 +215,16 @@ func (g *Gateway) share(m *member, from *Sender, said presence) {
 		if d, _ := other.view.(*discovered); from.speaksFor(other) {
 			d.noteMotions(outputs)
 			if d.mirror(outputs) {
-				other.heardFrom(from)
+				other.setSender(from)
 			}
-			t.affect(d, said)
+			t.affectSibling(d, reported)
 		}
 		other.mu.Unlock()
 	}
 }
 
-// mirror takes the outputs that the device has reported on another topic, and reports whether it has any.
+// mirror copies the outputs that the device has reported on another topic, and reports whether this
+// topic has any of them.
 func (d *discovered) mirror(outputs map[string]devices.Update) bool {
 	var batch []devices.Update
 	for i := 1; i < d.bound && outputs != nil; i++ {

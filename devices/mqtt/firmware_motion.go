@@ -10,28 +10,29 @@ import (
 )
 
 const (
-	// travelTime is how long a shutter may take to reach a position, unless it shows that it is moving.
-	// It fits into the time of a request.
+	// travelTime is how long a shutter may take to reach a position if it does not report that it is
+	// moving. It is shorter than the timeout of a request.
 	travelTime = 25 * time.Second
 	// maxTravelTime is how long it may take while it moves. Tasmota allows 240 s and Shelly 300 s.
 	maxTravelTime = 310 * time.Second
-	// progressTime is how long a shutter that reports only positions counts as moving after it came nearer.
+	// progressTime applies to a shutter that reports only its position: it counts as moving for this long
+	// after it last came closer to the target.
 	progressTime = 10 * time.Second
 )
 
 // mover is a firmware whose shutters report whether they move.
 type mover interface {
-	// noteMotion takes what a message's outputs say about the shutter whose position is in a field, if any.
+	// noteMotion updates m from a message's outputs, if field is the position of a shutter.
 	noteMotion(m *motion, field string, outputs map[string]devices.Update)
 }
 
-// motion is what a shutter has last said about its travel.
+// motion is the movement that a shutter last reported.
 type motion struct {
 	isKnown, isMoving bool
-	target            model.Value // no value if it has named none
+	target            model.Value // no value if the shutter has not reported a target
 }
 
-// note takes a report. One that has only the changes may lack the state or the target.
+// note applies a report. A report that has only changes may lack the state or the target.
 func (m *motion) note(state model.Value, isMoving bool, target model.Value) {
 	if target.Type() == model.TypeFloat64 {
 		m.target = target
@@ -47,7 +48,7 @@ func (m *motion) note(state model.Value, isMoving bool, target model.Value) {
 	}
 }
 
-// noteMotions takes the outputs that the device has reported on any of its topics.
+// noteMotions updates the shutters' motions from outputs reported on any topic of the device.
 func (d *discovered) noteMotions(outputs map[string]devices.Update) {
 	firmware, is := d.firmware.(mover)
 	for i := 1; is && outputs != nil && i < len(d.variables); i++ {
@@ -63,15 +64,16 @@ func (d *discovered) noteMotions(outputs map[string]devices.Update) {
 	}
 }
 
-// trip follows a shutter on its way to the position of a command.
+// trip tracks a shutter on its way to the position that a command asked for.
 type trip struct {
-	order    *order
-	nearest  model.Value // of the positions so far
-	advanced time.Time   // when it was reached
+	order    *setCommand
+	nearest  model.Value // the position closest to the target so far
+	advanced time.Time   // when the shutter reached that position
 }
 
-// judge corrects what the position alone says about a command. The caller holds the view's lock.
-func (t *trip) judge(seen command.Observation, found devices.Update) command.Observation {
+// refine adjusts an observation that is based on the position alone, using the shutter's motion. The
+// caller holds the view's lock.
+func (t *trip) refine(seen command.Observation, found devices.Update) command.Observation {
 	if t.order.motion == nil || found.Quality == model.QualityNoReply {
 		return seen
 	}

@@ -14,12 +14,14 @@ import (
 	"banyan/model"
 )
 
-// Discovery keeps arrays and quoted numbers as text. For Tasmota and Shelly, each number in such a field
-// also gets a derived variable. It is read-only, and takes neither a name nor a place from any field.
+// Discovery stores arrays and quoted numbers as text. For Tasmota and Shelly, each number in such a field
+// also gets a derived variable. Derived variables are read-only. They do not count towards maxFields,
+// and give up their name if a real field needs it.
 const (
 	// derivedPrefix begins the description of a derived variable, before its field's pointer and its key.
 	derivedPrefix = "The number at /"
-	// maxDerivedBytes is what maxFields with the longest names leave of model.MaxSchemaBytes.
+	// maxDerivedBytes is the part of model.MaxSchemaBytes that is still free after maxFields fields with
+	// the longest names.
 	maxDerivedBytes = 5500
 	// derivedOverhead is what a variable adds to a schema beside its name and description.
 	derivedOverhead = 20
@@ -47,8 +49,8 @@ func (d *discovered) sourceOf(variable int) (field, key string) {
 	return pointer, ""
 }
 
-// fieldOf is pointerOf for looking up a unit. For a derived variable it leaves out the indexes, and
-// the ending that says how the number was written.
+// fieldOf is pointerOf in the form used to look up a unit. For a derived variable it omits array indexes
+// and the suffix "number" or "seconds".
 func (d *discovered) fieldOf(variable int) string {
 	if !isDerived(d.variables[variable]) {
 		return d.pointerOf(variable)
@@ -65,10 +67,11 @@ func (d *discovered) fieldOf(variable int) string {
 // tasmotaDuration is days, hours, minutes and seconds, as in 2T03:04:05.
 var tasmotaDuration = regexp.MustCompile(`^(\d{1,5})T(\d\d):(\d\d):(\d\d)$`)
 
-// numbersIn returns the numbers of a field that its own variable cannot show as numbers.
+// numbersIn returns the numbers inside a field whose own variable is text: the elements of an array, a
+// Tasmota duration, or a quoted number.
 func (d *discovered) numbersIn(f *jsonField, own model.Type) []number {
 	switch d.firmware.(type) {
-	case tasmota, firstShelly, shelly:
+	case tasmota, shellyGen1, shelly:
 	default:
 		return nil
 	}
@@ -129,7 +132,8 @@ func appendNumbers(to []number, key string, content any) []number {
 	return to
 }
 
-// derive adds the derived variables of the message to the batch, and withdraws those that it has replaced.
+// derive adds the message's derived values to the batch. It withdraws a derived value if the message has
+// its source field but no longer that number.
 func (d *discovered) derive() {
 	given := map[int]bool{}
 	for i := range d.fields {
@@ -165,7 +169,7 @@ func (d *discovered) derive() {
 	}
 }
 
-// withdraw ends a variable's value, since the message shows that the device no longer has it.
+// withdraw marks a variable as unsupported, because the message shows that the device no longer has it.
 func (d *discovered) withdraw(variable int) {
 	isInBatch := slices.ContainsFunc(d.batch, func(u devices.Update) bool { return u.Variable == variable })
 	if !isInBatch && d.last[variable].Quality != mapping.Unsupported {

@@ -13,8 +13,8 @@ import (
 	"banyan/model"
 )
 
-// batteryShellies are the models that sleep, as their default names begin. Renamed ones are recognized
-// by their messages.
+// batteryShellies lists the prefixes of the default names of models that sleep. A renamed device is
+// recognized by its messages instead.
 var batteryShellies = []string{
 	"shellyht", "shellyflood", "shellydw", "shellydw2", "shellysmoke", "shellybutton1",
 	"shellyplusht", "shellyhtg3", "shellyplussmoke",
@@ -25,22 +25,23 @@ func isBatteryShelly(scope []string) bool {
 	return slices.Contains(batteryShellies, product)
 }
 
-// firstShelly is a topic of the first generation, below shellies/ID. See shelly-api-docs.shelly.cloud/gen1.
-type firstShelly struct {
+// shellyGen1 is a topic of a first-generation Shelly, below shellies/ID. See
+// shelly-api-docs.shelly.cloud/gen1.
+type shellyGen1 struct {
 	channel string // like shellies/ID/relay/0
 	what    string // the levels after the ID, without the channel's number
 }
 
-func firstShellyOf(levels []string) (firstShelly, bool) {
+func shellyGen1Of(levels []string) (shellyGen1, bool) {
 	if _, isLater := shellyOf(levels); isLater || len(levels) < 3 || levels[0] != "shellies" {
-		return firstShelly{}, false
+		return shellyGen1{}, false
 	}
 	what := slices.DeleteFunc(slices.Clone(levels[2:]), func(level string) bool { return withoutNumber(level) == "" })
-	return firstShelly{strings.Join(levels[:min(4, len(levels))], "/"), strings.Join(what, "/")}, true
+	return shellyGen1{strings.Join(levels[:min(4, len(levels))], "/"), strings.Join(what, "/")}, true
 }
 
-// firstShellyUnits lacks sensor/temperature, which is in °C or °F by a setting that is not published.
-var firstShellyUnits = map[string]string{
+// shellyGen1Units omits sensor/temperature, which is in °C or °F depending on an unpublished setting.
+var shellyGen1Units = map[string]string{
 	"relay/power": "W", "relay/energy": "Wmin", "light/power": "W", "light/energy": "Wmin",
 	"roller/power": "W", "roller/energy": "Wmin", "roller/pos": "%",
 	"emeter/power": "W", "emeter/reactive_power": "var", "emeter/voltage": "V", "emeter/current": "A",
@@ -50,8 +51,8 @@ var firstShellyUnits = map[string]string{
 	"adc": "V", "relay/overpower_value": "W", "sensor/tilt": "°", "sensor/concentration": "ppm",
 }
 
-// firstShellyFieldUnits are by the topic and the field, without the numbers of channels.
-var firstShellyFieldUnits = map[string]string{
+// shellyGen1FieldUnits is keyed by "topic:field", without channel numbers.
+var shellyGen1FieldUnits = map[string]string{
 	"color/status:gain": "%", "color/status:temp": "K", "light/status:temp": "K", "color/status:power": "W", "white/status:power": "W",
 	"ext_temperatures:/tC": "°C", "ext_temperatures_f:/tF": "°F", "ext_humidities:/hum": "%", "status:bat": "%", "status:lux": "lx",
 	"info:tmp/tC": "°C", "info:tmp/tF": "°F", "info:bat/value": "%", "info:bat/voltage": "V", "info:wifi_sta/rssi": "dBm", "info:uptime": "s",
@@ -60,28 +61,30 @@ var firstShellyFieldUnits = map[string]string{
 	"info:emeters/total": "Wh", "info:emeters/total_returned": "Wh",
 }
 
-func (s firstShelly) unit(field string, _ []jsonField) string {
+func (s shellyGen1) unit(field string, _ []jsonField) string {
 	switch field {
 	case "":
-		return firstShellyUnits[s.what]
+		return shellyGen1Units[s.what]
 	case "brightness":
 		return "%"
 	}
-	return firstShellyFieldUnits[s.what+":"+strings.TrimLeft(field, "0123456789")]
+	return shellyGen1FieldUnits[s.what+":"+strings.TrimLeft(field, "0123456789")]
 }
 
-// firstShellyInvalid are the numbers that stand for a roller that is not calibrated and a probe that does not answer.
-var firstShellyInvalid = map[string]float64{
+// shellyGen1Invalid has the placeholder numbers for an uncalibrated roller and a probe that does not
+// answer.
+var shellyGen1Invalid = map[string]float64{
 	"roller/pos": -1, "ext_temperature": 999, "ext_temperature_f": 999, "ext_humidity": 999,
 	"ext_temperatures": 999, "ext_temperatures_f": 999, "ext_humidities": 999,
 }
 
-// shellyValidity is the field with which the first generation says whether the numbers beside it are readings.
+// shellyValidity is the field in which a first-generation device says whether its sibling fields are
+// valid.
 const shellyValidity = "is_valid"
 
-// markInvalid makes such a number bad, and those that the message declares as invalid.
-func (s firstShelly) markInvalid(d *discovered) {
-	invalid, has := firstShellyInvalid[s.what]
+// markInvalid marks as bad the placeholder numbers, and the numbers that is_valid declares invalid.
+func (s shellyGen1) markInvalid(d *discovered) {
+	invalid, has := shellyGen1Invalid[s.what]
 	for i := range d.batch {
 		u := &d.batch[i]
 		validity := valueAt(d.fields, path.Join(path.Dir(d.pointerOf(u.Variable)), shellyValidity))
@@ -92,7 +95,7 @@ func (s firstShelly) markInvalid(d *discovered) {
 	}
 }
 
-func (s firstShelly) output(field string) string {
+func (s shellyGen1) output(field string) string {
 	if s.what == "roller" && field == "" {
 		return s.channel
 	}
@@ -100,23 +103,23 @@ func (s firstShelly) output(field string) string {
 }
 
 // noteMotion reads the roller's own topic, which says open or close while it moves.
-func (s firstShelly) noteMotion(m *motion, _ string, outputs map[string]devices.Update) {
+func (s shellyGen1) noteMotion(m *motion, _ string, outputs map[string]devices.Update) {
 	if s.what == "roller/pos" {
 		state := outputs[s.channel].Value
 		m.note(state, state.String() == "open" || state.String() == "close", model.Value{})
 	}
 }
 
-func (s firstShelly) controls(field string) bool { return hasCommand(s, field) }
+func (s shellyGen1) controls(field string) bool { return hasCommand(s, field) }
 
 // hasCommand reports whether a firmware has a topic of its own for setting a field.
 func hasCommand(f firmware, field string) bool {
-	var trial order
-	f.adapt(&trial, field)
-	return trial.topic != ""
+	var candidate setCommand
+	f.adapt(&candidate, field)
+	return candidate.topic != ""
 }
 
-func (s firstShelly) adapt(o *order, field string) {
+func (s shellyGen1) adapt(o *setCommand, field string) {
 	switch s.what + ":" + field {
 	case "relay:", "light:", "white:", "color:":
 		o.expectSwitch()
@@ -138,7 +141,7 @@ func (s firstShelly) adapt(o *order, field string) {
 	}
 }
 
-func (s firstShelly) sleeps([]jsonField) time.Duration {
+func (s shellyGen1) sleeps([]jsonField) time.Duration {
 	if s.what == "sensor/act_reasons" { // why it has woken
 		return defaultSleep
 	}
@@ -188,8 +191,9 @@ var shellyUnits = map[string]string{
 // shellyTransients are in a component's status only while a move, a timer or an error lasts.
 var shellyTransients = []string{"target_pos", "move_timeout", "move_started_at", "timer_started_at", "timer_duration", "errors"}
 
-// withdrawPassed ends the transients that a status no longer has. A notification has only the changes.
-func (s shelly) withdrawPassed(d *discovered) {
+// withdrawEnded withdraws the transient fields that a full status no longer has. It ignores
+// notifications, which have only the changes.
+func (s shelly) withdrawEnded(d *discovered) {
 	for _, field := range shellyTransients {
 		if variable := d.index[field]; s.component != "" && variable > 0 {
 			d.withdraw(variable)
@@ -213,7 +217,7 @@ var shellyCalls = map[string]struct{ method, parameter string }{
 	"cover:current_pos": {"Cover.GoToPosition", "pos"},
 }
 
-// output is every attribute, since both topics can report each.
+// output treats every attribute as an output, since both topics can report any of them.
 func (s shelly) output(field string) string {
 	if component, attribute := s.split(field); attribute != "" {
 		return component + "/" + attribute
@@ -231,11 +235,11 @@ func (s shelly) noteMotion(m *motion, field string, outputs map[string]devices.U
 }
 
 // query asks for the status of a component.
-func (s shelly) query(component string) send {
-	return send{topic: s.prefix + "/command/" + component, payload: []byte("status_update")}
+func (s shelly) query(component string) outgoing {
+	return outgoing{topic: s.prefix + "/command/" + component, payload: []byte("status_update")}
 }
 
-func (s shelly) adapt(o *order, field string) {
+func (s shelly) adapt(o *setCommand, field string) {
 	component, attribute := s.split(field)
 	call, known := shellyCalls[withoutNumber(component)+attribute]
 	id, err := strconv.Atoi(strings.TrimPrefix(component, withoutNumber(component)))
@@ -266,7 +270,7 @@ func (s shelly) sleeps(message []jsonField) time.Duration {
 	return 0
 }
 
-// inquiry counts the requests for a device's outputs since its values were last in doubt.
+// inquiry counts the status requests sent since the device's values were last marked as not good.
 type inquiry struct {
 	rounds int
 	next   time.Time
@@ -278,8 +282,9 @@ const (
 	inquiryPause = 5 * time.Second
 )
 
-// inquire asks a device that is back for its outputs. By itself it reports only their changes.
-func (s shelly) inquire(d *discovered, now time.Time, tell func(send)) {
+// inquire asks a device that is back online for the state of its outputs. Without a request it would
+// report only changes.
+func (s shelly) inquire(d *discovered, now time.Time, sendNow func(outgoing)) {
 	isOnline := d.isCurrent(unitOnline) && d.last[unitOnline].Value.Bool()
 	if !isOnline || d.inquiry.rounds >= maxInquiries || now.Before(d.inquiry.next) {
 		return
@@ -291,7 +296,7 @@ func (s shelly) inquire(d *discovered, now time.Time, tell func(send)) {
 		component, _ := s.split(d.pointerOf(i))
 		if !d.isCurrent(i) && !asked[component] && s.controls(d.pointerOf(i)) {
 			asked[component] = true
-			tell(s.query(component))
+			sendNow(s.query(component))
 		}
 	}
 }

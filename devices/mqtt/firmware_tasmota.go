@@ -50,8 +50,8 @@ func (tasmota) sleeps(message []jsonField) time.Duration {
 	return 0
 }
 
-// withdrawMissing ends the values of the probes that a periodic report no longer has. Events, such as a
-// card at a reader or a radio sensor's message, come on the same topic and withdraw nothing.
+// withdrawMissing withdraws the values of probes that a periodic report no longer has. Events, such as a
+// card at a reader or a radio sensor's message, use the same topic and withdraw nothing.
 func (t tasmota) withdrawMissing(d *discovered) {
 	if t.leaf != "SENSOR" {
 		return
@@ -78,22 +78,22 @@ func (t tasmota) withdrawMissing(d *discovered) {
 	}
 }
 
-// A device whose only probe is gone sends STATE without SENSOR. Switching can send STATE too, so the
-// silence must also outlast two default periods.
+// A device whose only probe is gone sends STATE without SENSOR. Switching an output can also send STATE,
+// so the values become stale only after both limits: missed reports, and two default periods of silence.
 const (
 	maxMissedReports = 2
 	maxSensorSilence = 10 * time.Minute
 )
 
-// affect applies a message on this topic to another topic of the device.
-func (t tasmota) affect(d *discovered, said presence) {
+// affectSibling applies the effect of a message on this topic to d, another topic of the same device.
+func (t tasmota) affectSibling(d *discovered, reported presence) {
 	other, _ := d.firmware.(tasmota)
 	switch {
-	case t.leaf == "LWT" && said == saysOnline: // it announces each sleep anew
+	case t.leaf == "LWT" && reported == presenceOnline: // it announces each sleep anew
 		d.member.sleeps.Store(0)
 	case t.leaf == "STATE" && other.leaf == "SENSOR":
 		d.missedReports++
-		if d.missedReports > maxMissedReports && time.Since(d.heard.Std()) > maxSensorSilence {
+		if d.missedReports > maxMissedReports && time.Since(d.lastMessageAt.Std()) > maxSensorSilence {
 			d.missedReports = 0
 			d.mark(model.QualityStale)
 		}

@@ -39,7 +39,7 @@ func (t tasmota) command(field string) string {
 	return ""
 }
 
-func (t tasmota) adapt(o *order, field string) {
+func (t tasmota) adapt(o *setCommand, field string) {
 	name := t.command(field)
 	if name == "" {
 		o.caution = noCommand("Tasmota")
@@ -71,7 +71,7 @@ func (t tasmota) adapt(o *order, field string) {
 	}
 }
 
-// noteMotion ignores the sign of Direction, which ShutterInvert does not turn with the positions.
+// noteMotion ignores the sign of Direction, because ShutterInvert inverts the positions but not the sign.
 func (t tasmota) noteMotion(m *motion, field string, outputs map[string]devices.Update) {
 	if shutter, is := strings.CutSuffix(field, "/Position"); is {
 		direction := outputs[shutter+"/Direction"].Value
@@ -101,8 +101,8 @@ func tasmotaColor(text string) string {
 	return hex.EncodeToString(all[:])
 }
 
-// reconcileOutputs follows a device that was reconfigured. An output that has changed its name keeps both,
-// and one that a full report no longer has is withdrawn.
+// reconcileOutputs handles a device that was reconfigured. If an output has a new name, the variables
+// of both names get its value. An output that is missing from a full report is withdrawn.
 func (t tasmota) reconcileOutputs(d *discovered) {
 	isFull := t.leaf == "STATE" && !valueAt(d.fields, "UptimeSec").IsNone()
 	for i := 1; i < len(d.variables); i++ {

@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// tasmotaUnits are by the last two keys of a field, or by the last. These fields come in periodic reports.
+// tasmotaUnits has the units of fields in periodic reports, keyed by the last one or two keys of a field.
 var tasmotaUnits = map[string]string{
 	"ENERGY/Total": "kWh", "ENERGY/Today": "kWh", "ENERGY/Yesterday": "kWh", "ENERGY/Period": "Wh",
 	"ENERGY/Power": "W", "ENERGY/ApparentPower": "VA", "ENERGY/ReactivePower": "var",
@@ -16,8 +16,9 @@ var tasmotaUnits = map[string]string{
 	"Humidity": "%", "Illuminance": "lx", "CarbonDioxide": "ppm", "eCO2": "ppm", "TVOC": "ppb",
 }
 
-// otherTasmotaUnits may also come in events. They are by the whole field, without the number of a sensor
-// that is there twice, and * stands for any sensor. VL53L0X is left out: its Distance is in mm or cm by the release.
+// otherTasmotaUnits has the units of fields that may also come in events. It is keyed by the whole field,
+// without the suffix that numbers duplicate sensors, and * stands for any sensor. VL53L0X is omitted
+// because its Distance is in mm or cm, depending on the Tasmota version.
 var otherTasmotaUnits = map[string]string{
 	"ENERGY/ImportActive": "kWh", "ENERGY/ExportActive": "kWh", "ENERGY/TotalTariff": "kWh", "ENERGY/ExportTariff": "kWh",
 	"ENERGY/TodaySumImport": "kWh", "ENERGY/TodaySumExport": "kWh", "ENERGY/CurrentNeutral": "A", "ENERGY/PhaseAngle": "°",
@@ -67,7 +68,7 @@ func (t tasmota) unit(field string, message []jsonField) string {
 	return cmp.Or(t.periodicUnit(field, message), otherTasmotaUnits[product+field[len(sensor):]], otherTasmotaUnits["*/"+below])
 }
 
-// periodicUnit returns the unit of a field that shows a message to be a periodic report, or nothing.
+// periodicUnit returns the unit of a field that occurs only in periodic reports, or "" for other fields.
 func (t tasmota) periodicUnit(field string, message []jsonField) string {
 	keys := strings.Split(field, "/")
 	last := keys[len(keys)-1]
@@ -84,7 +85,7 @@ func (t tasmota) periodicUnit(field string, message []jsonField) string {
 	return cmp.Or(tasmotaUnits[last], tasmotaUnits[strings.Join(keys[max(0, len(keys)-2):], "/")])
 }
 
-// chosenUnit returns the unit that a device is set to, if the message names one of the known.
+// chosenUnit returns the unit that the message gives in field, if it is one of known.
 func chosenUnit(message []jsonField, field string, known []string) string {
 	for _, pointer := range []string{field, "StatusSNS/" + field} {
 		if unit := valueAt(message, pointer).String(); slices.Contains(known, unit) {

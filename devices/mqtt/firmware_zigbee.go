@@ -12,7 +12,7 @@ import (
 	"banyan/model"
 )
 
-// deviceList ends the topic on which Zigbee2MQTT describes its devices.
+// deviceList is the suffix of the topic on which Zigbee2MQTT lists its devices.
 const deviceList = "/bridge/devices"
 
 // expose is one capability of a device. See zigbee2mqtt.io/guide/usage/exposes.html.
@@ -27,7 +27,7 @@ type expose struct {
 	Presets                    []struct{ Value float64 }
 	Features                   []expose
 
-	group string // the type of what it is a feature of, such as light or cover
+	group string // the type of the enclosing expose, such as light or cover
 }
 
 // The bits of expose.Access.
@@ -48,7 +48,7 @@ type zigbeeDevice struct {
 	members []string // their addresses
 }
 
-// zigbeeDevices are the devices of all lists.
+// zigbeeDevices holds what all Zigbee2MQTT gateways have published about their devices and groups.
 type zigbeeDevices struct {
 	mu      sync.RWMutex // guards the rest
 	byTopic map[string]*zigbeeDevice
@@ -78,7 +78,7 @@ func (z *zigbeeDevices) topicAt(at []string) (base, topic string) {
 	return "", ""
 }
 
-// learn reports whether a message is a list of devices, and then replaces those of its gateway.
+// learn reports whether a message is a device list. If so, it replaces the devices of that gateway.
 func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 	base, isList := strings.CutSuffix(topic, deviceList)
 	if !isList {
@@ -115,7 +115,7 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 			d.model = entry.Definition.Model
 			d.add("", entry.Definition.Exposes, "")
 			z.byTopic[own] = d
-			if old := before[d.id]; d.id != "" && old != "" && old != own { // its cache follows a new name
+			if old := before[d.id]; d.id != "" && old != "" && old != own { // Zigbee2MQTT will publish its cached state under the new name
 				delete(z.echoes, old)
 				z.echoes[own] = echoes{cache: true, until: time.Now().Add(repeatWithin)}
 			}
@@ -124,6 +124,7 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 	return true
 }
 
+// add flattens exposes into z.fields.
 func (z *zigbeeDevice) add(prefix string, exposes []expose, group string) {
 	for _, e := range exposes {
 		switch {
@@ -151,7 +152,7 @@ func (z *zigbeeDevice) unit(field string, _ []jsonField) string {
 
 func (*zigbeeDevice) output(string) string { return "" }
 
-// zigbeeOutputs are the names of the features that operate a device, by their group. Locks are left out on purpose.
+// zigbeeOutputs lists the features that operate a device, by group. Locks are omitted on purpose.
 var zigbeeOutputs = map[string][]string{
 	"switch":  {"state"},
 	"light":   {"state", "brightness", "color_temp", "x", "y", "hue", "saturation"},
@@ -169,7 +170,7 @@ func (z *zigbeeDevice) controls(field string) bool {
 var otherCoordinate = map[string]string{"x": "y", "y": "x"}
 
 // completeColor adds the other coordinate to a command for x or y. Zigbee2MQTT refuses one alone.
-func (d *discovered) completeColor(o *order, field string) {
+func (d *discovered) completeColor(o *setCommand, field string) {
 	color, given, _ := strings.Cut(field, "/")
 	other := otherCoordinate[given]
 	if other == "" || !strings.HasPrefix(color, "color") {
@@ -184,7 +185,7 @@ func (d *discovered) completeColor(o *order, field string) {
 	o.tolerance = 0.0001 // it reports four decimals
 }
 
-func (z *zigbeeDevice) adapt(o *order, field string) {
+func (z *zigbeeDevice) adapt(o *setCommand, field string) {
 	e := z.fields[field]
 	if e == nil {
 		return
@@ -205,7 +206,7 @@ func (z *zigbeeDevice) adapt(o *order, field string) {
 	}
 }
 
-// check says why the device declares that it does not take a value, or is empty.
+// check says why a value contradicts what the device declares, or returns "".
 func (e *expose) check(value model.Value) string {
 	isValue := func(declared any) bool { return strings.EqualFold(fmt.Sprint(declared), value.String()) }
 	switch {
@@ -219,10 +220,10 @@ func (e *expose) check(value model.Value) string {
 	return limits{e.Min, e.Max}.check(value)
 }
 
-// describeZigbee applies a new list to the devices that are known already. Those that it no longer has
-// were removed or renamed, so their values are stale.
-func (g *Gateway) describeZigbee(base string) {
-	for _, m := range g.within(keyOfTopic(base), false) {
+// applyDeviceList applies a new device list to the topics that are already known. A device that is
+// missing from it was removed or renamed, so its values become stale.
+func (g *Gateway) applyDeviceList(base string) {
+	for _, m := range g.membersIn(keyOfTopic(base), false) {
 		d, is := m.view.(*discovered)
 		if !is || m.family != "" {
 			continue
@@ -230,10 +231,10 @@ func (g *Gateway) describeZigbee(base string) {
 		m.mu.Lock()
 		if z := g.zigbee.device(d.topic); z != nil {
 			d.firmware = z
-			if d.heard != 0 || d.stored == nil { // new variables would drop the values of an earlier run
+			if d.lastMessageAt != 0 || d.stored == nil { // new variables would drop the values of an earlier run
 				d.declare()
 			}
-			d.annotate(nil)
+			d.assignUnits(nil)
 			d.assignRights()
 			d.storeChanges()
 		} else if d.firmware != nil {

@@ -11,8 +11,8 @@ import (
 // zigbeeBridge is what a Zigbee2MQTT gateway has said about itself. zigbeeDevices.mu guards it.
 type zigbeeBridge struct {
 	onlineBy *Sender   // the connection that reported it online; nil while it is offline
-	onlineAt time.Time // of the latest such report that was not retained
-	repeated bool      // it was online already then
+	onlineAt time.Time // when it last reported itself online, not counting retained messages
+	repeated bool      // it was already online at that time
 	listed   bool      // it has published its devices
 	config   *zigbeeConfig
 }
@@ -62,7 +62,8 @@ func cutBridge(topic string) (base, leaf string) {
 	return topic[:at], topic[at+len("/bridge/"):]
 }
 
-// bridge finds or adds a gateway. Beyond the limit it is not stored. The caller holds z.mu.
+// bridge finds or adds a gateway. Beyond the limit, it returns a new one without storing it. The caller
+// holds z.mu.
 func (z *zigbeeDevices) bridge(base string, limit int) *zigbeeBridge {
 	b := z.bridges[base]
 	if b == nil {
@@ -97,7 +98,7 @@ func (z *zigbeeDevices) learnBridge(from *Sender, topic string, payload []byte, 
 		b.config = info.Config
 	case leaf == "groups":
 		z.replaceGroups(base, groups, limit)
-	case from == nil || presenceOf(payload, false) != saysOnline:
+	case from == nil || presenceOf(payload, false) != presenceOnline:
 		b.onlineBy = nil
 	case from.Replays, from.Repeats:
 		b.onlineBy = from
@@ -108,7 +109,7 @@ func (z *zigbeeDevices) learnBridge(from *Sender, topic string, payload []byte, 
 	}
 }
 
-// replaceGroups takes the list of bridge/groups. The caller holds z.mu.
+// replaceGroups replaces a gateway's groups with the list from bridge/groups. The caller holds z.mu.
 func (z *zigbeeDevices) replaceGroups(base string, list []zigbeeEntry, limit int) {
 	maps.DeleteFunc(z.groups, func(_ string, group *zigbeeDevice) bool { return group.base == base })
 	for _, entry := range list {
@@ -124,8 +125,8 @@ func (z *zigbeeDevices) replaceGroups(base string, list []zigbeeEntry, limit int
 	}
 }
 
-// hearZigbee applies what a message says about a gateway's devices, even if its own topic is ignored.
-func (g *Gateway) hearZigbee(from *Sender, topic string, payload []byte) {
+// handleZigbee applies what a message says about a gateway's devices, even if its topic is ignored.
+func (g *Gateway) handleZigbee(from *Sender, topic string, payload []byte) {
 	g.targets.learn(topic, payload, g.cfg.MaxDevices)
 	g.zigbee.learnBridge(from, topic, payload, g.cfg.MaxDevices)
 	if from == nil || from.Replays {
@@ -134,11 +135,11 @@ func (g *Gateway) hearZigbee(from *Sender, topic string, payload []byte) {
 
 	switch base, leaf := cutBridge(topic); strings.ToLower(leaf) {
 	case "response/device/remove", "response/group/remove":
-		g.hearRemoval(from, base, payload, false)
+		g.handleRemoval(from, base, payload, false)
 	case "response/device/rename", "response/group/rename":
-		g.hearRemoval(from, base, payload, true)
+		g.handleRemoval(from, base, payload, true)
 	case "event":
-		g.hearLeave(from, base, payload)
+		g.handleLeave(from, base, payload)
 	default:
 		g.expectEchoes(topic, payload, false)
 	}
@@ -150,8 +151,8 @@ func isHomeAssistantConfig(levels []string) bool {
 	return len(levels) > 3 && levels[0] == "homeassistant" && levels[len(levels)-1] == "config"
 }
 
-// hasNoReadings reports whether a topic carries a gateway's own documents and answers. They have thousands
-// of fields, some of changing types, so it is no loss if one gets no variable.
+// hasNoReadings reports whether a topic carries a gateway's own metadata or responses. These have
+// thousands of fields, some with changing types, so a field without a variable is not counted as a loss.
 func (g *Gateway) hasNoReadings(topic string, isRetained bool) bool {
 	base, leaf := cutBridge(topic)
 	leaf, _, _ = strings.Cut(leaf, "/")

@@ -32,15 +32,15 @@ func (e *expose) example() model.Value {
 	return model.Value{}
 }
 
-// settable returns the fields that can be set on their own, which the parts of a composite cannot.
+// settable returns the fields that can be set on their own. That excludes the parts of a composite.
 func (z *zigbeeDevice) settable() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(z.fields)), func(field string) bool {
 		return field == "" || !isPlainKey([]byte(field)) || z.fields[field].example().IsNone()
 	})
 }
 
-// declare adds variables without a value for what a Zigbee device takes and has not reported. Half of
-// maxFields is left for what it does report.
+// declare adds variables, without values, for the settable fields that a Zigbee device has not reported.
+// It leaves half of maxFields for the fields that the device does report.
 func (d *discovered) declare() {
 	z, is := d.firmware.(*zigbeeDevice)
 	if !is || z == d.declaredBy || !d.format.IsAuto() {
@@ -57,8 +57,8 @@ func (d *discovered) declare() {
 	}
 }
 
-// settleType gives a declared variable the type of its first value, like any other.
-func (d *discovered) settleType(variable int, first model.Value) {
+// adoptType gives a declared variable the type of its first reported value.
+func (d *discovered) adoptType(variable int, first model.Value) {
 	if !d.unreported[variable] || first.IsNone() {
 		return
 	}
@@ -79,8 +79,8 @@ func (z *zigbeeDevices) settableTopics(base string) []string {
 	})
 }
 
-// openListed adds the listed devices that take commands and have never published. Half of max_devices
-// is left for those that do.
+// openListed adds the listed devices that accept commands but have never published. It leaves half of
+// max_devices for devices that do publish.
 func (g *Gateway) openListed(base string, from *Sender) {
 	for _, topic := range g.zigbee.settableTopics(base) {
 		if g.Counts().Devices >= int64(g.cfg.MaxDevices/2) {
@@ -93,7 +93,7 @@ func (g *Gateway) openListed(base string, from *Sender) {
 		if m, err := g.member(&place); err == nil { // otherwise its first message adds it
 			g.staysOffline(m, from, false)
 			m.mu.Lock()
-			m.heardFrom(from)
+			m.setSender(from)
 			m.mu.Unlock()
 		}
 	}
@@ -104,8 +104,8 @@ func (g *Gateway) isUndiscovered(p *Place) bool {
 	if p.names == nil || p.rule != nil || p.edge {
 		return false
 	}
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	b := g.existing(p.names)
 	return g.lookup(keyOf(p.names)) == nil && (b == nil || len(b.schema.Variables) == 0)
 }

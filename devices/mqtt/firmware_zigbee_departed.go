@@ -10,17 +10,19 @@ import (
 	"banyan/model"
 )
 
+// This file handles Zigbee devices that leave the network, or that a user removes or renames.
+
 const (
 	availabilityLevel = "availability"
 	// maxEmptied is how many removals may be under way at once.
 	maxEmptied = 16
 )
 
-// removedSchema replaces the variables of a removed device. The context stays, since Zigbee2MQTT leaves the
-// device's availability retained, and that must not bring it back.
+// removedSchema replaces the schema of a removed device. The context is not deleted, because Zigbee2MQTT
+// keeps the device's availability message retained, and that message would create the device again.
 var removedSchema = &model.Schema{Kind: KindRemoved, Description: "A device that a user has removed at its gateway."}
 
-// isRetired reports whether a context is what a removal or a renaming has left.
+// isRetired reports whether a schema is that of a removed device, or of a renamed device's old name.
 func isRetired(s *model.Schema) bool { return s.Kind == KindRemoved || s.Kind == KindRenamed }
 
 // namesOf returns the names of the contexts down to a topic, or nil if it cannot have one.
@@ -32,7 +34,7 @@ func namesOf(topic string) []string {
 	return slices.Concat([]string{topicsFolder}, levels)
 }
 
-// speaksForAll reports whether a client may report each of some devices offline.
+// speaksForAll reports whether the client may report all of these devices as offline.
 func (s *Sender) speaksForAll(members []*member) bool {
 	return !slices.ContainsFunc(members, func(m *member) bool {
 		m.mu.Lock()
@@ -41,9 +43,9 @@ func (s *Sender) speaksForAll(members []*member) bool {
 	})
 }
 
-// hearLeave begins the outage of a device that has left the network. Zigbee2MQTT stops checking it, so its
-// availability would stay online.
-func (g *Gateway) hearLeave(from *Sender, base string, payload []byte) {
+// handleLeave starts an outage for a device that has left the network. Zigbee2MQTT stops checking such
+// a device, so its availability would otherwise stay online.
+func (g *Gateway) handleLeave(from *Sender, base string, payload []byte) {
 	var event struct {
 		Type string
 		Data zigbeeEntry
@@ -55,43 +57,43 @@ func (g *Gateway) hearLeave(from *Sender, base string, payload []byte) {
 	if scope == nil {
 		return
 	}
-	own := g.within(keyOf(scope), false)
+	own := g.membersIn(keyOf(scope), false)
 	isKnown := len(own) > 0 || g.hasContext(scope) && !g.zigbee.isListed(base+"/"+event.Data.Name)
 	if !isKnown || !from.speaksForAll(own) {
 		return
 	}
 
 	o := g.addLeave(from, base, scope)
-	g.markOffline(o, g.within(o.key, true), from.speaksFor)
+	g.markOffline(o, g.membersIn(o.key, true), from.speaksFor)
 }
 
 // hasContext reports whether a device is in the tree, and was not removed or renamed.
 func (g *Gateway) hasContext(names []string) bool {
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	b := g.existing(names)
 	return b != nil && !isRetired(b.schema)
 }
 
 // addLeave adds the outage of a device that has left. The sender is nil if that was in an earlier run.
 func (g *Gateway) addLeave(from *Sender, base string, scope []string) *outage {
-	return g.add(&outage{scope: scope, topic: base + "/bridge/event", by: from, why: "it has left the Zigbee network", exact: true, left: true}, 0)
+	return g.addOutage(&outage{scope: scope, topic: base + "/bridge/event", by: from, why: "it has left the Zigbee network", exact: true, left: true}, 0)
 }
 
-// recallLeaves resumes the outages of the devices that left in an earlier run, and are still not listed.
+// restoreLeaves resumes the outages of devices that left in an earlier run and are still not listed.
 // The gateway reports a leave only once.
-func (g *Gateway) recallLeaves(base string) {
+func (g *Gateway) restoreLeaves(base string) {
 	top := namesOf(base)
 	if top == nil {
 		return
 	}
 	var left [][]string
-	g.making.Lock()
-	if b := g.existing(top); b != nil && !b.recalled {
-		b.recalled = true
+	g.treeMu.Lock()
+	if b := g.existing(top); b != nil && !b.leavesRestored {
+		b.leavesRestored = true
 		left = b.leftBelow(top)
 	}
-	g.making.Unlock()
+	g.treeMu.Unlock()
 
 	for _, scope := range left {
 		if !g.zigbee.isListed(strings.Join(scope[1:], "/")) {
@@ -100,7 +102,7 @@ func (g *Gateway) recallLeaves(base string) {
 	}
 }
 
-// leftBelow returns the names of the contexts whose status says that they have left. The caller holds g.making.
+// leftBelow returns the names of the contexts whose status says that they have left. The caller holds g.treeMu.
 func (b *branch) leftBelow(names []string) (left [][]string) {
 	b.load()
 	for _, child := range devices.StoredChildren(b.to) {
@@ -121,9 +123,9 @@ func (b *branch) leftBelow(names []string) (left [][]string) {
 	return left
 }
 
-// hearRemoval takes the answer to a request, which alone shows that a user has removed or renamed a device
-// or a group.
-func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte, isRenaming bool) {
+// handleRemoval handles Zigbee2MQTT's response to a remove or rename request. That response is the only
+// proof that a user has removed or renamed a device or a group.
+func (g *Gateway) handleRemoval(from *Sender, base string, payload []byte, isRenaming bool) {
 	var answer struct {
 		Status string
 		Data   struct {
@@ -149,7 +151,7 @@ func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte, isRenam
 
 	top := keyOf(names)
 	inside := func(key string) bool { return key == top || key == top+"/"+availabilityLevel }
-	own := slices.DeleteFunc(g.within(top, false), func(m *member) bool { return !inside(m.scope) })
+	own := slices.DeleteFunc(g.membersIn(top, false), func(m *member) bool { return !inside(m.scope) })
 	if !from.speaksForAll(own) {
 		return
 	}
@@ -169,12 +171,12 @@ func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte, isRenam
 // markRenamed is markRemoved for an old name, which keeps its variables and the values from this run.
 func (g *Gateway) markRenamed(names []string, inside func(key string) bool) {
 	schema := &model.Schema{Kind: KindRenamed, Description: "The old name of a device that a user has renamed at its gateway."}
-	g.making.Lock()
+	g.treeMu.Lock()
 	b := g.existing(names)
 	if b != nil {
 		schema.Variables = b.schema.Variables
 	}
-	g.making.Unlock()
+	g.treeMu.Unlock()
 
 	var values []devices.Update // a new schema drops them
 	if m := g.lookup(keyOf(names)); m != nil {
@@ -191,26 +193,28 @@ func (g *Gateway) markRenamed(names []string, inside func(key string) bool) {
 	}
 }
 
-// isRenaming reports whether a client has emptied the topic of a device that is still listed. Zigbee2MQTT then
-// empties its availability too, which is no recovery.
+// isRenaming reports whether a client has cleared the topic of a device that is still listed. Zigbee2MQTT
+// then clears the availability topic too, which must not count as a recovery.
 func (g *Gateway) isRenaming(from *Sender, scope []string) bool {
 	topic := strings.Join(scope[1:], "/")
 	return slices.Contains(from.emptied, topic) && g.zigbee.isListed(topic)
 }
 
 // noteEmptied remembers the topic of an empty message. Zigbee2MQTT sends one for a device that it removes
-// or renames, which shows that the client has rights there, and not only on the gateway's own topics.
+// or renames. This proves that the client has rights on the device's topic, and not only on the
+// gateway's own topics.
 func (s *Sender) noteEmptied(topic string) {
 	if !isHomeAssistantConfig(strings.Split(topic, "/")) {
 		s.emptied = append(s.emptied[max(0, len(s.emptied)+1-maxEmptied):], topic)
 	}
 }
 
-// markRemoved marks a context first, so that the alert of its status finds the reason for its end. Other
-// children stay, since they may be devices whose names have a slash.
+// markRemoved gives a context the schema of a retired device, and removes its status and availability.
+// The schema changes first, so that the status's alert can find out why it ends. Other children stay,
+// since they may be devices whose names contain a slash.
 func (g *Gateway) markRemoved(names []string, schema *model.Schema, inside func(key string) bool) {
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	b := g.existing(names)
 	if b == nil || g.setSchema(names, b, schema) != nil {
 		return
@@ -225,7 +229,7 @@ func (g *Gateway) markRemoved(names []string, schema *model.Schema, inside func(
 	b.to.Keep(slices.AppendSeq(slices.Collect(maps.Keys(b.below)), maps.Keys(b.stored)))
 }
 
-// setSchema rebinds the context of a branch. The caller holds g.making.
+// setSchema rebinds the context of a branch. The caller holds g.treeMu.
 func (g *Gateway) setSchema(names []string, b *branch, schema *model.Schema) error {
 	last := len(names) - 1
 	_, err := g.existing(names[:last]).to.Child(segmentOf(names[last]), b.label(), schema)
@@ -235,20 +239,21 @@ func (g *Gateway) setSchema(names []string, b *branch, schema *model.Schema) err
 	return err
 }
 
-// isRemoved reports whether a user has removed or renamed the device of a scope, which may be nil, and it has not returned.
+// isRemoved reports whether a user has removed or renamed the device of a scope, and the device has not
+// returned. The scope may be nil.
 func (g *Gateway) isRemoved(scope []string) bool {
 	if scope == nil {
 		return false
 	}
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	b := g.existing(scope)
 	return b != nil && isRetired(b.schema) && !g.zigbee.isListed(strings.Join(scope[1:], "/"))
 }
 
-// readmit ends the departure of the devices that a gateway lists again.
+// readmit restores the devices that had left or were removed, and that a gateway now lists again.
 func (g *Gateway) readmit(base string) {
-	g.resolve(g.outages.find("", func(o *outage) bool {
+	g.endOutages(g.outages.find("", func(o *outage) bool {
 		return o.topic == base+"/bridge/event" && g.zigbee.isListed(strings.Join(o.scope[1:], "/"))
 	}))
 
@@ -256,8 +261,8 @@ func (g *Gateway) readmit(base string) {
 	topics := slices.Collect(maps.Keys(g.zigbee.byTopic))
 	g.zigbee.mu.RUnlock()
 
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	for _, topic := range topics {
 		if names := namesOf(topic); names != nil {
 			if b := g.existing(names); b != nil && isRetired(b.schema) {
@@ -267,10 +272,10 @@ func (g *Gateway) readmit(base string) {
 	}
 }
 
-// hasVanished reports whether only retained messages speak for a device that its gateway no longer lists.
-// They do not end its alert. The caller holds g.making.
+// hasVanished reports whether a device is no longer listed by its gateway and has sent only retained
+// messages. Those must not end its alert. The caller holds g.treeMu.
 func (g *Gateway) hasVanished(key string, b *branch) bool {
-	if b.below[availabilityLevel] == nil || slices.ContainsFunc(g.within(key, false), func(m *member) bool { return m.isLive.Load() }) {
+	if b.below[availabilityLevel] == nil || slices.ContainsFunc(g.membersIn(key, false), func(m *member) bool { return m.isLive.Load() }) {
 		return false
 	}
 

@@ -8,26 +8,29 @@ import (
 	"banyan/model"
 )
 
-// receptionFields describe the radio's latest reception, so their change does not show what was reported.
+// receptionFields describe the latest radio reception. They change with any message, so a change in them
+// says nothing about which values the device reported.
 var receptionFields = []string{linkQuality, "last_seen", "elapsed"}
 
-// doubtUnconfirmed makes the batch's unconfirmed values stale. One that repeats a good value is dropped,
-// which leaves that value its time.
+// markUnconfirmed marks as stale the values in the batch that may come from Zigbee2MQTT's cache or from
+// the echo of a command, rather than from the device. If such a value equals the current good value, it
+// is dropped instead, so that the good value keeps its timestamp.
 //
-// Every message repeats the gateway's cache, and with it earlier echoes. So an echoed value stays stale until
-// it changes, or a message changes nothing, which is how the device's report of the same value looks.
-func (d *discovered) doubtUnconfirmed(m *message) {
+// Every message repeats the gateway's cache, including earlier echoes. An echoed value therefore stays
+// stale until it changes, or until a message changes nothing at all, which is what happens when the
+// device itself reports the same value.
+func (d *discovered) markUnconfirmed(m *message) {
 	if d.zigbee == nil || m.replayed || !d.zigbee.isListed(d.topic) {
 		return
 	}
 	hasLinkQuality := slices.ContainsFunc(d.batch, func(u devices.Update) bool {
 		return u.Variable == d.index[linkQuality] && !u.Value.IsNone()
 	})
-	expected, isCache := d.zigbee.expected(d.topic, d.heard.Std(), hasLinkQuality)
+	expected, isCache := d.zigbee.expected(d.topic, d.lastMessageAt.Std(), hasLinkQuality)
 	changesExpected, changesOthers := d.changes(expected)
 	mayBeEcho := expected != nil && (changesExpected || !changesOthers)
 	if mayBeEcho && m.isLive() {
-		d.zigbee.countEcho(d.topic, d.showsValuesOf)
+		d.zigbee.consumeEcho(d.topic, d.showsValuesOf)
 	}
 	if d.echoed == nil {
 		d.echoed = map[int]bool{}
@@ -60,7 +63,7 @@ func (d *discovered) doubtUnconfirmed(m *message) {
 	d.batch = rest
 }
 
-// changes reports whether the batch changes fields that begin in these ways, and whether it changes others.
+// changes reports whether the batch changes any field with one of the prefixes, and any other field.
 func (d *discovered) changes(prefixes []string) (these, others bool) {
 	for _, u := range d.batch {
 		switch field := d.pointerOf(u.Variable); {
@@ -74,7 +77,7 @@ func (d *discovered) changes(prefixes []string) (these, others bool) {
 	return these, others
 }
 
-// showsValuesOf reports whether no field of the batch differs from the command of an echo.
+// showsValuesOf reports whether the batch agrees with all values of the command that caused an echo.
 func (d *discovered) showsValuesOf(e echo) bool {
 	return !slices.ContainsFunc(d.batch, func(u devices.Update) bool {
 		word, isSet := e.values[d.pointerOf(u.Variable)]

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// Zigbee2MQTT publishes two kinds of states that no device has confirmed, and marks neither: a copy of its
-// cache, and the echo of a command. Both are stale here, so they confirm no command.
+// Zigbee2MQTT publishes two kinds of states that no device has confirmed: a copy of its cache, and the
+// echo of a command, in which it assumes that the command worked. It marks neither. Both are given stale
+// quality here, so that they do not confirm a command.
 const (
 	// echoWithin is how long Zigbee2MQTT waits for a device to acknowledge a command.
 	echoWithin = 10 * time.Second
@@ -25,10 +26,10 @@ const (
 	maxEchoedBytes = 1024
 )
 
-// allFields has the beginning of every name.
+// allFields is a list of prefixes that matches every field.
 var allFields = []string{""}
 
-// groupFields begin the fields that a group's command is assumed to set in its members.
+// groupFields has the prefixes of the fields that a command to a group is assumed to set in its members.
 var groupFields = []string{"state", "brightness", "color"}
 
 func reachesMembers(field string) bool {
@@ -39,18 +40,19 @@ func beginsWithAny(field string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(field, prefix) })
 }
 
-// echo is a coming message of a device, which will show a command's values whether or not it has them.
+// echo is a message that Zigbee2MQTT is expected to publish for a device after a command. It will show
+// the command's values whether or not the device has applied them.
 type echo struct {
-	fields []string          // how their names begin
+	fields []string          // the prefixes of the affected fields
 	values map[string]string // the command's plain values, in lower case
-	unseen string            // identifies this node's own command until another broker has delivered it back
+	unseen string            // a hash of this node's own command, until an external broker delivers it back
 }
 
-// echoes are the messages of a device that are expected until a time, and are not its own.
+// echoes holds the echoes that are expected for one device, up to a deadline.
 type echoes struct {
 	pending  []echo
-	overflow int  // how many follow those, and may set any field
-	cache    bool // the next message is the cache, under a new name
+	overflow int  // the number of echoes beyond maxEchoes, which may set any field
+	cache    bool // the device was renamed, so the next message is a copy of the cache
 	until    time.Time
 }
 
@@ -62,15 +64,16 @@ func (z *zigbeeDevices) listed(topic string) *zigbeeDevice {
 	return z.groups[topic]
 }
 
-// isOptimistic reports whether the gateway publishes a value that it has sent. The caller holds z.mu.
+// isOptimistic reports whether the gateway publishes a commanded value without waiting for the device to
+// report it. The caller holds z.mu.
 func (z *zigbeeDevices) isOptimistic(d *zigbeeDevice, field string) bool {
 	o, _ := z.optionsOf(d)
 	return (o.Optimistic == nil || *o.Optimistic) && !slices.Contains(o.NotOptimistic, field)
 }
 
-// whyEchoed says why the state that follows a command does not show its effect, or is empty.
+// whyEchoed says why the state that follows a command cannot confirm it, or returns "" if it can.
 func (z *zigbeeDevices) whyEchoed(topic, field string) string {
-	const remedy = "; turn off the device's option optimistic in Zigbee2MQTT"
+	const hint = "; turn off the device's option optimistic in Zigbee2MQTT"
 	z.mu.RLock()
 	defer z.mu.RUnlock()
 	switch d := z.listed(topic); {
@@ -79,9 +82,9 @@ func (z *zigbeeDevices) whyEchoed(topic, field string) string {
 		return "no member of a Zigbee group acknowledges its commands"
 	case !z.isOptimistic(d, field):
 	case !d.acknowledges(field):
-		return "the gateway reports the value without asking this device to acknowledge it" + remedy
+		return "the gateway reports the value without asking this device to acknowledge it" + hint
 	case d.fields[field].isCoverTarget():
-		return "the gateway reports the position before the cover has moved" + remedy
+		return "the gateway reports the position before the cover has moved" + hint
 	}
 	return ""
 }
@@ -120,7 +123,7 @@ func (g *Gateway) expectEchoes(topic string, payload []byte, isOwn bool) {
 	}
 }
 
-// plainValues returns those values of a command that its echo repeats, by the names that they have there.
+// plainValues returns the values of a command that its echo repeats, by their field names in the echo.
 func plainValues(attributes map[string]json.RawMessage, endpoint string) map[string]string {
 	values := map[string]string{}
 	for field, value := range attributes {
@@ -177,8 +180,8 @@ func (all echoes) with(e echo, isOwn bool) echoes {
 	return all
 }
 
-// expected returns how the fields begin that a topic's message may only echo, and whether all of it is a
-// copy of the cache. The topic's previous message came at a time.
+// expected returns the prefixes of the fields that a topic's current message may merely echo, and whether
+// the whole message is a copy of the cache. previous is the time of the topic's previous message.
 func (z *zigbeeDevices) expected(topic string, previous time.Time, hasLinkQuality bool) (fields []string, isCache bool) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
@@ -194,9 +197,9 @@ func (z *zigbeeDevices) expected(topic string, previous time.Time, hasLinkQualit
 	return fields, isCache || d != nil && z.isCached(d, previous, hasLinkQuality)
 }
 
-// countEcho ends the wait for the oldest echo that a message can be. That renews the time of the others,
-// since the radio sends a burst of commands one by one.
-func (z *zigbeeDevices) countEcho(topic string, canBe func(echo) bool) {
+// consumeEcho removes the oldest pending echo that the current message matches. It also extends the
+// deadline of the others, because the radio sends a burst of commands one by one.
+func (z *zigbeeDevices) consumeEcho(topic string, canBe func(echo) bool) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	all := z.echoes[topic]
@@ -224,14 +227,14 @@ func (z *zigbeeDevices) isCached(d *zigbeeDevice, previous time.Time, hasLinkQua
 	options, known := z.optionsOf(d)
 
 	switch {
-	// It repeats bridge/state, and then all states, for Home Assistant.
+	// When Home Assistant starts, Zigbee2MQTT repeats bridge/state and then all cached states.
 	case b.repeated && isFirst && time.Since(b.onlineAt) < repeatWithin:
 		return true
 	case d.isGroup:
 		return followsStart
 	case hasLinkQuality, d.fields[linkQuality] == nil:
 		return false
-	// The link quality may only be filtered out.
+		// The link quality is missing, but perhaps only because it is filtered out.
 	case !known, len(options.Filtered) > 0:
 		return followsStart
 	}

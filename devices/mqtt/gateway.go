@@ -14,28 +14,28 @@ import (
 // GatewayConfig is what a Gateway needs.
 type GatewayConfig struct {
 	Mapping *Mapping
-	// Publisher is that of the broker's own context.
+	// Publisher publishes to the broker's own context.
 	Publisher devices.Publisher
 	// Send publishes a command, and fails if no client receives it. It must not call the gateway.
 	Send func(topic string, payload []byte, qos byte, retain bool) error
-	// MaxDevices bounds the devices, and the rows or Sparkplug devices of each. The topics of Home
-	// Assistant's discovery are counted apart, against the same number.
+	// MaxDevices limits the number of devices, and the rows or Sparkplug devices of each. Home
+	// Assistant's discovery topics have a separate limit of the same size.
 	MaxDevices int
 	// Expire is how long a discovered value stays good without a new message; 0 is for ever.
 	Expire time.Duration
 	// Strict refuses a command outside the limits that its device declares.
 	Strict bool
-	// OperateOutputs lets the right operate set the outputs of recognized devices.
+	// OperateOutputs lets users with the right "operate" set the outputs of recognized devices.
 	OperateOutputs bool
-	// ProtectCommands makes a command that a client publishes need the right that setting a variable needs.
+	// ProtectCommands requires the same right for publishing a command as for setting the variable.
 	ProtectCommands bool
 	// Subscribed reports whether a client would receive a topic. It may be nil.
 	Subscribed func(topic string) bool
-	// Listeners returns the subscriptions that would receive a topic. If it is nil, a device takes no
+	// Listeners returns the subscriptions that would receive a topic. If it is nil, a device accepts no
 	// command while it is reported offline, or before it has published.
 	Listeners func(topic string) []Listener
 
-	hearsItself bool // it reads another broker, which may deliver this node's own commands back
+	hearsItself bool // it reads an external broker, which may deliver this node's own commands back
 }
 
 // Gateway turns the messages that clients publish at the node's own broker into contexts below the
@@ -46,15 +46,15 @@ type Gateway struct {
 
 	refused, leftOut atomic.Int64
 	lastRefused      atomic.Value // holds a string
-	turnedAway       atomic.Pointer[turnedAway]
+	lastRejected     atomic.Pointer[rejectedDevice]
 
 	outages outages
 	zigbee  zigbeeDevices
 	targets zigbeeTargets
 
-	making    sync.Mutex // guards the branches
+	treeMu    sync.Mutex // guards the branches
 	root      branch
-	unsettled map[string]*branch // those whose status must be published once they have no outage
+	unsettled map[string]*branch // branches whose status must be reset to ok once they have no outage
 
 	mu      sync.RWMutex         // guards the rest
 	configs int                  // how many members are topics of Home Assistant's discovery
@@ -62,7 +62,7 @@ type Gateway struct {
 	scopes  map[string][]*member // the members at and below each key, by member.scope
 }
 
-// branch is a context on the way to a device, or the device's own.
+// branch is a node in the tree of contexts: a device's own context, or one of its ancestors.
 type branch struct {
 	name   string
 	to     devices.Publisher
@@ -71,7 +71,7 @@ type branch struct {
 	stored map[string]*model.Schema // schemas of the children stored before this run; nil until needed
 	status status                   // what its status context shows; no label if it has none
 
-	recalled bool // see Gateway.recallLeaves
+	leavesRestored bool // see Gateway.restoreLeaves
 }
 
 // member is one device: a discovered topic, a device with a profile, or a Sparkplug edge node.
@@ -80,25 +80,25 @@ type member struct {
 	prefix string // prefix of the device's topics
 	to     devices.Publisher
 
-	scope     string // its key, or where it would be beside the availability topic of its device
-	family    string // the scope of all topics of its device, if it has a firmware that uses several
+	scope     string // its key for matching outages; for Tasmota, as if the topic were under tele
+	family    string // the key shared by all topics of its device, if its firmware uses several
 	isRequest bool
-	sleeps    atomic.Int64 // the duration that its firmware has announced
+	sleeps    atomic.Int64 // the sleep duration that the device has announced
 	removed   atomic.Bool
 	isLive    atomic.Bool // it has had a message that was not retained
 
 	mu     sync.Mutex // guards the rest
 	view   memberView
 	sender *Sender // sender of the latest message
-	// isQuiet means that a command has opened it, and it has not published since the start.
+	// isQuiet means that it was added for a command, and has not published since the broker started.
 	isQuiet bool
 }
 
-// memberView is the part of a view that the gateway uses, and what a lost connection means to it.
+// memberView is the part of a view that Gateway uses, plus the handling of a lost connection.
 type memberView interface {
-	take(publish devices.Publisher, m message, tell func(send)) outcome
-	tick(now time.Time, tell func(send))
-	write(at []string, variable string, index int, value model.Value) (order, error)
+	handle(publish devices.Publisher, m message, sendNow func(outgoing)) outcome
+	tick(now time.Time, sendNow func(outgoing))
+	write(at []string, variable string, index int, value model.Value) (setCommand, error)
 	forget(publish devices.Publisher) error
 	ended(how Ending, at model.Time)
 	// setOnline says that the device has gone to sleep, or is back.
@@ -115,7 +115,7 @@ const (
 	Died                       // the connection ended so that the client's last will is published
 )
 
-// Sender is one connection. The zero value is ready; it is for one goroutine.
+// Sender is one client connection. The zero value is ready to use. It is for one goroutine.
 type Sender struct {
 	// Replays says that its next message was retained by another broker, and may be old.
 	Replays bool
@@ -127,11 +127,11 @@ type Sender struct {
 	closed          atomic.Bool
 	subjects        subjects
 	began           time.Time
-	restores        bool // it stands for the retained messages of an earlier run
+	restores        bool // it is a pseudo-client that sends the retained messages of an earlier run
 
 	members map[*member]bool
 	emptied []string // the topics of its latest empty messages
-	receipt receipt  // of the message that is being taken
+	receipt receipt  // of the current message
 }
 
 var clientOnline = model.Variable{Name: "online", Type: model.TypeBool, Description: "False since the last will of the client that published here."}
@@ -149,7 +149,7 @@ func NewGateway(cfg GatewayConfig) *Gateway {
 	}
 }
 
-func (g *Gateway) tell(m send) {
+func (g *Gateway) sendBestEffort(m outgoing) {
 	_ = g.cfg.Send(m.topic, m.payload, m.qos, m.retain) // if this fails, the rebirth request is repeated later
 }
 
@@ -159,12 +159,13 @@ func (g *Gateway) all() []*member {
 	return slices.Collect(maps.Values(g.members))
 }
 
-// Tick expires values, reports devices that are down, and repeats requests for a rebirth. Call it about once a second.
+// Tick expires values, reports devices that are down, and repeats rebirth requests. Call it about once
+// a second.
 func (g *Gateway) Tick(now time.Time) {
 	g.showStatuses(now)
 	for _, m := range g.all() {
 		m.mu.Lock()
-		m.view.tick(now, g.tell)
+		m.view.tick(now, g.sendBestEffort)
 		m.mu.Unlock()
 	}
 }

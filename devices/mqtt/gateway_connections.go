@@ -11,7 +11,7 @@ import (
 	"banyan/model"
 )
 
-// lastWill identifies a device whose client ID changes.
+// lastWill is a client's last will. It identifies a device even if its client ID changes.
 type lastWill struct {
 	topic   string
 	payload uint64 // a hash
@@ -19,19 +19,19 @@ type lastWill struct {
 
 func (s *Sender) isOpen() bool { return s != nil && !s.closed.Load() }
 
-// succeeds reports whether two connections are of the same client.
-func (s *Sender) succeeds(earlier *Sender) bool {
+// sameClient reports whether two connections belong to the same client.
+func (s *Sender) sameClient(earlier *Sender) bool {
 	sameID := s.clientID == earlier.clientID && s.owner == earlier.owner
 	return sameID || s.will.topic != "" && s.will == earlier.will
 }
 
-// mayReplace reports whether a connection can be that of a dead client which has changed its ID and will.
+// mayReplace reports whether s could be the dead client, reconnected with a new ID and will.
 func (s *Sender) mayReplace(dead *Sender) bool {
 	return s.will.topic == dead.will.topic || s.will.topic == "" && s.owner == dead.owner
 }
 
-// Begin notes a new connection, and ends the outage of the same client. The owner names its
-// credential. The topic is that of its last will, or empty.
+// Begin registers a new connection, and ends any outage of the same client. owner identifies its
+// credential. topic is the topic of its last will, or empty.
 func (g *Gateway) Begin(from *Sender, owner, clientID, topic string, will []byte) {
 	from.began = time.Now()
 	from.owner = owner
@@ -50,24 +50,24 @@ func (g *Gateway) Begin(from *Sender, owner, clientID, topic string, will []byte
 		if !o.ofClient {
 			return o.topic == topic
 		}
-		return from.succeeds(o.by)
+		return from.sameClient(o.by)
 	})
-	g.resolve(ended)
+	g.endOutages(ended)
 
-	// It takes its devices over, in case it is lost again before they report.
+	// The new connection takes over the client's devices, in case it is lost again before they report.
 	for _, o := range ended {
 		for _, m := range o.members { // they no longer change
 			m.mu.Lock()
 			if m.sender == o.by && o.ofClient {
-				m.heardFrom(from)
+				m.setSender(from)
 			}
 			m.mu.Unlock()
 		}
 	}
 }
 
-// End marks the devices whose latest message came over a connection that has ended. Died may follow
-// Broken, for a last will with a delay.
+// End marks the devices whose latest message came over a connection that has ended. For a last will
+// with a delay, it is called first with Broken and later with Died.
 func (g *Gateway) End(from *Sender, how Ending) {
 	var o *outage
 	if replaced := g.close(from); how == Died && !replaced {
@@ -78,22 +78,23 @@ func (g *Gateway) End(from *Sender, how Ending) {
 	for m := range from.members {
 		m.mu.Lock()
 		if m.sender == from {
-			m.lose(how, o, now)
+			m.markLost(how, o, now)
 			if o != nil {
 				g.outages.attach(o, m)
 			}
 		}
 		m.mu.Unlock()
 	}
-	if o != nil { // and those that it had published over an earlier connection, or in an earlier run
-		g.markOffline(o, g.within(o.key, false), func(m *member) bool { return m.sender == nil || from.succeeds(m.sender) })
+	if o != nil { // also mark the devices that it published over an earlier connection, or in an earlier run
+		g.markOffline(o, g.membersIn(o.key, false), func(m *member) bool { return m.sender == nil || from.sameClient(m.sender) })
 	}
 	if how != Broken {
 		from.members = nil
 	}
 }
 
-// close reports whether the device has connected again before the broker noticed the loss.
+// close marks a connection as closed. It reports whether the device had already reconnected before the
+// broker noticed the loss.
 func (g *Gateway) close(from *Sender) (replaced bool) {
 	from.closed.Store(true)
 	g.outages.mu.Lock()
@@ -105,8 +106,9 @@ func (g *Gateway) close(from *Sender) (replaced bool) {
 	return newest.isOpen()
 }
 
-// lose marks a device's values, unless it has gone to sleep. The outage may be nil. The caller holds m.mu.
-func (m *member) lose(how Ending, o *outage, at model.Time) {
+// markLost marks a device's values after its connection was lost, unless it has gone to sleep. The
+// outage may be nil. The caller holds m.mu.
+func (m *member) markLost(how Ending, o *outage, at model.Time) {
 	if edge, is := m.view.(*sparkplug); is {
 		edge.sharesOutage = edge.sharesOutage || o != nil
 	} else if o != nil && o.sleeps {
@@ -116,8 +118,8 @@ func (m *member) lose(how Ending, o *outage, at model.Time) {
 	m.view.ended(how, at)
 }
 
-// clientOutage adds the outage of a connection. It returns nil if that has no device, or only a Sparkplug
-// edge node, which reports itself.
+// clientOutage adds the outage of a connection. It returns nil if the connection has no device, or only a
+// Sparkplug edge node, which has its own status.
 func (g *Gateway) clientOutage(from *Sender, why string) *outage {
 	own := slices.DeleteFunc(slices.Collect(maps.Keys(from.members)), func(m *member) bool {
 		m.mu.Lock()
@@ -143,5 +145,5 @@ func (g *Gateway) clientOutage(from *Sender, why string) *outage {
 		}
 		o.label = fmt.Sprintf("client %.64s", from.clientID)
 	}
-	return g.add(o, 0)
+	return g.addOutage(o, 0)
 }

@@ -12,8 +12,8 @@ import (
 
 const (
 	maxFields = 256
-	// wholePayload describes the variable of a payload that is not a JSON object. A field's
-	// description is its JSON pointer, by which it is recognised after a restart.
+	// wholePayload is the description of the variable for a payload that is not a JSON object. The
+	// description of any other variable is its field's JSON pointer, which identifies it after a restart.
 	wholePayload = "The payload."
 )
 
@@ -29,15 +29,15 @@ type discovered struct {
 	rebind func(*model.Schema) (devices.Publisher, error)
 	member *member
 
-	variables []model.Variable // the online variable, followed by the payload's fields
-	index     map[string]int   // by JSON pointer, without its first slash
-	nesting   mapping.Nesting
-	whole     int              // the variable of wholePayload, 0 if there is none
-	bound     int              // how many of the variables are in the context's schema so far
-	last      []devices.Update // last update per variable; no source time if none arrived in this run
-	reports   []uint32         // per variable, how many could confirm a command
-	heard     model.Time       // when the last message came
-	cached    []devices.Update // its readings, if the device was reported offline then
+	variables     []model.Variable // the online variable, followed by the payload's fields
+	index         map[string]int   // by JSON pointer, without its first slash
+	nesting       mapping.Nesting
+	wholeVariable int              // the variable of wholePayload, 0 if there is none
+	bound         int              // how many variables the stored schema has; 0 forces a new schema
+	last          []devices.Update // last update per variable; no source time if none arrived in this run
+	reports       []uint32         // per variable, the number of reports that could confirm a command
+	lastMessageAt model.Time       // when the last message arrived
+	cached        []devices.Update // that message's readings, if the device was reported offline then
 
 	firmware      firmware                  // nil if none is recognized
 	outputs       map[string]devices.Update // reported, and not yet shared with the device's other topics
@@ -46,11 +46,11 @@ type discovered struct {
 	echoed        map[int]bool              // the variables whose values are only echoes of commands
 	missedReports int
 	inquiry       inquiry
-	declaredBy    *zigbeeDevice // whose settable fields have variables
-	unreported    map[int]bool  // the variables that only have a declared type
+	declaredBy    *zigbeeDevice // the description from which variables were last declared
+	unreported    map[int]bool  // the variables that were declared but never reported
 
-	operable bool             // the right operate may set outputs
-	stored   []model.Variable // as the context has them, and as rights are checked
+	operable bool             // the right "operate" may set outputs
+	stored   []model.Variable // the variables in the stored schema, against which rights are checked
 
 	fields []jsonField // reused buffer
 	batch  []devices.Update
@@ -71,21 +71,21 @@ func (d *discovered) restore(stored *model.Schema) {
 			d.index[pointer] = i
 			d.nesting.Add(d.variables[i].Description, i)
 		} else if d.variables[i].Description == wholePayload {
-			d.whole = i
+			d.wholeVariable = i
 			d.nesting.Add("", i)
 		}
 	}
 
-	if d.format.IsText() && d.whole > 0 && d.variables[d.whole].Type != model.TypeString {
-		d.variables[d.whole].Type = model.TypeString
+	if d.format.IsText() && d.wholeVariable > 0 && d.variables[d.wholeVariable].Type != model.TypeString {
+		d.variables[d.wholeVariable].Type = model.TypeString
 		d.bound = 0
 	}
 }
 
-func (d *discovered) take(_ devices.Publisher, m message, _ func(send)) outcome {
+func (d *discovered) handle(_ devices.Publisher, m message, _ func(outgoing)) outcome {
 	if len(m.payload) == 0 { // it removes a retained message
 		d.markAll(&m, model.QualityStale)
-		return taken
+		return accepted
 	}
 	if d.format.IsAuto() && d.nesting.IsFlat() {
 		if fields, flat := flatFields(m.payload, d.fields[:0]); flat {
@@ -103,7 +103,7 @@ func (d *discovered) take(_ devices.Publisher, m message, _ func(send)) outcome 
 	m.origin = mapping.OriginOf(records, d.stamp, m.at, m.redelivered())
 	for _, i := range mapping.Order(records, d.stamp, m.at) {
 		if records[i].Series != nil {
-			result = max(result, d.series.take(records[i], &m))
+			result = max(result, d.series.handle(records[i], &m))
 		} else {
 			result = max(result, d.takeRecord(records[i], &m))
 		}
@@ -120,7 +120,7 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 	when, err := mapping.When{At: m.at, Origin: m.origin}.In(record, d.stamp, m.at)
 	if err != nil {
 		mapping.ReportClock(d.to, err)
-		d.mark(model.QualityStale) // the device has said something newer
+		d.mark(model.QualityStale) // the device has sent a newer value, which could not be used
 		return m.refuse(err)
 	}
 
@@ -136,10 +136,10 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 
 // publish publishes the batch, apart from readings that are older than the live values.
 func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
-	d.doubtUnconfirmed(m)
+	d.markUnconfirmed(m)
 	var readings []devices.Reading
 	live := d.batch[:0]
-	d.heard = m.at
+	d.lastMessageAt = m.at
 	d.cached = nil
 	if m.cached && m.isLive() && !when.Timed {
 		d.cached = slices.Clone(d.batch)
@@ -182,18 +182,20 @@ func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
 	return max(result, m.publish(d.to, live))
 }
 
-// bind gives the context its new variables. That drops its samples, so all must be published again.
+// bind stores a schema with the new variables. That drops the context's current values, so the caller
+// must publish all of them again.
 func (d *discovered) bind() outcome {
 	d.assignRights()
 	schema := &model.Schema{Kind: KindDiscovered, Description: "An MQTT topic, with a variable for each field of its messages.", Variables: slices.Clone(d.variables)}
 	result := leftOut
 	if _, err := d.rebind(schema); err == nil {
-		d.bound, result = len(d.variables), taken
+		d.bound, result = len(d.variables), accepted
 		d.stored = schema.Variables
 	}
 	return result
 }
 
+// known returns the last update of each variable that has had one.
 func (d *discovered) known() []devices.Update {
 	return slices.DeleteFunc(slices.Clone(d.last), func(u devices.Update) bool { return u.Source == 0 })
 }

@@ -30,10 +30,10 @@ func appendFields(fields []jsonField, found []mapping.Field) []jsonField {
 	return fields
 }
 
-// scalarOf gives a text its type.
+// scalarOf parses a text as a number or a boolean if it can, and otherwise returns it as a string.
 func scalarOf(text string) model.Value { return asFloat(mapping.Scalar(text), text) }
 
-// asFloat makes a float64 of an integer. One that would be rounded stays text.
+// asFloat converts an integer to a float64. An integer too large for that is returned as text.
 func asFloat(value model.Value, text string) model.Value {
 	if value.Type() != model.TypeInt64 {
 		return value

@@ -15,7 +15,8 @@ import (
 // SettingIgnore is the setting that Mapping.WithIgnored reads.
 const SettingIgnore = "ignore_topics"
 
-// fullFor is how long a device that found no space is reported. It outlasts the pause between most reports.
+// fullFor is how long Full keeps reporting a device that max_devices rejected. It is longer than the
+// reporting interval of most devices.
 const fullFor = time.Hour
 
 // WithIgnored returns the mapping with a comma-separated list of filters whose topics are not discovered.
@@ -32,15 +33,15 @@ func (m *Mapping) WithIgnored(list string) (*Mapping, error) {
 	return &with, err
 }
 
-// turnedAway is the latest device that found no space.
-type turnedAway struct {
+// rejectedDevice is the latest device that max_devices rejected.
+type rejectedDevice struct {
 	topic string
 	at    time.Time
 }
 
 // Full says which device was refused lately because of max_devices, or is empty.
 func (g *Gateway) Full() string {
-	last := g.turnedAway.Load()
+	last := g.lastRejected.Load()
 	if last == nil || time.Since(last.at) > fullFor {
 		return ""
 	}
@@ -49,14 +50,15 @@ func (g *Gateway) Full() string {
 
 // Forget removes the contexts that have had no message since the gateway was made.
 func (g *Gateway) Forget() error {
-	g.resolve(g.outages.find("", func(o *outage) bool { return o.by == nil && len(o.members) == 0 }))
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.endOutages(g.outages.find("", func(o *outage) bool { return o.by == nil && len(o.members) == 0 }))
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	_, err := g.prune(&g.root, "")
 	return err
 }
 
-// prune reports whether a branch leads to a device. If it does not, the caller removes it.
+// prune removes the contexts below a branch that lead to no device, and reports whether the branch
+// itself leads to one. If it does not, the caller removes it.
 func (g *Gateway) prune(b *branch, key string) (used bool, err error) {
 	m := g.lookup(key)
 	if m != nil {
@@ -76,12 +78,12 @@ func (g *Gateway) prune(b *branch, key string) (used bool, err error) {
 		}
 	}
 	clear(b.stored)
-	b.keep()
+	b.removeUnlisted()
 	return m != nil || len(b.below) > 0, err
 }
 
-// keep removes the children that the branch no longer lists.
-func (b *branch) keep() {
+// removeUnlisted removes the child contexts that the branch no longer lists.
+func (b *branch) removeUnlisted() {
 	segments := slices.AppendSeq([]string{devices.SegmentAvailability}, maps.Keys(b.below))
 	b.to.Keep(slices.AppendSeq(segments, maps.Keys(b.stored)))
 }
@@ -106,7 +108,7 @@ func (g *Gateway) ForgetTopic(topic string) error {
 	}
 
 	g.dropOutages(inside)
-	g.turnedAway.Store(nil)
+	g.lastRejected.Store(nil)
 	return nil
 }
 
@@ -119,20 +121,20 @@ func (g *Gateway) dropOutages(inside func(key string) bool) {
 
 // removeBranch removes a context with its devices, and reports whether there was one.
 func (g *Gateway) removeBranch(names []string, inside func(key string) bool) bool {
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	if g.existing(names) == nil {
 		return false
 	}
 	last := len(names) - 1
 	above := g.existing(names[:last])
 	delete(above.below, segmentOf(names[last]))
-	above.keep()
+	above.removeUnlisted()
 	g.dropMembers(inside)
 	return true
 }
 
-// dropMembers forgets devices, and leaves their contexts. The caller holds g.making.
+// dropMembers forgets devices, but leaves their contexts in place. The caller holds g.treeMu.
 func (g *Gateway) dropMembers(inside func(key string) bool) {
 	maps.DeleteFunc(g.unsettled, func(key string, _ *branch) bool { return inside(key) })
 

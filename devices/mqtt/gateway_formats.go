@@ -85,8 +85,9 @@ func (f topicFilter) matches(levels []string) bool {
 	return len(levels) == len(f)
 }
 
-// seriesSet is the series in the messages of one topic. Each is a device of the gateway, since several
-// clients may share the topic. The topic's mutex guards the set, and is taken before that of a series.
+// seriesSet holds the series in the messages of one topic. Each series is a member of the Gateway, since
+// several clients may share the topic. The topic's mutex guards the set, and is locked before the mutex
+// of a series.
 type seriesSet struct {
 	gateway  *Gateway
 	topic    *member
@@ -101,8 +102,8 @@ type seriesMember struct {
 	values *discovered
 }
 
-// take hands a record to its series.
-func (s *seriesSet) take(record *mapping.Content, m *message) outcome {
+// handle passes a record to its series.
+func (s *seriesSet) handle(record *mapping.Content, m *message) outcome {
 	name := record.Series.String()
 	series, known := s.known[name]
 	if !known {
@@ -119,7 +120,7 @@ func (s *seriesSet) take(record *mapping.Content, m *message) outcome {
 	series.mu.Lock()
 	defer series.mu.Unlock()
 	if !m.will {
-		series.heardFrom(s.topic.sender)
+		series.setSender(s.topic.sender)
 	}
 	return series.values.takeRecord(record, m)
 }

@@ -108,18 +108,18 @@ points:
   level: {topic: tank, format: auto, path: $.tank.level}
 `
 	synctest.Test(t, func(t *testing.T) {
-		v := tell(t, profile)
+		v := sendNow(t, profile)
 		for _, c := range []struct {
 			topic, payload, reading string
 			want                    outcome
 		}{
-			{"hosts/a", "cpu,core=0 idle=1\ncpu,core=1 idle=2", "hosts/a:idle 1 good", taken},
+			{"hosts/a", "cpu,core=0 idle=1\ncpu,core=1 idle=2", "hosts/a:idle 1 good", accepted},
 			{"hosts/a", "cpu,core=1 idle=x\nmem used=1", "hosts/a:idle 1 good", refused},
 			{"hosts/a", `{"fields":{"idle":5}}`, "hosts/a:idle bad", refused},
 			{"tank", `{"tank":{"level":1}}{"tank":{"level":2}} x`, "level 2 good", refused},
-			{"tank", `{"tank":null}`, "level - bad", taken},
+			{"tank", `{"tank":null}`, "level - bad", accepted},
 		} {
-			if got := v.take(v.record, message{topic: c.topic, payload: []byte(c.payload), at: 5}, nil); got != c.want {
+			if got := v.handle(v.record, message{topic: c.topic, payload: []byte(c.payload), at: 5}, nil); got != c.want {
 				t.Errorf("%s: the outcome is %d", c.payload, got)
 			}
 			devicetest.Await(t, v.record, c.reading)

@@ -6,13 +6,18 @@ import (
 	"sync"
 )
 
+// This file decides whether a device that seems offline can receive a command anyway. It can if one of
+// the subscriptions to the command's topic belongs to the device itself, rather than to a logger or a
+// gateway. MQTT does not say which is which, so the decision rests on heuristics.
+
 // Listener is a subscription of a connected client.
 type Listener struct {
 	Sender *Sender // after Gateway.Begin has returned for it
 	Filter string
 }
 
-// subjects records whose availability a connection reports. A device speaks of itself, and a gateway of several.
+// subjects records whose availability a connection reports. A device reports only its own, while a
+// gateway reports that of several devices.
 type subjects struct {
 	mu      sync.Mutex // guards the rest
 	byTopic subject    // its will and its availability topics
@@ -22,7 +27,7 @@ type subjects struct {
 // subject is the first scope that a connection has reported on.
 type subject struct {
 	scope   []string
-	several bool // others have followed
+	several bool // it has reported on other scopes too
 }
 
 func (s *subjects) note(scope []string, isField bool) {
@@ -51,24 +56,24 @@ func (s *subjects) hasSeveralFields() bool {
 	return s.byField.several
 }
 
-// standing is what is known about the connection of a device that may not be there.
-type standing struct {
+// connectionState is what is known about the connection of a device that may be offline.
+type connectionState struct {
 	member  *member
 	sender  *Sender // of its latest message; may be nil
 	reports []outage
 }
 
-// standingOf returns the standing of a device. The caller holds m.mu.
-func (s *outages) standingOf(m *member) standing {
+// connectionStateOf returns the connection state of a device. The caller holds m.mu.
+func (s *outages) connectionStateOf(m *member) connectionState {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	st := standing{member: m, sender: m.sender}
+	st := connectionState{member: m, sender: m.sender}
 	for _, o := range s.byMember[m] {
 		st.reports = append(st.reports, *o)
 	}
 	for key := range upwards(m.scope) {
 		for _, o := range s.byScope[key] {
-			if o.by == nil && (!o.exact || key == m.scope) { // it is from before the start
+			if o.by == nil && (!o.exact || key == m.scope) { // the outage is from before the broker started
 				st.reports = append(st.reports, *o)
 			}
 		}
@@ -77,7 +82,7 @@ func (s *outages) standingOf(m *member) standing {
 }
 
 // listensItself reports whether a device's own connection is subscribed to the topic of a command.
-func (g *Gateway) listensItself(st *standing, topic string) bool {
+func (g *Gateway) listensItself(st *connectionState, topic string) bool {
 	if g.cfg.Listeners == nil || len(g.targets.basesOf(topic)) > 0 {
 		return false
 	}
@@ -92,8 +97,8 @@ func (g *Gateway) listensItself(st *standing, topic string) bool {
 	return slices.ContainsFunc(g.cfg.Listeners(topic), st.isDevice)
 }
 
-// isDevice tells the device from a logger and from a gateway.
-func (st *standing) isDevice(l Listener) bool {
+// isDevice reports whether a subscription seems to be the device's own, and not a logger's or a gateway's.
+func (st *connectionState) isDevice(l Listener) bool {
 	self, isGateway := l.Sender.subjects.self()
 	if isGateway {
 		return false
@@ -106,9 +111,9 @@ func (st *standing) isDevice(l Listener) bool {
 	}
 	for _, o := range st.reports {
 		switch {
-		case o.ofClient && o.by != l.Sender: // the device has gone, and its return would have ended this
+		case o.ofClient && o.by != l.Sender: // the device's connection is gone; a reconnect would have ended this outage
 			return false
-		case !o.exact && self != nil && !slices.Equal(self, o.scope): // it passes on the report of another
+		case !o.exact && self != nil && !slices.Equal(self, o.scope): // the subscriber only relays another device's availability
 			return false
 		}
 		device = o.scope
@@ -116,7 +121,7 @@ func (st *standing) isDevice(l Listener) bool {
 
 	levels := strings.Split(l.Filter, "/")
 	wildcard := slices.IndexFunc(levels, func(level string) bool { return level == "+" || level == "#" })
-	publishes := st.sender != nil && l.Sender.succeeds(st.sender)
+	publishes := st.sender != nil && l.Sender.sameClient(st.sender)
 	switch {
 	case wildcard < 0:
 		return true
@@ -127,13 +132,14 @@ func (st *standing) isDevice(l Listener) bool {
 		return true
 	}
 
-	// The filter reaches beyond the device. Its publisher is no logger, but may be a gateway.
+	// The filter covers more than the device. A client that publishes the device's messages is not a
+	// logger, but it may be a gateway.
 	servesSiblings := isAround && levels[wildcard] == "+" && wildcard >= len(self)-1
-	return publishes && !servesSiblings && !st.mayPassOn(l.Sender)
+	return publishes && !servesSiblings && !st.mayBeRelay(l.Sender)
 }
 
-// mayPassOn reports whether a client shows a sign of a gateway or a bridge, though no proof.
-func (st *standing) mayPassOn(from *Sender) bool {
+// mayBeRelay reports whether a client shows signs of being a gateway or a bridge.
+func (st *connectionState) mayBeRelay(from *Sender) bool {
 	isBridge := strings.HasPrefix(from.will.topic, "$")
 	isGatewayReport := func(o outage) bool { return o.sticky && !o.ofClient }
 	return isBridge || from.subjects.hasSeveralFields() || slices.ContainsFunc(st.reports, isGatewayReport)

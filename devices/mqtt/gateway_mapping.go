@@ -97,7 +97,7 @@ func newRule(entry string, from Profiles) (*rule, error) {
 	return r, nil
 }
 
-// Place is where a topic belongs.
+// Place says where a topic belongs in the tree of contexts, and which rights it needs.
 type Place struct {
 	// Segments lead from the broker to the context whose rights apply.
 	Segments []string
@@ -117,7 +117,7 @@ type Place struct {
 	availability availability
 	plain        plainness
 
-	concernsFirmware            bool // one of its levels does
+	concernsFirmware            bool // one of its levels is special to a known firmware
 	profileCommand, profileData bool // the profile sets or reads a point there
 	profileAvailability         bool // the profile names it in its option availability
 }
@@ -183,7 +183,7 @@ func (r *rule) place(topic string, levels []string) (Place, bool) {
 	p.profileAvailability = slices.Contains(r.layout.availability, own)
 	if p.profileAvailability {
 		p.availability = availability{scope: p.names, dedicated: true, sticky: true}
-	} else if a := availabilityOf(levels); len(a.scope) <= n+1 { // not that of a part
+	} else if a := availabilityOf(levels); len(a.scope) <= n+1 { // ignore the availability of a part of the device
 		p.availability = a
 	}
 	if !p.profileData && !p.profileAvailability {
@@ -225,8 +225,8 @@ func segmentsOf(folder string, levels []string) []string {
 	return segments
 }
 
-// segmentOf is a topic level as a path segment. One that has to be rewritten always gets a hash, so
-// that a right on "a-b" is no right on "a b".
+// segmentOf converts a topic level to a path segment. A level that has to be rewritten always gets a
+// hash, so that a right on "a-b" does not also apply to "a b".
 func segmentOf(level string) string {
 	if model.CheckSegment(level) == nil {
 		return level

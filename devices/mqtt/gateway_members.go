@@ -13,7 +13,7 @@ import (
 
 var folderLabels = map[string]string{topicsFolder: "Topics", sparkplugFolder: "Sparkplug", profilesFolder: "Profiles"}
 
-// errTooManyConfigs is no loss, since these topics have no readings.
+// errTooManyConfigs is not counted as a loss, since these topics have no readings.
 var errTooManyConfigs = errors.New("too many topics of Home Assistant's discovery")
 
 func (g *Gateway) countConfigs() int {
@@ -29,17 +29,18 @@ func (g *Gateway) member(p *Place) (*member, error) {
 	if m := g.lookup(key); m != nil && slices.Equal(m.names, p.names) {
 		return m, nil
 	}
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	known := g.lookup(key)
 	switch isConfig := isHomeAssistantConfig(p.names[1:]); {
 	case known != nil:
 	case isConfig && g.countConfigs() >= g.cfg.MaxDevices:
 		return nil, errTooManyConfigs
 	case !isConfig && g.Counts().Devices >= int64(g.cfg.MaxDevices):
-		g.turnedAway.Store(&turnedAway{strings.Join(p.names[1:], "/"), time.Now()})
+		g.lastRejected.Store(&rejectedDevice{strings.Join(p.names[1:], "/"), time.Now()})
 		return nil, model.Errorf(model.KindExhausted, "the broker has %d devices, which is its max_devices", g.cfg.MaxDevices)
 	}
+	// Walk down to the device's context, creating missing ones.
 	above, at := &g.root, &g.root
 	for i, segment := range segments {
 		var err error
@@ -65,10 +66,10 @@ func (g *Gateway) member(p *Place) (*member, error) {
 		return above.to.Child(segment, label, schema)
 	}
 	m := &member{names: p.names, prefix: p.prefix, to: at.to, scope: key}
-	if err := g.open(m, p, at.schema, rebind); err != nil {
+	if err := g.openView(m, p, at.schema, rebind); err != nil {
 		return nil, err
 	}
-	if isRetired(at.schema) { // it has returned
+	if isRetired(at.schema) { // a removed device has returned
 		at.schema = devices.FolderSchema
 	}
 	g.mu.Lock()
@@ -88,7 +89,9 @@ func (g *Gateway) index(m *member) {
 	}
 }
 
-func (g *Gateway) open(m *member, p *Place, stored *model.Schema, rebind func(*model.Schema) (devices.Publisher, error)) error {
+// openView creates the view of a new member: a Sparkplug edge node, a device with a profile, or a
+// discovered topic. stored is the context's schema from an earlier run.
+func (g *Gateway) openView(m *member, p *Place, stored *model.Schema, rebind func(*model.Schema) (devices.Publisher, error)) error {
 	switch {
 	case p.edge:
 		s, err := newSparkplug(p.names[1]+"/"+p.names[2], "", g.cfg.MaxDevices)
@@ -138,7 +141,7 @@ func (b *branch) child(segment, name string, top bool) (*branch, error) {
 		return next, nil
 	}
 	b.load()
-	if segment == devices.SegmentAvailability && !b.hasAvailabilityTopic() { // the status makes way
+	if segment == devices.SegmentAvailability && !b.hasAvailabilityTopic() { // a topic level takes this segment from the status context
 		delete(b.stored, segment)
 		b.status = status{}
 	}
@@ -168,14 +171,15 @@ func (b *branch) load() {
 	}
 }
 
-// setOnline asks for a birth once the bridge to an edge node is back. Without one it is down itself.
+// setOnline requests a rebirth once the bridge to an edge node is back. If none comes, the edge node
+// itself is reported as down.
 func (s *sparkplug) setOnline(online bool, _ model.Time) {
 	s.sharesOutage = false
 	s.rebirth.wanted = s.rebirth.wanted || online && !s.synced
 }
 
-// ended marks an edge node offline. It reports by exception, so nothing holds without a connection.
-func (s *sparkplug) ended(_ Ending, at model.Time) { s.die(&payload{}, at) }
+// ended marks an edge node offline. It reports by exception, so no value is valid without a connection.
+func (s *sparkplug) ended(_ Ending, at model.Time) { s.handleNodeDeath(&payload{}, at) }
 
 // profiledClient is a device with a profile. Its first variable says whether it is online.
 type profiledClient struct {
@@ -184,8 +188,8 @@ type profiledClient struct {
 	online bool // online was last published as true with good quality
 }
 
-func (v *profiledClient) take(publish devices.Publisher, m message, tell func(send)) outcome {
-	result := v.profiled.take(publish, m, tell)
+func (v *profiledClient) handle(publish devices.Publisher, m message, sendNow func(outgoing)) outcome {
+	result := v.profiled.handle(publish, m, sendNow)
 	if online := m.online(); !online.Value.Bool() || !v.online && len(m.payload) > 0 {
 		v.online = online.Value.Bool()
 		v.to.Publish([]devices.Update{online})
@@ -193,7 +197,7 @@ func (v *profiledClient) take(publish devices.Publisher, m message, tell func(se
 	return result
 }
 
-func (v *profiledClient) write(at []string, variable string, _ int, value model.Value) (order, error) {
+func (v *profiledClient) write(at []string, variable string, _ int, value model.Value) (setCommand, error) {
 	return v.profiled.write(at, variable, v.schema.VariableIndex(variable), value)
 }
 

@@ -15,22 +15,22 @@ type outage struct {
 	key        string   // of that context
 	topic      string   // where it was reported
 	label, why string
-	exact      bool // it does not concern the topics below its scope
+	exact      bool // it does not affect the topics below its scope
 	sticky     bool // see availability
-	ofClient   bool // it concerns all that one connection has published
+	ofClient   bool // it affects everything that one connection has published
 	steady     bool // the device was working until now, and is unlikely to have gone to sleep
 	sleeps     bool // the device is offline by design until it is due
 	left       bool // the device has left its Zigbee network
 
 	// outages.mu guards the rest.
-	by      *Sender   // nil if it was retained from an earlier run
+	by      *Sender   // the connection that reported it; nil if it is from an earlier run
 	due     time.Time // when the device counts as down
 	members []*member
 	down    bool // it is shown as down
 	over    bool
 }
 
-// outages are the outages that have not ended. Its mutex is taken after all others.
+// outages holds the outages that have not ended. Its mutex is locked after all others.
 type outages struct {
 	count atomic.Int64 // so that messages need no lock while all is well
 
@@ -52,14 +52,14 @@ func upwards(key string) iter.Seq[string] {
 	}
 }
 
-// add returns the outage, or the one that it repeats.
+// add stores and returns an outage. If it repeats a known outage, add returns that one instead.
 func (s *outages) add(o *outage) *outage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, known := range s.byScope[o.key] {
 		bothReported := !known.ofClient && !o.ofClient
 		if known.topic == o.topic && (known.by == o.by || bothReported) {
-			if known.by == nil && !known.sleeps && o.due.Before(known.due) { // no need to wait for its return
+			if known.by == nil && !known.sleeps && o.due.Before(known.due) { // a live report shortens the grace period after a restart
 				known.due = o.due
 			}
 			known.by = o.by
@@ -71,7 +71,7 @@ func (s *outages) add(o *outage) *outage {
 	return o
 }
 
-// attach reports whether a device has been added to an outage.
+// attach adds a device to an outage. It returns false if it is already there or the outage is over.
 func (s *outages) attach(o *outage, m *member) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -105,7 +105,7 @@ func withdraw[K, V comparable](lists map[K][]V, key K, item V) {
 	}
 }
 
-// find returns the outages of a scope, or of all scopes if the key is empty, for which a test holds.
+// find returns the outages of a scope that pass a test. An empty key means all scopes.
 func (s *outages) find(key string, holds func(*outage) bool) (found []*outage) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -123,8 +123,9 @@ func (s *outages) find(key string, holds func(*outage) bool) (found []*outage) {
 	return found
 }
 
-// judge divides the outages around a device into those that its message disproves, and the others.
-func (s *outages) judge(m *member, from *Sender, live bool) (disproved, lasting []*outage) {
+// classify splits the outages that affect a device into those that a new message from it disproves, and
+// those that continue.
+func (s *outages) classify(m *member, from *Sender, live bool) (disproved, lasting []*outage) {
 	if s.count.Load() == 0 {
 		return nil, nil
 	}
@@ -147,7 +148,7 @@ func (s *outages) judge(m *member, from *Sender, live bool) (disproved, lasting 
 		case o.sticky && !o.ofClient && time.Since(from.began) < cachedFor:
 			lasting = append(lasting, o)
 
-		// Another client's message on a topic that both use does not bring a dead one back.
+			// Another client's message on a shared topic does not prove that the dead client is back.
 		case o.ofClient && !from.mayReplace(o.by) && !slices.Equal(m.names, o.scope):
 		default:
 			disproved = append(disproved, o)

@@ -9,12 +9,13 @@ import (
 // SettingPlainData is the setting that Mapping.WithPlainData reads.
 const SettingPlainData = "plain_data"
 
-// plainness is how much of a topic's messages is data, although it looks like a report of availability.
+// plainness says which part of a topic's messages is ordinary data, although it looks like a report of
+// availability.
 type plainness uint8
 
 const (
 	plainField plainness = iota + 1 // the JSON field online
-	plainTopic
+	plainTopic                      // the whole message
 )
 
 type plainRule struct {
@@ -57,5 +58,5 @@ func (m *Mapping) plainnessOf(levels []string) (plain plainness) {
 
 // isPlain reports whether a message says nothing about availability, whatever it looks like.
 func (p *Place) isPlain(payload []byte) bool {
-	return p.plain == plainTopic || p.plain == plainField && onlineField(payload) != unsaid
+	return p.plain == plainTopic || p.plain == plainField && onlineField(payload) != presenceUnknown
 }

@@ -11,18 +11,19 @@ import (
 )
 
 const (
-	// gatewayGrace lets a gateway that stops report its devices offline before itself.
+	// gatewayGrace delays an outage, because a gateway that stops reports its devices offline before
+	// itself. Only the gateway's outage should raise an alert.
 	gatewayGrace = 2 * time.Second
 	// cachedFor is how long after connecting a gateway may send cached values before their availability.
 	cachedFor = 30 * time.Second
 	// reconnectGrace is the time that devices get to return after the broker has started.
 	reconnectGrace = 5 * time.Minute
-	// steadyAfter is longer than a device that sleeps stays connected.
+	// steadyAfter is the connection time after which a device is assumed not to be one that sleeps.
 	steadyAfter = 2 * time.Minute
 )
 
-// add completes an outage, and returns it or the one that it repeats.
-func (g *Gateway) add(o *outage, grace time.Duration) *outage {
+// addOutage completes and stores an outage. If it repeats a known outage, that one is returned.
+func (g *Gateway) addOutage(o *outage, grace time.Duration) *outage {
 	o.key = keyOf(o.scope)
 	o.label = cmp.Or(o.label, strings.Join(o.scope[1:], "/"))
 	if period := g.sleepOf(o); period > 0 && !o.left {
@@ -38,43 +39,43 @@ func (g *Gateway) add(o *outage, grace time.Duration) *outage {
 }
 
 // readPresence returns what a message says about availability, and which topics that concerns.
-func (p *Place) readPresence(payload []byte) (said presence, scope []string) {
+func (p *Place) readPresence(payload []byte) (reported presence, scope []string) {
 	switch a := p.availability; {
 	case p.isPlain(payload):
-		return unsaid, nil
+		return presenceUnknown, nil
 	case a.scope != nil:
 		return presenceOf(payload, a.dedicated), a.scope
 	case p.edge, p.rule != nil, p.names == nil:
-		return unsaid, nil
+		return presenceUnknown, nil
 	}
 	return onlineField(payload), p.names
 }
 
-// hearPresence begins or ends the outage that a message reports.
-func (g *Gateway) hearPresence(from *Sender, r *Route, payload []byte) presence {
-	said, scope := r.Place.readPresence(payload)
-	if from != nil && said != unsaid {
+// handlePresence starts or ends the outage that a message reports.
+func (g *Gateway) handlePresence(from *Sender, r *Route, payload []byte) presence {
+	reported, scope := r.Place.readPresence(payload)
+	if from != nil && reported != presenceUnknown {
 		from.subjects.note(scope, r.Place.availability.scope == nil)
 	}
 
 	withdrawn := len(payload) == 0 && scope != nil
 	switch {
 	case from == nil: // End has dealt with a will
-	case said == saysOffline:
+	case reported == presenceOffline:
 		g.reportOffline(from, r, scope)
 	case g.outages.count.Load() == 0:
-	case said == saysOnline, withdrawn && !g.isRenaming(from, scope):
+	case reported == presenceOnline, withdrawn && !g.isRenaming(from, scope):
 		key := keyOf(scope)
 		if r.Topic == from.will.topic {
 			key = "" // it may be shown elsewhere
 		}
-		g.resolve(g.outages.find(key, func(o *outage) bool {
+		g.endOutages(g.outages.find(key, func(o *outage) bool {
 			// Several clients may share a will topic, so one that has other topics must return on those.
 			ofAnother := o.ofClient && o.by != from && len(o.members) > 1
 			return o.topic == r.Topic && !ofAnother
 		}))
 	}
-	return said
+	return reported
 }
 
 // reportedOutage describes the outage that a message reports.
@@ -86,8 +87,8 @@ func (g *Gateway) reportedOutage(from *Sender, r *Route, scope []string) *outage
 	}
 }
 
-// reportOffline marks the devices that a client reports offline. It speaks only for what it has published
-// itself, also over earlier connections with the same credential.
+// reportOffline marks the devices that a client reports offline. A client can do so only for devices that
+// it has published itself, including over earlier connections with the same credential.
 func (g *Gateway) reportOffline(from *Sender, r *Route, scope []string) {
 	var o *outage
 	var affected []*member
@@ -96,19 +97,19 @@ func (g *Gateway) reportOffline(from *Sender, r *Route, scope []string) {
 		affected = slices.Collect(maps.Keys(from.members))
 	}
 	if o == nil {
-		o = g.add(g.reportedOutage(from, r, scope), gatewayGrace)
+		o = g.addOutage(g.reportedOutage(from, r, scope), gatewayGrace)
 	}
 
-	g.markOffline(o, append(affected, g.within(o.key, o.exact)...), from.speaksFor)
+	g.markOffline(o, append(affected, g.membersIn(o.key, o.exact)...), from.speaksFor)
 }
 
-// markOffline adds those devices to an outage for which a test holds under their lock.
+// markOffline adds to an outage those devices that pass a test, which runs under the device's lock.
 func (g *Gateway) markOffline(o *outage, members []*member, holds func(*member) bool) {
 	now := model.TimeOf(time.Now())
 	for _, m := range members {
 		m.mu.Lock()
 		if holds(m) && g.outages.attach(o, m) {
-			m.lose(Died, o, now)
+			m.markLost(Died, o, now)
 		}
 		m.mu.Unlock()
 	}
@@ -124,8 +125,8 @@ func (s *Sender) speaksFor(m *member) bool {
 
 // staysOffline ends the outages that a device's values disprove, and reports whether one is left.
 func (g *Gateway) staysOffline(m *member, from *Sender, live bool) (offline bool) {
-	disproved, lasting := g.outages.judge(m, from, live)
-	g.resolve(disproved)
+	disproved, lasting := g.outages.classify(m, from, live)
+	g.endOutages(disproved)
 	for _, o := range lasting {
 		g.outages.attach(o, m)
 		offline = offline || !o.sleeps
@@ -133,8 +134,8 @@ func (g *Gateway) staysOffline(m *member, from *Sender, live bool) (offline bool
 	return offline
 }
 
-// resolve ends outages. The caller holds no lock.
-func (g *Gateway) resolve(ended []*outage) {
+// endOutages ends outages, and marks their devices as online. The caller holds no lock.
+func (g *Gateway) endOutages(ended []*outage) {
 	for _, o := range ended {
 		now := model.TimeOf(time.Now())
 		for _, m := range g.outages.remove(o) {
@@ -147,8 +148,8 @@ func (g *Gateway) resolve(ended []*outage) {
 	}
 }
 
-// within returns the devices of a scope.
-func (g *Gateway) within(key string, exact bool) []*member {
+// membersIn returns the devices at and below a key, or with exact only those at it.
+func (g *Gateway) membersIn(key string, exact bool) []*member {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	return slices.DeleteFunc(slices.Clone(g.scopes[key]), func(m *member) bool { return exact && m.scope != key })

@@ -185,7 +185,7 @@ func TestAFullBrokerSaysSoAndCanBeFreed(t *testing.T) {
 	atSite(t, func(s *site) {
 		s.cfg.MaxDevices = 3
 		p := s.connect("a", "").says("replies/1 ok", "replies/2 ok", "replies2 1")
-		if s.take(&p.Sender, "sensor 1") == nil || !strings.HasPrefix(s.Full(), `max_devices is reached, so "sensor"`) {
+		if s.handle(&p.Sender, "sensor 1") == nil || !strings.HasPrefix(s.Full(), `max_devices is reached, so "sensor"`) {
 			t.Fatalf("a full broker says %q", s.Full())
 		}
 		s.must(s.ForgetTopic("replies"))

@@ -12,7 +12,7 @@ func (d *discovered) mark(q model.Quality) {
 	copy(d.last[1:], marked(d.last[1:], q))
 	d.cached = nil
 	d.inquiry.rounds = 0
-	if d.bound > 0 || d.heard != 0 { // before its first message, the context is a folder
+	if d.bound > 0 || d.lastMessageAt != 0 { // before its first message, the context is a folder
 		d.to.Publish(d.known())
 	}
 }
@@ -38,9 +38,9 @@ func (d *discovered) ended(how Ending, at model.Time) {
 	}
 }
 
-func (d *discovered) tick(now time.Time, tell func(send)) {
+func (d *discovered) tick(now time.Time, sendNow func(outgoing)) {
 	if s, is := d.firmware.(shelly); is {
-		s.inquire(d, now, tell)
+		s.inquire(d, now, sendNow)
 	}
 	if d.expire == 0 {
 		return
@@ -59,16 +59,16 @@ func (d *discovered) tick(now time.Time, tell func(send)) {
 
 func (d *discovered) forget(devices.Publisher) error { return nil }
 
-// returnWithin is how long before a gateway reports a device online it may pass on the values that
-// showed it to be so.
+// returnWithin allows for a gateway that passes on a device's values shortly before it reports the device
+// as online again. Values that arrived within this time count as good.
 const returnWithin = time.Second
 
 func (d *discovered) setOnline(online bool, at model.Time) {
 	d.last[unitOnline] = devices.Update{Value: model.Bool(online), Source: at}
 	changed := []devices.Update{d.last[unitOnline]}
-	if online && time.Duration(at-d.heard) <= returnWithin {
+	if online && time.Duration(at-d.lastMessageAt) <= returnWithin {
 		for _, u := range d.cached {
-			u.Source = d.heard
+			u.Source = d.lastMessageAt
 			d.last[u.Variable] = u
 			changed = append(changed, u)
 		}

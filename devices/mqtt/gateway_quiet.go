@@ -8,28 +8,30 @@ import (
 	"banyan/model"
 )
 
-// quietDevice opens a device that has not published since the start, if it would itself receive a command.
+// quietDevice adds a device that has not published since the broker started, provided that its own
+// connection would receive the command.
 func (g *Gateway) quietDevice(at []string, variable string, value model.Value) *member {
 	place, stored := g.storedPlace(at)
 	if stored == nil {
 		return nil
 	}
 
-	// An open device counts as present, so a copy that changes nothing finds the command's topic.
-	trial := &member{names: place.names, prefix: place.prefix, to: stored.to, scope: keyOf(place.names)}
+	// Adding the device would mark it as present. So first find the command's topic with a temporary
+	// member that has no side effects.
+	candidate := &member{names: place.names, prefix: place.prefix, to: stored.to, scope: keyOf(place.names)}
 	unchanged := func(*model.Schema) (devices.Publisher, error) { return stored.to, nil }
-	if g.open(trial, &place, stored.schema, unchanged) != nil {
+	if g.openView(candidate, &place, stored.schema, unchanged) != nil {
 		return nil
 	}
-	if d, is := trial.view.(*discovered); is {
-		d.stored = nil // the device itself checks whether its rights have changed
+	if d, is := candidate.view.(*discovered); is {
+		d.stored = nil // the real member checks whether its rights have changed
 	}
-	o, err := trial.view.write(nil, variable, 0, value)
+	o, err := candidate.view.write(nil, variable, 0, value)
 	if err != nil {
 		return nil
 	}
-	g.address(trial, &o)
-	if st := g.outages.standingOf(trial); !g.listensItself(&st, o.topic) {
+	g.completeTopic(candidate, &o)
+	if st := g.outages.connectionStateOf(candidate); !g.listensItself(&st, o.topic) {
 		return nil
 	}
 
@@ -50,8 +52,8 @@ func (g *Gateway) storedPlace(at []string) (Place, *branch) {
 		return Place{}, nil
 	}
 
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	names := slices.Clone(at)
 	b := &g.root
 	for i := 0; b != nil && i < len(at); i++ {
@@ -79,7 +81,8 @@ func (g *Gateway) storedPlace(at []string) (Place, *branch) {
 	return place, b
 }
 
-// nameOf returns the topic level that a child was made for. One that is no valid segment is in its label.
+// nameOf returns the topic level for which a child context was made. A level that is not a valid segment
+// is recovered from the child's label.
 func (b *branch) nameOf(segment string) string {
 	if next := b.below[segment]; next != nil {
 		return next.name

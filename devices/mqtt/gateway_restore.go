@@ -10,7 +10,7 @@ import (
 // Restore reads the messages that the broker has retained from an earlier run, before any client
 // connects. They fill the contexts that have lost their values, as stale, and add no context.
 func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
-	// A gateway of their own takes them, since these devices have not published since the start.
+	// Use a temporary Gateway, so that these devices do not count as having published since the start.
 	scratch := NewGateway(g.cfg)
 	sender := &Sender{Replays: true, restores: true}
 	for topic, payload := range retained {
@@ -26,7 +26,7 @@ func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
 			continue
 		}
 		r := &Route{Topic: topic, Place: place}
-		if said, scope := place.readPresence(payload); said == saysOffline && scratch.existing(scope) != nil {
+		if reported, scope := place.readPresence(payload); reported == presenceOffline && scratch.existing(scope) != nil {
 			offline = append(offline, g.reportedOutage(nil, r, scope))
 		}
 		if place.names != nil && scratch.lacksValues(place.names) {
@@ -36,11 +36,11 @@ func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
 	scratch.End(sender, Broken)
 
 	for _, o := range offline {
-		g.add(o, reconnectGrace)
+		g.addOutage(o, reconnectGrace)
 	}
 	for base, bridge := range g.zigbee.bridges {
 		if bridge.listed {
-			g.recallLeaves(base)
+			g.restoreLeaves(base)
 		}
 	}
 }
@@ -54,15 +54,15 @@ func (g *Gateway) Await(wills map[string][]byte) {
 		if err != nil {
 			continue
 		}
-		said, scope := place.readPresence(payload)
+		reported, scope := place.readPresence(payload)
 		if place.edge {
-			said, scope = saysOffline, place.names
+			reported, scope = presenceOffline, place.names
 		}
-		if said == saysOffline && scratch.existing(scope) != nil {
+		if reported == presenceOffline && scratch.existing(scope) != nil {
 			o := g.reportedOutage(nil, &Route{Topic: topic, Place: place}, scope)
 			o.why = "it has not connected since the broker started"
 			o.sticky = false
-			g.add(o, reconnectGrace)
+			g.addOutage(o, reconnectGrace)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func (g *Gateway) lacksValues(names []string) bool {
 	return g.lookup(keyOf(names)) != nil || devices.Newest(b.to, unitOnline) == 0
 }
 
-// existing returns the branch of a context that is in the tree, or nil. The caller holds g.making, or
+// existing returns the branch of a context that is in the tree, or nil. The caller holds g.treeMu, or
 // has the gateway to itself.
 func (g *Gateway) existing(names []string) *branch {
 	at := &g.root
@@ -93,8 +93,8 @@ func (g *Gateway) existing(names []string) *branch {
 	return at
 }
 
-// quietZigbeeDevice opens a device that has not published since the start, if its gateway is connected.
-// Zigbee2MQTT does not send states again when it reconnects.
+// quietZigbeeDevice adds a Zigbee device that has not published since the broker started, if its gateway
+// is connected. Zigbee2MQTT does not send states again when it reconnects.
 func (g *Gateway) quietZigbeeDevice(at []string) *member {
 	base, topic := g.zigbee.topicAt(at)
 	place, err := g.cfg.Mapping.Place(topic)

@@ -5,7 +5,8 @@ import "banyan/model"
 // SettingOperateOutputs is the setting for GatewayConfig.OperateOutputs.
 const SettingOperateOutputs = "operate_outputs"
 
-// assignRights gives each variable the right that setting it needs. The next publish stores a change.
+// assignRights sets the right needed to write each variable. If one changes, the next publish stores the
+// schema.
 func (d *discovered) assignRights() {
 	for i := 1; i < len(d.variables); i++ {
 		right := model.RightConfigure
@@ -19,7 +20,8 @@ func (d *discovered) assignRights() {
 	}
 }
 
-// checkRight refuses a command that was admitted by a stored right which no longer suffices.
+// checkRight rejects a command that was authorized against the stored schema, if the variable now needs
+// a higher right.
 func (d *discovered) checkRight(variable int) error {
 	if variable >= len(d.stored) || d.stored[variable].Right >= d.variables[variable].Right {
 		return nil
@@ -30,7 +32,7 @@ func (d *discovered) checkRight(variable int) error {
 
 // storeChanges brings the context's variables up to date without a message.
 func (d *discovered) storeChanges() {
-	if d.bound < len(d.variables) && d.bind() == taken {
+	if d.bound < len(d.variables) && d.bind() == accepted {
 		d.to.Publish(d.known())
 	}
 }

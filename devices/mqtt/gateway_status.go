@@ -59,7 +59,7 @@ func (g *Gateway) sleepOf(o *outage) time.Duration {
 	if period := g.cfg.Mapping.sleepOf(o.topic); period > 0 {
 		return period
 	}
-	for _, m := range g.within(o.key, false) {
+	for _, m := range g.membersIn(o.key, false) {
 		if period := m.sleeps.Load(); period > 0 && m.family == o.key {
 			return time.Duration(period)
 		}
@@ -73,20 +73,20 @@ func (g *Gateway) sleepOf(o *outage) time.Duration {
 }
 
 func (g *Gateway) sleptBefore(scope []string) bool {
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	b := g.existing(scope)
 	return b != nil && b.status.wakeBy != 0
 }
 
-// scopeStatus is what the outages of one scope add up to.
+// scopeStatus is the combined status of all outages of one scope.
 type scopeStatus struct {
 	status
 	scope []string
 }
 
-// advance returns the status of each scope that has an outage, and the devices that have just overslept.
-// A status without a label is undecided.
+// advance returns the status of each scope that has an outage, and the sleeping devices that have just
+// become overdue. A status without a label is still in its grace period.
 func (s *outages) advance(now time.Time) (statuses map[string]scopeStatus, overslept []*member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,7 +115,7 @@ func (s *outages) advance(now time.Time) (statuses map[string]scopeStatus, overs
 	return statuses, overslept
 }
 
-// showStatuses brings the contexts that device-down watches up to date.
+// showStatuses updates the status contexts, which the alert device-down watches.
 func (g *Gateway) showStatuses(now time.Time) {
 	statuses, overslept := g.outages.advance(now)
 	for _, m := range overslept {
@@ -132,8 +132,8 @@ func (g *Gateway) showStatuses(now time.Time) {
 		}
 	}
 
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	for key, b := range g.unsettled {
 		if _, offline := statuses[key]; !offline && !g.hasVanished(key, b) {
 			b.status.why = ""
@@ -147,8 +147,8 @@ func (g *Gateway) showStatuses(now time.Time) {
 
 // showStatus shows an outage. What cannot be stored now is tried again at the next tick.
 func (g *Gateway) showStatus(key string, s scopeStatus) {
-	g.making.Lock()
-	defer g.making.Unlock()
+	g.treeMu.Lock()
+	defer g.treeMu.Unlock()
 	b := g.unsettled[key]
 	if b == nil {
 		b = g.existing(s.scope)
@@ -162,8 +162,8 @@ func (g *Gateway) showStatus(key string, s scopeStatus) {
 	}
 }
 
-// show publishes a status. A topic level with the name of its context keeps that path, and the status
-// goes below it.
+// show publishes a status. If a topic level already uses the segment of the status context, the status
+// goes below that topic.
 func (b *branch) show(s status) error {
 	if !b.hasAvailabilityTopic() {
 		return s.show(b.to)

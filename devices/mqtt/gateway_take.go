@@ -10,25 +10,25 @@ import (
 	"banyan/model"
 )
 
-// Route is a topic with its place. It remembers the device, and is for one goroutine.
+// Route is a topic with its place. It caches the topic's device, and is for one goroutine.
 type Route struct {
 	Topic  string
 	Place  Place
 	member *member
 }
 
-// Take publishes what a message says. The sender is nil for a last will. An error means that the
-// device could not be added; a payload that is not understood is counted instead.
+// Take publishes the values in a message. The sender is nil for a last will. An error means that the
+// device could not be added; a payload that cannot be parsed is only counted.
 func (g *Gateway) Take(from *Sender, r *Route, payload []byte) error {
 	_, err := g.TakeInto(nil, from, r, payload)
 	return err
 }
 
 // TakeInto is Take for a message whose acknowledgement waits for a delivery. unstored says why one of
-// its readings will not be in history; its kind is unavailable if sending it again can help.
+// its readings will not be in history. It has the kind "unavailable" if resending the message can help.
 func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, payload []byte) (unstored, err error) {
-	if r.Place.concernsFirmware { // a lock stays one even if its gateway's topics are ignored
-		g.hearZigbee(from, r.Topic, payload)
+	if r.Place.concernsFirmware { // locks must be tracked even if their gateway's topics are ignored
+		g.handleZigbee(from, r.Topic, payload)
 	}
 	if from != nil && len(payload) == 0 {
 		from.noteEmptied(r.Topic)
@@ -47,42 +47,42 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	}
 	if m == nil {
 		// An outage needs a device, so that max_devices bounds their number.
-		if scope := r.Place.availability.scope; scope != nil && (len(payload) == 0 || len(g.within(keyOf(scope), false)) > 0) {
-			g.hearPresence(from, r, payload)
+		if scope := r.Place.availability.scope; scope != nil && (len(payload) == 0 || len(g.membersIn(keyOf(scope), false)) > 0) {
+			g.handlePresence(from, r, payload)
 		}
 		return nil, nil
 	}
 
-	heard := from.message(strings.TrimPrefix(r.Topic, m.prefix), payload, delivery)
-	if heard.isLive() && !m.isLive.Load() {
+	msg := from.message(strings.TrimPrefix(r.Topic, m.prefix), payload, delivery)
+	if msg.isLive() && !m.isLive.Load() {
 		m.isLive.Store(true)
 	}
-	said := unsaid
-	if !heard.restored {
-		said = g.hearPresence(from, r, payload)
+	reported := presenceUnknown
+	if !msg.restored {
+		reported = g.handlePresence(from, r, payload)
 	}
-	heard.offline = said == saysOffline
-	isData := said == unsaid || said == saysOnline && r.Place.availability.scope == nil
+	msg.offline = reported == presenceOffline
+	isData := reported == presenceUnknown || reported == presenceOnline && r.Place.availability.scope == nil
 	hasValues := isData && len(payload) > 0 && !m.isRequest
 	if from != nil && hasValues {
-		heard.cached = g.staysOffline(m, from, !heard.replayed)
+		msg.cached = g.staysOffline(m, from, !msg.replayed)
 	}
 	if g.zigbee.learn(r.Topic, payload, g.cfg.MaxDevices) {
 		base := strings.TrimSuffix(r.Topic, deviceList)
-		if from != nil && !heard.restored {
-			g.recallLeaves(base)
+		if from != nil && !msg.restored {
+			g.restoreLeaves(base)
 			g.readmit(base)
 			g.openListed(base, from)
 		}
-		g.describeZigbee(base)
+		g.applyDeviceList(base)
 		if len(payload) > maxPayload {
-			heard.payload = nil // it is understood, though too large for a value
+			msg.payload = nil // it is understood, though too large for a value
 		}
 	}
 
-	unstored = g.hand(m, from, r, heard)
-	if m.family != "" && heard.isLive() {
-		g.share(m, from, said)
+	unstored = g.dispatch(m, from, r, msg)
+	if m.family != "" && msg.isLive() {
+		g.shareOutputs(m, from, reported)
 	}
 	return unstored, nil
 }
@@ -125,21 +125,21 @@ func (m *message) online() devices.Update {
 	return u
 }
 
-// hand gives a message to its device, and counts the result.
-func (g *Gateway) hand(m *member, from *Sender, r *Route, heard message) (unstored error) {
+// dispatch passes a message to its device's view, and counts the result.
+func (g *Gateway) dispatch(m *member, from *Sender, r *Route, msg message) (unstored error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(heard.payload) > 0 || r.Place.edge { // any client may remove a retained message
-		m.heardFrom(from)
+	if len(msg.payload) > 0 || r.Place.edge { // any client may remove a retained message
+		m.setSender(from)
 	}
 
-	result := m.view.take(m.to, heard, g.tell)
+	result := m.view.handle(m.to, msg, g.sendBestEffort)
 	var why error
 	if from != nil {
 		unstored = from.receipt.err
 		why = cmp.Or(unstored, from.receipt.unread)
 	}
-	if result != taken && unstored == nil && g.hasNoReadings(r.Topic, heard.retained) {
+	if result != accepted && unstored == nil && g.hasNoReadings(r.Topic, msg.retained) {
 		return nil
 	}
 	switch result {
@@ -155,8 +155,8 @@ func (g *Gateway) hand(m *member, from *Sender, r *Route, heard message) (unstor
 	return unstored
 }
 
-// heardFrom notes the sender of the latest message, unless it is nil. The caller holds m.mu.
-func (m *member) heardFrom(from *Sender) {
+// setSender records the sender of the latest message, unless it is nil. The caller holds m.mu.
+func (m *member) setSender(from *Sender) {
 	if from == nil || m.sender == from {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// convert makes the batch of the fields.
+// convert turns d.fields into updates in d.batch.
 func (d *discovered) convert() (result outcome) {
 	d.batch = d.batch[:0]
 	for i := range d.fields {
@@ -20,7 +20,7 @@ func (d *discovered) convert() (result outcome) {
 			}
 			continue
 		}
-		d.settleType(at, f.value)
+		d.adoptType(at, f.value)
 		u := devices.Update{Variable: at}
 		if u.Value, u.Quality = f.as(d.variables[at].Type); u.Quality == qualityUnreadable {
 			if number, is := mapping.Padded(d.to, string(f.text)); is {
@@ -28,7 +28,7 @@ func (d *discovered) convert() (result outcome) {
 				u.Value, u.Quality = f.as(d.variables[at].Type)
 			}
 		}
-		if u.Quality == qualityUnreadable && d.numbersIn(f, d.variables[at].Type) != nil { // a meter now reports by phase
+		if u.Quality == qualityUnreadable && d.numbersIn(f, d.variables[at].Type) != nil { // the field has become an array, as when a meter starts to report by phase
 			u.Quality = mapping.Unsupported
 		}
 		if u.Quality == qualityUnreadable {
@@ -46,7 +46,7 @@ func (d *discovered) convert() (result outcome) {
 
 // variableOf returns the variable of a field, adding it if need be, or 0 if it cannot have one.
 func (d *discovered) variableOf(f *jsonField) int {
-	at := d.whole
+	at := d.wholeVariable
 	if !f.whole {
 		at = d.index[string(f.pointer)]
 	}
@@ -65,7 +65,7 @@ func (d *discovered) variableOf(f *jsonField) int {
 	}
 	name := "value"
 	if f.whole {
-		d.whole = at
+		d.wholeVariable = at
 		d.nesting.Add("", at)
 	} else {
 		name = string(f.pointer)
@@ -74,7 +74,7 @@ func (d *discovered) variableOf(f *jsonField) int {
 	}
 	v.Name = freeName(name, fields)
 	if i := slices.IndexFunc(d.variables, func(other model.Variable) bool { return other.Name == v.Name }); i > 0 {
-		d.variables[i].Name = freeName(d.pointerOf(i), append(slices.Clip(d.variables), v)) // a derived one makes way
+		d.variables[i].Name = freeName(d.pointerOf(i), append(slices.Clip(d.variables), v)) // a derived variable gives up its name
 	}
 	return d.addVariable(v)
 }

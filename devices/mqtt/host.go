@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// hosts are the Sparkplug host applications that this process announces. An edge node waits for one
-// host ID, and a node has a device for each edge node, so several connections stand for one host: it is
-// online while any of them is. They share one timestamp, since edge nodes ignore a STATE that is older
-// than the last one they saw.
+// hosts holds the Sparkplug host applications that this process announces. A Banyan node has one device,
+// and so one connection, for each edge node, but they can share a host ID. The host is online while any
+// of these connections is. They also share one timestamp, because edge nodes ignore a STATE that is
+// older than the last one they saw.
 var hosts = struct {
 	mu   sync.Mutex // also guards the counts in each host
 	byID map[hostKey]*host
@@ -27,10 +27,10 @@ type host struct {
 
 // hostMember is one connection's part in a host. All methods accept nil, which announces nothing.
 type hostMember struct {
-	key    hostKey
-	host   *host
-	online bool        // it is counted in host.online
-	owed   atomic.Bool // the last state that the broker has for the host may not be "online"
+	key           hostKey
+	host          *host
+	online        bool        // it is counted in host.online
+	needsAnnounce atomic.Bool // the last state that the broker has for the host may not be "online"
 }
 
 func joinHost(broker, id string) *hostMember {
@@ -62,11 +62,11 @@ func (m *hostMember) leave() {
 
 func (m *hostMember) topic() string { return sparkplugVersion + "/STATE/" + m.key.id }
 
-func (m *hostMember) state(online bool) send {
-	return send{topic: m.topic(), payload: fmt.Appendf(nil, `{"online":%t,"timestamp":%d}`, online, m.host.since), qos: 1, retain: true}
+func (m *hostMember) state(online bool) outgoing {
+	return outgoing{topic: m.topic(), payload: fmt.Appendf(nil, `{"online":%t,"timestamp":%d}`, online, m.host.since), qos: 1, retain: true}
 }
 
-func (m *hostMember) will() *send {
+func (m *hostMember) will() *outgoing {
 	if m == nil {
 		return nil
 	}
@@ -81,20 +81,20 @@ func (m *hostMember) filters() []string {
 	return []string{m.topic()}
 }
 
-// hear takes a message if it is the host's STATE. "Offline", such as another member's will, is answered
-// by whichever member calls announce first.
-func (m *hostMember) hear(heard message) bool {
-	if m == nil || heard.topic != m.topic() {
+// handleState reports whether a message is the host's STATE. If it says "offline", for example as another
+// member's will, the next call to announce corrects it.
+func (m *hostMember) handleState(msg message) bool {
+	if m == nil || msg.topic != m.topic() {
 		return false
 	}
 	var state struct{ Online bool }
-	m.owed.Store(json.Unmarshal(heard.payload, &state) != nil || !state.Online)
+	m.needsAnnounce.Store(json.Unmarshal(msg.payload, &state) != nil || !state.Online)
 	return true
 }
 
 // announce publishes "online" the first time, and again after "offline" was heard.
 func (m *hostMember) announce(ctx context.Context, client session) error {
-	if m == nil || !m.owed.Swap(false) && m.online {
+	if m == nil || !m.needsAnnounce.Swap(false) && m.online {
 		return nil
 	}
 	if !m.online {
@@ -116,7 +116,7 @@ func (m *hostMember) withdraw(client session) {
 	last := m.host.online == 0
 	hosts.mu.Unlock()
 	if last {
-		ctx, cancel := context.WithTimeout(context.Background(), goodbyeWithin)
+		ctx, cancel := context.WithTimeout(context.Background(), bestEffortTimeout)
 		defer cancel()
 		_ = client.publish(ctx, m.state(false)) // if the connection is broken, the last will reports the host as offline
 	}

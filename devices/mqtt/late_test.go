@@ -25,7 +25,7 @@ func hasHistory(t *testing.T, r *devicetest.Recorder, name string, now time.Time
 }
 
 func TestProfileNamesTheTime(t *testing.T) {
-	v, now := tell(t, `
+	v, now := sendNow(t, `
 options: {time: $.ts}
 points:
   level: {topic: tank, path: $.level}
@@ -38,7 +38,7 @@ tables:
 	hear := func(topic, format string, minutes int, retained bool) error {
 		m := message{topic: topic, retained: retained, at: model.TimeOf(now), receipt: &receipt{}}
 		m.payload = fmt.Appendf(nil, format, now.Add(-time.Duration(minutes)*time.Minute).UnixMilli(), minutes)
-		if result := v.take(v.record, m, nil); (result == refused) != (m.receipt.err != nil) {
+		if result := v.handle(v.record, m, nil); (result == refused) != (m.receipt.err != nil) {
 			t.Errorf("%s: the outcome is %d with %v", m.payload, result, m.receipt.err)
 		}
 		return m.receipt.err
@@ -66,10 +66,10 @@ tables:
 
 func TestABacklogInOneMessage(t *testing.T) {
 	for _, format := range []string{`[{"ts":%d,"v":3},{"ts":%d,"v":1},{"ts":%d,"v":2}]`, "{\"ts\":%d,\"v\":3}\n{\"ts\":%d,\"v\":1}\n{\"ts\":%d,\"v\":2}"} {
-		v, now := tell(t, "options: {time: $.ts}\npoints:\n  level: {topic: tank, path: $.v}\n"), time.Now()
+		v, now := sendNow(t, "options: {time: $.ts}\npoints:\n  level: {topic: tank, path: $.v}\n"), time.Now()
 		ago := func(minutes time.Duration) int64 { return now.Add(-minutes * time.Minute).UnixMilli() }
 		m := message{topic: "tank", payload: fmt.Appendf(nil, format, ago(30), ago(2), ago(20)), at: model.TimeOf(now), receipt: &receipt{}}
-		if result := v.take(v.record, m, nil); result != taken {
+		if result := v.handle(v.record, m, nil); result != accepted {
 			t.Errorf("%s: the outcome is %d", m.payload, result)
 		}
 		v.says(t, "level", "1", good)
@@ -101,13 +101,13 @@ func TestSparkplugHistory(t *testing.T) {
 
 func TestBrokerIsAcknowledgedAfterTheCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		v := tell(t, "points:\n  level: {topic: tank}\n")
+		v := sendNow(t, "points:\n  level: {topic: tank}\n")
 		d, acks := &device{view: v.profiled, broker: &broker{}}, newAcknowledger()
 		defer acks.close()
 		var acknowledged atomic.Int64
 		receive := func(payload string) {
 			m := message{topic: "tank", payload: []byte(payload), at: model.TimeOf(time.Now())}
-			acks.receive(m, 1, func(m message) { d.take(v.record, m) }, func() { acknowledged.Add(1) })
+			acks.receive(m, 1, func(m message) { d.handle(v.record, m) }, func() { acknowledged.Add(1) })
 		}
 		resume := v.record.Stall()
 		for _, payload := range []string{"1", "2", "3"} {

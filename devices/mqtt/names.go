@@ -17,9 +17,9 @@ const (
 	maxDescription = 200
 )
 
-// nameAll returns the variable name of each metric. A metric keeps the name that it has had, and no other
-// gets that name. A new one gets its plain name, unless that could as well mean another metric: then it
-// gets one with a hash of its own. Nothing depends on the order of a birth.
+// nameAll returns the variable name of each metric. A metric keeps any name that it had before, and no
+// other metric gets that name. A new metric gets its plain name if that is unambiguous, and otherwise a
+// name with a hash. The result does not depend on the order of the metrics in the birth.
 func (u *unit) nameAll(metrics []*birthMetric) []string {
 	if u.slots == nil {
 		u.slots = map[string]slot{}
@@ -77,14 +77,15 @@ func plainName(metric string) string {
 	return strings.Trim(name[:min(len(name), maxNameBytes)], ".")
 }
 
-// legible reports whether the plain name loses accents and punctuation at most, and no words.
+// legible reports whether the plain name keeps all words, and loses at most accents and punctuation.
 func legible(metric string) bool {
 	return strings.Trim(plainName(metric), "_.-") != "" && !strings.ContainsFunc(metric, func(r rune) bool {
 		return unicode.IsLetter(r) && !unicode.In(r, unicode.Latin, unicode.Common)
 	})
 }
 
-// hashedName is as much of a name as can be written in ASCII, and a hash of all of it.
+// hashedName returns the part of a name that can be written in ASCII, followed by a hash of the whole
+// name. Each round gives a different hash.
 func hashedName(metric string, round int) string {
 	var text strings.Builder
 	for _, r := range norm.NFKD.String(metric) {
@@ -110,7 +111,7 @@ func hashOf(metric string, round int) string {
 	return fmt.Sprintf("%x", sum[:4])
 }
 
-// describe is a metric's name as a variable's description, by which it is recognised after a restart.
+// describe converts a metric's name to a variable's description, which identifies it after a restart.
 func describe(metric string) string {
 	text := strings.ToValidUTF8(metric[:min(len(metric), maxDescription)], "?")
 	if text != metric {
@@ -119,7 +120,7 @@ func describe(metric string) string {
 	return text
 }
 
-// romanised are Cyrillic, Greek and special Latin letters in ASCII. Variable names depend on it.
+// romanised maps Cyrillic, Greek and special Latin letters to ASCII. Variable names depend on it.
 var romanised = func() map[rune]string {
 	letters := map[rune]string{}
 	for pair := range strings.FieldsSeq(`аa бb вv гg дd еe жzh зz иi кk лl мm нn оo пp рr сs тt уu фf хkh цts чch шsh щshch ъ ыy ь эe юyu яya

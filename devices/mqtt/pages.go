@@ -19,7 +19,7 @@ type page struct {
 	placed *model.Schema     // the schema that the page's context was created with
 }
 
-// slot is where a metric is shown. It keeps its slot through births and restarts.
+// slot is the page and the variable that show a metric. A metric keeps its slot across births and restarts.
 type slot struct {
 	page     int
 	variable string
@@ -68,7 +68,7 @@ func (u *unit) restore(above devices.Publisher, first *model.Schema) error {
 	return nil
 }
 
-// draft is the variables of a page while they are collected.
+// draft collects the variables of a page during layOut.
 type draft struct {
 	variables []model.Variable
 	metrics   []*birthMetric
@@ -117,7 +117,7 @@ func (u *unit) layOut(metrics []*birthMetric) {
 	}
 }
 
-// adopt takes a draft's variables. The schema stays if only their order has changed.
+// adopt gives the page a draft's variables. The schema is kept if only their order has changed.
 func (p *page) adopt(d *draft) {
 	variables := append([]model.Variable{onlineVariable}, d.variables...)
 	byName := func(a, b model.Variable) int { return strings.Compare(a.Name, b.Name) }

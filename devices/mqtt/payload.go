@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The payload of Sparkplug B (specification 3.0.0, chapter 6.4), as far as it is used here. It is read and written by hand since few of its
-// fields are needed.
+// This file reads and writes the Sparkplug B payload (specification 3.0.0, chapter 6.4). It does so by
+// hand, without generated code, since only a few of the fields are needed.
 
 // payload is a message of an edge node.
 type payload struct {
@@ -27,7 +27,7 @@ type payload struct {
 	body      []byte
 }
 
-// metric is one value in it.
+// metric is one value in a payload.
 type metric struct {
 	name       string
 	alias      uint64
@@ -62,7 +62,7 @@ const (
 	kindOther // extension values
 )
 
-// Numbers of fields.
+// Protobuf field numbers.
 const (
 	payloadTimestamp = 1
 	payloadMetrics   = 2
@@ -94,7 +94,7 @@ type field struct {
 	bytes  []byte
 }
 
-// fields calls each for every field. It refuses what is cut or malformed.
+// fields calls each for every field of a protobuf message. It rejects truncated or malformed input.
 func fields(raw []byte, each func(f field) error) error {
 	for len(raw) > 0 {
 		number, typ, n := protowire.ConsumeTag(raw)
@@ -128,7 +128,7 @@ func fields(raw []byte, each func(f field) error) error {
 	return nil
 }
 
-// decodePayload reads a payload, which may be wrapped in another as Eclipse Tahu compresses them.
+// decodePayload reads a payload. It unwraps one that is compressed in the way of Eclipse Tahu.
 func decodePayload(raw []byte) (payload, error) {
 	p, err := decodePlain(raw)
 	if err != nil || p.uuid != "SPBV1.0_COMPRESSED" {
@@ -188,13 +188,13 @@ func decodeMetric(raw []byte) (metric, error) {
 	var m metric
 	err := fields(raw, func(f field) error {
 		if f.number >= metricFirstValue && f.number <= metricLastValue {
-			return m.take(f)
+			return m.readValue(f)
 		}
 		if f.number == metricName && f.typ == protowire.BytesType {
 			m.name = string(f.bytes)
 		}
 		if f.number == metricProperties {
-			return m.takeProperties(f.bytes)
+			return m.readProperties(f.bytes)
 		}
 		if f.typ != protowire.VarintType {
 			return nil
@@ -216,8 +216,8 @@ func decodeMetric(raw []byte) (metric, error) {
 	return m, err
 }
 
-// take reads the value, which is in one of several fields.
-func (m *metric) take(f field) error {
+// readValue reads the value, which is in one of several fields.
+func (m *metric) readValue(f field) error {
 	forms := [...]struct {
 		kind valueKind
 		typ  protowire.Type

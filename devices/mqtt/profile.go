@@ -83,13 +83,13 @@ func Check(p *profiles.Profile) {
 	o.complete = mapping.CheckComplete(&p.Options, o.Complete)
 	l := &layout{availability: o.Availability}
 	for _, topic := range o.Availability {
-		if checkTopic(topic) != nil || len(openLevels(topic)) > 0 {
+		if checkTopic(topic) != nil || len(placeholders(topic)) > 0 {
 			p.Options.Fault("availability", "write a full topic, like plant/press/status", "%.80q is not a topic", topic)
 		}
 	}
 	for i := range p.Points {
 		made := checkPoint(&p.Points[i], &o)
-		if made.topic.open > 0 {
+		if made.topic.placeholderCount > 0 {
 			p.Points[i].Source.Fault("topic", "write the level out, or make it a column of a table", "levels in braces are for tables")
 		}
 		l.points = append(l.points, made)
@@ -120,7 +120,7 @@ func (l *layout) checkFormats() {
 	}
 }
 
-// checkRecords reads the keys that find a point with a path among the records of a message.
+// checkRecords reads the keys that say how a message splits into records: format, complete and time.
 func (p *point) checkRecords(o *optionKeys) {
 	k := &p.keys
 	own := mapping.CheckFormat(&p.Source, k.Format)
@@ -144,10 +144,10 @@ func checkTable(t *profiles.Table, o *optionKeys) tableLayout {
 	made := tableLayout{name: t.Name, title: t.Title, label: t.Label}
 	for i := range t.Columns {
 		c := checkPoint(&t.Columns[i], o)
-		if c.keys.Topic != "" && c.topic.open == 0 {
+		if c.keys.Topic != "" && c.topic.placeholderCount == 0 {
 			c.Source.Fault("topic", "put the level that tells rows apart in braces, like {sensor}", "the topic is the same for all rows")
 		}
-		if c.Writable && !slices.Equal(openLevels(c.keys.Set), openLevels(o.Prefix+c.keys.Topic)) && c.keys.Set != "" {
+		if c.Writable && !slices.Equal(placeholders(c.keys.Set), placeholders(o.Prefix+c.keys.Topic)) && c.keys.Set != "" {
 			c.Source.Fault("set", "use the names in braces that the topic has", "the topic that sets it does not name the row")
 		}
 		made.columns = append(made.columns, c)
@@ -155,8 +155,8 @@ func checkTable(t *profiles.Table, o *optionKeys) tableLayout {
 	return made
 }
 
-// openLevels are the levels in braces of a topic.
-func openLevels(topic string) []string {
+// placeholders returns the levels of a topic that are in braces.
+func placeholders(topic string) []string {
 	var open []string
 	for level := range strings.SplitSeq(topic, "/") {
 		if strings.HasPrefix(level, "{") && strings.HasSuffix(level, "}") {

@@ -10,20 +10,20 @@ import (
 	"banyan/model"
 )
 
-// profiled is the view of a profile.
+// profiled is the view for a device with a profile.
 type profiled struct {
-	layout *layout
-	checks devices.FixedChecks
-	most   int
-	first  int // index of the first point among the variables
+	layout  *layout
+	checks  devices.FixedChecks
+	maxRows int
+	first   int // index of the first point among the variables
 
 	last    []devices.Update // per point; the source time is zero until a message arrives
 	rows    map[string]*row  // by table and name
 	to      devices.Publisher
-	reports []uint32 // per point, how many could confirm a command
+	reports []uint32 // per point, the number of reports that could confirm a command
 
-	availability []string // the topics to follow; at the node's own broker, the gateway does that
-	offlineBy    []string // those that say offline
+	availability []string // the availability topics; nil at the node's own broker, where Gateway handles them
+	offlineBy    []string // the availability topics that currently say offline
 	offline      atomic.Bool
 
 	namers map[int]*devices.Namer // for each table, what turns row names into path segments
@@ -40,9 +40,9 @@ type row struct {
 	reports []uint32
 }
 
-func newProfiled(l *layout, most int) *profiled {
+func newProfiled(l *layout, limit int) *profiled {
 	return &profiled{
-		layout: l, most: most, first: variablesOwn, rows: map[string]*row{}, namers: map[int]*devices.Namer{},
+		layout: l, maxRows: limit, first: variablesOwn, rows: map[string]*row{}, namers: map[int]*devices.Namer{},
 		last: make([]devices.Update, len(l.points)), reports: make([]uint32, len(l.points)), availability: l.availability,
 	}
 }
@@ -91,14 +91,14 @@ func (v *profiled) begin(publish devices.Publisher) {
 
 // publish skips the columns that have never had a message.
 func (r *row) publish(readings []devices.Update) {
-	told := slices.DeleteFunc(slices.Clone(readings), func(u devices.Update) bool { return u.Source == 0 })
-	if len(told) > 0 {
-		r.to.Publish(told)
+	received := slices.DeleteFunc(slices.Clone(readings), func(u devices.Update) bool { return u.Source == 0 })
+	if len(received) > 0 {
+		r.to.Publish(received)
 	}
 }
 
-func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outcome {
-	v.hearAvailability(&m)
+func (v *profiled) handle(publish devices.Publisher, m message, _ func(outgoing)) outcome {
+	v.handleAvailability(&m)
 	m.cached = m.cached || v.offline.Load()
 	content := &mapping.Content{Payload: m.payload, TooLarge: m.tooLarge()}
 	reader := v.readerOf(m.topic)
@@ -119,8 +119,8 @@ func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outc
 	return result
 }
 
-// readerOf returns a point with a path into a topic's messages, if possible one that knows their
-// time. It returns nil if only whole payloads are read.
+// readerOf returns a point that has a path into a topic's messages, preferably one with a timestamp. Its
+// format is used to split the message. It returns nil if only whole payloads are read.
 func (v *profiled) readerOf(topic string) (reader *point) {
 	for _, p := range v.layout.withPath {
 		if reader != nil && p.stamp == nil {
@@ -137,7 +137,7 @@ func (v *profiled) readerOf(topic string) (reader *point) {
 }
 
 func (v *profiled) takeObject(publish devices.Publisher, content *mapping.Content, m message) outcome {
-	result := taken
+	result := accepted
 	var own batch
 	for i, p := range v.layout.points {
 		if _, fits := p.topic.match(m.topic); !fits || p.Silent(content) {
@@ -156,7 +156,7 @@ func (v *profiled) takeObject(publish devices.Publisher, content *mapping.Conten
 
 func (v *profiled) takeRow(t int, content *mapping.Content, m message) outcome {
 	table := &v.layout.tables[t]
-	result := taken
+	result := accepted
 	for c, p := range table.columns {
 		name, fits := p.topic.match(m.topic)
 		if !fits || p.Silent(content) {
@@ -168,13 +168,13 @@ func (v *profiled) takeRow(t int, content *mapping.Content, m message) outcome {
 			if p.Absent(content) {
 				continue
 			}
-			if len(v.rows) >= v.most {
+			if len(v.rows) >= v.maxRows {
 				return leftOut
 			}
 			r = &row{table: t, name: name, label: name, last: make([]devices.Update, len(table.columns)), reports: make([]uint32, len(table.columns))}
 			v.rows[key] = r
 		}
-		if p.stamp != nil && p.Name != table.label && v.place(r) != nil { // it may have a newer value from before a restart
+		if p.stamp != nil && p.Name != table.label && v.place(r) != nil { // the row's context may have a newer value from before a restart
 			return refused
 		}
 		var cell batch
@@ -256,6 +256,6 @@ func (v *profiled) expired(publish devices.Publisher, now model.Time) {
 	}
 }
 
-func (v *profiled) connected(func(send)) {}
+func (v *profiled) connected(func(outgoing)) {}
 
-func (v *profiled) tick(now time.Time, _ func(send)) { v.expired(v.to, model.TimeOf(now)) }
+func (v *profiled) tick(now time.Time, _ func(outgoing)) { v.expired(v.to, model.TimeOf(now)) }

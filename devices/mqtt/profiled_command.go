@@ -9,12 +9,12 @@ import (
 	"banyan/model"
 )
 
-// write is the message that sets a point.
-func (v *profiled) write(at []string, variable string, index int, value model.Value) (order, error) {
+// write builds the command that sets a point.
+func (v *profiled) write(at []string, variable string, index int, value model.Value) (setCommand, error) {
 	if len(at) == 0 {
 		i := index - v.first
 		if i < 0 || i >= len(v.layout.points) || !v.layout.points[i].Writable {
-			return order{}, model.Errorf(model.KindUnsupported, "this cannot be written")
+			return setCommand{}, model.Errorf(model.KindUnsupported, "this cannot be written")
 		}
 		return v.layout.points[i].write(value, "", func() (devices.Update, uint32) { return v.last[i], v.reports[i] })
 	}
@@ -29,23 +29,23 @@ func (v *profiled) write(at []string, variable string, index int, value model.Va
 			}
 		}
 	}
-	return order{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
+	return setCommand{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
 }
 
-func (p *point) write(value model.Value, row string, latest func() (devices.Update, uint32)) (order, error) {
+func (p *point) write(value model.Value, row string, latest func() (devices.Update, uint32)) (setCommand, error) {
 	text, err := p.Render(p.keys.Write, value)
 	if err != nil {
-		return order{}, err
+		return setCommand{}, err
 	}
 	levels, names := strings.Split(p.keys.Set, "/"), strings.Split(row, "/")
 	for i, level := range levels {
-		if p.topic.open > 0 && len(openLevels(level)) > 0 && len(names) > 0 {
+		if p.topic.placeholderCount > 0 && len(placeholders(level)) > 0 && len(names) > 0 {
 			levels[i], names = names[0], names[1:]
 		}
 	}
 	topic := strings.Join(levels, "/")
 
-	o := order{send: send{topic, []byte(text), byte(p.keys.QoS), p.keys.Retain}, wanted: value, within: p.ConfirmWithin, latest: latest}
+	o := setCommand{outgoing: outgoing{topic, []byte(text), byte(p.keys.QoS), p.keys.Retain}, wanted: value, within: p.ConfirmWithin, latest: latest}
 	_, o.echoes = p.topic.match(topic)
 	if step := math.Abs(p.Scale); step < 1 { // such a device counts in whole steps
 		o.tolerance = step / 2
@@ -56,19 +56,19 @@ func (p *point) write(value model.Value, row string, latest func() (devices.Upda
 	return o, nil
 }
 
-// hearAvailability follows the availability topics of the profile. The device is offline while any of
+// handleAvailability tracks the availability topics of the profile. The device is offline while any of
 // them says so.
-func (v *profiled) hearAvailability(m *message) {
+func (v *profiled) handleAvailability(m *message) {
 	if !slices.Contains(v.availability, m.topic) {
 		return
 	}
-	said := presenceOf(m.payload, true)
-	if said == unsaid && len(m.payload) > 0 {
+	reported := presenceOf(m.payload, true)
+	if reported == presenceUnknown && len(m.payload) > 0 {
 		return
 	}
 
 	v.offlineBy = slices.DeleteFunc(v.offlineBy, func(topic string) bool { return topic == m.topic })
-	if said == saysOffline {
+	if reported == presenceOffline {
 		v.offlineBy = append(v.offlineBy, m.topic)
 		v.mark(model.QualityNoReply)
 	}

@@ -6,14 +6,14 @@ import (
 	"banyan/model"
 )
 
-// batch is what a message has for one context.
+// batch holds one message's values for one context.
 type batch struct {
 	live     []devices.Update
 	readings []devices.Reading
 }
 
-// read adds a point's reading to a batch. last is the point's live value, and reports counts those
-// that can confirm a command.
+// read adds a point's reading to a batch. last is the point's live value, and reports counts its
+// readings that can confirm a command.
 func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variable int, m *message, last *devices.Update, reports *uint32) outcome {
 	value, quality, ok := p.Value(c)
 	if m.cached {
@@ -29,7 +29,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 	switch {
 	case err != nil:
 		mapping.ReportClock(to, err)
-		if last.Source != 0 && last.Quality.Level == model.Good { // the device has said something newer
+		if last.Source != 0 && last.Quality.Level == model.Good { // the device has sent a newer value, which could not be used
 			last.Quality = model.QualityStale
 			b.live = append(b.live, *last)
 		}
@@ -60,7 +60,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 	if !ok {
 		return m.unreadable(p.Problem(c))
 	}
-	return taken
+	return accepted
 }
 
 func (p *point) expires(u *devices.Update, now model.Time) bool {

@@ -15,7 +15,7 @@ type told struct {
 	record *devicetest.Recorder
 }
 
-func tell(t *testing.T, profile string) *told {
+func sendNow(t *testing.T, profile string) *told {
 	t.Helper()
 	p, err := profiles.Parse("p.yaml", "p", []byte("kind: mqtt\n"+profile), map[string]profiles.Check{Kind: Check})
 	if err != nil {
@@ -39,7 +39,7 @@ func (v *told) says(t *testing.T, name, value string, quality model.Quality, at 
 
 // TestMessagesOfParts: a message that says nothing of a point leaves it as it is, and one that cannot be read does not.
 func TestMessagesOfParts(t *testing.T) {
-	v := tell(t, `
+	v := sendNow(t, `
 points:
   temperature: {topic: room, path: $.temperature}
   battery: {topic: room, path: $.battery}
@@ -51,20 +51,20 @@ tables:
 `)
 	hear := func(topic, payload string, want outcome) {
 		t.Helper()
-		if got := v.take(v.record, message{topic: topic, payload: []byte(payload), at: 5}, nil); got != want {
+		if got := v.handle(v.record, message{topic: topic, payload: []byte(payload), at: 5}, nil); got != want {
 			t.Errorf("%s: the outcome is %d, expected %d", payload, got, want)
 		}
 	}
-	hear("room", `{"temperature": 21, "battery": 80}`, taken)
-	hear("room", `{"temperature": 22}`, taken)
+	hear("room", `{"temperature": 21, "battery": 80}`, accepted)
+	hear("room", `{"temperature": 22}`, accepted)
 	v.says(t, "temperature", "22", good)
 	v.says(t, "battery", "80", good)
-	hear("sensors/s1", `{"other": 1}`, taken)
+	hear("sensors/s1", `{"other": 1}`, accepted)
 	if v.record.At("sensors", "s1") != nil {
 		t.Error("there is a row of which nothing was told")
 	}
-	hear("sensors/s1", `{"humidity": 50, "link": 7}`, taken)
-	hear("sensors/s1", `{"link": 8}`, taken)
+	hear("sensors/s1", `{"humidity": 50, "link": 7}`, accepted)
+	hear("sensors/s1", `{"link": 8}`, accepted)
 	v.says(t, "humidity", "50", good, "sensors", "s1")
 	v.says(t, "link", "8", good, "sensors", "s1")
 	hear("room", `{"battery": null}`, refused)
@@ -75,7 +75,7 @@ tables:
 
 // TestKeptMessages: what the broker kept is no sign of life of a point that expires, however often it is repeated.
 func TestKeptMessages(t *testing.T) {
-	v := tell(t, `
+	v := sendNow(t, `
 points:
   level: {topic: tank, expire: 1m}
   name: {topic: name, type: string}
@@ -86,7 +86,7 @@ tables:
 `)
 	hear := func(topic, payload string, retained bool, at model.Time) {
 		t.Helper()
-		if got := v.take(v.record, message{topic: topic, payload: []byte(payload), retained: retained, at: at}, nil); got != taken {
+		if got := v.handle(v.record, message{topic: topic, payload: []byte(payload), retained: retained, at: at}, nil); got != accepted {
 			t.Errorf("%s: the outcome is %d", payload, got)
 		}
 	}
@@ -115,7 +115,7 @@ tables:
 }
 
 func TestEntryLeavesACompleteList(t *testing.T) {
-	v := tell(t, `
+	v := sendNow(t, `
 options: {complete: lists, format: array name=$.id}
 points:
   listed: {topic: tanks/x, series: a, path: $.v}
@@ -127,7 +127,7 @@ tables:
 `)
 	for _, payload := range []string{`[{"id":"a","v":1}]`, `[{"id":"b","v":2}]`} {
 		m := message{topic: "tanks/x", payload: []byte(payload), at: model.TimeOf(time.Now()), receipt: &receipt{}}
-		if result := v.take(v.record, m, nil); result != taken {
+		if result := v.handle(v.record, m, nil); result != accepted {
 			t.Errorf("%s: the outcome is %d", payload, result)
 		}
 	}

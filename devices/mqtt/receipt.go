@@ -7,7 +7,7 @@ import (
 	"banyan/devices"
 )
 
-// receipt is what became of the readings of one message.
+// receipt records the outcome of storing the readings of one message.
 type receipt struct {
 	delivery *devices.Delivery // nil unless the message is acknowledged
 	err      error             // why one of them is not stored
@@ -18,7 +18,7 @@ type receipt struct {
 // refuse notes why a reading of the message is not stored.
 func (m *message) refuse(err error) outcome {
 	if err == nil {
-		return taken
+		return accepted
 	}
 	if m.receipt != nil {
 		m.receipt.err = cmp.Or(m.receipt.err, err)
@@ -29,7 +29,7 @@ func (m *message) refuse(err error) outcome {
 // unreadable notes why a part of the payload is not understood.
 func (m *message) unreadable(err error) outcome {
 	if err == nil {
-		return taken
+		return accepted
 	}
 	if m.receipt != nil {
 		m.receipt.unread = cmp.Or(m.receipt.unread, err)
@@ -52,12 +52,12 @@ func (m *message) deliver(to devices.Publisher, live []devices.Update, readings 
 	return m.refuse(m.delivery().Publish(to, live, readings))
 }
 
-// publish is deliver for values that have no time of their own. Those from earlier messages are only
-// published.
+// publish is deliver for values that have no timestamp of their own. Values left over from earlier
+// messages are published but not handed to history again.
 func (m *message) publish(to devices.Publisher, live []devices.Update) outcome {
 	if m.delivery() == nil && !m.retained {
 		to.Publish(live)
-		return taken
+		return accepted
 	}
 	readings := make([]devices.Reading, 0, len(live))
 	for _, u := range live {
@@ -68,7 +68,7 @@ func (m *message) publish(to devices.Publisher, live []devices.Update) outcome {
 	return m.deliver(to, live, readings)
 }
 
-// maxUnacknowledged is how many messages of a broker may wait for the disk. Then reading waits too.
+// maxUnacknowledged is how many of a broker's messages may wait for the disk before reading pauses.
 const maxUnacknowledged = 1024
 
 // acknowledger acknowledges a broker's messages in order, each once its readings are on disk. Reading
@@ -95,17 +95,17 @@ func newAcknowledger() *acknowledger {
 	return a
 }
 
-// receive hands a message to take. One that cannot be stored is counted and acknowledged all the
-// same: in a clean session the broker would not send it again, but only stop sending others.
-func (a *acknowledger) receive(m message, qos byte, take func(message), acknowledge func()) {
+// receive passes a message to handle. A message that cannot be stored is counted and still acknowledged.
+// In a clean session the broker would not resend it, but would stop sending other messages.
+func (a *acknowledger) receive(m message, qos byte, handle func(message), acknowledge func()) {
 	m.receipt = &receipt{}
 	if qos == 0 {
-		take(m)
+		handle(m)
 		return
 	}
 	r := m.receipt
 	r.delivery = &devices.Delivery{}
-	take(m)
+	handle(m)
 	select {
 	case a.queue <- func(ctx context.Context) {
 		err := r.delivery.Wait(ctx)

@@ -14,17 +14,17 @@ const SettingProtectCommands = "protect_commands"
 
 // Request is a command that a client publishes for a device.
 type Request struct {
-	// Need is the right that it needs on each of Contexts, beside what its topic's Place needs.
+	// Need is the right that it needs on each of Contexts, in addition to what its topic's Place needs.
 	Need model.Right
 	// Contexts are given by their segments below the broker. There is at least one.
 	Contexts [][]string
 	// Action says what it does, or is empty. It is never a whole payload, which may hold a secret.
 	Action string
-	// Guarded is set if it can reach a lock.
+	// Guarded is set if it can affect a door lock.
 	Guarded bool
 }
 
-// effect is what a message makes a device do. A greater one needs at least the rights of a lesser.
+// effect is what a message makes a device do. A higher effect needs at least the rights of a lower one.
 type effect uint8
 
 const (
@@ -34,15 +34,15 @@ const (
 	reachesLock // directly, or by reconfiguring a gateway
 )
 
-// intent is a message as a firmware understands it.
+// intent is the meaning of a message to a particular firmware.
 type intent struct {
 	effect effect
 	action string
 	topics []string // of the contexts that it acts on; none stands for the message's own
 }
 
-// and returns the intent with the greater effect, or the sum of two equal ones.
-func (i intent) and(other intent) intent {
+// combine returns the intent with the higher effect. If the effects are equal, it merges the topics.
+func (i intent) combine(other intent) intent {
 	switch {
 	case other.effect > i.effect:
 		return other
@@ -57,8 +57,9 @@ func concernsFirmware(level string) bool {
 	return slices.Contains([]string{commandLevel, "cmnd", "command", "rpc"}, level) || strings.EqualFold(level, "bridge")
 }
 
-// Request reports whether a message is a command, and what that needs. The answer depends on the payload
-// and on what gateways have announced, so it must not be cached. A message is held if it is retained or a last will.
+// Request reports whether a message is a command, and which right it needs. The answer depends on the
+// payload and on what gateways have announced, so it must not be cached. isHeld is true for a retained
+// message or a last will, which is delivered later.
 func (g *Gateway) Request(r *Route, payload []byte, isHeld bool) (_ Request, isCommand bool) {
 	p := &r.Place
 	if !p.concernsFirmware && !p.profileCommand {
@@ -66,7 +67,7 @@ func (g *Gateway) Request(r *Route, payload []byte, isHeld bool) (_ Request, isC
 	}
 
 	levels := strings.Split(r.Topic, "/")
-	in := g.zigbeeIntent(levels, payload, isHeld).and(tasmotaIntent(levels, payload)).and(shellyIntent(levels, payload))
+	in := g.zigbeeIntent(levels, payload, isHeld).combine(tasmotaIntent(levels, payload)).combine(shellyIntent(levels, payload))
 	request := Request{Need: p.Need, Action: in.action, Guarded: in.effect == reachesLock}
 	isOperable := in.effect == switchesOutput && g.cfg.OperateOutputs
 	switch {

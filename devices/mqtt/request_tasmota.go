@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// maxTasmotaTopic is where Tasmota cuts a topic off, so that another level may become the command.
+// maxTasmotaTopic is the length at which Tasmota truncates a topic. In a longer topic, another level may
+// become the command.
 const maxTasmotaTopic = 150
 
 var (
@@ -16,7 +17,8 @@ var (
 	tasmotaMoves   = []string{"shutteropen", "shutterclose", "shutterstop"}
 	tasmotaQueries = []string{"status", "state", "zbstatus", "zbinfo", "zbping"}
 
-	// tasmotaStep is a step of a Backlog, which may repeat that word, and may have a topic before its command.
+	// tasmotaStep matches one step of a Backlog. The step may repeat the word "backlog", and may have a
+	// topic before its command.
 	tasmotaStep = regexp.MustCompile(`(?s)^\s*(?:backlog\s*)*(?:\w*/)*(\w*)(.*)$`)
 	// zigbeeBridgeCommand finds a command for Tasmota's Zigbee gateway, also within a rule or a script.
 	zigbeeBridgeCommand = regexp.MustCompile(`(\b|_|backlog)zb[a-z]`)
@@ -62,7 +64,7 @@ func tasmotaEffect(name, value string) effect {
 		return noEffect
 	case isOutput, slices.Contains(tasmotaMoves, name):
 		return switchesOutput
-	case name == "zbsend" && sparesLocks([]byte(value)):
+	case name == "zbsend" && cannotAffectLocks([]byte(value)):
 		return configuresDevice
 	case zigbeeBridgeCommand.MatchString(name + " " + value):
 		return reachesLock
@@ -78,8 +80,9 @@ var (
 		`^((un)?occupied(heating|cooling)setpoint|(min|max)(heat|cool)setpointlimit|systemmode|localtemperaturecalibration)$`)
 )
 
-// sparesLocks reports whether the value of ZbSend only reads, or sets outputs and thermostats by their names.
-func sparesLocks(value []byte) bool {
+// cannotAffectLocks reports whether the value of ZbSend only reads, or only sets outputs and thermostats
+// by name.
+func cannotAffectLocks(value []byte) bool {
 	members := membersOf(value)
 	for name := range members {
 		if !slices.Contains([]string{"device", "group", "endpoint", "read", "send", "write"}, name) {

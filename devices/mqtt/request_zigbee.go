@@ -24,14 +24,14 @@ var bridgeQueries = []string{
 	"config/devices", "config/devices/get", "config/groups", "ota_update/check",
 }
 
-// zigbeeIntent reads a message as each gateway would that receives it.
+// zigbeeIntent returns the meaning of a message to every Zigbee2MQTT gateway that would receive it.
 func (g *Gateway) zigbeeIntent(levels []string, payload []byte, isHeld bool) (in intent) {
 	topic := strings.Join(levels, "/")
 	bases := g.targets.basesOf(topic)
 	for _, base := range bases {
-		in = in.and(bridgeIntent(base, topic))
+		in = in.combine(bridgeIntent(base, topic))
 		if c, is := zigbeeCommandOf(levels, strings.Count(base, "/")+1, payload); is {
-			in = in.and(g.commandIntent(&c))
+			in = in.combine(g.commandIntent(&c))
 		}
 	}
 	if len(bases) > 0 {
@@ -44,7 +44,7 @@ func (g *Gateway) zigbeeIntent(levels []string, payload []byte, isHeld bool) (in
 	}
 	if c, is := zigbeeCommandOf(levels, 1, payload); is && c.movesLock() {
 		in = intent{configuresDevice, c.action(), []string{c.target}}
-		if isHeld || g.targets.mayLackBase(g.cfg.MaxDevices) { // a gateway that connects later receives what is held
+		if isHeld || g.targets.mayLackBase(g.cfg.MaxDevices) { // a gateway that connects later still receives a held message
 			in.effect = reachesLock
 		}
 		return in
@@ -74,7 +74,8 @@ type zigbeeCommand struct {
 	attributes map[string]json.RawMessage
 }
 
-// zigbeeCommandOf reads a command below a base topic of some levels. The first get or set ends the target.
+// zigbeeCommandOf parses a command. baseLevels is the number of levels in the gateway's base topic. The
+// target ends at the first level that is get or set.
 func zigbeeCommandOf(levels []string, baseLevels int, payload []byte) (c zigbeeCommand, is bool) {
 	verb := baseLevels + 1
 	for verb < len(levels) && levels[verb] != commandLevel && levels[verb] != "get" {
@@ -117,7 +118,7 @@ func (c *zigbeeCommand) movesLock() bool {
 	return !c.all(func(attribute, word string) bool { return !isState(attribute) || !slices.Contains(lockStates, word) })
 }
 
-// meansNothingToLock reports whether only an output obeys an attribute.
+// meansNothingToLock reports whether an attribute can affect only an output, and never a lock.
 func meansNothingToLock(attribute, word string) bool {
 	if isState(attribute) {
 		return slices.Contains(outputStates, word)
@@ -158,8 +159,9 @@ func (g *Gateway) commandIntent(c *zigbeeCommand) intent {
 	return in
 }
 
-// mayMoveLock reports whether a lock could obey the command for an output. A forged list can declare a lock as one.
-func (g *Gateway) mayMoveLock(m *send) bool {
+// mayMoveLock reports whether a command that is meant for an output could move a lock. This can happen if
+// a forged device list declares the lock as an output.
+func (g *Gateway) mayMoveLock(m *outgoing) bool {
 	return slices.ContainsFunc(g.targets.basesOf(m.topic), func(base string) bool {
 		c, is := zigbeeCommandOf(strings.Split(m.topic, "/"), strings.Count(base, "/")+1, m.payload)
 		return is && g.commandIntent(&c).effect == reachesLock && !c.all(meansNothingToLock)

@@ -11,7 +11,8 @@ import (
 // maxKnownLocksBytes keeps KnownLocks, as JSON, within one record of the store.
 const maxKnownLocksBytes = 1_000_000
 
-// KnownLocks is what a gateway must remember between its runs, since the retained lists can be forged.
+// KnownLocks holds the Zigbee door locks that a Gateway has learned of. It must be stored between runs,
+// because the retained device lists can be forged.
 type KnownLocks struct {
 	Targets []LockTarget `json:"targets,omitempty"`
 	// Incomplete says that some did not fit, so any target may be a lock.
@@ -27,7 +28,8 @@ type LockTarget struct {
 	Members []string `json:"members,omitempty"` // the topics of a group's locks
 }
 
-// KnownLocks returns the locks, unless no list has arrived and none was forgotten since its last call.
+// KnownLocks returns the locks. mayDiffer is false, and the result empty, if no list has arrived and no
+// lock was forgotten since the last call.
 func (g *Gateway) KnownLocks() (known KnownLocks, mayDiffer bool) {
 	z := &g.targets
 	z.mu.Lock()
@@ -88,8 +90,8 @@ func (g *Gateway) LearnLocks(retained iter.Seq2[string, []byte]) {
 	}
 }
 
-// forget puts the locks and their groups at and below a topic in doubt, with their addresses, until a list
-// describes them again. It reports whether there was one.
+// forget clears what is known about the locks at and below a topic, including their addresses and groups.
+// Commands to them count as doubtful until a list describes them again. It reports whether there were any.
 func (z *zigbeeTargets) forget(top string) (found bool) {
 	z.mu.Lock()
 	defer z.mu.Unlock()

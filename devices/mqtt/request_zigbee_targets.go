@@ -9,13 +9,14 @@ import (
 
 const (
 	defaultZigbeeBase = "zigbee2mqtt"
-	// targetsPerDevice allows for a name, an address, and both of a group.
+	// targetsPerDevice allows for a device's name and address, and a group's name and number.
 	targetsPerDevice = 4
 	maxGroupMembers  = 256
 )
 
-// zigbeeTargets knows which names below the gateways' topics reach a lock. A gateway needs only operate to
-// publish its lists, so whoever shares that right can forge one. Therefore no list takes a lock away.
+// zigbeeTargets records which command targets reach a door lock. Publishing a device list needs only the
+// right "operate", so anybody with that right can forge one. A list can therefore add locks, but never
+// remove them.
 type zigbeeTargets struct {
 	mu      sync.RWMutex // guards the rest, and the targets
 	bases   map[string]bool
@@ -42,7 +43,8 @@ type zigbeeEntry struct {
 	Members    []zigbeeEntry
 }
 
-// isLock leaves out the child lock of a thermostat or a plug, which older gateways declare as a lock.
+// isLock reports whether the entry is a door lock. It excludes the child lock of a thermostat or a plug,
+// which older gateways also declare as a lock.
 func (e *zigbeeEntry) isLock() bool {
 	locksButtons := func(feature expose) bool { return strings.Contains(feature.Property, "_lock") }
 	return slices.ContainsFunc(e.Definition.Exposes, func(exposed expose) bool {
@@ -57,7 +59,7 @@ func (z *zigbeeTargets) learn(topic string, payload []byte, maxDevices int) {
 	if leaf == "devices" || leaf == "groups" {
 		_ = json.Unmarshal(payload, &list) // one odd field does not spoil the others
 	}
-	isState := leaf == "state" && presenceOf(payload, false) != unsaid
+	isState := leaf == "state" && presenceOf(payload, false) != presenceUnknown
 	if list == nil && !isState {
 		return
 	}
@@ -101,7 +103,7 @@ func (z *zigbeeTargets) describe(base string, e *zigbeeEntry, limit int) {
 	}
 }
 
-// target finds or adds a target. Beyond the limit it is not stored, so commands to it are in doubt.
+// target finds or adds a target. Beyond the limit it is not stored, so commands to it count as doubtful.
 func (z *zigbeeTargets) target(topic string, limit int) *zigbeeTarget {
 	t := z.byTopic[topic]
 	if t == nil {
@@ -125,7 +127,7 @@ func (z *zigbeeTargets) basesOf(topic string) (bases []string) {
 	return bases
 }
 
-// mayLackBase reports whether a gateway that has announced itself may be unknown.
+// mayLackBase reports whether some gateway may be unknown because a limit was reached.
 func (z *zigbeeTargets) mayLackBase(maxDevices int) bool {
 	z.mu.RLock()
 	defer z.mu.RUnlock()
@@ -135,11 +137,12 @@ func (z *zigbeeTargets) mayLackBase(maxDevices int) bool {
 // resolution is what the target of a command stands for.
 type resolution struct {
 	device, endpoint string   // the topic on which it reports, and the level after its name
-	locks            []string // the topics of those that it reaches
+	locks            []string // the topics of the locks that it reaches
 	doubtful         bool     // it may reach a lock that is not known
 }
 
-// resolve takes the last level of a target as an endpoint, unless the whole is a name.
+// resolve looks up the target of a command. If the whole target is not a known name, its last level is
+// taken as an endpoint.
 func (z *zigbeeTargets) resolve(target string) (r resolution) {
 	z.mu.RLock()
 	defer z.mu.RUnlock()

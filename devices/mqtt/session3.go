@@ -25,7 +25,7 @@ type session3 struct {
 	pending map[uint16]chan packets.ControlPacket
 }
 
-func (b *broker) connect3(ctx context.Context, conn *bounded, will *send, take func(message)) (session, error) {
+func (b *broker) connect3(ctx context.Context, conn *bounded, will *outgoing, handle func(message)) (session, error) {
 	connect := packets.NewControlPacket(packets.Connect).(*packets.ConnectPacket)
 	connect.ProtocolName, connect.ProtocolVersion = "MQTT", conn.version
 	if conn.version == version31 {
@@ -66,14 +66,14 @@ func (b *broker) connect3(ctx context.Context, conn *bounded, will *send, take f
 	}
 	s := &session3{conn: conn, failed: make(chan error, 1), done: make(chan struct{}), pending: map[uint16]chan packets.ControlPacket{}}
 	s.workers.Go(func() {
-		s.failed <- s.read(take)
+		s.failed <- s.read(handle)
 		close(s.done)
 	})
 	s.workers.Go(s.ping)
 	return s, nil
 }
 
-func (s *session3) read(take func(message)) error {
+func (s *session3) read(handle func(message)) error {
 	acks := newAcknowledger()
 	defer acks.close()
 	for {
@@ -84,7 +84,7 @@ func (s *session3) read(take func(message)) error {
 		}
 		switch p := packet.(type) {
 		case *packets.PublishPacket:
-			acks.receive(message{topic: p.TopicName, payload: p.Payload, retained: p.Retain, duplicate: p.Dup, at: model.TimeOf(time.Now())}, p.Qos, take, s.acknowledgement(p.MessageID))
+			acks.receive(message{topic: p.TopicName, payload: p.Payload, retained: p.Retain, duplicate: p.Dup, at: model.TimeOf(time.Now())}, p.Qos, handle, s.acknowledgement(p.MessageID))
 		case *packets.PubackPacket, *packets.SubackPacket:
 			if waiter := s.claim(packet.Details().MessageID); waiter != nil {
 				waiter <- packet
@@ -165,7 +165,7 @@ func (s *session3) subscribe(ctx context.Context, filters []string) ([]byte, err
 	return nil, err
 }
 
-func (s *session3) publish(ctx context.Context, m send) error {
+func (s *session3) publish(ctx context.Context, m outgoing) error {
 	p := packets.NewControlPacket(packets.Publish).(*packets.PublishPacket)
 	p.TopicName = m.topic
 	p.Payload = m.payload

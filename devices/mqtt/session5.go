@@ -19,7 +19,7 @@ type session5 struct {
 	acks   *acknowledger
 }
 
-func (b *broker) connect5(ctx context.Context, conn *bounded, will *send, take func(message)) (session, error) {
+func (b *broker) connect5(ctx context.Context, conn *bounded, will *outgoing, handle func(message)) (session, error) {
 	s := &session5{failed: make(chan error, 1), maxQoS: 1, acks: newAcknowledger()}
 	fail := func(err error) {
 		select {
@@ -35,7 +35,7 @@ func (b *broker) connect5(ctx context.Context, conn *bounded, will *send, take f
 		},
 		OnPublishReceived: []func(paho.PublishReceived) (bool, error){func(p paho.PublishReceived) (bool, error) {
 			m := message{topic: p.Packet.Topic, payload: p.Packet.Payload, retained: p.Packet.Retain, duplicate: p.Packet.Duplicate(), at: model.TimeOf(time.Now())}
-			s.acks.receive(m, p.Packet.QoS, take, func() { _ = p.Client.Ack(p.Packet) }) // it fails only after the connection
+			s.acks.receive(m, p.Packet.QoS, handle, func() { _ = p.Client.Ack(p.Packet) }) // it fails only if the connection has ended
 			return true, nil
 		}},
 	})
@@ -91,7 +91,7 @@ func (s *session5) subscribe(ctx context.Context, filters []string) ([]byte, err
 	return nil, err
 }
 
-func (s *session5) publish(ctx context.Context, m send) error {
+func (s *session5) publish(ctx context.Context, m outgoing) error {
 	_, err := s.client.Publish(ctx, &paho.Publish{Topic: m.topic, Payload: m.payload, QoS: min(m.qos, s.maxQoS), Retain: m.retain})
 	return err
 }

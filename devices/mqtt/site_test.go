@@ -68,7 +68,7 @@ func (s *site) restart(retained ...string) {
 	s.Restore(maps.All(all))
 }
 
-func (s *site) take(from *Sender, text string) error {
+func (s *site) handle(from *Sender, text string) error {
 	topic, payload, _ := strings.Cut(text, " ")
 	place, err := s.cfg.Mapping.Place(topic)
 	s.must(err)
@@ -91,7 +91,7 @@ func (s *site) connect(id, will string) *peer {
 
 func (p *peer) says(messages ...string) *peer {
 	for _, text := range messages {
-		p.site.must(p.site.take(&p.Sender, text))
+		p.site.must(p.site.handle(&p.Sender, text))
 	}
 	return p
 }
@@ -109,7 +109,7 @@ func (s *site) listenersOf(topic string) []Listener {
 
 func (p *peer) dies() {
 	p.site.End(&p.Sender, Died)
-	p.site.must(p.site.take(nil, p.lastWill))
+	p.site.must(p.site.handle(nil, p.lastWill))
 }
 
 func (p *peer) leaves() { p.site.End(&p.Sender, Disconnected) }

@@ -14,7 +14,7 @@ import (
 // has arrived.
 type sparkplug struct {
 	group, edge string
-	most        int
+	maxDevices  int
 
 	to      devices.Publisher // publisher for the current connection
 	node    *unit
@@ -22,11 +22,11 @@ type sparkplug struct {
 	namer   devices.Namer
 	stored  map[string]*model.Schema // schemas of devices from before a restart, by segment; nil until needed
 
-	synced   bool   // no message has been missed since the edge node's birth message
-	seq      uint64 // sequence number of the last message
-	lastHash uint64 // hash of the last message, to recognise a redelivery
-	bdSeq    *uint64
-	doubted  time.Time // when a death message arrived that does not match the current birth; zero once a message follows
+	synced           bool   // no message has been missed since the edge node's birth message
+	seq              uint64 // sequence number of the last message
+	lastHash         uint64 // hash of the last message, to recognise a redelivery
+	bdSeq            *uint64
+	unmatchedDeathAt time.Time // when a death message arrived that does not match the current birth; zero once a message follows
 
 	rebirth rebirth
 
@@ -42,13 +42,14 @@ const (
 	metricBirth      = "bdSeq"
 	metricRebirth    = "Node Control/Rebirth"
 
-	// birthGrace is how long a device's birth may follow its node's, and a message a doubtful death.
+	// birthGrace is how long to wait for a device's birth after its node's birth. It is also how long to
+	// wait for another message after a death that does not match the current birth.
 	birthGrace = 10 * time.Second
 )
 
 var hashSeed = maphash.MakeSeed()
 
-func newSparkplug(text, host string, most int) (*sparkplug, error) {
+func newSparkplug(text, host string, limit int) (*sparkplug, error) {
 	group, edge, both := strings.Cut(text, "/")
 	twoLevels := both && !strings.Contains(edge, "/")
 	bothNamed := group != "" && edge != ""
@@ -58,7 +59,7 @@ func newSparkplug(text, host string, most int) (*sparkplug, error) {
 	if host != "" && (checkTopic(host) != nil || strings.Contains(host, "/")) {
 		return nil, devices.BadSetting("host_id", "%.80q cannot be a host application ID", host)
 	}
-	return &sparkplug{group: group, edge: edge, most: most, node: &unit{name: edge, segment: nodeSegment}, devices: map[string]*unit{}}, nil
+	return &sparkplug{group: group, edge: edge, maxDevices: limit, node: &unit{name: edge, segment: nodeSegment}, devices: map[string]*unit{}}, nil
 }
 
 func (s *sparkplug) topic(verb, device string) string {
@@ -74,7 +75,8 @@ func (s *sparkplug) filters() []string {
 	return []string{own("NBIRTH"), own("NDATA"), own("NDEATH"), own("DBIRTH") + "/+", own("DDATA") + "/+", own("DDEATH") + "/+"}
 }
 
-// begin publishes what is known as stale: messages may have been missed. A birth ends that.
+// begin publishes the known values as stale, since messages may have been missed. A birth makes them
+// good again.
 func (s *sparkplug) begin(publish devices.Publisher) {
 	s.to = publish
 	s.synced = false
@@ -96,31 +98,31 @@ func (s *sparkplug) each(do func(*unit)) {
 }
 
 // connected asks for a birth: births are sent once, and not retained.
-func (s *sparkplug) connected(tell func(send)) {
+func (s *sparkplug) connected(sendNow func(outgoing)) {
 	s.rebirth.possible = true
-	s.askBirth(time.Now(), tell)
+	s.requestRebirth(time.Now(), sendNow)
 }
 
-func (s *sparkplug) tick(now time.Time, tell func(send)) {
-	if !s.doubted.IsZero() && now.Sub(s.doubted) > birthGrace {
+func (s *sparkplug) tick(now time.Time, sendNow func(outgoing)) {
+	if !s.unmatchedDeathAt.IsZero() && now.Sub(s.unmatchedDeathAt) > birthGrace {
 		s.loseSync()
 	}
 	for _, u := range s.devices {
 		if !u.awaited.IsZero() && now.Sub(u.awaited) > birthGrace {
-			u.die(model.TimeOf(now))
+			u.markDead(model.TimeOf(now))
 		}
 	}
-	s.askBirth(now, tell)
+	s.requestRebirth(now, sendNow)
 	s.showStatus(now)
 }
 
-func (s *sparkplug) askBirth(now time.Time, tell func(send)) {
+func (s *sparkplug) requestRebirth(now time.Time, sendNow func(outgoing)) {
 	if !s.rebirth.due(now) {
 		return
 	}
 	at := uint64(now.UnixMilli())
 	p := payload{timestamp: at, metrics: []metric{{name: metricRebirth, timestamp: at, datatype: typeBoolean, kind: kindBool, bits: 1}}}
-	tell(send{topic: s.topic("NCMD", ""), payload: p.encode()})
+	sendNow(outgoing{topic: s.topic("NCMD", ""), payload: p.encode()})
 }
 
 // loseSync marks everything stale until the next birth: a missing message may have changed any value.
@@ -129,24 +131,24 @@ func (s *sparkplug) loseSync() {
 		s.each(func(u *unit) { u.mark(model.QualityStale) })
 	}
 	s.synced = false
-	s.doubted = time.Time{}
+	s.unmatchedDeathAt = time.Time{}
 	s.rebirth.wanted = true
 }
 
-func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcome {
+func (s *sparkplug) handle(_ devices.Publisher, m message, sendNow func(outgoing)) outcome {
 	parts := append(strings.Split(m.topic, "/"), "", "", "", "")
 	verb, device := parts[2], parts[4]
-	defer s.askBirth(m.at.Std(), tell)
+	defer s.requestRebirth(m.at.Std(), sendNow)
 	hash := maphash.Bytes(hashSeed, m.payload) ^ maphash.String(hashSeed, m.topic)
 	if hash == s.lastHash && verb != "NBIRTH" {
-		return taken
+		return accepted
 	}
 	s.lastHash = hash
 	p, err := decodePayload(m.payload)
 	switch {
 	case verb == "NDEATH": // a node death message counts whatever its payload is
-		s.die(&p, m.at)
-		return taken
+		s.handleNodeDeath(&p, m.at)
+		return accepted
 	case err != nil || m.tooLarge() || strings.HasPrefix(verb, "D") == (device == ""):
 		s.loseSync()
 		if strings.HasSuffix(verb, "BIRTH") {
@@ -154,7 +156,7 @@ func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcom
 		}
 		return refused
 	case verb == "NBIRTH":
-		return s.bear(&p, m)
+		return s.handleNodeBirth(&p, m)
 	}
 	// Sequence numbers run from 0 to 255, though some nodes keep counting. An absent one means 0,
 	// which proto3 omits.
@@ -162,30 +164,31 @@ func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcom
 	if !s.synced || m.retained || !inSequence {
 		s.loseSync()
 	}
-	s.seq, s.doubted = p.seq, time.Time{}
-	return s.message(verb, device, &p, &m)
+	s.seq, s.unmatchedDeathAt = p.seq, time.Time{}
+	return s.dispatch(verb, device, &p, &m)
 }
 
-func (s *sparkplug) message(verb, device string, p *payload, m *message) outcome {
+// dispatch handles NDATA, DBIRTH, DDATA and DDEATH.
+func (s *sparkplug) dispatch(verb, device string, p *payload, m *message) outcome {
 	u := s.node
 	if device != "" {
 		u = s.devices[device]
 	}
 	switch {
-	case u == nil && len(s.devices) >= s.most:
+	case u == nil && len(s.devices) >= s.maxDevices:
 		return leftOut
 	case verb == "DDEATH":
 		if u != nil {
-			u.die(m.at)
+			u.markDead(m.at)
 		}
-		return taken
+		return accepted
 	case verb == "DBIRTH":
 		if u == nil {
 			u = &unit{name: device}
 			s.devices[device] = u
 		}
 		s.rebirth.forget(device)
-		return s.born(u, p, m)
+		return s.applyBirth(u, p, m)
 	case u == nil || !u.online || !u.awaited.IsZero():
 		s.rebirth.miss(device)
 		return refused
@@ -200,10 +203,10 @@ func (s *sparkplug) message(verb, device string, p *payload, m *message) outcome
 	return result
 }
 
-// bear handles an edge node's birth message. Its devices are stale until their own births follow. A
+// handleNodeBirth handles NBIRTH. The node's devices are stale until their own births follow. A
 // retained birth may be months old, so it triggers a rebirth request.
-func (s *sparkplug) bear(p *payload, m message) outcome {
-	s.seq, s.bdSeq, s.doubted = p.seq, p.bdSeq(), time.Time{}
+func (s *sparkplug) handleNodeBirth(p *payload, m message) outcome {
+	s.seq, s.bdSeq, s.unmatchedDeathAt = p.seq, p.bdSeq(), time.Time{}
 	s.synced, s.rebirth.wanted = !m.retained, m.retained
 	s.bornAt = m.at.Std()
 	s.sharesOutage = false
@@ -213,23 +216,25 @@ func (s *sparkplug) bear(p *payload, m message) outcome {
 			u.mark(model.QualityStale)
 		}
 	}
-	return s.born(s.node, p, &m)
+	return s.applyBirth(s.node, p, &m)
 }
 
-// die takes the death of the node, which is its will. One with another bdSeq belongs to an earlier
-// connection, unless the node numbers them wrongly: then no message follows it, and tick notices that.
-func (s *sparkplug) die(p *payload, at model.Time) {
+// handleNodeDeath handles NDEATH, which is the node's last will. A death with another bdSeq belongs to an
+// earlier connection and is ignored. If the node merely numbers them wrongly, no further message
+// follows, and tick notices that.
+func (s *sparkplug) handleNodeDeath(p *payload, at model.Time) {
 	if bdSeq := p.bdSeq(); bdSeq != nil && s.bdSeq != nil && *bdSeq != *s.bdSeq {
-		s.doubted = at.Std()
+		s.unmatchedDeathAt = at.Std()
 		return
 	}
 	s.synced = false
-	s.doubted = time.Time{}
+	s.unmatchedDeathAt = time.Time{}
 	s.rebirth.wanted = false
-	s.each(func(u *unit) { u.die(at) })
+	s.each(func(u *unit) { u.markDead(at) })
 }
 
-func (s *sparkplug) born(u *unit, p *payload, m *message) outcome {
+// applyBirth declares a unit's metrics, creates its contexts and publishes the birth's values.
+func (s *sparkplug) applyBirth(u *unit, p *payload, m *message) outcome {
 	if u.metrics == nil && s.restore(u) != nil {
 		return refused
 	}
@@ -238,7 +243,7 @@ func (s *sparkplug) born(u *unit, p *payload, m *message) outcome {
 		u.online = false // so that the unit's next data message triggers a rebirth request
 		return refused
 	}
-	result := u.born(p, m, s.synced)
+	result := u.applyBirth(p, m, s.synced)
 	if left > 0 {
 		return leftOut
 	}

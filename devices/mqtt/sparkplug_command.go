@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// write is the command that sets a metric.
-func (s *sparkplug) write(at []string, variable string, _ int, value model.Value) (order, error) {
+// write builds the command that sets a metric.
+func (s *sparkplug) write(at []string, variable string, _ int, value model.Value) (setCommand, error) {
 	var u *unit
 	topic := s.topic("NCMD", "")
 	if len(at) > 0 && at[0] == nodeSegment {
@@ -24,22 +24,22 @@ func (s *sparkplug) write(at []string, variable string, _ int, value model.Value
 		at = at[2:]
 	}
 	if u == nil {
-		return order{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
+		return setCommand{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
 	}
 	b, err := u.target(at, variable)
 	if err != nil {
-		return order{}, err
+		return setCommand{}, err
 	}
 
 	now := uint64(time.Now().UnixMilli())
 	m, err := u.command(b, value, s.synced && u.awaited.IsZero())
 	if err != nil {
-		return order{}, err
+		return setCommand{}, err
 	}
 	m.timestamp = now
 	p := payload{timestamp: now, metrics: []metric{m}}
 
-	o := order{send: send{topic: topic, payload: p.encode()}, caution: b.limits.check(value)}
+	o := setCommand{outgoing: outgoing{topic: topic, payload: p.encode()}, caution: b.limits.check(value)}
 	o.latest = func() (devices.Update, uint32) { return u.latest(b.name) }
 	encoded, _ := b.encode(value)   // it has just succeeded
 	o.wanted, _ = b.value(&encoded) // rounded as the metric's type requires
@@ -144,7 +144,7 @@ func (b *birthMetric) encode(value model.Value) (metric, error) {
 	return m, nil
 }
 
-// limitsOf are the least and the greatest number of a whole data type.
+// limitsOf returns the minimum and maximum of an integer data type.
 func limitsOf(datatype uint32) (low, high int64) {
 	switch {
 	case datatype < typeInt64:

@@ -12,8 +12,8 @@ type unitStatus struct {
 	shown           status
 }
 
-// showStatus says which units are down. The devices of a dead edge node keep their status, so that it
-// alone raises an alert.
+// showStatus publishes which units are down. The devices of a dead edge node keep their status, so that
+// only the edge node raises an alert.
 func (s *sparkplug) showStatus(now time.Time) {
 	edge := status{label: s.group + "/" + s.edge}
 	switch {

@@ -64,7 +64,7 @@ type edge struct {
 	schema protoreflect.MessageDescriptor
 }
 
-func (e *edge) tell(verb, device, text string) {
+func (e *edge) sendNow(verb, device, text string) {
 	e.t.Helper()
 	m := dynamicpb.NewMessage(e.schema)
 	if err := prototext.Unmarshal([]byte(text), m); err != nil {
@@ -122,13 +122,13 @@ func TestSparkplug(t *testing.T) {
 	if joined := strings.Join(first, "\n"); !strings.Contains(joined, `spBv1.0/STATE/hq {"online":true,`) || !strings.Contains(joined, "spBv1.0/plant/NCMD/edge ") || !strings.Contains(joined, metricRebirth) {
 		t.Errorf("after connecting were told\n%q", first)
 	}
-	e.tell("NBIRTH", "", nodeBirth)
+	e.sendNow("NBIRTH", "", nodeBirth)
 	said(t, record, "Firmware", "2.1", good, "node")
 	said(t, record, "Uptime", "12", good, "node")
 	if at := record.At("node").Named("Uptime").Source; at != model.Time(1700000000500*1_000_000) {
 		t.Errorf("the source time is %s", at)
 	}
-	e.tell("DBIRTH", "press", pressBirth)
+	e.sendNow("DBIRTH", "press", pressBirth)
 	for name, want := range map[string]string{
 		"Line_1.Speed": "2.5", "Line_1.Speed_2": "-5", "Small": "-8", "Running": "true", "Since": "2023-11-14T22:13:20Z", "Ratio": "0.5", "online": "true",
 	} {
@@ -136,20 +136,20 @@ func TestSparkplug(t *testing.T) {
 	}
 	said(t, record, "Unknown", model.Value{}.String(), model.QualityNotRead, "devices", "press")
 	said(t, record, "Big", model.Value{}.String(), model.Quality{Level: model.Bad, Reason: model.ReasonRange}, "devices", "press")
-	e.tell("DDATA", "press", `timestamp: 1700000001000 seq: 2 metrics { alias: 10 double_value: 3.5 } metrics { alias: 13 is_historical: true boolean_value: false }`)
+	e.sendNow("DDATA", "press", `timestamp: 1700000001000 seq: 2 metrics { alias: 10 double_value: 3.5 } metrics { alias: 13 is_historical: true boolean_value: false }`)
 	said(t, record, "Line_1.Speed", "3.5", good, "devices", "press")
 	said(t, record, "Running", "true", good, "devices", "press")
-	e.tell("NDATA", "", `timestamp: 1700000001000 seq: 3 metrics { name: "Uptime" long_value: 13 }`)
+	e.sendNow("NDATA", "", `timestamp: 1700000001000 seq: 3 metrics { name: "Uptime" long_value: 13 }`)
 	said(t, record, "Uptime", "13", good, "node")
-	e.tell("DDEATH", "press", `timestamp: 1700000002000 seq: 4`)
+	e.sendNow("DDEATH", "press", `timestamp: 1700000002000 seq: 4`)
 	said(t, record, "online", "false", good, "devices", "press")
 	said(t, record, "Line_1.Speed", "3.5", model.QualityNoReply, "devices", "press")
-	e.tell("DBIRTH", "press", strings.Replace(pressBirth, "seq: 1", "seq: 5", 1))
+	e.sendNow("DBIRTH", "press", strings.Replace(pressBirth, "seq: 1", "seq: 5", 1))
 	said(t, record, "Line_1.Speed", "2.5", good, "devices", "press")
-	e.tell("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 6 }`) // of an earlier life, late
-	e.tell("DDATA", "press", `seq: 6 metrics { alias: 10 double_value: 4.5 }`)
+	e.sendNow("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 6 }`) // of an earlier life, late
+	e.sendNow("DDATA", "press", `seq: 6 metrics { alias: 10 double_value: 4.5 }`)
 	said(t, record, "Line_1.Speed", "4.5", good, "devices", "press")
-	e.tell("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 7 }`)
+	e.sendNow("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 7 }`)
 	said(t, record, "online", "false", good, "node")
 	said(t, record, "Line_1.Speed", "4.5", model.QualityNoReply, "devices", "press")
 	for _, c := range record.Complaints() {
@@ -161,19 +161,19 @@ func TestSparkplug(t *testing.T) {
 func TestSparkplugGap(t *testing.T) {
 	e, d, record := startEdge(t)
 	stream(t, d, record)
-	e.tell("NBIRTH", "", nodeBirth)
+	e.sendNow("NBIRTH", "", nodeBirth)
 	said(t, record, "Uptime", "12", good, "node")
 	d.mu.Lock()
 	d.view.(*sparkplug).rebirth.next = time.Time{} // long ago
 	d.mu.Unlock()
 	heard := e.broker.subscribe(t, "spBv1.0/plant/NCMD/edge", 1)
-	e.tell("NDATA", "", `seq: 2 metrics { name: "Uptime" long_value: 99 }`)
+	e.sendNow("NDATA", "", `seq: 2 metrics { name: "Uptime" long_value: 99 }`)
 	if got := heard(); !strings.Contains(got[0], metricRebirth) {
 		t.Errorf("told was %q", got)
 	}
 	said(t, record, "Uptime", "99", model.QualityStale, "node")
 	said(t, record, "Firmware", "2.1", model.QualityStale, "node")
-	e.tell("NBIRTH", "", strings.Replace(nodeBirth, "long_value: 12", "long_value: 100", 1))
+	e.sendNow("NBIRTH", "", strings.Replace(nodeBirth, "long_value: 12", "long_value: 100", 1))
 	said(t, record, "Uptime", "100", good, "node")
 }
 
@@ -186,9 +186,9 @@ func TestBirthIsAskedForWhenConnected(t *testing.T) {
 	for range 2 { // connections, one right after the other
 		s.begin(devicetest.NewRecorder(schema))
 		data := payload{seq: 3, hasSeq: true}
-		s.take(nil, message{topic: s.topic("NDATA", ""), payload: data.encode()}, func(send) {}) // it is lost
+		s.handle(nil, message{topic: s.topic("NDATA", ""), payload: data.encode()}, func(outgoing) {}) // it is lost
 		asked := 0
-		s.connected(func(send) { asked++ })
+		s.connected(func(outgoing) { asked++ })
 		if asked != 1 {
 			t.Errorf("a birth was asked for %d times", asked)
 		}
@@ -199,8 +199,8 @@ func TestBirthIsAskedForWhenConnected(t *testing.T) {
 func TestSparkplugCommand(t *testing.T) {
 	e, d, record := startEdge(t)
 	stream(t, d, record)
-	e.tell("NBIRTH", "", nodeBirth)
-	e.tell("DBIRTH", "press", pressBirth)
+	e.sendNow("NBIRTH", "", nodeBirth)
+	e.sendNow("DBIRTH", "press", pressBirth)
 	said(t, record, "Ratio", "0.5", good, "devices", "press")
 	for _, c := range []struct {
 		at    []string
@@ -294,7 +294,7 @@ func FuzzPayload(f *testing.F) {
 		}
 		r := newRig(t)
 		for _, verb := range []string{"NBIRTH", "NDATA", "NBIRTH", "NDEATH"} {
-			r.take(r.record, message{topic: r.topic(verb, ""), payload: raw, at: 1}, func(send) {})
+			r.handle(r.record, message{topic: r.topic(verb, ""), payload: raw, at: 1}, func(outgoing) {})
 		}
 	})
 }

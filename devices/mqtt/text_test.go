@@ -25,8 +25,8 @@ func TestFirmwarePayloads(t *testing.T) {
 		{"type: time", "1772600767.25", "2026-03-04T05:06:07.25Z good"}, {"type: time", "2026-03-04 06:06:07+0100", moment}, {"type: time", "2026-03-04T06:06:07", moment},
 		{"type: time", "12", "1970-01-01T00:00:12Z uncertain/out-of-range"}, {"type: time", "20260304050607", refusedValue},
 	} {
-		v := tell(t, "options: {timezone: Europe/Berlin}\npoints:\n  p: {topic: t, "+c[0]+"}\n")
-		v.take(v.record, message{topic: "t", payload: []byte(c[1]), at: 5}, nil)
+		v := sendNow(t, "options: {timezone: Europe/Berlin}\npoints:\n  p: {topic: t, "+c[0]+"}\n")
+		v.handle(v.record, message{topic: "t", payload: []byte(c[1]), at: 5}, nil)
 		u, value := v.record.Named("p"), "-"
 		if !u.Value.IsNone() {
 			value = u.Value.String()
@@ -46,8 +46,8 @@ func TestEmptyLevelIsNoWildcard(t *testing.T) {
 }
 
 func TestExpiryNeedsNoPoll(t *testing.T) {
-	v := tell(t, "points:\n  p: {topic: t, expire: 1m}\n")
-	v.take(v.record, message{topic: "t", payload: []byte("1"), at: 5}, nil)
+	v := sendNow(t, "points:\n  p: {topic: t, expire: 1m}\n")
+	v.handle(v.record, message{topic: "t", payload: []byte("1"), at: 5}, nil)
 	v.tick(time.Unix(61, 0), nil)
 	v.says(t, "p", "1", model.QualityStale)
 }
@@ -58,7 +58,7 @@ func TestTopicsKeepTheirSegments(t *testing.T) {
 		v, _ := newTopics("#", 10)
 		v.begin(record)
 		for _, room := range order {
-			v.take(record, message{topic: "home/" + room, payload: []byte(room), at: 5}, nil)
+			v.handle(record, message{topic: "home/" + room, payload: []byte(room), at: 5}, nil)
 		}
 		said(t, record, "text", "厨房", good, "topics", "home", "unnamed")
 	}

@@ -39,15 +39,15 @@ func checkFilter(filter string) error {
 // pattern is a topic with placeholders, each written {name} and matching one level. It maps topics
 // to table rows.
 type pattern struct {
-	levels []string // "+" for a placeholder
-	open   int
+	levels           []string // "+" for a placeholder
+	placeholderCount int
 }
 
 func parsePattern(text string) (pattern, error) {
 	p := pattern{}
 	for level := range strings.SplitSeq(text, "/") {
 		if strings.HasPrefix(level, "{") && strings.HasSuffix(level, "}") {
-			p.levels, p.open = append(p.levels, "+"), p.open+1
+			p.levels, p.placeholderCount = append(p.levels, "+"), p.placeholderCount+1
 			continue
 		}
 		p.levels = append(p.levels, level)
@@ -58,7 +58,7 @@ func parsePattern(text string) (pattern, error) {
 // filter returns the topic filter to subscribe to.
 func (p *pattern) filter() string { return strings.Join(p.levels, "/") }
 
-func (p *pattern) isOpen(i int) bool { return p.levels[i] == "+" }
+func (p *pattern) isPlaceholder(i int) bool { return p.levels[i] == "+" }
 
 // overlaps reports whether some topic matches both patterns.
 func (p *pattern) overlaps(other *pattern) bool {
@@ -73,7 +73,7 @@ func (p *pattern) match(topic string) (row string, ok bool) {
 		switch {
 		case i >= len(p.levels):
 			return "", false
-		case p.isOpen(i):
+		case p.isPlaceholder(i):
 			names = append(names, level)
 		case p.levels[i] != level:
 			return "", false

@@ -13,12 +13,12 @@ import (
 
 // topics is the view without a profile: a context for each topic level, with its last message.
 type topics struct {
-	wanted []string
-	most   int
+	wanted    []string
+	maxTopics int
 
-	told      int
-	roots     map[string]*level
-	rootNamer devices.Namer
+	topicCount int // how many topics have had a message
+	roots      map[string]*level
+	rootNamer  devices.Namer
 	folder
 }
 
@@ -39,14 +39,14 @@ func (f *folder) place(publish devices.Publisher) (devices.Publisher, error) {
 
 // level is one level of topics.
 type level struct {
-	name    string
-	segment string
-	told    bool
-	to      devices.Publisher // publisher for the current connection
-	below   map[string]*level
-	namer   devices.Namer // names the topic levels below this one
-	namedBy *devices.Namer
-	last    []devices.Update
+	name       string
+	segment    string
+	hasMessage bool              // a message has arrived on this level, so it is a topic and not just a folder
+	to         devices.Publisher // publisher for the current connection
+	below      map[string]*level
+	namer      devices.Namer // names the topic levels below this one
+	namedBy    *devices.Namer
+	last       []devices.Update
 }
 
 // The variables of a topic.
@@ -65,8 +65,8 @@ var topicSchema = &model.Schema{
 	},
 }
 
-func newTopics(text string, most int) (*topics, error) {
-	t := &topics{most: most, roots: map[string]*level{}}
+func newTopics(text string, limit int) (*topics, error) {
+	t := &topics{maxTopics: limit, roots: map[string]*level{}}
 	for f := range strings.SplitSeq(text, ",") {
 		f = strings.TrimSpace(f)
 		if err := checkFilter(f); err != nil {
@@ -108,7 +108,7 @@ func (l *level) stale(above devices.Publisher) {
 	if err != nil {
 		return
 	}
-	if l.told {
+	if l.hasMessage {
 		to.Publish(marked(l.last, model.QualityStale))
 	}
 	for _, below := range l.below {
@@ -129,7 +129,7 @@ func marked(readings []devices.Update, q model.Quality) []devices.Update {
 
 const maxLevels = 32 // deeper topics are refused: a path has at most 64 segments
 
-func (t *topics) take(publish devices.Publisher, m message, _ func(send)) outcome {
+func (t *topics) handle(publish devices.Publisher, m message, _ func(outgoing)) outcome {
 	names := strings.Split(m.topic, "/")
 	if len(names) > maxLevels {
 		return refused
@@ -148,9 +148,9 @@ func (t *topics) take(publish devices.Publisher, m message, _ func(send)) outcom
 		}
 	}
 	last := l[len(l)-1]
-	if !last.told {
-		t.told++
-		last.told = true
+	if !last.hasMessage {
+		t.topicCount++
+		last.hasMessage = true
 		// A level that was only a folder becomes a topic.
 		last.to = nil
 		above := t.to
@@ -162,10 +162,10 @@ func (t *topics) take(publish devices.Publisher, m message, _ func(send)) outcom
 		}
 	}
 	last.last = readings(m)
-	if m.publish(at, last.last) != taken || m.tooLarge() {
+	if m.publish(at, last.last) != accepted || m.tooLarge() {
 		return refused
 	}
-	return taken
+	return accepted
 }
 
 // find returns the levels of a topic, and creates them if max_topics allows.
@@ -174,7 +174,7 @@ func (t *topics) find(names []string) (way []*level, ok bool) {
 	for _, name := range names {
 		next := below[name]
 		if next == nil {
-			if t.told >= t.most {
+			if t.topicCount >= t.maxTopics {
 				return nil, false
 			}
 			next = &level{name: name, namedBy: namer, below: map[string]*level{}}
@@ -183,7 +183,7 @@ func (t *topics) find(names []string) (way []*level, ok bool) {
 		way = append(way, next)
 		below, namer = next.below, &next.namer
 	}
-	return way, way[len(way)-1].told || t.told < t.most
+	return way, way[len(way)-1].hasMessage || t.topicCount < t.maxTopics
 }
 
 func (l *level) place(above devices.Publisher) (devices.Publisher, error) {
@@ -201,14 +201,14 @@ func (l *level) place(above devices.Publisher) (devices.Publisher, error) {
 
 func (l *level) child(above devices.Publisher) (devices.Publisher, error) {
 	schema := devices.FolderSchema
-	if l.told {
+	if l.hasMessage {
 		schema = topicSchema
 	}
 	return above.Child(l.segment, cmp.Or(l.name, "(empty)"), schema)
 }
 
 func readings(m message) []devices.Update {
-	text := devices.Update{Variable: topicText, Source: m.at, Value: model.String(shown(m.payload))}
+	text := devices.Update{Variable: topicText, Source: m.at, Value: model.String(displayText(m.payload))}
 	number := devices.Update{Variable: topicNumber, Source: m.at, Quality: model.QualityNotRead}
 	plain, isText := (&mapping.Content{Payload: m.payload}).PlainText()
 	switch {
@@ -224,8 +224,8 @@ func readings(m message) []devices.Update {
 	return []devices.Update{text, number, {Variable: topicRetained, Value: model.Bool(m.retained), Source: m.at}}
 }
 
-// shown returns a payload as valid UTF-8, truncated to maxTextBytes.
-func shown(payload []byte) string {
+// displayText returns a payload as valid UTF-8, truncated to maxTextBytes.
+func displayText(payload []byte) string {
 	if len(payload) > maxTextBytes {
 		end := maxTextBytes
 		for end > 0 && !utf8.RuneStart(payload[end]) {
@@ -236,11 +236,11 @@ func shown(payload []byte) string {
 	return strings.ToValidUTF8(string(payload), "\uFFFD")
 }
 
-func (t *topics) write(at []string, _ string, _ int, _ model.Value) (order, error) {
+func (t *topics) write(at []string, _ string, _ int, _ model.Value) (setCommand, error) {
 	if len(at) > 0 {
-		return order{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
+		return setCommand{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
 	}
-	return order{}, model.Errorf(model.KindUnsupported, "topics are written by publish, or by points of a profile")
+	return setCommand{}, model.Errorf(model.KindUnsupported, "topics are written by publish, or by points of a profile")
 }
 
 // forget removes the contexts of topics that have had no message.
@@ -272,6 +272,6 @@ func keep(at devices.Publisher, levels map[string]*level) {
 	at.Keep(segments)
 }
 
-func (t *topics) connected(func(send)) {}
+func (t *topics) connected(func(outgoing)) {}
 
-func (t *topics) tick(time.Time, func(send)) {}
+func (t *topics) tick(time.Time, func(outgoing)) {}

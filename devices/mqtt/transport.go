@@ -41,11 +41,11 @@ func brokerOf(s devices.Settings) (*broker, error) {
 		port = schemes[u.Scheme].port
 	}
 	b := &broker{
-		url: u, address: net.JoinHostPort(u.Hostname(), port), maxPayload: maxPayload, room: make(chan struct{}, 1),
+		url: u, address: net.JoinHostPort(u.Hostname(), port), maxPayload: maxPayload, connLock: make(chan struct{}, 1),
 		clientID: s["client_id"].Text(), user: s["user"].Text(), password: s["password"].Text(),
 	}
 	if b.clientID == "" {
-		b.clientID = drawClientID()
+		b.clientID = generateClientID()
 	}
 	b.versions = map[string][]byte{
 		"": {version5, version311}, "auto": {version5, version311}, "5": {version5}, "5.0": {version5}, "3.1.1": {version311}, "3.1": {version31},
@@ -117,7 +117,7 @@ func (s *layered) Write(p []byte) (int, error) {
 	return s.Conn.Write(p)
 }
 
-// Close skips the closing handshakes of TLS and WebSocket: MQTT has said goodbye itself.
+// Close skips the closing handshakes of TLS and WebSocket, since MQTT has sent its own DISCONNECT.
 func (s *layered) Close() error {
 	err := s.raw.Close()
 	_ = s.Conn.Close()

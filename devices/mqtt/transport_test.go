@@ -87,7 +87,7 @@ func TestVersionsAndTransports(t *testing.T) {
 			stream(t, d, record)
 			payload := strings.Repeat(" ", 40_000) // beyond the WebSocket library's default limit
 			for _, payload := range []string{payload, name} {
-				if err := d.broker.publish(t.Context(), send{topic: "t", payload: []byte(payload), qos: 1}); err != nil {
+				if err := d.broker.publish(t.Context(), outgoing{topic: "t", payload: []byte(payload), qos: 1}); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -21,7 +21,7 @@ type unit struct {
 	awaited time.Time // since when the device's birth message is expected, after its node's; zero if it is not
 	died    time.Time
 	status  unitStatus
-	reports uint32 // how many values could confirm a command
+	reports uint32 // counts the values that could confirm a command
 
 	metrics map[string]*birthMetric // by full name; nil before the first birth
 	root    *birthMetric            // synthetic parent whose members are the metrics of the birth message
@@ -38,7 +38,7 @@ type birthMetric struct {
 	kind        valueKind // the payload field that held the value in the birth message
 	unit        string
 	limits      limits
-	report      uint32 // unit.reports at its last such value
+	report      uint32 // the value of unit.reports when this metric was last reported
 
 	parent   *birthMetric
 	members  []*birthMetric
@@ -55,7 +55,7 @@ const (
 	maxTemplating = 8       // maximum nesting depth of templates
 )
 
-// declare takes in which metrics a birth has, and returns how many of them cannot be shown.
+// declare records the metrics of a birth, and returns how many of them cannot be shown.
 func (u *unit) declare(p *payload) (left int) {
 	u.metrics, u.root = map[string]*birthMetric{}, &birthMetric{}
 	var shown []*birthMetric
@@ -117,11 +117,11 @@ func (b *birthMetric) add(name string, m *metric) *birthMetric {
 	return member
 }
 
-// born publishes a birth's values.
-func (u *unit) born(p *payload, m *message, synced bool) (result outcome) {
+// applyBirth publishes a birth's values.
+func (u *unit) applyBirth(p *payload, m *message, synced bool) (result outcome) {
 	u.online, u.awaited, u.onTime = true, time.Time{}, false
 	at, r := m.at, u.newReport(p, m, synced)
-	u.onTime, r.onTime = r.onTime, false // a birth says what holds now, and since when
+	u.onTime, r.onTime = r.onTime, false // a birth gives the current values, even if their timestamps are old
 	for _, page := range u.pages {
 		page.last = make([]devices.Update, len(page.schema.Variables))
 		for i := range page.last {
@@ -209,7 +209,7 @@ func (r *report) walk(parent *birthMetric, metrics []metric, outer stamp) {
 		case m.name == metricBirth:
 		case b == nil:
 			r.unknown = append(r.unknown, parent.nameOf(cmp.Or(m.name, "#"+strconv.FormatUint(m.alias, 10))))
-		case m.historical && !outer.historical: // a message that was missed casts no doubt on the past
+		case m.historical && !outer.historical: // a missed message does not make historical values stale
 			r.apply(b, m, stamp{at: outer.at, historical: true}.within(m.timestamp, m.quality))
 		default:
 			r.apply(b, m, outer.within(m.timestamp, m.quality))
@@ -238,6 +238,7 @@ func (r *report) apply(b *birthMetric, m *metric, s stamp) {
 	r.walk(b, t.metrics, s)
 }
 
+// update applies one value of a metric. The newest becomes the live value, and others go to history.
 func (r *report) update(b *birthMetric, m *metric, s stamp) {
 	last := &b.page.last[b.variable]
 	next := devices.Update{Variable: b.variable, Quality: s.quality, Source: s.at}
@@ -257,11 +258,11 @@ func (r *report) update(b *birthMetric, m *metric, s stamp) {
 		next.Quality = qualityUnreadable
 	}
 	if s.historical || r.seen[b] && s.at < last.Source { // a payload may hold several values of a metric, in any order
-		r.remember(b, next, s.historical)
+		r.addToHistory(b, next, s.historical)
 		return
 	}
 	if r.seen[b] {
-		r.remember(b, *last, false)
+		r.addToHistory(b, *last, false)
 	}
 	if m.kind != kindNone && r.message.isLive() {
 		r.unit.reports++
@@ -272,8 +273,8 @@ func (r *report) update(b *birthMetric, m *metric, s stamp) {
 	}
 }
 
-// remember sends a value to history that is not the live one.
-func (r *report) remember(b *birthMetric, u devices.Update, historical bool) {
+// addToHistory sends a value that is not the live one to history.
+func (r *report) addToHistory(b *birthMetric, u devices.Update, historical bool) {
 	if !historical && !r.onTime {
 		return
 	}
@@ -291,14 +292,14 @@ func (r *report) remember(b *birthMetric, u devices.Update, historical bool) {
 	r.past[b.page] = append(r.past[b.page], devices.Reading{Update: u, Standing: devices.Superseded, Timed: true})
 }
 
-// deliver publishes the live values of a page, and hands them and the past ones to history. A value
-// that has just been measured needs no special care to get its time.
+// deliver publishes the live values of a page, and hands them and the past values to history. A value
+// counts as having its own timestamp only if that is more than a second old.
 func (r *report) deliver(p *page, live []devices.Update) outcome {
 	m, readings := r.message, r.past[p]
 	timed := func(u devices.Update) bool { return r.onTime && time.Duration(m.at-u.Source) > time.Second }
 	if len(readings) == 0 && m.delivery() == nil && !slices.ContainsFunc(live, timed) {
 		p.to.Publish(live)
-		return taken
+		return accepted
 	}
 	for _, u := range live {
 		readings = append(readings, devices.Reading{Update: u, Timed: timed(u)})
@@ -323,8 +324,8 @@ func (u *unit) mark(q model.Quality) {
 	}
 }
 
-// die marks the unit as offline.
-func (u *unit) die(at model.Time) {
+// markDead marks the unit as offline.
+func (u *unit) markDead(at model.Time) {
 	u.online, u.awaited = false, time.Time{}
 	u.died = at.Std()
 	for _, page := range u.pages {

@@ -107,8 +107,8 @@ func valueAs(datatype uint32, m *metric) (model.Value, bool) {
 	return model.Value{}, false
 }
 
-// integer decodes a whole number. Its top bit may be extended to the field's width or not, whether the
-// type is signed or not; a number that fits the type in neither way is out of range.
+// integer decodes a whole number. Senders may or may not sign-extend it to the width of the field, for
+// both signed and unsigned types. A number that fits its type in neither form is out of range.
 func integer(datatype uint32, m *metric) (model.Value, bool) {
 	bits, width := m.bits, 8<<((datatype-typeInt8)%4)
 	sentAs32Bits := m.kind == kindInt && bits <= math.MaxUint32
