@@ -23,8 +23,8 @@ import (
 
 const defaultLimit = 10_000
 
-// recordable finds the variable of a request.
-func (h *History) recordable(who access.Principal, op, address string) (tree.Context, *model.Variable, error) {
+// recordableVariable finds the variable that a request names, and checks that it can have a history.
+func (h *History) recordableVariable(who access.Principal, op, address string) (tree.Context, *model.Variable, error) {
 	at, err := model.ParseAddress(address)
 	if err != nil {
 		return tree.Context{}, nil, err
@@ -44,9 +44,9 @@ func (h *History) recordable(who access.Principal, op, address string) (tree.Con
 	return c, v, err
 }
 
-// readable is recordable, but also finds a removed variable that has left a series.
-func (h *History) readable(ctx context.Context, who access.Principal, op, address string) (tree.Context, *model.Variable, error) {
-	c, v, err := h.recordable(who, op, address)
+// readableVariable is recordableVariable, but also finds a removed variable that still has a series.
+func (h *History) readableVariable(ctx context.Context, who access.Principal, op, address string) (tree.Context, *model.Variable, error) {
+	c, v, err := h.recordableVariable(who, op, address)
 	if model.KindOf(err) != model.KindNotFound {
 		return c, v, err
 	}
@@ -68,7 +68,7 @@ func (h *History) isSetting(who access.Principal, at model.Address) bool {
 // History returns the past of one variable.
 func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*apiv1.HistoryResponse, error) {
 	who := auth.CallerOf(ctx).Principal
-	c, v, err := h.readable(ctx, who, "history", wire.GetAddress())
+	c, v, err := h.readableVariable(ctx, who, "history", wire.GetAddress())
 	if err != nil {
 		return nil, err
 	}
@@ -81,6 +81,7 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	if q.Addresses = []model.Address{at}; q.Step != 0 && !archive.Numeric(v.Type) {
 		return nil, model.Errorf(model.KindInvalid, "values of type %s have no rollups: leave out the step", v.Type)
 	}
+
 	q.Recent = true
 	series, err := h.fetchPage(ctx, who, q, controller.Own(&c))
 	if err != nil {
@@ -89,9 +90,10 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	s := &series[0]
 	s.Type, s.Points = codec.Widen(s.Type, s.Points)
 	out := &apiv1.HistoryResponse{
-		Type: s.Type.String(), Corrected: s.Corrected, Unit: v.Unit, Recording: s.Recording, Next: timeText(s.Next), Warnings: s.lacks(q),
+		Type: s.Type.String(), Corrected: s.Corrected, Unit: v.Unit, Recording: s.Recording, Next: timeText(s.Next), Warnings: s.warnings(q),
 		SamplesFrom: timeText(s.SamplesFrom), KeptFrom: timeText(s.KeptFrom), Removed: s.Removed, Copy: s.Copied, Partial: s.Partial,
 	}
+
 	switch {
 	case s.err != nil:
 		return nil, s.err
@@ -103,6 +105,7 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	if s.Step != 0 {
 		out.Step = (time.Duration(s.Step) * time.Millisecond).String()
 	}
+
 	for _, p := range s.Points {
 		if sample := sampleOf(p, s.Type); p.Time < q.From[0] {
 			out.Previous = sample
@@ -121,8 +124,8 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	return out, nil
 }
 
-// lacks says why a series does not have all that a request asks for, apart from its gaps and failure.
-func (s *Series) lacks(q *Request) (warnings []string) {
+// warnings explains why a series does not have all that a request asks for, apart from gaps and Failure.
+func (s *Series) warnings(q *Request) (warnings []string) {
 	text := func(at int64) string { return time.UnixMilli(at).UTC().Format(time.RFC3339) }
 	if q.From[0] < s.KeptFrom {
 		warnings = append(warnings, "history before "+text(s.KeptFrom)+" has expired")
@@ -139,11 +142,12 @@ func (s *Series) lacks(q *Request) (warnings []string) {
 	return warnings
 }
 
+// parseRange converts the times, the step and the limit of an API request. By default the range is the last hour.
 func parseRange(wire *apiv1.HistoryRequest, now int64) (*Request, error) {
 	// Samples have whole milliseconds, so rounding both ends up selects the same ones.
-	millis := func(name, text string, otherwise int64) (int64, error) {
+	millis := func(name, text string, fallback int64) (int64, error) {
 		if text == "" {
-			return otherwise, nil
+			return fallback, nil
 		}
 		t, err := model.ParseTime(text)
 		if err != nil {
@@ -151,6 +155,7 @@ func parseRange(wire *apiv1.HistoryRequest, now int64) (*Request, error) {
 		}
 		return max(1, (int64(t)-1)/1e6+1), nil
 	}
+
 	until, err := millis("until", wire.GetUntil(), now+1)
 	if err != nil {
 		return nil, err
@@ -163,6 +168,7 @@ func parseRange(wire *apiv1.HistoryRequest, now int64) (*Request, error) {
 		// The owner's clock may be ahead of this one, and its newest samples belong to "until now".
 		until += time.Minute.Milliseconds()
 	}
+
 	q := &Request{From: []int64{from}, Until: until, Limit: int(cmp.Or(wire.GetLimit(), defaultLimit))}
 	if wire.GetZone() != "" {
 		if q.Zone, err = schedule.ParseZone(wire.GetZone()); err != nil {

@@ -15,14 +15,14 @@ import (
 	"banyan/tree"
 )
 
-// Limits of one answer, which keep it within one message of a link. Beyond them, it says that
+// Limits of one answer, so that it fits in one message of a link. Beyond them, the answer says that
 // all series may have changed.
 const (
 	maxChanged      = 50_000
 	maxChangedBytes = 2 << 20
 )
 
-// ownChanges answers for this node's own series, without regard to rights.
+// ownChanges lists the changes of this node's own series, without checking rights.
 func (h *History) ownChanges(ctx context.Context, q transfer.ChangesQuery) (*transfer.Changes, error) {
 	out := &transfer.Changes{Scope: model.Root, Epoch: h.cfg.Started.UnixMicro()}
 	if err := h.ownRevisions(ctx, q, out); err != nil {
@@ -31,13 +31,16 @@ func (h *History) ownChanges(ctx context.Context, q transfer.ChangesQuery) (*tra
 	if q.Epoch != out.Epoch {
 		q.Position = 0
 	}
-	// Listing holds up the recorder, so it takes a third of the time at most, however often it is asked for.
+
+	// Listing blocks the recorder. A pause of twice its duration limits it to a third of the time,
+	// however often it is requested.
 	select {
 	case h.listing <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	defer func(began time.Time) { time.AfterFunc(2*time.Since(began), func() { <-h.listing }) }(time.Now())
+
 	keys, position, all := h.archive.Changed(q.Position)
 	if out.Position, out.All = position, all || q.Epoch != out.Epoch; out.All {
 		return out, nil
@@ -46,6 +49,7 @@ func (h *History) ownChanges(ctx context.Context, q transfer.ChangesQuery) (*tra
 		schema *model.Schema // nil if the context is gone
 		change transfer.Change
 	}
+
 	entries := map[model.Path]*entry{}
 	for _, key := range keys {
 		if key.IsCopy() {
@@ -54,9 +58,9 @@ func (h *History) ownChanges(ctx context.Context, q transfer.ChangesQuery) (*tra
 		e := entries[key.Path]
 		if e == nil {
 			e = &entry{}
-			if c, there := h.contextOf(key); there {
+			if c, exists := h.contextOf(key); exists {
 				e.schema, e.change = c.Schema, transfer.ChangeOf(&c)
-				out.Contexts = append(out.Contexts, e.change) // which shares its bits
+				out.Contexts = append(out.Contexts, e.change) // the copy shares its bit set with e.change
 			}
 			entries[key.Path] = e
 		}
@@ -74,16 +78,17 @@ func (h *History) contextOf(key archive.Key) (tree.Context, bool) {
 	if paths := h.cfg.Tree.ByID(key.Context); len(paths) > 0 {
 		key.Path = paths[0]
 	}
-	c, there := h.cfg.Tree.Lookup(key.Path)
-	return c, there && controller.Own(&c) && c.Schema.Kind == key.Kind
+	c, exists := h.cfg.Tree.Lookup(key.Path)
+	return c, exists && controller.Own(&c) && c.Schema.Kind == key.Kind
 }
 
+// ownRevisions adds the revisions after q.Revision to out. With 0, it only sets the newest number.
 func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out *transfer.Changes) error {
 	last, err := h.archive.LastRevision(ctx)
 	if out.Revision = max(1, last); err != nil || q.Revision == 0 {
 		return err
 	}
-	// Numbers follow the clock, and the member of a cluster that answered before may have been ahead.
+	// Revision numbers follow the clock, and the cluster member that answered before may have been ahead.
 	if q.Epoch != 0 && q.Epoch != out.Epoch || q.Revision > max(last, h.cfg.Now().UnixMicro()) {
 		q.Revision = min(q.Revision, out.Epoch)
 	}
@@ -91,7 +96,7 @@ func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out
 	out.Revision, out.More = q.Revision, len(list) == transfer.MaxRevisions
 	for _, r := range list {
 		out.Revision = r.Number
-		if c, there := h.contextOf(r.Key); there && !r.Key.IsCopy() {
+		if c, exists := h.contextOf(r.Key); exists && !r.Key.IsCopy() {
 			at := model.Address{Path: c.Path, Name: r.Key.Name}
 			out.Revisions = append(out.Revisions, transfer.Revision{
 				At: at, Number: r.Number, From: max(1, r.From), Until: min(r.Until, maxTime), Deleted: r.Deleted || r.Corrected, Corrected: r.Corrected,
@@ -101,7 +106,7 @@ func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out
 	return err
 }
 
-// serveChanges answers a consumer with what it may see, of this node's history or of a provider's.
+// serveChanges answers a consumer with the changes that it may see, in this node's history or a provider's.
 func (h *History) serveChanges(ctx context.Context, who access.Principal, root model.Path, wire *linkv1.HistoryChangesRequest) (*linkv1.HistoryResponse, error) {
 	at, err := pathBelow(root, wire.GetPath())
 	if err != nil {
@@ -125,7 +130,7 @@ func (h *History) serveChanges(ctx context.Context, who access.Principal, root m
 	return &linkv1.HistoryResponse{Changes: h.encodeChanges(who, root, found)}, nil
 }
 
-// encodeChanges leaves out what lies outside an export's root, or is hidden from its consumer.
+// encodeChanges encodes changes for a consumer. It leaves out what is outside the export's root or hidden.
 func (h *History) encodeChanges(who access.Principal, root model.Path, found *transfer.Changes) *linkv1.HistoryChanges {
 	scope, within := root.Below(found.Scope)
 	if !within {
@@ -141,6 +146,7 @@ func (h *History) encodeChanges(who access.Principal, root model.Path, found *tr
 			})
 		}
 	}
+
 	size := 0
 	for _, change := range found.Contexts {
 		below, within := root.Below(change.Path)
@@ -148,26 +154,27 @@ func (h *History) encodeChanges(who access.Principal, root model.Path, found *tr
 		if !within || hidden != nil {
 			continue
 		}
-		seen, some := transfer.ChangeOf(&c), false
+		visible, anyVisible := transfer.ChangeOf(&c), false
 		for i := range c.Schema.Variables {
 			if change.Has(c.Schema, i) && h.cfg.Router.Decide(who, entity(&c, c.Schema.Variables[i].Name), model.RightView, false).Allowed {
-				seen.Set(i)
-				some = true
+				visible.Set(i)
+				anyVisible = true
 			}
 		}
-		if !some {
+		if !anyVisible {
 			continue
 		}
-		if size += len(below.String()) + len(seen.Variables) + 16; size > maxChangedBytes || len(wire.Contexts) == maxChanged {
+		if size += len(below.String()) + len(visible.Variables) + 16; size > maxChangedBytes || len(wire.Contexts) == maxChanged {
 			wire.All, wire.Contexts = true, nil
 			break
 		}
-		wire.Contexts = append(wire.Contexts, &linkv1.HistoryChange{Path: below.String(), Schema: seen.Schema, Variables: seen.Variables})
+		wire.Contexts = append(wire.Contexts, &linkv1.HistoryChange{Path: below.String(), Schema: visible.Schema, Variables: visible.Variables})
 	}
 	return wire
 }
 
-// askChanges asks over a mount. The error is of the kind unsupported if a node on the way is too old.
+// askChanges requests changes through a mount. The error has the kind unsupported if a node on the
+// route is too old.
 func (h *History) askChanges(ctx context.Context, who access.Principal, point router.MountPoint, q transfer.ChangesQuery) (*transfer.Changes, error) {
 	below, _ := point.Path.Below(q.At)
 	// To a provider that does not know the field, this is a valid request for no series.
@@ -184,8 +191,8 @@ func (h *History) askChanges(ctx context.Context, who access.Principal, point ro
 	return decodeChanges(point.Path, q, answer.GetChanges())
 }
 
-// decodeChanges refuses an answer that does not cover what was asked for, or that would have the
-// caller ask the same again.
+// decodeChanges decodes a provider's answer. It refuses one that does not cover the query, or that
+// makes no progress and so would have the caller repeat the same request.
 func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.HistoryChanges) (*transfer.Changes, error) {
 	scope, err := pathBelow(mount, wire.GetScope())
 	out := &transfer.Changes{Scope: scope, Epoch: wire.GetEpoch(), Position: wire.GetPosition(), All: wire.GetAll(), Revision: wire.GetRevision(), More: wire.GetMore()}
@@ -195,6 +202,7 @@ func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.Histo
 	if !coversQuery || !validRevision || noProgress {
 		return nil, errBadAnswer
 	}
+
 	// A path that is too long below the mount is not in this node's tree.
 	for _, c := range wire.GetContexts() {
 		if path, err := pathBelow(mount, c.GetPath()); err == nil {

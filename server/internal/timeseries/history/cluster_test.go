@@ -12,8 +12,8 @@ func TestTakeoverIsAGap(t *testing.T) {
 	gap, early, late := archive.Point{Time: from, Code: archive.GapNotLeader}, archive.Point{Time: 900}, archive.Point{Time: 5100}
 	fresh := &Series{Result: archive.Result{Points: []archive.Point{gap, late}}}
 	for name, c := range map[string][2][]archive.Point{
-		"a copy fills it":   {splicePoints(fresh.Points, []archive.Point{early}, from, 9000, unknown), {early, late}},
-		"a copy fills part": {splicePoints(fresh.Points, []archive.Point{{Time: 3000}}, from, 9000, unknown), {gap, {Time: 3000}, late}},
+		"a copy fills it":   {splicePoints(fresh.Points, []archive.Point{early}, from, 9000, isUnknownGap), {early, late}},
+		"a copy fills part": {splicePoints(fresh.Points, []archive.Point{{Time: 3000}}, from, 9000, isUnknownGap), {gap, {Time: 3000}, late}},
 	} {
 		if !slices.Equal(c[0], c[1]) {
 			t.Errorf("%s: %v, want %v", name, c[0], c[1])
@@ -31,7 +31,7 @@ func TestCopyThatGotFurtherMovesTheGapOfAFailover(t *testing.T) {
 		"it has the gap":  {own, own},
 		"it has no more":  {{first, resumed}, own},
 	} {
-		if got := splicePoints(own, c[0], 1, 9000, unknown); !slices.Equal(got, c[1]) {
+		if got := splicePoints(own, c[0], 1, 9000, isUnknownGap); !slices.Equal(got, c[1]) {
 			t.Errorf("%s: %v, want %v", name, got, c[1])
 		}
 	}

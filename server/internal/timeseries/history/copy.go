@@ -28,7 +28,7 @@ var copySchema = model.Schema{
 	}},
 }
 
-// copyRule is a history-copy. The first by name that matches a variable copies it.
+// copyRule holds the settings of a history-copy. The first by name that matches a variable copies it.
 type copyRule struct {
 	jobOptions
 	archive.Rule
@@ -46,8 +46,8 @@ func copyRuleOf(setting func(string) model.Value) (r copyRule, err error) {
 // copyRules are in the order of their names.
 type copyRules []copyRule
 
-// of returns nil for a variable that is not copied.
-func (rules copyRules) of(at model.Address) *copyRule {
+// match returns the rule for a variable, or nil if it is not copied.
+func (rules copyRules) match(at model.Address) *copyRule {
 	for i := range rules {
 		if rules[i].matches(at) {
 			return &rules[i]
@@ -56,12 +56,13 @@ func (rules copyRules) of(at model.Address) *copyRule {
 	return nil
 }
 
-type copies struct {
+// copyController is the controller of the kind history-copy.
+type copyController struct {
 	controller.Passive
 	history *History
 }
 
-func (copies) Check(_ context.Context, p *controller.Proposal) error {
+func (copyController) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
@@ -70,23 +71,23 @@ func (copies) Check(_ context.Context, p *controller.Proposal) error {
 }
 
 // Call runs resync, the only function.
-func (c copies) Call(_ context.Context, at *tree.Context, _ string, _ []model.Argument, _ access.Principal) ([]model.Argument, error) {
+func (c copyController) Call(_ context.Context, at *tree.Context, _ string, _ []model.Argument, _ access.Principal) ([]model.Argument, error) {
 	c.history.resync.Store(at.ID, true)
 	controller.Signal(c.history.jobsChanged)
 	return nil, nil
 }
 
-// claims is the variables for which a history-copy is the first that matches.
-type claims struct {
+// copyClaims is the set of variables for which one history-copy is the first that matches.
+type copyClaims struct {
 	*History
 	id model.ContextID
 }
 
-var _ transfer.Claims = claims{}
+var _ transfer.Claims = copyClaims{}
 
-func (c claims) Has(key archive.Key) bool {
-	rule := c.copies.Load().of(key.Address)
+func (c copyClaims) Has(key archive.Key) bool {
+	rule := c.copies.Load().match(key.Address)
 	return rule != nil && rule.id == c.id
 }
 
-func (c claims) Version() any { return c.copies.Load() }
+func (c copyClaims) Version() any { return c.copies.Load() }

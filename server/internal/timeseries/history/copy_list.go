@@ -11,7 +11,7 @@ import (
 // CopyHealth says how far a history-copy can be relied on, from best to worst.
 type CopyHealth uint8
 
-// The health of a copy. One that only lacks a node that is down is current for all others.
+// The health of a copy. A copy that only lacks data from a node that is down counts as current.
 const (
 	CopyCurrent CopyHealth = iota
 	CopyBehind
@@ -19,7 +19,7 @@ const (
 	CopyFailing
 )
 
-// Copy is a history-copy as it is now.
+// Copy is the current state of a history-copy.
 type Copy struct {
 	Path   model.Path
 	Health CopyHealth
@@ -29,7 +29,7 @@ type Copy struct {
 // Copies are in the order of their names.
 type Copies []Copy
 
-// Copies returns this node's copies that are wanted.
+// Copies returns this node's history-copies for which wanted returns true.
 func (h *History) Copies(wanted func(*tree.Context) bool) (all Copies) {
 	for _, c := range h.jobContexts() {
 		selected, err := selectionOf(c.SettingNamed)
@@ -52,12 +52,12 @@ func (h *History) Copies(wanted func(*tree.Context) bool) (all Copies) {
 	return all
 }
 
-// Of yields the copies that have the variables of a context, and nil for a variable that none has.
-// It does not call the tree.
+// Of yields the history-copies that cover the variables of a context, and nil for a variable that none
+// covers. It does not call the tree.
 func (all Copies) Of(c *tree.Context) iter.Seq[*Copy] {
 	return func(yield func(*Copy) bool) {
-		first := slices.IndexFunc(all, func(of Copy) bool {
-			return slices.ContainsFunc(of.paths, func(p model.Pattern) bool { return p.Matches(c.Path) })
+		first := slices.IndexFunc(all, func(covering Copy) bool {
+			return slices.ContainsFunc(covering.paths, func(p model.Pattern) bool { return p.Matches(c.Path) })
 		})
 		switch {
 		case first < 0:
@@ -70,11 +70,11 @@ func (all Copies) Of(c *tree.Context) iter.Seq[*Copy] {
 
 		for i := range c.Schema.Variables {
 			address := model.Address{Path: c.Path, Name: c.Schema.Variables[i].Name}
-			var of *Copy
+			var covering *Copy
 			if at := slices.IndexFunc(all, func(c Copy) bool { return c.matches(address) }); at >= 0 {
-				of = &all[at]
+				covering = &all[at]
 			}
-			if !yield(of) {
+			if !yield(covering) {
 				return
 			}
 		}

@@ -17,7 +17,7 @@ import (
 func (h *History) DeleteHistory(ctx context.Context, wire *apiv1.DeleteHistoryRequest) (*apiv1.DeleteHistoryResponse, error) {
 	const op = "history delete"
 	caller := auth.CallerOf(ctx)
-	c, v, err := h.readable(ctx, caller.Principal, op, wire.GetAddress())
+	c, v, err := h.readableVariable(ctx, caller.Principal, op, wire.GetAddress())
 	if err != nil {
 		return nil, err
 	}
@@ -25,6 +25,7 @@ func (h *History) DeleteHistory(ctx context.Context, wire *apiv1.DeleteHistoryRe
 	if wire.GetFrom() == "" || wire.GetUntil() == "" {
 		return nil, model.Errorf(model.KindInvalid, "a deletion needs both from and until")
 	}
+
 	q, err := parseRange(&apiv1.HistoryRequest{From: wire.GetFrom(), Until: wire.GetUntil()}, 0)
 	if err != nil {
 		return nil, err
@@ -37,6 +38,7 @@ func (h *History) DeleteHistory(ctx context.Context, wire *apiv1.DeleteHistoryRe
 		Who: audit.Text(auth.Actor(ctx, caller.Principal)), From: audit.Text(caller.From), Operation: "delete-history", Path: c.Path.String(),
 		What: fmt.Sprintf("%s from %s until %s", v.Name, timeText(from), timeText(until)), Outcome: audit.OutcomeBegun,
 	}
+
 	if err := h.cfg.Router.Decide(caller.Principal, entity(&c, v.Name), model.RightConfigure, true).Err(op, at); err != nil {
 		row.Outcome = audit.Text(audit.FailedText(err))
 		h.cfg.Audit.Refused(ctx, row)
@@ -48,6 +50,7 @@ func (h *History) DeleteHistory(ctx context.Context, wire *apiv1.DeleteHistoryRe
 			Detail: "history is deleted at the variable's owner", Remedy: "connect to " + h.Owner(&c).Name + " and use its path there",
 		}
 	}
+
 	if err := h.cfg.Audit.Write(ctx, row); err != nil {
 		return nil, err
 	}

@@ -10,15 +10,15 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// handoverMargin allows for owners whose clocks differ, and for the time that the new one takes to begin.
+// handoverMargin allows for clock differences between owners, and for the new owner's start-up time.
 const handoverMargin = archive.Hour / 6
 
-// addEarlier completes answers with the time when other nodes had the variables: the predecessors of a
-// device that was handed over, and orphans at the same address. It returns the step to ask with if those
-// have only coarser rollups than the answer, and otherwise 0.
+// addEarlier completes answers with the history from when other nodes owned the variables: from the
+// predecessors of a device that was handed over, and from orphans at the same address. If those have
+// only coarser rollups than the answer, it returns the step with which to ask again, and otherwise 0.
 func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, out []Series) (step int64, err error) {
 	rules := *r.copies.Load()
-	if len(rules) == 0 && len(r.handed.index.Load().of) == 0 {
+	if len(rules) == 0 && len(r.handovers.index.Load().lineages) == 0 {
 		return 0, nil
 	}
 
@@ -36,6 +36,7 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 		}
 	}
 
+	// Round n reads the nth earlier source of every series that has one.
 	for round := range rounds {
 		sub := &Request{Until: q.Until, Limit: q.Limit, Zone: q.Zone, Silent: q.Silent, Verbatim: q.Verbatim, Counted: q.Counted}
 		var sources []source
@@ -65,31 +66,31 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 	return 0, nil
 }
 
-// earlierSources returns the series that may have a part of a variable's past from a time on, the latest first.
-func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, rules copyRules) (found []source, err error) {
+// earlierSources returns the series that may hold a part of a variable's past from a time on, latest first.
+func (r *resolver) earlierSources(ctx context.Context, current *source, from int64, rules copyRules) (found []source, err error) {
 	orphans := &orphanList{}
-	if rules.of(of.key.Address) != nil {
-		found = r.beforeRerouting(ctx, of)
+	if rules.match(current.key.Address) != nil {
+		found = r.beforeRerouting(ctx, current)
 		orphans, err = r.listOrphans(ctx)
 	}
-	for _, o := range orphans.at(of.key.Address) {
+	for _, o := range orphans.at(current.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
-		fits := key.Kind == of.key.Kind && codec.Continues(key.Type, of.key.Type) && key.Context != of.key.Context
+		fits := key.Kind == current.key.Kind && codec.Continues(key.Type, current.key.Type) && key.Context != current.key.Context
 		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, o.Variable) {
 			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
 		}
 	}
 
-	for _, p := range r.predecessorsOf(of.key.Path) {
+	for _, p := range r.predecessorsOf(current.key.Path) {
 		if until := p.until + handoverMargin; from < until {
-			p.key.Name = of.key.Name
-			p.key.Kind = of.key.Kind
-			p.key.Type = of.key.Type
+			p.key.Name = current.key.Name
+			p.key.Kind = current.key.Kind
+			p.key.Type = current.key.Type
 			listed, _ := r.removedAround(ctx, p.key.Path)
 			if i, found := slices.BinarySearchFunc(listed, p.key.Address, compareAddress); found && listed[i].Context.ID == p.key.Context {
 				p.orphan = false // a tier below has a copy
 			}
-			v := r.variableAt(ctx, p.key.Address, &model.Variable{Type: of.key.Type, Unit: of.unit})
+			v := r.variableAt(ctx, p.key.Address, &model.Variable{Type: current.key.Type, Unit: current.unit})
 			if codec.Continues(v.Type, p.key.Type) {
 				p.key.Type = v.Type
 			}
@@ -100,28 +101,30 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 	return found, err
 }
 
-// variableAt returns a predecessor's variable as its owner has or lists it, or else otherwise.
-func (r *resolver) variableAt(ctx context.Context, at model.Address, otherwise *model.Variable) *model.Variable {
-	if c, there := r.cfg.Tree.Lookup(at.Path); there && c.Schema.VariableIndex(at.Name) >= 0 {
+// variableAt returns a predecessor's variable from the tree or from the list of removed series, or
+// else fallback.
+func (r *resolver) variableAt(ctx context.Context, at model.Address, fallback *model.Variable) *model.Variable {
+	if c, exists := r.cfg.Tree.Lookup(at.Path); exists && c.Schema.VariableIndex(at.Name) >= 0 {
 		return &c.Schema.Variables[c.Schema.VariableIndex(at.Name)]
 	}
 	listed, _ := r.removedAround(ctx, at.Path) // if it fails, so does reading the series
 	if i, found := slices.BinarySearchFunc(listed, at, compareAddress); found {
 		return listed[i].Variable
 	}
-	return otherwise
+	return fallback
 }
 
-// readEarlier reads with the node's own rights: a device's past follows it, as it does in a move.
+// readEarlier reads earlier sources with the node's own rights, because a device's past follows the
+// device, as it does in a move.
 func (h *History) readEarlier(ctx context.Context, q *Request, sources []source) []Series {
 	out := h.readSources(ctx, nodeItself, q, sources)
 	for i, s := range sources {
 		old := &out[i]
-		if old.Failure == NotFound && s.key.IsCopy() { // the old owner has lost it
+		if old.Failure == NotFound && s.key.IsCopy() { // the old owner has lost it, so try the local copy
 			s.orphan = true
-			one := *q
-			one.Addresses, one.From = q.Addresses[i:i+1], q.From[i:i+1]
-			*old = h.readSources(ctx, nodeItself, &one, []source{s})[0]
+			single := *q
+			single.Addresses, single.From = q.Addresses[i:i+1], q.From[i:i+1]
+			*old = h.readSources(ctx, nodeItself, &single, []source{s})[0]
 			continue
 		}
 
@@ -139,8 +142,8 @@ func (h *History) hasCopy(ctx context.Context, key archive.Key) bool {
 	return err == nil && tail.Time != 0 && !h.isWithheld(key)
 }
 
-// missingSince is the result for a series that cannot be read: a gap, so that nobody takes the rest
-// for the whole.
+// missingSince returns the result for a series that cannot be read. It is a gap, so that a partial
+// answer does not look complete.
 func missingSince(q *Request, from int64) archive.Result {
 	if q.Step == 0 {
 		return archive.Result{Points: []archive.Point{{Time: from, Code: archive.GapNotCopied}}}
@@ -149,7 +152,7 @@ func missingSince(q *Request, from int64) archive.Result {
 	return archive.Result{Step: q.Step, Buckets: []archive.Bucket{{Time: start, Begin: from, LastTime: from, Gap: true}}}
 }
 
-// continueFrom adds an earlier series where s knows nothing.
+// continueFrom fills the times for which s has no data from an earlier series.
 func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit string) {
 	if old.Unit != "" { // it was read here
 		oldUnit = old.Unit
@@ -157,14 +160,14 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 	codec.Retype(old.Points, old.Type, s.Type)
 	old.Convert(s.Type, oldUnit, unit)
 
-	// Where both nodes polled the device for long in one period, the rollup of only one can count.
+	// If both nodes polled the device for much of one period, only one of the rollups can be used.
 	for i := range old.Buckets {
 		b := &old.Buckets[i]
 		j, both := slices.BinarySearchFunc(s.Buckets, b.Time, func(own archive.Bucket, at int64) int { return cmp.Compare(own.Time, at) })
 		if !both || b.Count == 0 || s.Buckets[j].Count == 0 {
 			continue
 		}
-		yieldOverlap(b, &s.Buckets[j])
+		trimOverlap(b, &s.Buckets[j])
 		if !precedes(b, &s.Buckets[j]) {
 			b.Estimated, s.Buckets[j].Estimated = true, true
 		}
@@ -176,12 +179,13 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 	s.KeptFrom = max(s.KeptFrom, old.KeptFrom)
 }
 
-// maxOverlap is for how long both nodes poll a device in a handover that goes well, with room to spare.
+// maxOverlap is a generous bound on how long both nodes poll a device in a normal handover.
 const maxOverlap = archive.Hour / 60
 
-// yieldOverlap ends an old owner's rollup where the new one's begins, if it goes on only briefly. Its last
-// reading of a counter may be above the new one's first, which would otherwise look like a reset.
-func yieldOverlap(old, next *archive.Bucket) {
+// trimOverlap ends an old owner's rollup where the new owner's begins, if they overlap only briefly.
+// The old owner's last reading of a counter may be above the new one's first, which would otherwise
+// look like a reset.
+func trimOverlap(old, next *archive.Bucket) {
 	overlap := old.LastTime - next.FirstTime
 	brief := overlap > 0 && overlap <= maxOverlap
 	if old.Holds || old.FirstTime >= next.FirstTime || !brief {
@@ -210,7 +214,7 @@ func (s *Series) dropFrom(until int64) {
 	s.Buckets = slices.DeleteFunc(s.Buckets, func(b archive.Bucket) bool { return b.Begin >= until })
 }
 
-// dropBefore begins a series at a time. A rollup that has samples from before it stays, as an estimate.
+// dropBefore removes the data before since. A rollup that also has earlier samples stays, as an estimate.
 func (s *Series) dropBefore(q *Request, from, since int64) {
 	if s.Next == from { // it has not been read yet
 		return

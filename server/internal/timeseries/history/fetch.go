@@ -16,7 +16,7 @@ import (
 	"banyan/tree"
 )
 
-// Limits of one Fetch, which keep its answer within one message of a link.
+// Limits of one Fetch, so that its answer fits in one message of a link.
 const (
 	MaxAddresses = 1000
 	MaxSamples   = 40_000
@@ -46,13 +46,13 @@ type Request struct {
 	Zone *time.Location
 	// Recent allows the thinned copy of live samples if the owner is missing. It is for display only.
 	Recent bool
-	// Silent is set if the owners have just failed to answer in time: only copies are read.
+	// Silent is set if the owners have just timed out. They are not asked, and only copies are read.
 	Silent bool
-	// Verbatim and Counted ask for those modes of package cadence, in place of Held.
+	// Verbatim and Counted select those modes of package cadence, instead of Held.
 	Verbatim, Counted bool
-	// Steps asks for only the samples that it needs. A sum of Counted gets all.
+	// Steps limits the answer to the samples that a query at those steps needs. Counted overrides it.
 	Steps steps.Grid
-	// Scratch may be memory for the points that this node has stored, as in Archive.ReadInto.
+	// Scratch is optional memory for the points that this node has stored, as in Archive.ReadInto.
 	Scratch *[]archive.Point
 }
 
@@ -66,7 +66,7 @@ func (q *Request) cadence() cadence.Mode {
 	return cadence.Held
 }
 
-// Series is the answer for one address. If the limit was used up before it, Next is its From.
+// Series is the answer for one address. If the limit was used up before it was read, Next is its From.
 type Series struct {
 	archive.Result
 	Type    model.Type
@@ -103,7 +103,7 @@ func (q *Request) check() error {
 	return nil
 }
 
-// variable finds a variable that somebody may read. Absent and hidden are the same error.
+// variable finds a variable that a principal may read. Absent and hidden give the same error.
 func (h *History) variable(who access.Principal, op string, at model.Address) (tree.Context, *model.Variable, error) {
 	c, err := h.cfg.Router.Look(who, op, at)
 	if err != nil {
@@ -120,7 +120,7 @@ func entity(c *tree.Context, name string) access.Entity {
 	return access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
 }
 
-// Fetch returns the past of variables, also from the time when another node had them.
+// Fetch returns the past of variables, including the time when another node owned them.
 func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) ([]Series, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -153,15 +153,16 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 		return h.Fetch(ctx, who, &coarser)
 	}
 
-	// Buffers, copies and older owners have yet to be thinned.
+	// Thin the points from buffers, copies and older owners, which do not apply the steps themselves.
 	for i := 0; i < len(out) && !q.Counted; i++ {
 		out[i].Points = q.Steps.Thin(out[i].Points)
 	}
 	return out, err
 }
 
-// forOwners returns the request without steps if a series will lose its beginning to another
-// device. Its owner does not know where, and could leave out the first sample that remains.
+// forOwners returns the request to send to the owners. It drops the steps if the beginning of a series
+// will be cut off because it belongs to another device. The owner does not know where that cut is,
+// and could omit the first sample after it.
 func (h *History) forOwners(who access.Principal, q *Request) *Request {
 	if !q.Steps.Sparse() {
 		return q
@@ -182,11 +183,11 @@ type source struct {
 	unit    string
 	removed bool
 	orphan  bool  // only this node's copy has it
-	until   int64 // of a predecessor: later points are those of another device
+	until   int64 // for a predecessor, the time from which points belong to another device
 }
 
-// readSources reads own series from the archive and asks all mounts for the others at the same time.
-// The archive and each mount get a share of the limit, so that each makes progress.
+// readSources reads own series from the archive, and concurrently asks the mounts for the others. The
+// archive and each mount get a share of the limit, so that each makes progress.
 func (h *History) readSources(ctx context.Context, who access.Principal, q *Request, wanted []source) []Series {
 	out, keys := make([]Series, len(wanted)), make([]archive.Key, len(wanted))
 	var stored []int
@@ -225,7 +226,7 @@ func (h *History) readSources(ctx context.Context, who access.Principal, q *Requ
 	return out
 }
 
-// readOwn fills in the part of out that this node has recorded.
+// readOwn fills in the elements of out whose indexes are in part, from this node's archive.
 func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, part []int, limit int, out []Series) {
 	if len(part) == 0 {
 		return
@@ -249,6 +250,7 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	}
 }
 
+// failureOf returns the Series.Failure for an error.
 func failureOf(err error) string {
 	switch model.KindOf(err) {
 	case model.KindUnavailable:

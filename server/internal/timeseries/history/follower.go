@@ -14,23 +14,24 @@ import (
 	"banyan/tree"
 )
 
-// A follower rests refreshRest times as long as it took to read the contexts, up to longestRefreshRest.
+// Between two refreshes, a follower pauses refreshPauseFactor times as long as it took to read the
+// contexts, up to maxRefreshPause.
 const (
-	refreshRest        = 10
-	longestRefreshRest = 5 * time.Second
+	refreshPauseFactor = 10
+	maxRefreshPause    = 5 * time.Second
 )
 
-// Follower is the archive of a member of a cluster while it does not lead. It records nothing. Its
-// tree has the stored contexts, so that it applies the leader's budget and retention, and tells a
+// Follower is the archive of a cluster member while it is not the leader. It records nothing. Its tree
+// has the stored contexts, so that it can apply the leader's budget and retention, and distinguish a
 // moved context from a replaced one as the leader does.
 type Follower struct {
 	env     controller.Env
 	archive *archive.Archive
 
-	mu       sync.Mutex // guards the fields below
-	revision model.Revision
-	rested   time.Time
-	contexts map[model.Path]tree.Put
+	mu          sync.Mutex // guards the fields below
+	revision    model.Revision
+	pausedUntil time.Time
+	contexts    map[model.Path]tree.Put
 }
 
 // NewFollower makes a Follower from Dir, Now, Log and Store. Refresh must succeed before its archive runs.
@@ -55,7 +56,7 @@ func followerSettings(configured map[model.ContextID]tree.Context) *archive.Sett
 func (f *Follower) Refresh(ctx context.Context) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.contexts != nil && f.env.Store.Revision() == f.revision || !backoff.Sleep(ctx, time.Until(f.rested)) {
+	if f.contexts != nil && f.env.Store.Revision() == f.revision || !backoff.Sleep(ctx, time.Until(f.pausedUntil)) {
 		return ctx.Err()
 	}
 	began, revision := time.Now(), f.env.Store.Revision()
@@ -67,10 +68,11 @@ func (f *Follower) Refresh(ctx context.Context) error {
 		return model.Errorf(model.KindUnavailable, "this member has yet to copy the node's settings")
 	}
 	f.apply(own)
-	f.revision, f.rested = revision, time.Now().Add(min(refreshRest*time.Since(began), longestRefreshRest))
+	f.revision, f.pausedUntil = revision, time.Now().Add(min(refreshPauseFactor*time.Since(began), maxRefreshPause))
 	return nil
 }
 
+// apply makes the follower's tree equal to the stored contexts, and reconfigures the archive if needed.
 func (f *Follower) apply(own []tree.Put) {
 	contexts := make(map[model.Path]tree.Put, len(own))
 	configured := map[model.ContextID]tree.Context{}
@@ -86,6 +88,7 @@ func (f *Follower) apply(own []tree.Put) {
 			puts, reconfigure = append(puts, put), reconfigure || put.Path.Parent() == folder
 		}
 	}
+
 	for path, old := range f.contexts {
 		if contexts[path].ID != old.ID {
 			removals, reconfigure = append(removals, tree.Removal{Path: path}), reconfigure || path.Parent() == folder
@@ -100,7 +103,7 @@ func (f *Follower) apply(own []tree.Put) {
 	}
 }
 
-// roleOf returns what the archive of a node is in its cluster.
+// roleOf returns the role of a running node's archive in its cluster.
 func roleOf(env *controller.Env) archive.Role {
 	if env.Cluster != nil {
 		return ship.Leader

@@ -7,8 +7,8 @@ import (
 	"banyan/server/internal/core/releases"
 )
 
-// oldFormat returns archive.Config.OldFormat. The step cannot be taken back, so a member of a cluster
-// waits until the cluster has stored a version that allows it.
+// oldFormat returns archive.Config.OldFormat. Upgrading the format cannot be undone, so a member of a
+// cluster waits until the cluster has stored a version that allows it.
 func oldFormat(env *controller.Env, isMember bool) func(context.Context) bool {
 	return func(ctx context.Context) bool {
 		if isMember {

@@ -24,12 +24,12 @@ const (
 	// spaceFormer has a record for each removed context that had a label or tags, own or inherited,
 	// by its path. Records are in backups and on all members of a cluster.
 	spaceFormer = "history-removed"
-	// maxFormer bounds them. Those that were removed first give way.
+	// maxFormer bounds the records. Those of the contexts that were removed first are deleted.
 	maxFormer       = 50_000
 	formerPerCommit = 200
 )
 
-// formerContext is what a context was called when it was removed.
+// formerContext holds the label and the tags that a context had when it was removed.
 type formerContext struct {
 	ID      string           `json:"id"`
 	Label   string           `json:"label,omitempty"`
@@ -49,7 +49,7 @@ type formerAncestor struct {
 	Tags model.Tags `json:"tags"`
 }
 
-// appendTo ignores what no context above a path can have been.
+// appendTo appends the ancestor to a list, unless it is invalid or is not an ancestor of below.
 func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) []*tree.Context {
 	at, err := addressFrom(root, a.Path)
 	isAncestor := err == nil && at.Path != below && at.Path.Contains(below)
@@ -61,8 +61,8 @@ func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) 
 
 // formerContexts keeps the labels and tags of removed contexts, whose history outlives them.
 type formerContexts struct {
-	present idmap.Map[*described]     // only observe uses these two
-	tagged  map[model.Path]*described // those of them that have tags
+	present idmap.Map[*description]     // only observe uses present and tagged
+	tagged  map[model.Path]*description // the present contexts that have tags
 	changed chan struct{}
 
 	mu      sync.Mutex               // guards the fields below
@@ -71,8 +71,8 @@ type formerContexts struct {
 	loaded  bool
 }
 
-// described is what a present context is called. There is one for each scraped series.
-type described struct {
+// description holds the label and the tags of an existing context. There is one for each scraped series.
+type description struct {
 	path          model.Path
 	schema        *model.Schema
 	label, labels string
@@ -97,14 +97,14 @@ func (f *formerContexts) forget(id model.ContextID) {
 	f.present.Delete(id)
 }
 
-// note remembers a context if it has something that its history would lose.
+// note remembers a context if it has a label or tags, which its history would otherwise lose.
 func (f *formerContexts) note(c *tree.Context) {
 	tags := proto.TagsOf(c.Extra)
 	if len(tags) == 0 && (c.Label == "" || len(c.Schema.Variables) == 0) {
 		return
 	}
 
-	d := &described{c.Path, c.Schema, c.Label, seriesText(c), tags}
+	d := &description{c.Path, c.Schema, c.Label, seriesText(c), tags}
 	f.present.Set(c.ID, d)
 	if len(tags) > 0 {
 		f.tagged[c.Path] = d
@@ -113,7 +113,7 @@ func (f *formerContexts) note(c *tree.Context) {
 	}
 }
 
-// record returns what a context that is being removed was called, without the time.
+// record returns the record for a context that is being removed, without the time of removal.
 func (f *formerContexts) record(gone *tree.Tombstone) formerContext {
 	was := formerContext{ID: gone.ID.String(), Above: f.above(gone.Path)}
 	if d := f.present.Get(gone.ID); d != nil {
@@ -123,7 +123,8 @@ func (f *formerContexts) record(gone *tree.Tombstone) formerContext {
 	return was
 }
 
-// noteFormer follows the labels and tags of own contexts, because a tombstone has neither.
+// noteFormer tracks the labels and tags of own contexts, and creates the record when one is removed.
+// Tracking is needed because a tombstone has neither.
 func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 	f := &h.former
 	f.mu.Lock()
@@ -143,7 +144,8 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 			controller.Signal(f.changed)
 		}
 	}
-	for _, gone := range removed { // only now: a device and its parts go together
+
+	for _, gone := range removed { // afterwards, since parts need the tags of their removed device
 		f.forget(gone.ID)
 	}
 	for i := range changed {
@@ -226,7 +228,7 @@ func (h *History) addDescriptions(who access.Principal, root model.Path, page *l
 	}
 }
 
-// takeDescription ignores a label and tags that no context can have.
+// takeDescription sets the label and the tags that a provider has sent, unless they are invalid.
 func takeDescription(r *Removed, root model.Path, wire *linkv1.RemovedSeries) {
 	if len(wire.GetAbove()) > 0 {
 		r.Above = nil // each page repeats them
@@ -245,7 +247,7 @@ func takeDescription(r *Removed, root model.Path, wire *linkv1.RemovedSeries) {
 	}
 }
 
-// runFormer stores what noteFormer has noted. An observer cannot commit.
+// runFormer stores the records that noteFormer has created, since an observer cannot commit.
 func (h *History) runFormer(ctx context.Context) error {
 	for {
 		select {

@@ -23,9 +23,9 @@ const (
 	MaxHandovers = 16
 )
 
-// lineage is where a device has been.
+// lineage lists the earlier owners of a device.
 type lineage struct {
-	// Path is where it was last seen. Once it is gone, what is read there continues its past.
+	// Path is where the device was last seen. Once it is gone, reads at that path include its past.
 	Path         model.Path    `json:"path"`
 	Predecessors []predecessor `json:"predecessors"` // the latest first
 }
@@ -33,8 +33,8 @@ type lineage struct {
 // predecessor is a device as an earlier owner had it.
 type predecessor struct {
 	Path model.Path `json:"path"`
-	// Anchor is that owner's outermost context above the device, and AnchorPath where it was at the time
-	// of Path. It tells where the site is now, and whether it is still there.
+	// Anchor is that owner's outermost context above the device, and AnchorPath is where it was when
+	// Path was stored. The anchor shows where the site is now, and whether it is still there.
 	Anchor     model.ContextID `json:"anchor"`
 	AnchorPath model.Path      `json:"anchor_path"`
 	Via        string          `json:"via,omitempty"` // as in archive.Key
@@ -51,36 +51,36 @@ type handovers struct {
 
 // handoverIndex is immutable.
 type handoverIndex struct {
-	of   map[model.ContextID]lineage
-	at   map[model.Path]model.ContextID // of the latest lineage with that Path
-	heir map[model.ContextID]heir       // by the ID of each context of a predecessor
-	left map[model.Path]departure       // by the path of each predecessor
+	lineages   map[model.ContextID]lineage    // by the device's current ID
+	byPath     map[model.Path]model.ContextID // the device of the latest lineage with that Path
+	heirs      map[model.ContextID]heir       // by the ID of each context of a predecessor
+	departures map[model.Path]departure       // by the path of each predecessor
 }
 
-// departure says which device last left a path, by its present ID, and when.
+// departure says which device last left a path, by its current ID, and when.
 type departure struct {
 	device model.ContextID
 	until  int64
 }
 
-// heir is the context that continues one of a predecessor.
+// heir identifies the context that continues a context of a predecessor.
 type heir struct {
 	device model.ContextID
 	below  model.Path
 }
 
-func (all *handovers) set(of map[model.ContextID]lineage) {
-	index := &handoverIndex{of: of, at: map[model.Path]model.ContextID{}, heir: map[model.ContextID]heir{}, left: map[model.Path]departure{}}
-	for device, l := range of {
-		if other, taken := index.at[l.Path]; !taken || of[other].Predecessors[0].Until < l.Predecessors[0].Until {
-			index.at[l.Path] = device
+func (all *handovers) set(lineages map[model.ContextID]lineage) {
+	index := &handoverIndex{lineages: lineages, byPath: map[model.Path]model.ContextID{}, heirs: map[model.ContextID]heir{}, departures: map[model.Path]departure{}}
+	for device, l := range lineages {
+		if other, taken := index.byPath[l.Path]; !taken || lineages[other].Predecessors[0].Until < l.Predecessors[0].Until {
+			index.byPath[l.Path] = device
 		}
 		for _, p := range l.Predecessors {
-			if p.Until > index.left[p.Path].until {
-				index.left[p.Path] = departure{device, p.Until}
+			if p.Until > index.departures[p.Path].until {
+				index.departures[p.Path] = departure{device, p.Until}
 			}
 			for below, id := range p.Contexts {
-				index.heir[id] = heir{device, below}
+				index.heirs[id] = heir{device, below}
 			}
 		}
 	}
@@ -88,32 +88,32 @@ func (all *handovers) set(of map[model.ContextID]lineage) {
 }
 
 func (h *History) loadHandovers(ctx context.Context) error {
-	of := map[model.ContextID]lineage{}
+	lineages := map[model.ContextID]lineage{}
 	err := h.cfg.Store.Records(ctx, spaceHandovers, "", func(key string, value []byte) error {
 		var l lineage
 		id, err := model.ParseContextID(key)
 		if err == nil && json.Unmarshal(value, &l) == nil && len(l.Predecessors) > 0 {
-			of[id] = l
+			lineages[id] = l
 		}
 		return nil
 	})
-	h.handed.set(of)
+	h.handovers.set(lineages)
 	return err
 }
 
 // Handovers returns how often a device has been handed over at this node.
 func (h *History) Handovers(device model.ContextID) int {
-	return len(h.handed.index.Load().of[device].Predecessors)
+	return len(h.handovers.index.Load().lineages[device].Predecessors)
 }
 
 // HasHeir reports whether a device has been handed over to one that still exists.
 func (h *History) HasHeir(device model.ContextID) bool {
-	heir, has := h.handed.index.Load().heir[device]
+	heir, has := h.handovers.index.Load().heirs[device]
 	return has && len(h.cfg.Tree.ByID(heir.device)) > 0
 }
 
-// HandOver makes a new device continue the history of another, which is given with its parts. It
-// commits further changes with that.
+// HandOver makes a new device continue the history of another. old holds that device, followed by its
+// parts. The changes in with are committed atomically with the handover.
 func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context, with []store.Change) error {
 	device := &old[0]
 	p := predecessor{Path: device.Path, Until: h.cfg.Now().UnixMilli(), Contexts: map[model.Path]model.ContextID{}}
@@ -126,26 +126,26 @@ func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Con
 	}
 	p.Anchor, p.AnchorPath = device.ID, device.Path
 	for above := device.Path.Parent(); !above.IsRoot(); above = above.Parent() {
-		if c, there := h.cfg.Tree.Lookup(above); there && c.ID.Node == device.ID.Node {
+		if c, exists := h.cfg.Tree.Lookup(above); exists && c.ID.Node == device.ID.Node {
 			p.Anchor, p.AnchorPath = c.ID, above
 		}
 	}
 
-	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) []model.ContextID {
-		of[to.ID] = lineage{to.Path, append([]predecessor{p}, of[device.ID].Predecessors...)}
-		delete(of, device.ID)
+	return h.changeHandovers(ctx, func(lineages map[model.ContextID]lineage) []model.ContextID {
+		lineages[to.ID] = lineage{to.Path, append([]predecessor{p}, lineages[device.ID].Predecessors...)}
+		delete(lineages, device.ID)
 		return []model.ContextID{to.ID, device.ID}
 	}, with...)
 }
 
-// changeHandovers stores the records that change names.
+// changeHandovers lets change edit the lineages, and stores those whose IDs it returns.
 func (h *History) changeHandovers(ctx context.Context, change func(map[model.ContextID]lineage) []model.ContextID, changes ...store.Change) error {
-	h.handed.mu.Lock()
-	defer h.handed.mu.Unlock()
-	of := maps.Clone(h.handed.index.Load().of)
+	h.handovers.mu.Lock()
+	defer h.handovers.mu.Unlock()
+	lineages := maps.Clone(h.handovers.index.Load().lineages)
 
-	for _, id := range change(of) {
-		if l, has := of[id]; has {
+	for _, id := range change(lineages) {
+		if l, has := lineages[id]; has {
 			value, _ := json.Marshal(l) // paths and IDs always encode
 			changes = append(changes, store.PutRecord{Space: spaceHandovers, Key: id.String(), Value: value})
 		} else {
@@ -158,15 +158,16 @@ func (h *History) changeHandovers(ctx context.Context, change func(map[model.Con
 
 	_, err := h.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
 	if err == nil {
-		h.handed.set(of)
+		h.handovers.set(lineages)
 	}
 	return err
 }
 
-// savePlaces stores where devices and their predecessors are now, for the time after their sites.
-func (h *History) savePlaces(ctx context.Context) error {
-	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) (changed []model.ContextID) {
-		for id, was := range of {
+// saveHandoverPaths stores the current paths of devices and their predecessors, which are needed once
+// their sites have left the tree.
+func (h *History) saveHandoverPaths(ctx context.Context) error {
+	return h.changeHandovers(ctx, func(lineages map[model.ContextID]lineage) (changed []model.ContextID) {
+		for id, was := range lineages {
 			now := lineage{Path: was.Path}
 			if paths := h.cfg.Tree.ByID(id); len(paths) > 0 && !slices.Contains(paths, was.Path) {
 				now.Path = paths[0]
@@ -178,17 +179,18 @@ func (h *History) savePlaces(ctx context.Context) error {
 
 			samePlace := func(a, b predecessor) bool { return a.Path == b.Path }
 			if now.Path != was.Path || !slices.EqualFunc(now.Predecessors, was.Predecessors, samePlace) {
-				of[id], changed = now, append(changed, id)
+				lineages[id], changed = now, append(changed, id)
 			}
 		}
 		return changed
 	})
 }
 
-// moveHandovers gives a mount's new path to what has left the tree below it, and so has no anchor to follow.
+// moveHandovers applies the move of a mount to the lineages below it. Those that have left the tree
+// have no anchor by which to find their new path.
 func (h *History) moveHandovers(ctx context.Context, move *references.Move) error {
-	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) (changed []model.ContextID) {
-		for id, l := range of {
+	return h.changeHandovers(ctx, func(lineages map[model.ContextID]lineage) (changed []model.ContextID) {
+		for id, l := range lineages {
 			var moves bool
 			l.Path, moves = move.NewPath(l.Path)
 			l.Predecessors = slices.Clone(l.Predecessors)
@@ -199,7 +201,7 @@ func (h *History) moveHandovers(ctx context.Context, move *references.Move) erro
 				}
 			}
 			if moves {
-				of[id], changed = l, append(changed, id)
+				lineages[id], changed = l, append(changed, id)
 			}
 		}
 		return changed
@@ -209,10 +211,10 @@ func (h *History) moveHandovers(ctx context.Context, move *references.Move) erro
 // forgetHandovers ends the lineages of the devices that were below a path, so that none passes to
 // the next device there.
 func (h *History) forgetHandovers(ctx context.Context, below model.Path) error {
-	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) (changed []model.ContextID) {
-		for id, l := range of {
+	return h.changeHandovers(ctx, func(lineages map[model.ContextID]lineage) (changed []model.ContextID) {
+		for id, l := range lineages {
 			if below.Contains(l.Path) && len(h.cfg.Tree.ByID(id)) == 0 {
-				delete(of, id)
+				delete(lineages, id)
 				changed = append(changed, id)
 			}
 		}
@@ -220,8 +222,8 @@ func (h *History) forgetHandovers(ctx context.Context, below model.Path) error {
 	})
 }
 
-// locate follows the moves of a predecessor's site, and reports whether that is still in the tree.
-func (h *History) locate(p predecessor) (_ predecessor, there bool) {
+// locate returns a predecessor at the current path of its site, and whether that site is still in the tree.
+func (h *History) locate(p predecessor) (_ predecessor, exists bool) {
 	if p.Path == p.AnchorPath { // the export had nothing above the device
 		point, _ := h.cfg.Links().PointOf(p.Path)
 		_, peer, known := h.cfg.Links().Provider(point.Link)

@@ -10,47 +10,47 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// earlier is the series that a variable had at a predecessor, without its name, kind and type.
-type earlier struct {
+// earlierSeries is the series that a variable had at a predecessor. Its key lacks the name, kind and type.
+type earlierSeries struct {
 	key    archive.Key
 	until  int64
 	orphan bool
 }
 
-// predecessorsOf returns those of a device, or of the device that a context is part of.
-func (h *History) predecessorsOf(path model.Path) (found []earlier) {
-	index := h.handed.index.Load()
-	for device := path; len(index.of) > 0 && !device.IsRoot(); device = device.Parent() {
+// predecessorsOf returns the predecessors of a device, or of the device that a context is part of.
+func (h *History) predecessorsOf(path model.Path) (found []earlierSeries) {
+	index := h.handovers.index.Load()
+	for device := path; len(index.lineages) > 0 && !device.IsRoot(); device = device.Parent() {
 		c, _ := h.cfg.Tree.Lookup(device)
 		below, _ := device.Below(path)
-		l, has := index.of[c.ID]
-		if gone, was := index.at[device]; !has && was && len(h.cfg.Tree.ByID(gone)) == 0 {
-			l = index.of[gone]
+		l, has := index.lineages[c.ID]
+		if gone, was := index.byPath[device]; !has && was && len(h.cfg.Tree.ByID(gone)) == 0 {
+			l = index.lineages[gone]
 		}
 		for _, p := range l.Predecessors {
-			p, there := h.locate(p)
+			p, exists := h.locate(p)
 			id, existed := p.Contexts[below]
 			if old, err := p.Path.Join(below); existed && err == nil {
 				key := archive.Key{Address: model.Address{Path: old}, Context: id, Via: p.Via}
-				found = append(found, earlier{key, p.Until, !there})
+				found = append(found, earlierSeries{key, p.Until, !exists})
 			}
 		}
 	}
 	return found
 }
 
-// vacatedUntil returns when a device was handed over from a path where there is one now, or 0. That may
-// be another, or the same if its node has not removed it. Its owner has it continue the series, whose past
-// belongs to the heir.
+// vacatedUntil returns when a device was handed over away from a path that has a device again, or 0.
+// That may be a new device, or the old one if its node has not removed it. The owner continues the
+// same series for it, but the past before the handover belongs to the heir.
 func (h *History) vacatedUntil(who access.Principal, at model.Address) int64 {
-	index := h.handed.index.Load()
-	for device := at.Path; len(index.left) > 0 && !device.IsRoot(); device = device.Parent() {
-		left, was := index.left[device]
+	index := h.handovers.index.Load()
+	for device := at.Path; len(index.departures) > 0 && !device.IsRoot(); device = device.Parent() {
+		left, was := index.departures[device]
 		if !was {
 			continue
 		}
 		c, v, err := h.variable(who, "history", at)
-		if _, isPredecessor := index.heir[c.ID]; err != nil || isPredecessor && !h.isHandedOver(who, c.ID, v) {
+		if _, isPredecessor := index.heirs[c.ID]; err != nil || isPredecessor && !h.isHandedOver(who, c.ID, v) {
 			return 0
 		}
 		if now, _ := h.cfg.Tree.Lookup(device); now.ID != left.device {
@@ -62,11 +62,11 @@ func (h *History) vacatedUntil(who access.Principal, at model.Address) int64 {
 
 // handoverChecks names the devices that an old owner still polls, as after its restore from a backup.
 func (h *History) handoverChecks(who access.Principal) (found []doctor.Finding) {
-	for id, heir := range h.handed.index.Load().heir {
+	for id, heir := range h.handovers.index.Load().heirs {
 		for _, path := range h.cfg.Tree.ByID(id) {
-			c, there := h.cfg.Tree.Lookup(path)
+			c, exists := h.cfg.Tree.Lookup(path)
 			_, isStale := h.cfg.Tree.Staleness(path)
-			stillPolled := there && !isStale
+			stillPolled := exists && !isStale
 			handedOver := stillPolled && heir.below.IsRoot() && h.HasHeir(id)
 			if handedOver && controller.Sees(h.cfg.Router.Decider(), who, &c) {
 				found = append(found, warning("banyan remove "+path.String()+" --below", "%s was handed over, but its old node still has it, so it counts twice", path))
@@ -76,11 +76,11 @@ func (h *History) handoverChecks(who access.Principal) (found []doctor.Finding) 
 	return found
 }
 
-// isHandedOver reports whether a principal finds the past of a variable at another path now. It must
-// not be counted at both.
+// isHandedOver reports whether a principal now finds the past of a variable at another path. The past
+// must not be counted at both paths.
 func (h *History) isHandedOver(who access.Principal, id model.ContextID, v *model.Variable) bool {
-	index := h.handed.index.Load()
-	heir, is := index.heir[id]
+	index := h.handovers.index.Load()
+	heir, is := index.heirs[id]
 	if !is {
 		return false
 	}
@@ -97,8 +97,8 @@ func (h *History) isHandedOver(who access.Principal, id model.ContextID, v *mode
 	}
 
 	// The heir is gone too. Its owner lists it as removed, or else it is an orphan.
-	at := addressAt(index.of[heir.device].Path)
+	at := addressAt(index.lineages[heir.device].Path)
 	_, mounted := h.cfg.Links().PointOf(at.Path)
-	isListed := mounted || heir.device.Node == h.cfg.ID || h.copies.Load().of(at) != nil
+	isListed := mounted || heir.device.Node == h.cfg.ID || h.copies.Load().match(at) != nil
 	return isListed && h.cfg.Router.Decide(who, access.Entity{Path: at.Path, Name: v.Name, Sort: model.EntryVariable}, model.RightView, false).Allowed
 }

@@ -36,7 +36,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// Config is what the module is made of.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Router *router.Router
@@ -58,35 +58,35 @@ type Labeler = func(*tree.Context, *model.Variable) labels.Labels
 
 // History is the module.
 type History struct {
-	cfg     Config
-	archive *archive.Archive
-	serving sync.Map // for each link by name, a channel with an element for each request being served
-	removed removedLists
-	orphans orphanCache
-	owners  ownerRecords
-	places  copyPlaces
-	pages   memguard.Room // of the API
+	cfg       Config
+	archive   *archive.Archive
+	serving   sync.Map // a semaphore for each link, by name, that bounds the requests being served
+	removed   removedLists
+	orphans   orphanCache
+	owners    ownerRecords
+	copyPaths copyPaths
+	pages     memguard.Room // the memory budget for pages of the API
 
 	rerouted sync.Map // the records of spaceRerouted
 	arriving atomic.Pointer[[]transfer.Arrival]
 
-	handed handovers
-	former formerContexts
-	origin origin // only startOrigin and then runOrigin use it
+	handovers handovers
+	former    formerContexts
+	origin    origin // only startOrigin and then runOrigin use it
 
 	withheld        *withdrawal.Holds // copies that are hidden; see spaceWithheld
 	holdsAfterSweep int               // only FollowWithdrawals uses it
 
-	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
-	copies      atomic.Pointer[copyRules]
-	jobsChanged chan struct{}
-	sitesMoved  chan struct{} // a mount has changed
-	resync      sync.Map      // the IDs of copies that are to be read again
-	hurry       sync.Map      // by the ID of a copy: it takes a channel, makes a round at once, and closes it
-	missing     sync.Map      // by the ID of a copy: the names of the owners that did not answer its last round
-	outbound    *transfer.Node
-	recent      *recent.Copy
-	listing     chan struct{} // has an element while changed series are listed, and for a rest afterwards
+	configured      map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
+	copies          atomic.Pointer[copyRules]
+	jobsChanged     chan struct{}
+	sitesMoved      chan struct{} // a mount has changed
+	resync          sync.Map      // the IDs of the history-copies whose backfill is to be repeated
+	catchUpRequests sync.Map      // by copy ID, a channel: the job answers a channel sent to it with a round, then closes that
+	missing         sync.Map      // by copy ID, the names of the owners that did not answer its last round
+	outbound        *transfer.Node
+	recent          *recent.Copy
+	listing         chan struct{} // a lock, held while changed series are listed and for a pause afterwards
 
 	forecast      atomic.Pointer[plan.Forecast]
 	limitsChanged chan struct{}
@@ -97,11 +97,11 @@ func New(cfg Config) *History {
 	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
 	h.limitsChanged, h.withheld = make(chan struct{}, 1), withdrawal.NewHolds(spaceWithheld)
 	h.former = formerContexts{
-		tagged: map[model.Path]*described{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
+		tagged: map[model.Path]*description{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
 	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
 	h.pages.Spare = memlimit.Spare
-	h.handed.set(map[model.ContextID]lineage{})
+	h.handovers.set(map[model.ContextID]lineage{})
 	h.forecast.Store(&plan.Forecast{})
 	settings, rules := settingsOf(nil, cfg.Releases)
 	h.copies.Store(&rules)
@@ -124,8 +124,8 @@ func (h *History) Archive() *archive.Archive { return h.archive }
 
 // InBackups reports whether scheduled backups include history.
 func (h *History) InBackups() bool {
-	c, there := h.cfg.Tree.Lookup(storagePath)
-	configured := there && controller.Own(&c) && c.Schema.Kind == kindStorage
+	c, exists := h.cfg.Tree.Lookup(storagePath)
+	configured := exists && controller.Own(&c) && c.Schema.Kind == kindStorage
 	return configured && c.SettingNamed("backup").Bool()
 }
 
@@ -134,11 +134,11 @@ func (h *History) Module() controller.Module {
 	return controller.Module{
 		Name: "history",
 		Kinds: []controller.Declaration{
-			{Schema: policySchemaFor(h.cfg.Releases), Kind: controller.Kind{Controller: policies{}, Folder: folder}},
+			{Schema: policySchemaFor(h.cfg.Releases), Kind: controller.Kind{Controller: policyController{}, Folder: folder}},
 			{Schema: unitSchema, Kind: controller.Kind{Controller: unitController{}, Folder: folder}},
-			{Schema: storageSchema, Kind: controller.Kind{Controller: storage{}}},
-			{Schema: copySchema, Kind: controller.Kind{Controller: copies{history: h}, Folder: folder}},
-			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
+			{Schema: storageSchema, Kind: controller.Kind{Controller: storageController{}}},
+			{Schema: copySchema, Kind: controller.Kind{Controller: copyController{history: h}, Folder: folder}},
+			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWriteController{}, Folder: folder}},
 		},
 		Observe: h.observe,
 		Start: func(ctx context.Context) error {
@@ -165,6 +165,7 @@ func (h *History) Module() controller.Module {
 	}
 }
 
+// observe receives the changes of own contexts, and reconfigures the archive if those below /history changed.
 func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 	h.noteFormer(changed, removed)
 	h.markDescribed(removed)
@@ -176,6 +177,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 			reconfigure = true
 		}
 	}
+
 	for i := range changed {
 		if c := &changed[i]; c.Path.Parent() == folder && slices.Contains([]string{kindPolicy, kindUnit, kindStorage, kindCopy, kindRemoteWrite}, c.Schema.Kind) {
 			h.configured[c.ID], reconfigure = *c, true
@@ -195,7 +197,8 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 	h.archive.TreeChanged()
 }
 
-// writable makes history give up before events do, which leave their own reserve to alerts and settings.
+// writable stops history on a full disk before events stop, which in turn leave a reserve for alerts
+// and settings.
 func (h *History) writable() error {
 	if free, size, reserve := eventlog.DiskRoom(h.cfg.Dir); size > 0 && free < reserve*3/2 {
 		return model.Errorf(model.KindExhausted, "the disk is nearly full, and its last %d MB are reserved for events, alerts and settings", reserve*3/2/1e6)

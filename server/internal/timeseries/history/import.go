@@ -22,7 +22,7 @@ const maxImported, maxFollowing = 20_000, 1_000_000_000
 func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRequest) (*apiv1.ImportHistoryResponse, error) {
 	const op = "history import"
 	caller := auth.CallerOf(ctx)
-	c, v, err := h.recordable(caller.Principal, op, wire.GetAddress())
+	c, v, err := h.recordableVariable(caller.Principal, op, wire.GetAddress())
 	if err != nil {
 		return nil, err
 	}
@@ -35,6 +35,7 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	} else if dryRun {
 		given = wire.GetDryRunSamples()
 	}
+
 	row := store.Audit{
 		Who: audit.Text(auth.Actor(ctx, caller.Principal)), From: audit.Text(caller.From), Operation: "import", Path: c.Path.String(),
 		What: fmt.Sprintf("%d past samples of %s", len(given), v.Name), Outcome: audit.OutcomeBegun,
@@ -53,6 +54,7 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 			Detail: "history is imported at the variable's owner", Remedy: "connect to " + h.Owner(&c).Name + " and use its path there",
 		}
 	}
+
 	hold, err := parseMillis("hold", cmp.Or(wire.GetHold(), "15m"))
 	if err != nil {
 		return nil, err
@@ -66,6 +68,7 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 			return nil, err
 		}
 	}
+
 	imported, err := h.archive.ImportPart(ctx, archive.KeyOf(&c, v), archive.Part{
 		Samples: points, Hold: hold, Following: wire.GetFollowing(), DryRun: dryRun, Replace: wire.GetReplace(),
 	})
@@ -112,6 +115,7 @@ func parseSample(t model.Type, s *apiv1.HistorySample, now int64) (p archive.Poi
 	} else if !known {
 		return p, model.Errorf(model.KindInvalid, "the quality must be good, uncertain, bad or gap")
 	}
+
 	quality := model.Quality{Level: level}
 	for reason := model.ReasonStale; level != model.Good && reason <= model.ReasonIncomplete; reason++ {
 		if reason.String() == s.GetReason() {
@@ -121,6 +125,7 @@ func parseSample(t model.Type, s *apiv1.HistorySample, now int64) (p archive.Poi
 	if t == model.TypeInt64 && math.Abs(s.GetValue().GetNumberValue()) >= 1<<53 {
 		return p, model.Errorf(model.KindInvalid, "a JSON number of this size may have lost digits: write the int64 as a string")
 	}
+
 	var value model.Value
 	if decoded := s.GetValue().AsInterface(); decoded != nil {
 		raw, _ := json.Marshal(decoded) // AsInterface returns only what JSON can hold

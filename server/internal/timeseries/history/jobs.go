@@ -79,15 +79,15 @@ func jobOptionsOf(setting func(string) model.Value) (o jobOptions, err error) {
 	return o, err
 }
 
-// running is the goroutine of a history-copy or a remote-write.
-type running struct {
+// runningJob is the goroutine of a history-copy or a remote-write.
+type runningJob struct {
 	change uint64
 	stop   func()
 }
 
-// runJobs keeps one goroutine for each such context, and restarts it when the context changes.
+// runJobs keeps one goroutine for each history-copy and remote-write, and restarts it when its context changes.
 func (h *History) runJobs(ctx context.Context) error {
-	jobs := map[model.ContextID]running{}
+	jobs := map[model.ContextID]runningJob{}
 	defer func() {
 		for _, r := range jobs {
 			r.stop()
@@ -97,16 +97,16 @@ func (h *History) runJobs(ctx context.Context) error {
 		present := map[model.ContextID]bool{}
 		for _, c := range h.jobContexts() {
 			present[c.ID] = true
-			_, again := h.resync.LoadAndDelete(c.ID)
-			if r, runs := jobs[c.ID]; runs && r.change == c.Change && !again {
+			_, resync := h.resync.LoadAndDelete(c.ID)
+			if r, runs := jobs[c.ID]; runs && r.change == c.Change && !resync {
 				continue
 			} else if runs {
 				r.stop()
 			}
 			var done sync.WaitGroup
 			ctx, cancel := context.WithCancel(ctx)
-			done.Go(func() { h.runJob(ctx, &c, again) })
-			jobs[c.ID] = running{c.Change, func() { cancel(); done.Wait() }}
+			done.Go(func() { h.runJob(ctx, &c, resync) })
+			jobs[c.ID] = runningJob{c.Change, func() { cancel(); done.Wait() }}
 		}
 		for id, r := range jobs {
 			if !present[id] {
@@ -131,11 +131,12 @@ func (h *History) jobContexts() (found []tree.Context) {
 	return found
 }
 
-func (h *History) runJob(ctx context.Context, c *tree.Context, again bool) {
+// runJob runs the rounds of one job until ctx ends. resync makes a copy repeat its backfill.
+func (h *History) runJob(ctx context.Context, c *tree.Context, resync bool) {
 	options, err := jobOptionsOf(c.SettingNamed)
 	var job *transfer.Job
 	if err == nil && c.Schema.Kind == kindCopy {
-		job = transfer.NewCopy(h.outbound, c.ID, options.forTransfer(), claims{h, c.ID}, again)
+		job = transfer.NewCopy(h.outbound, c.ID, options.forTransfer(), copyClaims{h, c.ID}, resync)
 	} else if err == nil {
 		var client *remotewrite.Client
 		if client, err = h.clientFor(ctx, c); err == nil {
@@ -149,10 +150,12 @@ func (h *History) runJob(ctx context.Context, c *tree.Context, again bool) {
 	}
 	hurry := make(chan chan struct{})
 	if c.Schema.Kind == kindCopy {
-		h.hurry.Store(c.ID, hurry)
-		defer h.hurry.Delete(c.ID)
+		h.catchUpRequests.Store(c.ID, hurry)
+		defer h.catchUpRequests.Delete(c.ID)
 		defer h.missing.Delete(c.ID)
 	}
+
+	// caughtUp answers a request from CatchUp, once a round has left nothing more to do.
 	caughtUp := func() {}
 	for ctx.Err() == nil {
 		done, err := job.Round(ctx)
@@ -181,7 +184,8 @@ func (h *History) runJob(ctx context.Context, c *tree.Context, again bool) {
 	}
 }
 
-// statusOf returns jobVariables and senderVariables after a round; no value for one that stays as it is.
+// statusOf returns the values of jobVariables and senderVariables after a round. A variable that is
+// to stay unchanged gets no value.
 func statusOf(job *transfer.Job, done transfer.Progress, err error) []model.Value {
 	state, detail, lost := stateOK, "", model.Value{}
 	if last := job.LastLoss.Load(); last != nil {
@@ -237,9 +241,9 @@ func (h *History) jobChecks(by access.Principal) (found []doctor.Finding) {
 }
 
 // publish sets the first variables of a job's context, where they have changed.
-func (h *History) publish(of *tree.Context, values ...model.Value) {
-	c, there := h.cfg.Tree.Lookup(of.Path)
-	if !there || c.ID != of.ID || int(c.Slots.Count) < len(values) {
+func (h *History) publish(job *tree.Context, values ...model.Value) {
+	c, exists := h.cfg.Tree.Lookup(job.Path)
+	if !exists || c.ID != job.ID || int(c.Slots.Count) < len(values) {
 		return // it has just been removed
 	}
 	var batch tree.Batch

@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	// askWithin bounds a request over a link.
-	askWithin = 10 * time.Second
+	// askTimeout bounds a request over a link.
+	askTimeout = 10 * time.Second
 	// servedAtOnce is how many requests of one link are worked on; the others wait.
 	servedAtOnce = 8
 	// linkRevision is the revision of the history messages. The first was 0.
 	linkRevision = 1
 )
 
-// exchange sends a request to the provider of a mount. The provider gets less time than this node
-// has, so that a silent node is named as missing and the others still count.
+// exchange sends a request to the provider of a mount. The provider gets less time than this node has,
+// so that a node that does not answer is reported as missing and the others' answers still count.
 func (h *History) exchange(ctx context.Context, who access.Principal, point router.MountPoint, request *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error) {
-	within := askWithin
+	within := askTimeout
 	if deadline, bounded := ctx.Deadline(); bounded {
 		within = min(within, time.Until(deadline)*4/5)
 	}
@@ -55,7 +55,7 @@ func addressFrom(root model.Path, text string) (at model.Address, err error) {
 	return at, err
 }
 
-// ask fills in the part of out that lies below one mount.
+// ask fills in the elements of out whose indexes are in part, from the provider of one mount.
 func (h *History) ask(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, part []int, limit int, out []Series) {
 	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone), Cadence: uint32(q.cadence())}
 	if g := &q.Steps; g.Sparse() {
@@ -67,6 +67,7 @@ func (h *History) ask(ctx context.Context, who access.Principal, point router.Mo
 		request.From = append(request.From, q.From[i])
 		series[n].Type = out[i].Type
 	}
+
 	var answer *linkv1.HistoryResponse
 	err := errSilent
 	if !q.Silent {
@@ -78,6 +79,7 @@ func (h *History) ask(ctx context.Context, who access.Principal, point router.Mo
 	if err == nil && answer.GetRevision() == 0 && q.Step != 0 {
 		archive.Estimate(series[0].Buckets, max(1, series[0].Step), h.cfg.Now().UnixMilli())
 	}
+
 	for n, i := range part {
 		if out[i] = series[n]; err != nil {
 			out[i] = Series{Type: series[n].Type, Failure: failureOf(err)}
@@ -93,12 +95,13 @@ var errSilent error = model.Errorf(model.KindTimeout, "the owner does not answer
 
 var errBadAnswer = model.Errorf(model.KindCorrupt, "the answer does not fit the request")
 
-// decodeAnswer fills in series, whose types are set. It refuses an answer that is larger than was
-// asked for, lies outside the range, or would have the caller ask the same again.
+// decodeAnswer fills in series, whose types are already set. It refuses an answer that is larger than
+// requested, lies outside the range, or makes no progress.
 func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, series []Series) error {
 	if len(answer.GetSeries()) != len(series) {
 		return errBadAnswer
 	}
+
 	// Each series may exceed its share by the point before the range and one within it.
 	left, progress := int(q.GetLimit())+3*len(series), false
 	for i, wire := range answer.GetSeries() {
@@ -167,19 +170,20 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 
 // Serve answers the consumer of a link, as far as its exports allow.
 func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	stored, _ := h.serving.LoadOrStore(link, make(chan struct{}, servedAtOnce))
-	turns := stored.(chan struct{}) //nolint:forcetypeassert // nothing else is stored
+	slots := stored.(chan struct{}) //nolint:forcetypeassert // nothing else is stored
 	select {
-	case turns <- struct{}{}:
-		defer func() { <-turns }()
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	if wire.GetWithdrawn() != nil { // also about an export that is gone
 		return h.cfg.Withdrawal.Serve(ctx, link, wire)
 	}
+
 	who, root, err := h.cfg.Links().ConsumerOf(link, wire.GetExport(), wire.GetPrincipal())
 	if err != nil {
 		return nil, err
@@ -193,6 +197,7 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 	case wire.GetAggregate() != nil:
 		return h.serveAggregate(ctx, who, root, wire.GetAggregate())
 	}
+
 	q, err := decodeRequest(wire, root)
 	if err != nil {
 		return nil, err

@@ -16,24 +16,24 @@ type Aggregator = func(ctx context.Context, who access.Principal, of []model.Add
 // AskAggregate has the provider of a mount evaluate an aggregation over variables below it. It sets
 // the request's addresses and skip_holes. The answer is nil if the samples have to be fetched
 // instead: the provider is too old or busy, or it failed.
-func (h *History) AskAggregate(ctx context.Context, who access.Principal, of []model.Address, q *linkv1.AggregateRequest) (answer *linkv1.AggregateResponse, timedOut bool) {
-	point, mounted := h.cfg.Links().PointOf(of[0].Path)
-	if !mounted || slices.ContainsFunc(of, func(at model.Address) bool { return !point.Path.Contains(at.Path) }) {
+func (h *History) AskAggregate(ctx context.Context, who access.Principal, addresses []model.Address, q *linkv1.AggregateRequest) (answer *linkv1.AggregateResponse, timedOut bool) {
+	point, mounted := h.cfg.Links().PointOf(addresses[0].Path)
+	if !mounted || slices.ContainsFunc(addresses, func(at model.Address) bool { return !point.Path.Contains(at.Path) }) {
 		return nil, false
 	}
 	orphans, err := h.readOrphans(ctx, who)
-	if err != nil || slices.ContainsFunc(of, func(at model.Address) bool { return len(orphans.at(at)) > 0 }) {
+	if err != nil || slices.ContainsFunc(addresses, func(at model.Address) bool { return len(orphans.at(at)) > 0 }) {
 		return nil, false // the provider knows nothing of them
 	}
 
 	rules := *h.copies.Load()
-	q.Addresses = make([]string, len(of))
-	for i, at := range of {
-		q.Addresses[i], q.SkipHoles = addressBelow(point.Path, at), q.GetSkipHoles() || rules.of(at) != nil
-		if i > 0 && at.Path == of[i-1].Path {
+	q.Addresses = make([]string, len(addresses))
+	for i, at := range addresses {
+		q.Addresses[i], q.SkipHoles = addressBelow(point.Path, at), q.GetSkipHoles() || rules.match(at) != nil
+		if i > 0 && at.Path == addresses[i-1].Path {
 			continue
 		}
-		if h.vacatedUntil(who, at) != 0 { // its owner would count a past that is another device's
+		if h.vacatedUntil(who, at) != 0 { // its owner would include the past of another device
 			return nil, false
 		}
 		q.SkipHoles = q.GetSkipHoles() || h.predecessorsOf(at.Path) != nil
@@ -49,17 +49,17 @@ func (h *History) AskAggregate(ctx context.Context, who access.Principal, of []m
 func (s *Series) HasHoles(from int64) bool { return s.hasHoles(from) }
 
 func (h *History) serveAggregate(ctx context.Context, who access.Principal, root model.Path, q *linkv1.AggregateRequest) (*linkv1.HistoryResponse, error) {
-	of := make([]model.Address, len(q.GetAddresses()))
+	addresses := make([]model.Address, len(q.GetAddresses()))
 	for i, text := range q.GetAddresses() {
 		var err error
-		if of[i], err = addressFrom(root, text); err != nil {
+		if addresses[i], err = addressFrom(root, text); err != nil {
 			return nil, err
 		}
 	}
 	answer := &linkv1.HistoryResponse{Revision: linkRevision}
 	var err error
 	if h.cfg.Aggregate != nil {
-		answer.Aggregate, err = h.cfg.Aggregate(ctx, who, of, q)
+		answer.Aggregate, err = h.cfg.Aggregate(ctx, who, addresses, q)
 	}
 	return answer, err
 }

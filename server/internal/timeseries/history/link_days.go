@@ -20,19 +20,19 @@ func zoneName(zone *time.Location) string {
 	return zone.String()
 }
 
-// followsZone reports whether rollups of this length differ from those in UTC.
+// followsZone reports whether rollups of this length in the request's zone differ from those in UTC.
 func (q *Request) followsZone(step int64) bool {
 	localZone := q.Zone != nil && q.Zone != time.UTC
 	wholeDays := step != 0 && step%archive.Day == 0
 	return localZone && wholeDays
 }
 
-// askDays replaces days in UTC by those of the request's zone, which it makes from hourly rollups.
-// It is for a provider that does not know the zone.
+// askDays is the fallback for a provider that does not know the request's zone. It replaces the daily
+// rollups in UTC by days in that zone, which it builds from hourly rollups.
 func (h *History) askDays(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, s *Series) {
 	days, now := archive.Periods{Step: s.Step, Zone: q.Zone}, h.cfg.Now().UnixMilli()
 	start, end := max(1, days.Start(q.From[0])), min(days.End(q.Until-1), now+1)
-	if len(s.Buckets) > 0 { // nothing is earlier, so a long range needs few requests
+	if len(s.Buckets) > 0 { // there is no earlier data, so skip that part of the range
 		start = max(start, days.Start(s.Buckets[0].Time))
 	} else {
 		start = end

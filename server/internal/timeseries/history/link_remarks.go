@@ -10,8 +10,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
-// encodeRemarks adds to an answer what the encoding of its samples has no place for. It leaves gaps in
-// place of the fractions in a series of integers.
+// encodeRemarks adds to an answer the information that the encoding of its samples cannot hold. In a
+// series of integers, it moves the fractional values to a field of their own and leaves gaps for them.
 func (s *Series) encodeRemarks(wire *linkv1.HistorySeries) {
 	wire.Corrected = s.Corrected
 	wire.SameTime = s.SameTime
@@ -31,7 +31,7 @@ func (s *Series) encodeRemarks(wire *linkv1.HistorySeries) {
 	}
 }
 
-// decodeRemarks is the reverse, once the samples are decoded.
+// decodeRemarks is the inverse of encodeRemarks. Call it once the samples are decoded.
 func (s *Series) decodeRemarks(wire *linkv1.HistorySeries) error {
 	s.Corrected = max(0, wire.GetCorrected())
 	s.SameTime = min(max(0, wire.GetSameTime()), maxTime)

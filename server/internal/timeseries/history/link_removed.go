@@ -16,8 +16,8 @@ import (
 // maxUnitBytes bounds the unit that a provider names for a removed series.
 const maxUnitBytes = 256
 
-// askRemoved lists the removed series below a path of a mount. An older provider has none.
-// unlisted is as in Unlisted.
+// askRemoved asks a provider for the removed series below a path of its mount. An older provider
+// reports none. For unlisted, see History.Unlisted.
 func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below model.Path) (found []Removed, partial bool, unlisted []model.Path, err error) {
 	link, peer, known := h.cfg.Links().Provider(point.Link)
 	if !known {
@@ -27,7 +27,7 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 	relative, _ := point.Path.Below(below)
 	q := &linkv1.RemovedRequest{Below: relative.String()}
 	for count := 0; count <= maxRemoved; count += MaxAddresses {
-		page, cancel := context.WithTimeout(ctx, listWithin)
+		page, cancel := context.WithTimeout(ctx, listTimeout)
 		answer, err := h.exchange(page, nodeItself, point, &linkv1.HistoryRequest{Removed: q, Limit: 1})
 		cancel()
 		if model.KindOf(err) == model.KindUnsupported {
@@ -95,6 +95,7 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 	if err != nil {
 		return nil, err
 	}
+
 	found, partial, err := h.RemovedWhere(ctx, who, below, func(r *Removed) bool { return compareAddress(*r, after) > 0 })
 	if err != nil {
 		return nil, err
@@ -108,6 +109,7 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 			answer.Unlisted = append(answer.Unlisted, addressBelow(root, model.Address{Path: path}))
 		}
 	}
+
 	for _, r := range found[:min(len(found), MaxAddresses)] {
 		wire := &linkv1.RemovedSeries{
 			Address: addressBelow(root, r.Address()), Kind: r.Context.Schema.Kind, Type: uint32(r.Variable.Type), Unit: r.Variable.Unit, From: r.From, Until: r.Until,

@@ -13,14 +13,14 @@ import (
 	"banyan/store"
 )
 
-// The record of an origin. It is in node.db, so that it outlives history.db, and is in every backup.
+// The record of the origin. It is in node.db, so that it outlives history.db and is in every backup.
 const spaceOrigin, keyOrigin = "history", "origin"
 
-// maxEarlierLosses is how many losses are remembered before the latest, which includes them. They
-// count again if its file is put back.
+// maxEarlierLosses is how many losses are remembered besides the latest, whose range includes them.
+// They apply again if the file of the latest loss is restored.
 const maxEarlierLosses = 7
 
-// origin is what a node knows of its history without history.db.
+// origin is what a node knows about its history even without history.db: when it began, and when it was lost.
 type origin struct {
 	// Since is the node's first start, or 1 if an earlier release has recorded before that.
 	Since  int64          `json:"since"`
@@ -46,8 +46,8 @@ func (h *History) startOrigin(ctx context.Context) error {
 	return nil
 }
 
-// runOrigin does so for the leader of a cluster, which always has a file and must open it to tell. On
-// a single node it forgets the losses whose file was put back.
+// runOrigin does the check of startOrigin for the leader of a cluster, which always has a file and
+// must open it to see whether it is empty. On a single node it forgets the losses whose file was restored.
 func (h *History) runOrigin(ctx context.Context) error {
 	if h.cfg.Cluster != nil {
 		for h.archive.Replica().Ready(ctx) != nil {
@@ -66,7 +66,7 @@ func (h *History) runOrigin(ctx context.Context) error {
 	return nil
 }
 
-// noteStart takes whether there was any history at the time of this start.
+// noteStart updates the origin for a start at a time. empty says that no history was found.
 func (h *History) noteStart(empty bool, at int64) {
 	o, epoch := &h.origin, h.cfg.Store.Epoch().Ordinal
 	switch {

@@ -13,8 +13,8 @@ import (
 	"banyan/tree"
 )
 
-// followMovesEvery is how often paths are compared without a signal, for what happens on the tiers below.
-const followMovesEvery = time.Minute
+// checkMovesEvery is how often paths are compared without a signal, to notice moves on lower tiers.
+const checkMovesEvery = time.Minute
 
 // noteMounts wakes runMoves when a mount has changed.
 func (h *History) noteMounts(changed []tree.Context, removed []tree.Tombstone) {
@@ -24,23 +24,23 @@ func (h *History) noteMounts(changed []tree.Context, removed []tree.Tombstone) {
 	}
 }
 
-// copyPlaces has the path at which each mount's copies are stored.
-type copyPlaces struct {
-	mu sync.Mutex // guards of, and is held while copies are moved
-	of map[model.ContextID]model.Path
+// copyPaths has, for each mount, the path under which its copies are stored.
+type copyPaths struct {
+	mu      sync.Mutex // guards byMount, and is held while copies are moved
+	byMount map[model.ContextID]model.Path
 }
 
 func (h *History) startMoves(context.Context) error {
-	h.places.of = map[model.ContextID]model.Path{}
+	h.copyPaths.byMount = map[model.ContextID]model.Path{}
 	for _, mount := range controller.DirectlyBelow(h.cfg.Tree, controller.MountsPath) {
-		h.places.of[mount.ID], _ = model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
+		h.copyPaths.byMount[mount.ID], _ = model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
 	}
 	return nil
 }
 
 // runMoves keeps what is stored by path in step with the paths of sites.
 func (h *History) runMoves(ctx context.Context) error {
-	ticker := time.NewTicker(followMovesEvery)
+	ticker := time.NewTicker(checkMovesEvery)
 	defer ticker.Stop()
 	for {
 		select {
@@ -57,27 +57,27 @@ func (h *History) runMoves(ctx context.Context) error {
 	}
 }
 
-// Remember brings all that outlives a site up to date with the tree: the paths of its copies, its labels
+// Remember updates from the tree all the data that outlives a site: the paths of its copies, its labels
 // and tags, and its handovers.
 func (h *History) Remember(ctx context.Context) error {
-	return errors.Join(h.moveCopies(ctx), h.saveOwners(ctx), h.savePlaces(ctx))
+	return errors.Join(h.moveCopies(ctx), h.saveOwners(ctx), h.saveHandoverPaths(ctx))
 }
 
 func (h *History) moveCopies(ctx context.Context) error {
-	h.places.mu.Lock()
-	defer h.places.mu.Unlock()
+	h.copyPaths.mu.Lock()
+	defer h.copyPaths.mu.Unlock()
 	for _, m := range h.cfg.Links().AllMounts() {
-		if from, known := h.places.of[m.ID]; known && from != m.Path {
+		if from, known := h.copyPaths.byMount[m.ID]; known && from != m.Path {
 			if err := h.moveSite(ctx, m.Peer(), &references.Move{From: from, To: m.Path}); err != nil {
 				return err
 			}
 		}
-		h.places.of[m.ID] = m.Path
+		h.copyPaths.byMount[m.ID] = m.Path
 	}
 	return nil
 }
 
-// moveSite gives all that is stored of a peer its new path, with the sites that were moved behind it.
+// moveSite moves all stored data of a peer to its new path, including the sites rerouted behind it.
 func (h *History) moveSite(ctx context.Context, peer model.NodeID, move *references.Move) error {
 	defer h.orphans.stale.Store(true)
 	for _, sender := range append(h.reroutedBehind(peer), peer) {

@@ -18,9 +18,9 @@ import (
 )
 
 // An orphan is a copied series whose owner has left this node's tree, because its site was retired or
-// its probe replaced by a new node. Nobody else can list or read it, so this node does, as a removed
-// variable. A context that only went from a node that is still mounted is no orphan: it may have been
-// withdrawn, and otherwise its owner lists it.
+// its probe replaced by a new node. No other node can list or read it, so this node serves it as a
+// removed variable. A context that merely disappeared from a node that is still mounted is no orphan:
+// either it was withdrawn, or its owner lists it.
 
 // orphanList is immutable.
 type orphanList struct {
@@ -37,24 +37,24 @@ func (l *orphanList) at(address model.Address) []Removed {
 }
 
 type orphanCache struct {
-	listing chan struct{} // has an element while they are being listed
+	listing chan struct{} // a lock, held while the orphans are being listed
 	stale   atomic.Bool
 	list    atomic.Pointer[orphanList]
 }
 
-// noteOrphaned has the orphans listed again if a whole subtree of another node has gone. Parts of
-// devices come and go too often for that.
+// noteOrphaned invalidates the list of orphans if a whole subtree of another node has gone. It ignores
+// parts of devices, which come and go too often.
 func (h *History) noteOrphaned(gone *tree.Tombstone) {
 	if gone.ID.Node == h.cfg.ID {
 		return
 	}
-	if parent, there := h.cfg.Tree.Lookup(gone.Path.Parent()); !there || parent.ID.Node != gone.ID.Node {
+	if parent, exists := h.cfg.Tree.Lookup(gone.Path.Parent()); !exists || parent.ID.Node != gone.ID.Node {
 		h.orphans.stale.Store(true)
 	}
 }
 
-// readOrphans returns a current list, which is never nil. As in readRemoved, a request from a link does
-// not wait long for another.
+// readOrphans returns a current list, which is never nil. As in readRemoved, a request from a link
+// waits only briefly for a listing that is already running.
 func (h *History) readOrphans(ctx context.Context, who access.Principal) (*orphanList, error) {
 	cache := &h.orphans
 	if len(*h.copies.Load()) == 0 {
@@ -64,16 +64,16 @@ func (h *History) readOrphans(ctx context.Context, who access.Principal) (*orpha
 	h.noteRemovals()
 	h.removed.mu.Unlock()
 
-	turn := ctx
+	waitCtx := ctx
 	if who.Link != "" {
 		var cancel context.CancelFunc
-		turn, cancel = context.WithTimeout(ctx, listWithin)
+		waitCtx, cancel = context.WithTimeout(ctx, listTimeout)
 		defer cancel()
 	}
 	select {
 	case cache.listing <- struct{}{}:
 		defer func() { <-cache.listing }()
-	case <-turn.Done():
+	case <-waitCtx.Done():
 		return &orphanList{series: cmp.Or(cache.list.Load(), &orphanList{}).series, unasked: []model.Path{model.Root}}, ctx.Err()
 	}
 
@@ -81,7 +81,7 @@ func (h *History) readOrphans(ctx context.Context, who access.Principal) (*orpha
 	if !cache.stale.Swap(false) && old != nil && time.Now().Before(old.due) {
 		return old, nil
 	}
-	listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnWithin)
+	listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnTimeout)
 	defer cancel()
 	list, err := h.findOrphans(listing, cmp.Or(old, &orphanList{}))
 	if err != nil {
@@ -92,6 +92,8 @@ func (h *History) readOrphans(ctx context.Context, who access.Principal) (*orpha
 	return list, nil
 }
 
+// findOrphans builds a new list from the copies that are not in the tree. A copy below a mount is an
+// orphan only if the mount's provider confirms it.
 func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList, error) {
 	keys, err := h.archive.UnmountedCopies(ctx, []model.Path{model.Root})
 	if err != nil {
@@ -100,14 +102,14 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 
 	rules, mounts := *h.copies.Load(), h.cfg.Links().AllMounts()
 	var unlinked []archive.Key
-	behind := map[*links.Mount][]archive.Key{}
+	byMount := map[*links.Mount][]archive.Key{}
 	for _, key := range keys {
-		copied := rules.of(key.Address) != nil && hasPast(key.Kind)
+		copied := rules.match(key.Address) != nil && hasPast(key.Kind)
 		if !copied || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
 			continue
 		}
 		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && h.answersFor(m, key) }); i >= 0 {
-			behind[mounts[i]] = append(behind[mounts[i]], key)
+			byMount[mounts[i]] = append(byMount[mounts[i]], key)
 		} else {
 			unlinked = append(unlinked, key)
 		}
@@ -115,9 +117,9 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 
 	list := &orphanList{due: time.Now().Add(relistOwnAfter)}
 	keys = unlinked
-	for m, candidates := range behind {
+	for m, candidates := range byMount {
 		confirmed, err := h.confirmOrphans(ctx, m, candidates)
-		if err != nil { // what it has confirmed before holds meanwhile
+		if err != nil { // keep the orphans that it confirmed earlier
 			list.unasked, list.due = append(list.unasked, m.Path), time.Now().Add(listRetryAfter)
 			confirmed = slices.DeleteFunc(candidates, func(key archive.Key) bool { return !old.has(key) })
 		}
@@ -136,8 +138,8 @@ func (l *orphanList) has(key archive.Key) bool {
 // such a tenant is deleted, and the next one of that name must not inherit anything.
 func inRemoteTenant(path model.Path) bool { return strings.LastIndex(path.String(), "/tenants/") > 0 }
 
-// confirmOrphans returns those of a mount's copies whose owner it no longer has, and which its provider
-// has not withdrawn.
+// confirmOrphans returns those copies of a mount whose owner is no longer below the mount, and which
+// its provider has not withdrawn.
 func (h *History) confirmOrphans(ctx context.Context, m *links.Mount, keys []archive.Key) (found []archive.Key, err error) {
 	owners := map[model.NodeID]bool{m.Peer(): true}
 	h.cfg.Tree.Walk(m.Path, nil, func(c *tree.Context) bool {
@@ -153,7 +155,7 @@ func (h *History) confirmOrphans(ctx context.Context, m *links.Mount, keys []arc
 		}
 	}
 
-	asking, cancel := context.WithTimeout(ctx, listWithin)
+	asking, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	confirmed, err := h.cfg.Withdrawal.Confirmed(asking, m, entries)
 	for i, is := range confirmed {
@@ -182,7 +184,7 @@ func (h *History) describeOrphans(ctx context.Context, keys []archive.Key) (foun
 	return found, nil
 }
 
-// routeOf returns what a key tells of the way to its owner. The nodes' IDs stand in for their names.
+// routeOf returns the part of the route to the owner that a key reveals. IDs stand in for node names.
 func routeOf(key archive.Key) tree.Route {
 	via, _ := model.ParseNodeID(key.Via) // KeyOf has written it
 	route := tree.Route{{Node: via, Name: via.Short()}}
@@ -192,7 +194,7 @@ func routeOf(key archive.Key) tree.Route {
 	return route
 }
 
-// endOrphan makes the end of a copy the end of its series: nothing more will be copied.
+// endOrphan turns a final GapNotCopied into the end of the series, since nothing more will be copied.
 func endOrphan(s *Series) {
 	if n := len(s.Points); n > 0 && s.Next == 0 && s.Points[n-1].Code == archive.GapNotCopied {
 		s.Points[n-1].Code = archive.GapDisabled

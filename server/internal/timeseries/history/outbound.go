@@ -14,10 +14,11 @@ import (
 	"banyan/server/internal/timeseries/history/transfer"
 )
 
-// saveWithin is how long a node that stops waits for jobs to store their positions.
-const saveWithin = 4 * time.Second
+// saveTimeout is how long a node that stops waits for jobs to store their positions.
+const saveTimeout = 4 * time.Second
 
-// nodeItself asks providers for history. They decide by the export, whatever the name.
+// nodeItself is the principal with which this node asks providers for history. They decide by the
+// export, whatever the name.
 var nodeItself = access.Principal{Chain: access.Chain{Person: access.Person{Name: "history"}}}
 
 // CheckFeed validates the settings paths, variables and max_series of a feed.
@@ -26,7 +27,7 @@ func CheckFeed(setting func(string) model.Value) error {
 	return cmp.Or(checkMaxSeries(setting("max_series").Int64()), err)
 }
 
-// NewFeed makes a feed with those settings, and rounds at an interval. It must be closed.
+// NewFeed makes a feed with those settings, whose rounds run at the interval every. It must be closed.
 func (h *History) NewFeed(setting func(string) model.Value, every time.Duration, cfg transfer.FeedConfig) (*transfer.Feed, error) {
 	selected, err := selectionOf(setting)
 	if err != nil {
@@ -90,7 +91,7 @@ func (h *History) runArchive(ctx context.Context) error {
 	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		for began := time.Now(); h.outbound.Owing() && time.Since(began) < saveWithin; {
+		for began := time.Now(); h.outbound.Owing() && time.Since(began) < saveTimeout; {
 			backoff.Sleep(within, 10*time.Millisecond)
 		}
 		cancel()

@@ -26,6 +26,7 @@ var unitSchema = model.Schema{
 	},
 }
 
+// pastUnit holds the settings of a history-unit.
 type pastUnit struct {
 	archive.Declaration
 	selection
@@ -56,15 +57,15 @@ func pastUnitOf(setting func(string) model.Value) (u pastUnit, err error) {
 // pastUnits are in the order of their names.
 type pastUnits []pastUnit
 
-// lookup returns Settings.UnitsOf.
+// lookup returns the function for archive.Settings.UnitsOf.
 func (all pastUnits) lookup() func(archive.Key) []archive.Declaration {
 	if len(all) == 0 {
 		return nil
 	}
-	return all.of
+	return all.declarations
 }
 
-func (all pastUnits) of(key archive.Key) (found []archive.Declaration) {
+func (all pastUnits) declarations(key archive.Key) (found []archive.Declaration) {
 	for i := range all {
 		if codec.OtherType(key.Type) != model.TypeNone && all[i].matches(key.Address) {
 			found = append(found, all[i].Declaration)

@@ -23,7 +23,7 @@ const (
 	kindStorage = "history-storage"
 )
 
-// Policies act on the whole node, so they have a place of their own, where rights can be given.
+// Policies act on the whole node, so they have a folder of their own on which rights can be granted.
 var (
 	folder      = model.MustPath("/history")
 	storagePath = model.MustPath("/history/storage")
@@ -63,13 +63,14 @@ var storageSchema = model.Schema{
 	},
 }
 
+// policy holds the settings of a history-policy.
 type policy struct {
 	archive.Rule
 	selection
-	decided bool // it says what same_time is
+	hasSameTime bool // the setting same_time has a value
 }
 
-// selection is the settings paths and variables.
+// selection holds the settings "paths" and "variables", which select variables.
 type selection struct {
 	paths     []model.Pattern
 	variables []string
@@ -114,7 +115,7 @@ func policyOf(setting func(string) model.Value) (p policy, err error) {
 	sameTime := setting(settingSameTime).Text()
 	p.KeepsSameTime = sameTime == sameTimeKeep
 	p.ExpectsCorrections = setting("expect_corrections").Bool()
-	p.decided = sameTime != ""
+	p.hasSameTime = sameTime != ""
 
 	switch p.selection, err = selectionOf(setting); {
 	case err != nil:
@@ -143,6 +144,7 @@ func parseExpected(text string) (int64, error) {
 	return d.Milliseconds(), nil
 }
 
+// reaches reports whether anything at or below a path may be selected.
 func (p *selection) reaches(at model.Path) bool {
 	return slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
 }
@@ -197,7 +199,7 @@ func settingsOf(configured map[model.ContextID]tree.Context, node *releases.Node
 		UnitsOf:   declared.lookup(),
 		RuleOf: func(key archive.Key) *archive.Rule {
 			if key.IsCopy() {
-				if rule := copied.of(key.Address); rule != nil {
+				if rule := copied.match(key.Address); rule != nil {
 					return &rule.Rule
 				}
 				return unrecorded
@@ -226,9 +228,9 @@ func checkPlace(p *controller.Proposal) error {
 	return nil
 }
 
-type policies struct{ controller.Passive }
+type policyController struct{ controller.Passive }
 
-func (policies) Check(_ context.Context, p *controller.Proposal) error {
+func (policyController) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
@@ -236,12 +238,12 @@ func (policies) Check(_ context.Context, p *controller.Proposal) error {
 	return cmp.Or(checkPlace(p), err)
 }
 
-type storage struct{ controller.Passive }
+type storageController struct{ controller.Passive }
 
-func (storage) Check(_ context.Context, p *controller.Proposal) error {
+func (storageController) Check(_ context.Context, p *controller.Proposal) error {
 	bytes := p.After("max_bytes").Int64()
 	for i, s := range p.Settings {
-		// It is reset instead: to an older member of a cluster, a stored 0 would leave no space.
+		// Reset the setting instead of storing 0, which an older cluster member would take as no space.
 		if s.Name == "max_bytes" && bytes == 0 {
 			p.Settings[i].Value = model.Value{}
 		}

@@ -12,18 +12,19 @@ import (
 	"banyan/tree"
 )
 
-// The settings of a pushed series. No metric's name has a dot.
+// The settings of a pushed series. Their names have a dot, so they cannot clash with a metric's name.
 const (
-	// SettingLabels holds its labels as an older release reads them: none has the name of a built-in one.
+	// SettingLabels holds its labels in the form that an older release reads, in which no label has
+	// the name of a built-in one.
 	SettingLabels = devices.SettingSeriesLabels
-	// SettingSent holds them as they were sent, if that differs.
+	// SettingSent holds the labels as they were sent, if that differs.
 	SettingSent = "series.sent"
 	// SettingStandard has as its default the name that OpenTelemetry's specification gives its metric.
 	// An older release ignores it, and so goes on using MetricName.
 	SettingStandard = "series.standard"
 )
 
-// SeriesDefault returns what a schema says about all of its series.
+// SeriesDefault returns the default of a setting, which applies to all series of a schema.
 func SeriesDefault(schema *model.Schema, setting string) string {
 	if i := schema.SettingIndex(setting); i >= 0 {
 		return schema.Settings[i].Default.Text()
@@ -35,8 +36,8 @@ func isSeries(kind string) bool {
 	return kind == archive.KindReceived || kind == devices.KindScraped || kind == devices.KindScrapeTarget
 }
 
-// MetricName returns the Prometheus name of a pushed or scraped metric, and nothing for any other
-// schema. What an older release has scraped has none.
+// MetricName returns the Prometheus name of a pushed or scraped metric. It returns "" for any other
+// schema, and for a metric that an older release has scraped.
 func MetricName(schema *model.Schema) string {
 	if !isSeries(schema.Kind) {
 		return ""
@@ -48,9 +49,10 @@ func MetricName(schema *model.Schema) string {
 	return name
 }
 
-// StandardName returns the name under which queries list a metric from OTLP, or nothing if that is MetricName.
+// StandardName returns the name under which queries list a metric from OTLP, or "" if that is MetricName.
 func StandardName(schema *model.Schema) string { return SeriesDefault(schema, SettingStandard) }
 
+// seriesText returns the labels of a pushed or scraped series as JSON.
 func seriesText(c *tree.Context) string {
 	if !isSeries(c.Schema.Kind) {
 		return ""
@@ -61,17 +63,17 @@ func seriesText(c *tree.Context) string {
 // SeriesLabels returns the labels of a pushed or scraped series, as they are in Prometheus.
 func SeriesLabels(c *tree.Context) map[string]string { return decodeLabels(seriesText(c)) }
 
-// MayHaveLabel is false if SeriesLabels has none of some names.
+// MayHaveLabel is a quick test that returns false if SeriesLabels has none of the names.
 func MayHaveLabel(c *tree.Context, names []string) bool {
 	text := seriesText(c)
 	return text != "" && slices.ContainsFunc(names, func(name string) bool { return strings.Contains(text, `"`+name+`":`) })
 }
 
 // Described returns a context with the metric name and the labels of a removed series, if it had any.
-// A bucket can go while its context stays.
+// That can be the live context, since a histogram's bucket can be removed while its context stays.
 func (h *History) Described(r *Removed) *tree.Context {
 	if r.Context.Schema.Kind == devices.KindScraped && r.Context.Settings == nil {
-		if c, there := h.cfg.Tree.Lookup(r.Context.Path); there && c.ID == r.Context.ID {
+		if c, exists := h.cfg.Tree.Lookup(r.Context.Path); exists && c.ID == r.Context.ID {
 			return &c
 		}
 	}
@@ -105,7 +107,7 @@ func decodeLabels(text string) map[string]string {
 	return labels
 }
 
-// plainLabels reads labels as a receiver writes them, and returns nil for any that need escapes.
+// plainLabels is a fast path for labels as a receiver writes them. It returns nil if any has an escape.
 func plainLabels(text string) map[string]string {
 	rest, opened := strings.CutPrefix(text, `{"`)
 	rest, closed := strings.CutSuffix(rest, `"}`)
@@ -123,7 +125,8 @@ func plainLabels(text string) map[string]string {
 	return labels
 }
 
-// PushedLabel finds one label of a pushed or scraped series without decoding all. It finds none that needs escapes.
+// PushedLabel finds one label of a pushed or scraped series without decoding all. It finds nothing if
+// the labels contain an escape.
 func PushedLabel(c *tree.Context, name string) (value string, found bool) {
 	if !isSeries(c.Schema.Kind) {
 		return "", false

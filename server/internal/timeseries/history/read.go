@@ -30,7 +30,7 @@ type Past struct {
 // Read returns the history of an own or mounted variable from one time until just before another, as
 // far as a principal may see it. A step other than 0 asks for rollups.
 func (h *History) Read(ctx context.Context, who access.Principal, at model.Address, from, until time.Time, step time.Duration) (*Past, error) {
-	c, v, err := h.readable(ctx, who, "history", at.String())
+	c, v, err := h.readableVariable(ctx, who, "history", at.String())
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (h *History) Read(ctx context.Context, who access.Principal, at model.Addre
 			}
 		}
 		if past.Warnings == nil {
-			past.Warnings = s.lacks(q)
+			past.Warnings = s.warnings(q)
 		}
 		for _, p := range s.Points {
 			// Each page begins with the sample before it.

@@ -9,11 +9,11 @@ import (
 	"banyan/tree"
 )
 
-// recentBudget is the memory for the recent copy. A node without mounts needs none, and one that
-// has history switched off wants none.
+// recentBudget returns the memory for the recent copy. It is 0 for a node that has no mounts, or that
+// has history switched off.
 func (h *History) recentBudget() int64 {
-	limits, there := h.cfg.Tree.Lookup(storagePath)
-	if !there || !controller.Own(&limits) || limits.Schema.Kind != kindStorage {
+	limits, exists := h.cfg.Tree.Lookup(storagePath)
+	if !exists || !controller.Own(&limits) || limits.Schema.Kind != kindStorage {
 		limits = tree.Context{Schema: &storageSchema}
 	}
 	if mounts, _ := h.cfg.Tree.Children(controller.MountsPath, "", 1); len(mounts) == 0 || limits.SettingNamed("max_series").Int64() == 0 {
@@ -22,9 +22,9 @@ func (h *History) recentBudget() int64 {
 	return limits.SettingNamed("recent_bytes").Int64()
 }
 
-// useRecent answers from the recent copy if the owner cannot be reached and no history-copy has
-// anything, and adds what an owner that answers has lost. Only what is still mounted is found, so a
-// narrowed export hides it at once.
+// useRecent answers from the recent copy if the owner cannot be reached and no history-copy has data.
+// If the owner answers, it adds the data that the owner has lost. It finds only variables that are
+// still mounted, so narrowing an export hides them at once.
 func (h *History) useRecent(q *Request, key archive.Key, from int64, s *Series) (used bool) {
 	isDown := s.Failure == failedDown || s.Failure == TimedOut
 	if s.Copied {
@@ -34,8 +34,8 @@ func (h *History) useRecent(q *Request, key archive.Key, from int64, s *Series) 
 	if !needed {
 		return false
 	}
-	c, there := h.cfg.Tree.Lookup(key.Path)
-	if !there || c.ID != key.Context {
+	c, exists := h.cfg.Tree.Lookup(key.Path)
+	if !exists || c.ID != key.Context {
 		return false
 	}
 
@@ -49,7 +49,7 @@ func (h *History) useRecent(q *Request, key archive.Key, from int64, s *Series) 
 	return h.fillLost(q, points, from, s)
 }
 
-// resultOf cuts a range out of recent points.
+// resultOf returns the result for a range from the points of the recent copy.
 func (h *History) resultOf(q *Request, points []archive.Point, t model.Type, from, step int64) archive.Result {
 	if step != 0 {
 		buckets := archive.BucketsOf(points, t, archive.Range{From: from, Until: q.Until, Step: step, Zone: q.Zone}, h.cfg.Now().UnixMilli())
@@ -90,7 +90,7 @@ func (h *History) fillLost(q *Request, points []archive.Point, from int64, s *Se
 		s.Partial = slices.ContainsFunc(recent.Points, func(p archive.Point) bool { return !p.IsGap() })
 	}
 	if s.Partial {
-		s.splice(q, from, &recent, unknown)
+		s.splice(q, from, &recent, isUnknownGap)
 	}
 	return s.Partial
 }

@@ -20,18 +20,18 @@ import (
 )
 
 const (
-	// relistAfter is how long a list of removed series is used while the tree shows no removal. This
-	// node's own misses none, and only has to lose those that have expired.
+	// relistAfter is how long a provider's list of removed series is used while the tree shows no
+	// removal. This node's own list misses no removal, and is renewed only to drop expired series.
 	relistAfter, relistOwnAfter = 5 * time.Minute, 6 * time.Hour
 	// settleWithin is how long after a removal its series may still be absent from the owner's list.
 	settleWithin = 3 * time.Second
-	// A provider that fails to list within listWithin is left alone for listRetryAfter.
-	listWithin, listRetryAfter = 5 * time.Second, 30 * time.Second
+	// A provider that fails to answer within listTimeout is not asked again for listRetryAfter.
+	listTimeout, listRetryAfter = 5 * time.Second, 30 * time.Second
 	// maxStalePaths is how many changed paths are remembered. Beyond it, everything is listed again.
 	maxStalePaths = 256
 	// maxOwnListings is how many subtrees are listed one by one. Each visits all unbound series in memory.
 	maxOwnListings = 8
-	listOwnWithin  = 30 * time.Second
+	listOwnTimeout = 30 * time.Second
 	// maxRemoved bounds the removed series of one mount.
 	maxRemoved   = 200_000
 	listedAtOnce = 32
@@ -58,25 +58,25 @@ func compareRemoved(a, b Removed) int {
 	return cmp.Or(compareAddress(a, b.Address()), cmp.Compare(b.Until, a.Until))
 }
 
-// removedLists caches the removed series of this node and of each mount, whatever the rights of
-// those who ask: a query cannot wait for every site to list them.
+// removedLists caches the removed series of this node and of each mount, because a query cannot wait
+// for every site to list them. The cache is not filtered by rights.
 type removedLists struct {
-	mu     sync.Mutex // guards the fields below, and those of the lists
-	change uint64     // of the tree, up to which the lists know what is stale
-	of     map[router.MountPoint]*removedList
+	mu      sync.Mutex // guards the fields below, and those of the lists
+	change  uint64     // the tree's change number up to which stale paths are marked
+	byMount map[router.MountPoint]*removedList
 }
 
-// removedList belongs to one mount, or with a zero point to this node.
+// removedList is the cached list of one mount, or of this node if point is zero.
 type removedList struct {
 	point   router.MountPoint
-	listing chan struct{} // has an element while the owner is being asked
+	listing chan struct{} // a lock, held while the list is being renewed
 
-	series       []Removed // in order of address; replaced, never changed
-	stale        map[model.Path]staleSince
+	series       []Removed                 // in order of address; replaced, never changed
+	stale        map[model.Path]staleSince // the subtrees that must be listed again
 	due, retryAt time.Time
 	partial      bool
 	failed       bool         // the provider is linked, but did not list them
-	unlisted     []model.Path // of the nodes behind the provider of which it says the same
+	unlisted     []model.Path // the nodes behind the provider that have failed in the same way
 }
 
 // staleSince says when a path was found changed, and the tree's change number then.
@@ -85,8 +85,8 @@ type staleSince struct {
 	change uint64
 }
 
-// mark has a path listed again. The lock is held.
-func (l *removedList) mark(path model.Path, since staleSince) {
+// markStale marks a subtree to be listed again. removedLists.mu is held.
+func (l *removedList) markStale(path model.Path, since staleSince) {
 	if l.stale[path] = since; len(l.stale) > maxStalePaths {
 		l.stale = map[model.Path]staleSince{l.point.Path: since}
 	}
@@ -109,52 +109,55 @@ func (h *History) removedListsAt(below model.Path) (found []*removedList) {
 	defer all.mu.Unlock()
 	current := make(map[router.MountPoint]*removedList, len(points))
 	for _, p := range points {
-		if current[p] = all.of[p]; current[p] == nil {
+		if current[p] = all.byMount[p]; current[p] == nil {
 			current[p] = &removedList{point: p, listing: make(chan struct{}, 1), stale: map[model.Path]staleSince{}}
-			// The first listing may come too soon after a removal, like any other.
-			current[p].mark(p.Path, staleSince{time.Now(), h.cfg.Tree.ChangeHead()})
+			// Like any other listing, the first may come too soon after a removal, and is then repeated.
+			current[p].markStale(p.Path, staleSince{time.Now(), h.cfg.Tree.ChangeHead()})
 		}
 		if p.Path.Contains(below) || below.Contains(p.Path) {
 			found = append(found, current[p])
 		}
 	}
-	if all.of == nil {
+	if all.byMount == nil {
 		all.change = h.cfg.Tree.ChangeHead()
 	}
-	all.of = current
+	all.byMount = current
 	h.noteRemovals()
 	return found
 }
 
-// noteRemovals marks the paths that were removed, or may have lost a variable. The lock is held.
+// noteRemovals marks as stale the paths that were removed, or may have lost a variable.
+// removedLists.mu is held.
 func (h *History) noteRemovals() {
-	const most = 10_000
+	const maxChanges = 10_000
 	all := &h.removed
-	d := h.cfg.Tree.ChangesOf(all.change, most,
+	d := h.cfg.Tree.ChangesOf(all.change, maxChanges,
 		func(c *tree.Context) bool {
 			return hasPast(c.Schema.Kind)
 		},
 		func(t *tree.Tombstone) bool { return hasPast(t.Kind) })
 	now := staleSince{time.Now(), d.Head}
 	if d.Through < d.Head || d.Horizon > all.change+1 {
-		for _, list := range all.of {
+		for _, list := range all.byMount {
 			list.stale = map[model.Path]staleSince{list.point.Path: now}
 		}
 		h.orphans.stale.Store(true)
 		d.Contexts, d.Tombstones = nil, nil
 	}
+
 	all.change = d.Head
 	mark := func(path model.Path) {
 		point := router.MountPoint{}
-		for p := range all.of {
+		for p := range all.byMount {
 			if p.Link != "" && p.Path.Contains(path) {
 				point = p
 			}
 		}
-		if list := all.of[point]; list != nil {
-			list.mark(path, now)
+		if list := all.byMount[point]; list != nil {
+			list.markStale(path, now)
 		}
 	}
+
 	for i := range d.Contexts {
 		if c := &d.Contexts[i]; len(c.Route) > 0 && c.Schema.Kind == controller.KindNode { // a node that appears brings its past
 			mark(c.Path.Parent())
@@ -168,32 +171,32 @@ func (h *History) noteRemovals() {
 	}
 }
 
-// markDescribed has removed contexts listed again once noteFormer has seen them go. A query can find
-// them gone from the tree before that, and would keep them without their labels.
+// markDescribed marks removed contexts as stale after noteFormer has seen them go. A query can find
+// them gone from the tree before that, and would cache them without their labels.
 func (h *History) markDescribed(removed []tree.Tombstone) {
 	if len(removed) == 0 {
 		return
 	}
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
-	own := h.removed.of[router.MountPoint{}]
+	own := h.removed.byMount[router.MountPoint{}]
 	now := staleSince{time.Now(), h.cfg.Tree.ChangeHead()}
 	for i := 0; i < len(removed) && own != nil; i++ {
 		if hasPast(removed[i].Kind) {
-			own.mark(removed[i].Path, now)
+			own.markStale(removed[i].Path, now)
 		}
 	}
 }
 
-// forgetRemoved has this node's removed series listed again.
+// forgetRemoved drops the cached list of this node's removed series.
 func (h *History) forgetRemoved() {
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
-	delete(h.removed.of, router.MountPoint{})
+	delete(h.removed.byMount, router.MountPoint{})
 	h.orphans.stale.Store(true)
 }
 
-// stalePaths returns the subtrees that have to be listed again. The lock is held.
+// stalePaths returns the subtrees that have to be listed again. removedLists.mu is held.
 func (l *removedList) stalePaths(now time.Time) []model.Path {
 	_, whole := l.stale[l.point.Path]
 	switch {
@@ -210,7 +213,7 @@ func (l *removedList) stalePaths(now time.Time) []model.Path {
 		}
 	}
 	paths = outermost
-	for all := l.point.Link != "" || len(paths) > maxOwnListings; all && len(paths) > 1; { // one listing for all
+	for all := l.point.Link != "" || len(paths) > maxOwnListings; all && len(paths) > 1; { // merge them into their common ancestor
 		for !paths[0].Contains(paths[len(paths)-1]) {
 			paths[0] = paths[0].Parent()
 		}
@@ -219,25 +222,25 @@ func (l *removedList) stalePaths(now time.Time) []model.Path {
 	return paths
 }
 
-// readRemoved brings a list up to date and returns it. A request from a link does not wait for another
-// that is asking a provider, because two nodes may mount each other.
+// readRemoved brings a list up to date and returns it. A request from a link waits only briefly for
+// another request that is asking a provider, because two nodes that mount each other would deadlock.
 func (h *History) readRemoved(ctx context.Context, who access.Principal, l *removedList) (series []Removed, partial bool, err error) {
-	turn := ctx
+	waitCtx := ctx
 	if who.Link != "" && l.point.Link != "" {
 		var cancel context.CancelFunc
-		turn, cancel = context.WithTimeout(ctx, listWithin/4)
+		waitCtx, cancel = context.WithTimeout(ctx, listTimeout/4)
 		defer cancel()
 	}
 	select {
 	case l.listing <- struct{}{}:
 		err = h.relist(ctx, l)
 		<-l.listing
-	case <-turn.Done():
+	case <-waitCtx.Done():
 		partial, err = true, ctx.Err()
 	}
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
-	if who.Link != "" && l.point.Link == "" { // a consumer trusts a whole answer after settleWithin
+	if who.Link != "" && l.point.Link == "" { // a consumer relies on a complete answer after settleWithin
 		for _, since := range l.stale {
 			partial = partial || since.change > h.archive.Settled() && time.Since(since.at) > settleWithin*2/3
 		}
@@ -245,7 +248,8 @@ func (h *History) readRemoved(ctx context.Context, who access.Principal, l *remo
 	return l.series, partial || l.partial, err
 }
 
-// relist fails only for this node's own series. A provider's failure leaves its list partial.
+// relist lists the stale subtrees again. It returns an error only for this node's own series. A
+// provider's failure leaves its list partial.
 func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	now := time.Now()
 	h.removed.mu.Lock()
@@ -254,6 +258,7 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	if len(paths) == 0 {
 		return nil
 	}
+
 	var found []Removed
 	var unlisted []model.Path
 	partial := false
@@ -261,8 +266,8 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	if l.point.Link == "" {
 		through := h.archive.Settled()
 		settled = func(since staleSince) bool { return since.change <= through && since.at.Before(now) }
-		// On a large node the first listing can outlast a consumer's request. The next one needs it.
-		listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnWithin)
+		// On a large node the first listing can outlast a consumer's request. Finish it for the next one.
+		listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnTimeout)
 		defer cancel()
 		found, err = h.ownRemoved(listing, paths)
 	} else {
@@ -275,6 +280,7 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	if len(found) > 0 || len(series) > 0 && !partial {
 		series = replaceRemoved(series, found, paths, partial)
 	}
+
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
 	whole := paths[0] == l.point.Path
@@ -284,9 +290,10 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	if l.point.Link != "" && len(series) > maxRemoved {
 		l.series, l.partial = series[:maxRemoved], true
 	}
+
 	switch l.failed = err != nil && model.KindOf(err) != model.KindUnavailable; {
-	case err != nil: // the pause is in proportion to the time that was lost
-		l.due, l.retryAt = time.Time{}, now.Add(min(listRetryAfter, time.Since(now)*(listRetryAfter/listWithin)))
+	case err != nil: // the pause is proportional to the time that the attempt took
+		l.due, l.retryAt = time.Time{}, now.Add(min(listRetryAfter, time.Since(now)*(listRetryAfter/listTimeout)))
 		return nil
 	case partial && (whole || l.due.Sub(now) > listRetryAfter):
 		l.due = now.Add(listRetryAfter)
@@ -299,8 +306,8 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	return nil
 }
 
-// replaceRemoved returns a list in which found takes the place of what was below some paths, or is
-// only added. Of several series at one address it keeps the latest.
+// replaceRemoved returns a list in which found replaces the old series below some paths. If add is
+// set, the old ones are kept too. Of several series at one address it keeps the latest.
 func replaceRemoved(old, found []Removed, below []model.Path, add bool) []Removed {
 	listed := map[model.Path]bool{}
 	for _, path := range below {
@@ -374,7 +381,7 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 				reachesBack = h.predecessorsOf(next.Context.Path) != nil
 			}
 			if r = next; reachesBack {
-				r.From = 1 // only their owners know how far
+				r.From = 1 // only the predecessors' owners know when it begins
 			}
 			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {
 				parts[i] = append(parts[i], r)
@@ -392,6 +399,7 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 			return err
 		})
 	}
+
 	group.Go(func() error {
 		orphans, err := h.readOrphans(ctx, who)
 		choose(len(lists), orphans.series)
@@ -402,7 +410,7 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 		return nil, false, err
 	}
 
-	// Of several at one address the first stays, which is the one that find returns.
+	// Of several series at one address, keep the first, which is the one that resolver.find returns.
 	found = slices.Concat(parts...)
 	slices.SortStableFunc(found, func(a, b Removed) int { return compareAddress(a, b.Address()) })
 	found = slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
@@ -413,13 +421,13 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 // list their removed series.
 func (h *History) Unlisted() []model.Path { return h.unlisted(false) }
 
-// unlisted includes, with asked, the providers whose answer is being waited for.
-func (h *History) unlisted(asked bool) (mounts []model.Path) {
+// unlisted implements Unlisted. If includePending is set, it adds the providers that have yet to answer.
+func (h *History) unlisted(includePending bool) (mounts []model.Path) {
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
-	for point, list := range h.removed.of {
+	for point, list := range h.removed.byMount {
 		truncated := len(list.series) == maxRemoved
-		awaited := asked && len(list.listing) > 0
+		awaited := includePending && len(list.listing) > 0
 		incomplete := point.Link != "" && (truncated || awaited)
 		if list.failed || incomplete {
 			mounts = append(mounts, point.Path)
@@ -430,12 +438,13 @@ func (h *History) unlisted(asked bool) (mounts []model.Path) {
 	return mounts
 }
 
-// seesRemoved applies the rights on the former path. A variable that is there now takes its place.
+// seesRemoved reports whether a principal may see a removed series, by the rights on its former path.
+// It returns false if a variable exists at that address now.
 func (h *History) seesRemoved(who access.Principal, r *Removed) bool {
-	if c, there := h.cfg.Tree.Lookup(r.Context.Path); there && c.Schema.VariableIndex(r.Variable.Name) >= 0 {
+	if c, exists := h.cfg.Tree.Lookup(r.Context.Path); exists && c.Schema.VariableIndex(r.Variable.Name) >= 0 {
 		return false
 	}
-	whole := access.Entity{Path: r.Context.Path, Kind: r.Context.Schema.Kind}
-	return h.cfg.Router.Decide(who, whole, model.RightView, false).Allowed &&
+	contextEntity := access.Entity{Path: r.Context.Path, Kind: r.Context.Schema.Kind}
+	return h.cfg.Router.Decide(who, contextEntity, model.RightView, false).Allowed &&
 		h.cfg.Router.Decide(who, entity(r.Context, r.Variable.Name), model.RightView, false).Allowed
 }

@@ -13,8 +13,8 @@ import (
 	"banyan/tree"
 )
 
-// spaceRerouted has, for each former peer that was moved below a region, the peer through which it
-// arrives now. A copy is stored under the peer that sent it, so such a site has an old and a new one.
+// spaceRerouted has, for each former peer that was moved below a region, the peer through which it is
+// reached now. A copy is stored under the peer that sent it, so such a site has an old and a new copy.
 const spaceRerouted = "history-rerouted"
 
 func (h *History) loadRerouted(ctx context.Context) error {
@@ -24,8 +24,8 @@ func (h *History) loadRerouted(ctx context.Context) error {
 	})
 }
 
-// SetArriving announces the sites that are moving below a region. One is left out only after Reroute,
-// or if its move is cancelled.
+// SetArriving announces the sites that are moving below a region. A site may be left out of the list
+// only after Reroute, or if its move is canceled.
 func (h *History) SetArriving(sites []transfer.Arrival) { h.arriving.Store(&sites) }
 
 func (h *History) arrivingSites() []transfer.Arrival {
@@ -46,7 +46,7 @@ func (h *History) firstVia(c *tree.Context) string {
 	return ""
 }
 
-// Reroute has what was copied from a site follow it behind another peer. It may be repeated.
+// Reroute records that a site is now reached through another peer, and moves its copies. It is idempotent.
 func (h *History) Reroute(ctx context.Context, site, peer model.NodeID, move *references.Move) error {
 	record := store.PutRecord{Space: spaceRerouted, Key: site.String(), Value: []byte(peer.String())}
 	if _, err := h.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{record}}); err != nil {
@@ -54,19 +54,19 @@ func (h *History) Reroute(ctx context.Context, site, peer model.NodeID, move *re
 	}
 	h.rerouted.Store(site.String(), peer.String())
 
-	h.places.mu.Lock()
-	defer h.places.mu.Unlock()
+	h.copyPaths.mu.Lock()
+	defer h.copyPaths.mu.Unlock()
 	return h.moveSite(ctx, site, move)
 }
 
-// answersFor reports whether a mount's provider decides about a copy: it has sent it, or has taken over
-// the site that did.
+// answersFor reports whether a mount's provider is responsible for a copy: it has sent the copy, or has
+// taken over the site that did.
 func (h *History) answersFor(m *links.Mount, key archive.Key) bool {
 	peer := m.Peer().String()
 	return peer == key.Via || h.isBehind(key.Via, peer)
 }
 
-// isBehind reports whether a site was moved behind a peer, or behind a region that then was.
+// isBehind reports whether a site was rerouted behind a peer, directly or through further regions.
 func (h *History) isBehind(site, peer string) bool {
 	var at any = site
 	for range access.MaxHops {
@@ -88,18 +88,18 @@ func (h *History) reroutedBehind(peer model.NodeID) (sites []model.NodeID) {
 }
 
 // beforeRerouting returns the copy that a variable had while its site was linked with this node.
-func (h *History) beforeRerouting(ctx context.Context, of *source) (found []source) {
-	c, _ := h.cfg.Tree.Lookup(of.key.Path)
+func (h *History) beforeRerouting(ctx context.Context, current *source) (found []source) {
+	c, _ := h.cfg.Tree.Lookup(current.key.Path)
 	route := c.Route
-	if c.ID != of.key.Context { // it was removed
-		route = routeOf(of.key)
+	if c.ID != current.key.Context { // it was removed
+		route = routeOf(current.key)
 	}
 
 	for _, hop := range route {
-		key := of.key
+		key := current.key
 		key.Via = hop.Node.String()
-		if h.isBehind(key.Via, of.key.Via) && h.hasCopy(ctx, key) {
-			found = append(found, source{key: key, unit: of.unit, orphan: true})
+		if h.isBehind(key.Via, current.key.Via) && h.hasCopy(ctx, key) {
+			found = append(found, source{key: key, unit: current.unit, orphan: true})
 		}
 	}
 	return found

@@ -19,7 +19,8 @@ func (h *History) Resolve(ctx context.Context, who access.Principal, op string, 
 	return *found, v, removed, err
 }
 
-// resolver finds the variables of one request. Neighbours in a request mostly share their context.
+// resolver finds the variables of one request. It caches the last context, which consecutive addresses
+// mostly share.
 type resolver struct {
 	*History
 	who access.Principal
@@ -30,7 +31,7 @@ type resolver struct {
 	orphans *orphanList
 }
 
-// find is as Resolve. The context is valid until the next call.
+// find implements Resolve. The returned context is valid until the next call.
 func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context, v *model.Variable, removed bool, err error) {
 	if r.context.Schema == nil || r.context.Path != at.Path {
 		if r.context, err = r.cfg.Router.Look(r.who, r.op, at); err != nil {
@@ -43,6 +44,7 @@ func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context,
 		}
 		err = access.NotFound(r.op, at)
 	}
+
 	list, failed := r.removedAround(ctx, at.Path)
 	if i, found := slices.BinarySearchFunc(list, at, compareAddress); found && r.seesRemoved(r.who, &list[i]) {
 		return list[i].Context, list[i].Variable, true, nil
@@ -57,7 +59,7 @@ func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context,
 	return c, nil, false, err
 }
 
-// removedAround returns the removed series of the node or the mount that a path belongs to.
+// removedAround returns all removed series of the node or the mount that a path belongs to.
 func (r *resolver) removedAround(ctx context.Context, path model.Path) (series []Removed, err error) {
 	point, _ := r.cfg.Links().PointOf(path)
 	if series, known := r.lists[point]; known {

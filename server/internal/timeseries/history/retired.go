@@ -39,7 +39,7 @@ func (h *History) CopiedBelow(ctx context.Context, below model.Path) (copied Cop
 			continue
 		}
 		copied.Until = max(copied.Until, e.Until)
-		rule := rules.of(e.Key.Address)
+		rule := rules.match(e.Key.Address)
 		if rule == nil {
 			continue
 		}
@@ -52,16 +52,16 @@ func (h *History) CopiedBelow(ctx context.Context, below model.Path) (copied Cop
 	return copied, err
 }
 
-// catchUpWithin is how long copies may take to fetch the last samples of a site.
-const catchUpWithin = 30 * time.Second
+// catchUpTimeout is how long copies may take to fetch the last samples of a site.
+const catchUpTimeout = 30 * time.Second
 
-// CatchUp has each copy fetch what is new, and returns once that is on disk, also at the other members of
-// a cluster. The copy of a site or device that is about to be removed cannot be completed later.
-// late is set if the time ran out first.
+// CatchUp makes each history-copy fetch its new samples, and returns once they are on disk, including
+// on the other members of a cluster. Call it before removing a site or device, whose copy cannot be
+// completed later. late is set if the time ran out first.
 func (h *History) CatchUp(ctx context.Context) (late bool, err error) {
-	fetching, cancel := context.WithTimeout(ctx, catchUpWithin)
+	fetching, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	for _, hurry := range h.hurry.Range {
+	for _, hurry := range h.catchUpRequests.Range {
 		done := make(chan struct{})
 		select {
 		case hurry.(chan chan struct{}) <- done:
@@ -102,7 +102,7 @@ func (h *History) CopyLag(below model.Path, late bool) string {
 		state := h.cfg.Variable(paths[0], "state").Text()
 		switch missing, _ := h.missing.Load(rule.id); {
 		case late:
-			return fmt.Sprintf("the history copy did not catch up within %s", catchUpWithin)
+			return fmt.Sprintf("the history copy did not catch up within %s", catchUpTimeout)
 		case state == stateFailing || state == stateCatchingUp:
 			return "the history copy is " + strings.ReplaceAll(state, "-", " ")
 		case missing != nil:
@@ -116,8 +116,8 @@ func (h *History) CopyLag(below model.Path, late bool) string {
 	return ""
 }
 
-// Retire ends the history of a site that has left the tree. Unless copies of it are kept, the next site
-// at its path inherits nothing.
+// Retire ends the history of a site that has left the tree. If it has copies and deleteCopies is false,
+// everything is kept. Otherwise all is deleted, and the next site at its path inherits nothing.
 func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool) error {
 	defer h.orphans.stale.Store(true)
 	keys, err := h.archive.UnmountedCopies(ctx, []model.Path{site})
@@ -126,7 +126,7 @@ func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool
 		return err
 	}
 
-	err = h.reviseNames(ctx, func(all []namedContext) {
+	err = h.updateNames(ctx, func(all []namedContext) {
 		for i := range all {
 			if site.Contains(all[i].Path) {
 				all[i] = namedContext{}

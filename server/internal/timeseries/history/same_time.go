@@ -16,7 +16,7 @@ const (
 	sameTimeKeep    = "keep"
 )
 
-// SameTimeHint says how to end the warning of a sum over readings that share a time.
+// SameTimeHint tells the user how to resolve the warning for a sum over readings that share a time.
 const SameTimeHint = "give the variable a history-policy with same_time=replace if its sender corrects readings, or same_time=keep if each one counts"
 
 const burstHint = "add a history-policy with same_time=keep to store each reading, or expect_corrections=true if these are corrections"
@@ -37,9 +37,9 @@ func policySchemaFor(node *releases.Node) model.Schema {
 	return schema
 }
 
-// inherit makes an undecided policy keep all readings on a node that has always done so.
+// inherit makes a policy without a same_time setting keep all readings, on a node that has always done so.
 func (p *policy) inherit(node *releases.Node) {
-	if !p.decided && node.Keeps(releases.Corrections) {
+	if !p.hasSameTime && node.Keeps(releases.Corrections) {
 		p.KeepsSameTime = true
 		p.DoubtsSameTime = true
 	}

@@ -47,10 +47,11 @@ func clientOf(setting func(string) model.Value) (*remotewrite.Client, error) {
 	})
 }
 
-type remoteWrites struct{ controller.Passive }
+type remoteWriteController struct{ controller.Passive }
 
-// Check lets nobody send what they may not see: the node reads for a remote-write without limits.
-func (remoteWrites) Check(_ context.Context, p *controller.Proposal) error {
+// Check requires the right to view everything, because the node reads for a remote-write without
+// checking rights.
+func (remoteWriteController) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
@@ -64,14 +65,14 @@ func (remoteWrites) Check(_ context.Context, p *controller.Proposal) error {
 
 // clientFor makes the client of a remote-write, with its secrets.
 func (h *History) clientFor(ctx context.Context, c *tree.Context) (*remotewrite.Client, error) {
-	var unread error
+	var secretErr error
 	client, err := clientOf(func(name string) model.Value {
 		if !c.Schema.Settings[c.Schema.SettingIndex(name)].Secret {
 			return c.SettingNamed(name)
 		}
 		secret, err := h.cfg.Store.Secret(ctx, c.ID, name)
-		unread = cmp.Or(unread, err)
+		secretErr = cmp.Or(secretErr, err)
 		return secret
 	})
-	return client, cmp.Or(unread, err)
+	return client, cmp.Or(secretErr, err)
 }

@@ -7,14 +7,14 @@ import (
 	"banyan/model"
 )
 
-// maxSkew is the difference of clocks from which answers warn. The alert clock-skew has the same.
+// maxSkew is the clock difference from which answers have a warning. The alert clock-skew uses the same.
 const maxSkew = 30 * time.Second
 
-// SkewWarning says that the owner of a mounted context dates its samples by a clock that differs
-// from this node's. It is empty if they agree.
+// SkewWarning returns a warning if the owner of a mounted context has a clock that differs from this
+// node's, and otherwise "".
 func (h *History) SkewWarning(path model.Path) string {
-	c, there := h.cfg.Tree.Lookup(path)
-	if !there || len(c.Route) == 0 {
+	c, exists := h.cfg.Tree.Lookup(path)
+	if !exists || len(c.Route) == 0 {
 		return ""
 	}
 	hops, _ := h.cfg.Links().Freshness(c.Path, c.Route)

@@ -9,8 +9,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/cadence"
 )
 
-// useCopies completes the answers of one mount from this node's copies: wholly if the owner is
-// missing, and otherwise where the owner knows nothing. The owner's own points always win.
+// useCopies completes the answers of one mount from this node's copies: entirely if the owner did not
+// answer, and otherwise where the owner has no data. The owner's own points always win.
 func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key, part []int, limit int, out []Series) {
 	rules := *h.copies.Load()
 	left := limit
@@ -18,13 +18,13 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 	for _, i := range part {
 		s, from := &out[i], q.From[i]
 		answered := s.Failure == "" || s.Copied
-		if rules.of(keys[i].Address) == nil || s.Failure == NotFound {
+		if rules.match(keys[i].Address) == nil || s.Failure == NotFound {
 			continue
 		}
 		if answered && !s.hasHoles(from) {
 			continue
 		}
-		if !answered && h.isWithheld(keys[i]) { // an answer shows that it is exported
+		if !answered && h.isWithheld(keys[i]) { // if the owner answered, the series is exported again
 			continue
 		}
 		copied, err := h.archive.Read(ctx, keys[i], archive.Range{
@@ -37,7 +37,7 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 		case !answered:
 			s.Result, s.Copied = copied, true
 		default:
-			s.splice(q, from, &copied, unknown)
+			s.splice(q, from, &copied, isUnknownGap)
 		}
 		left, used = left-len(copied.Points), true
 	}
@@ -53,18 +53,19 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 	}
 }
 
-// seams returns the times at which a copy may take over from the series, or give way to it.
+// seams returns the times at which the result may switch between the series and a copy.
 func (s *Series) seams() (times []int64) {
 	for i, p := range s.Points {
-		if i == 0 || unknown(p) || unknown(s.Points[i-1]) {
+		if i == 0 || isUnknownGap(p) || isUnknownGap(s.Points[i-1]) {
 			times = append(times, p.Time)
 		}
 	}
 	return times
 }
 
-// splice adds a result for the same range where the series knows nothing.
-func (s *Series) splice(q *Request, from int64, other *archive.Result, unknown func(archive.Point) bool) {
+// splice fills the times for which the series has no data from another result for the same range.
+// isUnknown identifies the gaps that may be filled.
+func (s *Series) splice(q *Request, from int64, other *archive.Result, isUnknown func(archive.Point) bool) {
 	switch {
 	case q.Step == 0:
 		if other.Next != 0 {
@@ -72,7 +73,7 @@ func (s *Series) splice(q *Request, from int64, other *archive.Result, unknown f
 		}
 		s.SameTime = cmp.Or(other.SameTime, s.SameTime)
 		s.Holes = append(unfilled(s.Holes, other.Points), unfilled(other.Holes, s.Points)...)
-		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until), unknown)
+		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until), isUnknown)
 	case other.Step == s.Step:
 		s.Buckets = spliceBuckets(s.Buckets, other.Buckets, s.firstPeriod(q, from))
 	}
@@ -85,8 +86,8 @@ func unfilled(holes []cadence.Hole, others []archive.Point) []cadence.Hole {
 	})
 }
 
-// unknown reports whether a point says only that the node which answered has no history from then on.
-func unknown(p archive.Point) bool {
+// isUnknownGap reports whether a point says only that the answering node has no history from then on.
+func isUnknownGap(p archive.Point) bool {
 	switch p.Code {
 	case archive.GapStopped, archive.GapNotCopied, archive.GapLost:
 		return true
@@ -94,8 +95,10 @@ func unknown(p archive.Point) bool {
 	return lostByCluster(p)
 }
 
-// unknownOrElsewhere is unknown for a variable that another node may have had while this one did not.
-func unknownOrElsewhere(p archive.Point) bool { return unknown(p) || p.Code == archive.GapDisabled }
+// unknownOrElsewhere is isUnknownGap for a variable that another node may have owned while this one did not.
+func unknownOrElsewhere(p archive.Point) bool {
+	return isUnknownGap(p) || p.Code == archive.GapDisabled
+}
 
 // firstPeriod returns the beginning of the first rollup that was asked for.
 func (s *Series) firstPeriod(q *Request, from int64) int64 {
@@ -118,8 +121,9 @@ func (s *Series) hasHoles(from int64) bool {
 	return len(s.Points) == 0 || s.Points[0].Time > from || slices.ContainsFunc(s.Points, unknownOrElsewhere)
 }
 
-// splicePoints returns the points before until, and of those before from only the last.
-func splicePoints(own, copied []archive.Point, from, until int64, unknown func(archive.Point) bool) (all []archive.Point) {
+// splicePoints merges the points of the owner and of a copy. A copied point is used only where the
+// owner's last point is unknown. It returns the points before until, and of those before from only the last.
+func splicePoints(own, copied []archive.Point, from, until int64, isUnknown func(archive.Point) bool) (all []archive.Point) {
 	if len(copied) > 0 && copied[0].Time <= from {
 		own = withoutTakeover(own)
 	}
@@ -127,7 +131,7 @@ func splicePoints(own, copied []archive.Point, from, until int64, unknown func(a
 	for known := false; len(own)+len(copied) > 0; {
 		var p archive.Point
 		if len(copied) == 0 || len(own) > 0 && own[0].Time <= copied[0].Time {
-			p, own, known = own[0], own[1:], !unknown(own[0])
+			p, own, known = own[0], own[1:], !isUnknown(own[0])
 			// The copy may have got further before a failover than the new leader has.
 			goesOn := len(copied) > 0 && (len(own) == 0 || copied[0].Time < own[0].Time)
 			followsCopied := len(all) > 0 && all[len(all)-1] == lastCopied
@@ -139,7 +143,7 @@ func splicePoints(own, copied []archive.Point, from, until int64, unknown func(a
 			}
 		} else {
 			p, lastCopied, copied = copied[0], copied[0], copied[1:]
-			// A sample that was still on its way to the recorder can be older than the gap that it was lost in.
+			// A sample that was still on its way to the recorder at a failover can be older than the gap.
 			lost := !p.IsGap() && len(own) > 0 && lostByCluster(own[0])
 			if known && !lost {
 				continue
@@ -190,7 +194,7 @@ func precedes(a, b *archive.Bucket) bool {
 	return haveValues && !a.Holds && a.ReadTime < b.FirstTime
 }
 
-// joinBuckets adds two rollups that were read, and so already cover their whole period.
+// joinBuckets adds two rollups that come from reads, and so already cover their whole period.
 func joinBuckets(first, second archive.Bucket) archive.Bucket {
 	area := first.Area + second.Area
 	first.Add(&second)
@@ -198,8 +202,8 @@ func joinBuckets(first, second archive.Bucket) archive.Bucket {
 	return first
 }
 
-// trim ends the page where the limit is used up, though not before its first point in the range.
-// It returns what is left of the limit.
+// trim ends the page where the limit is used up, but keeps at least one point of the range. It returns
+// what is left of the limit.
 func (s *Series) trim(from int64, left int) int {
 	for i, p := range s.Points {
 		if left <= 0 && i > 0 && s.Points[i-1].Time >= from {

@@ -14,7 +14,7 @@ func TestCopyFillsOnlyWhatTheOwnerDoesNotKnow(t *testing.T) {
 	for at := int64(1); at < 50; at += 3 {
 		copied = append(copied, archive.Point{Time: at, Bits: 2})
 	}
-	s := Series{Result: archive.Result{Points: splicePoints(own, copied, 5, 100, unknown)}}
+	s := Series{Result: archive.Result{Points: splicePoints(own, copied, 5, 100, isUnknownGap)}}
 	describe := func() (text string) {
 		for _, p := range s.Points {
 			text += fmt.Sprintf("%d:%d ", p.Time, p.Bits)
@@ -38,7 +38,7 @@ func TestCopyBridgesWhatANewLeaderLacks(t *testing.T) {
 		"a lost sample precedes the gap":   {{Time: 10}, {Time: 21, Code: archive.GapFailover}, {Time: 90}},
 		"another member has yet to answer": {{Time: 10}, {Time: 11, Code: archive.GapNotLeader}, {Time: 90}},
 	} {
-		if got := splicePoints(own, copied, 1, 100, unknown); !slices.Equal(got, copied) {
+		if got := splicePoints(own, copied, 1, 100, isUnknownGap); !slices.Equal(got, copied) {
 			t.Errorf("%s: got %v, want %v", name, got, copied)
 		}
 	}
@@ -47,10 +47,10 @@ func TestCopyBridgesWhatANewLeaderLacks(t *testing.T) {
 func TestCopyFillsWhatTheOwnerHasLost(t *testing.T) {
 	own := []archive.Point{{Time: 15, Code: archive.GapLost}, {Time: 90}}
 	copied := []archive.Point{{Time: 10}, {Time: 20}, {Time: 30, Code: archive.GapNotCopied}}
-	if got := splicePoints(own, copied, 1, 100, unknown); !slices.Equal(got, append(copied, own[1])) {
+	if got := splicePoints(own, copied, 1, 100, isUnknownGap); !slices.Equal(got, append(copied, own[1])) {
 		t.Errorf("got %v", got)
 	}
-	if got := splicePoints(own, copied[1:], 1, 100, unknown); !slices.Equal(got, []archive.Point{own[0], copied[1], copied[2], own[1]}) {
+	if got := splicePoints(own, copied[1:], 1, 100, isUnknownGap); !slices.Equal(got, []archive.Point{own[0], copied[1], copied[2], own[1]}) {
 		t.Errorf("with a copy that begins later: %v", got)
 	}
 }

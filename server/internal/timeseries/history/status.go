@@ -36,8 +36,8 @@ var SystemVariables = []model.Variable{
 
 const (
 	statusEvery = 5 * time.Second
-	// A forecast is renewed after forecastEvery, or later if that would take over 0.5 % of the time.
-	forecastEvery, forecastRest = 30 * time.Second, 200
+	// A forecast is renewed after forecastEvery, or later if forecasts would take over 0.5 % of the time.
+	forecastEvery, forecastPauseFactor = 30 * time.Second, 200
 )
 
 var levelNames = [plan.Levels]string{"samples", "hourly rollups", "daily rollups"}
@@ -52,7 +52,7 @@ func (h *History) runForecasts(ctx context.Context) error {
 			h.cfg.Log.Debug("the reach of history cannot be measured", "error", err)
 		}
 		select {
-		case <-time.After(max(forecastEvery, forecastRest*time.Since(began))):
+		case <-time.After(max(forecastEvery, forecastPauseFactor*time.Since(began))):
 		case <-h.limitsChanged:
 		case <-ctx.Done():
 			return nil
@@ -82,21 +82,23 @@ func (h *History) publishStatus() {
 		}
 		return model.String(strings.Join(all, "; "))
 	}
-	const megabyte = 1e6 // so that they are not published again for each write
+	const megabyte = 1e6 // sizes are rounded, so that not every write publishes them again
 	f := h.forecast.Load()
 	values := []model.Value{
 		details(h.limits()), details(h.shortfalls()), details(h.burstSummary()),
 		model.Int64(h.archive.Budget() / megabyte * megabyte), model.Int64((h.archive.Status().Bytes + megabyte - 1) / megabyte * megabyte),
 	}
+
 	for _, d := range slices.Concat(f.Age[:], f.Reach[:]) {
 		if values = append(values, model.Value{}); f.Known {
 			values[len(values)-1] = model.Duration(d.Truncate(time.Minute))
 		}
 	}
-	system, there := h.cfg.Tree.Lookup(controller.SystemPath)
-	if !there {
+	system, exists := h.cfg.Tree.Lookup(controller.SystemPath)
+	if !exists {
 		return
 	}
+
 	var batch tree.Batch
 	for i, v := range values {
 		name := SystemVariables[i].Name
@@ -115,7 +117,7 @@ func warning(remedy, format string, args ...any) doctor.Finding {
 	return doctor.Found("history", doctor.Warning, remedy, format, args...)
 }
 
-// limits returns what keeps samples out of history.
+// limits returns a finding for each limit or error that keeps samples out of history.
 func (h *History) limits() (found []doctor.Finding) {
 	status := h.archive.Status()
 	if status.WriteErr != nil {
@@ -134,14 +136,15 @@ func (h *History) limits() (found []doctor.Finding) {
 			"samples were shed within the last hour, and show as gaps"))
 	}
 	found = append(found, h.fileProblems()...)
-	if _, cramped := h.archive.Pressure(); cramped {
+	if _, exhausted := h.archive.Pressure(); exhausted {
 		found = append(found, warning("raise max_bytes of /history/storage",
 			"the disk budget of %s is too small for so many variables, so only their newest values are stored", doctor.Size(h.archive.Budget())))
 	}
 	return found
 }
 
-// fileProblems names no directory of the machine, since the tiers above get its text in an alert.
+// fileProblems reports damaged and unknown files. It names no directory of the machine, since the tiers
+// above receive its text in an alert.
 func (h *History) fileProblems() (found []doctor.Finding) {
 	files := h.archive.FileProblems()
 	remedy := "check the disk; to close the gaps, stop the node and put them back from a backup"
@@ -161,7 +164,8 @@ func (h *History) fileProblems() (found []doctor.Finding) {
 	return found
 }
 
-// shortfalls returns which retention the budget has broken within a day, or else will break.
+// shortfalls reports a retention that the budget has cut short within the last day, or else one that
+// it will cut short.
 func (h *History) shortfalls() []doctor.Finding {
 	const remedy = "free disk space, raise max_bytes of /history/storage, record less, or shorten the retention"
 	budget, f := doctor.Size(h.archive.Budget()), h.forecast.Load()

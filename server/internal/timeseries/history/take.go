@@ -30,19 +30,19 @@ func (h *History) Take(c *tree.Context, readings []devices.Reading, publish func
 	return commit, err
 }
 
-// isRepeat reports whether a broker has only sent the newest reading again. One with a time of its
-// own is recognized by that.
+// isRepeat reports whether a broker has only resent the newest reading. A reading with its own
+// timestamp needs no such check, since the timestamp identifies it.
 func (h *History) isRepeat(key archive.Key, r *devices.Reading, p archive.Point) bool {
 	if !r.Retained || r.Timed || !p.Good() {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), askWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	same, _ := h.archive.IsNewest(ctx, key, p) // in doubt it is stored as a new one
+	same, _ := h.archive.IsNewest(ctx, key, p) // after an error it is stored as a new reading
 	return same
 }
 
-// sampleFor returns false for an update that cannot be recorded.
+// sampleFor converts an update to a key and a point. It returns false if the update cannot be recorded.
 func sampleFor(c *tree.Context, u *devices.Update) (key archive.Key, p archive.Point, ok bool) {
 	if u.Variable < 0 || u.Variable >= len(c.Schema.Variables) {
 		return key, p, false
@@ -54,6 +54,7 @@ func sampleFor(c *tree.Context, u *devices.Update) (key archive.Key, p archive.P
 	return archive.KeyOf(c, v), archive.PointOf(max(int64(u.Source)/1e6, 1), u.Value, u.Quality), true
 }
 
+// claimOf returns how a reading treats a stored sample with the same time.
 func claimOf(c *tree.Context, r *devices.Reading, p archive.Point) fill.Claim {
 	if !r.Timed || r.Origin == nil {
 		return fill.Claim{}
@@ -64,13 +65,13 @@ func claimOf(c *tree.Context, r *devices.Reading, p archive.Point) fill.Claim {
 	return claim
 }
 
-// WasReplaced is as in devices.Corrector.
+// WasReplaced implements devices.Corrector.
 func (h *History) WasReplaced(c *tree.Context, u *devices.Update) bool {
 	key, p, ok := sampleFor(c, u)
 	if !ok {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), askWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	replaced, _ := h.archive.WasReplaced(ctx, key, p) // storing the reading will fail too, and say why
 	return replaced

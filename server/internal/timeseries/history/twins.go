@@ -5,10 +5,10 @@ import "encoding/json"
 // SettingTwins is the setting of a series with a standard name that holds its Twins, in JSON.
 const SettingTwins = "series.twins"
 
-// Twins names the series that have the samples of one with a standard name from the times when
-// standard_names was off.
+// Twins belongs to a series with a standard name. It names the sibling series that hold its samples
+// from the times when standard_names was off.
 type Twins struct {
-	Segments []string `json:"segments"` // the ends of their paths, which are beside its own
+	Segments []string `json:"segments"` // the last segments of their paths
 	First    int64    `json:"first"`    // when the setting was first switched, in Unix milliseconds
 	Last     int64    `json:"last"`
 	Current  string   `json:"current,omitempty"` // the segment that is written since then, if any

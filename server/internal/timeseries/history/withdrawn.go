@@ -24,7 +24,8 @@ const (
 // holdPrefix returns the key of the hold of a whole context, which also begins those of its variables.
 func holdPrefix(key archive.Key) string { return key.Via + " " + key.Context.String() + " " }
 
-// withheldBy returns who withholds a copy, as of the last round of package withdrawal.
+// withheldBy returns the distance of the node that withholds a copy, or 0, as of the last round of
+// package withdrawal.
 func (h *History) withheldBy(key archive.Key) withdrawal.Distance {
 	if h.withheld.Len() == 0 {
 		return 0
@@ -33,7 +34,8 @@ func (h *History) withheldBy(key archive.Key) withdrawal.Distance {
 	return max(h.withheld.Of(prefix).Distance, h.withheld.Of(prefix+key.Name).Distance)
 }
 
-// isWithheld reports whether a copy must not be read. A variable that is in the tree is exported again.
+// isWithheld reports whether a copy must not be read. A variable that is back in the tree is exported
+// again, and so is not withheld.
 func (h *History) isWithheld(key archive.Key) bool {
 	return key.IsCopy() && h.withheldBy(key) != 0 && disk.VariableOf(h.cfg.Tree, key) == nil
 }
@@ -42,16 +44,17 @@ func (h *History) isWithheld(key archive.Key) bool {
 // lists of removed series. It hides what is withheld, and deletes what is purged.
 func (h *History) FollowWithdrawals(ctx context.Context, round *withdrawal.Round) error {
 	h.unlistWithdrawn(ctx, round)
-	notCopies := h.followCopies(ctx, round)
-	return errors.Join(notCopies, h.followNames(ctx, round))
+	copiesErr := h.withdrawCopies(ctx, round)
+	return errors.Join(copiesErr, h.withdrawNames(ctx, round))
 }
 
-func (h *History) followCopies(ctx context.Context, round *withdrawal.Round) error {
+// withdrawCopies applies a round's verdicts to the copies that are not in the tree.
+func (h *History) withdrawCopies(ctx context.Context, round *withdrawal.Round) error {
 	keys, err := h.archive.UnmountedCopies(ctx, round.Paths())
 	if err != nil {
 		return err
 	}
-	keys = slices.DeleteFunc(keys, func(key archive.Key) bool { // a provider has no say in what another has sent
+	keys = slices.DeleteFunc(keys, func(key archive.Key) bool { // a provider cannot withdraw what another has sent
 		m := round.MountOf(key.Path)
 		return m == nil || !h.answersFor(m, key)
 	})
@@ -99,10 +102,10 @@ func (h *History) followCopies(ctx context.Context, round *withdrawal.Round) err
 	return h.storeHolds(ctx, round, keys, distances)
 }
 
-// storeHolds replaces the holds of the contexts that have some copies, and lifts those of contexts that
-// are back with all their variables.
+// storeHolds replaces the holds of the contexts that keys belong to. It also lifts the holds of contexts
+// that are back with all their variables.
 func (h *History) storeHolds(ctx context.Context, round *withdrawal.Round, keys []archive.Key, distances []withdrawal.Distance) error {
-	// One hold does for a context that is gone, if all its copies are withheld alike.
+	// A context that is gone needs only one hold, if all its copies are withheld at the same distance.
 	shared := map[string]withdrawal.Distance{}
 	for i, key := range keys {
 		prefix := holdPrefix(key)
@@ -143,8 +146,8 @@ func (h *History) isBack(round *withdrawal.Round, prefix string) bool {
 	})
 }
 
-// sweepHolds drops the holds of copies that have expired. It waits until there are many, because a
-// member of a cluster may only have yet to get those copies.
+// sweepHolds drops the holds of copies that have expired. It waits until there are many, because on a
+// cluster member a missing copy may just not have been replicated yet.
 func (h *History) sweepHolds(ctx context.Context) error {
 	if h.withheld.Len() <= max(sweepHoldsAbove, 2*h.holdsAfterSweep) {
 		return nil
@@ -174,7 +177,7 @@ func (h *History) storedEntry(key archive.Key) withdrawal.Entry {
 func (h *History) unlistWithdrawn(ctx context.Context, round *withdrawal.Round) {
 	var listed []Removed
 	h.removed.mu.Lock()
-	for point, list := range h.removed.of {
+	for point, list := range h.removed.byMount {
 		if round.MountOf(point.Path) != nil {
 			listed = append(listed, list.series...)
 		}
@@ -187,12 +190,12 @@ func (h *History) unlistWithdrawn(ctx context.Context, round *withdrawal.Round) 
 	defer h.removed.mu.Unlock()
 	for i, r := range listed {
 		if verdicts[i].Withdrawn() {
-			delete(h.removed.of, round.MountOf(r.Context.Path).MountPoint)
+			delete(h.removed.byMount, round.MountOf(r.Context.Path).MountPoint)
 		}
 	}
 
 	// An export may also have been widened, which brings back removed series without a change of the tree.
-	for point, list := range h.removed.of {
+	for point, list := range h.removed.byMount {
 		if round.MountOf(point.Path) != nil {
 			list.due = time.Time{}
 		}

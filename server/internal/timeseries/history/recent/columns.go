@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// worthPacking is the size from which a log is saved as compressed columns, which take two fifths
-	// less. Compressing its records as they are would save an eighth.
-	worthPacking = 8 << 10
+	// minPackedSize is the size from which a log is saved as compressed columns, which saves two
+	// fifths. Compressing its records unchanged would save only an eighth.
+	minPackedSize = 8 << 10
 	// maxUnpacked bounds the columns of a log.
 	maxUnpacked = 256 << 20
 )
@@ -25,7 +25,7 @@ func newPacker() (*zstd.Encoder, error) {
 
 // setPoints stores all points of a log.
 func (s *storedLog) setPoints(l *log, packer *zstd.Encoder) {
-	if s.Data = l.data; len(l.data) < worthPacking {
+	if s.Data = l.data; len(l.data) < minPackedSize {
 		return
 	}
 
@@ -43,7 +43,7 @@ func (s *storedLog) setPoints(l *log, packer *zstd.Encoder) {
 // points returns the points of each variable.
 func (s *storedLog) points(variables []storedVariable) ([][]archive.Point, error) {
 	if len(s.Columns) == 0 {
-		l := &log{schema: &model.Schema{Variables: make([]model.Variable, len(variables))}, last: make([]newest, len(variables)), data: s.Data}
+		l := &log{schema: &model.Schema{Variables: make([]model.Variable, len(variables))}, last: make([]lastPoint, len(variables)), data: s.Data}
 		for i := range variables {
 			l.schema.Variables[i].Type = variables[i].Type
 		}

@@ -20,17 +20,17 @@ import (
 )
 
 const (
-	// The file is written every saveEvery, at a stop, and soon after a mount has gone down: after
-	// savePause, and a second for each savedPerSecond bytes that it had.
+	// The file is written every saveEvery, at a stop, and soon after a mount has gone down. The
+	// minimum time since the last save is then savePause, plus a second for each savedPerSecond bytes.
 	saveEvery, savePause, savedPerSecond = time.Hour, 10 * time.Second, 100_000
 	// restoreWithin is how long after a start the contexts of the file may take to be mounted again.
 	restoreWithin = time.Minute
 )
 
-// image is the head of the file. A storedLog for each context follows, and then a checksum. Paths and
+// image is the header of the file. A storedLog for each context follows, and then a checksum. Paths and
 // names are hashed, so that none stays on the disk when it is no longer exported.
 type image struct {
-	Time    int64 // of the last look at the tree
+	Time    int64 // of the last poll of the tree
 	Logs    int
 	Schemas [][]storedVariable
 	Outages map[uint64][][3]int64 // since, noticed and until, by the hash of a path
@@ -50,15 +50,15 @@ type storedLog struct {
 	Data, Columns []byte
 }
 
-// file is the state of the copy on disk. Only the goroutine of Run uses it.
-type file struct {
+// fileState is the state of the copy on disk. Only the goroutine of Run uses it.
+type fileState struct {
 	image
 	waiting  []storedLog // read, and not yet found in the tree
 	opened   time.Time
 	saved    time.Time
 	size     int
-	looked   int64
-	encoding time.Duration // spent on it in the current look
+	polled   int64         // the time of the last poll of the tree
+	encoding time.Duration // time spent encoding the file in the current poll
 	outdated bool          // it has samples that are no longer mounted
 	urgent   bool          // a mount has gone down since it was written
 }
@@ -95,7 +95,7 @@ func (c *Copy) load() error {
 	return err
 }
 
-// restore continues the stored logs of the contexts that are mounted.
+// restore loads the file on the first call, and adopts the stored logs of the contexts that are mounted.
 func (c *Copy) restore(now time.Time) {
 	f := &c.file
 	if f.opened.IsZero() {
@@ -107,10 +107,10 @@ func (c *Copy) restore(now time.Time) {
 	}
 	f.waiting = slices.DeleteFunc(f.waiting, func(stored storedLog) bool {
 		for _, path := range c.cfg.Tree.ByID(stored.ID) {
-			of, there := c.cfg.Tree.Lookup(path)
-			samePath := there && hashOf(path.String()) == stored.Path
-			if samePath && len(of.Route) > 0 && of.Route[0].Node == stored.Via {
-				c.adopt(&of, &stored, now.UnixMilli())
+			mounted, exists := c.cfg.Tree.Lookup(path)
+			samePath := exists && hashOf(path.String()) == stored.Path
+			if samePath && len(mounted.Route) > 0 && mounted.Route[0].Node == stored.Via {
+				c.adopt(&mounted, &stored, now.UnixMilli())
 				return true
 			}
 		}
@@ -122,11 +122,11 @@ func (c *Copy) restore(now time.Time) {
 }
 
 // adopt puts stored samples before those of a context's log. A gap ends them, since nothing is known
-// of the time in which the node did not run.
-func (c *Copy) adopt(of *tree.Context, stored *storedLog, now int64) {
+// about the time in which the node was not running.
+func (c *Copy) adopt(mounted *tree.Context, stored *storedLog, now int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l, _ := c.logOf(of)
+	l, _ := c.logOf(mounted)
 	if l == nil {
 		c.file.outdated = true
 		return
@@ -143,12 +143,12 @@ func (c *Copy) adopt(of *tree.Context, stored *storedLog, now int64) {
 	for i := range l.schema.Variables {
 		indexes[storedOf(&l.schema.Variables[i])] = i
 	}
-	*l = *newLog(of)
+	*l = *newLog(mounted)
 	for was, points := range all {
 		if i, still := indexes[variables[was]]; !still {
 			c.file.outdated = true
 		} else if len(points) > 0 {
-			for _, p := range c.file.ended(points, of.Path) {
+			for _, p := range c.file.withGaps(points, mounted.Path) {
 				l.add(i, p)
 			}
 		}
@@ -158,29 +158,30 @@ func (c *Copy) adopt(of *tree.Context, stored *storedLog, now int64) {
 	l.stored = true
 }
 
-// ended returns stored points with the gaps of their outages, and one at their end.
-func (f *file) ended(points []archive.Point, path model.Path) []archive.Point {
+// withGaps returns stored points with a gap for each outage, and one at their end.
+func (f *fileState) withGaps(points []archive.Point, path model.Path) []archive.Point {
 	end := f.Time
 	for ; !path.IsRoot(); path = path.Parent() {
 		for _, o := range f.Outages[hashOf(path.String())] {
 			if o[2] == 0 {
 				end = min(end, o[0])
 			} else {
-				points = interrupt(points, outage{o[0], o[1], o[2]})
+				points = insertOutage(points, outage{o[0], o[1], o[2]})
 			}
 		}
 	}
 	return append(points, archive.Point{Time: end, Code: archive.GapNotCopied})
 }
 
-func (f *file) due(now time.Time) bool {
+func (f *fileState) due(now time.Time) bool {
 	age := now.Sub(f.saved)
 	outdated := f.outdated && age >= savePause
 	urgent := f.urgent && age >= savePause+time.Duration(f.size/savedPerSecond)*time.Second
 	return age >= saveEvery || outdated || urgent
 }
 
-// save writes the file. One that cannot be written is removed if it has what is no longer mounted.
+// save writes the file. If that fails and the old file has data that is no longer mounted, it removes
+// the old file.
 func (c *Copy) save(now time.Time) {
 	f := &c.file
 	if f.opened.IsZero() || len(f.waiting) > 0 {
@@ -206,9 +207,9 @@ func (c *Copy) save(now time.Time) {
 	f.urgent = false
 }
 
-// encode needs no lock, because only this goroutine changes the logs.
+// encode returns the content of the file. It needs no lock, because only this goroutine changes the logs.
 func (c *Copy) encode() ([]byte, error) {
-	head := image{Time: c.file.looked, Logs: len(c.logs), Outages: map[uint64][][3]int64{}}
+	head := image{Time: c.file.polled, Logs: len(c.logs), Outages: map[uint64][][3]int64{}}
 	numbers := map[*model.Schema]int{}
 	for path, list := range c.outages {
 		hash := hashOf(path.String())
@@ -216,6 +217,7 @@ func (c *Copy) encode() ([]byte, error) {
 			head.Outages[hash] = append(head.Outages[hash], [3]int64{o.since, o.noticed, o.until})
 		}
 	}
+
 	size := 0
 	for _, l := range c.logs {
 		size += len(l.data) + 200
@@ -250,5 +252,5 @@ func (c *Copy) discard() {
 	if err := os.Remove(c.cfg.File); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.cfg.Log.Warn("the recent copy of mounted values cannot be removed", "file", c.cfg.File, "error", err)
 	}
-	c.file = file{}
+	c.file = fileState{}
 }

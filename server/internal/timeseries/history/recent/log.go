@@ -10,35 +10,35 @@ import (
 	"banyan/tree"
 )
 
-// log is the changes of the numbers of one context. One buffer for all its variables lets those that
-// move use the share of those that do not.
+// log holds the changes of the numeric variables of one context. All share one buffer, so variables
+// that change often can use the space of those that do not.
 //
 // A record is the variable's index with a bit for a new quality, the time since the record before,
 // that quality, and the difference from the variable's last value.
 type log struct {
 	id     model.ContextID
-	via    model.NodeID // no peer continues what another has sent
+	via    model.NodeID // the peer that sent it; another peer cannot continue the log
 	schema *model.Schema
-	last   []newest // by variable
-	time   int64    // of the last record
-	oldest int64    // of the first record that expiry would remove; 0 if there is none
+	last   []lastPoint // by variable
+	time   int64       // of the last record
+	oldest int64       // of the first record that expiry would remove; 0 if there is none
 	data   []byte
 	stored bool // the file has samples of it
 }
 
-// newest is the last point of a variable; its time is 0 if there is none.
-type newest struct {
+// lastPoint is the last point of a variable. Its time is 0 if there is none.
+type lastPoint struct {
 	time int64
 	bits uint64
 	code uint16
 	seen uint32 // Unix time of the last live sample, which need not have been a change
 }
 
-// fixedSize is the bytes of a log, its entry in a map, and a newest for each variable.
+// fixedSize returns the bytes of an empty log, its entry in a map, and a lastPoint for each variable.
 func fixedSize(s *model.Schema) int64 { return 256 + 24*int64(len(s.Variables)) }
 
 func newLog(c *tree.Context) *log {
-	return &log{id: c.ID, via: c.Route[0].Node, schema: c.Schema, last: make([]newest, len(c.Schema.Variables))}
+	return &log{id: c.ID, via: c.Route[0].Node, schema: c.Schema, last: make([]lastPoint, len(c.Schema.Variables))}
 }
 
 func (l *log) isOf(c *tree.Context) bool {
@@ -54,7 +54,7 @@ func (l *log) indexOf(v *model.Variable) int {
 	return i
 }
 
-// inherit takes over the variables that a change of schema has left as they were.
+// inherit copies from an old log the variables that a change of schema has left unchanged.
 func (l *log) inherit(old *log) {
 	points := old.decode()
 	for i := range l.schema.Variables {
@@ -74,9 +74,9 @@ func (l *log) take(variable int, p archive.Point) {
 	}
 }
 
-// supersedes reports whether a sample is an older one, which a node below has restored after a crash.
-// Those are never good.
-func (n newest) supersedes(p archive.Point) bool { return !p.Good() && p.Time/1000 < int64(n.seen) }
+// supersedes reports whether p is an older sample, which a node below has restored after a crash.
+// Restored samples never have good quality.
+func (n lastPoint) supersedes(p archive.Point) bool { return !p.Good() && p.Time/1000 < int64(n.seen) }
 
 // add appends a point if it is a change.
 func (l *log) add(variable int, p archive.Point) {
@@ -96,13 +96,14 @@ func (l *log) add(variable int, p archive.Point) {
 	} else {
 		l.data = binary.AppendUvarint(binary.AppendUvarint(l.data, uint64(variable)<<1|1), uint64(p.Code))
 	}
+
 	l.data = binary.AppendVarint(l.data, p.Time-l.time)
 	if t == model.TypeFloat64 { // round numbers differ in their first bytes only
 		l.data = binary.AppendUvarint(l.data, bits.ReverseBytes64(p.Bits^last.bits))
 	} else {
 		l.data = binary.AppendVarint(l.data, int64(p.Bits-last.bits))
 	}
-	*last, l.time = newest{p.Time, p.Bits, p.Code, last.seen}, p.Time
+	*last, l.time = lastPoint{p.Time, p.Bits, p.Code, last.seen}, p.Time
 }
 
 // decode returns the points of each variable.
@@ -115,6 +116,7 @@ func (l *log) decode() [][]archive.Point {
 		data = data[n:]
 		return v
 	}
+
 	signed := func() int64 {
 		v, n := binary.Varint(data)
 		data = data[n:]
@@ -141,7 +143,7 @@ func (l *log) decode() [][]archive.Point {
 	return all
 }
 
-// fit thins a log that exceeds its share to two thirds of it, and removes what has expired.
+// fit removes expired points, and thins a log that exceeds its share down to two thirds of that share.
 func (l *log) fit(share int, now int64) {
 	if len(l.data) > share || l.oldest != 0 && l.oldest < now-retention-archive.Hour {
 		all := l.decode()
@@ -154,7 +156,7 @@ func (l *log) fit(share int, now int64) {
 		for density := int64(1024); ; density = density * 2 / 3 {
 			l.data, l.time, l.oldest = l.data[:0], 0, 0
 			for i := range all {
-				l.last[i] = newest{seen: l.last[i].seen}
+				l.last[i] = lastPoint{seen: l.last[i].seen}
 				all[i] = thin(all[i], density)
 				for _, p := range all[i] {
 					l.add(i, p)

@@ -1,7 +1,7 @@
-// Package recent keeps a thinned copy of the last day of mounted numbers, in memory and in a file,
-// so that the chart of a site that is down is not blank. It takes the live values that arrive anyway, and asks
-// no provider for anything. It knows nothing of rights, and is no substitute for history: samples
-// between two looks at the tree are missed, and older ones are thinned out to fit.
+// Package recent keeps a thinned copy of the last day of mounted numbers, in memory and in a file, so
+// that the chart of a site that is down is not blank. It uses the live values that arrive anyway, and
+// asks no provider for anything. It does not check rights, and is no substitute for history: samples
+// between two polls of the tree are missed, and older ones are thinned out to fit.
 package recent
 
 import (
@@ -21,28 +21,28 @@ import (
 
 const (
 	retention = 24 * archive.Hour
-	// The tree is looked at every second, or less often if that would take over a hundredth of one CPU.
+	// The tree is polled every second, or less often if that would take over a hundredth of one CPU.
 	minPause, maxPause = time.Second, 2 * time.Minute
-	restFactor         = 100
+	pauseFactor        = 100
 	sweepEvery         = 30 * time.Second // withdrawn contexts must be gone within a minute
 	contextsAtOnce     = 256
-	// maxShare is the bytes for a variable where there is plenty of memory: some 300 samples.
+	// maxShare is the most bytes that a variable gets, which is about 300 samples.
 	maxShare = 2048
-	// maxOutages is how many are told apart for one mount.
+	// maxOutages is how many separate outages are kept for one mount.
 	maxOutages = 32
 )
 
-// Config is what a Copy is made of.
+// Config holds the dependencies of a Copy.
 type Config struct {
 	// Cutoff returns the time before which values are older than age. If it is nil, Now is trusted.
 	Cutoff func(age time.Duration) time.Time
 	Tree   *tree.Tree
 	Now    func() time.Time
 	Log    hclog.Logger
-	// File carries the copy over a restart. It is not written while Writable fails.
+	// File keeps the copy across a restart. It is not written while Writable fails.
 	File     string
 	Writable func() error
-	// Budget returns the bytes that the copy may take; 0 while there is to be none.
+	// Budget returns the bytes that the copy may take. 0 switches it off.
 	Budget func() int64
 }
 
@@ -51,10 +51,11 @@ type Copy struct {
 	cfg Config
 
 	// Only the goroutine of Run uses these.
-	position, overlays uint64
-	swept              time.Time
-	sweptAt            uint64 // change number
-	file               file
+	position uint64 // the ring's head at the last poll
+	overlays uint64 // the generation of the tree's staleness markers at the last poll
+	swept    time.Time
+	sweptAt  uint64 // change number
+	file     fileState
 
 	mu      sync.Mutex // guards the fields below and the logs
 	budget  int64
@@ -63,7 +64,7 @@ type Copy struct {
 	// fixed is the bytes that the logs take without their samples.
 	fixed, variables int64
 	leftOut          int
-	started          int64 // the time of the first look
+	started          int64 // the time of the first poll
 }
 
 // outage is a time in which no live values arrived. until is 0 while it lasts.
@@ -79,21 +80,21 @@ func (c *Copy) Run(ctx context.Context) error {
 		c.file.encoding = 0
 		c.Look(ctx)
 
-		// Saves are rare, and resting for their compression would miss a minute of samples.
-		pause = min(max(minPause, restFactor*(time.Since(began)-c.file.encoding)), maxPause)
+		// Leave out the time of a save. Saves are rare, and a pause for one would miss a minute of samples.
+		pause = min(max(minPause, pauseFactor*(time.Since(began)-c.file.encoding)), maxPause)
 	}
 	c.save(c.cfg.Now())
 	return nil
 }
 
-// LeftOut returns about how many contexts have no place within the budget.
+// LeftOut returns about how many contexts do not fit in the budget.
 func (c *Copy) LeftOut() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.leftOut
 }
 
-// Look takes the values that have arrived since the last call. Run calls it.
+// Look polls the tree for the values that have arrived since the last call. Run calls it.
 func (c *Copy) Look(ctx context.Context) {
 	budget, now := c.cfg.Budget(), c.cfg.Now()
 	if budget == 0 && (c.budget != 0 || c.logs == nil) {
@@ -118,9 +119,10 @@ func (c *Copy) Look(ctx context.Context) {
 	if budget == 0 {
 		return
 	}
+
 	c.restore(now)
 	c.noteOutages(now.UnixMilli())
-	aged := now.UnixMilli() // the present for retention
+	aged := now.UnixMilli() // the current time as retention sees it
 	if c.cfg.Cutoff != nil {
 		aged = c.cfg.Cutoff(time.Duration(retention)*time.Millisecond).UnixMilli() + retention
 	}
@@ -132,11 +134,12 @@ func (c *Copy) Look(ctx context.Context) {
 		c.sweep(aged)
 		c.swept = now
 	}
-	if c.file.looked = now.UnixMilli(); c.file.due(now) {
+	if c.file.polled = now.UnixMilli(); c.file.due(now) {
 		c.save(now)
 	}
 }
 
+// scan adds the latest samples of all contexts that have changed since the last poll.
 func (c *Copy) scan(ctx context.Context, now int64) {
 	var contexts []tree.Context
 	var latest tree.Run
@@ -146,14 +149,14 @@ func (c *Copy) scan(ctx context.Context, now int64) {
 		c.mu.Lock()
 		i := 0
 		for n := range contexts {
-			one := &contexts[n]
-			l, fits := c.logOf(one)
+			mounted := &contexts[n]
+			l, fits := c.logOf(mounted)
 			if !fits {
 				refused++
 			}
-			for ; i < len(latest.Slots) && latest.Slots[i] >= one.Slots.First && latest.Slots[i]-one.Slots.First < tree.Slot(one.Slots.Count); i++ {
+			for ; i < len(latest.Slots) && latest.Slots[i] >= mounted.Slots.First && latest.Slots[i]-mounted.Slots.First < tree.Slot(mounted.Slots.Count); i++ {
 				if l != nil {
-					l.take(int(latest.Slots[i]-one.Slots.First), pointAt(&latest, i))
+					l.take(int(latest.Slots[i]-mounted.Slots.First), pointAt(&latest, i))
 				}
 			}
 			if l != nil {
@@ -182,29 +185,31 @@ func pointAt(run *tree.Run, i int) archive.Point {
 	return p
 }
 
-// logOf returns nil for a context that has nothing to copy, or does not fit. mu is held.
-func (c *Copy) logOf(of *tree.Context) (l *log, fits bool) {
-	if len(of.Route) == 0 {
+// logOf finds or creates the log of a context. It returns nil if the context has nothing to copy, or
+// does not fit. mu is held.
+func (c *Copy) logOf(mounted *tree.Context) (l *log, fits bool) {
+	if len(mounted.Route) == 0 {
 		return nil, true
 	}
-	old := c.logs[of.Path]
-	if old != nil && old.isOf(of) && old.schema == of.Schema {
+	old := c.logs[mounted.Path]
+	if old != nil && old.isOf(mounted) && old.schema == mounted.Schema {
 		return old, true
 	}
 	if old != nil {
-		c.drop(of.Path)
+		c.drop(mounted.Path)
 	}
-	if !slices.ContainsFunc(of.Schema.Variables, func(v model.Variable) bool { return archive.Numeric(v.Type) }) {
+	if !slices.ContainsFunc(mounted.Schema.Variables, func(v model.Variable) bool { return archive.Numeric(v.Type) }) {
 		return nil, true
 	}
-	if c.fixed+fixedSize(of.Schema) > c.budget/2 {
+	if c.fixed+fixedSize(mounted.Schema) > c.budget/2 {
 		return nil, false
 	}
-	l = newLog(of)
-	if old != nil && old.isOf(of) {
+
+	l = newLog(mounted)
+	if old != nil && old.isOf(mounted) {
 		l.inherit(old)
 	}
-	c.logs[of.Path] = l
+	c.logs[mounted.Path] = l
 	c.fixed += fixedSize(l.schema)
 	c.variables += int64(len(l.last))
 	return l, true
@@ -229,7 +234,7 @@ func (c *Copy) sweep(now int64) {
 	defer c.mu.Unlock()
 	for path, l := range c.logs {
 		if head != c.sweptAt {
-			if current, there := c.cfg.Tree.Lookup(path); !there || !l.isOf(&current) {
+			if current, exists := c.cfg.Tree.Lookup(path); !exists || !l.isOf(&current) {
 				c.drop(path)
 				c.position = 0 // a context that was left out may fit now
 				continue
@@ -249,7 +254,7 @@ func (c *Copy) sweep(now int64) {
 	}
 }
 
-// noteOutages keeps the times in which mounts were stale, so that no value seems to hold through one.
+// noteOutages records the times in which mounts were stale, so that no value seems to hold through one.
 func (c *Copy) noteOutages(now int64) {
 	all, generation, _, _ := c.cfg.Tree.OverlaysSince(c.overlays)
 	if generation == c.overlays {
@@ -283,31 +288,34 @@ func (c *Copy) noteOutages(now int64) {
 
 // Points returns all that is known of a mounted variable, up to its last value in the tree. It ends
 // with a gap, so that no old value looks current.
-func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
-	index := of.Schema.VariableIndex(name)
-	if index < 0 || !archive.Numeric(of.Schema.Variables[index].Type) || c.cfg.Budget() == 0 {
+func (c *Copy) Points(mounted *tree.Context, name string) []archive.Point {
+	index := mounted.Schema.VariableIndex(name)
+	if index < 0 || !archive.Numeric(mounted.Schema.Variables[index].Type) || c.cfg.Budget() == 0 {
 		return nil
 	}
 	var points []archive.Point
-	var last newest
+	var last lastPoint
 	var outages []outage
 	c.mu.Lock()
-	if l := c.logs[of.Path]; l != nil && l.isOf(of) {
-		if i := l.indexOf(&of.Schema.Variables[index]); i >= 0 {
+	if l := c.logs[mounted.Path]; l != nil && l.isOf(mounted) {
+		if i := l.indexOf(&mounted.Schema.Variables[index]); i >= 0 {
 			points, last = l.decode()[i], l.last[i]
 		}
 	}
-	for path := of.Path; !path.IsRoot(); path = path.Parent() {
+	for path := mounted.Path; !path.IsRoot(); path = path.Parent() {
 		outages = append(outages, c.outages[path]...)
 	}
 	started, end := c.started, c.cfg.Now().UnixMilli()
 	c.mu.Unlock()
-	if stale, is := c.cfg.Tree.Staleness(of.Path); is {
+
+	if stale, is := c.cfg.Tree.Staleness(mounted.Path); is {
 		end = int64(stale.Since) / 1e6
 	}
-	if latest := c.cfg.Tree.Latest([]tree.SlotRun{{First: of.Slots.First + tree.Slot(index), Count: 1}}); len(latest.Slots) == 1 {
+
+	// Add the live value, which may be newer than the last poll.
+	if latest := c.cfg.Tree.Latest([]tree.SlotRun{{First: mounted.Slots.First + tree.Slot(index), Count: 1}}); len(latest.Slots) == 1 {
 		// The slot may have gone to another context meanwhile.
-		if current, _ := c.cfg.Tree.Lookup(of.Path); current.ID == of.ID && current.Slots == of.Slots {
+		if current, _ := c.cfg.Tree.Lookup(mounted.Path); current.ID == mounted.ID && current.Slots == mounted.Slots {
 			p, n := pointAt(&latest, 0), len(points)
 			newer := p.Time > 0 && (n == 0 || p.Time > points[n-1].Time)
 			endsAtRestart := n > 0 && points[n-1].IsGap() && points[n-1].Time < started
@@ -322,9 +330,10 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 	if len(points) == 0 {
 		return nil
 	}
+
 	for _, o := range outages {
 		if o.until != 0 {
-			points = interrupt(points, o)
+			points = insertOutage(points, o)
 		}
 	}
 	if points[len(points)-1].IsGap() {
@@ -333,9 +342,9 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 	return append(points, archive.Point{Time: max(end, points[len(points)-1].Time+1), Code: archive.GapNotCopied})
 }
 
-// interrupt puts a gap where an outage began. It ends with the first point that came afterwards, or
-// else with the outage, when the value was found unchanged.
-func interrupt(points []archive.Point, o outage) []archive.Point {
+// insertOutage inserts a gap where an outage began. The gap ends at the first later point, or else at
+// the end of the outage, when the value was found unchanged.
+func insertOutage(points []archive.Point, o outage) []archive.Point {
 	n := 0
 	for n < len(points) && points[n].Time <= o.noticed {
 		n++

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// maxRetries bounds the requests that look for the series to which a store objects.
+	// maxRetries bounds the requests that search for the series that a store rejects.
 	maxRetries = 60
 	// timeSplits is how often the newer half of refused samples is halved: enough for 16,000.
 	timeSplits = 14
@@ -22,8 +22,8 @@ type Refused struct {
 }
 
 // Deliver sends series. A store that objects to one sample can drop the whole request, so a rejected
-// one is sent again in parts: by series, and then by time, the older samples first. The error is
-// never a rejection.
+// request is bisected and sent again: by series, and then by time, older samples first. The returned
+// error is never a rejection.
 func (c *Client) Deliver(ctx context.Context, series []prompb.TimeSeries) (Refused, error) {
 	d := &delivery{client: c, retries: maxRetries}
 	if !d.accepted(ctx, series) {
@@ -36,10 +36,10 @@ type delivery struct {
 	client  *Client
 	retries int
 	refused Refused
-	err     error // ends it
+	err     error // a failure other than a rejection, which ends the delivery
 }
 
-// accepted is false only for a rejection.
+// accepted sends series, and returns false only for a rejection.
 func (d *delivery) accepted(ctx context.Context, series []prompb.TimeSeries) bool {
 	if len(series) == 0 || d.err != nil {
 		return true
@@ -53,8 +53,8 @@ func (d *delivery) accepted(ctx context.Context, series []prompb.TimeSeries) boo
 	return true
 }
 
-// bySeries halves what was rejected, and returns the series that still are. When both halves are
-// rejected twice in a row, the cause is not a few series.
+// bySeries bisects a rejected request by series, and returns the series that are still rejected. It
+// gives up when both halves are rejected twice in a row, since the cause is then not a few series.
 func (d *delivery) bySeries(ctx context.Context, series []prompb.TimeSeries, bothBefore bool) (left []prompb.TimeSeries) {
 	if len(series) < 2 || d.retries <= 0 {
 		return series
@@ -75,7 +75,8 @@ func (d *delivery) bySeries(ctx context.Context, series []prompb.TimeSeries, bot
 	return left
 }
 
-// byTime halves what was rejected. It looks harder among the newer samples, since stores refuse old ones.
+// byTime bisects a rejected request by time. It splits the newer half more often, since stores refuse
+// old samples.
 func (d *delivery) byTime(ctx context.Context, series []prompb.TimeSeries, splits int) {
 	var times []int64
 	for i := range series {
@@ -89,6 +90,7 @@ func (d *delivery) byTime(ctx context.Context, series []prompb.TimeSeries, split
 		d.refused.Samples += count
 		return
 	}
+
 	var older, newer []prompb.TimeSeries
 	for _, s := range series {
 		n := 0

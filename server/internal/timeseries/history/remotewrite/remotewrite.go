@@ -1,5 +1,5 @@
 // Package remotewrite sends samples by Prometheus Remote-Write 1.0. It has no queue and does not
-// retry: its caller reads from history, and knows where it was.
+// retry: its caller reads from history, and keeps its own position.
 package remotewrite
 
 import (
@@ -55,6 +55,7 @@ func New(cfg Config) (*Client, error) {
 	case !httpguts.ValidHeaderFieldValue(cfg.Token + cfg.Tenant):
 		return nil, invalid.Input("remove it; a file often ends with a line break", "token or tenant: it contains a control character")
 	}
+
 	config, err := httpclient.TLS{CA: cfg.CA}.Config()
 	if err != nil {
 		return nil, err
@@ -91,6 +92,7 @@ func (c *Client) Write(ctx context.Context, series []prompb.TimeSeries) error {
 	if err != nil {
 		return err
 	}
+
 	request.Header = c.header.Clone()
 	response, err := c.client.Do(request)
 	if err != nil {
@@ -103,6 +105,7 @@ func (c *Client) Write(ctx context.Context, series []prompb.TimeSeries) error {
 	if wait := httpclient.RetryAfter(response.Header, time.Now()); wait > 0 {
 		c.notBefore.Store(time.Now().Add(wait).UnixMilli())
 	}
+
 	answer, _ := io.ReadAll(io.LimitReader(response.Body, 16<<10)) // the status alone decides
 	text := string(answer)
 	_, credential, _ := strings.Cut(c.header.Get("Authorization"), " ")
@@ -112,8 +115,9 @@ func (c *Client) Write(ctx context.Context, series []prompb.TimeSeries) error {
 		}
 	}
 	err = fmt.Errorf("HTTP %d %s: %.300q", response.StatusCode, http.StatusText(response.StatusCode), strings.TrimSpace(text))
-	// The specification forbids retrying any 4xx but 429. A wrong address or token can be corrected,
-	// though, and must not cost the samples of the meantime. TLS servers answer plain HTTP with 400.
+	// The specification forbids retrying any 4xx but 429. But a wrong address or token can be
+	// corrected, and must not lose the samples until then. So only errors about the samples count as
+	// rejections. TLS servers answer plain HTTP with 400.
 	switch code := response.StatusCode; {
 	case code == http.StatusBadRequest && (strings.Contains(text, "HTTPS") || strings.Contains(text, "unsupported path")):
 	case code == http.StatusInternalServerError && strings.Contains(text, "too old sample"), // Prometheus 2.45, for one

@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	offerWithin = 20 * time.Second
-	// pageWithin bounds the wait for a page, and for a member that is storing what it got.
-	pageWithin = 5 * time.Minute
+	offerTimeout = 20 * time.Second
+	// pageTimeout bounds the wait for a page, and for a member that is storing what it got.
+	pageTimeout = 5 * time.Minute
 )
 
-// exchange is the copying to and from one open archive.
+// exchange replicates one open archive to and from the other members.
 type exchange struct {
 	archive *archive.Archive
 	replica *ship.Log
 	leads   bool
-	refresh func(context.Context) error // makes the archive know the contexts that a frame may name
+	refresh func(context.Context) error // updates the archive's contexts, which a frame may refer to
 	peers   failover.Peers
 	log     hclog.Logger
 	ended   <-chan struct{}
 	work    sync.WaitGroup
 
-	sweeping sync.Mutex // one sweep at a time; it guards sweep
+	sweeping sync.Mutex // allows one sweep at a time, and guards sweep and sweptKey
 	sweep    *ship.Sweep
 	sweptKey string   // of the member that sweep is from
 	seen     sync.Map // a status for each member, by key
@@ -68,27 +68,27 @@ func (s *stream) close() {
 }
 
 func (s *stream) send(message any) error {
-	return errors.Join(s.conn.SetWriteDeadline(time.Now().Add(pageWithin)), s.encoder.Encode(message))
+	return errors.Join(s.conn.SetWriteDeadline(time.Now().Add(pageTimeout)), s.encoder.Encode(message))
 }
 
-func (s *stream) receive(message any, within time.Duration) error {
-	return errors.Join(s.conn.SetReadDeadline(time.Now().Add(within)), s.decoder.Decode(message))
+func (s *stream) receive(message any, timeout time.Duration) error {
+	return errors.Join(s.conn.SetReadDeadline(time.Now().Add(timeout)), s.decoder.Decode(message))
 }
 
-// refusal is why another member could not answer.
+// refusal is the error of another member that could not answer.
 type refusal string
 
 // Error returns that member's words.
 func (r refusal) Error() string { return string(r) }
 
-func (s *stream) reply(within time.Duration) (r reply, err error) {
-	if err = s.receive(&r, within); err == nil && r.Offer == nil && r.Page == nil {
+func (s *stream) reply(timeout time.Duration) (r reply, err error) {
+	if err = s.receive(&r, timeout); err == nil && r.Offer == nil && r.Page == nil {
 		err = refusal(r.Problem)
 	}
 	return r, err
 }
 
-// Serve is as in failover.Companion.
+// Serve implements failover.Companion.
 func (m *Member) Serve(ctx context.Context, conn net.Conn) error {
 	m.mu.Lock()
 	x := m.current
@@ -108,13 +108,14 @@ func (m *Member) Serve(ctx context.Context, conn net.Conn) error {
 	x.work.Add(1)
 	defer x.work.Done()
 	m.mu.Unlock()
+
 	s := newStream(ctx, conn)
 	defer s.close()
 	asker := x.replica.NewAsker()
 	defer asker.Close()
 	for {
 		var want ship.Want
-		if err := s.receive(&want, pageWithin); err != nil {
+		if err := s.receive(&want, pageTimeout); err != nil {
 			return err
 		}
 		if want.Sweep == nil {
@@ -136,15 +137,15 @@ func (x *exchange) answer(ctx context.Context, s *stream, want *ship.Want) error
 	}
 	began := time.Now()
 	return x.replica.Export(ctx, want.Sweep, func(page *ship.Page) error {
-		x.rest(ctx, began)
+		x.throttle(ctx, began)
 		err := s.send(&reply{Page: page})
 		began = time.Now()
 		return err
 	})
 }
 
-// rest keeps a leader's share in a sweep to half of one CPU, and lets its other work at the disk.
-func (x *exchange) rest(ctx context.Context, began time.Time) {
+// throttle limits a leader's part in a sweep to half of one CPU, and leaves the disk to its other work.
+func (x *exchange) throttle(ctx context.Context, began time.Time) {
 	if x.leads {
 		backoff.Sleep(ctx, min(time.Since(began), time.Second))
 	}
@@ -174,7 +175,7 @@ func (x *exchange) dial(ctx context.Context, key string) (*stream, error) {
 // pull copies from one member until ctx ends.
 func (x *exchange) pull(ctx context.Context, key string) {
 	defer x.seen.Delete(key)
-	for more := true; more; more = backoff.Sleep(ctx, every/2) {
+	for more := true; more; more = backoff.Sleep(ctx, pullInterval/2) {
 		s, err := x.dial(ctx, key)
 		if err == nil {
 			err = x.pullOffers(ctx, key, s)
@@ -196,7 +197,7 @@ func (x *exchange) pullOffers(ctx context.Context, key string, s *stream) error 
 		if err := s.send(want); err != nil {
 			return err
 		}
-		r, err := s.reply(offerWithin)
+		r, err := s.reply(offerTimeout)
 		if err != nil || r.Offer == nil {
 			return err
 		}
@@ -217,15 +218,15 @@ func (x *exchange) pullOffers(ctx context.Context, key string, s *stream) error 
 			})
 		}
 		if r.Offer.More {
-			x.rest(ctx, began)
-		} else if !backoff.Sleep(ctx, every) {
+			x.throttle(ctx, began)
+		} else if !backoff.Sleep(ctx, pullInterval) {
 			return ctx.Err()
 		}
 	}
 }
 
-// pullPages sweeps what an offer could not bring, while frames of other runs go on arriving. It
-// continues an interrupted sweep from the same member.
+// pullPages sweeps the runs that an offer could not supply, while frames of other runs continue to
+// arrive. It resumes an interrupted sweep from the same member.
 func (x *exchange) pullPages(ctx context.Context, key string, offer *ship.Offer) error {
 	if x.sweep == nil || x.sweptKey != key {
 		x.sweep, x.sweptKey = x.replica.PlanSweep(offer), key
@@ -241,8 +242,9 @@ func (x *exchange) pullPages(ctx context.Context, key string, offer *ship.Offer)
 	if err := s.send(&ship.Want{Sweep: x.sweep}); err != nil {
 		return err
 	}
+
 	for {
-		r, err := s.reply(pageWithin)
+		r, err := s.reply(pageTimeout)
 		if err != nil || r.Page == nil {
 			if errors.As(err, new(refusal)) {
 				x.sweep = nil // the member may no longer have what it offered
@@ -258,6 +260,6 @@ func (x *exchange) pullPages(ctx context.Context, key string, offer *ship.Offer)
 			x.log.Info("history was copied from another member")
 			return nil
 		}
-		x.rest(ctx, began)
+		x.throttle(ctx, began)
 	}
 }

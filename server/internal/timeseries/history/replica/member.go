@@ -17,23 +17,24 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// every is how often a leader cuts a frame, and how often a member pulls. A failover lacks up to
-// twice as much, and the election.
-const every = 2 * time.Second
+// pullInterval is how often a leader cuts a frame, and how often a member pulls. A failover can miss up
+// to twice that, plus the time of the election.
+const pullInterval = 2 * time.Second
 
-// Config is what a Member is made of.
+// Config holds the dependencies of a Member.
 type Config struct {
 	Dir string
 	Now func() time.Time
 	Log hclog.Logger
 }
 
-// Member copies history for as long as a member of a cluster runs. It has history.db open itself,
-// except while the node does.
+// Member replicates history for as long as a cluster member runs. It keeps history.db open itself,
+// except while the node has it open.
 type Member struct {
 	cfg   Config
 	peers failover.Peers // set before the first Release returns
-	// Run receives from released to close the file, sends to it when it has, and receives again.
+	// released carries a three-step handshake: Release asks Run to close the file, Run confirms, and
+	// resume tells Run to open it again.
 	released chan struct{}
 
 	mu      sync.Mutex // guards current
@@ -45,7 +46,7 @@ var _ failover.Companion = (*Member)(nil)
 // New makes a Member for one run of a failover.Group.
 func New(cfg Config) *Member { return &Member{cfg: cfg, released: make(chan struct{})} }
 
-// Run is as in failover.Companion.
+// Run implements failover.Companion.
 func (m *Member) Run(ctx context.Context, peers failover.Peers) {
 	m.peers = peers
 	for m.followUntilReleased(ctx) {
@@ -82,9 +83,9 @@ func (m *Member) followUntilReleased(ctx context.Context) (released bool) {
 
 func (m *Member) follow(ctx context.Context) {
 	f := history.NewFollower(controller.Env{Dir: m.cfg.Dir, Now: m.cfg.Now, Log: m.cfg.Log, Store: m.peers.Store()})
-	// The default budget and retention must not be applied to a file that others were set for.
+	// Wait for the settings. The default budget and retention could delete data that they keep.
 	for err := f.Refresh(ctx); err != nil; err = f.Refresh(ctx) {
-		if !backoff.Sleep(ctx, every/4) {
+		if !backoff.Sleep(ctx, pullInterval/4) {
 			return
 		}
 	}
@@ -96,7 +97,8 @@ func (m *Member) follow(ctx context.Context) {
 	work.Wait()
 }
 
-// Module lets the node of a leader take part with its archive. Of a nil Member it does nothing.
+// Module returns the module with which a leader's node replicates its archive. For a nil Member, the
+// module does nothing.
 func (m *Member) Module(a *archive.Archive) controller.Module {
 	module := controller.Module{Name: "history-replica"}
 	if m == nil {
@@ -112,7 +114,7 @@ func (m *Member) Module(a *archive.Archive) controller.Module {
 	return module
 }
 
-// recorders returns the keys of the members that may have led.
+// recorders returns the keys of the members that may have been leader, and so may have recorded.
 func recorders(members []failover.Member) (keys []string) {
 	for _, m := range members {
 		if !m.Joining {
@@ -129,7 +131,7 @@ func (m *Member) exchange(ctx context.Context, x *exchange) {
 	m.current = x
 	m.mu.Unlock()
 	pullers := map[string]context.CancelFunc{}
-	for more := true; more; more = backoff.Sleep(ctx, every) {
+	for more := true; more; more = backoff.Sleep(ctx, pullInterval) {
 		_ = x.replica.Beat(ctx) // the archive's own writes fail too, and are reported
 		others, listed := m.peers.Others(), map[string]bool{}
 		x.replica.SetMembers(recorders(others))

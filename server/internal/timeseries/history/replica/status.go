@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/runs"
 )
 
-// farBehind is how much history a member may lack, or for how long, before doctor says so.
+// farBehind is how much history a member may lack, or for how long, before doctor warns.
 const farBehind = time.Minute
 
 // status is the outcome of the last pull from a member.
@@ -24,6 +24,7 @@ type status struct {
 	since time.Time
 }
 
+// note stores the outcome of a pull, and keeps the time since when a problem has lasted.
 func (x *exchange) note(key string, now status) {
 	mine := x.replica.Runs()
 	_, theyLack := now.runs.Behind(mine)
@@ -62,6 +63,7 @@ func (s status) findings(name string, mine runs.List) (found []doctor.Finding) {
 		}
 		return ""
 	}
+
 	switch {
 	case model.KindOf(s.err) == model.KindUnsupported:
 		warn("upgrade it", "member %s runs a version that does not copy history", name)

@@ -7,14 +7,15 @@ import (
 )
 
 const (
-	// About what a sample and a rollup take from reading to the encoded answer, in bytes.
+	// The approximate memory that a sample and a rollup take from reading to the encoded answer, in bytes.
 	answerSampleBytes, answerRollupBytes = 400, 800
-	// largePage is the size from which a page counts until it has been sent.
+	// largePage is the size from which a page counts against the memory budget until it has been sent.
 	largePage = 1 << 20
 )
 
-// fetchPage is Fetch for a page of the API. Reads take turns while memory is short, and none is refused.
-// Those of mounted variables do not wait, since a silent owner would then hold up all others.
+// fetchPage is Fetch for a page of the API. While memory is short, reads wait for each other, and none
+// is refused. Reads of mounted variables do not wait, since an owner that does not answer would then
+// hold up all others.
 func (h *History) fetchPage(ctx context.Context, who access.Principal, q *Request, own bool) ([]Series, error) {
 	if own {
 		expected := int64(min(max(q.Limit, 0), MaxSamples)) * answerSampleBytes

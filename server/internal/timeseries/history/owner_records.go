@@ -18,14 +18,15 @@ import (
 	"banyan/tree"
 )
 
-// spaceOwners has a record for each node whose history is copied, by its ID. A tombstone has no label
-// and no tags, and a site may be retired on a tier below, so they are stored while it is there.
+// spaceOwners has a record for each node whose history is copied, by its ID. The record keeps the
+// labels and tags of the node's contexts. They must be stored while the node is still mounted, because
+// a tombstone has neither, and a site may be retired by a lower tier without notice.
 const spaceOwners = "history-owners"
 
-// ownerRecord is what a node and its contexts were called.
+// ownerRecord holds the name of a node, and the labels and tags of its contexts.
 type ownerRecord struct {
 	Name     string         `json:"name"`
-	Contexts []namedContext `json:"contexts,omitempty"` // those that exist first
+	Contexts []namedContext `json:"contexts,omitempty"` // the existing ones come first
 }
 
 // namedContext is a context that has tags, or a label and no device above it.
@@ -39,9 +40,10 @@ type namedContext struct {
 	Withheld withdrawal.Distance `json:"withheld,omitempty"`
 }
 
+// ownerRecords is the state of the records in spaceOwners.
 type ownerRecords struct {
 	mu   sync.Mutex // held while the records are changed
-	head uint64     // of the tree when they were last saved
+	head uint64     // the tree's change number when they were last saved
 }
 
 func (h *History) loadOwners(ctx context.Context) (map[model.NodeID]*ownerRecord, error) {
@@ -55,7 +57,8 @@ func (h *History) loadOwners(ctx context.Context) (map[model.NodeID]*ownerRecord
 	})
 }
 
-// encode leaves out the last contexts if they do not all fit. Queries by tag then say that they are incomplete.
+// encode returns the record as JSON. It drops the last contexts if they do not all fit, and queries
+// by tag then report that they are incomplete.
 func (r *ownerRecord) encode() []byte {
 	for contexts := r.Contexts; ; contexts = contexts[:len(contexts)*9/10] {
 		if value, _ := json.Marshal(ownerRecord{r.Name, contexts}); len(value) <= store.MaxRecordBytes { // it has only texts
@@ -64,6 +67,7 @@ func (r *ownerRecord) encode() []byte {
 	}
 }
 
+// saveOwners updates the records from the tree, if that has changed.
 func (h *History) saveOwners(ctx context.Context) error {
 	h.owners.mu.Lock()
 	defer h.owners.mu.Unlock()
@@ -79,7 +83,7 @@ func (h *History) saveOwners(ctx context.Context) error {
 	for node, record := range h.currentOwners() {
 		old := cmp.Or(stored[node], &ownerRecord{})
 		for _, c := range old.Contexts {
-			if len(h.cfg.Tree.ByID(c.ID)) == 0 { // a removed device has a copy too
+			if len(h.cfg.Tree.ByID(c.ID)) == 0 { // a removed device still has its copied history
 				record.Contexts = append(record.Contexts, c)
 			}
 		}
@@ -105,7 +109,7 @@ func (h *History) currentOwners() map[model.NodeID]*ownerRecord {
 	reached := func(path model.Path) bool {
 		return slices.ContainsFunc(rules, func(r copyRule) bool { return r.reaches(path) })
 	}
-	var device model.Path // a walk visits its parts directly after it
+	var device model.Path // the last device visited; its parts follow it directly
 	h.cfg.Tree.Walk(model.Root, reached, func(c *tree.Context) bool {
 		kind := c.Schema.Kind
 		if controller.Own(c) || !hasPast(kind) {
@@ -133,7 +137,7 @@ func (h *History) currentOwners() map[model.NodeID]*ownerRecord {
 	return found
 }
 
-// describeFromOwners gives orphans the names, labels and tags that they had.
+// describeFromOwners gives orphans the node names, labels and tags that are stored for them.
 func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) error {
 	if len(orphans) == 0 {
 		return nil
@@ -143,16 +147,17 @@ func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) err
 		owner model.NodeID
 		path  model.Path
 	}
-	own, passed := map[model.ContextID]namedContext{}, map[place]formerAncestor{}
+
+	byID, ancestors := map[model.ContextID]namedContext{}, map[place]formerAncestor{}
 	for node, record := range owners {
 		for _, c := range slices.Backward(record.Contexts) {
 			if c.Withheld != 0 {
 				continue
 			}
-			if own[c.ID] = c; c.Kind == controller.KindNode { // its tags are those of its root
+			if byID[c.ID] = c; c.Kind == controller.KindNode { // the tags of a node apply to its root
 				c.Path = c.Path.Parent()
 			}
-			passed[place{node, c.Path}] = formerAncestor{c.Path.String(), c.Kind, c.Tags}
+			ancestors[place{node, c.Path}] = formerAncestor{c.Path.String(), c.Kind, c.Tags}
 		}
 	}
 
@@ -164,9 +169,9 @@ func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) err
 			continue
 		}
 
-		describe(c, own[c.ID].Label, own[c.ID].Tags)
+		describe(c, byID[c.ID].Label, byID[c.ID].Tags)
 		for above := c.Path.Parent(); !above.IsRoot(); above = above.Parent() {
-			if a := passed[place{c.ID.Node, above}]; len(a.Tags) > 0 {
+			if a := ancestors[place{c.ID.Node, above}]; len(a.Tags) > 0 {
 				r.Above = a.appendTo(r.Above, model.Root, c.Path)
 			}
 		}
@@ -180,7 +185,7 @@ func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) err
 	return err
 }
 
-// moveNames gives stored contexts a mount's new path, also those that are no longer in the tree.
+// moveNames gives the stored contexts the new path of a mount, including those no longer in the tree.
 func (h *History) moveNames(ctx context.Context, move *references.Move) error {
 	h.owners.mu.Lock()
 	defer h.owners.mu.Unlock()
@@ -199,8 +204,8 @@ func (h *History) moveNames(ctx context.Context, move *references.Move) error {
 	return err
 }
 
-// reviseNames lets a function change the stored contexts in place. Those that it zeroes are deleted.
-func (h *History) reviseNames(ctx context.Context, revise func([]namedContext)) error {
+// updateNames lets revise change all stored contexts in place. Those that it sets to zero are deleted.
+func (h *History) updateNames(ctx context.Context, revise func([]namedContext)) error {
 	h.owners.mu.Lock()
 	defer h.owners.mu.Unlock()
 	owners, err := h.loadOwners(ctx)
@@ -231,9 +236,9 @@ func (h *History) reviseNames(ctx context.Context, revise func([]namedContext)) 
 	return nil
 }
 
-// followNames hides the labels and tags of withheld contexts, and deletes those of purged ones.
-func (h *History) followNames(ctx context.Context, round *withdrawal.Round) error {
-	return h.reviseNames(ctx, func(all []namedContext) {
+// withdrawNames hides the labels and tags of withheld contexts, and deletes those of purged ones.
+func (h *History) withdrawNames(ctx context.Context, round *withdrawal.Round) error {
+	return h.updateNames(ctx, func(all []namedContext) {
 		verdicts := withdrawal.Judge(ctx, round, all, func(c namedContext) withdrawal.Entry {
 			return withdrawal.Entry{Path: c.Path, Context: c.ID, Kind: c.Kind, Withheld: c.Withheld}
 		})
