@@ -82,7 +82,7 @@ func TestConnectionsAreCounted(t *testing.T) {
 		return status, string(raw)
 	}
 	n.client.CloseIdleConnections()
-	waittest.Within(t, 10*time.Second, waittest.Condition("nobody is inside", func() bool { return n.doors[config.DoorAPI].Stats().Inside == 0 }))
+	waittest.Within(t, 10*time.Second, waittest.Condition("nobody is inside", func() bool { return n.listeners[config.DoorAPI].Stats().Inside == 0 }))
 	for range 12 {
 		conn, err := net.Dial("tcp", n.APIAddress())
 		if err != nil {
@@ -101,7 +101,7 @@ func TestConnectionsAreCounted(t *testing.T) {
 	if f := worst(t, n.system.CeilingsFound(), "limits"); f.State != doctor.Failed || !strings.Contains(f.Detail, "10 connections") {
 		t.Errorf("%+v", f)
 	}
-	if status, said := ask(n.client); status != http.StatusTooManyRequests || !strings.Contains(said, "10 connections are open") || n.doors[config.DoorAPI].Stats().Full == 0 {
+	if status, said := ask(n.client); status != http.StatusTooManyRequests || !strings.Contains(said, "10 connections are open") || n.listeners[config.DoorAPI].Stats().Full == 0 {
 		t.Errorf("one more than there may be: %d, %s", status, said)
 	}
 	all[0].CloseIdleConnections()

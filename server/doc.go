@@ -4,6 +4,6 @@
 //
 // # What callers may rely on
 //
-// A change that was confirmed is on disk, and the tree of its owner shows it. A caller cannot tell
-// what is hidden from what is absent. A secret is never part of an answer.
+// A confirmed change is on disk, and its owner's tree shows it. A caller cannot tell a hidden
+// context from one that does not exist. No response contains a secret.
 package server

@@ -39,17 +39,18 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// DriverEnv is what drivers get from the node that they are in.
+// DriverEnv is what a node provides to its drivers.
 type DriverEnv struct {
-	// Profiles are those that came with the program and those of the node.
+	// Profiles holds the built-in profiles and the node's own.
 	Profiles *profiles.Registry
-	// Dir is the node's directory, for what is read at the node only. It is empty where there is no node, and settings are only checked.
+	// Dir is the node's data directory, for files that only the node may read. It is empty if the
+	// drivers only validate settings, without a node.
 	Dir string
-	// Certificate is the node's own for its API, for devices that listen with TLS.
+	// Certificate returns the certificate of the node's API, for devices that listen with TLS.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 	// Listen opens the TCP ports of devices, on all members of a cluster; nil on a single node.
 	Listen func(address string) (net.Listener, error)
-	// Log is for what concerns no single device.
+	// Log takes messages that are not about a single device.
 	Log hclog.Logger
 
 	broker func() broker.Node // nil where there is no node
@@ -59,7 +60,7 @@ type DriverEnv struct {
 	lastRestore func(context.Context) string // nil where there is no node
 }
 
-// Drivers are the kinds of devices that come with the program.
+// Drivers returns the built-in drivers.
 func Drivers(env DriverEnv) []devices.Driver {
 	programs := ""
 	if env.Dir != "" {
@@ -96,7 +97,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 	}
 }
 
-// profileChecks are the kinds of devices that can have profiles, each with what its driver asks of them.
+// profileChecks returns the profile validator of each kind of device that supports profiles.
 func profileChecks() map[string]profiles.Check {
 	return map[string]profiles.Check{
 		amqp.Kind:       amqp.Check,
@@ -118,7 +119,8 @@ var shippedProfiles = sync.OnceValues(func() (*profiles.Registry, error) {
 	return profiles.NewRegistry(profiles.Config{Checks: profileChecks()})
 })
 
-// CheckingDrivers are the drivers without a node: for looking at files, with the profiles that came with the program.
+// CheckingDrivers returns drivers that validate files without a node. They know only the built-in
+// profiles.
 func CheckingDrivers() ([]devices.Driver, error) {
 	registry, err := shippedProfiles()
 	if err != nil {
@@ -136,13 +138,13 @@ func CheckProfile(file string, source []byte) (*profiles.Profile, error) {
 	return profiles.Parse(file, name, source, checks)
 }
 
-// programsFolder is where an administrator puts the programs that devices of the kind exec run, in the node's directory.
+// programsFolder, in the data directory, holds the programs that devices of the kind exec may run.
 const programsFolder = "exec"
 
-// profilesFolder is where an administrator drops profiles, in the node's directory.
+// profilesFolder, in the data directory, holds the administrator's profiles.
 const profilesFolder = "profiles"
 
-// openProfiles reads the profiles and makes the drivers, where the program brings none of its own.
+// openProfiles loads the profiles, and creates the built-in drivers unless Config supplies others.
 func (n *Node) openProfiles(context.Context) error {
 	shipped, err := shippedProfiles()
 	if err != nil {

@@ -51,7 +51,7 @@ type (
 	Observer   = controller.Observer
 )
 
-// Requests, who makes them, and their way to other nodes.
+// Requests, their callers, and their forwarding to other nodes.
 type (
 	Router    = router.Router
 	Request   = router.Request
@@ -110,63 +110,68 @@ var (
 	Routes = api.Routes
 )
 
-// LoadFile reads a configuration file. Relative paths in it are relative to its folder. An error names file, line and column.
+// LoadFile reads a configuration file. Relative paths in it are relative to its folder. An error
+// names the file, line and column.
 func LoadFile(path string) (File, error) {
 	return config.LoadFile(path)
 }
 
-// ParseFile reads a configuration. Unknown keys, keys given twice and values of another form are refused, with line and column.
+// ParseFile parses a configuration. It refuses unknown keys, duplicate keys and values of the wrong
+// type, with their line and column.
 func ParseFile(name string, raw []byte) (File, error) {
 	return config.ParseFile(name, raw)
 }
 
-// NewLogger makes the logger that the options ask for, named for the node. Its levels and its form change with the settings of the node's own context.
+// NewLogger creates a logger that is named after the node. Its levels and format follow the
+// settings of /system.
 func NewLogger(o LogOptions, node string) hclog.Logger {
 	return config.NewLogger(o, node)
 }
 
-// DrawPassword is a new password: 20 characters, 98 bits, none of which looks like another.
+// DrawPassword generates a password of 20 characters (98 bits), without characters that look alike.
 func DrawPassword() string {
 	return auth.DrawPassword()
 }
 
-// RulesValue is a table of rules, for whoever makes a user, a role or an export.
+// RulesValue converts rules to the table that a user, a role or an export stores.
 func RulesValue(rules []access.Rule) model.Value {
 	return auth.RulesValue(rules)
 }
 
-// CheckRule says what is wrong with a rule, a processor or a search whose settings these are, each of its type. What is not given has its default.
+// CheckRule validates the typed settings of a correlation rule, an event processor or a saved
+// search. Settings that are not given have their defaults.
 func CheckRule(kind string, given map[string]model.Value) error {
 	return correlation.CheckRule(kind, given)
 }
 
-// RuleSchema is what a rule, a processor or a search has; nil for what is none of them.
+// RuleSchema returns the schema of a rule, a processor or a search, or nil for any other kind.
 func RuleSchema(kind string) *model.Schema {
 	return correlation.RuleSchema(kind)
 }
 
-// CheckBeat refuses what the setting beat of a link cannot be.
+// CheckBeat validates a link's heartbeat interval, the setting beat.
 func CheckBeat(beat time.Duration) error {
 	return links.CheckBeat(beat)
 }
 
-// CheckPace refuses what the settings interval and deadband of a mount cannot be.
+// CheckPace validates a mount's update rate: the settings interval and deadband.
 func CheckPace(interval string, deadband float64) error {
 	return links.CheckPace(interval, deadband)
 }
 
-// CheckCopied refuses what the setting copy_events of a mount cannot be.
+// CheckCopied validates a mount's setting copy_events.
 func CheckCopied(text string) error {
 	return replication.CheckCopied(text)
 }
 
-// FetchBackup gets the backup that another node keeps, by a token that it made and the recovery key that opens it, and returns the file. Who asks
-// shows an identity that is made for this and forgotten: the one of the node lies in the backup.
+// FetchBackup downloads a backup that another node stores, and returns the file's name. It needs a
+// token from that node, and the backup's recovery key. It connects with a temporary identity,
+// because the node's own is inside the backup.
 func FetchBackup(ctx context.Context, f Fetch) (file string, err error) {
 	return enrolment.FetchBackup(ctx, f)
 }
 
-// Examine looks at the directory of a node that need not run: what can be seen from outside.
+// Examine runs the health checks that need only a node's directory. The node may be stopped.
 func Examine(ctx context.Context, f File) []doctor.Finding {
 	return system.Examine(ctx, f)
 }

@@ -8,13 +8,13 @@ type committer interface {
 	Stalled() error
 }
 
-// commitHealth is the api.Health of a committer: it counts as failed for as long as it is stalled.
-type commitHealth struct{ of committer }
+// commitHealth adapts a committer to api.Health. A stalled committer counts as failed.
+type commitHealth struct{ committer committer }
 
 // Failed is as in api.Health.
 func (h commitHealth) Failed() <-chan struct{} {
-	if h.of.Stalled() == nil {
-		return h.of.Failed()
+	if h.committer.Stalled() == nil {
+		return h.committer.Failed()
 	}
 	closed := make(chan struct{})
 	close(closed)

@@ -33,19 +33,19 @@ import (
 // AdminName is the first administrator.
 const AdminName = "admin"
 
-// InitResult is what init made.
+// InitResult describes a new node.
 type InitResult struct {
 	NodeID    model.NodeID
 	AdminName string
-	Password  string // shown once, kept nowhere
+	Password  string // shown once; only its hash is stored
 }
 
-// InitConfig says which node is to be made.
+// InitConfig describes the node to create.
 type InitConfig struct {
 	Dir, Name string
-	// Hosts are what the API's certificate will be for; this machine where there are none.
+	// Hosts are the names in the API's certificate. The default is this machine's name.
 	Hosts []string
-	// Recipient is the public half of the recovery key, to which the node's backups are sealed; empty for none.
+	// Recipient is the public half of the recovery key, which encrypts backups. It may be empty.
 	Recipient string
 	// Password is the administrator's; one is generated if it is empty.
 	Password string
@@ -53,14 +53,16 @@ type InitConfig struct {
 	Version string
 }
 
-// Init makes a node without a recovery key.
+// Init creates a node without a recovery key.
 func Init(ctx context.Context, dir, name string, hosts []string) (InitResult, error) {
 	return InitNode(ctx, InitConfig{Dir: dir, Name: name, Hosts: hosts})
 }
 
-// InitNode makes a node's directory: its root, the key for secrets, the database with the contexts that every node has, and the first administrator,
-// with a password that is drawn. A directory in which a node is already is refused, and one that has anything else in it; one that was left half-made is
-// completed. Where the result has a password the node is made, and the password holds, whatever the error says.
+// InitNode creates a node's directory: its root CA, the key for secrets, and the database with the
+// built-in contexts and the first administrator. It refuses a directory that holds a node or
+// unrelated files, and completes one that an interrupted call left behind.
+//
+// If the result has a password, the node exists and the password is valid, even if there is an error.
 func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
 	dir, name := cfg.Dir, cfg.Name
 	if err := model.CheckName(name); err != nil {
@@ -71,7 +73,7 @@ func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
 			return InitResult{}, err
 		}
 	}
-	if err := private(dir); err != nil {
+	if err := makePrivateDir(dir); err != nil {
 		return InitResult{}, err
 	}
 	authority, seal, err := makeKeys(dir, name)
@@ -84,12 +86,12 @@ func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
 	}
 	result := InitResult{NodeID: authority.ID(), AdminName: AdminName, Password: cmp.Or(cfg.Password, auth.DrawPassword())}
 	if err := populate(ctx, s, &cfg, result.Password); err != nil {
-		_ = s.Close() // what was wrong before says more
+		_ = s.Close() // the earlier error is the more useful one
 		return InitResult{}, err
 	}
 	err = s.Close()
 	if err == nil && cfg.Recipient != "" {
-		err = backup.SetRecipient(dir, cfg.Recipient) // last: of a node that is there already it stays
+		err = backup.SetRecipient(dir, cfg.Recipient) // last, so that an existing node keeps its key
 	}
 	if err != nil {
 		err = &model.Error{
@@ -100,7 +102,7 @@ func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
 	return result, err
 }
 
-// makeKeys makes the root and the key for secrets, or takes those that are there.
+// makeKeys creates the root CA and the key for secrets, or loads those that exist.
 func makeKeys(dir, name string) (*pki.Authority, *pki.Sealer, error) {
 	authority, err := pki.Create(dir, name, time.Now())
 	if model.KindOf(err) == model.KindExists {
@@ -116,13 +118,13 @@ func makeKeys(dir, name string) (*pki.Authority, *pki.Sealer, error) {
 	return authority, seal, err
 }
 
-// beforeNode are the files and folders that people put into a directory for the node that they make there: the folders of their own for programs, profiles
-// and MIB modules, the configuration, and the certificate that it names.
-func beforeNode(dir string) []string {
+// preparedFiles lists what an administrator may put into a directory before the node is created: the
+// folders for programs, profiles and MIB modules, node.yaml, and the certificates that it names.
+func preparedFiles(dir string) []string {
 	names := []string{"lost+found", "node.yaml", profilesFolder, programsFolder, "mibs"}
 	file, err := config.LoadFile(filepath.Join(dir, "node.yaml"))
 	if err != nil {
-		return names // what is wrong with it is told when the node starts
+		return names // the error is reported when the node starts
 	}
 	dir, _ = filepath.Abs(dir) // as LoadFile did
 	for _, own := range []string{file.API.Certificate, file.API.Key, file.ACME.CA, file.ACME.EABKeyFile} {
@@ -134,10 +136,11 @@ func beforeNode(dir string) []string {
 	return names
 }
 
-// checkOwn refuses a directory in which something else lies: it would be closed to everybody who uses that. Hidden files come with a home directory.
-func checkOwn(dir string) error {
+// checkUnused refuses a directory with unrelated files, because their users would lose access to
+// them. Hidden files are allowed, since a home directory has some.
+func checkUnused(dir string) error {
 	if _, err := pki.Look(dir); err == nil {
-		return nil // a node is there, or what was made of one
+		return nil // it holds a node, which may be incomplete
 	}
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -146,7 +149,7 @@ func checkOwn(dir string) error {
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "cannot read the node's directory: %w", err)
 	}
-	other, expected := "", beforeNode(dir)
+	other, expected := "", preparedFiles(dir)
 	for _, e := range entries {
 		if name := e.Name(); !strings.HasPrefix(name, ".") && !slices.Contains(expected, name) {
 			other = name
@@ -161,9 +164,9 @@ func checkOwn(dir string) error {
 	}
 }
 
-// private makes a directory into which nobody else looks, also where it was there before.
-func private(dir string) error {
-	if err := checkOwn(dir); err != nil {
+// makePrivateDir creates a directory that only its owner can read, or restricts an existing one.
+func makePrivateDir(dir string) error {
+	if err := checkUnused(dir); err != nil {
 		return err
 	}
 	if err := durable.MakeDirs(dir, 0o700); err != nil {
@@ -177,11 +180,11 @@ func private(dir string) error {
 
 // populate writes the contexts that a node begins with, in one commit.
 func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password string) error {
-	there, err := s.Own(ctx)
+	existing, err := s.Own(ctx)
 	if err != nil {
 		return err
 	}
-	if len(there) > 0 {
+	if len(existing) > 0 {
 		return &model.Error{Kind: model.KindExists, Op: "init " + cfg.Dir, Detail: "a node is there already",
 			Remedy: "start it, or choose another directory; a node whose password was never shown has to be removed and made anew"}
 	}
@@ -220,11 +223,11 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 		ID: s.NewID(), Path: admin, Label: "Administrator", Schema: schemas[controller.KindUser],
 		Settings: []store.Setting{{Name: auth.SettingPassword, Value: model.String(hash)}, {Name: auth.SettingRules, Value: everything}},
 	})
-	return apply(ctx, s, first)
+	return commitOffline(ctx, s, first)
 }
 
-// apply makes one commit in a database that nothing runs on.
-func apply(ctx context.Context, s *store.Store, c store.Commit) error {
+// commitOffline makes one commit in the database of a node that is not running.
+func commitOffline(ctx context.Context, s *store.Store, c store.Commit) error {
 	prepared, err := s.Prepare(ctx, c)
 	if err != nil {
 		return err

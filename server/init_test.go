@@ -39,7 +39,7 @@ func TestInitWhereThingsArePrepared(t *testing.T) {
 		for _, name := range test.files {
 			write(name, "")
 		}
-		if err := checkOwn(dir); (err != nil) != (test.kind != 0) || err != nil && model.KindOf(err) != test.kind {
+		if err := checkUnused(dir); (err != nil) != (test.kind != 0) || err != nil && model.KindOf(err) != test.kind {
 			t.Errorf("with %v and the configuration %q: %v", test.files, test.config, err)
 		}
 	}

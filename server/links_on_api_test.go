@@ -109,7 +109,7 @@ func TestLinksAtTheBrowsersAddress(t *testing.T) {
 		site.explains("hq", true)
 		site.stop()
 	}
-	if inside := hq.doors[config.DoorAPI].Stats().Inside; inside != 0 {
+	if inside := hq.listeners[config.DoorAPI].Stats().Inside; inside != 0 {
 		t.Errorf("links take %d of the API's connections", inside)
 	}
 }
@@ -225,7 +225,7 @@ func TestWebSocketsAreLimitedByClient(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	berlin.stop()
 	hq.restartWith("hq", func(f *config.File) { f.TrustedProxies, f.Listeners.HTTP = "127.0.0.1", "127.0.0.1:0" })
-	door, proxy := hq.doors[config.DoorLinks], "http://"+hq.doors.Address(config.DoorHTTP)
+	door, proxy := hq.listeners[config.DoorLinks], "http://"+hq.listeners.Address(config.DoorHTTP)
 	counts := func(standing int, crowded uint64) {
 		t.Helper()
 		waittest.Eventually(t, func() error {

@@ -36,7 +36,7 @@ func JoinCluster(ctx context.Context, j JoinConfig) (node string, err error) {
 	if err := cluster.CheckListen(&cfg, listen); err != nil {
 		return "", err
 	}
-	if err := private(j.Dir); err != nil {
+	if err := makePrivateDir(j.Dir); err != nil {
 		return "", err
 	}
 	if node, err = failover.Join(ctx, j.Dir, j.Token, member, listen); err != nil {

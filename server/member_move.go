@@ -42,11 +42,11 @@ func MoveMember(c MoveConfig) (failover.Member, error) {
 		Addresses: c.Addresses,
 		Describe: func(before failover.Member, listen, address string) (failover.Member, string, error) {
 			to := file.Listeners
-			to.API, to.Links = cmp.Or(c.API, following(to.API, before.Address, address)), cmp.Or(c.Links, following(to.Links, before.Address, address))
+			to.API, to.Links = cmp.Or(c.API, followHost(to.API, before.Address, address)), cmp.Or(c.Links, followHost(to.Links, before.Address, address))
 			if listen == before.Address {
 				listen = address
 			}
-			listen = cmp.Or(c.Listen, following(listen, before.Address, address))
+			listen = cmp.Or(c.Listen, followHost(listen, before.Address, address))
 			// The certificate keeps former names by itself, and a member has room for only a few.
 			formerHost, _, _ := net.SplitHostPort(before.API)
 			hosts := slices.DeleteFunc(slices.Clone(before.Hosts), func(host string) bool { return host == formerHost || slices.Contains(c.Hosts, host) })
@@ -62,8 +62,8 @@ func MoveMember(c MoveConfig) (failover.Member, error) {
 	})
 }
 
-// following moves a listener from the host of one address to that of another, if it is there.
-func following(listener, from, to string) string {
+// followHost gives a listener the host of the address to, if it is on the host of the address from.
+func followHost(listener, from, to string) string {
 	host, port, _ := net.SplitHostPort(listener)
 	fromHost, _, _ := net.SplitHostPort(from)
 	toHost, _, _ := net.SplitHostPort(to)

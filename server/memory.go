@@ -9,7 +9,7 @@ import (
 	"banyan/tree"
 )
 
-// followMemoryLimit updates the process's memory budget until ctx ends. It also looks after each
+// followMemoryLimit updates the process's memory budget until ctx ends. It also does so after each
 // garbage collection, because new devices can fill a small node within seconds.
 func followMemoryLimit(ctx context.Context) {
 	ticker := time.NewTicker(time.Second)

@@ -80,9 +80,9 @@ import (
 	"banyan/tree"
 )
 
-// list is every module of a node. A new feature is one more line here. Observers are called, and
+// allModules is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
-func (n *Node) list() []controller.Module {
+func (n *Node) allModules() []controller.Module {
 	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies})
 	n.router.Warners = []router.Warner{
 		{Folders: []model.Path{controller.LinksPath, controller.ExportsPath}, Warnings: n.withdrawal.Warnings},
@@ -208,8 +208,8 @@ func (n *Node) list() []controller.Module {
 // alertsAPI returns the alerts API as all transports serve it.
 func (n *Node) alertsAPI() displays.Alerts { return displays.Alerts{Alerts: n.alerts, Env: n.env()} }
 
-// compose makes the modules that others depend on. Where an earlier one needs a later one, it gets
-// a function that is first called when all exist.
+// compose creates the modules that others depend on. If a module needs one that is created later, it
+// gets a function, which is not called until all modules exist.
 func (n *Node) compose(context.Context) error {
 	env := n.env()
 	n.audit = audit.New(env.Commits, env.Now, env.Log.Named("audit"))
@@ -258,7 +258,7 @@ func (n *Node) compose(context.Context) error {
 	})
 	n.peers, err = linkadmin.New(linkadmin.Config{
 		Links: links.Config{
-			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
+			Env: env, Options: &n.cfg, Doors: n.listeners, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
 			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router,
 			Quotas: func() links.Quotas { return n.tenants }, PurgedAll: n.withdrawal.PurgedAll,
 			Mute: func() []peering.MuteNode { return n.mute.Nodes() },
@@ -290,7 +290,7 @@ func (n *Node) compose(context.Context) error {
 	n.mute = mutenodes.New(mutenodes.Config{Env: env, Alerts: n.alerts, Mounts: n.peers.AllMounts})
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Subjects: env.Subjects, Now: env.Now, Decider: n.router.Decider, Alerts: n.alerts.Open, Mute: n.mute.Owns})
 	n.api = api.New(api.Config{
-		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: commitHealth{n.committer},
+		Env: env, Options: &n.cfg, Doors: n.listeners, Frames: n.frames, Authority: n.authority, Health: commitHealth{n.committer},
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Links: n.peers.Links,
 		History: n.history, Alerts: n.alertsAPI(),
 		Status: n.status, AdjustTLS: n.acme.AdjustTLS,
@@ -298,7 +298,7 @@ func (n *Node) compose(context.Context) error {
 	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})
 	n.api.Catalog = n.catalog
 	n.cluster = cluster.New(cluster.Config{
-		Env: env, Options: &n.cfg, Doors: n.doors, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
+		Env: env, Options: &n.cfg, Doors: n.listeners, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
 		Announce: func() { n.peers.Hub.AnnounceMembers() }, HistoryBehind: n.replica.Behind,
 	})
 	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill, Sealer: n.sealer, CheckApproved: n.peers.Links.CheckApproved})
@@ -321,7 +321,7 @@ func (n *Node) compose(context.Context) error {
 	maps.Copy(calls, n.upgrades.Calls())
 	maps.Copy(calls, n.topology.Calls())
 	n.system = system.New(system.Config{
-		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
+		Env: env, Options: &n.cfg, Doors: n.listeners, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
 		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api, Calls: calls, Memory: n.memory,
 	})
 	return nil
@@ -343,7 +343,7 @@ func (n *Node) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 
 // register hands what each module declares to the part that serves it.
 func (n *Node) register(context.Context) error {
-	n.modules = n.list()
+	n.modules = n.allModules()
 	for _, m := range n.modules {
 		if err := controller.DeclareKinds(n.kinds, m.Kinds, n.releases); err != nil {
 			return fmt.Errorf("module %s: %w", m.Name, err)

@@ -72,7 +72,7 @@ type Node struct {
 	committer  committer
 	checkpoint *store.Checkpoint
 	profiles   *profiles.Registry
-	doors      config.OpenDoors
+	listeners  config.OpenDoors
 	frames     *doorstep.Frames // rate-limits HTTP/2 frames on all listeners
 	closing    sync.Once        // closes the store
 
@@ -118,8 +118,8 @@ type Node struct {
 	memory      *system.MemoryWatch
 
 	releases      *releases.Node
-	newRun        []store.Change            // what adds this version to the history; empty if it has run before
-	deviceSchemas map[model.SchemaHash]bool // with which devices are created
+	newRun        []store.Change            // the changes that add this version to the history; empty if it has run before
+	deviceSchemas map[model.SchemaHash]bool // the schemas that devices are created with
 
 	// driversWith makes the built-in drivers for other profiles. It is nil if the program brings its own.
 	driversWith func(*profiles.Registry) []devices.Driver
@@ -138,7 +138,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 }
 
 func newNode(ctx context.Context, cfg config.Config, as role) (*Node, error) {
-	n := &Node{cfg: cfg, role: as, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, doors: config.OpenDoors{}, frames: doorstep.NewFrames()}
+	n := &Node{cfg: cfg, role: as, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, listeners: config.OpenDoors{}, frames: doorstep.NewFrames()}
 	for _, step := range []func(context.Context) error{n.openStore, n.watchMemory, n.openCommits, n.openProfiles, n.compose, n.register, n.load, n.listen} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, n.Close())
@@ -196,16 +196,16 @@ func (n *Node) openCommits(ctx context.Context) error {
 	}
 	n.logs.Connect(n.committer)
 	n.commits = controller.NewCommits(controller.CommitsConfig{
-		To: n.committer, Store: n.store, Tree: n.tree, Now: n.cfg.Now, Admit: n.room, Committed: n.logs.Committed,
+		To: n.committer, Store: n.store, Tree: n.tree, Now: n.cfg.Now, Admit: n.admitCommit, Committed: n.logs.Committed,
 	})
 	return nil
 }
 
 func (n *Node) listen(context.Context) error {
 	if n.term == nil {
-		return n.doors.Open(&n.cfg)
+		return n.listeners.Open(&n.cfg)
 	}
-	n.doors.Guard(&n.cfg, n.term.Listeners())
+	n.listeners.Guard(&n.cfg, n.term.Listeners())
 	return nil
 }
 
@@ -213,7 +213,7 @@ func (n *Node) listen(context.Context) error {
 // which takes about a tenth of a second.
 const restoredBeforeServing = 100_000
 
-// restoreRest restores the others, once the links run.
+// restoreRest restores the last values of the remaining mirrored variables, once the links run.
 func (n *Node) restoreRest(ctx context.Context) error {
 	n.peers.Settle(ctx)
 	if samples := n.checkpoint.RestoreRest(ctx); samples > 0 {
@@ -264,7 +264,7 @@ func (n *Node) Run(ctx context.Context) error {
 	base.Start(baseCtx, "pulse", n.commits.Pulse.Run)
 	err := n.upgrade(ctx)
 	if err == nil {
-		err = n.restored(ctx)
+		err = n.finishRestore(ctx)
 	}
 	if err == nil {
 		err = n.start(ctx)
@@ -341,14 +341,14 @@ func (n *Node) Alive(ctx context.Context) bool {
 	}
 }
 
-// Close closes files and listeners of a node that was not run.
+// Close closes the files and listeners of a node that was not run.
 func (n *Node) Close() error {
 	if n.memory != nil {
 		n.memory.Close()
 	}
 
 	var problems []error
-	problems = append(problems, n.doors.Close())
+	problems = append(problems, n.listeners.Close())
 	if n.store != nil && n.term == nil { // a member keeps its files open
 		n.closing.Do(func() {
 			if n.logs != nil {
@@ -364,18 +364,18 @@ func (n *Node) Close() error {
 func (n *Node) ID() model.NodeID { return n.authority.ID() }
 
 // APIAddress returns the HOST:PORT of the API listener.
-func (n *Node) APIAddress() string { return n.doors.Address(config.DoorAPI) }
+func (n *Node) APIAddress() string { return n.listeners.Address(config.DoorAPI) }
 
-// HTTPAddress is where the API is served without TLS; empty where it is not.
+// HTTPAddress returns the HOST:PORT at which the API is served without TLS, or "" if it is not.
 func (n *Node) HTTPAddress() string {
-	if n.doors[config.DoorHTTP] == nil {
+	if n.listeners[config.DoorHTTP] == nil {
 		return ""
 	}
-	return n.doors.Address(config.DoorHTTP)
+	return n.listeners.Address(config.DoorHTTP)
 }
 
 // LinksAddress returns the HOST:PORT of the listener for links.
-func (n *Node) LinksAddress() string { return n.doors.Address(config.DoorLinks) }
+func (n *Node) LinksAddress() string { return n.listeners.Address(config.DoorLinks) }
 
 // Tree is the live tree, for tests that run a node in their process.
 func (n *Node) Tree() *tree.Tree { return n.tree }

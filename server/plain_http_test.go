@@ -47,7 +47,7 @@ func TestPlainHTTP(t *testing.T) {
 			t.Errorf("host %s: %s, want %d", test.host, response.Status, test.want)
 		}
 	}
-	if inside := n.doors[config.DoorHTTP].Stats().Inside; inside == 0 {
+	if inside := n.listeners[config.DoorHTTP].Stats().Inside; inside == 0 {
 		t.Error("an authenticated connection is still under the limits for unauthenticated ones")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"banyan/server/internal/core/auth"
 )
 
-// What ResetUser is to do, and what it did.
+// The request and the result of ResetUser.
 type (
 	Reset        = auth.Reset
 	ResetOutcome = auth.ResetOutcome

@@ -10,9 +10,10 @@ import (
 	"banyan/store"
 )
 
-// restored does what is to be done at the first start after the node was restored from a backup: it says so, in the log and in the audit log, and ends
-// invitations that the backup holds. Each of them may have been used after the backup was made, and an invitation works once.
-func (n *Node) restored(ctx context.Context) error {
+// finishRestore runs at the first start after a restore from a backup. It reports the restore in the
+// log and the audit log. It also expires the invitations in the backup, because each works only once
+// and may have been used since.
+func (n *Node) finishRestore(ctx context.Context) error {
 	r, just := n.store.JustRestored()
 	if !just {
 		return nil

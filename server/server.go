@@ -17,8 +17,8 @@ import (
 	"banyan/store"
 )
 
-// Server runs a data directory as what it is at the moment: a single node, or a member of a cluster,
-// which runs a new Node each time it becomes the leader.
+// Server runs a data directory either as a single node or as a cluster member, and switches when
+// that changes. A member runs a new Node each time it becomes the leader.
 type Server struct {
 	cfg  config.Config
 	node atomic.Pointer[Node] // nil on a follower

@@ -78,7 +78,7 @@ func moveNodeFiles(dir, aside string) error {
 	}
 
 	var names []string
-	staying := append(beforeNode(dir), lockFile)
+	staying := append(preparedFiles(dir), lockFile)
 	for _, e := range entries {
 		switch name := e.Name(); {
 		case name == pki.RootFile:

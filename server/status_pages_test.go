@@ -358,7 +358,7 @@ func TestStatusListenerServesNothingElse(t *testing.T) {
 		c.Listeners.Status, c.TrustedProxies = "127.0.0.1:0", "127.0.0.1"
 		c.Now = func() time.Time { return frozen } // so that no request is earned back
 	})
-	public := "http://" + n.doors.Address(config.DoorStatus)
+	public := "http://" + n.listeners.Address(config.DoorStatus)
 	nothing := n.visit("GET", public+"/status/nothing")
 	for _, pattern := range append(n.Node.api.Routes().Served, "GET /status", "POST "+mainURL, "GET /api/v1/session", "POST /banyan.api.v1.TreeService/Get") {
 		method, path, _ := strings.Cut(pattern, " ")

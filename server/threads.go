@@ -5,14 +5,17 @@ import (
 	"runtime"
 )
 
-// busyEvents is how many goroutines a flood of events keeps busy all the time: one takes in what comes, one understands it, and one writes it.
-const busyEvents = 3
+// floodGoroutines is how many goroutines a flood of events keeps busy: one receives, one parses and
+// one writes.
+const floodGoroutines = 3
 
-// KeepAnswering lets so many more threads compute at once than there are processors, so that a flood holds up nobody else: Go looks for what has come over the network when
-// somebody pauses, or after 10 ms, and the kernel gives whoever wakes up a turn before that. A program calls it once for the node that it runs. Where GOMAXPROCS is set in the
-// environment it does nothing.
+// KeepAnswering raises GOMAXPROCS above the number of CPUs, so that a flood of events does not delay
+// other requests. When all its threads are busy, Go polls the network only every 10 ms. With a spare
+// thread, the kernel schedules the woken thread sooner than that.
+//
+// A program calls it once. It does nothing if GOMAXPROCS is set in the environment.
 func KeepAnswering() {
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + busyEvents)
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + floodGoroutines)
 	}
 }

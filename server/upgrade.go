@@ -12,20 +12,20 @@ import (
 	"banyan/tree"
 )
 
-// hasOtherSchema reports whether a context is of a kind that this version knows, with another schema than that kind has.
+// hasOtherSchema reports whether a context has a known kind, but not this version's schema of it.
 func (n *Node) hasOtherSchema(c *tree.Context) bool {
 	_, known := n.kinds[c.Schema.Kind]
-	return known && c.Schema.Hash != n.schemaNow(c).Hash
+	return known && c.Schema.Hash != n.currentSchema(c).Hash
 }
 
-// schemaNow returns the schema that an own context of a known kind has in this version.
-func (n *Node) schemaNow(c *tree.Context) *model.Schema {
-	return n.kinds[kindNow(c)].SchemaFor(c.Schema)
+// currentSchema returns the schema that an own context of a known kind has in this version.
+func (n *Node) currentSchema(c *tree.Context) *model.Schema {
+	return n.kinds[currentKind(c)].SchemaFor(c.Schema)
 }
 
-// kindNow returns the kind that an own context has in this version. A built-in folder of an earlier
+// currentKind returns the kind that an own context has in this version. A built-in folder of an earlier
 // version may have a kind of its own now.
-func kindNow(c *tree.Context) string {
+func currentKind(c *tree.Context) string {
 	for _, place := range controller.OwnPlaces {
 		if c.Path == place.Path {
 			return place.Kind
@@ -48,14 +48,14 @@ func (n *Node) missingPlaces() []store.Change {
 	return changes
 }
 
-// upgrade gives own contexts the schemas of this version, where another version made them.
+// upgrade gives this version's schemas to the own contexts that another version created.
 func (n *Node) upgrade(ctx context.Context) error {
 	secretsSet := sync.OnceValues(func() (map[model.ContextID][]string, error) { return n.store.SecretsSet(context.WithoutCancel(ctx)) })
 	changes := n.missingPlaces()
 	var restores []func()
 	put := map[model.SchemaHash]bool{}
 	for _, c := range controller.OwnWhere(n.tree, n.hasOtherSchema) {
-		schema := n.schemaNow(&c)
+		schema := n.currentSchema(&c)
 		if n.devices.Fits(&c, schema) || models.Fits(&c, schema) {
 			continue
 		}
@@ -73,8 +73,8 @@ func (n *Node) upgrade(ctx context.Context) error {
 			put[schema.Hash] = true
 		}
 		changes = append(changes, store.Rebind{Target: controller.Target(&c), Schema: schema.Hash})
-		if one := c.SettingNamed(controller.SettingLink); schema.Kind == controller.KindExport && one.Text() != "" {
-			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLinks, Value: one}}})
+		if link := c.SettingNamed(controller.SettingLink); schema.Kind == controller.KindExport && link.Text() != "" {
+			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLinks, Value: link}}})
 		}
 	}
 	if len(changes) == 0 {
@@ -83,11 +83,11 @@ func (n *Node) upgrade(ctx context.Context) error {
 
 	changes = slices.Concat(n.newRun, changes) // first, because the old schemas are the only other evidence of the history
 	for len(changes) > 0 {
-		some := changes[:min(len(changes), 5000)]
-		if _, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {
+		batch := changes[:min(len(changes), 5000)]
+		if _, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: batch}); err != nil {
 			return err
 		}
-		changes = changes[len(some):]
+		changes = changes[len(batch):]
 	}
 
 	for _, restore := range restores {

@@ -11,23 +11,23 @@ import (
 // for a while.
 func TestThrift(t *testing.T) {
 	t.Parallel()
-	const most = thriftMost
+	const most = defaultGCPercent
 	at, made := time.Unix(1_000_000, 0), uint64(0)
-	var to thrift
+	var to gcTuner
 	for i, step := range []struct {
 		after time.Duration
 		rate  float64 // bytes in a second
 		want  int
 	}{
-		{5 * time.Second, 0, thriftLeast}, {5 * time.Second, 1_000_000, thriftLeast}, {5 * time.Second, 3_000_000, 30}, {5 * time.Second, 3_100_000, 40},
+		{5 * time.Second, 0, minGCPercent}, {5 * time.Second, 1_000_000, minGCPercent}, {5 * time.Second, 3_000_000, 30}, {5 * time.Second, 3_100_000, 40},
 		{50 * time.Millisecond, 60_000_000, 40},  // three million in a moment say little
 		{150 * time.Millisecond, 60_000_000, 40}, // nor do twelve
 		{700 * time.Millisecond, 60_000_000, most}, {5 * time.Second, 0, most}, {5 * time.Second, 0, most}, {5 * time.Second, 4_000_000, most}, {5 * time.Second, 0, most},
-		{5 * time.Second, 0, most}, {5 * time.Second, 0, most}, {5 * time.Second, 0, 40}, {5 * time.Second, 0, 40}, {5 * time.Second, 0, thriftLeast},
+		{5 * time.Second, 0, most}, {5 * time.Second, 0, most}, {5 * time.Second, 0, 40}, {5 * time.Second, 0, 40}, {5 * time.Second, 0, minGCPercent},
 	} {
 		at = at.Add(step.after)
 		made += uint64(step.rate * step.after.Seconds())
-		if got := to.look(at, made, 200<<20); got != step.want {
+		if got := to.gcPercent(at, made, 200<<20); got != step.want {
 			t.Errorf("look %d, after %.0f bytes in a second for %s: %d percent, want %d", i, step.rate, step.after, got, step.want)
 		}
 	}
@@ -39,8 +39,8 @@ func TestSmallHeapGrowsDuringAFlood(t *testing.T) {
 		rate, live uint64 // MiB
 		want       int
 	}{{20, 30, 100}, {120, 30, 200}, {900, 32, 300}, {900, 10, 400}, {900, 500, 100}} {
-		to := thrift{at: time.Unix(0, 0)}
-		if got := to.look(time.Unix(5, 0), 5*c.rate<<20, c.live<<20); got != c.want {
+		to := gcTuner{at: time.Unix(0, 0)}
+		if got := to.gcPercent(time.Unix(5, 0), 5*c.rate<<20, c.live<<20); got != c.want {
 			t.Errorf("%d MiB/s with %d MiB live: %d percent, want %d", c.rate, c.live, got, c.want)
 		}
 	}
@@ -52,11 +52,11 @@ func TestLargeHeapDoesNotDoubleAfterAStart(t *testing.T) {
 		after time.Duration
 		live  uint64 // MiB
 		want  int
-	}{{10 * time.Second, 300, thriftLeast}, {10 * time.Second, 40, thriftMost}, {startLasts, 300, thriftMost}} {
+	}{{10 * time.Second, 300, minGCPercent}, {10 * time.Second, 40, defaultGCPercent}, {startPeriod, 300, defaultGCPercent}} {
 		started := time.Unix(0, 0)
 		now := started.Add(c.after)
-		to := thrift{started: started, at: now.Add(-5 * time.Second)}
-		if got := to.look(now, 5*50<<20, c.live<<20); got != c.want {
+		to := gcTuner{started: started, at: now.Add(-5 * time.Second)}
+		if got := to.gcPercent(now, 5*50<<20, c.live<<20); got != c.want {
 			t.Errorf("after %s with %d MiB live: %d percent, want %d", c.after, c.live, got, c.want)
 		}
 	}
@@ -103,9 +103,9 @@ func TestFreeMemoryIsGivenBack(t *testing.T) {
 func TestThriftOfASmallHeap(t *testing.T) {
 	t.Parallel()
 	at := time.Unix(1_000_000, 0)
-	for rate, want := range map[uint64]int{20_000: thriftLeast, 500_000: 50, 1_500_000: thriftMost} {
-		to := thrift{at: at}
-		if got := to.look(at.Add(5*time.Second), 5*rate, 10_000_000); got != want {
+	for rate, want := range map[uint64]int{20_000: minGCPercent, 500_000: 50, 1_500_000: defaultGCPercent} {
+		to := gcTuner{at: at}
+		if got := to.gcPercent(at.Add(5*time.Second), 5*rate, 10_000_000); got != want {
 			t.Errorf("at %d bytes in a second: %d percent, want %d", rate, got, want)
 		}
 	}
