@@ -89,7 +89,7 @@ type device struct {
 	*consumer.Device
 	lastRestore   consumer.LastRestore
 	cluster       *connection.NATS
-	name, subject string // of the stream
+	name, subject string // the stream's name, and the subject filter or ""
 	ackWait       time.Duration
 }
 
@@ -97,7 +97,7 @@ var _ devices.Streamer = (*device)(nil)
 
 // Poll measures the group's lag. It changes nothing at the server.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	return d.connected(ctx, func(ctx context.Context, s *session) error { return s.reportLag(ctx, publish) })
+	return d.withSession(ctx, func(ctx context.Context, s *session) error { return s.reportLag(ctx, publish) })
 }
 
 // Repeatable is true: a poll only reads.

@@ -8,14 +8,15 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// sequences place a delivery in the stream, and among all deliveries to the group.
+// sequences are a delivery's sequence numbers: in the stream, and among all deliveries to the group.
 type sequences struct {
 	Stream   uint64 `json:"stream"`
 	Consumer uint64 `json:"consumer"`
 }
 
-// advance returns at least how many messages the server has passed over: it does not say so, but
-// then the stream's sequence grows faster than the consumer's, whichever nodes got the deliveries.
+// advance moves s to a later delivery, and returns a lower bound on the messages that the server has
+// skipped in between. The server does not report skipped messages, but they make the stream sequence
+// grow faster than the consumer sequence, whichever nodes received the deliveries.
 func (s *sequences) advance(to sequences) (skipped int64) {
 	from := *s
 	*s = to
@@ -25,18 +26,20 @@ func (s *sequences) advance(to sequences) (skipped int64) {
 	return max(int64(to.Stream-from.Stream)-int64(to.Consumer-from.Consumer), 0)
 }
 
-// floorInterval spaces the updates of the sequence from which a restored node would read again.
+// floorInterval is the minimum time between updates of mark.Floor, the sequence from which a restored
+// node would have to read again.
 const floorInterval = 5 * time.Second
 
-// isAbout reports whether the mark is about the consumer. The servers of a cluster differ
-// slightly in when they created it.
-func (m *mark) isAbout(group *jetstream.ConsumerInfo) bool {
+// matchesConsumer reports whether the mark refers to this consumer. The servers of a cluster record
+// slightly different creation times for it.
+func (m *mark) matchesConsumer(group *jetstream.ConsumerInfo) bool {
 	return group.Created.Sub(m.Created).Abs() < time.Second && group.Delivered.Consumer >= m.Seen.Consumer
 }
 
-// checkRollback reports a new restore of this node, if the group has read on since the mark.
+// checkRollback records a warning if this node was restored from a backup, and the group has read
+// further since the mark.
 func (m *member) checkRollback(restore string) {
-	if !m.mark.isAbout(m.group) {
+	if !m.mark.matchesConsumer(m.group) {
 		m.mark.Floor = 0
 	}
 	if restore != "" && restore != m.mark.Restore {
@@ -49,7 +52,7 @@ func (m *member) checkRollback(restore string) {
 	m.floorDue = time.Now().Add(floorInterval)
 }
 
-// updateFloor stores the group's ack floor from time to time, until it has passed this node's batches.
+// updateFloor stores the group's ack floor periodically, until it has passed this node's last batch.
 func (m *member) updateFloor(ctx context.Context) error {
 	if time.Now().Before(m.floorDue) {
 		return nil
@@ -71,14 +74,14 @@ func (m *member) updateFloor(ctx context.Context) error {
 	return m.batch.Store(ctx, m.mark)
 }
 
-// checkAbsence reports what was lost while this node was away.
+// checkAbsence reports the messages that were lost while this node was not running.
 func (m *member) checkAbsence() {
 	now := sequences{Stream: m.group.Delivered.Stream, Consumer: m.group.Delivered.Consumer}
 
 	switch {
 	case m.mark.Created.IsZero():
 		m.mark.Seen = now
-	case !m.mark.isAbout(m.group):
+	case !m.mark.matchesConsumer(m.group):
 		m.batch.Gap(0, "%s: the stream or the consumer %s was replaced or reset, so messages may be missing or repeated", m.name, m.Group)
 		m.mark.Seen = now
 	case m.subject == "":
@@ -89,7 +92,7 @@ func (m *member) checkAbsence() {
 
 // checkDeliveries reports the gaps before and between messages, which are in the order of delivery.
 func (m *member) checkDeliveries(messages []message) {
-	if m.subject != "" { // it passes over other subjects anyway
+	if m.subject != "" { // with a subject filter, skipped sequences are normal
 		return
 	}
 	var skipped int64
@@ -109,8 +112,8 @@ func (m *member) reportSkipped(skipped int64) {
 	}
 }
 
-// checkRetention reports when the stream's limits have overtaken a group that reads one subject.
-// Nobody can tell any more which of the deleted messages had that subject.
+// checkRetention reports a gap if the stream's limits have deleted messages that a group with a subject
+// filter had not reached. It is no longer possible to know which of them had that subject.
 func (m *member) checkRetention(ctx context.Context) error {
 	if m.subject == "" || m.stream.CachedInfo().Config.Retention != jetstream.LimitsPolicy {
 		return nil

@@ -41,9 +41,10 @@ func (s *session) reportLag(ctx context.Context, publish devices.Publisher) erro
 	return nil
 }
 
-// isCounted checks a claim that no message waits for the group. The server makes it wrongly while it
-// creates the consumer or gives it a new leader, and for a moment after it has confirmed a message.
-// Only messages that the stream had when the session began, and so before the claim, can refute it.
+// isCounted verifies the server's claim that no message is pending for the group. The server claims this
+// wrongly while it creates the consumer or elects a new leader for it, and briefly after it has confirmed
+// a message. Only messages that the stream had when the session began can refute the claim, since later
+// ones may have arrived after it.
 func (s *session) isCounted(ctx context.Context, group *jetstream.ConsumerInfo) (bool, error) {
 	last := s.stream.CachedInfo().State.LastSeq
 	if group.NumPending > 0 || group.Delivered.Stream >= last {

@@ -53,7 +53,7 @@ func TestLagIsNotZeroWhileMessagesWait(t *testing.T) {
 				n := b.Node(false)
 				n.Settings["subject"] = model.String(c.group.FilterSubject)
 
-				must(t, n.Open().(*device).connected(t.Context(), func(ctx context.Context, s *session) error {
+				must(t, n.Open().(*device).withSession(t.Context(), func(ctx context.Context, s *session) error {
 					s.stream = &lateCounter{Stream: s.stream, early: c.early}
 					if c.during != nil {
 						c.during(b)

@@ -18,15 +18,17 @@ import (
 	"banyan/model"
 )
 
-// mark is stored with each batch of events.
+// mark is the consumer's checkpoint. It is stored together with each batch of events.
 type mark struct {
 	consumer.Progress
 
-	// Started is the stream and group that the rest is about. The setting start has been applied.
+	// Started names the stream and group that the other fields refer to. The setting start has been
+	// applied to them.
 	Started string `json:"started"`
 
-	// The batch's messages: their stream sequences in order, each as the difference from the one
-	// before, and the time of the last, by which the stream is told from another of the same name.
+	// These fields identify the last batch. Steps has the stream sequences of its messages, each as the
+	// difference from the one before. LastTime is the time of its last message, which distinguishes the
+	// stream from a later one with the same name.
 	Steps     []uint64 `json:"steps"`
 	LastTime  int64    `json:"last_time"`
 	AckPrefix string   `json:"ack_prefix"`
@@ -39,8 +41,8 @@ type mark struct {
 	Floor uint64 `json:"floor"`
 }
 
-// member is one run of a device in its group. It stores a batch, and has its acknowledgements
-// confirmed before it stores the next. So at most one batch is ever stored but not acknowledged.
+// member is one run of a device in its group. It stores a batch, and waits until the server confirms the
+// acknowledgements before it stores the next. So at most one batch is stored but not acknowledged.
 type member struct {
 	*session
 	group *jetstream.ConsumerInfo // at the start
@@ -52,7 +54,7 @@ type member struct {
 
 // Stream consumes the messages that the server hands to this node.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
-	return d.connected(ctx, func(ctx context.Context, s *session) error {
+	return d.withSession(ctx, func(ctx context.Context, s *session) error {
 		m := &member{session: s, batch: d.NewBatch(publish)}
 		if err := m.restore(ctx, publish); err != nil {
 			return err
@@ -71,7 +73,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 			if err != nil { // they could probably not be acknowledged, and will be delivered again
 				return err
 			}
-			if err := m.take(ctx, messages); err != nil {
+			if err := m.storeMessages(ctx, messages); err != nil {
 				return err
 			}
 			working()
@@ -83,7 +85,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	})
 }
 
-// restore settles the last run's batch. It stores a mark, so that a node with a full disk pulls nothing.
+// restore loads the mark and acknowledges the last run's batch. It then stores the mark again, so that a
+// node with a full disk fails before it pulls anything.
 func (m *member) restore(ctx context.Context, from devices.EventRecorder) (err error) {
 	if m.mark, err = consumer.LoadMark[mark](ctx, from); err != nil {
 		return err
@@ -130,15 +133,15 @@ func (m *member) acknowledgeMarked(ctx context.Context) error {
 	return m.acknowledge(ctx, len(replies), func(i int) string { return replies[i] })
 }
 
-// take stores and acknowledges the messages of a pull.
-func (m *member) take(ctx context.Context, messages []message) error {
+// storeMessages stores and acknowledges the messages of a pull.
+func (m *member) storeMessages(ctx context.Context, messages []message) error {
 	if len(messages) == 0 {
 		return nil
 	}
 	m.checkDeliveries(messages)
 	slices.SortFunc(messages, func(a, b message) int { return cmp.Compare(a.at.Stream, b.at.Stream) })
 	messages = slices.CompactFunc(messages, func(a, b message) bool { return a.at.Stream == b.at.Stream })
-	defer m.hold(messages)()
+	defer m.keepInProgress(messages)()
 
 	first := 0
 	for i := range messages {
@@ -165,8 +168,9 @@ func (m *member) add(msg *message) {
 	}
 }
 
-// hold reports progress until it is released, so that a slow disk causes no redelivery.
-func (m *member) hold(messages []message) (release func()) {
+// keepInProgress tells the server that the messages are still being processed, until it is released. A
+// slow disk therefore causes no redelivery.
+func (m *member) keepInProgress(messages []message) (release func()) {
 	done := make(chan struct{})
 	var holding sync.WaitGroup
 	holding.Go(func() {
@@ -205,8 +209,9 @@ func (m *member) flush(ctx context.Context, messages []message) error {
 	return m.acknowledge(ctx, len(messages), func(i int) string { return messages[i].Reply })
 }
 
-// acknowledge repeats all acknowledgements until they are confirmed. Before it does, it waits for the
-// consumer to have a leader: one that came in the middle would confirm the last without the first.
+// acknowledge repeats all acknowledgements until they are confirmed. Before each retry it waits for the
+// consumer to have a leader. A leader elected midway would confirm the last acknowledgement without
+// having seen the first.
 func (m *member) acknowledge(ctx context.Context, count int, reply func(int) string) error {
 	ctx, release := consumer.Graceful(ctx)
 	defer release()
@@ -240,11 +245,12 @@ func (m *member) acknowledgeOnce(ctx context.Context, limit time.Duration, count
 	return err
 }
 
-// awaitLeader fails if the consumer is no longer the same, since its sequences may be other messages.
+// awaitLeader waits until the consumer answers. It fails if the consumer was replaced, since the same
+// sequences may then refer to other messages.
 func (m *member) awaitLeader(ctx context.Context) error {
 	backoff.Sleep(ctx, retryPause)
 	group, err := m.groupInfo(ctx)
-	if err == nil && !m.mark.isAbout(group) {
+	if err == nil && !m.mark.matchesConsumer(group) {
 		return errors.New("the consumer was replaced or reset")
 	}
 	return err

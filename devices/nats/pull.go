@@ -84,9 +84,9 @@ func newPuller(conn *nats.Conn, group *jetstream.ConsumerInfo) (*puller, error) 
 		conn: conn, subject: "$JS.API.CONSUMER.MSG.NEXT." + group.Stream + "." + group.Name, inbox: conn.NewInbox() + ".",
 		arrived: make(chan *nats.Msg, 2*consumer.MaxRecords),
 		request: pullRequest{
-			Batch:    within(within(consumer.MaxRecords, group.Config.MaxRequestBatch), group.Config.MaxAckPending),
-			MaxBytes: within(pullBytes, group.Config.MaxRequestMaxBytes),
-			Expires:  within(pullWait, group.Config.MaxRequestExpires),
+			Batch:    capAt(capAt(consumer.MaxRecords, group.Config.MaxRequestBatch), group.Config.MaxAckPending),
+			MaxBytes: capAt(pullBytes, group.Config.MaxRequestMaxBytes),
+			Expires:  capAt(pullWait, group.Config.MaxRequestExpires),
 		},
 	}
 	_, err := conn.ChanSubscribe(p.inbox+"*", p.arrived)
@@ -101,12 +101,12 @@ func (p *puller) pull(ctx context.Context) ([]message, error) {
 	}
 	p.pulls++
 	reply := p.inbox + strconv.Itoa(p.pulls)
-	body, _ := json.Marshal(request) // numbers always can be
+	body, _ := json.Marshal(request) // numbers always encode
 	if err := p.conn.PublishRequest(p.subject, reply, body); err != nil {
 		return nil, err
 	}
 
-	ctx, cancel := consumer.Graceful(ctx) // messages that are on their way would wait for their redelivery
+	ctx, cancel := consumer.Graceful(ctx) // messages in flight would otherwise wait for redelivery
 	defer cancel()
 	clear(p.messages)
 	p.messages = p.messages[:0]

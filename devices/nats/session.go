@@ -25,8 +25,8 @@ type session struct {
 	stream jetstream.Stream
 }
 
-// connected runs work on a new connection, with a context that ends when the connection fails.
-func (d *device) connected(ctx context.Context, work func(context.Context, *session) error) error {
+// withSession runs work on a new connection, with a context that ends when the connection fails.
+func (d *device) withSession(ctx context.Context, work func(context.Context, *session) error) error {
 	alive, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	conn, err := d.cluster.Connect(ctx, fail)
@@ -73,6 +73,7 @@ func (s *session) groupInfo(ctx context.Context) (*jetstream.ConsumerInfo, error
 	return found.CachedInfo(), nil
 }
 
+// unsuitable says why a consumer's configuration cannot be used, or returns "".
 func (s *session) unsuitable(c *jetstream.ConsumerConfig) string {
 	switch {
 	case c.AckPolicy != jetstream.AckExplicitPolicy:
@@ -103,7 +104,7 @@ func (s *session) ensureGroup(ctx context.Context, skipExisting bool) (*jetstrea
 
 	config := jetstream.ConsumerConfig{
 		Durable: s.Group, FilterSubject: s.subject, AckPolicy: jetstream.AckExplicitPolicy, AckWait: s.ackWait,
-		MaxAckPending: within(maxAckPending, s.stream.CachedInfo().Config.ConsumerLimits.MaxAckPending),
+		MaxAckPending: capAt(maxAckPending, s.stream.CachedInfo().Config.ConsumerLimits.MaxAckPending),
 	}
 	if skipExisting {
 		config.DeliverPolicy = jetstream.DeliverNewPolicy
@@ -115,8 +116,8 @@ func (s *session) ensureGroup(ctx context.Context, skipExisting bool) (*jetstrea
 	return s.groupInfo(ctx)
 }
 
-// within applies a limit of the server, which is absent unless it is positive.
-func within[N ~int | ~int64](wanted, limit N) N {
+// capAt applies a limit of the server. A limit that is not positive means none.
+func capAt[N ~int | ~int64](wanted, limit N) N {
 	if limit > 0 {
 		return min(wanted, limit)
 	}

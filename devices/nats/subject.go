@@ -11,7 +11,7 @@ import (
 	"banyan/model"
 )
 
-// checkSubject fails if the stream neither has nor can get a message that subject matches.
+// checkSubject fails if the setting subject matches no message that the stream has or can receive.
 func (s *session) checkSubject(ctx context.Context) error {
 	subjects := storedSubjects(&s.stream.CachedInfo().Config)
 	if s.subject == "" || slices.ContainsFunc(subjects, func(stored string) bool { return overlap(stored, s.subject) }) {
