@@ -22,9 +22,9 @@ const (
 	nonceBytes      = 32
 )
 
-// channel is a secure channel with at most one session. It takes the place of gopcua's Client, which
-// does not close a channel that fails to open: its reader then spins on the closed socket for ever.
-// Nor does that close a session whose user is refused, and a PLC has only a few.
+// channel is a secure channel with at most one session. It replaces gopcua's Client, which has two leaks.
+// Client does not close a channel that fails to open, so its reader spins on the closed socket forever.
+// It also does not close a session whose user is rejected, and a PLC has only a few sessions.
 type channel struct {
 	conn   *uacp.Conn
 	secure *uasc.SecureChannel

@@ -15,7 +15,7 @@ import (
 // rangeTimeout is how long a command waits for a variable's limits, unless the device is strict.
 const rangeTimeout = time.Second
 
-// checkRange cautions against a value outside the variable's EURange, as the server has it now.
+// checkRange warns about a value outside the variable's current EURange, or rejects it if strict is set.
 func (s *session) checkRange(ctx context.Context, it *item, value model.Value, strict bool) error {
 	raw, problem := it.point.Raw(value)
 	if numeric := problem == nil && value.Type() != model.TypeBool; !numeric {
@@ -65,8 +65,8 @@ func (s *session) rangeOf(ctx context.Context, node *ua.NodeID) (ua.Range, error
 	return ua.Range{}, nil
 }
 
-// expect has a written variable read back. The subscription cannot confirm a command, because it
-// reports only changes.
+// expect arranges for a written variable to be read back. The subscription cannot confirm a command,
+// because it reports only changes.
 func (s *session) expect(ctx context.Context, it *item, sent any, before *ua.DataValue) {
 	if status := before.Status & codeMask; status == ua.StatusBadNotReadable || status == ua.StatusBadUserAccessDenied {
 		command.Unverifiable(ctx, "the variable can be written but not read")

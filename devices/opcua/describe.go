@@ -89,7 +89,7 @@ func unitOf(value *ua.DataValue) string {
 	return ""
 }
 
-// typeOf is the type of a discovered variable of a built-in type; none if it cannot be shown.
+// typeOf returns the variable type for an OPC UA built-in type, or TypeNone if it cannot be shown.
 func typeOf(builtin ua.TypeID, array bool) model.Type {
 	switch {
 	case builtin > ua.TypeIDLocalizedText && builtin != ua.TypeIDVariant:

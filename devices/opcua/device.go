@@ -36,7 +36,7 @@ type device struct {
 	counters         counters
 	acceptNamespaces atomic.Bool // the next discovery takes the indexes as they are
 
-	turn chan struct{} // capacity 1: held while connecting
+	connectLock chan struct{} // a semaphore of capacity 1, held while connecting
 
 	mu         sync.Mutex // guards the rest
 	session    *session
@@ -65,8 +65,8 @@ func (*device) Subscribes() {}
 // connected returns the session, and opens one if there is none.
 func (d *device) connected(ctx context.Context) (_ *session, err error) {
 	select {
-	case d.turn <- struct{}{}:
-		defer func() { <-d.turn }()
+	case d.connectLock <- struct{}{}:
+		defer func() { <-d.connectLock }()
 	case <-ctx.Done():
 		return nil, explain("connecting to "+d.server.endpoint.String(), ctx.Err())
 	}
@@ -97,8 +97,8 @@ func (d *device) drop(ctx context.Context, s *session) {
 	}
 }
 
-// Poll checks that the server runs. A failure marks all values bad, and only a new subscription
-// sends unchanged ones again, so it ends the session.
+// Poll checks that the server is running. A failure ends the session, because it marks all values as bad
+// and only a new subscription makes the server send unchanged values again.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	s, err := d.connected(ctx)
 	if err == nil {

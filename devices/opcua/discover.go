@@ -21,9 +21,9 @@ type object struct {
 	children             []*object
 	items                []*item
 	owner                string    // see ownerID
-	claims               []claim   // of children and of items, which placement names
-	incomplete           fault     // why some of them may be missing
-	unbrowsed            []problem // without addresses
+	claims               []claim   // its children and items, which placement gives names
+	incomplete           fault     // why some children or items may be missing
+	unbrowsed            []problem // the nodes that could not be browsed; their address is not set
 }
 
 func (o *object) add(segment, label string) *object {
@@ -45,10 +45,10 @@ type visit struct {
 // off the deepest nodes. It only reads, and so can run beside the subscriptions.
 type discovery struct {
 	*resolver
-	session *session
-	left    int
-	seen    map[string]bool
-	queue   []visit
+	session   *session
+	remaining int // how many more nodes max_nodes allows
+	seen      map[string]bool
+	queue     []visit
 
 	top          object
 	items        []*item
@@ -133,11 +133,11 @@ func (d *discovery) enter(at visit, result *ua.BrowseResult) {
 
 	sortReferences(result.References, d.stableID)
 	for _, reference := range result.References {
-		d.follow(at, reference)
+		d.addReference(at, reference)
 	}
 }
 
-func (d *discovery) follow(from visit, r *ua.ReferenceDescription) {
+func (d *discovery) addReference(from visit, r *ua.ReferenceDescription) {
 	node, name := r.NodeID.NodeID, r.BrowseName.Name
 	property := r.ReferenceTypeID.Namespace() == 0 && r.ReferenceTypeID.IntID() == id.HasProperty
 	switch {
@@ -148,12 +148,12 @@ func (d *discovery) follow(from visit, r *ua.ReferenceDescription) {
 		return
 	case d.seen[node.String()], node.Namespace() == 0 && from.node.String() == objectsFolder: // the server's own diagnostics
 		return
-	case d.left == 0 || from.depth == maxDepth:
+	case d.remaining == 0 || from.depth == maxDepth:
 		d.truncated = true
 		return
 	}
 
-	d.left--
+	d.remaining--
 	d.seen[node.String()] = true
 	next := visit{node: node, in: from.in, depth: from.depth + 1}
 	if from.item != nil {

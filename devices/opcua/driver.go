@@ -44,8 +44,8 @@ const (
 	functionAcceptNamespaces
 )
 
-func text(name, standard, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(standard), Right: model.RightConfigure, Description: description}
+func textSetting(name, defaultText, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{
@@ -53,19 +53,19 @@ var schema = &model.Schema{
 	Form: form,
 	Settings: []model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The server, like opc.tcp://plc.example.com:4840."},
-		text("security", "encrypt", "encrypt, sign or none."),
-		text("server_fingerprint", "", "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
-		text("user", "", "The user name; empty for anonymous access."),
+		textSetting("security", "encrypt", "encrypt, sign or none."),
+		textSetting("server_fingerprint", "", "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
+		textSetting("user", "", "The user name; empty for anonymous access."),
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
-		text(devices.SettingProfile, "", "The device profile. Without one, the server's variables are discovered."),
-		text("nodes", "", "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
+		textSetting(devices.SettingProfile, "", "The device profile. Without one, the server's variables are discovered."),
+		textSetting("nodes", "", "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
 		{Name: "max_nodes", Type: model.TypeInt64, Default: model.Int64(2000), Right: model.RightConfigure,
 			Description: "Maximum number of objects and variables to discover, 1 to 20000."},
 		{Name: "interval", Type: model.TypeDuration, Default: model.Duration(time.Second), Right: model.RightConfigure,
 			Description: "How often the server samples values and reports changes, 10ms to 10s."},
-		text("security_policy", "auto", "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
-		text(devices.SettingCA, "", "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
-		text(devices.SettingClientCertificate, "", "PEM text of an RSA application certificate; empty for one that the node generates."),
+		textSetting("security_policy", "auto", "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
+		textSetting(devices.SettingCA, "", "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
+		textSetting(devices.SettingClientCertificate, "", "PEM text of an RSA application certificate; empty for one that the node generates."),
 		{Name: devices.SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
 			Description: "PEM text of that certificate's private key, not encrypted."},
 		{Name: "source_time", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
@@ -150,25 +150,25 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{
-		server: server{url: address, endpoint: endpoint}, shape: schema, turn: make(chan struct{}, 1),
+	dev := &device{
+		server: server{url: address, endpoint: endpoint}, shape: schema, connectLock: make(chan struct{}, 1),
 		interval: s["interval"].Duration(), maxNodes: int(s["max_nodes"].Int64()), sourceTime: s["source_time"].Bool(),
 		layout: layout{schemas: map[string]*model.Schema{}}, strict: s[command.SettingStrict].Bool(),
 	}
-	made.connect = made.server.connect
-	if err := made.server.configure(s, d); err != nil {
+	dev.connect = dev.server.connect
+	if err := dev.server.configure(s, d); err != nil {
 		return nil, err
 	}
-	return made, d.choosePoints(made, s[devices.SettingProfile].Text(), s["nodes"].Text())
+	return dev, d.choosePoints(dev, s[devices.SettingProfile].Text(), s["nodes"].Text())
 }
 
-func (d Driver) choosePoints(made *device, profile, nodes string) (err error) {
+func (d Driver) choosePoints(dev *device, profile, nodes string) (err error) {
 	if profile != "" {
 		if nodes != "" {
 			return devices.BadSetting("nodes", "give either profile or nodes")
 		}
-		if made.profile, err = mapping.Find(d.Profiles, Kind, profile); err == nil {
-			made.shape = made.profile.Schema(schema)
+		if dev.profile, err = mapping.Find(d.Profiles, Kind, profile); err == nil {
+			dev.shape = dev.profile.Schema(schema)
 		}
 		return err
 	}
@@ -177,7 +177,7 @@ func (d Driver) choosePoints(made *device, profile, nodes string) (err error) {
 		if err := checkNodeID(root); err != nil {
 			return devices.BadSetting("nodes", "%v", err)
 		}
-		made.roots = append(made.roots, root)
+		dev.roots = append(dev.roots, root)
 	}
 	return nil
 }

@@ -63,8 +63,8 @@ func (d Driver) identitiesOf(s devices.Settings) (identities, error) {
 	return func(context.Context) ([]*identity, error) { return parseIdentity(generate()) }, nil
 }
 
-// nodeIdentities returns the certificate that all members of a cluster share, and then this member's
-// own if it has another: in older releases each generated one, and a server may trust only that.
+// nodeIdentities returns the certificate that all members of a cluster share, followed by this member's
+// own if that differs. In older releases each member generated its own, and a server may trust only that.
 func (d Driver) nodeIdentities(ctx context.Context) ([]*identity, error) {
 	file := filepath.Join(d.Dir, identityFile)
 	if d.Secret == nil {
@@ -79,7 +79,7 @@ func (d Driver) nodeIdentities(ctx context.Context) ([]*identity, error) {
 	case len(shared) > 0 && shared[0].certificate.Equal(own[0].certificate):
 		return shared, nil
 	}
-	return append(shared, own...), nil // a store that is full does not stop monitoring
+	return append(shared, own...), nil // ignore err, so that a full store does not stop monitoring
 }
 
 // parseIdentity parses the result of a function that returns a certificate and its key as PEM.

@@ -37,13 +37,13 @@ const (
 
 // itemState belongs to the stream's goroutine, and is carried over from one discovery to the next.
 type itemState struct {
-	in         *subscription // nil unless it is monitored
-	handle, id uint32        // the client's and the server's numbers of the monitored item
-	fault      fault
-	otherUnit  bool // the server's unit is no longer the declared one
-	last       devices.Update
-	source     time.Time // the last source timestamp
-	agrees     bool      // the source's clock agrees with the server's
+	subscription *subscription // nil unless it is monitored
+	handle, id   uint32        // the client's and the server's numbers of the monitored item
+	fault        fault
+	otherUnit    bool // the server's unit is no longer the declared one
+	last         devices.Update
+	source       time.Time // the last source timestamp
+	clockAgrees  bool      // the source's clock agrees with the server's
 }
 
 func (it *item) declaration() model.Variable {
@@ -55,7 +55,7 @@ func pointOf(v model.Variable) *profiles.Point {
 	return &profiles.Point{Name: v.Name, Type: v.Type, Unit: v.Unit, Description: v.Description, Writable: v.Writable, Right: v.Right, Scale: 1}
 }
 
-// continues reports whether an item is the same node as one of the last discovery, declared alike.
+// continues reports whether an item has the same node and declaration as one from the last discovery.
 func (it *item) continues(old *item) bool {
 	if (it.node == nil) != (old.node == nil) {
 		return false

@@ -32,9 +32,9 @@ type claim struct {
 	assign     func(name string)
 }
 
-// ownerID returns the node ID that is stored as the description of an object or a variable, and
-// ties its name to the node. Unlike the device's mark, the tree has space for every node, changes
-// together with the name, and is in every backup.
+// ownerID returns the node ID that is stored as the description of an object or a variable. It ties the
+// name to the node. It is stored in the tree and not in the device's mark because the tree has space for
+// every node, changes together with the name, and is in every backup.
 func (r *resolver) ownerID(node *ua.NodeID) string {
 	namespace, identifier := splitID(node.String())
 	index := int(node.Namespace())
@@ -125,8 +125,9 @@ func (n *namer) newName(c claim) string {
 
 func (n *namer) isTaken(name string) bool { return n.taken[ofObject+name] || n.taken[ofVariable+name] }
 
-// hashed returns a name that includes the node ID. Variants other than 0 have that namespace index:
-// after a restore without the numbering, the tree has names that were made with another.
+// hashed returns a name that includes a hash of the node ID. A variant other than 0 is used as the
+// namespace index. After a restore without the stored numbering, the tree can have names that were made
+// with another index.
 func (n *namer) hashed(c claim, variant int) string {
 	if variant == 0 {
 		return mapping.Name(c.browseName + " " + n.stableID(c.node))
@@ -149,7 +150,7 @@ func (n *namer) storedHash(c claim) string {
 	return ""
 }
 
-// inherits reports whether a node may have the name of an owner that has not claimed it.
+// inherits reports whether a node may take over the name of an owner that is now missing.
 func (n *namer) inherits(c claim, owner string) bool {
 	was, identifier := splitID(owner)
 	now, _ := splitID(c.owner)

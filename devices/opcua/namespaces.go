@@ -25,12 +25,14 @@ const (
 )
 
 // numbering is what a device remembers of the server's namespace indexes, which are valid for one
-// session only. It is stored as the device's mark, and so survives a restart and a failover.
+// session only. It is stored as the device's mark (its checkpoint in the event log), and so survives a
+// restart and a failover.
 type numbering struct {
 	// Order has the URIs as they were first seen. Discovered names that depend on a node ID use these
 	// indexes, so that two nodes with one browse name do not swap places.
 	Order []string `json:"order"`
-	// Pins lists, by URI, hashes of the configured node IDs whose index meant it when first used.
+	// Pins records which URI the index in each configured node ID meant when it was first used. It lists
+	// hashes of the node IDs by URI.
 	Pins map[string][]string `json:"pins"`
 }
 

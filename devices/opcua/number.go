@@ -38,14 +38,14 @@ func fitsFloat(n *big.Int) bool {
 	return accuracy == big.Exact
 }
 
-// changes reports whether the type of a point would change a raw number. A profile that scales to
+// wouldRound reports whether the type of a point would change a raw number. A profile that scales to
 // int64 asks for rounding, as with every driver.
-func changes(p *profiles.Point, raw float64) bool {
+func wouldRound(p *profiles.Point, raw float64) bool {
 	return p.Type == model.TypeInt64 && !isScaled(p) && raw != math.Trunc(raw)
 }
 
 func convertFloat(p *profiles.Point, raw float64) (model.Value, model.Quality, error) {
-	if changes(p, raw) {
+	if wouldRound(p, raw) {
 		return model.Value{}, mapping.Unreadable, errRounded
 	}
 	return p.Convert(raw)

@@ -24,10 +24,10 @@ const (
 	removeAfter = 10 * time.Minute
 )
 
-// layout is what one placement hands to the next, across sessions.
+// layout is the state that one placement passes to the next, even across sessions.
 type layout struct {
 	schemas map[string]*model.Schema // by path; the node caches schemas by pointer
-	missing map[string]time.Time     // since when, by path or address
+	missing map[string]time.Time     // when each missing node was first missed, by path or address
 }
 
 // placement merges one discovery into the tree. A variable keeps its address when others come or go.
@@ -39,7 +39,7 @@ type placement struct {
 	bad, leftOut  []problem
 }
 
-// retains reports whether something of an object that discovery did not find stays in the tree.
+// retains reports whether a child or variable that discovery did not find stays in the tree for now.
 func (p *placement) retains(in *object, address string) bool {
 	if !in.incomplete.none() {
 		return true
@@ -53,8 +53,9 @@ func (p *placement) retains(in *object, address string) bool {
 	return true
 }
 
-// name names the children and the items of an object, given those in the tree, and lists its problems.
-func (p *placement) name(o *object, children []devices.StoredChild, pages map[int][]model.Variable) {
+// assignNames names the children and items of an object, given those already in the tree. It also lists
+// the object's problems.
+func (p *placement) assignNames(o *object, children []devices.StoredChild, pages map[int][]model.Variable) {
 	owners := map[string]string{}
 	for _, child := range children {
 		owners[ofObject+child.Segment] = ownerOf(child.Schema)
@@ -108,10 +109,11 @@ func (p *placement) placeChildren(o *object, to devices.Publisher, keep []string
 	return nil
 }
 
-// storedChildren lists the objects and pages in the tree, with their schemas as they were declared.
-// Decoding gives read-only variables a right; declaring that would rebind them and clear their values.
-func storedChildren(of devices.Publisher) []devices.StoredChild {
-	children := slices.DeleteFunc(devices.StoredChildren(of), func(c devices.StoredChild) bool { return c.Schema.Kind != objectKind })
+// storedChildren lists the objects and pages in the tree, with their schemas as originally declared.
+// Decoding a stored schema gives read-only variables a right. That is undone here, because declaring the
+// changed schema would rebind the context and clear its values.
+func storedChildren(parent devices.Publisher) []devices.StoredChild {
+	children := slices.DeleteFunc(devices.StoredChildren(parent), func(c devices.StoredChild) bool { return c.Schema.Kind != objectKind })
 	for i, child := range children {
 		variables := slices.Clone(child.Schema.Variables)
 		for j := range variables {
@@ -142,7 +144,7 @@ func ownerOf(schema *model.Schema) string {
 	return ""
 }
 
-// pageOf returns the index of the page with a segment, or 0 if it is no further page.
+// pageOf returns the index of the page that a segment names, or 0 if it does not name an extra page.
 func pageOf(segment string) int {
 	digits, prefixed := strings.CutPrefix(segment, pagePrefix)
 	if number, err := strconv.ParseUint(digits, 10, 16); prefixed && err == nil {
@@ -170,7 +172,7 @@ func (p *placement) place(o *object, above devices.Publisher, stored *model.Sche
 		before[0] = stored.Variables
 	}
 
-	p.name(o, children, before)
+	p.assignNames(o, children, before)
 	pages := p.paginate(o, before)
 	if stored != nil && ownerOf(stored) != o.owner {
 		delete(before, 0) // it is rebound even if its variables are the same

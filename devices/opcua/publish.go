@@ -82,10 +82,10 @@ func (m *monitor) deliver(ctx context.Context, sub *subscription, message *ua.No
 	for _, data := range message.NotificationData {
 		switch notification := data.Value.(type) {
 		case *ua.DataChangeNotification:
-			if err := m.heedFlags(ctx, notification.MonitoredItems); err != nil {
+			if err := m.handleStatusFlags(ctx, notification.MonitoredItems); err != nil {
 				return err
 			}
-			m.take(notification.MonitoredItems, message.PublishTime, arrived, &delivery)
+			m.publishChanges(notification.MonitoredItems, message.PublishTime, arrived, &delivery)
 		case *ua.StatusChangeNotification:
 			return fmt.Errorf("the server ended the subscription: %w", notification.Status)
 		default:
@@ -93,13 +93,13 @@ func (m *monitor) deliver(ctx context.Context, sub *subscription, message *ua.No
 		}
 	}
 	if err := delivery.Wait(ctx); ctx.Err() == nil { // the next request acknowledges the message
-		m.count(err)
+		m.countUnstored(err)
 	}
 	return nil
 }
 
-// heedFlags counts queue overflows, and reads the unit again where a value's meaning has changed.
-func (m *monitor) heedFlags(ctx context.Context, changes []*ua.MonitoredItemNotification) error {
+// handleStatusFlags counts queue overflows, and reads the unit again if a value's meaning has changed.
+func (m *monitor) handleStatusFlags(ctx context.Context, changes []*ua.MonitoredItemNotification) error {
 	var redefined []*item
 	for _, change := range changes {
 		it := m.monitored[change.ClientHandle]
@@ -130,7 +130,7 @@ func (m *monitor) rebuild(ctx context.Context, cause error) error {
 
 	items := slices.Collect(maps.Values(m.monitored))
 	for _, it := range items {
-		it.in = nil
+		it.subscription = nil
 	}
 	clear(m.monitored)
 	m.subscriptions = nil
@@ -153,8 +153,8 @@ func (m *monitor) rebuild(ctx context.Context, cause error) error {
 	return err
 }
 
-// count notes readings that were not stored. OPC UA has no way to refuse them.
-func (m *monitor) count(err error) {
+// countUnstored counts a failure to store readings. OPC UA has no way to reject them.
+func (m *monitor) countUnstored(err error) {
 	if err != nil {
 		m.counters.unstored.Add(1)
 	}

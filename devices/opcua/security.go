@@ -67,8 +67,8 @@ func (s *server) configure(given devices.Settings, driver Driver) (err error) {
 	return err
 }
 
-// choose returns the strongest endpoint that the settings allow. The list is not authenticated, so
-// it can never lower the security below what they say.
+// choose returns the strongest endpoint that the settings allow. The server's list is not authenticated,
+// so it must never lower the security below the settings.
 func (s *server) choose(offered []*ua.EndpointDescription) (*ua.EndpointDescription, error) {
 	for _, policy := range s.policies {
 		for _, e := range offered {

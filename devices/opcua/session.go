@@ -28,8 +28,8 @@ type client interface {
 	close(ctx context.Context)
 }
 
-// session is an activated session. It does not reconnect: gopcua's own recovery pauses
-// subscriptions without telling, which would leave old values looking good.
+// session is an activated session. It does not reconnect: gopcua's own recovery silently pauses
+// subscriptions, which would leave old values looking good.
 type session struct {
 	client
 	security       string

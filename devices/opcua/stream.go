@@ -21,7 +21,8 @@ var (
 	discoveryBackoff = backoff.Policy{First: 10 * time.Second, Max: 15 * time.Minute}
 )
 
-// restFactor is the minimum pause after repeated work, as a multiple of its duration, to spare slow PLCs.
+// restFactor is the minimum pause after repeated work, as a multiple of how long the work took. It
+// protects slow PLCs.
 const restFactor = 10
 
 // rounds schedules repeated work.
@@ -43,9 +44,9 @@ type stream struct {
 	device  *device
 	publish devices.Publisher
 
-	found                *discovery       // the last one
+	found                *discovery       // the last discovery
 	items                map[string]*item // its items by address; replaced, never modified
-	outdated             bool             // a notification has contradicted it
+	outdated             bool             // a notification has contradicted the last discovery
 	retries, discoveries rounds
 }
 
@@ -138,7 +139,7 @@ func (st *stream) discover(ctx context.Context) outcome {
 
 	found := &discovery{
 		resolver: newResolver(st.session, d.server.url, d.numbering), session: st.session,
-		left: d.maxNodes, seen: map[string]bool{},
+		remaining: d.maxNodes, seen: map[string]bool{},
 	}
 	found.accepted = accepted
 	if d.profile != nil {
@@ -196,7 +197,7 @@ func (st *stream) place(found *discovery) error {
 	}
 
 	p := &placement{resolver: found.resolver, previous: st.items, before: st.device.layout, after: layout{map[string]*model.Schema{}, map[string]time.Time{}}}
-	p.name(&found.top, storedChildren(st.publish), nil)
+	p.assignNames(&found.top, storedChildren(st.publish), nil)
 	if err := p.placeChildren(&found.top, st.publish, nil); err != nil {
 		maps.Copy(st.device.layout.schemas, p.after.schemas)
 		return err
@@ -230,7 +231,7 @@ func (st *stream) carryOver(it, old *item) bool {
 
 	it.itemState = old.itemState
 	it.last.Variable = it.variable
-	if it.in != nil {
+	if it.subscription != nil {
 		st.monitored[it.handle] = it
 	}
 	return true

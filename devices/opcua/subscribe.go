@@ -73,8 +73,8 @@ func (m *monitor) capacity(sub *subscription) int {
 	return cmp.Or(m.session.limits.perSubscription, math.MaxInt) - sub.items
 }
 
-// vacant returns a subscription with capacity, and creates one if that can help.
-func (m *monitor) vacant(ctx context.Context) (*subscription, error) {
+// withCapacity returns a subscription that can take another item, and creates one if that can help.
+func (m *monitor) withCapacity(ctx context.Context) (*subscription, error) {
 	for _, sub := range m.subscriptions {
 		if m.capacity(sub) > 0 {
 			return sub, nil
@@ -93,7 +93,7 @@ func (m *monitor) add(ctx context.Context, items []*item) error {
 	m.changed = true
 	m.subscriptions[len(m.subscriptions)-1].full = false // another client may have left
 	for len(items) > 0 {
-		sub, err := m.vacant(ctx)
+		sub, err := m.withCapacity(ctx)
 		if endsSession(err) {
 			return err
 		}
@@ -147,7 +147,7 @@ func (m *monitor) create(ctx context.Context, sub *subscription, items []*item) 
 		case isBad(status):
 			it.fail(fault{status: status})
 		default:
-			it.in = sub
+			it.subscription = sub
 			it.id = result.MonitoredItemID
 			it.last.Source = 0 // the next value is an initial one
 			m.monitored[it.handle] = it
@@ -161,10 +161,10 @@ func (m *monitor) create(ctx context.Context, sub *subscription, items []*item) 
 func (m *monitor) remove(ctx context.Context, items []*item) error {
 	ids := map[*subscription][]uint32{}
 	for _, it := range items {
-		if it.in != nil {
-			ids[it.in] = append(ids[it.in], it.id)
+		if it.subscription != nil {
+			ids[it.subscription] = append(ids[it.subscription], it.id)
 			delete(m.monitored, it.handle)
-			it.in = nil
+			it.subscription = nil
 		}
 	}
 
@@ -186,7 +186,7 @@ func (m *monitor) remove(ctx context.Context, items []*item) error {
 // every server resumes them when it comes back.
 func (m *monitor) retry(ctx context.Context, items []*item) error {
 	items = filter(items, func(it *item) bool {
-		return it.node != nil && (it.in == nil || it.fault.status == ua.StatusBadNodeIDUnknown)
+		return it.node != nil && (it.subscription == nil || it.fault.status == ua.StatusBadNodeIDUnknown)
 	})
 	if len(items) == 0 {
 		return nil
@@ -196,7 +196,7 @@ func (m *monitor) retry(ctx context.Context, items []*item) error {
 	}
 
 	unfit, err := m.probe(ctx, filter(items, func(it *item) bool {
-		return it.point.Type == model.TypeString || it.point.Type == model.TypeBytes || spoilsMessage(it.fault.status)
+		return it.point.Type == model.TypeString || it.point.Type == model.TypeBytes || breaksMessage(it.fault.status)
 	}))
 	if err != nil {
 		return err
@@ -204,7 +204,8 @@ func (m *monitor) retry(ctx context.Context, items []*item) error {
 	return m.add(ctx, filter(items, func(it *item) bool { return !unfit[it] }))
 }
 
-// probe reads items, and marks and returns those whose value would spoil a whole notification message.
+// probe reads the items. It marks and returns those whose value would make a whole notification message
+// fail, for example because it is too large.
 func (m *monitor) probe(ctx context.Context, items []*item) (map[*item]bool, error) {
 	unfit := map[*item]bool{}
 	for batch := range slices.Chunk(items, maxBatch) { // so that large values are not all in memory at once
@@ -213,7 +214,7 @@ func (m *monitor) probe(ctx context.Context, items []*item) (map[*item]bool, err
 			return nil, err
 		}
 		for i, it := range batch {
-			if spoilsMessage(values[i].Status) {
+			if breaksMessage(values[i].Status) {
 				unfit[it] = true
 				it.fail(fault{status: values[i].Status})
 			}
@@ -222,7 +223,7 @@ func (m *monitor) probe(ctx context.Context, items []*item) (map[*item]bool, err
 	return unfit, nil
 }
 
-func spoilsMessage(status ua.StatusCode) bool {
+func breaksMessage(status ua.StatusCode) bool {
 	return slices.Contains([]ua.StatusCode{
 		ua.StatusBadEncodingLimitsExceeded, ua.StatusBadResponseTooLarge, ua.StatusBadTCPMessageTooLarge,
 		ua.StatusBadEncodingError, ua.StatusBadDecodingError, ua.StatusBadOutOfMemory,

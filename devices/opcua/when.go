@@ -10,12 +10,12 @@ import (
 	"github.com/gopcua/opcua/ua"
 )
 
-// when returns the time of a value that the server sent at sent by its own clock, and whether that is
-// the value's own time.
+// when returns the timestamp to use for a value. sent is when the server sent it, by the server's clock.
+// timed reports whether the result is the value's own time, rather than about the time of arrival.
 //
-// The clocks of PLCs are often wrong, and the source of a value may have another than the server. So
-// unless source timestamps are trusted, a timestamp only says how long before its message a value was
-// sampled, and the source's counts only while it agrees with the server's clock.
+// PLC clocks are often wrong, and a value's source may have a different clock than the server. So unless
+// source timestamps are trusted, a timestamp is used only to compute how long before the message the
+// value was sampled. The source timestamp is used only while it agrees with the server's clock.
 func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.Time, timed bool) {
 	source := v.SourceTimestamp
 	near := func(d time.Duration) bool { return d >= 0 && d <= 2*m.interval }
@@ -24,11 +24,11 @@ func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.
 	}
 	initial, age := it.last.Source == 0, sent.Sub(source)
 	nearServerTime := near(v.ServerTimestamp.Sub(source).Abs())
-	stillAdvancing := it.agrees && source.After(it.source)
-	it.agrees = near(age) || !initial && (nearServerTime || stillAdvancing)
+	stillAdvancing := it.clockAgrees && source.After(it.source)
+	it.clockAgrees = near(age) || !initial && (nearServerTime || stillAdvancing)
 	it.source = source
 	switch {
-	case it.agrees && age >= 0 && source.Year() >= 2000:
+	case it.clockAgrees && age >= 0 && source.Year() >= 2000:
 	case !initial && v.ServerTimestamp.Year() >= 2000:
 		age = max(sent.Sub(v.ServerTimestamp), 0) // it has waited in the server's queue
 	default:
@@ -37,16 +37,17 @@ func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.
 	return max(model.TimeOf(now.Add(-age)), it.last.Source+1), age > 2*m.interval
 }
 
-// lateAfter is the age from which a value is no news if the same message has a newer one.
+// lateAfter is the age from which a value goes only to history, if the same message has a newer one.
 const lateAfter = time.Minute
 
-// momentary is the hold of a live value that says nothing about the time before it: a subscription's
-// first, or one without a time of its own. History would take it for the start of a backlog, and
-// remove the gap before it if that is shorter than the hold. A live value holds until the next anyway.
+// momentary is the hold for a live value that says nothing about the time before it: the first value of
+// a subscription, or one without its own timestamp. With a longer hold, history would treat the value as
+// the start of a backlog, and close any gap before it that is shorter than the hold. A live value is
+// valid until the next one anyway.
 const momentary = time.Millisecond
 
-// take publishes changes, and adds them to a delivery.
-func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.Time, delivery *devices.Delivery) {
+// publishChanges publishes data changes, and adds them to a delivery.
+func (m *monitor) publishChanges(changes []*ua.MonitoredItemNotification, sent, now time.Time, delivery *devices.Delivery) {
 	readings, latest := map[devices.Publisher][]devices.Reading{}, map[*item]int{}
 	origin := &devices.Origin{}
 	for _, change := range changes {
@@ -70,7 +71,7 @@ func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.T
 				readings[it.to] = append(list, r)
 				continue
 			}
-			r.Source, r.Timed = model.TimeOf(now), false // a failure is news, whatever time it carries
+			r.Source, r.Timed = model.TimeOf(now), false // a failure must become the live value, whatever its timestamp
 		}
 		if i, queued := latest[it]; queued && list[i].Timed && now.Sub(list[i].Source.Std()) > lateAfter {
 			list[i].Standing = devices.Superseded
@@ -90,6 +91,6 @@ func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.T
 				live = append(live, r.Update)
 			}
 		}
-		m.count(delivery.Publish(to, live, list))
+		m.countUnstored(delivery.Publish(to, live, list))
 	}
 }

@@ -46,7 +46,7 @@ func TestTimesOfValues(t *testing.T) {
 						SourceTimestamp: sent.Add(-time.Duration(ch.source) * time.Minute), ServerTimestamp: sent.Add(-time.Duration(ch.server) * time.Minute),
 					}})
 				}
-				sub.take(changes, sent, time.Now(), &devices.Delivery{})
+				sub.publishChanges(changes, sent, time.Now(), &devices.Delivery{})
 				if i == 0 && !c.sourceTime {
 					it.last.Source -= model.Time(time.Hour) // the first message came long ago
 				}
@@ -80,7 +80,7 @@ func TestFirstValueCoversNoOutage(t *testing.T) {
 		m := &monitor{monitored: map[uint32]*item{0: it}, interval: time.Second, sourceTime: sourceTime, counters: &counters{}}
 		for i := range int32(2) {
 			now := time.Now()
-			m.take([]*ua.MonitoredItemNotification{{Value: &ua.DataValue{Value: ua.MustVariant(i), SourceTimestamp: now}}}, now, now, &devices.Delivery{})
+			m.publishChanges([]*ua.MonitoredItemNotification{{Value: &ua.DataValue{Value: ua.MustVariant(i), SourceTimestamp: now}}}, now, now, &devices.Delivery{})
 		}
 
 		if !slices.Equal(to.holds, want) {

@@ -42,7 +42,7 @@ func (d *device) write(ctx context.Context, address string, value model.Value) e
 		return model.Errorf(model.KindNotFound, "%s", it.absent.description())
 	}
 
-	ranged := make(chan error, 1) // beside the other reads, so that the command is no later for it
+	ranged := make(chan error, 1) // checked concurrently, so that it does not delay the command
 	go func() { ranged <- s.checkRange(ctx, it, value, d.strict) }()
 	builtin, before, err := s.writtenType(ctx, it)
 	if err = cmp.Or(err, <-ranged); err != nil {
@@ -90,7 +90,7 @@ func (s *session) writtenType(ctx context.Context, it *item) (ua.TypeID, *ua.Dat
 	return builtinOf(dataType, value), value, nil
 }
 
-// writeError interprets the result of a write. A gateway whose device did not answer cannot know it.
+// writeError interprets the result of a write. If a gateway's device did not answer, the outcome is unknown.
 func writeError(status ua.StatusCode) error {
 	switch level := qualityOf(status).Level; {
 	case status == ua.StatusGoodClamped:
@@ -154,9 +154,9 @@ func misfit(value model.Value, serverType string) error {
 	return model.Errorf(model.KindInvalid, "%s does not fit the server's %s", value, serverType)
 }
 
-// fitsFloat32 reports whether a raw number reads back the same from a Float. Hardly any does after a
-// scale such as 1.8, so there it is enough that the value has at most the six digits that a Float
-// guarantees.
+// fitsFloat32 reports whether a raw number survives the round trip through a Float. Hardly any number does
+// after a scale such as 1.8. For a scaled point it is therefore enough that the value has at most the six
+// digits that a Float guarantees.
 func fitsFloat32(p *profiles.Point, raw float64) bool {
 	if math.Abs(raw) > math.MaxFloat32 {
 		return false
