@@ -12,15 +12,15 @@ import (
 // notices when its time is up.
 const maxBatchSeries = 2000
 
-// metricBatch places the metrics of a scrape, many at a time. That takes one commit for their new
-// folders and one for their new series, where placing them in turn would take two for each metric.
+// metricBatch creates the contexts of a scrape's metrics, many at a time. A batch needs one commit for its
+// new folders and one for its new series, instead of two commits for each metric.
 type metricBatch struct {
-	*everything
+	*seriesView
 	publisher devices.Publisher
 	values    []measurement
 	now       model.Time
 	left      *omitted
-	storeTime time.Duration // what remains for new metrics
+	storeTime time.Duration // the time that this poll may still spend on new metrics
 
 	metrics   []batchedMetric
 	newSeries int // in new metrics
@@ -32,8 +32,8 @@ type batchedMetric struct {
 	series []*series
 }
 
-// add takes the series of a metric, which has a folder of this name. It postpones a new metric if the
-// time is up.
+// add queues the series of a metric whose folder has this name. If the time is up, a new metric is
+// postponed to a later poll.
 func (b *metricBatch) add(name string, metric *family, list []*series) error {
 	if b.shown[name] == nil {
 		if b.storeTime <= 0 {

@@ -44,8 +44,8 @@ func checkFormulas(points []*point) {
 	}
 }
 
-// computed applies a point's formula to its number. The result is no better than its operands, so
-// without one of them there is no value.
+// computed applies a point's formula to its number. The result has the worst quality of its operands, and
+// is NaN if one of them has no value.
 func (p *point) computed(number float64, earlier []devices.Update, now model.Time) (float64, model.Quality) {
 	if p.formula == nil || math.IsNaN(number) {
 		return number, model.QualityGood
@@ -61,7 +61,7 @@ func (p *point) computed(number float64, earlier []devices.Update, now model.Tim
 	switch result, err := p.formula.Number(in); {
 	case err != nil:
 		return math.NaN(), model.Quality{Level: model.Bad, Reason: model.ReasonRange}
-	case math.IsNaN(result), math.IsInf(result, 0): // null, or a share of nothing
+	case math.IsNaN(result), math.IsInf(result, 0): // null, or a division by zero
 		return math.NaN(), devices.QualityAbsent
 	default:
 		return result, quality

@@ -10,19 +10,20 @@ import (
 	"banyan/profiles"
 )
 
-// knownExporters are the profiles that apply without being named, each with the metric by which its
+// knownExporters lists the profiles that are applied automatically, each with the metric by which its
 // exporter identifies itself.
 var knownExporters = []struct{ profile, metric string }{
 	{"node-exporter", "node_exporter_build_info"},
 	{"windows-exporter", "windows_exporter_build_info"},
 }
 
-// detection is the state of a device that names no profile. A detected profile only adds to the
-// series, and stays until the device restarts, so that an incomplete scrape takes no check away.
+// detection is the state of a device whose settings name no profile. A detected profile is applied in
+// addition to the series. It stays until the device restarts, so that an incomplete scrape does not remove
+// its checks.
 type detection struct {
 	from    Profiles
 	profile *profiles.Profile // nil unless the target is a known exporter
-	held    *fetched          // the scrape that changed the shape, for the poll that follows at once
+	held    *fetched          // the scrape that changed the shape, reused when the poll is repeated
 }
 
 // fetched is a scrape that has not been published.
@@ -65,7 +66,7 @@ func (k *detection) choose(all *scraped, shown *filter) *profiles.Profile {
 	displaces := func(t profiles.Table) bool { return all.families[t.Name] != nil }
 	for _, e := range knownExporters {
 		// Several series mean a gateway with the metrics of several hosts.
-		if f := all.families[e.metric]; f == nil || len(f.series) != 1 || !shown.takes(e.metric) {
+		if f := all.families[e.metric]; f == nil || len(f.series) != 1 || !shown.includes(e.metric) {
 			continue
 		}
 		if p := k.named(e.profile); p != nil && !slices.ContainsFunc(p.Tables, displaces) {

@@ -22,7 +22,7 @@ type device struct {
 	shape                      *model.Schema
 	target                     *target
 	points                     *profiled   // nil without a profile
-	series                     *everything // nil if only the profile applies
+	series                     *seriesView // nil if only the profile applies
 	last                       *scraped    // the last published scrape, without values; nil if the next must be parsed
 	known                      []uint64    // the identities of the last scrape that was parsed
 
@@ -36,11 +36,11 @@ var (
 	_ devices.Scraper = (*device)(nil)
 )
 
-// Scrapes makes queries see a poll whole or not at all.
+// Scrapes marks the device as one whose polls are visible to queries either completely or not at all.
 func (*device) Scrapes() {}
 
-// Paces lets timeout limit the scrape alone. Storing the series of hundreds of new targets takes
-// the node minutes, in which they would all be down.
+// Paces makes the timeout apply to the scrape alone. Storing the series of hundreds of new targets takes
+// the node minutes, and they would all count as down during that time.
 func (*device) Paces() {}
 
 // Shape is the schema with the profile's points. It is nil until a scrape has shown whether the target
@@ -89,8 +89,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 // Repeatable is true: a poll only reads.
 func (*device) Repeatable() bool { return true }
 
-// take publishes the series as child contexts. It returns the device's own readings and the number of
-// series left out. Contexts that it cannot create before ctx ends are created by the next poll.
+// publishScrape publishes the series as child contexts. It returns the device's own readings and the number
+// of series left out. Contexts that it cannot create before ctx ends are created by the next poll.
 func (d *device) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) (own []devices.Update, leftOut int, err error) {
 	d.last = nil // a failure may leave contexts of two layouts
 	keep := []string{devices.SegmentScrapeTarget}
@@ -103,7 +103,7 @@ func (d *device) take(ctx context.Context, publish devices.Publisher, all *scrap
 		}
 	}
 	if d.series != nil {
-		folders, more, err := d.series.take(ctx, publish, all, now, keep)
+		folders, more, err := d.series.publishScrape(ctx, publish, all, now, keep)
 		if err != nil {
 			return nil, 0, err
 		}

@@ -19,10 +19,10 @@ const Kind = "prometheus"
 
 // Limits of one device.
 const (
-	MaxSeries  = 20_000    // the highest value of max_series
-	maxBody    = 64 << 20  // maximum size after decompression
-	maxParts   = 1_000_000 // lines and labels of a scrape: each takes up to 350 bytes once it is read, however short it is
-	mostFilter = 100
+	MaxSeries      = 20_000    // the highest value of max_series
+	maxBody        = 64 << 20  // maximum size after decompression
+	maxParts       = 1_000_000 // lines and labels of a scrape; each takes up to 350 bytes once parsed, however short it is
+	maxFilterNames = 100
 )
 
 // Profiles is where the driver finds device profiles.
@@ -111,7 +111,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{
+	dev := &device{
 		url: target.String(), token: s["token"].Text(), user: s["user"].Text(), password: s["password"].Text(), shape: schema,
 		accept: acceptText, honorTimestamps: s["honor_timestamps"].Bool(),
 		client: httpclient.New(httpclient.Config{
@@ -119,20 +119,20 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 			KeepAlive: devices.MaxPollInterval, // the connection is kept from one scrape to the next
 		}),
 	}
-	if made.target, err = targetOf(s, target); err != nil {
+	if dev.target, err = targetOf(s, target); err != nil {
 		return nil, err
 	}
 	if name := s["profile"].Text(); name != "" {
-		if err := d.profiled(made, name); err != nil || !s["keep_series"].Bool() && !made.points.plan.keepSeries {
-			return made, err
+		if err := d.profiled(dev, name); err != nil || !s["keep_series"].Bool() && !dev.points.plan.keepSeries {
+			return dev, err
 		}
-	} else if made.detection = newDetection(d.Profiles); made.detection != nil {
-		made.shape = nil
+	} else if dev.detection = newDetection(d.Profiles); dev.detection != nil {
+		dev.shape = nil
 	}
-	return made, made.unprofiled(s)
+	return dev, dev.unprofiled(s)
 }
 
-func (d Driver) profiled(made *device, name string) error {
+func (d Driver) profiled(dev *device, name string) error {
 	if d.Profiles == nil {
 		return devices.BadSetting("profile", "this node has no profiles")
 	}
@@ -144,29 +144,29 @@ func (d Driver) profiled(made *device, name string) error {
 	if !ok {
 		return devices.BadSetting("profile", "the profile %s was not made for this driver", name)
 	}
-	made.shape = p.Schema(schema)
-	made.points = newProfiled(plan)
-	made.FixedChecks = p.Checks
+	dev.shape = p.Schema(schema)
+	dev.points = newProfiled(plan)
+	dev.FixedChecks = p.Checks
 	if plan.utf8 {
-		made.accept = acceptUTF8
+		dev.accept = acceptUTF8
 	}
 	return nil
 }
 
 func (d *device) unprofiled(s devices.Settings) error {
-	most := s["max_series"].Int64()
-	if most < 1 || most > MaxSeries {
-		return devices.BadSetting("max_series", "%d is outside of 1 to %d", most, MaxSeries)
+	limit := s["max_series"].Int64()
+	if limit < 1 || limit > MaxSeries {
+		return devices.BadSetting("max_series", "%d is outside of 1 to %d", limit, MaxSeries)
 	}
 	f, err := parseFilter(s["metrics"].Text())
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(f.take, func(p string) bool { return needsUTF8(wildcards.Replace(p)) }) {
+	if slices.ContainsFunc(f.include, func(p string) bool { return needsUTF8(wildcards.Replace(p)) }) {
 		d.accept = acceptUTF8
 	}
-	d.series = newEverything(f, int(most), d.target)
-	if check := leftOutCheck(most); !slices.ContainsFunc(d.FixedChecks, func(c profiles.DeviceCheck) bool { return c.Name == check.Name }) {
+	d.series = newSeriesView(f, int(limit), d.target)
+	if check := leftOutCheck(limit); !slices.ContainsFunc(d.FixedChecks, func(c profiles.DeviceCheck) bool { return c.Name == check.Name }) {
 		d.FixedChecks = append(slices.Clip(d.FixedChecks), check)
 	}
 	return nil
@@ -175,11 +175,11 @@ func (d *device) unprofiled(s devices.Settings) error {
 // Checks lists the driver's own check.
 func (Driver) Checks() []profiles.DeviceCheck { return []profiles.DeviceCheck{leftOutCheck(MaxSeries)} }
 
-// leftOutCheck warns of a target that has more series than are kept. Its delay outlasts the storing of
-// a new target's series, which count as left out meanwhile.
-func leftOutCheck(most int64) profiles.DeviceCheck {
+// leftOutCheck warns of a target that has more series than max_series. Its delay is longer than it takes
+// to store a new target's series, which count as left out until then.
+func leftOutCheck(limit int64) profiles.DeviceCheck {
 	return profiles.DeviceCheck{
-		Name: "series-left-out", Variable: "left_out", Warning: profiles.Level{When: fmt.Sprintf("value > 0 && vars.series > %d", most)},
+		Name: "series-left-out", Variable: "left_out", Warning: profiles.Level{When: fmt.Sprintf("value > 0 && vars.series > %d", limit)},
 		Delay: 10 * time.Minute, Live: true, Message: "{device}: {value} of {vars.series} series are left out",
 		Description: "The target has more series than max_series, so queries and rules do not see them all. Raise it, or narrow metrics.",
 	}
@@ -192,13 +192,13 @@ var wildcards = strings.NewReplacer("*", "_", "?", "_", "[", "_", "]", "_", "^",
 func needsUTF8(name string) bool { return escaped(name) != name }
 
 // filter chooses metrics by name.
-type filter struct{ take, leave []string }
+type filter struct{ include, exclude []string }
 
 func parseFilter(text string) (filter, error) {
 	var f filter
 	parts := strings.Split(text, ",")
-	if len(parts) > mostFilter {
-		return f, devices.BadSetting("metrics", "%d names are given, at most %d can be", len(parts), mostFilter)
+	if len(parts) > maxFilterNames {
+		return f, devices.BadSetting("metrics", "%d names are given, at most %d can be", len(parts), maxFilterNames)
 	}
 	for _, part := range parts {
 		part = strings.TrimSpace(part)
@@ -207,18 +207,20 @@ func parseFilter(text string) (filter, error) {
 			return f, devices.BadSetting("metrics", "%.80q is neither a name nor a name with *", part)
 		}
 		if leave {
-			f.leave = append(f.leave, pattern)
+			f.exclude = append(f.exclude, pattern)
 		} else {
-			f.take = append(f.take, pattern)
+			f.include = append(f.include, pattern)
 		}
 	}
-	if len(f.take) == 0 {
-		f.take = []string{"*"}
+	if len(f.include) == 0 {
+		f.include = []string{"*"}
 	}
 	return f, nil
 }
 
-func (f *filter) takes(name string) bool { return matches(f.take, name) && !matches(f.leave, name) }
+func (f *filter) includes(name string) bool {
+	return matches(f.include, name) && !matches(f.exclude, name)
+}
 
 func matches(patterns []string, name string) bool {
 	name = strings.ReplaceAll(name, "/", "\x00") // path.Match's * stops at a slash

@@ -11,15 +11,15 @@ import (
 	"banyan/model"
 )
 
-// everything shows a folder for each metric, and a context for each series in it.
-type everything struct {
-	filter filter
-	most   int
-	target *target
+// seriesView shows a whole scrape: a folder for each metric, and a context for each series in it.
+type seriesView struct {
+	filter    filter
+	maxSeries int
+	target    *target
 
 	shown   map[string]*shownFamily // by metric
 	namer   devices.Namer
-	inOrder int // repeated samples of this scrape that were not dropped after all
+	inOrder int // repeated samples of this scrape that were published instead of dropped
 
 	placement
 }
@@ -33,15 +33,16 @@ type placement struct {
 	unsettled bool // the next scrape must be placed too, even if it has the same layout
 }
 
-func newEverything(f filter, most int, t *target) *everything {
-	return &everything{filter: f, most: most, target: t, shown: map[string]*shownFamily{}}
+func newSeriesView(f filter, limit int, t *target) *seriesView {
+	return &seriesView{filter: f, maxSeries: limit, target: t, shown: map[string]*shownFamily{}}
 }
 
-// minStoreTime is the least time that a poll may spend on the contexts of new metrics.
+// minStoreTime is the minimum time that a poll may spend on the contexts of new metrics.
 const minStoreTime = 8 * time.Second
 
-// take publishes a scrape, and returns the segments of its folders, which are none of those that are taken.
-func (e *everything) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time, taken []string) (folders []string, leftOut int, err error) {
+// publishScrape publishes a scrape, and returns the segments of its folders. taken lists the segments
+// that it must not use.
+func (e *seriesView) publishScrape(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time, taken []string) (folders []string, leftOut int, err error) {
 	e.inOrder = 0
 	if !all.repeated {
 		err = e.place(ctx, publish, all, now, taken)
@@ -51,18 +52,18 @@ func (e *everything) take(ctx context.Context, publish devices.Publisher, all *s
 	return e.folders, e.leftOut, err
 }
 
-// place makes the contexts of a new layout, and publishes to them. It leaves new metrics to the next
-// poll when that is nearly due: storing hundreds of new targets takes minutes, in which they must
-// still be scraped.
-func (e *everything) place(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time, taken []string) error {
+// place creates the contexts for a new layout, and publishes to them. When the next poll is nearly due, it
+// leaves the remaining new metrics to that poll. Storing hundreds of new targets takes minutes, and they
+// must still be scraped in the meantime.
+func (e *seriesView) place(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time, taken []string) error {
 	e.placement = placement{}
 	if len(e.shown) == 0 {
 		e.namer.Restore(publish)
 	}
-	room, present := e.most, map[string]bool{}
+	capacity, present := e.maxSeries, map[string]bool{}
 	left := omitted{target: e.target}
 	batch := metricBatch{
-		everything: e, publisher: publish, values: all.values, now: now, left: &left,
+		seriesView: e, publisher: publish, values: all.values, now: now, left: &left,
 		storeTime: max(minStoreTime, devices.PaceOf(ctx).Interval()*4/5),
 	}
 	for _, segment := range taken {
@@ -71,12 +72,12 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 	}
 	for _, name := range slices.Sorted(maps.Keys(all.families)) {
 		f := all.families[name]
-		if !e.filter.takes(name) {
+		if !e.filter.includes(name) {
 			continue
 		}
-		list := f.series[:min(len(f.series), room)]
+		list := f.series[:min(len(f.series), capacity)]
 		left.add(f, f.series[len(list):])
-		if room -= len(list); len(list) == 0 {
+		if capacity -= len(list); len(list) == 0 {
 			continue
 		}
 		if err := ctx.Err(); err != nil {
@@ -125,7 +126,7 @@ func (o *outgoing) flush(publish devices.Publisher) {
 }
 
 // publish publishes the values of a scrape to the series that were placed for its layout.
-func (e *everything) publish(publish devices.Publisher, values []measurement, now model.Time, families ...*shownFamily) {
+func (e *seriesView) publish(publish devices.Publisher, values []measurement, now model.Time, families ...*shownFamily) {
 	o := outgoingPool.Get().(*outgoing)
 	for _, f := range families {
 		if f.repeats != nil {

@@ -13,10 +13,10 @@ func FuzzFilter(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text, name string) {
 		parsed, err := parseFilter(text)
-		if err == nil && len(parsed.take) == 0 {
+		if err == nil && len(parsed.include) == 0 {
 			t.Errorf("%q takes nothing", text)
 		}
-		_ = parsed.takes(name)
+		_ = parsed.includes(name)
 	})
 }
 
@@ -31,7 +31,7 @@ func FuzzScrape(f *testing.F) {
 			return
 		}
 		record := devicetest.NewRecorder(schema)
-		if _, _, err := newEverything(filter{take: []string{"*"}}, 100, nil).take(t.Context(), record, grouped(t, e), 1e18, nil); err != nil {
+		if _, _, err := newSeriesView(filter{include: []string{"*"}}, 100, nil).publishScrape(t.Context(), record, grouped(t, e), 1e18, nil); err != nil {
 			t.Error(err)
 		}
 		for _, complaint := range record.Complaints() {

@@ -124,7 +124,7 @@ func (p position) in(values []measurement) float64 {
 type positions struct{ at, value, sum position }
 
 // load takes the numbers of a series from a scrape.
-func (s *series) load(shape shapeOf, values []measurement) {
+func (s *series) load(shape metricShape, values []measurement) {
 	s.at = values[s.from.at].at
 	s.value = s.from.value.in(values)
 	s.sum = s.from.sum.in(values)
@@ -137,7 +137,7 @@ func (s *series) load(shape shapeOf, values []measurement) {
 	}
 }
 
-// remember keeps what the next scrape needs of one that was published, if it has the same layout.
+// remember keeps the parts of a published scrape that the next one can reuse if it has the same layout.
 func (d *device) remember(all *scraped) {
 	unsettled := d.series != nil && d.series.unsettled
 	if all.layout != (layout{}) && !unsettled {
@@ -149,7 +149,7 @@ func (d *device) remember(all *scraped) {
 func (d *device) decode(ctx context.Context, b *buffers, contentType string) (*scraped, error) {
 	var current layout
 	if isText(contentType) {
-		err := largeScrapes.inTurn(ctx, int64(b.body.Len()), func() error {
+		err := largeScrapes.withReservation(ctx, int64(b.body.Len()), func() error {
 			if err := largeScrapes.need(b.body.Len() - cap(b.text)); err != nil {
 				return err
 			}
@@ -167,7 +167,7 @@ func (d *device) decode(ctx context.Context, b *buffers, contentType string) (*s
 	}
 
 	var all *scraped
-	err := largeScrapes.inTurn(ctx, memoryToParse(b.body.Bytes(), contentType), func() (err error) {
+	err := largeScrapes.withReservation(ctx, memoryToParse(b.body.Bytes(), contentType), func() (err error) {
 		all, err = d.decodeChanged(b, contentType, current)
 		return err
 	})

@@ -38,7 +38,7 @@ const layoutProfile = `
 func newTranscript(t *testing.T, maxSeries int, honorTimestamps bool) *transcript {
 	r := &transcript{device: &device{url: "http://mock/", honorTimestamps: honorTimestamps, target: &target{labels: map[string]string{}}}}
 	r.client = &http.Client{Transport: r}
-	r.series = newEverything(filter{take: []string{"*"}, leave: []string{"hidden"}}, maxSeries, r.target)
+	r.series = newSeriesView(filter{include: []string{"*"}, exclude: []string{"hidden"}}, maxSeries, r.target)
 	r.points, _ = showProfile(t, layoutProfile)
 	return r
 }

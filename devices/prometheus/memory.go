@@ -9,13 +9,14 @@ import (
 )
 
 const (
-	// smallScrapeBytes of memory are never refused, so that a user's query fails no ordinary target.
+	// smallScrapeBytes is the size below which an allocation is never refused, so that a user's large query
+	// cannot make an ordinary target fail.
 	smallScrapeBytes = 8 << 20
 	// bytesPerSample is what parsing and grouping take, beside the text of names and labels.
 	bytesPerSample = 350
 	// samplesPerStep are handled between two measurements of the memory.
 	samplesPerStep = 8192
-	// sampleBytes and identityBytes are the least that a sample takes in a list, and in the index of group.
+	// sampleBytes and identityBytes are the minimum size of a sample in a list, and in the index of group.
 	sampleBytes, identityBytes = 64, 40
 	// protobufSampleBytes is the usual size of a sample in that format, which has no lines to count.
 	protobufSampleBytes = 50
@@ -38,9 +39,10 @@ func newScrapeMemory(memory memguard.Memory) *scrapeMemory {
 	}
 }
 
-// inTurn calls work, which is expected to allocate size bytes. Calls that do not fit together take turns.
-// An estimate refuses nothing: work calls need and step, which go by the memory that is really left.
-func (m *scrapeMemory) inTurn(ctx context.Context, size int64, work func() error) error {
+// withReservation calls work, which is expected to allocate size bytes. Calls that do not fit into memory
+// together wait for each other. The estimate never causes a failure: for that, work calls need and step,
+// which check the memory that is really left.
+func (m *scrapeMemory) withReservation(ctx context.Context, size int64, work func() error) error {
 	if size < smallScrapeBytes {
 		return work()
 	}
@@ -51,7 +53,7 @@ func (m *scrapeMemory) inTurn(ctx context.Context, size int64, work func() error
 	return work()
 }
 
-// need refuses an allocation that takes at least size bytes, unless that fits.
+// need returns an error if an allocation of size bytes does not fit into memory.
 func (m *scrapeMemory) need(size int) error {
 	if size < smallScrapeBytes {
 		return nil

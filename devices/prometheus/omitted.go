@@ -11,9 +11,9 @@ import (
 type omitted struct {
 	target    *target // nil if the labels are not known
 	count     int
-	postponed int // of those, the ones that only wait for a later poll
+	postponed int // how many of them only wait for a later poll
 	metrics   []string
-	labels    map[string]string // those of the target that all of them have
+	labels    map[string]string // the target's labels that all of them have
 }
 
 func (o *omitted) add(f *family, list []*series) {

@@ -35,8 +35,8 @@ type sample struct {
 	from   position
 	bound  string // le or quantile as it was written; the parser turns 1 into 1.0
 
-	// untouched is the sample before relabeling, if that has left its labels alone. Its context is
-	// named after those, so that adding rules does not give other series new contexts.
+	// untouched is the sample before relabeling, if relabeling did not change its labels. The context is
+	// named after those original labels, so that adding rules does not rename unaffected series.
 	untouched *sample
 }
 
@@ -60,7 +60,7 @@ type exposition struct {
 	helps   map[string]string
 
 	linewise bool    // it is in the text format, and no sample spans lines
-	target   *target // whose labels those of the samples replace; nil if they do not
+	target   *target // set if the samples' labels override this target's; otherwise nil
 }
 
 // isText reports whether a content type is read as the text format.
@@ -126,7 +126,7 @@ func parseAs(body []byte, contentType string) (*exposition, error) {
 }
 
 func (e *exposition) add(parser textparse.Parser) error {
-	if err := e.makeRoom(); err != nil {
+	if err := e.checkMemory(); err != nil {
 		return err
 	}
 	var all labels.Labels
@@ -156,8 +156,8 @@ func (e *exposition) add(parser textparse.Parser) error {
 	return nil
 }
 
-// makeRoom fails if the memory does not suffice for further samples.
-func (e *exposition) makeRoom() error {
+// checkMemory fails if there is not enough memory for further samples.
+func (e *exposition) checkMemory() error {
 	if len(e.samples) == cap(e.samples) { // the next one copies the list
 		if err := largeScrapes.need(len(e.samples) * sampleBytes); err != nil {
 			return err
@@ -182,8 +182,8 @@ func without(all labels.Labels, name string) labels.Labels {
 	return rest.Labels()
 }
 
-// tidy repairs what hand-written exporters get wrong in the text format and what changes no value: a
-// byte order mark, CRLF, indentation, and metadata that the parser would refuse the whole scrape for.
+// tidy repairs mistakes of hand-written exporters that do not affect any value: a byte order mark, CRLF,
+// indentation, and malformed metadata, for which the parser would reject the whole scrape.
 func tidy(body []byte) []byte {
 	clean := make([]byte, 0, len(body)+1)
 	for line := range bytes.Lines(bytes.TrimPrefix(body, []byte(byteOrderMark))) {
@@ -195,7 +195,7 @@ func tidy(body []byte) []byte {
 	return clean
 }
 
-// metadata is a comment as a well-formed HELP or TYPE line, or empty.
+// metadata rewrites a comment as a well-formed HELP or TYPE line. It returns "" for other comments.
 func metadata(comment string) string {
 	words := strings.Fields(strings.ToValidUTF8(comment, "?"))
 	if len(words) < 3 || !strings.HasPrefix(words[1], `"`) && !names.LegacyValidation.IsValidMetricName(words[1]) {

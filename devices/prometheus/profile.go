@@ -131,7 +131,7 @@ type profiled struct {
 	rows   []*shownRows
 	before counterReadings
 
-	optional bool // every point is, because nobody has asked for the profile
+	optional bool // all points are optional, because the profile was detected and not chosen
 }
 
 func newProfiled(p *plan) *profiled {
@@ -146,7 +146,7 @@ func (v *profiled) take(ctx context.Context, publish devices.Publisher, all *scr
 	r := round{all: all, before: v.before, after: counterReadings{}, now: now, optional: v.optional}
 	var own []devices.Update
 	for i, p := range v.plan.points {
-		own = append(own, r.reading(p, p.fitting(all), variablesOwn+i, p.Name, own))
+		own = append(own, r.reading(p, p.matchingSeries(all), variablesOwn+i, p.Name, own))
 	}
 	for i := range v.plan.tables {
 		if err := ctx.Err(); err != nil {
@@ -172,12 +172,12 @@ type round struct {
 // match is a series that fits a point.
 type match struct {
 	*series
-	shape shapeOf
+	shape metricShape
 }
 
-// fitting are the series of the point's metric that have all its labels. As in PromQL, a missing label
-// equals an empty one.
-func (p *point) fitting(all *scraped) []match {
+// matchingSeries returns the series of the point's metric that have all its labels. As in PromQL, a
+// missing label equals an empty one.
+func (p *point) matchingSeries(all *scraped) []match {
 	var found []match
 	f := all.find(p.keys.Metric)
 	for _, name := range p.keys.Formerly {
@@ -200,8 +200,8 @@ func (p *point) fitting(all *scraped) []match {
 
 var qualityMissing = model.Quality{Level: model.Bad, Reason: model.ReasonNotRead}
 
-// reading is a point's value out of the series that fit it. A point that is missing, or that several
-// series fit, has none. A sum is as old as its oldest part.
+// reading computes a point's value from the series that match it. The point has no value if none matches,
+// or if several do and it has neither sum nor highest. A sum has the timestamp of its oldest part.
 func (r *round) reading(p *point, found []match, variable int, name string, earlier []devices.Update) devices.Update {
 	u := devices.Update{Variable: variable, Source: r.now, Quality: qualityMissing}
 	if len(found) == 0 && (p.keys.Optional || r.optional) {
@@ -262,7 +262,7 @@ func (r *round) table(publish devices.Publisher, t *tablePlan, placed *shownRows
 
 	cells := map[string][][]match{}
 	for c, p := range t.columns {
-		for _, m := range p.fitting(r.all) {
+		for _, m := range p.matchingSeries(r.all) {
 			name, ok := t.rowOf(m.series)
 			if !ok || !t.shows(m.series) {
 				continue

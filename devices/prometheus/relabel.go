@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// relabel applies metric_relabel_configs to each sample. The labels of the resulting samples are their
-// differences from those of the target, in which an empty value removes one.
+// relabel applies metric_relabel_configs to each sample. Each resulting sample stores only the labels that
+// differ from the target's, and an empty value means that the target's label is removed.
 func (t *target) relabel(e *exposition) (*exposition, error) {
 	out := &exposition{target: t, values: e.values, types: map[string]names.MetricType{}, helps: map[string]string{}}
 	set := labels.NewBuilder(labels.EmptyLabels())
@@ -69,7 +69,7 @@ func (t *target) relabelSample(set *labels.Builder, sent *sample) (s sample, kee
 	return s, true, nil
 }
 
-// differences returns the labels that give all, if they are merged with the target's and honored.
+// differences returns the labels that, when they override the target's, give exactly all.
 func (t *target) differences(all labels.Labels) labels.Labels {
 	own := all.Map()
 	for name, value := range t.labels {

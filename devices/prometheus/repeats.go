@@ -7,8 +7,8 @@ import (
 	"banyan/model"
 )
 
-// repeats leads from a sample to the next one of its scrape that has the same name and labels. It is
-// nil for nearly all metrics.
+// repeats maps a sample to the next sample in the same scrape with the same name and labels. It is nil for
+// nearly all metrics.
 type repeats map[position]position
 
 func (r *repeats) add(before, next position) {
@@ -28,20 +28,21 @@ func (r repeats) advance(positions []position) (found bool) {
 	return found
 }
 
-// publishEarlier handles a series that a scrape has several times. Of its samples with ascending
-// timestamps it publishes all but the last, which it puts in the place of the first in values. It
-// returns how many repeats were in order. Those of a histogram or summary count only if they are whole.
-func (f *shownFamily) publishEarlier(one *shownSeries, values []measurement, now model.Time) (inOrder int) {
-	first := one.positions()
+// publishEarlier handles a series that occurs several times in one scrape. It considers the samples whose
+// timestamps ascend, and publishes all but the last. It copies the last over the first in values, for the
+// caller to publish. It returns how many repeated samples were in order. The repeats of a histogram or
+// summary count only if all its samples are repeated.
+func (f *shownFamily) publishEarlier(entry *shownSeries, values []measurement, now model.Time) (inOrder int) {
+	first := entry.positions()
 	for next := slices.Clone(first); f.repeats.advance(next); {
-		at, nextAt := cmp.Or(values[one.from.at].at, now), values[next[0]].at
+		at, nextAt := cmp.Or(values[entry.from.at].at, now), values[next[0]].at
 		mixed := slices.ContainsFunc(next, func(p position) bool { return values[p].at != nextAt })
 		if nextAt <= at || mixed {
 			continue
 		}
 
-		if at > one.published { // a sample that is served again must not take the live value back
-			one.to.Publish(one.readings(nil, f.shape, values, now))
+		if at > entry.published { // a sample that is served again must not replace a newer live value
+			entry.to.Publish(entry.readings(nil, f.shape, values, now))
 		}
 		for i, p := range first {
 			values[p] = values[next[i]]
@@ -51,11 +52,11 @@ func (f *shownFamily) publishEarlier(one *shownSeries, values []measurement, now
 	return inOrder
 }
 
-// positions returns those of the samples of a series, without repeats.
-func (one *shownSeries) positions() []position {
-	all := []position{one.from.at, one.from.value, one.from.sum}
-	if one.steps != nil {
-		for _, s := range one.steps.all {
+// positions returns the positions of a series' samples, without repeats.
+func (entry *shownSeries) positions() []position {
+	all := []position{entry.from.at, entry.from.value, entry.from.sum}
+	if entry.steps != nil {
+		for _, s := range entry.steps.all {
 			all = append(all, s.from)
 		}
 	}

@@ -26,7 +26,7 @@ const maxHelpBytes = 500
 // schemaKey is everything that schemaOf depends on.
 type schemaKey struct {
 	name, help, declared, steps string
-	shape                       shapeOf
+	shape                       metricShape
 	named                       bool
 }
 
@@ -50,7 +50,8 @@ func sharedSchema(f *family, named bool, steps []string) *model.Schema {
 	return s
 }
 
-// schemaOf returns the schema of a series. One that is named has its metric's name and its labels.
+// schemaOf returns the schema of a series. If named is set, it has the settings that hold the metric's name
+// and labels for PromQL.
 func schemaOf(f *family, named bool, steps []string) *model.Schema {
 	help := f.help
 	if help == "" {

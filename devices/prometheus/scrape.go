@@ -71,7 +71,7 @@ func (b *buffers) read(ctx context.Context, response *http.Response) error {
 		free := b.body.AvailableBuffer()
 		n, err := from.Read(free[:cap(free)])
 		b.body.Write(free[:n])
-		if err == io.EOF { // a wrapped one is a connection that broke
+		if err == io.EOF { // not errors.Is: a wrapped EOF means that the connection broke
 			return nil
 		} else if err != nil {
 			return err
@@ -86,8 +86,8 @@ func (b *buffers) grow(ctx context.Context) error {
 	if size >= maxBody {
 		size = maxBody + 1 // the byte that shows a body to be too long must not cost another copy
 	}
-	return largeScrapes.inTurn(ctx, int64(size), func() error {
-		if err := largeScrapes.need(b.body.Len()); err != nil { // the rest is filled when the old copy is garbage
+	return largeScrapes.withReservation(ctx, int64(size), func() error {
+		if err := largeScrapes.need(b.body.Len()); err != nil { // the old copy is garbage by the time the rest is filled
 			return err
 		}
 		b.body = *bytes.NewBuffer(append(make([]byte, 0, size), b.body.Bytes()...))

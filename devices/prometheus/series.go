@@ -14,14 +14,14 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// shapeOf is the type of a metric.
-type shapeOf uint8
+// metricShape is the type of a metric.
+type metricShape uint8
 
 const (
-	shapeValue     shapeOf = iota // one number that goes up and down
-	shapeCounter                  // a number that only increases
-	shapeHistogram                // buckets
-	shapeSummary                  // quantiles
+	shapeValue     metricShape = iota // one number that goes up and down
+	shapeCounter                      // a number that only increases
+	shapeHistogram                    // buckets
+	shapeSummary                      // quantiles
 )
 
 // scraped is one scrape, grouped into metrics.
@@ -34,7 +34,7 @@ type scraped struct {
 	kept    int                // samples after relabeling
 	added   int                // those of them that the scrape before did not have
 
-	repeated   bool // it has the layout of the scrape before, was not parsed, and lacks the fields below
+	repeated   bool // it has the layout of the previous scrape, so it was not parsed and lacks the fields below
 	families   map[string]*family
 	samples    []sample
 	byName     map[string][]*sample // by escaped name; made when search needs it
@@ -46,7 +46,7 @@ type scraped struct {
 // text format and in OpenMetrics.
 type family struct {
 	name, help string
-	shape      shapeOf
+	shape      metricShape
 	declared   names.MetricType // empty without a TYPE line
 	series     []*series        // ordered by name
 	byLabels   map[string]*series
@@ -117,7 +117,7 @@ func (e *exposition) group() (*scraped, error) {
 var identitySeed = maphash.MakeSeed()
 
 // classify finds the family of a sample, and the name under which its metadata was declared.
-func (e *exposition) classify(sample string) (name, declared string, shape shapeOf) {
+func (e *exposition) classify(sample string) (name, declared string, shape metricShape) {
 	if typ, known := e.types[sample]; known {
 		return sample, sample, shapeOfType(typ)
 	}
@@ -135,7 +135,7 @@ func (e *exposition) classify(sample string) (name, declared string, shape shape
 	return sample, sample, shapeValue
 }
 
-func shapeOfType(typ names.MetricType) shapeOf {
+func shapeOfType(typ names.MetricType) metricShape {
 	switch typ {
 	case names.MetricTypeCounter:
 		return shapeCounter
@@ -147,7 +147,7 @@ func shapeOfType(typ names.MetricType) shapeOf {
 	return shapeValue
 }
 
-// add takes a sample whose name is the family's plus suffix; false if it has no place there.
+// add adds a sample whose name is the family's plus suffix. It returns false if the sample does not fit.
 func (f *family) add(s *sample, suffix string) bool {
 	switch {
 	case f.shape < shapeHistogram, suffix == "_count", suffix == "_gcount":
@@ -171,13 +171,13 @@ func (f *family) add(s *sample, suffix string) bool {
 }
 
 // seriesOf finds or adds the series of a sample. step is the label of a bucket or quantile, or empty.
-func (f *family) seriesOf(of *sample, step string) *series {
-	l := without(of.labels, step)
+func (f *family) seriesOf(smp *sample, step string) *series {
+	l := without(smp.labels, step)
 	key := string(l.Bytes(nil))
 	s := f.byLabels[key]
 	if s == nil {
-		name := nameOf(without(cmp.Or(of.untouched, of).labels, step))
-		s = &series{name: name, labels: l, from: positions{at: of.from, value: absent, sum: absent}}
+		name := nameOf(without(cmp.Or(smp.untouched, smp).labels, step))
+		s = &series{name: name, labels: l, from: positions{at: smp.from, value: absent, sum: absent}}
 		f.byLabels[key], f.series = s, append(f.series, s)
 	}
 	return s
@@ -221,7 +221,7 @@ func (s *series) label(name string) (string, bool) {
 	return s.labels.Get(name), s.labels.Has(name)
 }
 
-// escaped is a name as a target sends it that does not speak UTF-8 names.
+// escaped returns a name as a target without support for UTF-8 names would send it.
 func escaped(name string) string { return names.EscapeName(name, names.UnderscoreEscaping) }
 
 // find returns the metric family for a name in a profile, or an empty one. The name can also be
@@ -262,7 +262,7 @@ func (all *scraped) search(name string) *family {
 
 // quantile returns a summary's quantile as sent, or estimates a histogram's as PromQL's
 // histogram_quantile does. It is NaN if there is none.
-func (s *series) quantile(shape shapeOf, q float64) float64 {
+func (s *series) quantile(shape metricShape, q float64) float64 {
 	if shape == shapeSummary {
 		if at := slices.IndexFunc(s.steps, func(t step) bool { return t.bound == q }); at >= 0 {
 			return s.steps[at].value

@@ -15,8 +15,8 @@ import (
 // metrics have one series, and the smallest map has room for eight.
 type shownFamily struct {
 	rows    devices.Rows
-	shape   shapeOf
-	placed  bool // rows has exactly these series; an error leaves that open
+	shape   metricShape
+	placed  bool // rows has exactly these series; false after an error
 	schemas []keyedSchema
 	repeats repeats
 	series  []shownSeries // ordered by name
@@ -34,29 +34,30 @@ type shownSeries struct {
 	to     devices.Publisher
 	from   positions
 	named  bool // its context has its labels, so they are not kept here
-	// countless is set if relabeling may have dropped the count, for which no bucket must then stand in.
+	// countless is set if relabeling may have dropped the count. The +Inf bucket must then not replace it.
 	countless bool
 	counter   counterReading
 	published model.Time  // the time of its last readings
 	steps     *shownSteps // nil without buckets or quantiles
 }
 
+// shownSteps holds the buckets or quantiles of a series.
 type shownSteps struct {
 	all   []step
-	named []position // of those that are variables
+	named []position // the positions of the steps that are variables
 
-	// lost names further variables, which the series no longer has. They stay for keepLostFor,
-	// because a query that does not see that scrape yet must still find them.
+	// lost names the variables of steps that the series no longer has. They stay for keepLostFor, because
+	// a query that does not see the latest scrape yet must still find them.
 	lost   []string
 	lostAt time.Time
 }
 
 const keepLostFor = 5 * time.Second
 
-func hasLostSteps(one shownSeries) bool { return one.steps != nil && len(one.steps.lost) > 0 }
+func hasLostSteps(entry shownSeries) bool { return entry.steps != nil && len(entry.steps.lost) > 0 }
 
-// keepLost takes the steps of the last layout, and adds those that are lost to the names of the new ones.
-func (s *shownSteps) keepLost(before *shownSteps, shape shapeOf, names []string) []string {
+// keepLost compares the steps with those of the last layout, and appends the names of lost ones to names.
+func (s *shownSteps) keepLost(before *shownSteps, shape metricShape, names []string) []string {
 	if before == nil {
 		return names
 	}
@@ -76,8 +77,8 @@ func (s *shownSteps) keepLost(before *shownSteps, shape shapeOf, names []string)
 	return append(names, s.lost...)
 }
 
-// place gives each series its context. It returns those that PromQL does not get whole, because they
-// exceed a limit.
+// place gives each series its context. It returns the series that are not fully available to PromQL
+// because they exceed a limit.
 func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family, list []*series) (leftOut []*series, err error) {
 	if f.shape != metric.shape {
 		*f = shownFamily{rows: f.rows, shape: metric.shape}
@@ -88,21 +89,21 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 	encoded := make([]string, len(list)) // the labels of those that were not named yet
 	stores := devices.StoresSeries(publish)
 	for i, s := range list {
-		one, before := f.successor(s)
-		if stores && !one.named {
-			encoded[i], one.named = t.labelsOf(s.labels), true
+		entry, before := f.successor(s)
+		if stores && !entry.named {
+			encoded[i], entry.named = t.labelsOf(s.labels), true
 		}
 		if len(encoded[i]) > maxSeriesLabelBytes || len(metric.name) > model.MaxPathBytes || len(s.steps) > maxSteps {
-			encoded[i], one.named = "", false
+			encoded[i], entry.named = "", false
 			leftOut = append(leftOut, s)
 		}
-		if one.named && one.steps != nil {
-			one.steps.named, stepNames[i] = s.namedSteps(f.shape)
-			stepNames[i] = one.steps.keepLost(before, f.shape, stepNames[i])
+		if entry.named && entry.steps != nil {
+			entry.steps.named, stepNames[i] = s.namedSteps(f.shape)
+			stepNames[i] = entry.steps.keepLost(before, f.shape, stepNames[i])
 		}
 
-		one.countless = stores && len(t.rules) > 0 && s.from.value == absent
-		shown[i] = one
+		entry.countless = stores && len(t.rules) > 0 && s.from.value == absent
+		shown[i] = entry
 	}
 	f.assignSchemas(metric, shown, stepNames)
 
@@ -127,8 +128,8 @@ func sameContext(a, b shownSeries) bool { return a.name == b.name && a.schema ==
 func (f *shownFamily) placeRows(publish devices.Publisher, metric *family, shown []shownSeries, encoded []string) error {
 	rows := make([]devices.Row, len(shown))
 	for i := range shown {
-		one := &shown[i]
-		rows[i] = devices.Row{Name: cmp.Or(one.name, "value"), Label: cmp.Or(one.name, metric.name), Schema: one.schema, Labels: encoded[i]}
+		entry := &shown[i]
+		rows[i] = devices.Row{Name: cmp.Or(entry.name, "value"), Label: cmp.Or(entry.name, metric.name), Schema: entry.schema, Labels: encoded[i]}
 	}
 
 	to, err := f.rows.Place(publish, rows)
@@ -188,48 +189,48 @@ func (f *shownFamily) assignSchemas(metric *family, shown []shownSeries, stepNam
 const maxSteps = 500
 
 // namedSteps returns the buckets or quantiles that the target sent, and the names of their variables.
-func (s *series) namedSteps(shape shapeOf) (steps []position, names []string) {
+func (s *series) namedSteps(shape metricShape) (steps []position, names []string) {
 	label := "le"
 	if shape == shapeSummary {
 		label = "quantile"
 	}
-	for _, one := range s.steps {
-		name := devices.StepVariable(label, one.label)
-		if _, back := devices.StepOf(name); back != one.label || len(name) > 64 || model.CheckName(name) != nil {
-			name = devices.StepVariable(label, strconv.FormatFloat(one.bound, 'g', -1, 64))
+	for _, entry := range s.steps {
+		name := devices.StepVariable(label, entry.label)
+		if _, back := devices.StepOf(name); back != entry.label || len(name) > 64 || model.CheckName(name) != nil {
+			name = devices.StepVariable(label, strconv.FormatFloat(entry.bound, 'g', -1, 64))
 		}
-		if one.label != "" && !slices.Contains(names, name) {
-			steps, names = append(steps, one.from), append(names, name)
+		if entry.label != "" && !slices.Contains(names, name) {
+			steps, names = append(steps, entry.from), append(names, name)
 		}
 	}
 	return steps, names
 }
 
 // readings appends the updates of a series in a scrape to a list, and advances its counter.
-func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []measurement, now model.Time) []devices.Update {
+func (entry *shownSeries) readings(list []devices.Update, shape metricShape, values []measurement, now model.Time) []devices.Update {
 	var steps shownSteps
-	if one.steps != nil {
-		steps = *one.steps
+	if entry.steps != nil {
+		steps = *entry.steps
 	}
-	s := series{from: one.from, steps: steps.all}
+	s := series{from: entry.from, steps: steps.all}
 	s.load(shape, values)
 	at := s.time(now)
 	if time.Duration(at-now) <= devices.MaxSampleAhead {
-		one.published = at
+		entry.published = at
 	}
 
 	first := len(list)
 	list = append(list, reading(seriesValue, s.value))
 	switch shape {
 	case shapeCounter:
-		one.counter = one.counter.next(s.value, at)
-		list = append(list, reading(seriesRate, one.counter.rate))
+		entry.counter = entry.counter.next(s.value, at)
+		list = append(list, reading(seriesRate, entry.counter.rate))
 	case shapeHistogram, shapeSummary:
 		list = append(list, reading(histogramSum, s.sum))
 		for i, q := range []float64{0.5, 0.9, 0.99} {
 			list = append(list, reading(histogramP50+i, s.quantile(shape, q)))
 		}
-		one.markAbsent(list[first:])
+		entry.markAbsent(list[first:])
 	}
 	for _, from := range steps.named {
 		list = append(list, devices.Update{Variable: len(list) - first, Value: model.Float64(from.in(values))})
@@ -244,16 +245,16 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 	return list
 }
 
-// markAbsent keeps a count or a sum that the scrape lacks from being taken for NaN in PromQL.
-func (one *shownSeries) markAbsent(updates []devices.Update) {
-	if !one.named {
+// markAbsent marks a count or sum that the scrape lacks as absent, so that PromQL does not see NaN.
+func (entry *shownSeries) markAbsent(updates []devices.Update) {
+	if !entry.named {
 		return
 	}
 
-	if one.countless || one.from.value == absent && updates[seriesValue].Value.IsNone() {
+	if entry.countless || entry.from.value == absent && updates[seriesValue].Value.IsNone() {
 		updates[seriesValue] = devices.Update{Variable: seriesValue, Quality: devices.QualityAbsent}
 	}
-	if one.from.sum == absent {
+	if entry.from.sum == absent {
 		updates[histogramSum] = devices.Update{Variable: histogramSum, Quality: devices.QualityAbsent}
 	}
 }

@@ -131,8 +131,8 @@ func (t *target) merge(own labels.Labels, honor bool) map[string]string {
 	return all
 }
 
-// distinguishing returns the labels that tell a sample from the others of its scrape. t is nil if they
-// cannot replace the target's. To PromQL, an empty label is none.
+// distinguishing returns the labels that distinguish a sample from the others in its scrape. t is nil if
+// the sample's labels cannot override the target's. In PromQL, an empty label equals a missing one.
 func (t *target) distinguishing(own labels.Labels) labels.Labels {
 	if t == nil {
 		return own.WithoutEmpty()

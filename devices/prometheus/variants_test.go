@@ -59,7 +59,7 @@ func expect(t *testing.T, record *devicetest.Recorder, wants ...string) {
 var unknown = fmt.Sprint(model.Value{}, " ", model.QualityNotRead)
 
 func showAll() (view, *devicetest.Recorder) {
-	return &device{series: newEverything(filter{take: []string{"*"}}, 100, nil)}, devicetest.NewRecorder(schema)
+	return &device{series: newSeriesView(filter{include: []string{"*"}}, 100, nil)}, devicetest.NewRecorder(schema)
 }
 
 func showProfile(t *testing.T, points string) (*profiled, *devicetest.Recorder) {
