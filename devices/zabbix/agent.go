@@ -30,7 +30,7 @@ const (
 	maxReply = 4 << 20
 )
 
-// refusal is why one key has no value, although the agent is in order.
+// refusal says why one key has no value, although the agent itself works.
 type refusal struct {
 	reason model.Reason
 	text   string

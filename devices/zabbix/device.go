@@ -17,12 +17,12 @@ type device struct {
 	agent       agent
 	secrets     secrets
 	host        string              // of the address
-	chosen      []*profiles.Profile // nil stands for the default one, which the operating system chooses
+	chosen      []*profiles.Profile // a nil entry stands for the default profile, which depends on the operating system
 	maxRows     int
 	processes   []string
 	processRows *devices.Rows
 
-	profile  atomic.Pointer[inUse] // nil until it is detected
+	profile  atomic.Pointer[mergedProfile] // nil until it is detected
 	tables   []tableState
 	counters map[string]counter // of the last poll, if it succeeded
 }
@@ -33,7 +33,7 @@ var (
 	_ devices.Paced   = (*device)(nil)
 )
 
-// use merges the chosen profiles, with system for the default one.
+// use merges the chosen profiles. system replaces the entry for the default profile.
 func (d *device) use(system *profiles.Profile) {
 	list := slices.Clone(d.chosen)
 	if at := slices.Index(list, nil); at >= 0 {
@@ -77,7 +77,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	r := &round{agent: &d.agent, secrets: d.secrets, host: d.host, replies: map[string]*reply{}, before: d.counters, after: map[string]counter{}}
 	r.builtin = len(d.chosen) == 1 && d.chosen[0] == nil
 	d.counters = nil
-	if err := d.greet(ctx, r); err != nil {
+	if err := d.checkAgent(ctx, r); err != nil {
 		return err
 	}
 	var own []devices.Update
@@ -111,8 +111,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
-// greet checks that the agent answers, and chooses the default profile.
-func (d *device) greet(ctx context.Context, r *round) error {
+// checkAgent checks that the agent answers, and chooses the default profile.
+func (d *device) checkAgent(ctx context.Context, r *round) error {
 	if err := r.ping(ctx); err != nil || !slices.Contains(d.chosen, nil) {
 		return err
 	}

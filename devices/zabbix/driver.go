@@ -118,28 +118,28 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{agent: agent{address: endpoint.String()}, host: endpoint.Host, maxRows: int(s["max_rows"].Int64()), processRows: devices.ProcessRows()}
-	if made.agent.commands, err = allowedCommands(s[settingCommands].Text(), endpoint); err != nil {
+	dev := &device{agent: agent{address: endpoint.String()}, host: endpoint.Host, maxRows: int(s["max_rows"].Int64()), processRows: devices.ProcessRows()}
+	if dev.agent.commands, err = allowedCommands(s[settingCommands].Text(), endpoint); err != nil {
 		return nil, err
 	}
-	if made.secrets, err = parseSecrets(s[settingSecrets].Text()); err != nil {
+	if dev.secrets, err = parseSecrets(s[settingSecrets].Text()); err != nil {
 		return nil, err
 	}
 	if s["tls"].Bool() {
-		if made.agent.tls, err = devices.ClientTLS(s, endpoint.Host); err != nil {
+		if dev.agent.tls, err = devices.ClientTLS(s, endpoint.Host); err != nil {
 			return nil, err
 		}
 	}
-	if made.processes, err = devices.WatchedNames(s, devices.SettingWatchProcesses); err != nil {
+	if dev.processes, err = devices.WatchedNames(s, devices.SettingWatchProcesses); err != nil {
 		return nil, err
 	}
-	if made.chosen, err = d.choose(s[devices.SettingProfile].Text()); err != nil {
+	if dev.chosen, err = d.choose(s[devices.SettingProfile].Text()); err != nil {
 		return nil, err
 	}
-	if !slices.Contains(made.chosen, nil) {
-		made.use(nil)
+	if !slices.Contains(dev.chosen, nil) {
+		dev.use(nil)
 	}
-	return made, nil
+	return dev, nil
 }
 
 // choose returns the profiles that the setting lists, with nil for the default one.
@@ -165,8 +165,8 @@ func (d Driver) choose(setting string) (chosen []*profiles.Profile, err error) {
 	return chosen, nil
 }
 
-// allowedCommands reads the lines "ADDRESS KEY". Each names the agent because address can be set
-// over a link, which must not move a command to another host.
+// allowedCommands reads the lines "ADDRESS KEY". Each line names the agent because the setting address can
+// be changed over a federation link, and that must not redirect a command to another host.
 func allowedCommands(text string, agent devices.Endpoint) (keys []string, err error) {
 	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line == "" {

@@ -41,7 +41,7 @@ func (f format) decode(reply string) (any, error) {
 	return decodeJSON(text)
 }
 
-// documents holds the reply that was decoded last, since many points in a row select from one.
+// documents caches the reply that was decoded last, since consecutive points often select from the same one.
 type documents struct {
 	reply, cut string
 	csv, xml   bool

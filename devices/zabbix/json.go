@@ -17,8 +17,8 @@ const maxJSONValues = 200_000
 // path selects one value in a JSON document.
 type path []step
 
-// step is a member name or an array index, or with where the first element of an array that passes
-// all tests. Texts may contain discovery macros.
+// step is one step of a path: a member name or an array index. If where is set, it selects the first array
+// element that passes all tests. Texts may contain discovery macros.
 type step struct {
 	text  string
 	where []equality

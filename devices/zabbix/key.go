@@ -30,7 +30,9 @@ type key struct {
 	text, name string
 	parameters []span
 	secrets    []string // the secret macros among them
-	host       string   // what replaces hostMacro; the macro itself until a device asks, and empty if the profile does not declare it
+	// host replaces hostMacro. It is the macro itself until a device sends the key, and empty if the profile
+	// does not declare the macro.
+	host string
 }
 
 // span is where a parameter stands in the key's text, with its quotes.

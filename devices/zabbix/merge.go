@@ -9,29 +9,29 @@ import (
 	"banyan/profiles"
 )
 
-// inUse is the profiles of a device as one.
-type inUse struct {
+// mergedProfile combines all profiles of a device.
+type mergedProfile struct {
 	profiles.Profile
 	parts  [][]profiles.Point // the points by profile, because compute refers to positions
 	system *profiles.Profile  // the default profile among them, or nil
 	shape  *model.Schema
 }
 
-// merge combines profiles. Templates are written apart, so two can have a point "version" or a check
-// "service-is-down" that mean different things. The later one then gets its profile's name in front.
-func merge(list []*profiles.Profile) *inUse {
-	all, taken := &inUse{}, map[string]bool{}
+// merge combines profiles. Templates are written independently, so two can both have a point "version" or a
+// check "service-is-down" with different meanings. The later one then gets its profile's name as a prefix.
+func merge(list []*profiles.Profile) *mergedProfile {
+	all, taken := &mergedProfile{}, map[string]bool{}
 	var titles []string
 	for _, p := range list {
 		values, checks := renamings(p, taken)
 		points := slices.Clone(p.Points)
 		for i := range points {
-			points[i].Name = values.of(points[i].Name)
+			points[i].Name = values.lookup(points[i].Name)
 		}
 		all.Points, all.parts = append(all.Points, points...), append(all.parts, points)
 
 		for _, t := range p.Tables {
-			t.Name = values.of(t.Name)
+			t.Name = values.lookup(t.Name)
 			all.Tables = append(all.Tables, t)
 		}
 		for _, c := range p.Checks {
@@ -47,10 +47,10 @@ func merge(list []*profiles.Profile) *inUse {
 	return all
 }
 
-// renaming has the new names of what cannot keep its own.
+// renaming maps names to the names that they have in the merged profile.
 type renaming map[string]string
 
-func (r renaming) of(name string) string {
+func (r renaming) lookup(name string) string {
 	if other, renamed := r[name]; renamed {
 		return other
 	}
@@ -99,22 +99,22 @@ var variableUse = lazyregexp.New(`\b(vars(?:\.|\[\s*["']))(\w+)`)
 func renamedCheck(c profiles.DeviceCheck, values, checks renaming) profiles.DeviceCheck {
 	parents := strings.Split(c.DependsOn, ",")
 	for i := range parents {
-		parents[i] = checks.of(parents[i])
+		parents[i] = checks.lookup(parents[i])
 	}
-	c.Name, c.DependsOn = checks.of(c.Name), strings.Join(parents, ",")
+	c.Name, c.DependsOn = checks.lookup(c.Name), strings.Join(parents, ",")
 	if c.Table != "" {
-		c.Table = values.of(c.Table)
+		c.Table = values.lookup(c.Table)
 		return c
 	}
 
-	c.Variable = values.of(c.Variable)
+	c.Variable = values.lookup(c.Variable)
 	for _, text := range []*string{
 		&c.Where, &c.Unless, &c.Transient, &c.Measure, &c.Learn, &c.ClearWhen, &c.Message,
 		&c.Warning.When, &c.Warning.Limit, &c.Critical.When, &c.Critical.Limit,
 	} {
 		*text = variableUse.ReplaceAllStringFunc(*text, func(use string) string {
 			parts := variableUse.FindStringSubmatch(use)
-			return parts[1] + values.of(parts[2])
+			return parts[1] + values.lookup(parts[2])
 		})
 	}
 	return c
@@ -123,7 +123,7 @@ func renamedCheck(c profiles.DeviceCheck, values, checks renaming) profiles.Devi
 func renamedLayout(l profiles.Layout, values renaming) profiles.Layout {
 	each := func(names []string) (renamed []string) {
 		for _, name := range names {
-			renamed = append(renamed, values.of(name))
+			renamed = append(renamed, values.lookup(name))
 		}
 		return renamed
 	}
@@ -132,11 +132,11 @@ func renamedLayout(l profiles.Layout, values renaming) profiles.Layout {
 		out.Groups = append(out.Groups, profiles.Section{Name: group.Name, Values: each(group.Values)})
 	}
 	for _, table := range l.Tables {
-		out.Tables = append(out.Tables, profiles.Section{Name: values.of(table.Name), Values: table.Values})
+		out.Tables = append(out.Tables, profiles.Section{Name: values.lookup(table.Name), Values: table.Values})
 	}
 	for name, title := range l.Titles {
 		owner, _, _ := strings.Cut(name, ".")
-		out.Titles[values.of(owner)+name[len(owner):]] = title
+		out.Titles[values.lookup(owner)+name[len(owner):]] = title
 	}
 	return out
 }

@@ -20,37 +20,38 @@ type subject struct {
 	row   string
 }
 
-// notNumber is a text that should be a number. It stays whole until secrets are removed from it.
+// notNumber is the error for a text that is not a number. It holds the full text, so that secrets can be
+// removed before it is truncated.
 type notNumber string
 
 func (n notNumber) Error() string { return fmt.Sprintf("%.40q is not a number", string(n)) }
 
 // problem notes why something has no value, and returns the quality for it.
-func (r *round) problem(of subject, err error) model.Quality {
+func (r *round) problem(about subject, err error) model.Quality {
 	quality := model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
 	if refused := (*refusal)(nil); errors.As(err, &refused) {
 		quality.Reason, err = refused.reason, refused
 	}
-	switch cause := [2]string{cmp.Or(of.sent, of.key.text), err.Error()}; {
+	switch cause := [2]string{cmp.Or(about.sent, about.key.text), err.Error()}; {
 	case slices.Contains(r.causes, cause):
 	case len(r.problems) == maxProblems:
 		r.moreProblems++
 	default:
 		r.causes = append(r.causes, cause)
-		r.problems = append(r.problems, r.describe(of, err))
+		r.problems = append(r.problems, r.describe(about, err))
 	}
 	return quality
 }
 
-// describe words a problem for the device's viewers, who may not be allowed to read its profile.
-func (r *round) describe(of subject, err error) string {
-	what, hide := cmp.Or(of.sent, of.key.text), r.secrets.redactor()
-	if literals := of.key.literals(); !r.builtin && len(literals)+len(of.key.secrets) > 0 {
-		what = of.key.name + "[...] for " + of.owner
-		if of.row != "" {
-			what += " of " + of.row
+// describe formats a problem for users who can view the device but may not be allowed to read its profile.
+func (r *round) describe(about subject, err error) string {
+	what, hide := cmp.Or(about.sent, about.key.text), r.secrets.redactor()
+	if literals := about.key.literals(); !r.builtin && len(literals)+len(about.key.secrets) > 0 {
+		what = about.key.name + "[...] for " + about.owner
+		if about.row != "" {
+			what += " of " + about.row
 		}
-		hide = append(append(hide, literals...), strings.TrimPrefix(of.sent, of.key.name))
+		hide = append(append(hide, literals...), strings.TrimPrefix(about.sent, about.key.name))
 	}
 
 	reason := hide.Text(err.Error())
@@ -61,9 +62,9 @@ func (r *round) describe(of subject, err error) string {
 }
 
 // redact removes the secret macros from a text value, and the parameters from an echo of its key.
-func (r *round) redact(of subject, text string) string {
-	if len(of.key.parameters) > 0 {
-		text = strings.ReplaceAll(text, of.sent, of.key.name+"[...]")
+func (r *round) redact(about subject, text string) string {
+	if len(about.key.parameters) > 0 {
+		text = strings.ReplaceAll(text, about.sent, about.key.name+"[...]")
 	}
 	return r.secrets.redactor().Text(text)
 }

@@ -80,8 +80,8 @@ func (r *round) get(ctx context.Context, key string) *reply {
 	return got
 }
 
-// ask requests a key of the profile, and also returns it as it was sent.
-func (r *round) ask(ctx context.Context, k key, macros map[string]string) (string, *reply) {
+// getKey expands and requests a key of the profile. It also returns the key as it was sent.
+func (r *round) getKey(ctx context.Context, k key, macros map[string]string) (string, *reply) {
 	if k.host != "" {
 		k.host = r.host
 	}

@@ -64,8 +64,8 @@ type declarations struct {
 	Host    bool     `profile:"host_macro"`
 }
 
-// declaredMacros reads a profile's options. Macros are declared, so that other text like
-// {$NF} is sent as it is, and so that a release without them refuses the profile instead of trying a
+// declaredMacros reads a profile's options. Macros must be declared for two reasons: other text like {$NF}
+// is then sent unchanged, and a release without secret macros rejects the profile instead of sending a
 // macro's name as a password.
 func declaredMacros(p *profiles.Profile) (options declarations) {
 	p.Options.Decode(&options)

@@ -28,10 +28,10 @@ type discovered struct {
 
 // poll discovers the rows and reads them. If discovery fails, the rows stay, without values.
 func (t *tableState) poll(ctx context.Context, r *round, publish devices.Publisher, limit int) error {
-	sent, got := r.ask(ctx, t.discovery, nil)
+	sent, got := r.getKey(ctx, t.discovery, nil)
 	found, err := t.discover(ctx, got, limit)
 	if err != nil {
-		return t.spoil(ctx, r, publish, r.problem(subject{key: t.discovery, sent: sent, owner: t.declared.Name}, err))
+		return t.markBad(ctx, r, publish, r.problem(subject{key: t.discovery, sent: sent, owner: t.declared.Name}, err))
 	}
 	rows, values := make([]devices.Row, len(found)), make([][]devices.Update, len(found))
 	for i, row := range found {
@@ -47,8 +47,8 @@ func (t *tableState) poll(ctx context.Context, r *round, publish devices.Publish
 	return r.place(ctx, publish, t.rows, rows, values)
 }
 
-// spoil marks the values of all rows, including those from before the device was started.
-func (t *tableState) spoil(ctx context.Context, r *round, publish devices.Publisher, quality model.Quality) error {
+// markBad gives a quality to the values of all rows, including rows from before the device was started.
+func (t *tableState) markBad(ctx context.Context, r *round, publish devices.Publisher, quality model.Quality) error {
 	if r.failed != nil {
 		return r.failed
 	}

@@ -70,7 +70,7 @@ func (r *round) source(ctx context.Context, it *item, macros map[string]string) 
 		}
 		return it.macro, got
 	}
-	return r.ask(ctx, it.key, macros)
+	return r.getKey(ctx, it.key, macros)
 }
 
 // extract selects the part of a reply that an item wants.
