@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// MaxRecords is the most records in a batch, and so the most that a node's failure can repeat.
+	// MaxRecords is the maximum number of records in a batch, and so the maximum that can be repeated after
+	// a node fails.
 	MaxRecords = 2000
 
 	// A batch ends with the record that reaches batchBytes. A log takes 8 MiB at once.
@@ -92,8 +93,8 @@ func (b *Batch) Full() bool {
 	return b.counts[variableRecords] >= MaxRecords || b.bytes > batchBytes>>b.device.halvings.Load()
 }
 
-// Store writes the events, if any, atomically with the JSON of a mark, and empties the batch. After
-// an error the stream must end, and resume from the stored mark.
+// Store writes the events, if any, atomically with a mark, and empties the batch. The mark is the driver's
+// checkpoint, and is stored as JSON. After an error the stream must end, and resume from the stored mark.
 func (b *Batch) Store(ctx context.Context, mark any) error {
 	encoded, err := json.Marshal(mark)
 	if err != nil {

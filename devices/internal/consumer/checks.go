@@ -2,7 +2,7 @@ package consumer
 
 import "banyan/profiles"
 
-// checks look at totals and not at changes, since the first value of a run may already be above 0.
+// checks test totals instead of changes, since the first value of a run may already be above 0.
 var checks = []profiles.DeviceCheck{{
 	Name: "records-lost", Variable: "lost", Warning: profiles.At(1),
 	Message:     "{device}: the broker deleted {value} records before they were read",

@@ -117,8 +117,8 @@ func formatOf(text string) string {
 	return formatText
 }
 
-// isBinary tells Avro, protobuf and compressed data from text in a legacy encoding. Some senders
-// end a text with a NUL.
+// isBinary distinguishes Avro, protobuf and compressed data from text in a legacy encoding. It ignores one
+// trailing NUL, which some senders add to text.
 func isBinary(text string) bool {
 	text = strings.TrimSuffix(text, "\x00")
 	if utf8.ValidString(text) {

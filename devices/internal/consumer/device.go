@@ -14,11 +14,11 @@ import (
 	"banyan/model"
 )
 
-// Device is a devices.Device but for Poll and Stream, which the driver that embeds it adds.
+// Device implements all of devices.Device except Poll and Stream, which the embedding driver adds.
 type Device struct {
 	Group    string
 	StartNow bool // a new group skips the records that exist
-	Metadata bool // records are to have Fields
+	Metadata bool // whether each Record should have Fields
 
 	formats Formats
 	format  string
@@ -26,7 +26,7 @@ type Device struct {
 
 	shipperFormats bool
 
-	halvings atomic.Int32 // of the size of a batch; see Batch.Store
+	halvings atomic.Int32 // how often the batch size has been halved; see Batch.Store
 
 	mu     sync.Mutex // guards counts, and orders their publication
 	counts counts

@@ -18,7 +18,8 @@ const headroom = 16 << 10
 
 var escapes = regexp.MustCompile(`(\\u[0-9a-fA-F]{4}|\\.)+`)
 
-// parseJSON decodes a legacy encoding as for text, and gives a single object a message in any case.
+// parseJSON parses a JSON record, after converting any legacy encoding. If the record is a single object
+// without a message, its JSON text becomes the message.
 func (b *Batch) parseJSON(text string, r *Record) ([]model.Event, error) {
 	readable, _ := dialect.Charset{}.Decode(text)
 	events, err := b.json(readable)
@@ -30,9 +31,9 @@ func (b *Batch) parseJSON(text string, r *Record) ([]model.Event, error) {
 	if readable != text {
 		first.Raw = r.Value
 	}
-	room := model.MaxEventBytes - headroom - first.Size()
-	if len(events) == 1 && first.Message == "" && room > 0 {
-		first.Message = searchable(readable, room)
+	available := model.MaxEventBytes - headroom - first.Size()
+	if len(events) == 1 && first.Message == "" && available > 0 {
+		first.Message = searchable(readable, available)
 	}
 	return events, nil
 }
@@ -51,7 +52,8 @@ func searchable(text string, limit int) string {
 	return text
 }
 
-// fit validates an event of the record. One that is too large first loses the copies of its message.
+// fit validates an event of the record. If the event is too large, fit first drops the fields that repeat
+// its message, and then its raw bytes.
 func (r *Record) fit(e *model.Event) error {
 	if e.Size() <= model.MaxEventBytes {
 		return e.Validate()

@@ -19,10 +19,10 @@ func (last LastRestore) ID(ctx context.Context) string {
 	return last(ctx)
 }
 
-// Progress is the part of a mark that tells when a node has lost events which it had confirmed.
+// Progress is the part of a mark that detects when a node has lost events that it had acknowledged.
 type Progress struct {
-	Restore string     `json:"restore"` // the latest that has been dealt with
-	Stored  model.Time `json:"stored"`  // when the last batch was; 0 if the log has none
+	Restore string     `json:"restore"` // the ID of the latest restore that has been handled
+	Stored  model.Time `json:"stored"`  // when the last batch was stored; 0 if the log has none
 }
 
 // Advance notes that a batch is being stored.
