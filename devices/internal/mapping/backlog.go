@@ -63,8 +63,9 @@ func jsonSequence(text string) (parts [][]byte, ok bool) {
 	}
 }
 
-// backlogIn returns the elements of an array of objects, as a gateway sends what it has buffered, if
-// they have the field stamp and the array has not. Anything else is one record.
+// backlogIn splits an array of timestamped objects into records; gateways send their buffered readings
+// that way. It does so if the objects have the field stamp and the array itself does not. Anything else is
+// a single record.
 func backlogIn(c *Content, stamp *Point) (records []*Content) {
 	whole := []*Content{c}
 	parsed, _ := c.json()
@@ -86,8 +87,8 @@ func backlogIn(c *Content, stamp *Point) (records []*Content) {
 	return records
 }
 
-// Order returns the indexes of a message's objects: recent ones as they came, and then the backlog,
-// newest first. So the old readings go to history without passing through the live value.
+// Order returns the indexes of a message's objects in the order to process them: recent ones as they came,
+// and then the backlog, newest first. Old readings thus go to history without becoming the live value.
 func Order(objects []*Content, stamp *Point, now model.Time) []int {
 	if len(objects) == 1 {
 		return []int{0}

@@ -8,7 +8,8 @@ import (
 	"banyan/profiles"
 )
 
-// Completeness is what a device always sends in full, so that a value missing from it is withdrawn.
+// Completeness says what a device always sends in full. A value that is missing from that is withdrawn,
+// which means that it is marked as unsupported.
 type Completeness uint8
 
 const (
@@ -31,8 +32,9 @@ func CheckComplete(source *profiles.Source, text string) Completeness {
 	return completeNone
 }
 
-// SplitProfiled is Split for the points of a profile. If all of a batch of series was read, its newest
-// record withdraws the points that the batch should have and lacks. An empty one gets a record for that.
+// SplitProfiled is Split for the points of a profile. If a batch of series was read completely, its newest
+// record also withdraws the points that are missing from the batch. An empty batch gets a placeholder record
+// for that purpose.
 func (f Format) SplitProfiled(c *Content, stamp *Point, now model.Time) ([]*Content, error) {
 	records, err := f.Split(c, stamp)
 	if err != nil || !f.hasSeries() {

@@ -32,7 +32,7 @@ func Name(text string) string {
 	return hashedName(text, text)
 }
 
-// hashedName is what a name can hold of a text, and the hash of identity.
+// hashedName returns the part of text that is valid in a name, followed by a hash of identity.
 func hashedName(text, identity string) string {
 	safe := strings.Map(func(r rune) rune {
 		if r < 0x80 && model.CheckSegment("x"+string(r)) == nil {
@@ -53,7 +53,7 @@ func Clip(text string) string {
 // group is the context that holds the discovered variables of one key, or of one of its series.
 type group struct {
 	key, segment, label string
-	nesting             Nesting // of this run: the values of an earlier one are not good anyway
+	nesting             Nesting // covers only this run, since the values of an earlier run are not good anyway
 	schema              *model.Schema
 	last                []devices.Update
 }
@@ -154,13 +154,13 @@ func (v *View) discover(publish devices.Publisher, m Message, now model.Time) er
 
 	b := batch{to: to, group: g, m: &m, now: now}
 	problem = cmp.Or(problem, g.read(&b, fields, v.stretched(m.when.At, v.staleAfter)))
-	if g.schema != before { // a new schema has new slots
+	if g.schema != before { // a new schema drops the old values, so publish them all
 		b.live = slices.DeleteFunc(slices.Clone(g.last), func(u devices.Update) bool { return u.Source == 0 })
 	}
 	return cmp.Or(b.deliver(), problem)
 }
 
-// read adds the fields of a record to a batch, and ends the values that the record withdraws.
+// read adds the fields of a record to a batch, and withdraws the values that the record shows to be gone.
 func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem error) {
 	for i := range g.last {
 		g.last[i].Variable = i

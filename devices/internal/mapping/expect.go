@@ -21,9 +21,9 @@ func Expect(ctx context.Context, p *profiles.Point, value model.Value, check com
 	command.Expect(ctx, check)
 }
 
-// Observe judges a point that was read back. A reading that is not good confirms nothing.
+// Observe evaluates a point that was read back after a command. A reading that is not good confirms nothing.
 func Observe(matches bool, before, found model.Value, quality model.Quality) command.Observation {
-	outOfRange := quality.Reason == model.ReasonRange && !matches // it still shows that the device has not followed
+	outOfRange := quality.Reason == model.ReasonRange && !matches // it still shows that the command had no effect
 	if found.IsNone() || quality.Level != model.Good && !outOfRange {
 		return command.Observation{Reason: "the point reads back as " + quality.String()}
 	}

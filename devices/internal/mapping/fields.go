@@ -113,7 +113,7 @@ var identifier = lazyregexp.New(`^(?:` + strings.Join([]string{
 // IsIdentifier reports whether a text of unknown type must not be read as a number.
 func IsIdentifier(text string) bool { return identifier.MatchString(text) }
 
-// Scalar gives a text of unknown type its type.
+// Scalar parses a text of unknown type as a boolean, null or a number, and otherwise returns a string.
 func Scalar(text string) model.Value {
 	switch strings.ToLower(text) {
 	case "true":

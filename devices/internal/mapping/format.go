@@ -131,8 +131,8 @@ func (f Format) SplitDiscovered(c *Content) ([]*Content, error) {
 	return f.Split(c, nil)
 }
 
-// Unread returns the record that stands for a payload in which Split has found none. Only points
-// without a path can read it.
+// Unread returns a substitute record for a payload in which Split has found none. Only points without a
+// path can read it.
 func Unread(c *Content, why error) *Content {
 	return &Content{Payload: c.Payload, TooLarge: c.TooLarge, Opaque: c.Opaque, parsed: true, err: why}
 }

@@ -8,8 +8,8 @@ import (
 	"banyan/model"
 )
 
-// influxRecords reads InfluxDB line protocol into records that have the form of Telegraf's JSON. A
-// malformed line gives an unreadable record if its series is known, so that it spoils only that.
+// influxRecords reads InfluxDB line protocol into records that have the form of Telegraf's JSON. A malformed
+// line whose series is known gives an unreadable record, so that only that series becomes bad.
 func influxRecords(c *Content) (records []*Content, err error) {
 	text, ok := c.text()
 	switch {

@@ -53,7 +53,7 @@ func (t futureTime) Error() string {
 	return "the time " + at + " is in the future: check the clocks of the device and the node, and the time zone"
 }
 
-// ReportClock tells a publisher if an error of Own or In is about the sender's clock.
+// ReportClock notifies the publisher if an error from Own or In is about the sender's clock.
 func ReportClock(to devices.Publisher, err error) {
 	var at futureTime
 	if watcher, ok := to.(devices.ClockWatcher); ok && errors.As(err, &at) {
@@ -73,12 +73,12 @@ func (w When) In(c *Content, stamp *Point, now model.Time) (When, error) {
 	return w.Own(at.Time(), now)
 }
 
-// Withdraws reports whether a displaced variable needs an update. One that is bad already needs only
-// the sender's time, so that an older reading cannot make it good again.
+// Withdraws reports whether a variable that a record has displaced needs an update. If it is already bad, it
+// needs one only to record the sender's time, so that an older reading cannot make it good again.
 func (w When) Withdraws(last *devices.Update) bool { return w.Timed || last.Quality.Level != model.Bad }
 
-// Advance makes a reading the live value last, unless a newer one is known, and returns it as history
-// is to get it. One that is older than valid is stale at once, so that no alert takes it for current.
+// Advance stores u in last as the live value, unless a newer value is known, and returns the reading for
+// history. A reading older than valid is stale at once, so that no alert treats it as current.
 func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Update, valid time.Duration, now model.Time) devices.Reading {
 	u.Source = w.At
 	r := devices.Reading{Update: u, Timed: w.Timed, Hold: valid, Origin: w.Origin}

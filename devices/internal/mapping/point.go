@@ -76,11 +76,11 @@ func (p *Point) Render(template string, value model.Value) (string, error) {
 
 // CheckTemplate reports the mistakes in the key payload of a profile's point.
 func (p *Point) CheckTemplate(template string) {
-	trial := strings.NewReplacer(JSONPlace, "0", TextPlace, "0").Replace(template)
+	sample := strings.NewReplacer(JSONPlace, "0", TextPlace, "0").Replace(template)
 	switch {
-	case trial == template:
+	case sample == template:
 		p.Source.Fault("payload", "put ${value} or ${json} where the value belongs", "the payload does not hold the value")
-	case strings.HasPrefix(strings.TrimSpace(template), "{") && !json.Valid([]byte(trial)):
+	case strings.HasPrefix(strings.TrimSpace(template), "{") && !json.Valid([]byte(sample)):
 		p.Source.Fault("payload", "write {\"name\": ${json}}", "the payload is not JSON")
 	}
 }

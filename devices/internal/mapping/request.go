@@ -28,8 +28,7 @@ func (v *View) TakeRequest(publish devices.Publisher, key string, payload []byte
 	return true, nil
 }
 
-// summary returns the first problem of a request's objects. One that sending them again can solve
-// comes before others.
+// summary returns the first problem among a request's objects. It prefers a problem that resending can solve.
 func summary(problems []error) error {
 	first, count := -1, 0
 	for i, problem := range problems {
@@ -67,7 +66,7 @@ func (v *View) wellFormed(key string, payload []byte) ([]*Content, error) {
 	return records, err
 }
 
-// receipt holds the variables that a request has set, and whether each is bad now.
+// receipt maps the names of the variables that a request has set to whether each is now bad.
 type receipt map[string]bool
 
 func (r receipt) note(name string, quality model.Quality) {

@@ -159,7 +159,7 @@ func (s *Snapshot) Publish(to devices.Publisher, points Lookup, rows func(*profi
 		}
 		if unread != nil {
 			s.note(t.Name, unread)
-			err = t.spoil(to)
+			err = t.markBad(to)
 		} else {
 			err = s.place(to, t, list)
 		}
@@ -216,9 +216,9 @@ func (s *Snapshot) place(to devices.Publisher, t *snapshotTable, list []Row) err
 	return err
 }
 
-// spoil marks the rows of a table that cannot be read as bad, including those of an earlier run.
-// They are not removed, which would end their alerts.
-func (t *snapshotTable) spoil(to devices.Publisher) error {
+// markBad marks the rows of a table that cannot be read as bad, including rows from an earlier run. The rows
+// are not removed, because that would end their alerts.
+func (t *snapshotTable) markBad(to devices.Publisher) error {
 	folder, err := to.Child(t.Name, t.Title, devices.FolderSchema)
 	if err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// Take publishes what it can read in a message, and hands it to history. The error names the first
-// thing that it cannot read or store; its kind is unavailable if sending the message again can help.
+// Take publishes the values that it can read in a message, and hands them to history. The error names the
+// first thing that it cannot read or store. It has the kind "unavailable" if resending the message can help.
 func (v *View) Take(publish devices.Publisher, m Message) error {
 	content := &Content{Payload: m.Payload, Opaque: m.Opaque && !v.format.IsText()}
 	records, unread := v.split(m.Key, content)
@@ -53,7 +53,7 @@ type slot struct {
 	variable int
 }
 
-// takeEach takes the records of a message as messages of their own.
+// takeEach processes each record of a message as if it were a message of its own.
 func (v *View) takeEach(publish devices.Publisher, m Message, records []*Content) error {
 	if m.Complete && (len(records) != 1 || records[0].Series != nil) {
 		m.seen = map[slot]bool{}
@@ -72,7 +72,7 @@ func (v *View) takeEach(publish devices.Publisher, m Message, records []*Content
 // isWholeState reports whether a value that the current record omits does not exist.
 func (m *Message) isWholeState() bool { return m.Complete && m.seen == nil }
 
-// withdrawUnseen ends the values that no record of a complete message has.
+// withdrawUnseen withdraws the values that no record of a complete message has.
 func (v *View) withdrawUnseen(publish devices.Publisher, m *Message) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -84,7 +84,7 @@ func (v *View) takeRecord(publish devices.Publisher, m Message) (err error) {
 	defer v.mu.Unlock()
 
 	if c := m.content; c.Series != nil && c.err != nil {
-		v.spoilSeries(publish, m.Key, c)
+		v.markSeriesBad(publish, m.Key, c)
 		return c.err
 	}
 
@@ -102,8 +102,8 @@ func (v *View) takeRecord(publish devices.Publisher, m Message) (err error) {
 	return v.takePoints(publish, m, now)
 }
 
-// spoilSeries marks the values of the series of an unreadable record.
-func (v *View) spoilSeries(publish devices.Publisher, key string, c *Content) {
+// markSeriesBad marks as bad the values of the series to which an unreadable record belongs.
+func (v *View) markSeriesBad(publish devices.Publisher, key string, c *Content) {
 	if v.layout != nil {
 		v.markWhere(publish, key, Unreadable, func(at slot) bool {
 			return !v.layout.points[at.variable-v.last[0].Variable].Silent(c)
@@ -154,7 +154,7 @@ func (v *View) takePoints(publish devices.Publisher, m Message, now model.Time) 
 	return cmp.Or(b.deliver(), err)
 }
 
-// batch is the readings that a message has for one context.
+// batch holds one message's readings for one context.
 type batch struct {
 	to    devices.Publisher
 	group *group // nil for the points of a profile

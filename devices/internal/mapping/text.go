@@ -15,9 +15,9 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Payloads as firmware writes them. Whatever could mean two things is refused, never guessed.
+// This file parses payloads as real firmware writes them. Anything ambiguous is rejected, not guessed.
 
-// Text is a payload as UTF-8, without a byte order mark, padding and the terminator of a C string.
+// Text returns a payload as UTF-8, without a byte order mark, padding or the terminator of a C string.
 func Text(payload []byte) string {
 	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), payload); err == nil {
 		payload = decoded
@@ -86,8 +86,8 @@ var (
 	requoter       = strings.NewReplacer(`\\`, `\\`, `\'`, `'`, `\"`, `\"`, `"`, `\"`)
 )
 
-// repairJSON rewrites nan and its kin, single quotes, raw line breaks in strings and trailing commas, so
-// that one broken sensor does not spoil the values beside it. Other bare words, such as keys without
+// repairJSON rewrites nan and similar words, single quotes, raw line breaks in strings and trailing commas,
+// so that one broken sensor does not invalidate the other values. Other bare words, such as keys without
 // quotes and numbers like +5 or 007, become strings.
 func repairJSON(text string) string {
 	return jsonToken.ReplaceAllStringFunc(text, func(token string) string {
@@ -131,6 +131,7 @@ func parseTime(text string, zone *time.Location) (model.Value, model.Quality, er
 	return model.Instant(model.TimeOf(t)), model.QualityGood, nil
 }
 
+// epoch reads a Unix time in seconds, milliseconds, microseconds or nanoseconds, depending on its size.
 func epoch(text string) (time.Time, bool) {
 	number, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(number >= 0) {

@@ -18,7 +18,7 @@ type Message struct {
 	Payload  []byte
 	Opaque   bool       // see Content
 	At       model.Time // when it was measured; 0 for now
-	Timed    bool       // At is the sender's time of sending, so another value with that time corrects nothing
+	Timed    bool       // At is when the sender sent it, so another value with that time is not a correction
 	Stale    bool       // the message was queued for an unknown time
 	Complete bool       // it is the device's present state: a value that it omits does not exist
 	// Redelivered is as in devices.Origin.
@@ -36,8 +36,8 @@ type Message struct {
 // View publishes the values in messages: as the points of a profile or, without one, as variables
 // that it discovers. A value never replaces a newer one. A View is safe for concurrent use.
 type View struct {
-	// Stretch, if it is set before the first message, returns how long a reading stays valid when only
-	// some hours count towards its validity.
+	// Stretch extends a reading's validity for a sender that reports only during working hours. It may be
+	// nil, and must be set before the first message.
 	Stretch func(source model.Time, valid time.Duration) time.Duration
 
 	shape      *model.Schema
@@ -120,7 +120,7 @@ func (v *View) stretched(source model.Time, valid time.Duration) time.Duration {
 	return v.Stretch(source, valid)
 }
 
-// isOverdue reports whether a reading that still counts is older than valid.
+// isOverdue reports whether a reading that is neither bad nor stale is older than valid.
 func isOverdue(u *devices.Update, now model.Time, valid time.Duration) bool {
 	counts := u.Source != 0 && u.Quality.Level != model.Bad && u.Quality != model.QualityStale
 	return counts && valid != 0 && time.Duration(now-u.Source) > valid

@@ -10,7 +10,7 @@ import (
 // maxPointers exceeds maxFields because {"a.b":1} and {"a":{"b":1}} can set the same variable.
 const maxPointers = 4 * maxFields
 
-// Nesting knows where in their messages discovered variables are. The zero value is ready.
+// Nesting records where discovered variables are within their JSON messages. The zero value is ready to use.
 type Nesting struct {
 	at    map[string]int   // by JSON pointer
 	below map[string][]int // by the JSON pointers of all objects around them
@@ -113,7 +113,7 @@ func (p *Point) locate(c *Content) presence {
 	return present
 }
 
-// missingFrom says what it means that a segment of a path selects nothing in nodes.
+// missingFrom decides what it means for the point that a segment of its path selects nothing in nodes.
 func (p *Point) missingFrom(nodes []any, segment *spec.Segment, outermost bool) presence {
 	_, byName := segment.Selectors()[0].(spec.Name)
 	_, byIndex := segment.Selectors()[0].(spec.Index)
