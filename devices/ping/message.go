@@ -46,16 +46,16 @@ type message struct {
 
 // request builds an echo request with size bytes of data, at least enough for the token. The kernel
 // computes the IPv6 checksum.
-func request(six bool, e echo, size int) []byte {
+func request(ipv6 bool, e echo, size int) []byte {
 	b := make([]byte, echoHeader+max(size, tokenSize))
 	b[0] = echoRequest4
-	if six {
+	if ipv6 {
 		b[0] = echoRequest6
 	}
 	binary.BigEndian.PutUint16(b[4:], e.id)
 	binary.BigEndian.PutUint16(b[6:], e.seq)
 	copy(b[echoHeader:], e.token[:])
-	if !six {
+	if !ipv6 {
 		binary.BigEndian.PutUint16(b[2:], checksum(b))
 	}
 	return b
@@ -78,23 +78,23 @@ func checksum(b []byte) uint16 {
 
 // decode parses an ICMP message without its IP header. It returns false if it cannot relate to a
 // probe.
-func decode(six bool, b []byte) (message, bool) {
+func decode(ipv6 bool, b []byte) (message, bool) {
 	if len(b) < echoHeader {
 		return message{}, false
 	}
 	replyType := byte(echoReply4)
-	if six {
+	if ipv6 {
 		replyType = echoReply6
 	}
 	if b[0] == replyType && b[1] == 0 {
 		e := readEcho(b)
 		return message{echo: e, reply: true}, e.known
 	}
-	reason := reasonOf(six, b[0], b[1])
+	reason := reasonOf(ipv6, b[0], b[1])
 	if reason == "" {
 		return message{}, false
 	}
-	target, quoted, ok := readQuote(six, b[echoHeader:])
+	target, quoted, ok := readQuote(ipv6, b[echoHeader:])
 	if !ok {
 		return message{}, false
 	}
@@ -111,10 +111,10 @@ func readEcho(b []byte) echo {
 
 // readQuote parses the packet quoted in an ICMP error: its destination and its echo request. Probes
 // have no IP options or extension headers.
-func readQuote(six bool, b []byte) (target netip.Addr, request []byte, ok bool) {
+func readQuote(ipv6 bool, b []byte) (target netip.Addr, request []byte, ok bool) {
 	const header4, header6, icmp4, icmp6 = 20, 40, 1, 58
 	want := byte(echoRequest4)
-	if six {
+	if ipv6 {
 		want = echoRequest6
 		if len(b) < header6 || b[0]>>4 != 6 || b[6] != icmp6 {
 			return netip.Addr{}, nil, false
@@ -148,7 +148,7 @@ func withoutHeader(b []byte) []byte {
 }
 
 // reasonOf describes an ICMP error, or returns "" for other messages.
-func reasonOf(six bool, kind, code byte) string {
+func reasonOf(ipv6 bool, kind, code byte) string {
 	pick := func(texts []string, other string) string {
 		if int(code) < len(texts) && texts[code] != "" {
 			return texts[code]
@@ -156,15 +156,15 @@ func reasonOf(six bool, kind, code byte) string {
 		return other
 	}
 	switch {
-	case !six && kind == unreachable4:
+	case !ipv6 && kind == unreachable4:
 		return pick(reasons4, "it cannot be reached")
-	case six && kind == unreachable6:
+	case ipv6 && kind == unreachable6:
 		return pick(reasons6, "it cannot be reached")
-	case !six && kind == timeExceeded4, six && kind == timeExceeded6:
+	case !ipv6 && kind == timeExceeded4, ipv6 && kind == timeExceeded6:
 		return "too many hops: there may be a loop"
-	case six && kind == packetTooBig6:
+	case ipv6 && kind == packetTooBig6:
 		return "the packet is too big for the path"
-	case !six && kind == badParameter4, six && kind == badParameter6:
+	case !ipv6 && kind == badParameter4, ipv6 && kind == badParameter6:
 		return "a router reported a parameter problem"
 	}
 	return ""

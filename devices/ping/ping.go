@@ -67,7 +67,7 @@ type device struct {
 	devices.FixedChecks
 	options options
 	pool    *pool
-	tally   tally // guarded by the pool's mu
+	tally   counters // guarded by the pool's mu
 
 	mu       sync.Mutex // guards what is below
 	held     [2]bool    // which of the pool's sockets it holds
@@ -88,10 +88,10 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 	r := &round{
-		target: at, six: at.Is6(), count: d.options.probes, size: d.options.size, spacing: d.options.spacing, wait: d.options.wait,
-		tally: &d.tally, news: make(chan struct{}, 1),
+		target: at, ipv6: at.Is6(), count: d.options.probes, size: d.options.size, spacing: d.options.spacing, wait: d.options.wait,
+		tally: &d.tally, changed: make(chan struct{}, 1),
 	}
-	if err := d.hold(r.six); err != nil {
+	if err := d.acquire(r.ipv6); err != nil {
 		return err
 	}
 	if d.before != nil {
@@ -102,7 +102,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	f := r.figure(d.pool)
+	f := r.computeStats(d.pool)
 	publish.Publish(f.updates(at, model.TimeOf(time.Now())))
 	if f.received == 0 {
 		d.resolved = time.Time{} // the name may have another address by now
@@ -113,12 +113,12 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 // Repeatable is true: a poll only reads.
 func (*device) Repeatable() bool { return true }
 
-func (d *device) hold(six bool) error {
-	if d.held[slot(six)] {
+func (d *device) acquire(ipv6 bool) error {
+	if d.held[slot(ipv6)] {
 		return nil
 	}
-	err := d.pool.hold(six)
-	d.held[slot(six)] = err == nil
+	err := d.pool.acquire(ipv6)
+	d.held[slot(ipv6)] = err == nil
 	return err
 }
 
@@ -148,7 +148,7 @@ func (d *device) resolve(ctx context.Context) (netip.Addr, error) {
 }
 
 // verdict returns nil if at least one ping was answered, and otherwise the reason.
-func (f *figures) verdict(at netip.Addr, wait time.Duration, failed error) error {
+func (f *stats) verdict(at netip.Addr, wait time.Duration, failed error) error {
 	switch {
 	case f.received > 0:
 		return nil
@@ -162,9 +162,9 @@ func (f *figures) verdict(at netip.Addr, wait time.Duration, failed error) error
 	return model.Errorf(model.KindTimeout, "no answer from %s to %d pings within %s", at, f.sent, wait)
 }
 
-// updates converts the figures to variables. Without a reply, the round-trip variables are left as
+// updates converts the statistics to variables. Without a reply, the round-trip variables are left as
 // they were.
-func (f *figures) updates(at netip.Addr, now model.Time) []devices.Update {
+func (f *stats) updates(at netip.Addr, now model.Time) []devices.Update {
 	batch := []devices.Update{
 		{Variable: variableLoss, Value: model.Float64(f.loss), Source: now},
 		{Variable: variableSent, Value: model.Int64(int64(f.sent)), Source: now},
@@ -224,13 +224,13 @@ func (d Driver) Discover(ctx context.Context, at netip.Addr, _ devices.Settings)
 	if err := usable(at, "ip"); err != nil {
 		return devices.Found{}, false, err
 	}
-	if err := d.pool.hold(at.Is6()); err != nil {
+	if err := d.pool.acquire(at.Is6()); err != nil {
 		return devices.Found{}, false, err
 	}
-	r := &round{target: at, six: at.Is6(), count: 2, size: 56, spacing: 100 * time.Millisecond, wait: time.Second, tally: &tally{}, news: make(chan struct{}, 1)}
+	r := &round{target: at, ipv6: at.Is6(), count: 2, size: 56, spacing: 100 * time.Millisecond, wait: time.Second, tally: &counters{}, changed: make(chan struct{}, 1)}
 	err := r.run(ctx, d.pool)
 	d.pool.forget(r)
-	f := r.figure(d.pool)
+	f := r.computeStats(d.pool)
 	err = errors.Join(err, d.pool.release(at.Is6()))
 	if f.received == 0 {
 		if ctx.Err() == nil && err != nil {

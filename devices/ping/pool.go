@@ -15,7 +15,7 @@ import (
 // pool is the state that all pings of a node share: one socket per address family, open while any
 // device needs it, the outstanding probes, and the rate limiter.
 type pool struct {
-	pace pace
+	pace rateLimiter
 
 	mu      sync.Mutex // guards the fields below, and the probes
 	sockets [2]*shared // IPv4 and IPv6
@@ -42,17 +42,17 @@ type key struct {
 // probe is one echo request. It stays in the pool until its device's next round, so that late and
 // duplicate replies are counted.
 type probe struct {
-	key    key
-	echo   echo
-	sent   time.Time
-	round  *round
-	done   bool // answered, or reported undeliverable
-	came   bool // answered
-	over   bool // the wait for a reply has ended
-	late   bool // a reply arrived after the wait had ended
-	rtt    time.Duration
-	hops   int
-	reason string // the ICMP error, and who sent it
+	key       key
+	echo      echo
+	sent      time.Time
+	round     *round
+	done      bool // answered, or reported undeliverable
+	answered  bool // a reply arrived
+	waitEnded bool // the wait for a reply has ended
+	late      bool // a reply arrived after the wait had ended
+	rtt       time.Duration
+	hops      int
+	reason    string // the ICMP error, and who sent it
 
 	undecided bool // neither lost nor received, because the poll timed out
 }
@@ -67,30 +67,30 @@ const (
 func newPool() *pool {
 	var seed [32]byte
 	_, _ = cryptorand.Read(seed[:]) // it never fails
-	p := &pool{pace: pace{every: time.Second / sendRate, burst: sendBurst}, probes: map[key]*probe{}, tokens: rand.NewChaCha8(seed)}
+	p := &pool{pace: rateLimiter{every: time.Second / sendRate, burst: sendBurst}, probes: map[key]*probe{}, tokens: rand.NewChaCha8(seed)}
 	p.seq = uint16(p.tokens.Uint64())
 	return p
 }
 
-func slot(six bool) int {
-	if six {
+func slot(ipv6 bool) int {
+	if ipv6 {
 		return 1
 	}
 	return 0
 }
 
-// hold opens the socket of a family or shares it; each hold is followed by one release.
-func (p *pool) hold(six bool) error {
+// acquire opens the socket of a family or shares it; each hold is followed by one release.
+func (p *pool) acquire(ipv6 bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := p.sockets[slot(six)]
+	s := p.sockets[slot(ipv6)]
 	if s == nil {
-		opened, err := openSocket(six, uint16(p.tokens.Uint64()))
+		opened, err := openSocket(ipv6, uint16(p.tokens.Uint64()))
 		if err != nil {
 			return err
 		}
 		s = &shared{socket: opened, space: make([]byte, 64<<10), ended: make(chan struct{})}
-		p.sockets[slot(six)] = s
+		p.sockets[slot(ipv6)] = s
 		go p.read(s)
 	}
 	s.users++
@@ -98,15 +98,15 @@ func (p *pool) hold(six bool) error {
 }
 
 // release drops a reference. The last one closes the socket and waits for its reader.
-func (p *pool) release(six bool) error {
+func (p *pool) release(ipv6 bool) error {
 	p.mu.Lock()
-	s := p.sockets[slot(six)]
+	s := p.sockets[slot(ipv6)]
 	s.users--
 	if s.users > 0 {
 		p.mu.Unlock()
 		return nil
 	}
-	p.sockets[slot(six)] = nil
+	p.sockets[slot(ipv6)] = nil
 	p.mu.Unlock()
 	err := s.socket.close()
 	<-s.ended
@@ -143,7 +143,7 @@ func (p *pool) drain(s *shared) error {
 		if err != nil {
 			return err
 		}
-		p.take(s.socket.six, s.socket.id, in)
+		p.dispatch(s.socket.six, s.socket.id, in)
 	}
 	return nil
 }
@@ -170,11 +170,11 @@ func (p *pool) launch(ctx context.Context, r *round) error {
 func (p *pool) send(r *round) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := p.sockets[slot(r.six)]
+	s := p.sockets[slot(r.ipv6)]
 	one := &probe{round: r, key: p.freeKey(r.target.WithZone(""))}
 	one.echo = echo{id: s.socket.id, seq: one.key.seq, known: true}
 	_, _ = p.tokens.Read(one.echo.token[:])
-	message := request(r.six, one.echo, r.size)
+	message := request(r.ipv6, one.echo, r.size)
 	one.sent = time.Now()
 	if err := s.socket.send(r.target, message); err != nil {
 		return err
@@ -204,17 +204,17 @@ func (p *pool) forget(r *round) {
 	}
 }
 
-// take matches a packet to its probe. Identifier, sequence number, address and token must all
+// dispatch matches a packet to its probe. Identifier, sequence number, address and token must all
 // match, because other programs ping too and anyone can forge packets. An ICMP error that quotes
 // too little to include the token must match the rest. The caller holds mu.
-func (p *pool) take(six bool, id uint16, in packet) {
+func (p *pool) dispatch(ipv6 bool, id uint16, in packet) {
 	m, ok := message{}, false
 	switch {
 	case in.report != "" && len(in.data) >= echoHeader:
 		m, ok = message{echo: readEcho(in.data), target: in.from, reason: in.report}, true
 		in.from = in.speaker
 	case in.report == "":
-		m, ok = decode(six, in.data)
+		m, ok = decode(ipv6, in.data)
 	}
 	if !ok {
 		return
@@ -229,39 +229,39 @@ func (p *pool) take(six bool, id uint16, in packet) {
 		p.foreign++
 		return
 	}
-	one.take(m, in)
+	one.record(m, in)
 }
 
-// take records a reply or an ICMP error. The caller holds the pool's mu.
-func (o *probe) take(m message, in packet) {
+// record records a reply or an ICMP error. The caller holds the pool's mu.
+func (o *probe) record(m message, in packet) {
 	r := o.round
 	switch {
-	case !m.reply && (o.done || o.over):
+	case !m.reply && (o.done || o.waitEnded):
 		return
 	case !m.reply:
 		o.done, o.reason = true, m.reason
 		if in.from.IsValid() {
 			o.reason += ", says " + in.from.String()
 		}
-	case o.came:
+	case o.answered:
 		r.tally.duplicates++
 		return
-	case o.over:
-		o.came, o.late = true, true
+	case o.waitEnded:
+		o.answered, o.late = true, true
 		r.tally.late++
 		return
 	default: // a reply, which overrides an earlier ICMP error
-		o.done, o.came, o.hops = true, true, in.hops
+		o.done, o.answered, o.hops = true, true, in.hops
 		o.rtt = max(0, in.at.Sub(o.sent))
 	}
 	select {
-	case r.news <- struct{}{}:
+	case r.changed <- struct{}{}:
 	default:
 	}
 }
 
-// pace is a rate limiter: one send per interval, with a burst allowance.
-type pace struct {
+// rateLimiter allows one send per interval, with a burst allowance.
+type rateLimiter struct {
 	every time.Duration
 	burst int
 
@@ -269,7 +269,7 @@ type pace struct {
 	next time.Time  // when the next probe may be sent
 }
 
-func (p *pace) wait(ctx context.Context) error {
+func (p *rateLimiter) wait(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -13,8 +13,8 @@ import (
 
 // a round of a few probes to one target, sent at known times, without a socket.
 func sent(p *pool, target string, count int) *round {
-	r := &round{target: netip.MustParseAddr(target), wait: time.Second, tally: &tally{}, news: make(chan struct{}, 1)}
-	r.six = r.target.Is6()
+	r := &round{target: netip.MustParseAddr(target), wait: time.Second, tally: &counters{}, changed: make(chan struct{}, 1)}
+	r.ipv6 = r.target.Is6()
 	for i := range count {
 		one := &probe{round: r, key: p.freeKey(r.target), sent: time.Now()}
 		one.echo = echo{id: 7, seq: one.key.seq, known: true, token: token{byte(i), 1}}
@@ -29,8 +29,8 @@ func reply(o *probe, after time.Duration, change func(*echo)) packet {
 	if change != nil {
 		change(&e)
 	}
-	b := request(o.round.six, e, 56)
-	if b[0] = echoReply4; o.round.six {
+	b := request(o.round.ipv6, e, 56)
+	if b[0] = echoReply4; o.round.ipv6 {
 		b[0] = echoReply6
 	}
 	return packet{from: o.round.target, data: b, hops: 60, at: o.sent.Add(after)}
@@ -39,7 +39,7 @@ func reply(o *probe, after time.Duration, change func(*echo)) packet {
 // report quotes a probe's first bytes.
 func report(o *probe, from string, kind, code byte, quoted int) packet {
 	b := []byte{kind, code, 0, 0, 0, 0, 0, 0}
-	if o.round.six {
+	if o.round.ipv6 {
 		header := make([]byte, 40)
 		header[0], header[6] = 0x60, 58
 		copy(header[24:], o.round.target.AsSlice())
@@ -50,7 +50,7 @@ func report(o *probe, from string, kind, code byte, quoted int) packet {
 		copy(header[16:], o.round.target.AsSlice())
 		b = append(b, header...)
 	}
-	return packet{from: netip.MustParseAddr(from), data: append(b, request(o.round.six, o.echo, 56)[:quoted]...), at: o.sent.Add(time.Millisecond)}
+	return packet{from: netip.MustParseAddr(from), data: append(b, request(o.round.ipv6, o.echo, 56)[:quoted]...), at: o.sent.Add(time.Millisecond)}
 }
 
 // TestOnlyTrueAnswersCount changes each part of an answer in turn.
@@ -64,7 +64,7 @@ func TestOnlyTrueAnswersCount(t *testing.T) {
 		short := reply(one, time.Millisecond, nil)
 		short.data = short.data[:echoHeader]
 		asked := reply(one, time.Millisecond, nil)
-		if asked.data[0] = echoRequest4; r.six {
+		if asked.data[0] = echoRequest4; r.ipv6 {
 			asked.data[0] = echoRequest6
 		}
 		for name, in := range map[string]packet{
@@ -72,13 +72,13 @@ func TestOnlyTrueAnswersCount(t *testing.T) {
 			"token": reply(one, time.Millisecond, func(e *echo) { e.token[15]++ }), "sender": other, "length": short, "request": asked,
 			"nothing": {from: r.target}, "header of a report only": {from: r.target, data: []byte{3, 1, 0, 0, 0, 0, 0, 0}},
 		} {
-			p.take(r.six, 7, in)
+			p.dispatch(r.ipv6, 7, in)
 			if one.done {
 				t.Fatalf("%s: an answer with another %s counts", target, name)
 			}
 		}
-		p.take(r.six, 7, reply(one, 3*time.Millisecond, nil))
-		if f := r.figure(p); !one.came || f.received != 1 || f.last != 3*time.Millisecond || f.hops != 60 {
+		p.dispatch(r.ipv6, 7, reply(one, 3*time.Millisecond, nil))
+		if f := r.computeStats(p); !one.answered || f.received != 1 || f.last != 3*time.Millisecond || f.hops != 60 {
 			t.Errorf("%s: the true answer does not count: %+v", target, f)
 		}
 	}
@@ -101,21 +101,21 @@ func TestReports(t *testing.T) {
 		p := newPool()
 		r := sent(p, c.target, 2)
 		in := report(r.probes[0], c.from, c.kind, c.code, c.quoted)
-		p.take(r.six, 8, in)
+		p.dispatch(r.ipv6, 8, in)
 		if c.quoted > 24 {
 			bad := report(r.probes[0], c.from, c.kind, c.code, c.quoted)
 			bad.data[len(bad.data)-c.quoted+echoHeader]++
-			p.take(r.six, 7, bad)
+			p.dispatch(r.ipv6, 7, bad)
 		}
 		if r.probes[0].done {
 			t.Fatalf("%+v: a report that quotes something else counts", c)
 		}
-		p.take(r.six, 7, in)
-		if f := r.figure(p); f.reason != c.want || f.received != 0 || f.loss != 100 {
+		p.dispatch(r.ipv6, 7, in)
+		if f := r.computeStats(p); f.reason != c.want || f.received != 0 || f.loss != 100 {
 			t.Errorf("%+v: got %+v", c, f)
 		}
-		p.take(r.six, 7, reply(r.probes[0], time.Millisecond, nil))
-		if f := r.figure(p); f.reason != "" || f.received != 1 {
+		p.dispatch(r.ipv6, 7, reply(r.probes[0], time.Millisecond, nil))
+		if f := r.computeStats(p); f.reason != "" || f.received != 1 {
 			t.Errorf("%+v: an answer after a report does not count: %+v", c, f)
 		}
 	}
@@ -126,21 +126,21 @@ func TestFigures(t *testing.T) {
 	r := sent(p, "192.0.2.1", 6)
 	ms := time.Millisecond
 	for i, rtt := range map[int]time.Duration{0: 10 * ms, 1: 14 * ms, 2: 8 * ms, 4: 20 * ms, 5: 21 * ms} { // the fourth is lost
-		p.take(false, 7, reply(r.probes[i], rtt, nil))
+		p.dispatch(false, 7, reply(r.probes[i], rtt, nil))
 	}
-	p.take(false, 7, reply(r.probes[1], 15*ms, nil))
-	p.take(false, 7, reply(r.probes[1], 16*ms, nil))
-	f := r.figure(p)
+	p.dispatch(false, 7, reply(r.probes[1], 15*ms, nil))
+	p.dispatch(false, 7, reply(r.probes[1], 16*ms, nil))
+	f := r.computeStats(p)
 	if f.sent != 6 || f.received != 5 || f.loss < 16.66 || f.loss > 16.67 || f.least != 8*ms || f.most != 21*ms || f.last != 21*ms || f.average != 14600*time.Microsecond || f.duplicates != 2 {
 		t.Errorf("got %+v", f)
 	}
 	if want := (4*ms + 6*ms + 1*ms) / 3; f.jitter != want || f.pairs != 3 { // not between the third and the fifth
 		t.Errorf("jitter %s of %d pairs, expected %s", f.jitter, f.pairs, want)
 	}
-	r.probes[3].over = true
-	p.take(false, 7, reply(r.probes[3], 2*time.Second, nil))
-	p.take(false, 7, reply(r.probes[3], 3*time.Second, nil))
-	if f := r.figure(p); f.received != 5 || f.late != 1 || f.duplicates != 3 {
+	r.probes[3].waitEnded = true
+	p.dispatch(false, 7, reply(r.probes[3], 2*time.Second, nil))
+	p.dispatch(false, 7, reply(r.probes[3], 3*time.Second, nil))
+	if f := r.computeStats(p); f.received != 5 || f.late != 1 || f.duplicates != 3 {
 		t.Errorf("after a late answer, which came twice: %+v", f)
 	}
 }
@@ -154,7 +154,7 @@ func TestUndecided(t *testing.T) {
 		later := sent(p, "192.0.2.1", 1).probes[0]
 		r.probes = append(r.probes, later)
 		r.leaveOutUndecided()
-		if f := r.figure(p); f.sent != 1 || f.loss != 100 {
+		if f := r.computeStats(p); f.sent != 1 || f.loss != 100 {
 			t.Errorf("got %+v", f)
 		}
 		p.forget(r)
@@ -166,7 +166,7 @@ func TestUndecided(t *testing.T) {
 
 func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := pace{every: time.Millisecond, burst: 10}
+		p := rateLimiter{every: time.Millisecond, burst: 10}
 		began := time.Now()
 		for range 1011 {
 			if err := p.wait(t.Context()); err != nil {
@@ -208,9 +208,9 @@ func FuzzTake(f *testing.F) {
 	p := newPool()
 	for _, target := range []string{"192.0.2.1", "2001:db8::1"} {
 		r := sent(p, target, 1)
-		f.Add(r.six, reply(r.probes[0], 0, nil).data, "")
-		f.Add(r.six, report(r.probes[0], target, 3, 1, 64).data, "")
-		f.Add(r.six, report(r.probes[0], target, 1, 1, 8).data, "a report")
+		f.Add(r.ipv6, reply(r.probes[0], 0, nil).data, "")
+		f.Add(r.ipv6, report(r.probes[0], target, 3, 1, 64).data, "")
+		f.Add(r.ipv6, report(r.probes[0], target, 1, 1, 8).data, "a report")
 	}
 	f.Fuzz(func(t *testing.T, six bool, data []byte, queued string) {
 		p := newPool()
@@ -224,9 +224,9 @@ func FuzzTake(f *testing.F) {
 		one.key.seq, one.echo.seq = 9, 9
 		one.echo.token = token{42, 43, 44, 45, 46, 47, 48, 49}
 		p.probes[one.key] = one
-		p.take(six, 7, packet{from: r.target, data: data, report: queued, at: one.sent})
+		p.dispatch(six, 7, packet{from: r.target, data: data, report: queued, at: one.sent})
 		_ = withoutHeader(data)
-		if one.came && (len(data) < echoHeader+tokenSize || binary.BigEndian.Uint16(data[6:]) != 9 || token(data[echoHeader:echoHeader+tokenSize]) != one.echo.token) {
+		if one.answered && (len(data) < echoHeader+tokenSize || binary.BigEndian.Uint16(data[6:]) != 9 || token(data[echoHeader:echoHeader+tokenSize]) != one.echo.token) {
 			t.Errorf("%x is taken for an answer", data)
 		}
 	})
@@ -242,8 +242,8 @@ func TestUnreadRepliesAreNotLost(t *testing.T) {
 	p := newPool()
 	p.sockets[0] = &shared{socket: opened, space: make([]byte, 2048)} // its reader never gets a turn
 
-	r := &round{target: netip.MustParseAddr("127.0.0.1"), count: 3, size: 56, wait: 100 * time.Millisecond, tally: &tally{}, news: make(chan struct{}, 1)}
-	if err := r.run(t.Context(), p); err != nil || r.figure(p).received != 3 {
-		t.Errorf("%+v, %v", r.figure(p), err)
+	r := &round{target: netip.MustParseAddr("127.0.0.1"), count: 3, size: 56, wait: 100 * time.Millisecond, tally: &counters{}, changed: make(chan struct{}, 1)}
+	if err := r.run(t.Context(), p); err != nil || r.computeStats(p).received != 3 {
+		t.Errorf("%+v, %v", r.computeStats(p), err)
 	}
 }

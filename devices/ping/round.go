@@ -11,19 +11,19 @@ import (
 // round is the pings of one poll. The pool's mu guards probes.
 type round struct {
 	target  netip.Addr
-	six     bool
+	ipv6    bool
 	count   int
 	size    int
 	spacing time.Duration
 	wait    time.Duration // timeout for each reply
-	tally   *tally        // the device's probe counters
-	news    chan struct{} // capacity 1: a probe was answered, or reported lost
+	tally   *counters     // the device's probe counters
+	changed chan struct{} // capacity 1: a probe was answered, or reported lost
 
 	probes []*probe // the probes sent in this round
 }
 
-// tally holds a device's cumulative counters. The pool's mu guards it.
-type tally struct {
+// counters holds a device's cumulative counters. The pool's mu guards it.
+type counters struct {
 	duplicates int64
 	late       int64
 }
@@ -46,10 +46,10 @@ func (r *round) run(ctx context.Context, p *pool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if r.waiting() {
-		_ = p.drain(p.sockets[slot(r.six)]) // a reply that a busy node has not read yet is not lost
+		_ = p.drain(p.sockets[slot(r.ipv6)]) // a reply that a busy node has not read yet is not lost
 	}
 	for _, one := range r.probes {
-		one.over = true
+		one.waitEnded = true
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		r.leaveOutUndecided()
@@ -80,7 +80,7 @@ func (r *round) await(ctx context.Context, p *pool) {
 		}
 		timer := time.NewTimer(left)
 		select {
-		case <-r.news:
+		case <-r.changed:
 		case <-timer.C:
 		case <-ctx.Done():
 			timer.Stop()
@@ -100,8 +100,8 @@ func (r *round) leaveOutUndecided() {
 	}
 }
 
-// figures are the statistics of a round.
-type figures struct {
+// stats are the statistics of a round.
+type stats struct {
 	sent, received             int
 	loss                       float64 // percent
 	last, least, average, most time.Duration
@@ -112,14 +112,14 @@ type figures struct {
 	duplicates, late           int64
 }
 
-// figure computes a round's statistics. Jitter is the mean absolute difference between the round
+// computeStats computes a round's statistics. Jitter is the mean absolute difference between the round
 // trips of consecutive probes: the delay variation of RFC 3393, with round trips instead of one-way
 // delays. Unlike the smoothed jitter of RFC 3550, 6.4.1, which spans about sixteen packets, it
 // depends only on this poll.
-func (r *round) figure(p *pool) figures {
+func (r *round) computeStats(p *pool) stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f := figures{duplicates: r.tally.duplicates, late: r.tally.late}
+	f := stats{duplicates: r.tally.duplicates, late: r.tally.late}
 	var sum, differences time.Duration
 	var before *probe
 	for _, o := range r.probes {
@@ -159,4 +159,4 @@ func (r *round) figure(p *pool) figures {
 }
 
 // inTime reports whether the answer came while it was waited for. The caller holds the pool's mu.
-func (o *probe) inTime() bool { return o.came && !o.late }
+func (o *probe) inTime() bool { return o.answered && !o.late }

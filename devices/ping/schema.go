@@ -59,8 +59,8 @@ var schema = &model.Schema{
 	},
 }
 
-func configure(name string, standard model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Unit: unit, Description: description, Default: standard, Right: model.RightConfigure}
+func configure(name string, defaultValue model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // The values of the setting family.

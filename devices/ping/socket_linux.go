@@ -42,12 +42,12 @@ type packet struct {
 }
 
 // openSocket opens a raw socket, or else an unprivileged ping socket.
-func openSocket(six bool, id uint16) (*socket, error) {
+func openSocket(ipv6 bool, id uint16) (*socket, error) {
 	family, protocol := unix.AF_INET, unix.IPPROTO_ICMP
-	if six {
+	if ipv6 {
 		family, protocol = unix.AF_INET6, unix.IPPROTO_ICMPV6
 	}
-	s := &socket{six: six, raw: true, id: id}
+	s := &socket{six: ipv6, raw: true, id: id}
 	fd, err := unix.Socket(family, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, protocol)
 	if errors.Is(err, unix.EPERM) || errors.Is(err, unix.EACCES) {
 		s.raw = false
@@ -218,7 +218,7 @@ func addressOf(from unix.Sockaddr) netip.Addr {
 }
 
 // read parses a packet's control messages.
-func (p *packet) read(extra []byte, six bool) {
+func (p *packet) read(extra []byte, ipv6 bool) {
 	all, err := unix.ParseSocketControlMessage(extra)
 	if err != nil {
 		return
@@ -236,10 +236,10 @@ func (p *packet) read(extra []byte, six bool) {
 			p.hops = int(binary.NativeEndian.Uint32(m.Data))
 		case ipOption(unix.IP_RECVERR, unix.IPV6_RECVERR) && len(m.Data) >= 16:
 			// linux/errqueue.h: errno, origin, type, code, ..., then the reporter's address
-			p.report = reasonOf(six, m.Data[5], m.Data[6])
-			if six && len(m.Data) >= 16+24 {
+			p.report = reasonOf(ipv6, m.Data[5], m.Data[6])
+			if ipv6 && len(m.Data) >= 16+24 {
 				p.speaker = netip.AddrFrom16([16]byte(m.Data[24:40]))
-			} else if !six && len(m.Data) >= 16+8 {
+			} else if !ipv6 && len(m.Data) >= 16+8 {
 				p.speaker = netip.AddrFrom4([4]byte(m.Data[20:24]))
 			}
 		}
