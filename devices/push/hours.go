@@ -30,7 +30,7 @@ func workingHoursOf(s devices.Settings) (h workingHours, err error) {
 	return h, nil
 }
 
-// stretch returns how long it takes from a time until a duration has passed within the hours.
+// stretch returns the real time that it takes, starting at from, for d of working time to pass.
 func (h workingHours) stretch(from model.Time, d time.Duration) time.Duration {
 	if len(h.periods) == 0 {
 		return d
@@ -39,7 +39,7 @@ func (h workingHours) stretch(from model.Time, d time.Duration) time.Duration {
 	return h.periods.After(start, d).Sub(start)
 }
 
-// havePassed reports whether more than a duration has passed within the hours since a time.
+// havePassed reports whether more than d of working time has passed since a time.
 func (h workingHours) havePassed(d time.Duration, since time.Time) bool {
 	return time.Since(since) > h.stretch(model.TimeOf(since), d)
 }

@@ -8,8 +8,8 @@ import (
 
 type laterKey struct{}
 
-// Later returns a context for one call of push, which then returns before its readings are on disk.
-// The caller waits for that with stored, and can hand in more messages meanwhile.
+// Later returns a context for one call of the function push, which then returns before its readings are on
+// disk. The caller waits for the disk by calling stored, and can submit more messages in the meantime.
 func Later(ctx context.Context) (_ context.Context, stored func(context.Context) error) {
 	handed := make(chan *devices.Delivery, 1)
 	return context.WithValue(ctx, laterKey{}, handed), func(ctx context.Context) error {
@@ -22,8 +22,8 @@ func Later(ctx context.Context) (_ context.Context, stored func(context.Context)
 	}
 }
 
-// settle waits for a delivery, unless the caller will.
-func settle(ctx context.Context, delivery *devices.Delivery) error {
+// awaitDelivery waits for a delivery, unless the caller has used Later and waits itself.
+func awaitDelivery(ctx context.Context, delivery *devices.Delivery) error {
 	handed, _ := ctx.Value(laterKey{}).(chan *devices.Delivery)
 	select {
 	case handed <- delivery:

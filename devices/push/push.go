@@ -150,7 +150,7 @@ type device struct {
 	silence silence
 
 	mu                sync.Mutex // guards the rest
-	heard             time.Time  // when the last message was stored; zero if none since the start
+	lastMessage       time.Time  // when the last message was stored; zero if none since the start
 	messages, refused int64
 	lastRefused       string
 }
@@ -167,7 +167,7 @@ func (*device) Subscribes() {}
 // Poll publishes the counters, and fails if the device has been silent for too long.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	d.mu.Lock()
-	heard := d.heard
+	heard := d.lastMessage
 	d.mu.Unlock()
 	if d.silence.isTooLong(ctx, publish, heard) {
 		return model.Errorf(model.KindUnavailable, "nothing was pushed for more than %s", d.silence.limit)
@@ -212,12 +212,12 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	}
 	delivery := &devices.Delivery{}
 	stored, err := d.view.TakeRequest(publish, "values", body, delivery)
-	err = cmp.Or(settle(ctx, delivery), err)
+	err = cmp.Or(awaitDelivery(ctx, delivery), err)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.messages++
 	if stored {
-		d.heard = time.Now()
+		d.lastMessage = time.Now()
 	}
 	if err != nil {
 		d.refused++

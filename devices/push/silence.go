@@ -9,8 +9,8 @@ import (
 	"banyan/devices"
 )
 
-// startGrace is how long after a start a sender has to report, since it could not while the node was
-// down. It is also the shortest time between two writes of the last contact.
+// startGrace is how long a sender has to report after the node starts, since it could not report while the
+// node was down. It is also the minimum time between two writes of the last contact.
 const startGrace = 10 * time.Minute
 
 // offlineSuffix follows the time in the mark of a device that is offline.
@@ -29,11 +29,12 @@ type silence struct {
 	savedAt    time.Time
 }
 
-// isTooLong reports whether the device is offline. heard is its last message since the start, or zero.
-func (s *silence) isTooLong(ctx context.Context, publish devices.Publisher, heard time.Time) bool {
+// isTooLong reports whether the device is offline. lastMessage is the time of its last message since the
+// start, or zero.
+func (s *silence) isTooLong(ctx context.Context, publish devices.Publisher, lastMessage time.Time) bool {
 	s.load(ctx, publish)
-	last := cmp.Or(heard, s.started)
-	if heard.IsZero() && !s.saved.IsZero() && s.saved.Before(last) {
+	last := cmp.Or(lastMessage, s.started)
+	if lastMessage.IsZero() && !s.saved.IsZero() && s.saved.Before(last) {
 		last = s.saved
 	}
 
