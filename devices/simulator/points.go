@@ -137,8 +137,9 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	}
 }
 
-// leastPause is the shortest wait between batches: at high rates waiting for each update would cost more than the update.
-const leastPause = 500 * time.Microsecond
+// minPause is the shortest wait between batches. At high rates, waiting for each update would cost more
+// than the update.
+const minPause = 500 * time.Microsecond
 
 // pacer releases updates at a fixed rate. After falling more than a second behind, it does not
 // catch up.
@@ -148,10 +149,10 @@ type pacer struct {
 	taken int64 // updates granted since began
 }
 
-// take waits until at least one update is due, and returns how many are, up to most.
-func (p *pacer) take(ctx context.Context, most int) (int, error) {
+// take waits until at least one update is due, and returns how many are, up to limit.
+func (p *pacer) take(ctx context.Context, limit int) (int, error) {
 	if p.rate < 0 {
-		return most, ctx.Err()
+		return limit, ctx.Err()
 	}
 	for {
 		if ctx.Err() != nil {
@@ -164,12 +165,12 @@ func (p *pacer) take(ctx context.Context, most int) (int, error) {
 			continue
 		}
 		if due > 0 {
-			count := min(due, int64(most))
+			count := min(due, int64(limit))
 			p.taken += count
 			return int(count), nil
 		}
 		next := time.Duration(float64(p.taken+1)/float64(p.rate)*float64(time.Second)) - elapsed
-		timer := time.NewTimer(max(next, leastPause) + time.Microsecond)
+		timer := time.NewTimer(max(next, minPause) + time.Microsecond)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():

@@ -66,8 +66,8 @@ var schema = &model.Schema{
 	},
 }
 
-func configure(name string, standard model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Unit: unit, Description: description, Default: standard, Right: model.RightConfigure}
+func configure(name string, defaultValue model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // everyType is an optional field of each type, called as the type is.

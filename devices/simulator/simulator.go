@@ -1,7 +1,8 @@
-// Package simulator is the driver of devices that exist in memory only: many points that move, a variable and a parameter of every
-// type, and misbehaviour on demand. Tests, demonstrations and benchmarks use it as input.
+// Package simulator is the driver of devices that exist only in memory. They have many changing points, a
+// variable and a parameter of every type, and failures on demand. Tests, demonstrations and benchmarks use
+// it as input.
 //
-// It owns what is simulated. It knows nothing of networks, and nothing that it does reaches outside of the process.
+// It does not use the network, and has no effect outside the process.
 package simulator
 
 import (
@@ -23,7 +24,7 @@ const Kind = "simulator"
 // MaxPoints bounds the points of one device.
 const MaxPoints = 1_000_000
 
-// maxGroup is how many points one child context has at most, below the number of entries that a schema may have.
+// maxGroup is the maximum number of points in one child context. It is below the limit for a schema.
 const maxGroup = 1000
 
 // Driver is the driver.
