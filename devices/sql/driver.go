@@ -53,8 +53,8 @@ var (
 	engines  = map[string]*engine{"postgres": postgres, "postgresql": postgres, "mysql": mySQL, "mariadb": mySQL}
 )
 
-func configure(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func configure(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 // local declares a setting that only an administrator at the site can change.
@@ -142,11 +142,11 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	return made, nil
 }
 
-func (d Driver) profileOf(s devices.Settings, of *engine) (*profiles.Profile, error) {
+func (d Driver) profileOf(s devices.Settings, eng *engine) (*profiles.Profile, error) {
 	name, text := s[devices.SettingProfile].Text(), s["queries"].Text()
 	switch {
 	case text == "":
-		return mapping.Find(d.Profiles, Kind, cmp.Or(name, of.name))
+		return mapping.Find(d.Profiles, Kind, cmp.Or(name, eng.name))
 	case name != "":
 		return nil, devices.BadSetting(devices.SettingProfile, "give either profile or queries")
 	}
@@ -168,7 +168,7 @@ type target struct {
 
 func (t *target) String() string { return cmp.Or(t.socket, t.endpoint.String()) }
 
-// dial connects to the server, if the allow-list in ctx permits it. None permits a Unix socket.
+// dial connects to the server if the allow-list in ctx permits it. No allow-list permits a Unix socket.
 func (t *target) dial(ctx context.Context) (net.Conn, error) {
 	if t.socket != "" {
 		conn, err := egress.Dial(ctx, "unix", t.socket)

@@ -49,7 +49,7 @@ func (w *mysqlWire) fail(err error) error {
 	return err
 }
 
-// Read never goes beyond the end of a packet, so the library holds none that was not checked in turn.
+// Read never goes beyond the end of a packet, so the library cannot buffer a packet before it is checked.
 func (w *mysqlWire) Read(p []byte) (int, error) {
 	if len(w.pending) == 0 {
 		packet, err := w.next()
