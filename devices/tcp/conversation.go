@@ -40,7 +40,7 @@ type conversation struct {
 func (c *conversation) run(ctx context.Context) error {
 	plain, err := c.connect(ctx)
 	if c.options.wanted == wantedClosed {
-		return c.closed(plain, err)
+		return c.checkClosed(plain, err)
 	}
 	if err != nil {
 		return err
@@ -68,12 +68,12 @@ func (c *conversation) run(ctx context.Context) error {
 	if !c.options.listen {
 		return nil
 	}
-	return c.listen(ctx, conn)
+	return c.readResponse(ctx, conn)
 }
 
-// closed checks a port that must be closed. Only a refusal passes: a timeout would look the same if
+// checkClosed checks a port that must be closed. Only a refusal passes: a timeout would look the same if
 // the host were down.
-func (c *conversation) closed(conn net.Conn, err error) error {
+func (c *conversation) checkClosed(conn net.Conn, err error) error {
 	switch {
 	case errors.Is(err, errRefused):
 		return nil
@@ -128,9 +128,9 @@ func (c *conversation) secure(ctx context.Context, conn net.Conn) (net.Conn, err
 // Matching after every byte would let a server that sends single bytes keep this node busy.
 const idle = 2 * time.Millisecond
 
-// listen reads until the expected text has arrived, the connection ends, or the size limit is
+// readResponse reads until the expected text has arrived, the connection ends, or the size limit is
 // reached.
-func (c *conversation) listen(ctx context.Context, conn net.Conn) error {
+func (c *conversation) readResponse(ctx context.Context, conn net.Conn) error {
 	chunk := make([]byte, 4<<10)
 	looked, fresh := 0, false
 	arrived := c.ready
@@ -148,7 +148,7 @@ func (c *conversation) listen(ctx context.Context, conn net.Conn) error {
 		grown := len(c.text) == maxText || len(c.text) > looked+looked/8+512
 		if paused || err != nil || grown {
 			looked, fresh = len(c.text), false
-			if c.look(arrived) {
+			if c.matchReceived(arrived) {
 				return nil
 			}
 		}
@@ -175,8 +175,8 @@ func (c *conversation) setReadDeadline(ctx context.Context, conn net.Conn, fresh
 	return err
 }
 
-// look matches the data received so far, and reports whether it is sufficient.
-func (c *conversation) look(arrived time.Time) bool {
+// matchReceived matches the data received so far, and reports whether it is sufficient.
+func (c *conversation) matchReceived(arrived time.Time) bool {
 	if len(c.text) == 0 {
 		return false
 	}

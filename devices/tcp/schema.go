@@ -62,8 +62,8 @@ var schema = &model.Schema{
 	}, devices.CertificateVariables(), devices.FirstExpiryVariables()),
 }
 
-func configure(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Description: description, Default: standard, Right: model.RightConfigure}
+func configure(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // options are the settings in Go's types.
