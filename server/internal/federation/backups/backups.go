@@ -76,23 +76,23 @@ var BackupFunctions = []model.Function{{
 
 // Backups makes scheduled and requested backups of the node, one at a time.
 type Backups struct {
-	Config Config
-	Log    hclog.Logger
-	turn   chan struct{} // capacity 1: full during a backup
-	Wake   chan struct{} // capacity 1: settings changed
-	began  time.Time     // the node's start; monotonic, so clock changes do not move it
+	Config  Config
+	Log     hclog.Logger
+	running chan struct{} // capacity 1: full during a backup
+	Wake    chan struct{} // capacity 1: settings changed
+	began   time.Time     // the node's start; monotonic, so clock changes do not move it
 
 	changes atomic.Uint64 // see NoteChange
 
-	mu     sync.Mutex // guards all below
-	state  string
-	detail string
-	last   time.Time // time of the latest successful backup
-	size   int64
-	doing  string // progress of the running backup; empty if there is none
+	mu       sync.Mutex // guards all below
+	state    string
+	detail   string
+	last     time.Time // time of the latest successful backup
+	size     int64
+	progress string // progress of the running backup; empty if there is none
 }
 
-// NoteChange says that a record has been stored which a restore needs as much as a setting.
+// NoteChange signals that a record was stored that a restore needs just as much as a setting.
 func (b *Backups) NoteChange() { b.changes.Add(1) }
 
 // Changes counts the calls of NoteChange since the node's start.
@@ -122,12 +122,12 @@ const (
 
 // SetRecovery implements /system:set_recovery. It needs administer on everything, because the key's
 // holder can read every secret in a backup.
-func (b *Backups) SetRecovery(_ context.Context, who access.Principal, g controller.Arguments) ([]model.Argument, error) {
+func (b *Backups) SetRecovery(_ context.Context, who access.Principal, args controller.Arguments) ([]model.Argument, error) {
 	everything := []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}
 	if err := b.Config.Policies.Decider().CanGrant(who, everything); err != nil {
 		return nil, err
 	}
-	err := b.setRecipient(g.Text("recipient", ""))
+	err := b.setRecipient(args.Text("recipient", ""))
 	b.Config.Changed()
 	return nil, err
 }
@@ -170,8 +170,8 @@ func (b *Backups) source(recipient string, why purpose) backup.Source {
 // Make writes a backup to a file, after waiting for any running one.
 func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
 	select {
-	case b.turn <- struct{}{}:
-		defer func() { <-b.turn }()
+	case b.running <- struct{}{}:
+		defer func() { <-b.running }()
 	case <-ctx.Done():
 		return backup.Manifest{}, 0, ctx.Err()
 	}
@@ -181,7 +181,7 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 	download := why == ForDownload || why == ForDownloadWithEvents
 	counts := why == forDirectory || download && b.Config.SystemSetting(SettingBackupDir).Text() == ""
 	b.updateState(func() {
-		b.doing = ""
+		b.progress = ""
 		switch {
 		case !counts:
 		case err != nil:
@@ -207,7 +207,7 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 	return m, size, nil
 }
 
-// problemsOf says what was damaged before a backup copied it.
+// problemsOf describes the damage that a backup found in the data that it copied.
 func problemsOf(m *backup.Manifest) string {
 	if m.AuditProblem != "" && m.HistoryProblem != "" {
 		return m.AuditProblem + "; " + m.HistoryProblem
@@ -221,14 +221,14 @@ func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup
 	if err != nil {
 		return backup.Manifest{}, 0, err
 	}
-	if err := b.prepare(filepath.Dir(file)); err != nil {
+	if err := b.ensureDir(filepath.Dir(file)); err != nil {
 		return backup.Manifest{}, 0, err
 	}
-	said := b.Config.Now()
+	lastUpdate := b.Config.Now()
 	m, err := backup.Make(ctx, b.source(recipient, why), file, func(p backup.Progress) {
-		if now := b.Config.Now(); why != ForConsumers && now.Sub(said) >= progressEvery {
-			said = now
-			b.updateState(func() { b.doing = progressText(p) })
+		if now := b.Config.Now(); why != ForConsumers && now.Sub(lastUpdate) >= progressEvery {
+			lastUpdate = now
+			b.updateState(func() { b.progress = progressText(p) })
 		}
 	})
 	if err != nil {
@@ -268,8 +268,8 @@ func (b *Backups) Values() map[string]model.Value {
 		VariableBackupState: model.String(b.state), VariableBackupDetail: model.String(b.detail),
 		VariableBackupTime: none, variableBackupSize: none, variableRestored: none, variableRestoredBackup: none,
 	}
-	if b.doing != "" {
-		values[VariableBackupState], values[VariableBackupDetail] = model.String(backupMaking), model.String(b.doing)
+	if b.progress != "" {
+		values[VariableBackupState], values[VariableBackupDetail] = model.String(backupMaking), model.String(b.progress)
 	}
 	if !b.last.IsZero() {
 		values[VariableBackupTime], values[variableBackupSize] = model.Instant(model.TimeOf(b.last)), model.Int64(b.size)
@@ -298,7 +298,7 @@ func (b *Backups) CheckSettings(p *controller.Proposal) error {
 		return model.Errorf(model.KindInvalid, "%s must be an absolute path", SettingBackupDir)
 	}
 	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !b.isOwnDir(v.Text()) {
-		if at, err := os.Stat(v.Text()); err != nil || !at.IsDir() {
+		if info, err := os.Stat(v.Text()); err != nil || !info.IsDir() {
 			return &model.Error{
 				Kind: model.KindInvalid, Detail: SettingBackupDir + ": there is no directory " + v.Text() + " on this node's host, or the node may not see it",
 				Remedy: cmp.Or(sandbox.Hint(v.Text(), err), "create it as the user that the node runs as") + ", and set it again; or use " + b.ownDir() + ", which the node creates",

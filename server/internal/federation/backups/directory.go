@@ -37,7 +37,8 @@ func (b *Backups) Plan(context.Context, access.Principal, controller.Arguments) 
 	}, nil
 }
 
-// ownDir is in the data directory, the only place where a service or a container can always write.
+// ownDir returns the default backup directory. It is inside the data directory, the only place
+// where a service or a container can always write.
 func (b *Backups) ownDir() string {
 	dir, _ := filepath.Abs(filepath.Join(b.Config.Dir, "own-backups")) // empty if the working directory is gone
 	return dir
@@ -45,9 +46,9 @@ func (b *Backups) ownDir() string {
 
 func (b *Backups) isOwnDir(dir string) bool { return filepath.Clean(dir) == b.ownDir() }
 
-// prepare creates dir if it is the node's own. Any other that is missing may be a disk that is not
-// mounted, and creating it would hide that.
-func (b *Backups) prepare(dir string) error {
+// ensureDir creates dir if it is the node's own. Any other missing directory may be a disk that is
+// not mounted, and creating it would hide that.
+func (b *Backups) ensureDir(dir string) error {
 	if !b.isOwnDir(dir) {
 		return nil
 	}

@@ -32,7 +32,7 @@ type Config struct {
 func New(cfg Config) *Backups {
 	backup.Tidy(cfg.Dir)
 	return &Backups{
-		Config: cfg, Log: cfg.Log.Named("backup"), turn: make(chan struct{}, 1), Wake: make(chan struct{}, 1), began: cfg.Now(), state: backupNone,
+		Config: cfg, Log: cfg.Log.Named("backup"), running: make(chan struct{}, 1), Wake: make(chan struct{}, 1), began: cfg.Now(), state: backupNone,
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 const (
 	recordSpace = "backups"
-	// recordHostsAdded has the ID of the last restore whose host names were added.
+	// recordHostsAdded holds the ID of the last restore whose host names were added.
 	recordHostsAdded = "hosts-added"
 	maxHosts         = 64 // of a certificate
 )

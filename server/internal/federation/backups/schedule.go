@@ -26,8 +26,8 @@ const (
 
 // run makes the backups that are due, until ctx ends.
 func (b *Backups) run(ctx context.Context) error {
-	if kept := b.Kept(); len(kept) > 0 {
-		newest := kept[len(kept)-1]
+	if stored := b.Kept(); len(stored) > 0 {
+		newest := stored[len(stored)-1]
 		b.updateState(func() { b.state, b.last, b.size = backupOK, newest.made.Std(), newest.size })
 	}
 	failed := time.Time{}
@@ -58,15 +58,16 @@ func (b *Backups) run(ctx context.Context) error {
 	}
 }
 
-// Due returns the time of the next backup, and whether there is a schedule.
+// Due returns the time of the next backup, and whether there is a schedule. failed is the time of
+// the last failed attempt, or zero.
 func (b *Backups) Due(failed time.Time) (time.Time, bool) {
 	every := b.Config.SystemSetting(SettingBackupEvery).Duration()
 	if b.Config.SystemSetting(SettingBackupDir).Text() == "" || every <= 0 {
 		return time.Time{}, false
 	}
 	last := time.Time{}
-	if kept := b.Kept(); len(kept) > 0 {
-		last = kept[len(kept)-1].made.Std()
+	if stored := b.Kept(); len(stored) > 0 {
+		last = stored[len(stored)-1].made.Std()
 	}
 	due := last.Add(every)
 	if !last.IsZero() && b.RootSince(model.TimeOf(last)) {
@@ -121,8 +122,8 @@ func (b *Backups) Now(ctx context.Context, _ access.Principal, _ controller.Argu
 	}, nil
 }
 
-// keptBackup is one of this node's backups in backup_dir.
-type keptBackup struct {
+// storedBackup is one of this node's backups in backup_dir.
+type storedBackup struct {
 	File string
 	made model.Time
 	size int64
@@ -130,7 +131,7 @@ type keptBackup struct {
 
 // Kept lists this node's scheduled backups in backup_dir, the newest last. It ignores other nodes'
 // files, and backups that users put there.
-func (b *Backups) Kept() []keptBackup {
+func (b *Backups) Kept() []storedBackup {
 	dir := b.Config.SystemSetting(SettingBackupDir).Text()
 	if dir == "" {
 		return nil
@@ -139,20 +140,20 @@ func (b *Backups) Kept() []keptBackup {
 	if err != nil {
 		return nil
 	}
-	var kept []keptBackup
+	var stored []storedBackup
 	for _, e := range entries {
 		if !isStamped(e.Name()) || !e.Type().IsRegular() {
 			continue
 		}
 		file := filepath.Join(dir, e.Name())
 		header, err := backup.ReadHeader(file)
-		info, failed := e.Info()
-		if err == nil && failed == nil && header.Node == b.Config.ID {
-			kept = append(kept, keptBackup{file, header.Made, info.Size()})
+		info, infoErr := e.Info()
+		if err == nil && infoErr == nil && header.Node == b.Config.ID {
+			stored = append(stored, storedBackup{file, header.Made, info.Size()})
 		}
 	}
 	now := model.TimeOf(b.Config.Now())
-	slices.SortFunc(kept, func(x, y keptBackup) int {
+	slices.SortFunc(stored, func(x, y storedBackup) int {
 		if ahead := x.made > now; ahead != (y.made > now) { // made before the clock was set back, so older than the others
 			if ahead {
 				return -1
@@ -161,15 +162,15 @@ func (b *Backups) Kept() []keptBackup {
 		}
 		return cmp.Compare(x.made, y.made)
 	})
-	return kept
+	return stored
 }
 
-// isStamped reports whether a file is named as Now names it. The prefix is not checked, since the
-// node may have been renamed.
+// isStamped reports whether a file name has the timestamp and suffix that Now gives it. The prefix
+// is not checked, since the node may have been renamed.
 func isStamped(file string) bool {
-	name, is := strings.CutSuffix(file, BackupSuffix)
+	name, ok := strings.CutSuffix(file, BackupSuffix)
 	at := strings.LastIndexByte(name, '-')
-	if !is || at < 1 {
+	if !ok || at < 1 {
 		return false
 	}
 	_, err := time.Parse(backupStamp, name[at+1:])
@@ -178,14 +179,14 @@ func isStamped(file string) bool {
 
 // deleteOldest deletes the oldest backups beyond backup_keep.
 func (b *Backups) deleteOldest() {
-	kept := b.Kept()
+	stored := b.Kept()
 	keep := max(1, int(b.Config.SystemSetting(SettingBackupKeep).Int64()))
-	for len(kept) > keep {
-		if err := os.Remove(kept[0].File); err != nil {
-			b.Log.Warn("an old backup cannot be removed", "file", kept[0].File, "error", err)
+	for len(stored) > keep {
+		if err := os.Remove(stored[0].File); err != nil {
+			b.Log.Warn("an old backup cannot be removed", "file", stored[0].File, "error", err)
 			return
 		}
-		b.Log.Info("an old backup is removed", "file", kept[0].File)
-		kept = kept[1:]
+		b.Log.Info("an old backup is removed", "file", stored[0].File)
+		stored = stored[1:]
 	}
 }

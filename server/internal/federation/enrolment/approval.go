@@ -25,7 +25,8 @@ func (l *Enrolment) withApproval(state string) []tree.Context {
 	})
 }
 
-// waiting returns the links of an invitation's waiting probes; of all invitations for "".
+// waiting returns the links of an invitation's probes that await approval. An empty name means all
+// invitations.
 func (l *Enrolment) waiting(invitation string) []tree.Context {
 	return slices.DeleteFunc(l.withApproval(links.ApprovalWaiting), func(c tree.Context) bool {
 		return invitation != "" && c.SettingNamed(links.SettingJoinedWith).Text() != invitation
@@ -61,14 +62,14 @@ func (l *Enrolment) ListProbes() []model.Argument {
 	}
 }
 
-// selected returns the links that a call of approve or reject means, and the names that match none.
-func (l *Enrolment) selected(ctx context.Context, g controller.Arguments) (found []tree.Context, unknown []string, err error) {
-	names, invitation := controller.SplitList(g.Text("probes", "")), g.Text("invitation", "")
+// selected returns the links that a call of approve or reject selects, and the names that match none.
+func (l *Enrolment) selected(ctx context.Context, args controller.Arguments) (found []tree.Context, unknown []string, err error) {
+	names, invitation := controller.SplitList(args.Text("probes", "")), args.Text("invitation", "")
 	all, err := l.reusables(ctx)
 	switch _, known := all[invitation]; {
 	case err != nil:
 		return nil, nil, err
-	case g["all"].Bool() == (len(names) > 0), len(names) > 0 && invitation != "":
+	case args["all"].Bool() == (len(names) > 0), len(names) > 0 && invitation != "":
 		return nil, nil, model.Errorf(model.KindInvalid, "either name the probes, or choose all that are waiting")
 	case invitation != "" && !known:
 		return nil, nil, model.Errorf(model.KindNotFound, "there is no reusable invitation %.80q", invitation)
@@ -79,20 +80,20 @@ func (l *Enrolment) selected(ctx context.Context, g controller.Arguments) (found
 	unknown = slices.Clone(names)
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
 		link, peer := c.Path.Base(), c.SettingNamed(links.SettingPeer).Text()
-		means := func(name string) bool { return name == link || name == peer }
-		if slices.ContainsFunc(names, means) {
+		matches := func(name string) bool { return name == link || name == peer }
+		if slices.ContainsFunc(names, matches) {
 			found = append(found, c)
-			unknown = slices.DeleteFunc(unknown, means)
+			unknown = slices.DeleteFunc(unknown, matches)
 		}
 	}
 	return found, unknown, nil
 }
 
 // Approve implements /links:approve.
-func (l *Enrolment) Approve(ctx context.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+func (l *Enrolment) Approve(ctx context.Context, args controller.Arguments, by string) ([]model.Argument, error) {
 	defer l.Settle(ctx)
 	defer l.HoldJoins()()
-	probes, unknown, err := l.selected(ctx, g)
+	probes, unknown, err := l.selected(ctx, args)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +105,7 @@ func (l *Enrolment) Approve(ctx context.Context, g controller.Arguments, by stri
 		return nil, err
 	}
 
-	return l.decide(ctx, probes, FunctionApprove, by, func(c *tree.Context) ([]store.Change, error) {
+	return l.applyDecision(ctx, probes, FunctionApprove, by, func(c *tree.Context) ([]store.Change, error) {
 		return l.approval(c, all[c.SettingNamed(links.SettingJoinedWith).Text()].Tags)
 	})
 }
@@ -136,8 +137,8 @@ func (l *Enrolment) approval(c *tree.Context, siteTags string) ([]store.Change, 
 	return commit.Changes, nil
 }
 
-// addProbeMount adds a probe's mount to a commit. The mount accepts no nodes from behind the probe,
-// which nobody would have approved.
+// addProbeMount adds a probe's mount to a commit. The mount accepts no nodes behind the probe,
+// because nobody has approved those.
 func (l *Enrolment) addProbeMount(commit *store.Commit, link string, point model.Path, siteTags string) error {
 	if err := l.checkFolder(point.Parent()); err != nil {
 		return err
@@ -159,15 +160,15 @@ func (l *Enrolment) addProbeMount(commit *store.Commit, link string, point model
 }
 
 // Reject implements /links:reject. A name without a link is no error, so that it can be repeated.
-func (l *Enrolment) Reject(ctx context.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+func (l *Enrolment) Reject(ctx context.Context, args controller.Arguments, by string) ([]model.Argument, error) {
 	defer l.Settle(ctx)
 	defer l.HoldJoins()()
-	probes, _, err := l.selected(ctx, g)
+	probes, _, err := l.selected(ctx, args)
 	if err != nil {
 		return nil, err
 	}
 
-	return l.decide(ctx, probes, FunctionReject, by, func(c *tree.Context) ([]store.Change, error) {
+	return l.applyDecision(ctx, probes, FunctionReject, by, func(c *tree.Context) ([]store.Change, error) {
 		if links.ApprovalOf(c) != links.ApprovalWaiting {
 			return nil, &model.Error{Kind: model.KindUnsupported, Detail: c.Path.Base() + " is not waiting for approval", Remedy: "remove a mounted site with `banyan retire`"}
 		}
@@ -175,8 +176,9 @@ func (l *Enrolment) Reject(ctx context.Context, g controller.Arguments, by strin
 	})
 }
 
-// decide commits the changes for each probe with an audit record. One that fails does not hold up the rest.
-func (l *Enrolment) decide(ctx context.Context, probes []tree.Context, operation, by string, plan func(*tree.Context) ([]store.Change, error)) ([]model.Argument, error) {
+// applyDecision commits the planned changes for each probe, with an audit record. A failure for one
+// probe does not stop the others.
+func (l *Enrolment) applyDecision(ctx context.Context, probes []tree.Context, operation, by string, plan func(*tree.Context) ([]store.Change, error)) ([]model.Argument, error) {
 	var changed []string
 	var failures []error
 	for i := range probes {

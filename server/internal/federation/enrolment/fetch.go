@@ -68,7 +68,7 @@ func FetchBackup(ctx context.Context, f Fetch) (file string, err error) {
 		return hub.Fetch(ctx, peering.Fetching{
 			Token: token, Proxy: f.Proxy, Self: authority.ID(), Answer: f.Key.Answer,
 			Begin: func(size int64) (io.Writer, error) {
-				return &progressWriter{to: to, total: size, tell: f.Tell}, diskspace.Check(f.Dir, size, diskspace.ForEvents)
+				return &progressWriter{to: to, total: size, report: f.Tell}, diskspace.Check(f.Dir, size, diskspace.ForEvents)
 			},
 			Done: to.Sync,
 		})
@@ -80,15 +80,15 @@ func FetchBackup(ctx context.Context, f Fetch) (file string, err error) {
 type progressWriter struct {
 	to          io.Writer
 	done, total int64
-	tell        backup.Tell
+	report      backup.Tell
 }
 
 // Write implements io.Writer.
 func (f *progressWriter) Write(b []byte) (int, error) {
 	n, err := f.to.Write(b)
 	f.done += int64(n)
-	if f.tell != nil {
-		f.tell(backup.Progress{Doing: "fetching", Done: f.done, Total: f.total})
+	if f.report != nil {
+		f.report(backup.Progress{Doing: "fetching", Done: f.done, Total: f.total})
 	}
 	return n, err
 }

@@ -42,7 +42,7 @@ func (l *Enrolment) invitation(ctx context.Context, c *tree.Context) (string, er
 	if c.Schema.Kind != controller.KindLink || until == 0 {
 		return "", nil
 	}
-	used, err := l.used(ctx, c)
+	used, err := l.isRedeemed(ctx, c)
 	switch {
 	case err != nil:
 		return "", err
@@ -83,12 +83,12 @@ func (l *Enrolment) ListInvitations(ctx context.Context) ([]model.Argument, erro
 }
 
 // Withdraw cancels an unused invitation, or revokes a reusable one.
-func (l *Enrolment) Withdraw(ctx context.Context, g controller.Arguments) error {
-	if found, err := l.revokeReusable(ctx, g.Text("name", "")); err != nil || found {
+func (l *Enrolment) Withdraw(ctx context.Context, args controller.Arguments) error {
+	if found, err := l.revokeReusable(ctx, args.Text("name", "")); err != nil || found {
 		return err
 	}
-	c, there := l.LinkNamed(g.Text("name", ""))
-	if !there {
+	c, exists := l.LinkNamed(args.Text("name", ""))
+	if !exists {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no link of that name", Remedy: "`banyan invitations` shows those that were made here"}
 	}
 	defer l.HoldJoins()()

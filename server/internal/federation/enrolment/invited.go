@@ -20,9 +20,9 @@ type invitedHashes struct {
 
 // invitedHash is valid for one version of a link.
 type invitedHash struct {
-	of   model.Version
-	hash pki.SecretHash
-	some bool
+	version model.Version // the link's version when the hash was read
+	hash    pki.SecretHash
+	valid   bool // false if the link has no invitation secret
 }
 
 // invited finds the link that an invitation secret belongs to.
@@ -38,17 +38,17 @@ func (l *Enrolment) invited(ctx context.Context, presented []byte) (tree.Context
 		if c.SettingNamed(links.SettingInvitedTill).Time() == 0 {
 			continue
 		}
-		known, there := l.hashes.known[c.ID]
-		if !there || known.of != c.Version {
-			kept, err := l.Store.Secret(ctx, c.ID, links.SettingInvitation)
+		known, exists := l.hashes.known[c.ID]
+		if !exists || known.version != c.Version {
+			stored, err := l.Store.Secret(ctx, c.ID, links.SettingInvitation)
 			if err != nil {
 				return tree.Context{}, err
 			}
-			known = invitedHash{of: c.Version}
-			known.some = copy(known.hash[:], kept.Bytes()) == len(known.hash)
+			known = invitedHash{version: c.Version}
+			known.valid = copy(known.hash[:], stored.Bytes()) == len(known.hash)
 			l.hashes.known[c.ID] = known
 		}
-		if known.some && known.hash.Matches(presented) {
+		if known.valid && known.hash.Matches(presented) {
 			return *c, nil
 		}
 	}

@@ -20,42 +20,42 @@ import (
 )
 
 // expiresOf returns an invitation's expiry time, or zero if the call gives none.
-func expiresOf(g controller.Arguments, now time.Time) (time.Time, error) {
-	holds, there := g["expires"]
-	if !there {
+func expiresOf(args controller.Arguments, now time.Time) (time.Time, error) {
+	lifetime, exists := args["expires"]
+	if !exists {
 		return time.Time{}, nil
 	}
-	if holds.Duration() <= 0 {
+	if lifetime.Duration() <= 0 {
 		return time.Time{}, &model.Error{
-			Kind: model.KindInvalid, Detail: "an invitation that is valid for " + holds.Duration().String() + " would expire at once",
+			Kind: model.KindInvalid, Detail: "an invitation that is valid for " + lifetime.Duration().String() + " would expire at once",
 			Remedy: "give a positive duration such as 15m, which is the default",
 		}
 	}
-	return now.Add(holds.Duration()), nil
+	return now.Add(lifetime.Duration()), nil
 }
 
 // Invite creates an unjoined link with its export or mount, and returns the token for joining it.
 func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by string) ([]model.Argument, error) {
-	g := controller.ArgumentsOf(arguments)
-	name := g.Text("name", "")
+	args := controller.ArgumentsOf(arguments)
+	name := args.Text("name", "")
 	path, err := controller.LinksPath.Child(name)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "name of the link: %w", err)
 	}
-	if c, there := l.LinkNamed(name); there {
+	if c, exists := l.LinkNamed(name); exists {
 		return nil, linkExists(&c)
 	}
 	if err := l.checkNotReusable(ctx, name); err != nil {
 		return nil, err
 	}
-	role, dials := g.Text("role", ""), g.Text("dials", "joiner")
+	role, dials := args.Text("role", ""), args.Text("dials", "joiner")
 	if role != links.RoleConsumer && role != links.RoleProvider {
 		return nil, model.Errorf(model.KindInvalid, "role %q: use consumer or provider", role)
 	}
 	if dials != "joiner" && dials != "inviter" {
 		return nil, model.Errorf(model.KindInvalid, "dials %q: use joiner or inviter", dials)
 	}
-	addresses, err := l.ownAddresses(g)
+	addresses, err := l.ownAddresses(args)
 	if err != nil {
 		return nil, err
 	}
@@ -64,31 +64,31 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if role == links.RoleConsumer {
 		token.Inviter = pki.RoleConsumer
 	}
-	if token.Expires, err = expiresOf(g, now); err != nil {
+	if token.Expires, err = expiresOf(args, now); err != nil {
 		return nil, err
 	}
 	if token, err = pki.NewToken(token, now); err != nil {
 		return nil, err
 	}
-	_, proxy, err := links.ProxyGiven(g)
+	_, proxy, err := links.ProxyGiven(args)
 	if err != nil {
 		return nil, err
 	}
 	if len(proxy) > 0 && token.JoinDials {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "a proxy is for the node that dials, which is the joining one here", Remedy: "give it to `banyan join`, or let this node dial"}
 	}
-	ofProbe, err := l.probeSettings(g, token.JoinDials)
+	probeSettings, err := l.probeSettings(args, token.JoinDials)
 	if err != nil {
 		return nil, err
 	}
 	hash := token.Secret.Hash()
-	commit := l.linkCommit(path, append(append(proxy, ofProbe...),
+	commit := l.linkCommit(path, append(append(proxy, probeSettings...),
 		store.Setting{Name: links.SettingRole, Value: model.String(role)}, store.Setting{Name: links.SettingDials, Value: model.Bool(dials == "inviter")},
 		store.Setting{Name: links.SettingInvitation, Value: model.Bytes(hash[:])},
 		store.Setting{Name: links.SettingInvitedTill, Value: model.Instant(model.TimeOf(token.Expires))},
 		store.Setting{Name: links.SettingInvitedBy, Value: model.String(by)},
 	))
-	if err := l.addSide(&commit, role, name, g); err != nil {
+	if err := l.addSide(&commit, role, name, args); err != nil {
 		return nil, err
 	}
 	if _, err := l.Commits.Do(ctx, commit); err != nil {
@@ -99,7 +99,8 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	}, nil
 }
 
-// linkExists refuses an invitation under the name of a link, and says how to get a new token for it.
+// linkExists returns the error for an invitation whose name an existing link has, with a hint on
+// how to get a new token for that link.
 func linkExists(c *tree.Context) error {
 	name := c.Path.Base()
 	remedy := "`banyan invite --again " + name + "` repairs it and keeps its data; for another node, give another name"
@@ -126,13 +127,13 @@ func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.
 
 // checkSide refuses arguments that belong to the other role. If they were ignored, the user would
 // believe that a given right had been granted.
-func checkSide(role string, g controller.Arguments) error {
+func checkSide(role string, args controller.Arguments) error {
 	others := []string{"mount"}
 	if role == links.RoleConsumer {
 		others = []string{"paths", "right", links.SettingSecrets, links.SettingRelated, access.SettingSupport, tunnel.SettingAllow}
 	}
 	for _, other := range others {
-		if g.Text(other, "") != "" || g[other].Type() == model.TypeBool && g[other].Bool() {
+		if args.Text(other, "") != "" || args[other].Type() == model.TypeBool && args[other].Bool() {
 			return &model.Error{Kind: model.KindInvalid, Detail: other + " cannot be set on this node, because on this link it is the " + role, Remedy: "leave it out; the other node sets it"}
 		}
 	}
@@ -140,36 +141,36 @@ func checkSide(role string, g controller.Arguments) error {
 }
 
 // addGrants adds support and tunnels to the settings of an export, if they were asked for.
-func (l *Enrolment) addGrants(settings map[string]model.Value, g controller.Arguments) error {
-	right, _ := model.ParseRight(g.Text("right", "view")) // none if it is invalid
+func (l *Enrolment) addGrants(settings map[string]model.Value, args controller.Arguments) error {
+	right, _ := model.ParseRight(args.Text("right", "view")) // none if it is invalid
 	for _, name := range []string{access.SettingSupport, tunnel.SettingAllow} {
 		switch {
-		case !g[name].Bool() && g.Text(name, "") == "":
+		case !args[name].Bool() && args.Text(name, "") == "":
 			continue
 		case right < model.RightConfigure:
 			return &model.Error{Kind: model.KindInvalid, Detail: name + " needs the right configure", Remedy: "add --right configure"}
 		case !l.Config.Releases.CanStore(controller.KindExport, name):
 			return &model.Error{Kind: model.KindConflict, Detail: name + " is newer than the cluster version", Remedy: "upgrade all members first"}
 		}
-		settings[name] = g[name]
+		settings[name] = args[name]
 	}
-	_, err := tunnel.ParseList(g.Text(tunnel.SettingAllow, ""))
+	_, err := tunnel.ParseList(args.Text(tunnel.SettingAllow, ""))
 	return err
 }
 
 // addSide adds this node's export or mount for the link to a commit.
-func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controller.Arguments) error {
-	if err := checkSide(role, g); err != nil {
+func (l *Enrolment) addSide(commit *store.Commit, role, name string, args controller.Arguments) error {
+	if err := checkSide(role, args); err != nil {
 		return err
 	}
-	if err := l.checkLeft(role, name); err != nil {
+	if err := l.checkLeftovers(role, name); err != nil {
 		return err
 	}
-	if g.Text(ReplacesParameter.Name, "") != "" {
-		return l.addReplacement(commit, role, name, g)
+	if args.Text(ReplacesParameter.Name, "") != "" {
+		return l.addReplacement(commit, role, name, args)
 	}
 	if role == links.RoleConsumer {
-		point := g.Text("mount", "")
+		point := args.Text("mount", "")
 		if point == "" {
 			return &model.Error{Kind: model.KindInvalid, Detail: "a consumer needs a mount point", Remedy: "give mount, like /sites/" + name}
 		}
@@ -177,14 +178,14 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 		if err := links.CheckMount(l.Tree, point, path); err != nil {
 			return err
 		}
-		hangs, err := model.ParsePath(point)
+		mountPoint, err := model.ParsePath(point)
 		if err != nil {
 			return err
 		}
-		if err := l.CheckEnrol(hangs); err != nil {
+		if err := l.CheckEnrol(mountPoint); err != nil {
 			return err
 		}
-		terms, err := l.mountTerms(g)
+		terms, err := l.mountTerms(args)
 		if err != nil {
 			return err
 		}
@@ -194,15 +195,15 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 		return nil
 	}
 	settings := map[string]model.Value{
-		controller.SettingLinks: model.String(name), links.SettingPaths: model.String(g.Text("paths", "/**")), links.SettingRight: model.String(g.Text("right", "view")),
+		controller.SettingLinks: model.String(name), links.SettingPaths: model.String(args.Text("paths", "/**")), links.SettingRight: model.String(args.Text("right", "view")),
 	}
-	if g[links.SettingSecrets].Bool() {
+	if args[links.SettingSecrets].Bool() {
 		settings[links.SettingSecrets] = model.Bool(true)
 	}
-	if err := l.addGrants(settings, g); err != nil {
+	if err := l.addGrants(settings, args); err != nil {
 		return err
 	}
-	related := g[links.SettingRelated]
+	related := args[links.SettingRelated]
 	storable := l.Config.Releases.CanStore(controller.KindExport, links.SettingRelated)
 	if related.Bool() && !storable {
 		return &model.Error{Kind: model.KindConflict, Detail: "related is newer than the cluster version", Remedy: "upgrade all members first"}
@@ -210,6 +211,7 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	if related.Bool() || related.IsNone() && storable {
 		settings[links.SettingRelated] = model.Bool(true)
 	}
+	// Validate the export before it is stored.
 	schema := l.Kinds[controller.KindExport].Schema
 	_, _, err := links.ReadExport(name, func(setting string) model.Value {
 		if v, set := settings[setting]; set {
@@ -229,9 +231,9 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	return nil
 }
 
-// checkLeft refuses a name that a leftover export or mount still refers to, since that would apply
-// to the new link too.
-func (l *Enrolment) checkLeft(role, name string) error {
+// checkLeftovers refuses a name that a leftover export or mount still refers to, since that would
+// apply to the new link too.
+func (l *Enrolment) checkLeftovers(role, name string) error {
 	left := links.ExportsOf(l.Tree, name)
 	if role == links.RoleConsumer {
 		left = links.MountsOf(l.Tree, name)
@@ -245,13 +247,13 @@ func (l *Enrolment) checkLeft(role, name string) error {
 	return nil
 }
 
-// checkSecond refuses a second link with the same node and role. A certificate could not
+// checkDuplicate refuses a second link with the same node and role. A certificate could not
 // distinguish the two, so one link's rights would apply to the other. except is the link being
 // checked.
-func (l *Enrolment) checkSecond(peer model.NodeID, role string, except model.Path) error {
+func (l *Enrolment) checkDuplicate(peer model.NodeID, role string, except model.Path) error {
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
-		of := c.SettingNamed(links.SettingPeer).Text() == peer.String() && c.SettingNamed(links.SettingRole).Text() == role
-		if of && c.Path != except && !c.SettingNamed(links.SettingRevoked).Bool() {
+		samePeerAndRole := c.SettingNamed(links.SettingPeer).Text() == peer.String() && c.SettingNamed(links.SettingRole).Text() == role
+		if samePeerAndRole && c.Path != except && !c.SettingNamed(links.SettingRevoked).Bool() {
 			return &model.Error{
 				Kind: model.KindExists, Node: l.Self.Name, Detail: l.Self.Name + " is linked with that node already, by its link " + c.Path.Base(),
 				Remedy: copyRemedy + "; if both nodes still have that link, repair it with a token from `banyan invite --again LINK`; only if no machine uses it any more, run `banyan links revoke " +
@@ -270,8 +272,8 @@ func (l *Enrolment) addContext(commit *store.Commit, kind string, path model.Pat
 
 // Join redeems another node's invitation and creates this node's end of the link.
 func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]model.Argument, error) {
-	g := controller.ArgumentsOf(arguments)
-	token, err := pki.ParseToken(g["token"].Text())
+	args := controller.ArgumentsOf(arguments)
+	token, err := pki.ParseToken(args["token"].Text())
 	if err != nil {
 		return nil, err
 	}
@@ -283,7 +285,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 		if expired != nil {
 			return nil, expired
 		}
-		return l.joinAgain(ctx, token, g)
+		return l.joinAgain(ctx, token, args)
 	}
 	if token.Node == l.Self.Node {
 		return nil, &model.Error{Kind: model.KindInvalid, Node: l.Self.Name, Detail: "this invitation was made here, for another node", Remedy: "run `banyan join` at the other node"}
@@ -292,7 +294,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	if token.Inviter == pki.RoleConsumer {
 		role = links.RoleProvider
 	}
-	addresses, err := l.addressesForInviter(token, g)
+	addresses, err := l.addressesForInviter(token, args)
 	if err != nil {
 		return nil, err
 	}
@@ -301,25 +303,25 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	request := &linkv1.RedeemRequest{
 		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: addresses,
 	}
-	switch c, there, err := l.joinedBefore(ctx, attempt[:]); {
+	switch c, exists, err := l.joinedBefore(ctx, attempt[:]); {
 	case err != nil:
 		return nil, err
-	case there:
+	case exists:
 		if err := l.confirmJoin(ctx, &c, token, request); err != nil {
 			return nil, err
 		}
 		return []model.Argument{{Name: "link", Value: model.String(c.Path.Base())}, {Name: "peer", Value: c.SettingNamed(links.SettingPeerName)}}, nil
-	case expired != nil: // only now, so that a playbook can repeat a join for years
+	case expired != nil: // checked last, so that a playbook can repeat a join for years
 		return nil, expired
 	}
 	// Run all local checks before the invitation is used up.
-	if err := l.checkSecond(token.Node, role, model.Root); err != nil {
+	if err := l.checkDuplicate(token.Node, role, model.Root); err != nil {
 		return nil, err
 	}
-	if err := l.checkJoin(role, g); err != nil {
+	if err := l.checkJoin(role, args); err != nil {
 		return nil, err
 	}
-	proxy, settings, err := links.ProxyGiven(g)
+	proxy, settings, err := links.ProxyGiven(args)
 	if err != nil {
 		return nil, err
 	}
@@ -330,7 +332,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	if err := model.CheckSegment(response.GetName()); err != nil {
 		return nil, err
 	}
-	name := l.FreeName(g.Text("name", response.GetName()))
+	name := l.FreeName(args.Text("name", response.GetName()))
 	path, err := controller.LinksPath.Child(name)
 	if err != nil {
 		return nil, err
@@ -341,7 +343,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 		store.Setting{Name: links.SettingPeer, Value: model.String(who.Node.String())}, store.Setting{Name: links.SettingPeerName, Value: model.String(response.GetName())},
 		store.Setting{Name: links.SettingRoots, Value: model.Bytes(who.Root.Raw)}, store.Setting{Name: links.SettingAttempt, Value: model.Bytes(attempt[:])},
 	))
-	if err := l.addSide(&commit, role, name, g); err != nil {
+	if err := l.addSide(&commit, role, name, args); err != nil {
 		return nil, err
 	}
 	if _, err := l.Commits.Do(ctx, commit); err != nil {
@@ -350,17 +352,19 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	return []model.Argument{{Name: "link", Value: model.String(name)}, {Name: "peer", Value: model.String(response.GetName())}}, nil
 }
 
-// addressesForInviter returns where the inviter is to dial this node; none if this node dials.
-func (l *Enrolment) addressesForInviter(token pki.Token, g controller.Arguments) ([]string, error) {
+// addressesForInviter returns the addresses at which the inviter should dial this node, or none if
+// this node dials.
+func (l *Enrolment) addressesForInviter(token pki.Token, args controller.Arguments) ([]string, error) {
 	if token.JoinDials {
 		return nil, nil
 	}
-	return l.ownAddresses(g)
+	return l.ownAddresses(args)
 }
 
-// ownAddresses returns where the other node is to reach this one, as a call gives it or by default.
-func (l *Enrolment) ownAddresses(g controller.Arguments) ([]string, error) {
-	return l.CheckOwnAddresses(g.Text("addresses", l.ReachedAt()))
+// ownAddresses returns the addresses at which the other node can reach this one: those in the
+// call's arguments, or the default ones.
+func (l *Enrolment) ownAddresses(args controller.Arguments) ([]string, error) {
+	return l.CheckOwnAddresses(args.Text("addresses", l.ReachedAt()))
 }
 
 // joinedBefore finds a link already created from the same invitation, in case the response was lost
@@ -370,31 +374,32 @@ func (l *Enrolment) joinedBefore(ctx context.Context, attempt []byte) (tree.Cont
 		if c.Schema.Kind != controller.KindLink || c.SettingNamed(links.SettingInvitedTill).Time() != 0 {
 			continue
 		}
-		kept, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt)
+		stored, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt)
 		if err != nil {
 			return tree.Context{}, false, err
 		}
-		if subtle.ConstantTimeCompare(kept.Bytes(), attempt) == 1 {
+		if subtle.ConstantTimeCompare(stored.Bytes(), attempt) == 1 {
 			return c, true, nil
 		}
 	}
 	return tree.Context{}, false, nil
 }
 
-func (l *Enrolment) checkJoin(role string, g controller.Arguments) error {
-	if l.mountsInTenant(g) {
+// checkJoin validates the arguments of a join by building its commit and discarding it.
+func (l *Enrolment) checkJoin(role string, args controller.Arguments) error {
+	if l.mountsInTenant(args) {
 		return errProbeDials
 	}
-	trial := store.Commit{}
-	name := g.Text("name", "trial")
+	discarded := store.Commit{}
+	name := args.Text("name", "trial")
 	path, err := controller.LinksPath.Child(name)
 	if err != nil {
 		return err
 	}
-	if _, there := l.Tree.Lookup(path); there && g.Text("name", "") != "" {
+	if _, exists := l.Tree.Lookup(path); exists && args.Text("name", "") != "" {
 		return &model.Error{Kind: model.KindExists, Detail: "there is a link called " + name + " already", Remedy: "give another name"}
 	}
-	return l.addSide(&trial, role, name, g)
+	return l.addSide(&discarded, role, name, args)
 }
 
 // FreeName returns name, with a numeric suffix if it is taken.
@@ -404,11 +409,11 @@ func (l *Enrolment) FreeName(name string) string {
 		taken := false
 		for _, folder := range []model.Path{controller.LinksPath, controller.ExportsPath, controller.MountsPath} {
 			if path, err := folder.Child(free); err == nil {
-				_, there := l.Tree.Lookup(path)
-				taken = taken || there
+				_, exists := l.Tree.Lookup(path)
+				taken = taken || exists
 			}
 		}
-		taken = taken || l.checkLeft(links.RoleConsumer, free) != nil || l.checkLeft(links.RoleProvider, free) != nil
+		taken = taken || l.checkLeftovers(links.RoleConsumer, free) != nil || l.checkLeftovers(links.RoleProvider, free) != nil
 		if !taken {
 			return free
 		}

@@ -13,12 +13,12 @@ import (
 	"banyan/tree"
 )
 
-// confirmWithin is short, since a repeated join succeeds without the inviter.
-const confirmWithin = 5 * time.Second
+// confirmTimeout is short, since a repeated join also succeeds if the inviter is unreachable.
+const confirmTimeout = 5 * time.Second
 
-// confirmJoin redeems a link's invitation again if the inviter is turning the link away. A rejected
-// probe then waits for approval again, or learns why it cannot. For a link that has worked, a repeated join
-// succeeds whatever its state, which scripts rely on.
+// confirmJoin redeems a link's invitation again if the inviter is refusing the link. A rejected
+// probe then waits for approval again, or learns why it cannot. For a link that has worked before,
+// a repeated join succeeds in any state, which scripts rely on.
 func (l *Enrolment) confirmJoin(ctx context.Context, link *tree.Context, token pki.Token, request *linkv1.RedeemRequest) error {
 	name := link.Path.Base()
 	status, _ := l.Hub.Status(name)
@@ -30,14 +30,14 @@ func (l *Enrolment) confirmJoin(ctx context.Context, link *tree.Context, token p
 		return nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, confirmWithin)
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	_, _, _, err := l.Hub.Join(ctx, token, l.ProxyOf(ctx, link), request)
 	switch kind := model.KindOf(err); {
 	case kind == model.KindExhausted:
 		return err
 	case kind != model.KindDenied && kind != model.KindUnauthenticated:
-		return nil // it has the link, or cannot be reached
+		return nil // the inviter has the link, or is unreachable
 	}
 	return &model.Error{
 		Kind: model.KindDenied, Node: l.Self.Name,

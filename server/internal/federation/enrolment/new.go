@@ -11,11 +11,11 @@ import (
 // Enrolment makes links: by invitation, by joining, and by recovery.
 type Enrolment struct {
 	*links.Links
-	shelf       *offsite.KeptShelf
-	succeedRoot func(ctx context.Context, who, why string) error
-	recoveries  recoveries
-	hashes      invitedHashes
-	cached      reusableCache
+	shelf      *offsite.KeptShelf
+	rotateRoot func(ctx context.Context, who, why string) error
+	recoveries recoveries
+	hashes     invitedHashes
+	cached     reusableCache
 
 	// HasHistory reports whether this node has copied history from below a path. It must be set
 	// before the node runs.
@@ -25,7 +25,7 @@ type Enrolment struct {
 // New returns the enrolment part of a node's federation module. rotateRoot replaces the node's root
 // CA.
 func New(l *links.Links, shelf *offsite.KeptShelf, rotateRoot func(ctx context.Context, who, why string) error) *Enrolment {
-	e := &Enrolment{Links: l, shelf: shelf, succeedRoot: rotateRoot}
+	e := &Enrolment{Links: l, shelf: shelf, rotateRoot: rotateRoot}
 	e.recoveries.open = make(map[string]*openRecovery)
 	return e
 }

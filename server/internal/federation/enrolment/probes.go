@@ -10,8 +10,8 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// ProbeFunctions are the part of enrolment that a node above may use. They have no parameter with
-// which it could make this node export or dial anything.
+// ProbeFunctions are the enrolment functions that a consumer may call over a link. None of their
+// parameters can make this node export or dial anything.
 var ProbeFunctions = []model.Function{
 	{Name: access.FunctionInviteProbe, Right: model.RightAdminister,
 		Description: "Invites a probe that connects to this node and is mounted here. It also works over a link whose export grants administer.",
@@ -33,8 +33,8 @@ var ProbeFunctions = []model.Function{
 
 // InviteProbe implements /links:invite_probe.
 func (l *Enrolment) InviteProbe(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	g := controller.ArgumentsOf(arguments)
-	point, err := model.ParsePath(g.Text("mount", ""))
+	args := controller.ArgumentsOf(arguments)
+	point, err := model.ParsePath(args.Text("mount", ""))
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "mount: %w", err)
 	}
@@ -47,14 +47,14 @@ func (l *Enrolment) InviteProbe(ctx context.Context, arguments []model.Argument,
 	if err != nil {
 		return nil, err
 	}
-	return append(results, model.Argument{Name: "addresses", Value: model.String(g.Text("addresses", l.ReachedAt()))}), nil
+	return append(results, model.Argument{Name: "addresses", Value: model.String(args.Text("addresses", l.ReachedAt()))}), nil
 }
 
 // WithdrawProbe implements /links:withdraw_probe.
-func (l *Enrolment) WithdrawProbe(ctx context.Context, g controller.Arguments, by access.Principal) error {
+func (l *Enrolment) WithdrawProbe(ctx context.Context, args controller.Arguments, by access.Principal) error {
 	defer l.HoldJoins()()
-	c, there := l.LinkNamed(g.Text("name", ""))
-	if !there || !controller.Sees(l.Config.Router.Decider(), by, &c) {
+	c, exists := l.LinkNamed(args.Text("name", ""))
+	if !exists || !controller.Sees(l.Config.Router.Decider(), by, &c) {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no link of that name"}
 	}
 	if c.SettingNamed(links.SettingPeer).Text() != "" {
@@ -73,7 +73,7 @@ func (l *Enrolment) WithdrawProbe(ctx context.Context, g controller.Arguments, b
 	return l.endInvitation(ctx, &c)
 }
 
-// mayMountAt keeps the probes of a node above to the part of the tree that it may configure.
+// mayMountAt restricts a caller on another node to mount points that it may configure.
 func (l *Enrolment) mayMountAt(by access.Principal, point model.Path) error {
 	if by.Link == "" {
 		return nil

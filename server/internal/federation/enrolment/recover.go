@@ -54,7 +54,7 @@ type openRecovery struct {
 }
 
 // RecoverToken implements a link's recover function.
-func (l *Enrolment) RecoverToken(at *tree.Context, g controller.Arguments) ([]model.Argument, error) {
+func (l *Enrolment) RecoverToken(at *tree.Context, args controller.Arguments) ([]model.Argument, error) {
 	_, peer, ok := l.Provider(at.Path.Base())
 	switch {
 	case !ok:
@@ -62,14 +62,14 @@ func (l *Enrolment) RecoverToken(at *tree.Context, g controller.Arguments) ([]mo
 	case at.SettingNamed(links.SettingRevoked).Bool():
 		return nil, model.Errorf(model.KindUnsupported, "the link was revoked")
 	}
-	kept, there := l.shelf.Of(peer)
-	if !there {
+	stored, exists := l.shelf.Of(peer)
+	if !exists {
 		return nil, &model.Error{
 			Kind: model.KindNotFound, Detail: "no backup of the other node is stored here",
 			Remedy: "restore it from a file that `banyan backup` made, or set it up again and invite it",
 		}
 	}
-	addresses, err := l.ownAddresses(g)
+	addresses, err := l.ownAddresses(args)
 	if err != nil {
 		return nil, err
 	}
@@ -85,13 +85,13 @@ func (l *Enrolment) RecoverToken(at *tree.Context, g controller.Arguments) ([]mo
 	l.recoveries.mu.Unlock()
 	return []model.Argument{
 		{Name: "token", Value: model.String(token.Reveal())}, {Name: "expires", Value: model.Instant(model.TimeOf(token.Expires))},
-		{Name: "made", Value: model.Instant(kept.Made)}, {Name: "revision", Value: model.String(kept.Revision.String())},
-		{Name: "recipient", Value: model.String(kept.Recipient)},
+		{Name: "made", Value: model.Instant(stored.Made)}, {Name: "revision", Value: model.String(stored.Revision.String())},
+		{Name: "recipient", Value: model.String(stored.Recipient)},
 	}, nil
 }
 
-// any reports whether any token is open.
-func (r *recoveries) any(now time.Time) bool {
+// anyOpen reports whether any token is open.
+func (r *recoveries) anyOpen(now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, o := range r.open {
@@ -149,7 +149,7 @@ func (l *Enrolment) HandOut(ctx context.Context, candidate pki.Peer, secret []by
 	return try, nil
 }
 
-func (l *Enrolment) beginRecovery(ctx context.Context, candidate pki.Peer, secret []byte) (*recoveryTry, error) {
+func (l *Enrolment) beginRecovery(ctx context.Context, candidate pki.Peer, secret []byte) (*recoveryAttempt, error) {
 	o, err := l.recoveries.present(secret, l.Config.Reached())
 	if err != nil {
 		return nil, err
@@ -158,15 +158,15 @@ func (l *Enrolment) beginRecovery(ctx context.Context, candidate pki.Peer, secre
 	if !ok {
 		return nil, pki.Refuse(pki.InvitationForeign, "the link that the token was made for is gone")
 	}
-	kept, there := l.shelf.Of(peer)
-	if !there {
+	stored, exists := l.shelf.Of(peer)
+	if !exists {
 		return nil, model.Errorf(model.KindNotFound, "no backup of that node is stored here")
 	}
-	challenge, err := backup.NewChallenge(kept.Recipient, l.Self.Node, candidate.Node)
+	challenge, err := backup.NewChallenge(stored.Recipient, l.Self.Node, candidate.Node)
 	if err != nil {
 		return nil, err
 	}
-	return &recoveryTry{links: l, ctx: ctx, token: o, candidate: candidate, kept: kept, challenge: challenge}, nil
+	return &recoveryAttempt{links: l, ctx: ctx, token: o, candidate: candidate, stored: stored, challenge: challenge}, nil
 }
 
 func recoverRow(link string, candidate pki.Peer, outcome string) store.Audit {
@@ -179,38 +179,38 @@ func recoverRow(link string, candidate pki.Peer, outcome string) store.Audit {
 	return row
 }
 
-// recoveryTry is one attempt to fetch a stored backup.
-type recoveryTry struct {
+// recoveryAttempt is one attempt to fetch a stored backup.
+type recoveryAttempt struct {
 	links     *Enrolment
-	ctx       context.Context //nolint:containedctx // of the one request that it is
+	ctx       context.Context //nolint:containedctx // the attempt lives only as long as its request
 	token     *openRecovery
 	candidate pki.Peer
-	kept      backup.Kept
+	stored    backup.Kept
 	challenge backup.Challenge
 }
 
 // Challenge returns the encrypted challenge.
-func (t *recoveryTry) Challenge() []byte { return t.challenge.Sealed }
+func (t *recoveryAttempt) Challenge() []byte { return t.challenge.Sealed }
 
 // Answered opens the backup if the answer proves possession of the recovery key.
-func (t *recoveryTry) Answered(answer []byte) (io.ReadCloser, int64, []byte, error) {
+func (t *recoveryAttempt) Answered(answer []byte) (io.ReadCloser, int64, []byte, error) {
 	if !t.challenge.Matches(answer) {
-		err := &model.Error{Kind: model.KindDenied, Detail: "the recovery key is not the one that opens this backup", Remedy: "give the key of " + t.kept.Recipient}
+		err := &model.Error{Kind: model.KindDenied, Detail: "the recovery key is not the one that opens this backup", Remedy: "give the key of " + t.stored.Recipient}
 		t.links.Config.Audit.Refused(t.ctx, recoverRow(t.token.link, t.candidate, audit.FailedText(err)))
 		return nil, 0, nil, err
 	}
-	if err := t.links.Config.Audit.Write(t.ctx, recoverRow(t.token.link, t.candidate, "handed out: the backup of "+t.kept.Made.String())); err != nil {
+	if err := t.links.Config.Audit.Write(t.ctx, recoverRow(t.token.link, t.candidate, "handed out: the backup of "+t.stored.Made.String())); err != nil {
 		return nil, 0, nil, err
 	}
-	file, err := t.links.shelf.Shelf.Open(t.kept)
-	return file, t.kept.Size, t.kept.Sum[:], err
+	file, err := t.links.shelf.Shelf.Open(t.stored)
+	return file, t.stored.Size, t.stored.Sum[:], err
 }
 
-// Kept consumes the token.
-func (t *recoveryTry) Kept() error {
+// Kept consumes the token, once the client has stored the backup.
+func (t *recoveryAttempt) Kept() error {
 	if err := t.links.recoveries.use(t.token); err != nil {
 		return err
 	}
-	t.links.Log.Warn("a stored backup was handed to the holder of its recovery key", "link", t.token.link, "address", t.candidate.Address, "made", t.kept.Made)
+	t.links.Log.Warn("a stored backup was handed to the holder of its recovery key", "link", t.token.link, "address", t.candidate.Address, "made", t.stored.Made)
 	return nil
 }

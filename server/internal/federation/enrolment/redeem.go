@@ -18,10 +18,10 @@ import (
 	"banyan/tree"
 )
 
-// Joining returns nil if join attempts are accepted: there is an invitation, even an ended one
-// whose holders should learn why, or a recovery token is open.
+// Joining returns nil if join attempts are accepted. They are while a recovery token is open or any
+// invitation exists, even an ended one, so that its holder can learn why it is refused.
 func (l *Enrolment) Joining() error {
-	if l.recoveries.any(l.Config.Reached()) {
+	if l.recoveries.anyOpen(l.Config.Reached()) {
 		return nil
 	}
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
@@ -72,7 +72,7 @@ func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request 
 			return nil, err
 		}
 		peer := c.SettingNamed(links.SettingPeer).Text()
-		used, err := l.used(ctx, &c)
+		used, err := l.isRedeemed(ctx, &c)
 		if err != nil {
 			return nil, err
 		}
@@ -95,7 +95,7 @@ func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request 
 		}
 		l.Settle(ctx)
 		l.Log.Info("a node joined", "link", c.Path.Base(), "node", candidate.Node.Short(), "name", request.GetName(), "address", candidate.Address)
-		return l.redeemed(&c), nil
+		return l.redeemResponse(&c), nil
 	}
 	return nil, pki.Refuse(pki.InvitationUsed, "the invitation was used already")
 }
@@ -103,7 +103,7 @@ func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request 
 // redeemLink serialises redemptions, so that a node with two invitations gets only one link.
 func (l *Enrolment) redeemLink(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
 	defer l.HoldJoins()()
-	if err := l.checkSecond(candidate.Node, c.SettingNamed(links.SettingRole).Text(), c.Path); err != nil {
+	if err := l.checkDuplicate(candidate.Node, c.SettingNamed(links.SettingRole).Text(), c.Path); err != nil {
 		return err
 	}
 	if err := l.checkKnown(candidate); err != nil {
@@ -143,20 +143,21 @@ func joinRow(candidate pki.Peer, request *linkv1.RedeemRequest, outcome string) 
 }
 
 // redeemedBefore repeats the response for the same node and attempt, and refuses everyone else.
-func (l *Enrolment) redeemedBefore(ctx context.Context, c *tree.Context, used string, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+func (l *Enrolment) redeemedBefore(ctx context.Context, c *tree.Context, peer string, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
 	attempt, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt)
 	if err != nil {
 		return nil, err
 	}
-	if used == candidate.Node.String() && subtle.ConstantTimeCompare(attempt.Bytes(), request.GetAttempt()) == 1 {
-		return l.redeemed(c), nil
+	if peer == candidate.Node.String() && subtle.ConstantTimeCompare(attempt.Bytes(), request.GetAttempt()) == 1 {
+		return l.redeemResponse(c), nil
 	}
 	return nil, pki.Refuse(pki.InvitationUsed, "the invitation was used already")
 }
 
-func (l *Enrolment) redeemed(c *tree.Context) *linkv1.RedeemResponse {
+// redeemResponse builds the response for a joined link, with the terms of its export if it has one.
+func (l *Enrolment) redeemResponse(c *tree.Context) *linkv1.RedeemResponse {
 	response := &linkv1.RedeemResponse{Link: c.Path.Base(), Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}}
-	if e, there := links.ExportFor(l.Tree, c.Path.Base(), ""); there {
+	if e, exists := links.ExportFor(l.Tree, c.Path.Base(), ""); exists {
 		if export, root, err := links.ReadExport(e.Path.Base(), e.SettingNamed); err == nil {
 			response.Terms = &linkv1.ExportTerms{Right: modelv1.Right(export.Right), Root: root.String()}
 			for _, p := range export.Paths {

@@ -18,29 +18,30 @@ import (
 	"banyan/tree"
 )
 
-// spaceReplaced has the name of the link that replaces another, by the ID of the old one.
+// spaceReplaced is the record space that maps a replaced link's ID to the name of its replacement.
 const spaceReplaced = "links-replaced"
 
-// unknownToPeer is in the status of a link that its peer has removed. A node tells an unknown client no more.
+// unknownToPeer appears in the status of a link that its peer has removed. A node gives an unknown
+// client no further detail.
 const unknownToPeer = "refused this connection as unauthenticated"
 
-// ReplacesParameter is how a site's administrator accepts a move below a region.
+// ReplacesParameter lets a site's administrator accept that the site moves below a region.
 var ReplacesParameter = model.Field{
 	Name: "replaces", Type: model.TypeString, Optional: true,
 	Description: "As provider: the link that the new one replaces, by its name or its peer's. The new link gets a copy of its export, and it is removed once its peer has ended it.",
 }
 
 // addReplacement adds a copy of the replaced link's export to the commit that creates a link.
-func (l *Enrolment) addReplacement(commit *store.Commit, role, name string, g controller.Arguments) error {
+func (l *Enrolment) addReplacement(commit *store.Commit, role, name string, args controller.Arguments) error {
 	if role != links.RoleProvider {
 		return model.Errorf(model.KindInvalid, "replaces needs an invitation for a provider, as `banyan move` prints it")
 	}
 	for _, term := range []string{"paths", "right", links.SettingSecrets, links.SettingRelated, access.SettingSupport, tunnel.SettingAllow} {
-		if !g[term].IsNone() {
+		if !args[term].IsNone() {
 			return &model.Error{Kind: model.KindInvalid, Detail: term + " is copied from the link that is replaced", Remedy: "leave it out, and change the export afterwards"}
 		}
 	}
-	old, err := l.uplinkCalled(g.Text(ReplacesParameter.Name, ""))
+	old, err := l.findUplink(args.Text(ReplacesParameter.Name, ""))
 	if err != nil {
 		return err
 	}
@@ -62,8 +63,9 @@ func (l *Enrolment) addReplacement(commit *store.Commit, role, name string, g co
 	return nil
 }
 
-// uplinkCalled returns the one link to a consumer that has a name, or else whose peer has it.
-func (l *Enrolment) uplinkCalled(name string) (tree.Context, error) {
+// findUplink returns the link to a consumer that has this name, or else the only one whose peer
+// has it.
+func (l *Enrolment) findUplink(name string) (tree.Context, error) {
 	var found []tree.Context
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
 		switch {
@@ -102,8 +104,8 @@ func (l *Enrolment) SweepReplaced(ctx context.Context, rows []tree.Context) {
 	}
 }
 
-// isSuperseded reports whether a link's peer no longer knows this node, its replacement is up, and no
-// definition would stop with it.
+// isSuperseded reports whether a link can be removed: its peer no longer knows this node, its
+// replacement is up, and no definition that was saved over it would stop running.
 func (l *Enrolment) isSuperseded(ctx context.Context, c *tree.Context) bool {
 	old, _ := l.Hub.Status(c.Path.Base())
 	if old.State != peering.StateRefused || !strings.Contains(old.Detail, unknownToPeer) {

@@ -22,11 +22,11 @@ const (
 )
 
 // InviteMany implements /links:invite_many.
-func (l *Enrolment) InviteMany(ctx context.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+func (l *Enrolment) InviteMany(ctx context.Context, args controller.Arguments, by string) ([]model.Argument, error) {
 	if err := l.checkClusterVersion(); err != nil {
 		return nil, err
 	}
-	wanted, err := termsOf(g)
+	wanted, err := termsOf(args)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (l *Enrolment) InviteMany(ctx context.Context, g controller.Arguments, by s
 	r, exists := all[wanted.Name]
 	switch {
 	case !exists:
-		if r, err = l.createReusable(ctx, &wanted, g, by); err != nil {
+		if r, err = l.createReusable(ctx, &wanted, args, by); err != nil {
 			return nil, err
 		}
 	case r.Revoked: // a playbook that runs again must not undo that
@@ -58,8 +58,8 @@ func (l *Enrolment) InviteMany(ctx context.Context, g controller.Arguments, by s
 	}, nil
 }
 
-// checkClusterVersion refuses while a member could become the leader that knows no approvals, and
-// would send secrets to any probe.
+// checkClusterVersion fails while the cluster has a member that does not know about approvals. As
+// the leader, that member would send secrets to any probe.
 func (l *Enrolment) checkClusterVersion() error {
 	if l.Config.Releases.CanStore(controller.KindLink, links.SettingApproval) {
 		return nil
@@ -67,19 +67,19 @@ func (l *Enrolment) checkClusterVersion() error {
 	return &model.Error{Kind: model.KindConflict, Detail: "reusable invitations are newer than the cluster version", Remedy: "upgrade all members first"}
 }
 
-func termsOf(g controller.Arguments) (terms, error) {
+func termsOf(args controller.Arguments) (terms, error) {
 	t := terms{
-		Name: g.Text("name", ""), Uses: g["uses"].Int64(), MaxWaiting: defaultWaiting, Lifetime: pki.TokenLifetime,
-		AutoApprove: g["auto_approve"].Bool(), Addresses: g.Text("addresses", ""),
+		Name: args.Text("name", ""), Uses: args["uses"].Int64(), MaxWaiting: defaultWaiting, Lifetime: pki.TokenLifetime,
+		AutoApprove: args["auto_approve"].Bool(), Addresses: args.Text("addresses", ""),
 	}
-	if v := g["max_waiting"]; !v.IsNone() {
+	if v := args["max_waiting"]; !v.IsNone() {
 		t.MaxWaiting = v.Int64()
 	}
-	if v := g["expires"]; !v.IsNone() {
+	if v := args["expires"]; !v.IsNone() {
 		t.Lifetime = v.Duration()
 	}
 
-	folder, isTemplate := strings.CutSuffix(g.Text("mount", ""), "/{name}")
+	folder, isTemplate := strings.CutSuffix(args.Text("mount", ""), "/{name}")
 	switch {
 	case !validName.MatchString(t.Name):
 		return t, model.Errorf(model.KindInvalid, "the name of an invitation has %s", nameRule)
@@ -91,7 +91,7 @@ func termsOf(g controller.Arguments) (terms, error) {
 		return t, &model.Error{Kind: model.KindInvalid, Detail: "the mount of a reusable invitation is a folder followed by {name}", Remedy: "write it like '/sites/{name}'"}
 	}
 
-	tags, err := mergeTags("", g.Text("tags", ""))
+	tags, err := mergeTags("", args.Text("tags", ""))
 	if err != nil {
 		return t, err
 	}
@@ -100,14 +100,14 @@ func termsOf(g controller.Arguments) (terms, error) {
 	return t, err
 }
 
-func (l *Enrolment) createReusable(ctx context.Context, wanted *terms, g controller.Arguments, by string) (reusable, error) {
-	if _, there := l.LinkNamed(wanted.Name); there {
+func (l *Enrolment) createReusable(ctx context.Context, wanted *terms, args controller.Arguments, by string) (reusable, error) {
+	if _, exists := l.LinkNamed(wanted.Name); exists {
 		return reusable{}, &model.Error{Kind: model.KindExists, Detail: "a link called " + wanted.Name + " exists already", Remedy: "give another name"}
 	}
 	if err := l.checkFolder(wanted.Folder); err != nil {
 		return reusable{}, err
 	}
-	addresses, err := l.ownAddresses(g)
+	addresses, err := l.ownAddresses(args)
 	if err != nil {
 		return reusable{}, err
 	}
@@ -128,7 +128,7 @@ func (l *Enrolment) createReusable(ctx context.Context, wanted *terms, g control
 	return r, l.saveReusable(ctx, &r, forgotten...)
 }
 
-// evictReusable returns the change that forgets an ended invitation, if the node has its maximum.
+// evictReusable returns the change that deletes an ended invitation, if the node is at its limit.
 func (l *Enrolment) evictReusable(ctx context.Context) ([]store.Change, error) {
 	all, err := l.reusables(ctx)
 	if err != nil || len(all) < maxReusable {
@@ -146,19 +146,19 @@ func (l *Enrolment) evictReusable(ctx context.Context) ([]store.Change, error) {
 func (l *Enrolment) revokeReusable(ctx context.Context, name string) (bool, error) {
 	defer l.HoldJoins()()
 	all, err := l.reusables(ctx)
-	r, there := all[name]
-	if !there || r.Revoked {
-		return there, err
+	r, exists := all[name]
+	if !exists || r.Revoked {
+		return exists, err
 	}
 	r.Revoked, r.Token = true, nil
 	return true, l.saveReusable(ctx, &r)
 }
 
-// checkNotReusable refuses the name of a reusable invitation for another one, since both are
-// revoked by name.
+// checkNotReusable refuses a name that a reusable invitation already has, since both kinds of
+// invitation are revoked by name.
 func (l *Enrolment) checkNotReusable(ctx context.Context, name string) error {
 	all, err := l.reusables(ctx)
-	if _, there := all[name]; there {
+	if _, exists := all[name]; exists {
 		return &model.Error{Kind: model.KindExists, Detail: "a reusable invitation is called " + name, Remedy: "give another name"}
 	}
 	return err
@@ -169,7 +169,7 @@ func (l *Enrolment) reusableRows(ctx context.Context) (rows [][]model.Value, err
 	all, err := l.reusables(ctx)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		r, approval := all[name], "manual"
-		if l.approvesItself(&r) {
+		if l.autoApproves(&r) {
 			approval = links.ApprovalAutomatic
 		}
 		rows = append(rows, []model.Value{

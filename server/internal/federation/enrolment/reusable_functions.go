@@ -20,7 +20,8 @@ var (
 	changedFields = []model.Field{{Name: "changed", Type: model.TypeString, Description: "The links that this call changed, separated by commas."}}
 )
 
-// ReusableFunctions declares them. All are local: no node above invites many probes, or vouches for one.
+// ReusableFunctions declares those functions. All are local, so that a consumer can neither invite
+// probes in bulk nor approve one.
 var ReusableFunctions = []model.Function{
 	{Name: FunctionInviteMany, Right: model.RightAdminister, Local: true, Idempotent: true,
 		Description: "Creates a reusable invitation for probes that connect to this node. Repeated with the same terms, it returns the same token.",

@@ -16,7 +16,8 @@ import (
 	"banyan/tree"
 )
 
-// copyRemedy is for a machine that has another's identity. Revoking the link would cut off the original.
+// copyRemedy is the hint for a cloned machine that has another's identity. Revoking the link would
+// disconnect the original.
 const copyRemedy = "if this machine is a copy of another, as from an image, leave that link alone and give the copy its own identity with `banyan identity reset`"
 
 // reusableFor returns the name of the reusable invitation that has a secret, or "".
@@ -41,7 +42,7 @@ func (l *Enrolment) redeemReusable(ctx context.Context, candidate pki.Peer, requ
 	return &linkv1.RedeemResponse{Link: link, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}}, nil
 }
 
-// admitProbe returns the name of the probe's link.
+// admitProbe checks a probe, creates its link, and returns the link's name.
 func (l *Enrolment) admitProbe(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest, invitation string) (string, error) {
 	defer l.HoldJoins()()
 	all, err := l.reusables(ctx)
@@ -88,7 +89,8 @@ func (l *Enrolment) admitProbe(ctx context.Context, candidate pki.Peer, request 
 	return point.Base(), nil
 }
 
-// checkRepeat refuses a node that has a link, unless it only repeats the request that made the link.
+// checkRepeat refuses a node that already has a link, unless it is retrying the request that
+// created the link.
 func (l *Enrolment) checkRepeat(link *tree.Context, invitation string) error {
 	switch {
 	case link.SettingNamed(links.SettingRevoked).Bool():
@@ -105,7 +107,7 @@ func (l *Enrolment) hasSentData(link *tree.Context) bool {
 	return slices.ContainsFunc(l.AllMounts(), func(m *links.Mount) bool { return m.Link == link.Path.Base() && l.hasContexts(m.Path) })
 }
 
-// checkOpen refuses a further probe of an invitation.
+// checkOpen returns an error if an invitation cannot admit another probe.
 func (l *Enrolment) checkOpen(r *reusable) error {
 	switch r.state(l.Config.Reached()) {
 	case invitationUsed:
@@ -134,7 +136,7 @@ func (l *Enrolment) probeChanges(r *reusable, candidate pki.Peer, point model.Pa
 		{Name: links.SettingJoinedAt, Value: model.Instant(model.TimeOf(l.Config.Now()))},
 	}
 
-	if l.approvesItself(r) {
+	if l.autoApproves(r) {
 		commit := l.linkCommit(path, append(settings, store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalAutomatic)}))
 		err := l.addProbeMount(&commit, name, point, r.Tags)
 		return commit.Changes, err
@@ -142,6 +144,6 @@ func (l *Enrolment) probeChanges(r *reusable, candidate pki.Peer, point model.Pa
 	return l.linkCommit(path, append(settings,
 		store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalWaiting)},
 		store.Setting{Name: links.SettingPendingMount, Value: model.String(point.String())},
-		store.Setting{Name: auth.SettingEnabled, Value: model.Bool(false)}, // which an older release understands too
+		store.Setting{Name: auth.SettingEnabled, Value: model.Bool(false)}, // older releases understand this too
 	)).Changes, nil
 }

@@ -56,7 +56,8 @@ func (r *reusable) state(now time.Time) string {
 	return invitationOpen
 }
 
-// reusableCache keeps unauthenticated clients from causing reads of the store.
+// reusableCache caches the reusable invitations, so that unauthenticated clients cannot cause reads
+// of the store.
 type reusableCache struct {
 	mu     sync.Mutex          // guards byName
 	byName map[string]reusable // nil until it is loaded; replaced, never changed
@@ -104,9 +105,9 @@ func (l *Enrolment) saveReusable(ctx context.Context, r *reusable, changes ...st
 	return err
 }
 
-// approvesItself reports whether an invitation's probes are mounted at once. A restore ends that,
-// because the invitation may have been revoked or used up after the backup was made.
-func (l *Enrolment) approvesItself(r *reusable) bool {
+// autoApproves reports whether an invitation's probes are mounted without approval. A restore ends
+// that, because the invitation may have been revoked or used up after the backup was made.
+func (l *Enrolment) autoApproves(r *reusable) bool {
 	return r.AutoApprove && r.Restore == l.latestRestore()
 }
 

@@ -21,8 +21,8 @@ const nameRule = "up to 63 of A-Z a-z 0-9 _ . - and starts with a letter or a di
 // spaceRetired has an empty record for each path at which a site was retired.
 const spaceRetired = "retired-sites"
 
-// Retired returns the changes that keep reusable invitations from giving away the mount points of a
-// retired site. Its events, history, routes and access rules would pass to the new probe.
+// Retired returns the changes that stop reusable invitations from reusing the mount points of a
+// retired site. Otherwise its events, history, routes and access rules would pass to a new probe.
 func Retired(points []model.Path) (changes []store.Change) {
 	for _, point := range points {
 		changes = append(changes, store.PutRecord{Space: spaceRetired, Key: point.String(), Value: []byte{}})

@@ -11,20 +11,20 @@ import (
 )
 
 // TagSite implements /links:tag_site. It sets the mount's site_tags with the caller's rights.
-func (l *Enrolment) TagSite(ctx context.Context, g controller.Arguments, by access.Principal) error {
-	point, err := model.ParsePath(g.Text("site", ""))
+func (l *Enrolment) TagSite(ctx context.Context, args controller.Arguments, by access.Principal) error {
+	point, err := model.ParsePath(args.Text("site", ""))
 	if err != nil {
 		return err
 	}
-	mount, there := tags.NewNodeReader(l.Tree).MountAt(point)
+	mount, exists := tags.NewNodeReader(l.Tree).MountAt(point)
 	switch {
-	case !there || !controller.Sees(l.Config.Router.Decider(), by, &mount):
+	case !exists || !controller.Sees(l.Config.Router.Decider(), by, &mount):
 		return &model.Error{Kind: model.KindNotFound, Detail: "no site is mounted there", Remedy: "banyan mounts lists the paths"}
 	case !controller.Own(&mount):
 		return &model.Error{Kind: model.KindUnsupported, Detail: "a site is tagged at the node that mounts it", Remedy: "sign in there, and use its path there"}
 	}
 
-	merged, err := mergeTags(mount.SettingNamed(tags.SettingSiteTags).Text(), g.Text("tags", ""))
+	merged, err := mergeTags(mount.SettingNamed(tags.SettingSiteTags).Text(), args.Text("tags", ""))
 	if err != nil {
 		return err
 	}

@@ -9,21 +9,21 @@ import (
 	"banyan/store"
 )
 
-// errProbeDials keeps a tenant from choosing an address outside its allow-list for this node to dial.
+// errProbeDials stops a tenant from making this node dial an address outside its allow-list.
 var errProbeDials = &model.Error{
 	Kind: model.KindInvalid, Detail: "a tenant's probe is invited here, and opens the connections", Remedy: "use banyan tenants probes invite TENANT NAME",
 }
 
 // mountsInTenant reports whether the arguments of a link have a mount point inside a tenant.
-func (l *Enrolment) mountsInTenant(g controller.Arguments) bool {
-	point, _ := model.ParsePath(g.Text("mount", "")) // addSide refuses an invalid one
+func (l *Enrolment) mountsInTenant(args controller.Arguments) bool {
+	point, _ := model.ParsePath(args.Text("mount", "")) // addSide refuses an invalid one
 	return l.InTenant(point)
 }
 
-// probeSettings returns the further settings of an invited link, if it is for a tenant's probe.
-func (l *Enrolment) probeSettings(g controller.Arguments, joinerDials bool) ([]store.Setting, error) {
+// probeSettings returns the additional settings of an invited link, if it is for a tenant's probe.
+func (l *Enrolment) probeSettings(args controller.Arguments, joinerDials bool) ([]store.Setting, error) {
 	switch {
-	case !l.mountsInTenant(g):
+	case !l.mountsInTenant(args):
 		return nil, nil
 	case !joinerDials:
 		return nil, errProbeDials
@@ -33,10 +33,10 @@ func (l *Enrolment) probeSettings(g controller.Arguments, joinerDials bool) ([]s
 	return []store.Setting{{Name: offsite.SettingKeepBackups, Value: model.Int64(0)}}, nil
 }
 
-// peerName returns what to call the node that joins a link. A tenant's probe gets the link's name,
-// so that it cannot pass for another node in alerts, events and labels.
+// peerName returns the name for the node that joins a link. A tenant's probe gets the link's name,
+// so that it cannot impersonate another node in alerts, events and labels.
 func (l *Enrolment) peerName(link, claimed string) string {
-	if _, is := isolation.ProbeOfLink(l.Tree, link); is {
+	if _, ok := isolation.ProbeOfLink(l.Tree, link); ok {
 		return link
 	}
 	return claimed

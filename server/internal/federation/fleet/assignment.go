@@ -41,8 +41,8 @@ const (
 
 var folder = model.MustPath("/fleet")
 
-func setting(name string, t model.Type, usual model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: t, Default: usual, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
+func setting(name string, t model.Type, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: t, Default: defaultValue, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
 }
 
 var schema = model.Schema{
@@ -112,6 +112,7 @@ type assignment struct {
 	version string              // changes with anything that is to be applied
 }
 
+// source is one settings file of an assignment, with the paths of the contexts that it defines.
 type source struct {
 	name   string
 	text   []byte
@@ -123,7 +124,8 @@ func noFiles(string) ([]byte, error) {
 	return nil, errors.New("an assignment cannot refer to other files")
 }
 
-// newAssignment reads the settings, with secrets in the clear, and the profiles that they name.
+// newAssignment parses an assignment's settings and the profiles that they name. secrets is the
+// plaintext of its secrets setting.
 func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
 	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
 	a.staged, a.renewed = get(settingStaged).Bool(), renewedIn(get)
@@ -174,7 +176,7 @@ func seesProfile(d *access.Decider, who access.Principal, path model.Path) bool 
 	return d.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
 }
 
-// addProfiles makes a settings file of the profiles.
+// addProfiles adds a generated settings file that defines the named profiles.
 func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []string) error {
 	if len(names) == 0 {
 		return nil
@@ -184,8 +186,8 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 	file := source{name: settingProfiles, shared: true}
 	for _, name := range names {
 		path, err := storedprofiles.Folder.Child(name)
-		c, there := t.Lookup(path)
-		isProfile := err == nil && there && c.Schema.Kind == kind.Name
+		c, exists := t.Lookup(path)
+		isProfile := err == nil && exists && c.Schema.Kind == kind.Name
 		if !isProfile || !seesProfile(d, a.author.Principal, path) {
 			return invalid.Setting(settingProfiles, "store it with banyan fleet assign --device-profile FILE", "there is no profile %.80q below %s", name, storedprofiles.Folder)
 		}
@@ -203,7 +205,7 @@ type assignments struct {
 	fleet *Fleet
 }
 
-// Check refuses what could not be applied anywhere, and records the author.
+// Check refuses an assignment that could not be applied anywhere, and records the author.
 func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	_, renewed := p.Given(settingRenewed)
 	onlySetsEnabled := p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled
@@ -249,7 +251,7 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	return c.fleet.checkFile(p.Tree, a)
 }
 
-// assignmentsIn lists the own assignments by name.
+// assignmentsIn returns this node's own assignments, sorted by name.
 func assignmentsIn(t controller.View) []tree.Context {
 	all := slices.DeleteFunc(controller.DirectlyBelow(t, folder), func(c tree.Context) bool { return c.Schema.Kind != kindAssignment })
 	slices.SortFunc(all, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })

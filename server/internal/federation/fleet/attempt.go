@@ -11,7 +11,8 @@ import (
 	"banyan/server/internal/federation/fleet/trial"
 )
 
-// attempt is a plan on its way to a site. The other fields are valid once done is closed.
+// attempt is one background call that applies a plan at a site. Its results are valid once done is
+// closed.
 type attempt struct {
 	done    chan struct{}
 	request [16]byte // the ID of its last batch, if that is on trial
@@ -29,8 +30,8 @@ func (a *attempt) ended() bool {
 	}
 }
 
-// passing reports whether a site's refusal is likely to end by itself.
-func passing(err error) bool {
+// isTransient reports whether a site's refusal is likely to be temporary.
+func isTransient(err error) bool {
 	kind := model.KindOf(err)
 	return kind == model.KindConflict || kind == model.KindUnavailable || controller.Unknown(err)
 }
@@ -50,6 +51,7 @@ func (r *reconciler) start(ctx context.Context, a *assignment, p *progress, requ
 	})
 }
 
+// apply sends the batches to a site in order, and records what they create.
 func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches [][]router.Edit, running *attempt) error {
 	batch := a.batch()
 	for i, edits := range batches {
@@ -64,7 +66,7 @@ func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches 
 		if err != nil {
 			return r.explainRefusal(err)
 		}
-		r.identify(ctx, s, edits, done.Revision, running.created)
+		r.awaitCreated(ctx, s, edits, done.Revision, running.created)
 	}
 	return nil
 }

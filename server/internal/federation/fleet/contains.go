@@ -2,8 +2,8 @@ package fleet
 
 import "banyan/tree"
 
-// Containing returns the first enabled assignment of this node that contains a context of a site, and
-// would therefore create it again. It reads the assignments, since the reconciler may be a pass behind.
+// Containing returns this node's first enabled assignment that contains a site's context, and would
+// therefore recreate it. It parses the assignments itself, since the reconciler may be a pass behind.
 func (f *Fleet) Containing(c *tree.Context) (tree.Context, bool) {
 	for _, stored := range assignmentsIn(f.cfg.Tree) {
 		a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), stored.Path, stored.SettingNamed, "")
@@ -19,7 +19,8 @@ func (f *Fleet) Containing(c *tree.Context) (tree.Context, bool) {
 	return tree.Context{}, false
 }
 
-// containsAt compares IDs rather than paths, because a site may be mounted twice.
+// containsAt reports whether an assignment contains c at a site. It compares IDs rather than paths,
+// because a site may be mounted twice.
 func (f *Fleet) containsAt(a *assignment, s *site, c *tree.Context) bool {
 	if !f.variable(a.author.Principal, &s.system, variableManaged).Value.Bool() {
 		return false

@@ -68,17 +68,17 @@ func (r *reconciler) forget(target string, path model.Path) {
 	r.unsaved = append(r.unsaved, store.DeleteRecord{Space: createdSpace, Key: target + " " + path.String()})
 }
 
-// identify waits until the mirror shows what a batch has created, and adds the IDs to created. It
-// gives up when the link breaks, since the site may replace a context before it is back.
-func (r *reconciler) identify(ctx context.Context, s *site, edits []router.Edit, revision model.Revision, created creations) {
+// awaitCreated waits until the mirror shows what a batch has created, and adds the IDs to created.
+// It gives up when the link breaks, since the site may replace a context before it reconnects.
+func (r *reconciler) awaitCreated(ctx context.Context, s *site, edits []router.Edit, revision model.Revision, created creations) {
 	ctx, cancel := context.WithTimeout(ctx, mirrorTimeout)
 	defer cancel()
 
 	awaited := slices.DeleteFunc(slices.Clone(edits), func(e router.Edit) bool { return e.Op != controller.OpCreate })
 	for ; ctx.Err() == nil && r.offlineSince(s.system.Path) == 0; backoff.Sleep(ctx, mirrorPoll) {
 		awaited = slices.DeleteFunc(awaited, func(e router.Edit) bool {
-			c, there := r.cfg.Tree.Lookup(e.Path)
-			shown := there && c.Version.Epoch == revision.Epoch && c.Version.Number >= revision.Number
+			c, exists := r.cfg.Tree.Lookup(e.Path)
+			shown := exists && c.Version.Epoch == revision.Epoch && c.Version.Number >= revision.Number
 			if shown {
 				path, _ := s.root.Below(e.Path)
 				created[path] = c.ID
@@ -92,9 +92,9 @@ func (r *reconciler) identify(ctx context.Context, s *site, edits []router.Edit,
 }
 
 // findLeftovers fills in the leftovers of all outcomes. A context that another assignment contains
-// is none. It forgets those that were removed, moved or replaced at the site.
+// is not a leftover. It forgets contexts that were removed, moved or replaced at the site.
 func (r *reconciler) findLeftovers(current map[model.ContextID]loaded, reports map[model.ContextID][]*outcome) {
-	var stopped []*assignment // their sites are unknown, so they count at all
+	var stopped []*assignment // their sites are unknown, so they count at every site
 	assigned := map[model.NodeID][]*assignment{}
 	for id, a := range current {
 		if a.err != nil && a.assignment != nil {
@@ -102,8 +102,8 @@ func (r *reconciler) findLeftovers(current map[model.ContextID]loaded, reports m
 		}
 		for _, o := range reports[id] {
 			assigned[o.site.Node] = append(assigned[o.site.Node], a.assignment)
-			if o.kept != nil {
-				assigned[o.site.Node] = append(assigned[o.site.Node], o.kept)
+			if o.lastGood != nil {
+				assigned[o.site.Node] = append(assigned[o.site.Node], o.lastGood)
 			}
 		}
 	}
@@ -144,6 +144,6 @@ func (r *reconciler) forgetAssignments(alive map[string]bool) {
 
 // lookupID returns the context at a path, and whether it is the one with an ID.
 func (f *Fleet) lookupID(path model.Path, id model.ContextID) (tree.Context, bool) {
-	c, there := f.cfg.Tree.Lookup(path)
-	return c, there && c.ID == id
+	c, exists := f.cfg.Tree.Lookup(path)
+	return c, exists && c.ID == id
 }

@@ -9,9 +9,9 @@ import (
 	"banyan/yamlfile"
 )
 
-// What an export hides looks as if it did not exist, so a narrow export causes errors that seem to
-// be about the file. The hints below rest on this node's own kinds, and read the same whether or
-// not the site has the thing.
+// Whatever an export hides appears not to exist, so a narrow export causes errors that seem to be
+// about the file. The hints below are based on this node's own kinds, so they do not reveal whether
+// the hidden item exists at the site.
 
 const (
 	exportRemedy  = "the site's export must include it with the right configure, and the assignment's author must have that right too"
@@ -21,7 +21,7 @@ const (
 
 var unknownSetting = regexp.MustCompile(`the kind (\S+) has no setting "(\w+)"`)
 
-// secretIn returns the secret setting that a text calls unknown, or "".
+// secretIn returns the secret setting that an error text reports as unknown, or "".
 func (f *Fleet) secretIn(text string) string {
 	found := unknownSetting.FindStringSubmatch(text)
 	if found == nil {
@@ -30,8 +30,8 @@ func (f *Fleet) secretIn(text string) string {
 	return f.secretOf(found[1], found[2])
 }
 
-// secretRefused returns the secret setting that a site's refusal calls unknown, or "". An older site
-// sends no code.
+// secretRefused returns the secret setting that a site's refusal reports as unknown, or "". An
+// older site sends no error code, so its text is searched.
 func (f *Fleet) secretRefused(refusal *model.Error) string {
 	switch code, subject := model.CodeOf(refusal); code {
 	case model.CodeUnknownSetting:
@@ -78,13 +78,13 @@ func (f *Fleet) explainRefusal(err error) error {
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	told := *refusal
+	explained := *refusal
 	if secret := f.secretRefused(refusal); secret != "" {
-		told.Detail = "the site's export probably lacks secrets"
-		told.Err = nil
-		told.Remedy = secret + secretsRemedy
+		explained.Detail = "the site's export probably lacks secrets"
+		explained.Err = nil
+		explained.Remedy = secret + secretsRemedy
 	} else if refusal.Kind == model.KindNotFound {
-		told.Remedy = exportRemedy
+		explained.Remedy = exportRemedy
 	}
-	return &told
+	return &explained
 }

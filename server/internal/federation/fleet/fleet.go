@@ -34,19 +34,19 @@ type Config struct {
 // Fleet is the module.
 type Fleet struct {
 	cfg         Config
-	wake        chan struct{} // the reconciler
+	wake        chan struct{} // wakes the reconciler
 	describeNow chan struct{} // /system has changed
 	replays     atomic.Int32  // running calls of the function try
 	resumptions chan resumption
-	// siteKinds returns the kinds that all plans share and none modifies. Each link that joins
-	// changes the rights, which has every site planned again.
+	// siteKinds returns the kinds that all plans share and none modifies. They are cached because
+	// each link that joins changes the rights, which causes every site to be planned again.
 	siteKinds func() map[string]*settings.Kind
 
-	mu      sync.Mutex                     // guards the fields below
-	reports map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
-	forced  map[target]bool                // by the function sync
-	dropped map[model.ContextID]bool       // assignments whose replaced secrets are to be deleted
-	passed  controller.Bell
+	mu       sync.Mutex                     // guards the fields below
+	reports  map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
+	forced   map[target]bool                // by the function sync
+	dropped  map[model.ContextID]bool       // assignments whose replaced secrets are to be deleted
+	passDone controller.Bell                // rings after each pass of the reconciler
 }
 
 // target is one assignment at one site.
@@ -108,7 +108,7 @@ func (f *Fleet) variable(who access.Principal, c *tree.Context, name string) mod
 	return r.Sample
 }
 
-// offlineSince is zero while the way to a context's owner is up.
+// offlineSince returns when the route to a context's owner went down, or zero while it is up.
 func (f *Fleet) offlineSince(path model.Path) model.Time {
 	if overlay, stale := f.cfg.Tree.Staleness(path); stale && overlay.Before == 0 {
 		return max(overlay.Since, 1)

@@ -13,7 +13,7 @@ import (
 	"banyan/tree"
 )
 
-// freshWait is how long a function waits for the reconciler to look again.
+// freshWait is how long a function waits for the reconciler's next pass.
 const freshWait = 2 * time.Second
 
 // Call answers the functions of an assignment, for the sites that the caller may see.
@@ -63,7 +63,7 @@ func (f *Fleet) outcomesOf(ctx context.Context, at *tree.Context, only string, w
 	defer cancel()
 	var outcomes []*outcome
 	for fresh := false; !fresh; { // the first pass to end may have begun before a change
-		passed := f.passed.Next()
+		passed := f.passDone.Next()
 		controller.Signal(f.wake)
 		select {
 		case <-passed:
@@ -101,7 +101,8 @@ func (f *Fleet) statusTable(outcomes []*outcome, who access.Principal) *model.Ta
 	return table
 }
 
-// requestResume has the reconciler resume a roll-out, for a caller who sees that many of its sites.
+// requestResume asks the reconciler to resume a roll-out. visible is the number of its sites that
+// the caller may see.
 func (f *Fleet) requestResume(ctx context.Context, at *tree.Context, visible int) error {
 	f.mu.Lock()
 	all := len(f.reports[at.ID])
@@ -119,7 +120,7 @@ func (f *Fleet) requestResume(ctx context.Context, at *tree.Context, visible int
 	}
 }
 
-// sync has the assignment applied again where it has drifted or failed.
+// sync schedules the assignment to be applied again at the sites where it has drifted or failed.
 func (f *Fleet) sync(at *tree.Context, outcomes []*outcome) []model.Argument {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -55,7 +55,7 @@ func (f *Fleet) Calls() map[string]controller.SystemCall {
 // describeSelf publishes SystemVariables until ctx ends.
 func (f *Fleet) describeSelf(ctx context.Context) error {
 	for {
-		if c, there := f.cfg.Tree.Lookup(controller.SystemPath); there && c.Schema.VariableIndex(variableManaged) >= 0 {
+		if c, exists := f.cfg.Tree.Lookup(controller.SystemPath); exists && c.Schema.VariableIndex(variableManaged) >= 0 {
 			var batch tree.Batch
 			for name, v := range map[string]model.Value{
 				variablePlatform: model.String(runtime.GOOS + "/" + runtime.GOARCH), variableAddresses: model.String(hostAddresses()), variableManaged: c.SettingNamed(settingAccept),
@@ -77,7 +77,7 @@ func hostAddresses() string {
 	all, _ := net.InterfaceAddrs() // a sandbox may forbid it; there are none then
 	var found []string
 	for _, a := range all {
-		if ip, is := a.(*net.IPNet); is && ip.IP.IsGlobalUnicast() {
+		if ip, ok := a.(*net.IPNet); ok && ip.IP.IsGlobalUnicast() {
 			found = append(found, ip.IP.String())
 		}
 	}
@@ -94,7 +94,7 @@ type site struct {
 	system tree.Context // zero unless it is visible
 	hops   int
 
-	unlinked model.Path // its mount, if that has lost its link
+	unlinked model.Path // the path of its mount, if the mount's link was removed
 }
 
 func (s *site) isUnlinked() bool { return !s.unlinked.IsRoot() }
@@ -103,8 +103,8 @@ func isSystem(c *tree.Context) bool {
 	return c.Schema.Kind == controller.KindNode && c.Path.Base() == controller.SystemPath.Base()
 }
 
-// nodes lists the nodes of which a principal sees anything, and the unlinked sites. One that is mounted
-// twice is listed by its shortest route.
+// nodes lists the nodes of which a principal sees anything, and the unlinked sites. A node that is
+// mounted twice is listed by its shortest route.
 func (f *Fleet) nodes(who access.Principal) []*site {
 	d, found := f.cfg.Router.Decider(), map[model.NodeID]*site{}
 	var mounts []tree.Context
@@ -138,6 +138,7 @@ func (f *Fleet) nodes(who access.Principal) []*site {
 	return all
 }
 
+// inventory implements /system:inventory.
 func (f *Fleet) inventory(ctx context.Context, who access.Principal, given controller.Arguments) ([]model.Argument, error) {
 	if err := f.cfg.Tree.AwaitLoaded(ctx); err != nil {
 		return nil, err

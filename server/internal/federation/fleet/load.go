@@ -11,7 +11,7 @@ import (
 	"banyan/tree"
 )
 
-// loaded is an assignment as of one state of its context, its profiles and the rights.
+// loaded is a parsed assignment, with the change numbers and the authorizer that it was parsed with.
 type loaded struct {
 	*assignment
 	err     error

@@ -18,12 +18,12 @@ import (
 // maxDifferences limits the text that status shows for one site.
 const maxDifferences = 32 << 10
 
-// plan is what would make one site match an assignment.
+// plan holds the edits that would make one site match an assignment.
 type plan struct {
 	batches [][]router.Edit // one for each file that differs
 	changes []change
 
-	hasTakeovers  bool // they are the last batch
+	hasTakeovers  bool // the last batch holds takeovers; see planTakeovers
 	onlyTakeovers bool // no setting differs, so applying it undoes no change made at the site
 }
 
@@ -34,7 +34,7 @@ type change struct {
 	text     string
 }
 
-// differences is the plan as a unified diff, without the contexts that a principal may not see.
+// differences returns the plan as a unified diff, without the contexts that a principal may not see.
 func (p *plan) differences(d *access.Decider, who access.Principal) string {
 	var out strings.Builder
 	for _, c := range p.changes {
@@ -73,7 +73,7 @@ func (f *Fleet) kinds(keep func(*model.Setting) bool) map[string]*settings.Kind 
 }
 
 // newState describes a node without contexts. A link carries only the kinds that are in use, so
-// those of this node stand in for the others; the site has the last word.
+// this node's kinds substitute for the others. The site does the final validation.
 func newState(kinds map[string]*settings.Kind) *settings.State {
 	return &settings.State{Kinds: kinds, Contexts: map[model.Path]*settings.Context{}}
 }
@@ -93,13 +93,13 @@ func (a *assignment) plan(file *source, state *settings.State, renewSecrets bool
 	return planned.Batches[0].Edits, nil
 }
 
-// checkFile plans the file for a node that has only what every node has.
+// checkFile validates the file by planning it against a node that has only the built-in contexts.
 func (f *Fleet) checkFile(t controller.View, a *assignment) error {
 	file := &a.files[len(a.files)-1]
 	state := newState(f.kinds(func(*model.Setting) bool { return true }))
 	for _, path := range file.paths {
-		c, there := t.Lookup(path)
-		if !there || !controller.Own(&c) {
+		c, exists := t.Lookup(path)
+		if !exists || !controller.Own(&c) {
 			continue
 		}
 		k := f.cfg.Kinds[c.Schema.Kind]
@@ -127,8 +127,8 @@ func (f *Fleet) checkFile(t controller.View, a *assignment) error {
 func notLocal(d *model.Setting) bool { return !d.Local }
 
 // mirrored returns the contexts that an assignment names at a site, as far as its author sees them,
-// by their paths at the site. It refuses paths that belong to a node further down, which has its own
-// say in what it accepts.
+// keyed by their paths at the site. It refuses paths that belong to a node below the site, because
+// that node decides for itself whether it accepts assignments.
 func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, error) {
 	found, d := map[model.Path]tree.Context{}, f.cfg.Router.Decider()
 	for i := range a.files {
@@ -138,18 +138,18 @@ func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, e
 				return nil, err
 			}
 			for at := here; at != s.root; at = at.Parent() {
-				c, there := f.cfg.Tree.Lookup(at)
-				if there && at == here && controller.Sees(d, a.author.Principal, &c) {
+				c, exists := f.cfg.Tree.Lookup(at)
+				if exists && at == here && controller.Sees(d, a.author.Principal, &c) {
 					found[path] = c
 				}
-				if !there {
+				if !exists {
 					below, _ := at.Join(controller.SystemPath)
-					c, there = f.cfg.Tree.Lookup(below)
+					c, exists = f.cfg.Tree.Lookup(below)
 				}
-				if there && len(c.Route) != s.hops {
+				if exists && len(c.Route) != s.hops {
 					return nil, fmt.Errorf("%s belongs to another node that is mounted at the site", path)
 				}
-				if there {
+				if exists {
 					break
 				}
 			}
@@ -199,8 +199,8 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 	return p, nil
 }
 
-// describe is a mirrored context as a settings file is compared with it. A label that the file does
-// not give stays. Secrets cannot be compared, and count as set.
+// describe converts a mirrored context for comparison with a settings file. If the file gives no
+// label, the current one stays. Secrets cannot be compared, and count as set.
 func (f *Fleet) describe(a *assignment, s *site, path model.Path, c *tree.Context) *settings.Context {
 	visible := func(d *model.Setting) bool {
 		return notLocal(d) && (d.Secret || f.sees(a.author.Principal, c, model.EntrySetting, d.Name))

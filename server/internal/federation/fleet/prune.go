@@ -20,7 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// What becomes of a leftover.
+// Outcomes of pruning a leftover.
 const (
 	pruneRemovable = "removable"
 	pruneKept      = "kept"
@@ -47,17 +47,17 @@ var (
 	}
 )
 
-// pruned is one row of a list of leftovers.
-type pruned struct {
+// pruneRow is one row of a list of leftovers.
+type pruneRow struct {
 	site            *site
 	context         tree.Context
 	outcome, detail string
 }
 
-// pruning is the leftovers of an assignment that one caller sees, the removable ones first. Within a
-// site, children come before their parents.
-type pruning struct {
-	rows []*pruned
+// prunePlan lists the leftovers of an assignment that one caller sees, the removable ones first.
+// Within a site, children come before their parents.
+type prunePlan struct {
+	rows []*pruneRow
 	more int
 }
 
@@ -72,41 +72,41 @@ func (f *Fleet) visibleLeftovers(o *outcome, who access.Principal) []tree.Contex
 	return found
 }
 
-func (f *Fleet) planPruning(outcomes []*outcome, who access.Principal) *pruning {
-	var removable, kept []*pruned
+func (f *Fleet) planPruning(outcomes []*outcome, who access.Principal) *prunePlan {
+	var removable, kept []*pruneRow
 	for _, o := range outcomes {
 		contexts := f.visibleLeftovers(o, who)
 		// Profiles come last, since the devices that use them may go too.
-		turn := func(c *tree.Context) int {
+		rank := func(c *tree.Context) int {
 			if c.Schema.Kind == storedprofiles.Kind {
 				return 1
 			}
 			return 0
 		}
-		slices.SortFunc(contexts, func(a, b tree.Context) int { return cmp.Or(turn(&a)-turn(&b), b.Path.Compare(a.Path)) })
+		slices.SortFunc(contexts, func(a, b tree.Context) int { return cmp.Or(rank(&a)-rank(&b), b.Path.Compare(a.Path)) })
 
 		leaving := map[model.Path]bool{}
 		for _, c := range contexts {
 			if reason := f.reasonToKeep(o.site, &c, leaving, who); reason != "" {
-				kept = append(kept, &pruned{o.site, c, pruneKept, reason})
+				kept = append(kept, &pruneRow{o.site, c, pruneKept, reason})
 				continue
 			}
 			leaving[c.Path] = true
-			removable = append(removable, &pruned{site: o.site, context: c, outcome: pruneRemovable})
+			removable = append(removable, &pruneRow{site: o.site, context: c, outcome: pruneRemovable})
 		}
 	}
 
 	all, size := slices.Concat(removable, kept), 0
 	for i, row := range all {
 		if size += 2 * len(row.context.Path.String()); i == maxPruned || size > maxPrunedBytes {
-			return &pruning{rows: all[:i], more: len(all) - i}
+			return &prunePlan{rows: all[:i], more: len(all) - i}
 		}
 	}
-	return &pruning{rows: all}
+	return &prunePlan{rows: all}
 }
 
-// reasonToKeep says why a leftover cannot be removed now, or returns "". What the caller cannot see
-// gives no reason; the site refuses to remove a context that has children.
+// reasonToKeep returns why a leftover cannot be removed now, or "". Contexts that the caller cannot
+// see are never given as a reason; the site itself refuses to remove a context that has children.
 func (f *Fleet) reasonToKeep(s *site, c *tree.Context, leaving map[model.Path]bool, who access.Principal) string {
 	if f.offlineSince(c.Path) != 0 {
 		return "the site is offline"
@@ -162,7 +162,7 @@ func leavesWithAncestor(path, top model.Path, leaving map[model.Path]bool) bool 
 }
 
 // digest identifies the removable contexts.
-func (p *pruning) digest() string {
+func (p *prunePlan) digest() string {
 	sum := sha256.New()
 	for _, row := range p.rows {
 		if row.outcome == pruneRemovable {
@@ -172,7 +172,7 @@ func (p *pruning) digest() string {
 	return hex.EncodeToString(sum.Sum(nil)[:16])
 }
 
-func (p *pruning) results() []model.Argument {
+func (p *prunePlan) results() []model.Argument {
 	table := &model.Table{Columns: columns(model.TypeString, "site", "path", "kind", "outcome", "detail")}
 	for _, row := range p.rows {
 		table.Rows = append(table.Rows, []model.Value{
@@ -184,11 +184,11 @@ func (p *pruning) results() []model.Argument {
 }
 
 // prune removes the contexts that the caller was shown, with the caller's own rights.
-func (f *Fleet) prune(ctx context.Context, p *pruning, digest string, who access.Principal) ([]model.Argument, error) {
+func (f *Fleet) prune(ctx context.Context, p *prunePlan, digest string, who access.Principal) ([]model.Argument, error) {
 	if digest != p.digest() {
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "the list of what would be removed has changed", Remedy: "look at it again"}
 	}
-	bySite := map[*site][]*pruned{}
+	bySite := map[*site][]*pruneRow{}
 	for _, row := range p.rows {
 		if row.outcome == pruneRemovable {
 			bySite[row.site] = append(bySite[row.site], row)
@@ -201,7 +201,7 @@ func (f *Fleet) prune(ctx context.Context, p *pruning, digest string, who access
 		sites.Go(func() error {
 			for len(rows) > 0 { // a batch is atomic, so it is sent again without what was refused
 				f.removeBatch(ctx, rows, who)
-				rows = slices.DeleteFunc(rows, func(row *pruned) bool { return row.outcome != pruneRemovable })
+				rows = slices.DeleteFunc(rows, func(row *pruneRow) bool { return row.outcome != pruneRemovable })
 			}
 			return nil
 		})
@@ -211,9 +211,9 @@ func (f *Fleet) prune(ctx context.Context, p *pruning, digest string, who access
 	return p.results(), err
 }
 
-// removeBatch gives at least one of the rows its outcome. The expected revision makes sure that the
-// site has not replaced the context.
-func (f *Fleet) removeBatch(ctx context.Context, rows []*pruned, who access.Principal) {
+// removeBatch sends one batch of removals, and sets the outcome of at least one row. The expected
+// revision ensures that the site has not replaced the context.
+func (f *Fleet) removeBatch(ctx context.Context, rows []*pruneRow, who access.Principal) {
 	request := router.Request{Op: controller.OpApply}
 	for _, row := range rows {
 		request.Edits = append(request.Edits, router.Edit{Op: controller.OpRemove, Path: row.context.Path, Expected: row.context.Version})
@@ -222,11 +222,11 @@ func (f *Fleet) removeBatch(ctx context.Context, rows []*pruned, who access.Prin
 	defer cancel()
 	_, err := f.cfg.Router.Execute(ctx, who, request)
 
-	if refusal, is := errors.AsType[*model.Error](err); is && refusal.Edit >= 1 && refusal.Edit <= len(rows) {
-		for _, one := range append([]*model.Error{refusal}, refusal.Also...) {
-			if one.Edit >= 1 && one.Edit <= len(rows) {
-				cause := model.Error{Kind: one.Kind, Detail: one.Code.Plain(one.Detail), Err: one.Err}
-				rows[one.Edit-1].outcome, rows[one.Edit-1].detail = pruneFailed, cause.Error()
+	if refusal, ok := errors.AsType[*model.Error](err); ok && refusal.Edit >= 1 && refusal.Edit <= len(rows) {
+		for _, refused := range append([]*model.Error{refusal}, refusal.Also...) {
+			if refused.Edit >= 1 && refused.Edit <= len(rows) {
+				cause := model.Error{Kind: refused.Kind, Detail: refused.Code.Plain(refused.Detail), Err: refused.Err}
+				rows[refused.Edit-1].outcome, rows[refused.Edit-1].detail = pruneFailed, cause.Error()
 			}
 		}
 		return

@@ -27,8 +27,8 @@ const (
 )
 
 const (
-	// recordSpace holds, for each assignment and site, the version that the site has got. It tells
-	// drift from a version that has not arrived, also after a restart.
+	// recordSpace holds, for each assignment and site, the version that the site has received. That
+	// distinguishes drift from a version that has not arrived yet, even after a restart.
 	recordSpace = "fleet"
 
 	passEvery    = 2 * time.Second
@@ -47,48 +47,49 @@ type outcome struct {
 	change        uint64 // of the assignment's context
 	leftovers     []leftover
 	ring          int         // of a staged assignment; 0 before the site's turn
-	kept          *assignment // the last good version, which the site keeps until then
+	lastGood      *assignment // the last good version, which the site keeps until its turn
 }
 
-// progress is what the reconciler remembers of a target.
+// progress is the reconciler's state for one target.
 type progress struct {
 	// The plan stays valid while its inputs are the same.
 	assignment *assignment
 	contexts   map[model.Path]tree.Context
-	fresh      bool
+	fresh      bool // the site has not received the version yet
 	plan       *plan
-	unfit      error
+	planErr    error // why the assignment cannot be planned for the site
 
 	running   *attempt
 	version   string // of the latest attempt
-	refused   error
-	tries     int // since the site was last in sync; a site that never gets there is not flooded
+	lastErr   error  // the error of the latest attempt
+	tries     int    // since the site was last in sync; drives the backoff
 	notBefore time.Time
 
-	// Of a staged assignment:
-	next   *progress // only the plan of the current version, since the one above may be of the last good one
-	tried  *attempt  // it has ended, and its report is yet to be taken
-	asking *attempt  // for a report
-	asked  time.Time
+	// The remaining fields are for a staged assignment.
+	next     *progress // holds only the current version's plan; the plan above may be for the last good version
+	finished *attempt  // a finished attempt whose report has not been processed yet
+	asking   *attempt  // a running request for a report
+	asked    time.Time
 }
 
 // retryNow ends the backoff.
-func (p *progress) retryNow() { p.tries, p.notBefore, p.refused = 0, time.Time{}, nil }
+func (p *progress) retryNow() { p.tries, p.notBefore, p.lastErr = 0, time.Time{}, nil }
 
-// reconciler belongs to one goroutine.
+// reconciler compares assignments with their sites and applies the differences. Only one goroutine
+// uses it.
 type reconciler struct {
 	*Fleet
 	wait      sync.WaitGroup
 	applying  int
 	loaded    map[model.ContextID]loaded
 	progress  map[target]*progress
-	applied   map[string]string    // the records
+	applied   map[string]string    // the records in recordSpace
 	created   map[string]creations // by the key of the target
-	unsaved   []store.Change       // of created
+	unsaved   []store.Change       // changes to created that are not stored yet
 	published map[model.ContextID]string
 	stagings  map[string]*staging // by the ID of the assignment
-	// unstaged is the last enabled state of each assignment that is not staged. It becomes the last good
-	// version if the next change is.
+	// unstaged holds the last enabled state of each assignment that is not staged. If the next change
+	// is staged, that state becomes the last good version.
 	unstaged map[model.ContextID]*assignment
 }
 
@@ -118,7 +119,7 @@ func (r *reconciler) run(ctx context.Context) error {
 			r.pass(ctx, all)
 			again = time.After(max(passEvery, 10*time.Since(began)))
 		}
-		r.passed.Ring()
+		r.passDone.Ring()
 		select {
 		case <-again:
 		case <-r.wake:
@@ -136,7 +137,7 @@ type claim struct {
 	path model.Path
 }
 
-// pass looks at every assignment at each of its sites once.
+// pass reconciles every assignment at each of its sites once.
 func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	r.mu.Lock()
 	forced := r.forced
@@ -170,6 +171,7 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 			o.change = c.Change
 		}
 	}
+	// Drop the state of assignments and targets that no longer exist.
 	maps.DeleteFunc(r.unstaged, func(id model.ContextID, _ *assignment) bool { return current[id].changes == nil })
 	maps.DeleteFunc(r.progress, func(t target, p *progress) bool { return !seen[t] && p.running == nil })
 	alive := map[string]bool{}
@@ -191,17 +193,17 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	r.publish(all, reports)
 }
 
-// collect takes note of the attempts that have ended.
+// collect processes the attempts that have ended.
 func (r *reconciler) collect(records map[string]string) {
 	for t, p := range r.progress {
 		if p.running == nil || !p.running.ended() {
 			continue
 		}
 		r.noteCreations(t, p.running.created)
-		p.refused = p.running.err
+		p.lastErr = p.running.err
 		if p.running.request != [16]byte{} {
-			p.tried = p.running
-		} else if p.refused == nil {
+			p.finished = p.running
+		} else if p.lastErr == nil {
 			records[t.key()] = p.version
 		}
 		p.running, p.notBefore = nil, r.cfg.Now().Add(backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(p.tries))
@@ -226,17 +228,17 @@ func (r *reconciler) stepAll(ctx context.Context, a *assignment, sites []*site, 
 func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool, claims map[claim]model.Path, records map[string]string) *outcome {
 	t := target{a.id, s.Node}
 	p, o := r.progress[t], &outcome{site: s, plan: &plan{}}
-	say := func(state, detail string) *outcome {
+	finish := func(state, detail string) *outcome {
 		o.state, o.detail = state, controller.Clip(detail, maxDetail)
 		return o
 	}
 	managed := r.variable(a.author.Principal, &s.system, variableManaged)
 	if !managed.Value.Bool() {
-		return say(stateUnmanaged, "to opt in, run at the site: banyan set /system:accept_fleet true")
+		return finish(stateUnmanaged, "to opt in, run at the site: banyan set /system:accept_fleet true")
 	}
 	fresh := !r.hasVersion(a, s, records)
 	if err := r.replan(a, s, p, fresh, claims); err != nil {
-		return say(stateFailed, err.Error())
+		return finish(stateFailed, err.Error())
 	}
 	offline := r.offlineSince(s.system.Path) != 0 || managed.Quality.Level != model.Good
 	if o.plan = p.plan; p.running == nil && (offline || p.version != a.version) {
@@ -246,28 +248,28 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	mayCorrectDrift := a.enforce && !paused && !offline
 	switch {
 	case p.running != nil:
-		return say(statePending, "it is being applied")
+		return finish(statePending, "it is being applied")
 	case len(p.plan.batches) == 0 && offline:
-		return say(stateOffline, "it was in sync when it was last seen")
+		return finish(stateOffline, "it was in sync when it was last seen")
 	case len(p.plan.batches) == 0:
-		p.tries, p.refused, records[t.key()] = 0, nil, a.version
-		return say(stateInSync, "")
+		p.tries, p.lastErr, records[t.key()] = 0, nil, a.version
+		return finish(stateInSync, "")
 	case !fresh && !p.plan.onlyTakeovers && !mayCorrectDrift:
-		return say(stateDrifted, "it was changed after it was applied")
+		return finish(stateDrifted, "it was changed after it was applied")
 	case paused:
-		return say(statePending, "the assignment is paused")
+		return finish(statePending, "the assignment is paused")
 	case offline:
-		return say(statePending, "the site is offline")
+		return finish(statePending, "the site is offline")
 	case !r.cfg.Now().Before(p.notBefore) && r.applying < maxApplying:
 		batches := p.plan.batches
 		r.start(ctx, a, p, [16]byte{}, func(ctx context.Context, running *attempt) error { return r.apply(ctx, a, s, batches, running) })
 	}
-	if p.refused != nil && !passing(p.refused) {
-		return say(stateFailed, p.refused.Error())
-	} else if p.refused != nil {
-		return say(statePending, "it will be tried again: "+p.refused.Error())
+	if p.lastErr != nil && !isTransient(p.lastErr) {
+		return finish(stateFailed, p.lastErr.Error())
+	} else if p.lastErr != nil {
+		return finish(statePending, "it will be tried again: "+p.lastErr.Error())
 	}
-	return say(statePending, "it is being applied")
+	return finish(statePending, "it is being applied")
 }
 
 // replan brings p.plan up to date. Of two assignments that set the same context, the first by name
@@ -289,7 +291,7 @@ func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, cla
 	}
 	if p.assignment != a || p.fresh != fresh || !maps.EqualFunc(p.contexts, contexts, func(a, b tree.Context) bool { return a.Change == b.Change }) {
 		p.assignment, p.fresh, p.contexts = a, fresh, contexts
-		p.plan, p.unfit = r.planSite(a, s, contexts, fresh)
+		p.plan, p.planErr = r.planSite(a, s, contexts, fresh)
 	}
-	return p.unfit
+	return p.planErr
 }

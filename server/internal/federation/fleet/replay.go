@@ -21,8 +21,8 @@ const (
 	functionTryNew = "try_assignment" // of /system
 
 	defaultPeriod = 7 * 24 * time.Hour
-	replayWithin  = 2 * time.Minute  // for all sites
-	siteWithin    = 30 * time.Second // for one
+	replayTimeout = 2 * time.Minute  // for all sites
+	siteTimeout   = 30 * time.Second // for one
 	maxReplays    = 2                // at a time
 	maxReplaying  = 16               // sites at a time, in each
 	maxReplayed   = 1000             // sites
@@ -85,21 +85,21 @@ func (f *Fleet) try(ctx context.Context, at *tree.Context, given controller.Argu
 		return nil, model.Errorf(model.KindExhausted, "a replay covers at most %d sites: select fewer by path or by tags", maxReplayed)
 	}
 
-	within := replayWithin
+	timeout := replayTimeout
 	if deadline, limited := ctx.Deadline(); limited { // leave time to answer with the sites that are done
-		within = min(within, time.Until(deadline)*9/10)
+		timeout = min(timeout, time.Until(deadline)*9/10)
 	}
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	results := make([]replayed, len(sites))
-	places := make(chan struct{}, maxReplaying)
+	results := make([]siteResult, len(sites))
+	slots := make(chan struct{}, maxReplaying)
 	var wait sync.WaitGroup
 	for i, s := range sites {
-		places <- struct{}{}
+		slots <- struct{}{}
 		wait.Go(func() {
 			results[i] = r.atSite(ctx, s)
-			<-places
+			<-slots
 		})
 	}
 	wait.Wait()

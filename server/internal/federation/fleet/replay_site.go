@@ -24,18 +24,20 @@ const (
 	replayUnchanged = "unchanged" // the file changes no definition and no check there
 )
 
-// replayed is the result of one site.
-type replayed struct {
+// siteResult is the result of a replay at one site.
+type siteResult struct {
 	state, detail  string
 	alerts, before int64
 }
 
-func (r *replayed) counts() bool { return r.state == replayComplete || r.state == replayPartial }
+func (r *siteResult) hasCounts() bool { return r.state == replayComplete || r.state == replayPartial }
 
-func unknownBecause(detail string) replayed { return replayed{state: replayUnknown, detail: detail} }
+func unknownBecause(detail string) siteResult {
+	return siteResult{state: replayUnknown, detail: detail}
+}
 
 // atSite asks one site to replay what the file would change there.
-func (r *replay) atSite(ctx context.Context, s *site) replayed {
+func (r *replay) atSite(ctx context.Context, s *site) siteResult {
 	who := r.assignment.author.Principal
 	managed := r.variable(who, &s.system, variableManaged)
 	switch {
@@ -44,7 +46,7 @@ func (r *replay) atSite(ctx context.Context, s *site) replayed {
 	case managed.Value.IsNone():
 		return unknownBecause("it is not known whether the site accepts assignments")
 	case !managed.Value.Bool():
-		return replayed{state: stateUnmanaged, detail: "the site has not opted in to assignments"}
+		return siteResult{state: stateUnmanaged, detail: "the site has not opted in to assignments"}
 	case ctx.Err() != nil:
 		return unknownBecause("the replay ran out of time before the site was asked: select fewer sites")
 	}
@@ -54,7 +56,7 @@ func (r *replay) atSite(ctx context.Context, s *site) replayed {
 		return unknownBecause(err.Error())
 	}
 	if len(changes.Rows) == 0 {
-		return replayed{state: replayUnchanged, detail: "the file changes no alert definition and no check"}
+		return siteResult{state: replayUnchanged, detail: "the file changes no alert definition and no check"}
 	}
 
 	checks := r.checksOf(s)
@@ -65,7 +67,7 @@ func (r *replay) atSite(ctx context.Context, s *site) replayed {
 		return unknownBecause("the site's release is too old to replay changes, or its export shows no functions")
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, siteWithin)
+	ctx, cancel := context.WithTimeout(ctx, siteTimeout)
 	defer cancel()
 	answer, err := r.cfg.Router.Execute(ctx, who, router.Request{Op: controller.OpCall, Path: checks.Path, Name: functionReplay, Arguments: []model.Argument{
 		{Name: "changes", Value: model.TableValue(changes)}, {Name: "from", Value: model.Instant(r.from)}, {Name: "until", Value: model.Instant(r.until)},
@@ -80,8 +82,8 @@ func (r *replay) atSite(ctx context.Context, s *site) replayed {
 func (r *replay) checksOf(s *site) *tree.Context {
 	for _, name := range []string{"checks", "device-checks"} { // an upgraded node may have the second
 		path, _ := s.root.Child(name)
-		c, there := r.cfg.Tree.Lookup(path)
-		isChecks := there && c.Schema.Kind == access.KindChecks && len(c.Route) == s.hops
+		c, exists := r.cfg.Tree.Lookup(path)
+		isChecks := exists && c.Schema.Kind == access.KindChecks && len(c.Route) == s.hops
 		if isChecks && controller.Sees(r.cfg.Router.Decider(), r.assignment.author.Principal, &c) {
 			return &c
 		}
@@ -113,7 +115,7 @@ func (r *replay) changesAt(s *site) (*model.Table, error) {
 	for _, batch := range planned.Batches {
 		for _, e := range batch.Edits {
 			kind := e.Kind
-			if stored, there := contexts[e.Path]; there {
+			if stored, exists := contexts[e.Path]; exists {
 				kind = stored.Schema.Kind
 			}
 			if kind != access.KindAlert && kind != access.KindOverride {
@@ -133,24 +135,24 @@ func (r *replay) changesAt(s *site) (*model.Table, error) {
 
 // sumCounts adds up a site's answer, which has a row for each definition or check. The reasons for
 // an incomplete result come first in the detail, which may be shortened.
-func sumCounts(counts model.Value) replayed {
+func sumCounts(counts model.Value) siteResult {
 	if counts.Type() != model.TypeTable || len(counts.Table().Columns) < 5 {
 		return unknownBecause("the site's answer cannot be read")
 	}
 
-	sum := replayed{state: replayUnknown}
+	sum := siteResult{state: replayUnknown}
 	var reasons, numbers []string
 	for _, row := range counts.Table().Rows {
 		subject, notes := row[0].Text(), row[4].Text()
-		one := replayed{state: row[1].Text(), alerts: row[2].Int64(), before: row[3].Int64()}
-		if one.state != replayComplete {
+		result := siteResult{state: row[1].Text(), alerts: row[2].Int64(), before: row[3].Int64()}
+		if result.state != replayComplete {
 			reasons = append(reasons, subject+": "+notes)
 		}
-		if one.counts() {
+		if result.hasCounts() {
 			sum.state = replayComplete
-			sum.alerts += one.alerts
-			sum.before += one.before
-			numbers = append(numbers, fmt.Sprintf("%s: %d instead of %d", subject, one.alerts, one.before))
+			sum.alerts += result.alerts
+			sum.before += result.before
+			numbers = append(numbers, fmt.Sprintf("%s: %d instead of %d", subject, result.alerts, result.before))
 		}
 	}
 	if sum.state == replayComplete && len(reasons) > 0 {

@@ -9,29 +9,30 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// replayDetails is how many bytes the details of all sites may have together, so that the table
-// fits in one value.
-const replayDetails = 512 << 10
+// maxReplayDetails is the total size in bytes of all sites' details, so that the table fits in one
+// value.
+const maxReplayDetails = 512 << 10
 
-func replayTable(sites []*site, results []replayed) *model.Table {
+func replayTable(sites []*site, results []siteResult) *model.Table {
 	table := &model.Table{Columns: columns(model.TypeString, "site", "node", "state")}
 	table.Columns = append(table.Columns, columns(model.TypeInt64, "alerts", "before")...)
 	table.Columns = append(table.Columns, columns(model.TypeString, "detail")...)
 	for i, s := range sites {
 		r := &results[i]
 		var alerts, before model.Value
-		if r.counts() {
+		if r.hasCounts() {
 			alerts = model.Int64(r.alerts)
 			before = model.Int64(r.before)
 		}
-		detail := controller.Clip(r.detail, min(maxDetail, replayDetails/len(sites)))
+		detail := controller.Clip(r.detail, min(maxDetail, maxReplayDetails/len(sites)))
 		table.Rows = append(table.Rows, []model.Value{model.String(s.root.String()), model.String(s.Name), model.String(r.state), alerts, before, model.String(detail)})
 	}
 	return table
 }
 
-// summarize words the results of all sites, and reports whether none is partial or unknown.
-func summarize(results []replayed, period time.Duration, untilNow bool) (summary string, complete bool) {
+// summarize describes the results of all sites in words, and reports whether none is partial or
+// unknown.
+func summarize(results []siteResult, period time.Duration, untilNow bool) (summary string, complete bool) {
 	var alerts, before int64
 	sites := map[string]int64{}
 	for _, r := range results {
@@ -68,7 +69,7 @@ func summarize(results []replayed, period time.Duration, untilNow bool) (summary
 	return strings.Join(sentences, " "), sites[replayPartial]+sites[replayUnknown] == 0
 }
 
-// periodText ignores the time that a request has taken, if the period is long.
+// periodText formats a period. It rounds a long one, to hide the time that the request took.
 func periodText(period time.Duration) string {
 	const day = 24 * time.Hour
 	switch minutes := period.Round(time.Minute); {

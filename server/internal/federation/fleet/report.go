@@ -11,9 +11,9 @@ import (
 	"banyan/tree"
 )
 
-// record stores the versions that sites have got, where an empty one deletes the record, and what
-// was created there. If that fails, the worst outcome is that after a restart drift is overwritten
-// once, or a context cannot be pruned.
+// record stores the versions that sites have received, and the contexts that were created there. An
+// empty version deletes its record. If storing fails, the worst outcome is that after a restart
+// drift is overwritten once, or a context cannot be pruned.
 func (r *reconciler) record(ctx context.Context, records map[string]string) {
 	changes := r.unsaved
 	r.unsaved = nil
@@ -28,8 +28,8 @@ func (r *reconciler) record(ctx context.Context, records map[string]string) {
 			changes = append(changes, store.PutRecord{Space: recordSpace, Key: key, Value: []byte(version)})
 		}
 	}
-	for some := range slices.Chunk(changes, 1000) {
-		if _, err := r.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil && ctx.Err() == nil {
+	for chunk := range slices.Chunk(changes, 1000) {
+		if _, err := r.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: chunk}); err != nil && ctx.Err() == nil {
 			r.cfg.Log.Warn("the progress of assignments cannot be stored", "error", err)
 		}
 	}
@@ -40,8 +40,8 @@ func (r *reconciler) publish(all []tree.Context, reports map[model.ContextID][]*
 	var batch tree.Batch
 	published := map[model.ContextID]string{}
 	for i := range all {
-		c, there := r.cfg.Tree.Lookup(all[i].Path)
-		if !there || c.ID != all[i].ID || len(c.Schema.Variables) != len(schema.Variables) {
+		c, exists := r.cfg.Tree.Lookup(all[i].Path)
+		if !exists || c.ID != all[i].ID || len(c.Schema.Variables) != len(schema.Variables) {
 			continue
 		}
 		counts, problem := map[string]int64{}, ""

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// arrivalSuffix ends the key of a target's second record: when the site got its version, and when
-	// it had last been restored by then.
+	// arrivalSuffix ends the key of a target's second record. That record holds when the site received
+	// its version, and the time of the site's latest restore at that moment.
 	arrivalSuffix = " arrival"
 	// clockMargin allows for a site's clock being ahead when it made a backup.
 	clockMargin = 5 * time.Minute
 )
 
-// versionAt returns the version that a site has last got, or "".
+// versionAt returns the version that a site last received, or "".
 func (r *reconciler) versionAt(t target, records map[string]string) string {
 	if version, changed := records[t.key()]; changed {
 		return version
@@ -23,8 +23,9 @@ func (r *reconciler) versionAt(t target, records map[string]string) string {
 	return r.applied[t.key()]
 }
 
-// hasVersion reports whether a site has got an assignment's current version, and has not lost it since
-// by being restored from an earlier backup. Such a loss is no drift: nobody at the site has chosen it.
+// hasVersion reports whether a site has received an assignment's current version, and has not lost
+// it through a restore from an earlier backup. Such a loss is not drift, because nobody at the site
+// chose it.
 func (r *reconciler) hasVersion(a *assignment, s *site, records map[string]string) bool {
 	key := target{a.id, s.Node}.key()
 	if r.versionAt(target{a.id, s.Node}, records) != a.version {

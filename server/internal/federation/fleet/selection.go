@@ -64,7 +64,7 @@ func (f *Fleet) Sites(who access.Principal, s Selection) []Site {
 	return all
 }
 
-// IsOffline reports whether the way to a site is down.
+// IsOffline reports whether the route to a site is down.
 func (f *Fleet) IsOffline(s *Site) bool { return f.offlineSince(s.System.Path) != 0 }
 
 // VersionOf returns the last known version of a site, if a principal may see it.

@@ -13,26 +13,26 @@ import (
 	"banyan/tree"
 )
 
-// turn is a staged assignment at one site, during one pass.
-type turn struct {
+// stagedSite is the state of a staged assignment at one site, during one pass.
+type stagedSite struct {
 	rollout.Site
 	site     *site
 	progress *progress
 	managed  bool
-	fresh    bool  // it has not got the current version
-	unfit    error // why that version does not fit it
+	fresh    bool  // the site has not received the current version
+	planErr  error // why that version cannot be planned for the site
 }
 
-// stage is step for all sites of a staged assignment.
+// stage does the work of step for all sites of a staged assignment.
 func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, claims map[claim]model.Path, records map[string]string) []*outcome {
 	st := r.stagingOf(ctx, a)
-	turns := make([]*turn, len(sites))
+	turns := make([]*stagedSite, len(sites))
 	var tainted, others []rollout.Site // those with an unproven version go first, since this one may be its fix
 	for i, s := range sites {
 		t := r.survey(a, st, s, claims, records)
 		turns[i] = t
 		switch {
-		case !t.managed || t.unfit != nil:
+		case !t.managed || t.planErr != nil:
 		case t.Tainted:
 			tainted = append(tainted, t.Site)
 		default:
@@ -43,7 +43,7 @@ func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, cl
 		st.Rollout.Advance(slices.Concat(tainted, others), r.cfg.Now())
 	}
 
-	// A turn is stored before it is taken, or a restart could give the version to further sites.
+	// Store the admitted sites before acting, or a restart could give the version to further sites.
 	unsaved := r.saveStaging(ctx, a, st)
 	held := unsaved != nil || !a.enabled || st.Rollout.Held()
 	outcomes := make([]*outcome, len(turns))
@@ -58,17 +58,17 @@ func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, cl
 	return outcomes
 }
 
-// survey takes a site's latest report, and compares the site with the current version.
-func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[claim]model.Path, records map[string]string) *turn {
+// survey processes a site's latest report, and compares the site with the current version.
+func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[claim]model.Path, records map[string]string) *stagedSite {
 	at := target{a.id, s.Node}
-	t := &turn{site: s, progress: r.progress[at]}
+	t := &stagedSite{site: s, progress: r.progress[at]}
 	managed := r.variable(a.author.Principal, &s.system, variableManaged)
 	t.managed = managed.Value.Bool()
 	t.Site = rollout.Site{
 		ID: s.Node.String(), Tainted: st.Tainted[s.Node.String()], Approved: r.cfg.CheckApproved(s.system.Path) == nil,
 		Online: r.offlineSince(s.system.Path) == 0 && managed.Quality.Level == model.Good,
 	}
-	if folder, there := r.devicesOf(a, s); there {
+	if folder, exists := r.devicesOf(a, s); exists {
 		t.CanTry = folder.Schema.FunctionIndex(sitetrial.FunctionBegin) >= 0
 	}
 	r.takeReport(a, st, t, records)
@@ -80,7 +80,7 @@ func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[clai
 		t.progress.next = &progress{plan: &plan{}}
 	}
 	if t.managed {
-		t.unfit = r.replan(a, s, t.progress.next, t.fresh, claims)
+		t.planErr = r.replan(a, s, t.progress.next, t.fresh, claims)
 		t.Affected = t.fresh && len(t.progress.next.plan.batches) > 0
 	}
 	return t
@@ -89,28 +89,28 @@ func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[clai
 // devicesOf returns a site's /devices, which has the functions for trials.
 func (f *Fleet) devicesOf(a *assignment, s *site) (tree.Context, bool) {
 	path, _ := s.root.Join(controller.DevicesPath) // too long a path gives the root, which is no context
-	c, there := f.cfg.Tree.Lookup(path)
-	return c, there && c.ID.Node == s.Node && controller.Sees(f.cfg.Router.Decider(), a.author.Principal, &c)
+	c, exists := f.cfg.Tree.Lookup(path)
+	return c, exists && c.ID.Node == s.Node && controller.Sees(f.cfg.Router.Decider(), a.author.Principal, &c)
 }
 
 // stepWaiting keeps the last good version at a site whose turn has not come.
 func (r *reconciler) stepWaiting(
-	ctx context.Context, a *assignment, st *staging, t *turn, held bool, claims map[claim]model.Path, records map[string]string,
+	ctx context.Context, a *assignment, st *staging, t *stagedSite, held bool, claims map[claim]model.Path, records map[string]string,
 ) *outcome {
-	if !t.managed || t.unfit == nil && !t.Affected {
+	if !t.managed || t.planErr == nil && !t.Affected {
 		return r.step(ctx, a, t.site, held || t.fresh, claims, records)
 	}
 
 	o := &outcome{site: t.site, plan: t.progress.next.plan, state: statePending, detail: "it waits for its turn"}
 	switch {
-	case t.unfit != nil:
-		o.plan, o.state, o.detail = &plan{}, stateFailed, t.unfit.Error()
+	case t.planErr != nil:
+		o.plan, o.state, o.detail = &plan{}, stateFailed, t.planErr.Error()
 	case !t.Online:
 		o.detail = "the site is offline"
 	}
 
 	if good := r.lastGood(a, st); good != nil && good.version != a.version && !t.Tainted {
-		o.kept = good
+		o.lastGood = good
 		kept := r.step(ctx, good, t.site, false, claims, records)
 		if kept.state == stateFailed || kept.state == stateDrifted {
 			o.detail += "; the last good version has " + kept.state + ": " + kept.detail
@@ -122,10 +122,10 @@ func (r *reconciler) stepWaiting(
 
 // stepMember gives the version to a site whose turn has come, and follows its trial.
 func (r *reconciler) stepMember(
-	ctx context.Context, a *assignment, st *staging, t *turn, held bool, claims map[claim]model.Path, records map[string]string,
+	ctx context.Context, a *assignment, st *staging, t *stagedSite, held bool, claims map[claim]model.Path, records map[string]string,
 ) *outcome {
 	m, p := st.Rollout.Members[t.ID], t.progress
-	usable := t.managed && t.unfit == nil
+	usable := t.managed && t.planErr == nil
 	due := m.Due() && t.CanTry
 	switch {
 	case m.Verdict.Watching() || due && held:
@@ -155,15 +155,15 @@ func (r *reconciler) stepMember(
 		o.detail = "on trial: " + cmp.Or(m.Detail, "it has begun")
 	case held:
 		o.detail = "the assignment is paused"
-	case p.refused != nil:
-		o.detail = controller.Clip("it will be tried again: "+p.refused.Error(), maxDetail)
+	case p.lastErr != nil:
+		o.detail = controller.Clip("it will be tried again: "+p.lastErr.Error(), maxDetail)
 	default:
 		o.detail = cmp.Or(m.Detail, "it is being applied")
 	}
 	return o
 }
 
-// untriedReport stands in for the report of a site that cannot run a trial.
+// untriedReport returns a substitute report for a site that cannot run a trial.
 func untriedReport(o *outcome) trial.Report {
 	switch o.state {
 	case stateInSync, stateDrifted:
@@ -174,7 +174,7 @@ func untriedReport(o *outcome) trial.Report {
 	return trial.Report{Verdict: rollout.Admitted}
 }
 
-// resumption is a person's request to go on with a roll-out.
+// resumption is a user's request to resume a roll-out.
 type resumption struct {
 	assignment model.ContextID
 	done       chan error // capacity 1

@@ -17,8 +17,9 @@ import (
 
 const askEvery = 4 * time.Second
 
-// requestOf returns the ID of the batch of a member's turn, by which the site also knows its trial. It
-// is the same after a restart, so that the site can say whether the batch has arrived.
+// requestOf returns the ID of the batch that gives a member its version. The site also uses it to
+// identify the trial. It is stable across restarts, so that the site can report whether the batch
+// has arrived.
 func requestOf(a *assignment, m *rollout.Member, s *site) [16]byte {
 	sum := sha256.Sum256(fmt.Append(nil, target{a.id, s.Node}.key(), a.version, m.Turn.UnixNano()))
 	id, batch := [16]byte(sum[:16]), a.batch()
@@ -33,8 +34,9 @@ func (r *reconciler) callTrial(ctx context.Context, a *assignment, s *site, func
 	return sitetrial.ReportIn(done.Results), err
 }
 
-// startTrial has a site note its state, and then sends it the version, if an attempt is due.
-func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging, t *turn) {
+// startTrial asks a site to record its current state, and then sends it the version, if an attempt
+// is due.
+func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging, t *stagedSite) {
 	p := t.progress
 	if p.running == nil && (!t.Online || p.version != a.version) {
 		p.retryNow()
@@ -45,7 +47,7 @@ func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging,
 	}
 
 	batches := p.next.plan.batches
-	if p.next.plan.hasTakeovers && len(batches) > 1 { // they follow the trial
+	if p.next.plan.hasTakeovers && len(batches) > 1 { // takeovers are applied after the trial
 		batches = batches[:len(batches)-1]
 	}
 	contexts := &model.Table{Columns: columns(model.TypeRef, "context")}
@@ -81,7 +83,7 @@ func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging,
 }
 
 // askForReport asks a site about its trial, if that is due.
-func (r *reconciler) askForReport(ctx context.Context, a *assignment, m *rollout.Member, t *turn) {
+func (r *reconciler) askForReport(ctx context.Context, a *assignment, m *rollout.Member, t *stagedSite) {
 	p := t.progress
 	busy := p.running != nil || p.asking != nil
 	if busy || !t.Online || r.cfg.Now().Sub(p.asked) < askEvery {
@@ -98,11 +100,11 @@ func (r *reconciler) askForReport(ctx context.Context, a *assignment, m *rollout
 	})
 }
 
-// takeReport gives the roll-out what the latest call has brought from a site.
-func (r *reconciler) takeReport(a *assignment, st *staging, t *turn, records map[string]string) {
+// takeReport passes the result of the latest call to a site on to the roll-out.
+func (r *reconciler) takeReport(a *assignment, st *staging, t *stagedSite, records map[string]string) {
 	p, m := t.progress, st.Rollout.Members[t.ID]
-	answer, sent := p.tried, p.tried != nil
-	p.tried = nil
+	answer, sent := p.finished, p.finished != nil
+	p.finished = nil
 	if !sent && p.asking != nil && p.asking.ended() {
 		answer, p.asking = p.asking, nil
 	}
@@ -113,13 +115,13 @@ func (r *reconciler) takeReport(a *assignment, st *staging, t *turn, records map
 	report := answer.report
 	absent := report.Verdict == trial.Ready || report.Verdict == trial.Missing
 	switch {
-	case answer.err != nil && sent && !passing(answer.err):
+	case answer.err != nil && sent && !isTransient(answer.err):
 		report = trial.Report{Verdict: rollout.Refused, Detail: controller.Clip(answer.err.Error(), maxDetail)}
 	case answer.err != nil:
 		return
 	case report.Verdict == trial.Busy:
 		report.Verdict = rollout.Admitted
-		p.tries = min(p.tries, 2) // that ends soon
+		p.tries = min(p.tries, 2) // the site will soon be free, so keep the backoff short
 	case absent && m.Due():
 		report = m.Report
 	case absent:

@@ -29,21 +29,21 @@ const (
 // staging is the stored state of a staged assignment.
 type staging struct {
 	Rollout *rollout.Rollout `json:"rollout"`
-	// Tainted are the sites, by node ID, that have an unproven version or have taken back the last good one.
-	// They are left alone until their turn.
+	// Tainted holds the sites, by node ID, that have an unproven version or have rolled back the last
+	// good one. They are left alone until their turn.
 	Tainted map[string]bool `json:"tainted,omitempty"`
 	// Good names the last good version, so that the record of an older one is never used.
 	Good string `json:"good,omitempty"`
-	// Replaced is when the assignment was first seen with other secrets than that version.
+	// Replaced is when the assignment's secrets were first seen to differ from that version's.
 	Replaced time.Time `json:"replaced,omitzero"`
 
-	saved    []byte // as JSON
-	failing  bool   // to save it
+	saved    []byte // the JSON that was last stored
+	failing  bool   // the last attempt to store it failed
 	good     *version
-	fallback struct{ of, is *assignment } // what lastGood has returned, so that plans stay valid
+	fallback struct{ input, result *assignment } // caches lastGood, so that plans stay valid
 }
 
-// version is what an assignment applies.
+// version is the content of an assignment at one time.
 type version struct {
 	Name    string         `json:"name"`
 	Files   []storedSource `json:"files"`
@@ -123,11 +123,12 @@ func (r *reconciler) stagingOf(ctx context.Context, a *assignment) *staging {
 		}
 	}
 	st.Rollout = rollout.New(a.version)
-	st.Rollout.Proven = a.version == st.Good // the way back needs no rings
+	st.Rollout.Proven = a.version == st.Good // returning to the last good version needs no rings
 	return st
 }
 
-// saveStaging stores an assignment's state if it has changed, and a version that has become the last good one.
+// saveStaging stores an assignment's state if it has changed, and its version if that has become
+// the last good one.
 func (r *reconciler) saveStaging(ctx context.Context, a *assignment, st *staging) error {
 	isGood := st.good != nil && st.good.Name == a.version
 	kept := isGood && (st.good.secrets != nil || len(a.secrets) == 0)
@@ -169,8 +170,8 @@ func (r *reconciler) commit(ctx context.Context, changes ...store.Change) error 
 	return err
 }
 
-// keepAsGood makes an assignment's version the last good one. If it cannot be stored, sites that wait
-// after a restart are left as they are.
+// keepAsGood makes an assignment's version the last good one. If it cannot be stored, then after a
+// restart the waiting sites are left unchanged.
 func (r *reconciler) keepAsGood(ctx context.Context, a *assignment, st *staging) {
 	key := a.id.String()
 	st.good = &version{Name: a.version, Author: a.author.Principal.Chain.String(), Renewed: a.renewed}
@@ -179,7 +180,7 @@ func (r *reconciler) keepAsGood(ctx context.Context, a *assignment, st *staging)
 	}
 	st.Good = a.version
 	st.Replaced = time.Time{}
-	st.fallback.of = nil
+	st.fallback.input = nil
 
 	var secrets store.Change = store.DeleteRecord{Space: goodSecretsSpace, Key: key}
 	if len(a.secrets) > 0 {
@@ -194,12 +195,13 @@ func (r *reconciler) keepAsGood(ctx context.Context, a *assignment, st *staging)
 	}
 }
 
-// lastGood returns an assignment with the content of its last good version, or nil if that cannot be used.
+// lastGood returns a copy of the assignment with the content of its last good version, or nil if
+// that cannot be used.
 func (r *reconciler) lastGood(a *assignment, st *staging) *assignment {
-	if st.fallback.of != a {
-		st.fallback.of, st.fallback.is = a, r.withVersion(a, st.good)
+	if st.fallback.input != a {
+		st.fallback.input, st.fallback.result = a, r.withVersion(a, st.good)
 	}
-	return st.fallback.is
+	return st.fallback.result
 }
 
 func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
@@ -212,7 +214,7 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 	with.paths = map[model.Path]bool{}
 	switch {
 	case v.Renewed == "" || v.Renewed == a.renewed:
-	// Another author could have them sent to a site of their choice.
+		// Another author could send the secrets to a site of their choice.
 	case v.secrets == nil || v.Author != a.author.Principal.Chain.String():
 		return nil
 	default:
@@ -231,12 +233,12 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 	return &with
 }
 
-// DropSecrets has the next pass delete the replaced secrets of the assignments at some paths.
+// DropSecrets makes the next pass delete the replaced secrets of the assignments at these paths.
 func (f *Fleet) DropSecrets(_ context.Context, paths []model.Path) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, path := range paths {
-		if c, there := f.cfg.Tree.Lookup(path); there && c.Schema.Kind == kindAssignment {
+		if c, exists := f.cfg.Tree.Lookup(path); exists && c.Schema.Kind == kindAssignment {
 			f.dropped[c.ID] = true
 			controller.Signal(f.wake)
 		}
@@ -244,8 +246,8 @@ func (f *Fleet) DropSecrets(_ context.Context, paths []model.Path) error {
 	return nil
 }
 
-// expireStagings deletes replaced secrets after their time, and the state of assignments that are no
-// longer staged. It does not depend on whether an assignment can be loaded.
+// expireStagings deletes replaced secrets once they expire, and the state of assignments that are
+// no longer staged. It also works for an assignment that cannot be loaded.
 func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
 	renewed, dropped := map[string]string{}, map[string]bool{}
 	r.mu.Lock()
@@ -279,8 +281,8 @@ func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
 			err := r.commit(ctx, secrets)
 			if err == nil {
 				st.good.secrets = nil
-				st.fallback.of = nil
-				st.fallback.is = nil
+				st.fallback.input = nil
+				st.fallback.result = nil
 			}
 		}
 	}

@@ -15,8 +15,9 @@ import (
 	"banyan/tree"
 )
 
-// planTakeovers saves again the definitions that match the assignment, but whose author has lost
-// the right to them. Otherwise they would stay stopped at every site after that user has left.
+// planTakeovers plans to save again, under the assignment's author, the definitions that match the
+// assignment but whose own author has lost the right to them. Otherwise they would stay stopped at
+// every site after that user has left.
 func (f *Fleet) planTakeovers(a *assignment, contexts map[model.Path]tree.Context, p *plan) {
 	var batch []router.Edit
 	for _, path := range slices.SortedFunc(maps.Keys(contexts), model.Path.Compare) {

@@ -10,7 +10,7 @@ import (
 	"banyan/tree"
 )
 
-// Enforced returns the paths in this node's tree that an assignment keeps as it has them, each with the
+// Enforced returns the paths in this node's tree that an assignment enforces, each mapped to the
 // path of that assignment.
 func (f *Fleet) Enforced() map[model.Path]model.Path {
 	enforced := map[model.Path]model.Path{}
@@ -33,16 +33,16 @@ func (f *Fleet) Enforced() map[model.Path]model.Path {
 	return enforced
 }
 
-// batch returns what the requests for an assignment's version share at all sites, so that one undo can
-// take them back.
+// batch returns the batch ID that all requests for an assignment's version share, at all sites, so
+// that one undo can revert them.
 func (a *assignment) batch() batchid.Batch {
 	sum := sha256.Sum256([]byte(a.id.String() + a.version))
 	batch, _ := batchid.Of(batchid.Mark([16]byte(sum[:16]), batchid.Assignment))
 	return batch
 }
 
-// LeftBehind returns the paths that an assignment contains and would no longer contain after a change,
-// which is nil for its removal. batch and author identify the requests of its present version.
+// LeftBehind returns the paths that an assignment contains now and would not contain after a
+// change. after is nil for a removal. batch and author identify the requests of the current version.
 func (f *Fleet) LeftBehind(present, after *tree.Context) (paths []string, batch batchid.Batch, author access.Principal) {
 	a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), present.Path, present.SettingNamed, "")
 	if err != nil {

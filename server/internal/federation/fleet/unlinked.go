@@ -8,8 +8,8 @@ import (
 	"banyan/tree"
 )
 
-// unlinkedSites returns the sites of those mounts whose link was removed, if a principal may see where
-// they were. Their contexts have gone with the link, so each has the name of its mount and no ID.
+// unlinkedSites returns the sites of mounts whose link was removed, if a principal may see their
+// mount points. Their contexts were removed with the link, so each has its mount's name and no ID.
 func (f *Fleet) unlinkedSites(who access.Principal, mounts []tree.Context) (found []*site) {
 	for i := range mounts {
 		mount := &mounts[i]
@@ -30,7 +30,7 @@ func (f *Fleet) unlinkedSites(who access.Principal, mounts []tree.Context) (foun
 	return found
 }
 
-// pointOf returns where a mount of any tier has its site in this node's tree.
+// pointOf returns the mount point, in this node's tree, of a mount on any tier.
 func pointOf(mount *tree.Context) (model.Path, error) {
 	point, err := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 
 const FunctionExplainLink = "explain"
 
-// explainWithin is the timeout for diagnosing a link.
-const explainWithin = 18 * time.Second
+// explainTimeout is the timeout for diagnosing a link.
+const explainTimeout = 18 * time.Second
 
 var explainLinkFunction = model.Function{
 	Name: FunctionExplainLink, Right: model.RightAdminister, Idempotent: true,
@@ -41,65 +41,65 @@ var explainLinkFunction = model.Function{
 // root cause.
 type linkExplainer struct {
 	*links.Links
-	c     *tree.Context
-	name  string // of the link
-	peer  string // this node's name for the peer
-	now   time.Time
-	d     peering.Diagnosis
-	found []doctor.Finding
+	link      *tree.Context
+	name      string // of the link
+	peer      string // this node's name for the peer
+	now       time.Time
+	diagnosis peering.Diagnosis
+	findings  []doctor.Finding
 }
 
-func (e *linkExplainer) say(check string, state doctor.State, remedy, format string, args ...any) {
-	e.found = append(e.found, doctor.Found(check, state, remedy, format, args...))
+func (e *linkExplainer) report(check string, state doctor.State, remedy, format string, args ...any) {
+	e.findings = append(e.findings, doctor.Found(check, state, remedy, format, args...))
 }
 
 // explainLink implements a link's explain function.
 func (f *Federation) explainLink(ctx context.Context, at *tree.Context) []model.Argument {
-	ctx, cancel := context.WithTimeout(ctx, explainWithin)
+	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 	defer cancel()
-	e := &linkExplainer{Links: f.Links, c: at, name: at.Path.Base(), peer: at.SettingNamed(links.SettingPeerName).Text(), now: f.Config.Now()}
+	e := &linkExplainer{Links: f.Links, link: at, name: at.Path.Base(), peer: at.SettingNamed(links.SettingPeerName).Text(), now: f.Config.Now()}
 	if e.peer == "" {
 		e.peer = "the other node"
 	}
-	if e.settings() {
+	if e.checkSettings() {
 		e.examine(ctx)
 	}
-	state := string(e.d.Status.State)
+	state := string(e.diagnosis.Status.State)
 	if state == "" {
 		state = "not in use"
 	}
 	ok, verdict := e.verdict(state)
 	return []model.Argument{
 		{Name: "ok", Value: model.Bool(ok)}, {Name: "verdict", Value: model.String(verdict)}, {Name: "state", Value: model.String(state)},
-		{Name: "checks", Value: controller.FindingsTable(e.found)},
+		{Name: "checks", Value: controller.FindingsTable(e.findings)},
 	}
 }
 
 // examine runs all checks for a link that is in use.
 func (e *linkExplainer) examine(ctx context.Context) {
-	d, there := e.Hub.Diagnose(ctx, e.name)
-	if !there {
-		e.say("link", doctor.Failed, "check this node's log", "it is not running")
+	d, exists := e.Hub.Diagnose(ctx, e.name)
+	if !exists {
+		e.report("link", doctor.Failed, "check this node's log", "it is not running")
 		return
 	}
-	e.d = d
-	e.rehearsed()
-	e.certificate()
+	e.diagnosis = d
+	e.checkFaultInjection()
+	e.checkOwnCertificate()
 	switch {
 	case d.Peer != nil:
-		e.say("connection", doctor.OK, "", "connected to %s%s%s", d.Peer.Address, routeText(d.Status.Route), transportText(d.Status.Transport))
-		e.proved(d.Peer)
+		e.report("connection", doctor.OK, "", "connected to %s%s%s", d.Peer.Address, routeText(d.Status.Route), transportText(d.Status.Transport))
+		e.checkPeerCertificate(d.Peer)
 	case d.Config.Dials:
-		e.reached()
+		e.checkDialling()
 	default:
-		e.awaited()
+		e.checkListening()
 	}
-	e.answered()
-	e.copied()
-	e.otherEnd()
-	e.granted()
-	e.mounted()
-	e.passing()
+	e.checkRefusal()
+	e.checkClones()
+	e.checkPeerReport()
+	e.checkExports()
+	e.checkMounts()
+	e.checkFeeds()
 	e.lastProblem()
 }
 
@@ -122,7 +122,7 @@ func transportText(transport string) string {
 func (e *linkExplainer) verdict(state string) (ok bool, text string) {
 	warnings := 0
 	var warned doctor.Finding
-	for _, f := range e.found {
+	for _, f := range e.findings {
 		if f.State == doctor.Failed {
 			return false, sentence(f)
 		}
@@ -133,13 +133,13 @@ func (e *linkExplainer) verdict(state string) (ok bool, text string) {
 			}
 		}
 	}
-	up := e.d.Status.State == peering.StateUp || e.d.Status.State == peering.StateIdle
+	up := e.diagnosis.Status.State == peering.StateUp || e.diagnosis.Status.State == peering.StateIdle
 	switch {
 	case !up && warnings > 0:
 		return false, "The link is " + state + ". " + sentence(warned)
-	case !up && e.d.Status.Failed != 0:
+	case !up && e.diagnosis.Status.Failed != 0:
 		return false, fmt.Sprintf("The link is %s and keeps retrying. The last attempt failed: %s. Run `banyan explain link` at %s as well.", state,
-			strings.TrimSuffix(pki.Printable(e.d.Status.Problem, 600), "."), e.peer)
+			strings.TrimSuffix(pki.Printable(e.diagnosis.Status.Problem, 600), "."), e.peer)
 	case !up:
 		return false, fmt.Sprintf("The link is %s, and no problem was found on this node. Run `banyan explain link` at %s as well.", state, e.peer)
 	case warnings > 0:
@@ -156,141 +156,143 @@ func sentence(f doctor.Finding) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// settings checks the link's settings, and returns false if they keep it from running.
-func (e *linkExplainer) settings() bool {
-	invited := e.c.SettingNamed(links.SettingInvitedTill).Time()
-	administrator := "revoking is permanent: remove the link, and invite " + e.peer + " again if it should come back"
+// checkSettings checks the link's settings, and returns false if they keep it from running.
+func (e *linkExplainer) checkSettings() bool {
+	invited := e.link.SettingNamed(links.SettingInvitedTill).Time()
+	revokedHint := "revoking is permanent: remove the link, and invite " + e.peer + " again if it should come back"
 	switch {
-	case e.c.SettingNamed(links.SettingPeer).Text() == "" && invited.Std().Before(e.Config.Reached()):
-		e.say("invitation", doctor.Failed, "remove the link with its export or mount, and create a new invitation with `banyan invite`", "nobody has joined, and the invitation expired at %s", invited)
+	case e.link.SettingNamed(links.SettingPeer).Text() == "" && invited.Std().Before(e.Config.Reached()):
+		e.report("invitation", doctor.Failed, "remove the link with its export or mount, and create a new invitation with `banyan invite`", "nobody has joined, and the invitation expired at %s", invited)
 		return false
-	case e.c.SettingNamed(links.SettingPeer).Text() == "":
-		e.say("invitation", doctor.Failed, "run `banyan join` with the token on the other node before then; a lost token cannot be shown again, so create a new one", "nobody has joined yet; the invitation is valid until %s", invited)
+	case e.link.SettingNamed(links.SettingPeer).Text() == "":
+		e.report("invitation", doctor.Failed, "run `banyan join` with the token on the other node before then; a lost token cannot be shown again, so create a new one", "nobody has joined yet; the invitation is valid until %s", invited)
 		return false
-	case e.c.SettingNamed(links.SettingRevoked).Bool():
-		e.say("settings", doctor.Failed, administrator, "the link was revoked at this node")
+	case e.link.SettingNamed(links.SettingRevoked).Bool():
+		e.report("settings", doctor.Failed, revokedHint, "the link was revoked at this node")
 		return false
-	case e.c.SettingNamed(links.SettingApproval).Text() == links.ApprovalWaiting:
-		e.say("settings", doctor.Failed, "if it is yours, run `banyan probes approve "+e.c.Path.Base()+"`", "the probe is waiting for approval")
+	case e.link.SettingNamed(links.SettingApproval).Text() == links.ApprovalWaiting:
+		e.report("settings", doctor.Failed, "if it is yours, run `banyan probes approve "+e.link.Path.Base()+"`", "the probe is waiting for approval")
 		return false
-	case !e.c.SettingNamed(auth.SettingEnabled).Bool():
-		e.say("settings", doctor.Failed, "banyan set "+e.c.Path.String()+":enabled true", "the link is disabled on this node")
+	case !e.link.SettingNamed(auth.SettingEnabled).Bool():
+		e.report("settings", doctor.Failed, "banyan set "+e.link.Path.String()+":enabled true", "the link is disabled on this node")
 		return false
-	case e.c.SettingNamed(links.SettingDials).Bool() && len(controller.SplitList(e.c.SettingNamed(links.SettingAddresses).Text())) == 0:
-		e.say("settings", doctor.Failed, "banyan set "+e.c.Path.String()+":addresses HOST:PORT", "this node should dial, but no address is set")
+	case e.link.SettingNamed(links.SettingDials).Bool() && len(controller.SplitList(e.link.SettingNamed(links.SettingAddresses).Text())) == 0:
+		e.report("settings", doctor.Failed, "banyan set "+e.link.Path.String()+":addresses HOST:PORT", "this node should dial, but no address is set")
 		return false
 	}
 	dials := e.peer + " dials"
-	if e.c.SettingNamed(links.SettingDials).Bool() {
-		dials = "this node dials " + e.c.SettingNamed(links.SettingAddresses).Text()
+	if e.link.SettingNamed(links.SettingDials).Bool() {
+		dials = "this node dials " + e.link.SettingNamed(links.SettingAddresses).Text()
 	}
-	e.say("settings", doctor.OK, "", "this node is the %s, %s", e.c.SettingNamed(links.SettingRole).Text(), dials)
+	e.report("settings", doctor.OK, "", "this node is the %s, %s", e.link.SettingNamed(links.SettingRole).Text(), dials)
 	return true
 }
 
-// copyGone is how long without an attempt before a clone counts as stopped. A running one retries
-// every few seconds.
-const copyGone = 5 * time.Minute
+// cloneGoneAfter is how long without an attempt before a clone counts as stopped. A running one
+// retries every few seconds.
+const cloneGoneAfter = 5 * time.Minute
 
-// copied reports a clone of the peer. The link can be up meanwhile, since the connected node stays
-// and the clone is refused.
-func (e *linkExplainer) copied() {
-	r, there := e.Tree.Read(model.Address{Path: e.c.Path, Name: links.VariableClone})
+// checkClones reports a clone of the peer. The link can be up meanwhile, since the connected node
+// stays and the clone is refused.
+func (e *linkExplainer) checkClones() {
+	r, exists := e.Tree.Read(model.Address{Path: e.link.Path, Name: links.VariableClone})
 	what := pki.Printable(strings.TrimPrefix(r.Sample.Value.Text(), "clone: "), 600)
-	undecided := e.Config.Variable(e.c.Path, links.VariableCloneProblem).Text()
+	undecided := e.Config.Variable(e.link.Path, links.VariableCloneProblem).Text()
 	switch {
 	case undecided != "":
-		e.say("copy", doctor.Warning, e.cloneRemedy(), "several machines have the ID of %s: %s", e.peer, undecided)
+		e.report("copy", doctor.Warning, e.cloneRemedy(), "several machines have the ID of %s: %s", e.peer, undecided)
 		return
-	case !there || what == "":
+	case !exists || what == "":
 		return
-	case e.now.Sub(r.Received.Std()) > copyGone:
-		e.say("copy", doctor.OK, "", "%s; none has come since", what)
+	case e.now.Sub(r.Received.Std()) > cloneGoneAfter:
+		e.report("copy", doctor.OK, "", "%s; none has come since", what)
 		return
 	}
-	e.say("copy", doctor.Warning, e.cloneRemedy(), "%s", what)
+	e.report("copy", doctor.Warning, e.cloneRemedy(), "%s", what)
 }
 
-// cloneRemedy does not say which machine is the copy: the one that connected first may be.
+// cloneRemedy returns the hint for a clone. It does not say which machine is the copy, because that
+// may be the one that connected first.
 func (e *linkExplainer) cloneRemedy() string {
 	return "either machine may be the original: compare them with `banyan links clones " + e.name + "`, keep one with `banyan links choose " + e.name +
 		" MACHINE`, and turn the other into a new node with `banyan identity reset`"
 }
 
-func (e *linkExplainer) rehearsed() {
+func (e *linkExplainer) checkFaultInjection() {
 	if text := e.Rehearsed.Text(e.name); text != "" {
-		e.say("rehearsal", doctor.Failed, "it ends by itself; `banyan rehearse "+e.name+" --end` ends it now", "an outage is rehearsed here: %s", text)
+		e.report("rehearsal", doctor.Failed, "it ends by itself; `banyan rehearse "+e.name+" --end` ends it now", "an outage is rehearsed here: %s", text)
 	}
 }
 
-// certificate checks this node's certificates and clock.
-func (e *linkExplainer) certificate() {
+// checkOwnCertificate checks this node's certificates and clock.
+func (e *linkExplainer) checkOwnCertificate() {
 	if root := e.Config.Authority.Root(); e.now.Before(root.NotBefore) {
-		e.say("own clock", doctor.Warning, setClock, "it says %s, which is before this node's root CA was created, on %s",
+		e.report("own clock", doctor.Warning, setClock, "it says %s, which is before this node's root CA was created, on %s",
 			Instant(e.now), Instant(e.Config.Authority.Born()))
 		return
 	}
 	if leaf := e.Leaf.For(e.now).Leaf; e.now.After(leaf.NotAfter) || e.now.Before(leaf.NotBefore) {
-		e.say("own certificate", doctor.Failed, "check this machine's clock, and check the log for why it was not renewed",
+		e.report("own certificate", doctor.Failed, "check this machine's clock, and check the log for why it was not renewed",
 			"it is valid from %s to %s, but this node's clock says %s", Instant(leaf.NotBefore), Instant(leaf.NotAfter), Instant(e.now))
 	} else {
-		e.say("own certificate", doctor.OK, "", "it is valid until %s", Instant(leaf.NotAfter))
+		e.report("own certificate", doctor.OK, "", "it is valid until %s", Instant(leaf.NotAfter))
 	}
 	const renew = "`banyan identity rotate` creates a new root CA, which peers accept automatically"
 	if f := doctor.Certificate("own root", e.Config.Authority.Root(), e.now, config.RootDue, renew); f.State != doctor.OK {
-		e.found = append(e.found, f)
+		e.findings = append(e.findings, f)
 	}
 	for _, f := range doctor.Clock(e.now) {
 		if f.Check = "own clock"; f.State == doctor.Unknown || f.State == doctor.Warning {
 			f.State = doctor.Skipped // it matters only if the clocks differ, which is reported separately
 			f.Remedy = ""
 		}
-		e.found = append(e.found, f)
+		e.findings = append(e.findings, f)
 	}
 }
 
+// Instant formats a time as RFC 3339 in UTC.
 func Instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// proved reports on the connected peer's certificate.
-func (e *linkExplainer) proved(who *pki.Peer) {
-	e.say("certificate", doctor.OK, "", "%s authenticated as node %s; its certificate is valid until %s", e.peer, who.Node.Short(), Instant(who.NotAfter))
+// checkPeerCertificate reports on the connected peer's certificate.
+func (e *linkExplainer) checkPeerCertificate(who *pki.Peer) {
+	e.report("certificate", doctor.OK, "", "%s authenticated as node %s; its certificate is valid until %s", e.peer, who.Node.Short(), Instant(who.NotAfter))
 	if who.Root != nil && !e.now.Before(who.Root.NotBefore) { // a clock that is behind is reported as such
 		if f := doctor.Certificate("root of "+e.peer, who.Root, e.now, config.RootDue, "run `banyan identity rotate` at "+e.peer+": this node accepts its new root CA automatically"); f.State != doctor.OK {
-			e.found = append(e.found, f)
+			e.findings = append(e.findings, f)
 		}
 	}
 }
 
-// otherEnd reports what the peer says about itself.
-func (e *linkExplainer) otherEnd() {
-	told := e.d.Theirs
+// checkPeerReport reports what the peer says about itself.
+func (e *linkExplainer) checkPeerReport() {
+	info := e.diagnosis.Theirs
 	switch {
-	case e.d.Peer == nil:
+	case e.diagnosis.Peer == nil:
 		return
-	case told == nil:
-		e.say("other end", doctor.Unknown, "", "no report from %s: %v", e.peer, e.d.Unsaid)
+	case info == nil:
+		e.report("other end", doctor.Unknown, "", "no report from %s: %v", e.peer, e.diagnosis.Unsaid)
 		return
 	}
 	when := ""
-	if e.d.Config.Role == pki.RoleProvider {
-		when = fmt.Sprintf(", as reported at %s when it connected", Instant(told.At.Std()))
+	if e.diagnosis.Config.Role == pki.RoleProvider {
+		when = fmt.Sprintf(", as reported at %s when it connected", Instant(info.At.Std()))
 	}
-	e.say("versions", doctor.OK, "", "%s speaks protocol %d (banyan %s), this node banyan %s; both use %d%s", e.peer, told.Version, orUnknown(told.Software), orUnknown(e.Config.Version), e.d.Status.Version, when)
-	skew := e.d.Status.Skew
-	if told.Clock != 0 && e.d.Config.Role == pki.RoleConsumer {
-		skew = told.Skew
+	e.report("versions", doctor.OK, "", "%s speaks protocol %d (banyan %s), this node banyan %s; both use %d%s", e.peer, info.Version, orUnknown(info.Software), orUnknown(e.Config.Version), e.diagnosis.Status.Version, when)
+	skew := e.diagnosis.Status.Skew
+	if info.Clock != 0 && e.diagnosis.Config.Role == pki.RoleConsumer {
+		skew = info.Skew
 	}
 	if f, off := doctor.Skew(e.peer, skew); off {
 		f.Check, f.State = "clocks", doctor.Warning
-		e.found = append(e.found, f)
+		e.findings = append(e.findings, f)
 	} else {
-		e.say("clocks", doctor.OK, "", "they differ by %s", skew.Abs().Round(time.Millisecond))
+		e.report("clocks", doctor.OK, "", "they differ by %s", skew.Abs().Round(time.Millisecond))
 	}
-	if told.Rehearsal != "" {
-		e.say("rehearsal", doctor.Failed, "it ends by itself, or is ended there", "an outage is rehearsed at %s: %s", e.peer, told.Rehearsal)
+	if info.Rehearsal != "" {
+		e.report("rehearsal", doctor.Failed, "it ends by itself, or is ended there", "an outage is rehearsed at %s: %s", e.peer, info.Rehearsal)
 	}
-	if told.LastProblem != "" {
-		e.say("its last problem", doctor.OK, "", "%s says: %s, at %s", e.peer, told.LastProblem, Instant(model.Time(told.LastProblemAt).Std()))
+	if info.LastProblem != "" {
+		e.report("its last problem", doctor.OK, "", "%s says: %s, at %s", e.peer, info.LastProblem, Instant(model.Time(info.LastProblemAt).Std()))
 	}
 }
 
@@ -302,16 +304,16 @@ func orUnknown(version string) string {
 }
 
 // Inspect adds the peer's exports and rights to this node's report on a link.
-func (f *Federation) Inspect(link string, told *linkv1.InspectResponse) {
-	told.RootUntil = f.Config.Authority.Root().NotAfter.UnixNano()
-	told.Rehearsal = f.Rehearsed.Text(link)
+func (f *Federation) Inspect(link string, info *linkv1.InspectResponse) {
+	info.RootUntil = f.Config.Authority.Root().NotAfter.UnixNano()
+	info.Rehearsal = f.Rehearsed.Text(link)
 	for _, c := range links.ExportsOf(f.Tree, link) {
 		export, _, err := links.ReadExport(c.Path.Base(), c.SettingNamed)
 		shown := &linkv1.InspectedExport{Name: c.Path.Base(), Right: modelv1.Right(export.Right)}
 		if err != nil {
 			shown.Problem = "its settings are invalid" // the real error could reveal hidden settings
 		}
-		told.Exports = append(told.Exports, shown)
+		info.Exports = append(info.Exports, shown)
 	}
-	slices.SortFunc(told.Exports, func(a, b *linkv1.InspectedExport) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(info.Exports, func(a, b *linkv1.InspectedExport) int { return strings.Compare(a.Name, b.Name) })
 }

@@ -1,4 +1,4 @@
 package linkadmin
 
-// lastWithStrictClock is the last release that refuses a peer without a word if the clocks are days apart.
+// lastWithStrictClock is the last release that silently refuses a peer if the clocks are days apart.
 const lastWithStrictClock = "0.3.0"

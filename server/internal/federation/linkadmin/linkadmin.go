@@ -22,7 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Federation is the links of a node with everything that builds on them.
+// Federation combines a node's links with the modules that build on them.
 type Federation struct {
 	*links.Links
 	*replication.Replication
@@ -36,7 +36,7 @@ type Federation struct {
 	purges Purges
 }
 
-// Purges has the nodes above delete what was withdrawn from them.
+// Purges makes the consumers above this node delete the data that was withdrawn from them.
 type Purges interface {
 	// Purge runs the function purge of a link.
 	Purge(ctx context.Context, link *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error)

@@ -33,25 +33,25 @@ func (m *linkMetrics) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m *linkMetrics) Collect(to chan<- prometheus.Metric) {
-	tell := func(d *prometheus.Desc, sort prometheus.ValueType, v float64, labels ...string) {
-		to <- prometheus.MustNewConstMetric(d, sort, v, labels...)
+	emit := func(d *prometheus.Desc, valueType prometheus.ValueType, v float64, labels ...string) {
+		to <- prometheus.MustNewConstMetric(d, valueType, v, labels...)
 	}
 	links, feeds := m.peers.LinkStates()
 	for state, count := range links {
-		tell(metricLinks, prometheus.GaugeValue, float64(count), state)
+		emit(metricLinks, prometheus.GaugeValue, float64(count), state)
 	}
 	for state, count := range feeds {
-		tell(metricLinkFeeds, prometheus.GaugeValue, float64(count), state)
+		emit(metricLinkFeeds, prometheus.GaugeValue, float64(count), state)
 	}
 	t := m.peers.Traffic()
-	tell(metricLinkLag, prometheus.GaugeValue, t.Lag.Seconds())
-	tell(metricLinkBytes, prometheus.CounterValue, float64(t.Received), "received")
-	tell(metricLinkBytes, prometheus.CounterValue, float64(t.Sent), "sent")
-	tell(metricLinkWire, prometheus.CounterValue, float64(t.WireReceived), "received")
-	tell(metricLinkWire, prometheus.CounterValue, float64(t.WireSent), "sent")
-	tell(metricLinkHeld, prometheus.CounterValue, float64(t.Withheld))
-	tell(metricLinkUps, prometheus.CounterValue, float64(t.Ups))
-	tell(metricLinkDowns, prometheus.CounterValue, float64(t.Failures))
-	tell(metricLinkMounted, prometheus.GaugeValue, float64(t.Contexts))
-	tell(metricRehearsals, prometheus.GaugeValue, float64(m.peers.Rehearsals()))
+	emit(metricLinkLag, prometheus.GaugeValue, t.Lag.Seconds())
+	emit(metricLinkBytes, prometheus.CounterValue, float64(t.Received), "received")
+	emit(metricLinkBytes, prometheus.CounterValue, float64(t.Sent), "sent")
+	emit(metricLinkWire, prometheus.CounterValue, float64(t.WireReceived), "received")
+	emit(metricLinkWire, prometheus.CounterValue, float64(t.WireSent), "sent")
+	emit(metricLinkHeld, prometheus.CounterValue, float64(t.Withheld))
+	emit(metricLinkUps, prometheus.CounterValue, float64(t.Ups))
+	emit(metricLinkDowns, prometheus.CounterValue, float64(t.Failures))
+	emit(metricLinkMounted, prometheus.GaugeValue, float64(t.Contexts))
+	emit(metricRehearsals, prometheus.GaugeValue, float64(m.peers.Rehearsals()))
 }

@@ -16,7 +16,8 @@ const (
 	FunctionMoves       = "moves"
 )
 
-// SiteMover runs those functions. A move also concerns settings and history, so a later module does.
+// SiteMover runs those functions. A later module implements it, because a move also affects
+// settings and history.
 type SiteMover func(ctx context.Context, function string, given controller.Arguments, by access.Principal) ([]model.Argument, error)
 
 var (

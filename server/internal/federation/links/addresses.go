@@ -21,7 +21,7 @@ import (
 )
 
 // ReachedAt returns the addresses at which other nodes can reach this one, the announced ones first.
-// The others stay, because an announced address may not work yet.
+// The listen addresses are included too, because an announced address may not work yet.
 func (l *Links) ReachedAt() string { return strings.Join(limited(l.Announced(), l.listensAt()), ",") }
 
 // listensAt returns the address of the links listener, or those of a cluster's members. For a wildcard
@@ -54,8 +54,8 @@ func (l *Links) listensAt() []string {
 	return all
 }
 
-// SettingServerName of a link is as in peering.LinkConfig. It is off by default, so that a link from an
-// earlier release first dials as it always has.
+// SettingServerName is the link setting for peering.LinkConfig.ServerName. It is off by default, so
+// that a link from an earlier release first dials as it always has.
 const SettingServerName = "server_name"
 
 // ServerNameSetting declares it.
@@ -64,7 +64,7 @@ var ServerNameSetting = model.Setting{
 	Description: "Whether the first attempt to dial sends the host's name (SNI). If that attempt fails, the other choice is tried.",
 }
 
-// distinct joins lists of addresses, and leaves out repetitions.
+// distinct concatenates lists of addresses, without duplicates.
 func distinct(lists ...[]string) (all []string) {
 	for _, address := range slices.Concat(lists...) {
 		if !slices.Contains(all, address) {
@@ -74,15 +74,15 @@ func distinct(lists ...[]string) (all []string) {
 	return all
 }
 
-// limited is distinct, up to the number of addresses that a link or an invitation can have.
+// limited is like distinct, but returns at most as many addresses as a link or invitation can have.
 func limited(lists ...[]string) []string {
 	all := distinct(lists...)
 	return all[:min(len(all), pki.MaxAddresses)]
 }
 
-// AddAddresses returns the setting that gives a link further addresses of its peer, as from an
-// invitation. reached is the one that is known to work, if any; it goes first if it is new. Where
-// there are too many, the link's own keep half of the places.
+// AddAddresses returns the setting that adds a peer's offered addresses to a link, for example from
+// an invitation. reached is the address that is known to work, if any; it goes first if it is new.
+// If there are too many, the link's existing addresses keep half of the slots.
 func AddAddresses(c *tree.Context, reached string, offered []string) store.Setting {
 	own := SplitAddresses(c.SettingNamed(SettingAddresses).Text())
 	switch {
@@ -119,20 +119,21 @@ func isWildcard(host string) bool {
 	return host == "" || err == nil && ip.IsUnspecified()
 }
 
-// SplitAddresses returns the addresses of a list as HOST:PORT. The address in a browser stands for its
-// host, port and path, since the node that dials finds out by itself what listens there.
+// SplitAddresses returns the addresses in a list as HOST:PORT. An https URL is reduced to its host,
+// port and path, since the node that dials detects by itself what listens there.
 func SplitAddresses(text string) []string {
 	list := controller.SplitList(text)
 	for i, address := range list {
-		if at, is := browserAddress(address); is {
+		if at, ok := browserAddress(address); ok {
 			list[i] = at
 		}
 	}
 	return list
 }
 
-// browserAddress returns the HOST:PORT and the path of an https URL. It ignores which view of the console it shows.
-func browserAddress(text string) (address string, is bool) {
+// browserAddress returns the HOST:PORT and the path of an https URL. It ignores the part that
+// selects a page of the console.
+func browserAddress(text string) (address string, ok bool) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" {
 		return "", false

@@ -18,7 +18,7 @@ const (
 	SettingPendingMount = "pending_mount"
 )
 
-// Values of SettingApproval. Other links have none, since a person made each one's invitation.
+// Values of SettingApproval. Other links have none, since a user created each one's invitation.
 const (
 	ApprovalWaiting   = "waiting"   // it cannot connect, and has no mount
 	ApprovalAutomatic = "automatic" // it is mounted, but gets no secrets
@@ -51,14 +51,14 @@ func CheckApproval(p *controller.Proposal) error {
 	return nil
 }
 
-// namedHere reports whether a link's peer goes by the name that this node gave it. Probes from one
-// image may all call themselves the same.
-func (l *Links) namedHere(link string) bool {
-	c, there := l.LinkNamed(link)
-	return there && ApprovalOf(&c) != ""
+// hasLocalName reports whether a link's peer is known by the name that this node gave it. Probes
+// made from one image may all claim the same name.
+func (l *Links) hasLocalName(link string) bool {
+	c, exists := l.LinkNamed(link)
+	return exists && ApprovalOf(&c) != ""
 }
 
-// withholdSecrets refuses a request that carries a secret to a probe that no person has approved.
+// withholdSecrets refuses a request that carries a secret to a probe that no user has approved.
 // Every request for a provider passes here, including those from the tiers above.
 func (l *Links) withholdSecrets(link string, q *router.Request) error {
 	if !l.awaitsApproval(link) {
@@ -71,7 +71,7 @@ func (l *Links) withholdSecrets(link string, q *router.Request) error {
 	return l.unapproved(secret+" "+SecretWithheld, link)
 }
 
-// CheckApproved refuses a tunnel to a path of a probe that no person has approved.
+// CheckApproved refuses a tunnel to a path of a probe that no user has approved.
 func (l *Links) CheckApproved(path model.Path) error {
 	p, _ := l.PointOf(path)
 	if !l.awaitsApproval(p.Link) {
@@ -81,8 +81,8 @@ func (l *Links) CheckApproved(path model.Path) error {
 }
 
 func (l *Links) awaitsApproval(link string) bool {
-	c, there := l.LinkNamed(link)
-	return there && ApprovalOf(&c) != "" && ApprovalOf(&c) != ApprovalGiven
+	c, exists := l.LinkNamed(link)
+	return exists && ApprovalOf(&c) != "" && ApprovalOf(&c) != ApprovalGiven
 }
 
 func (l *Links) unapproved(problem, link string) error {
@@ -104,7 +104,7 @@ func (l *Links) secretIn(q *router.Request) string {
 
 	for _, e := range append([]router.Edit{{Path: q.Path, Kind: q.Kind, Settings: given}}, q.Edits...) {
 		claimed := &model.Schema{Kind: e.Kind}
-		if c, there := l.Tree.Lookup(e.Path); there && e.Kind == "" {
+		if c, exists := l.Tree.Lookup(e.Path); exists && e.Kind == "" {
 			claimed = c.Schema
 		}
 		for _, a := range e.Settings {
@@ -117,8 +117,8 @@ func (l *Links) secretIn(q *router.Request) string {
 }
 
 // maybeSecret reports whether a setting, or a parameter of a function, counts as a secret. The probe
-// declares its own schemas, so only this node's can say that one is not. If the kind lacks the name
-// here, it is a secret if it is one in any kind.
+// declares its own schemas, so only this node's schemas are trusted to say that it is not. If this
+// node's kind lacks the name, it counts as a secret if any other kind declares it as one.
 func (l *Links) maybeSecret(claimed *model.Schema, function, name string) bool {
 	if secret, _ := secrecyOf(claimed, function, name); secret {
 		return true

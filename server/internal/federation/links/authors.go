@@ -2,8 +2,8 @@ package links
 
 import "context"
 
-// AuthorsAt asks a provider who has saved definitions there. It returns the authors as runas.Parse reads
-// them, by the opaque names that the provider has for them.
+// AuthorsAt asks a provider which users have saved definitions there. It returns the authors in the
+// format of runas.Parse, keyed by the provider's opaque names for them.
 func (l *Links) AuthorsAt(ctx context.Context, link string) (map[string]string, error) {
 	provider := l.providerOf(link)
 	answer, err := l.renewals.ask(ctx, link, provider, nil)

@@ -82,8 +82,8 @@ func (c *dailyTraffic) values(link *tree.Context, before func(name string) (mode
 // trafficValues returns the traffic variables of a link's context.
 func (l *Links) trafficValues(c *tree.Context) map[string]model.Value {
 	return l.traffic.values(c, func(name string) (model.Sample, bool) {
-		r, there := l.Tree.Read(model.Address{Path: c.Path, Name: name})
-		return r.Sample, there
+		r, exists := l.Tree.Read(model.Address{Path: c.Path, Name: name})
+		return r.Sample, exists
 	}, model.TimeOf(l.Config.Now()))
 }
 
@@ -92,8 +92,8 @@ func bytesValue(n uint64) model.Value { return model.Int64(int64(n)) }
 // restore continues from values published before a restart, if they are from today or yesterday.
 func (d *trafficDay) restore(before func(name string) (model.Sample, bool)) {
 	for i, names := range [][2]string{{VariableBytesIn, variableBytesInYesterday}, {VariableBytesOut, variableBytesOutYesterday}} {
-		today, there := before(names[0])
-		if !there || today.Value.IsNone() {
+		today, exists := before(names[0])
+		if !exists || today.Value.IsNone() {
 			continue
 		}
 		switch yesterday, _ := before(names[1]); today.Source - today.Source%oneDay {

@@ -11,14 +11,15 @@ import (
 // maxClones limits the refused machines that are stored for a link.
 const maxClones = 512
 
-// machineState is how a machine stands that has connected with the ID of a link's peer.
+// machineState is the status of a machine that has connected with the ID of a link's peer.
 type machineState string
 
 const (
 	machineAccepted machineState = "accepted"
 	// machineChosen is accepted by an administrator, and has not connected since.
 	machineChosen machineState = "chosen"
-	// machineWaiting came while the accepted one was silent. It may be that one, rolled back to a snapshot.
+	// machineWaiting connected while the accepted machine was silent. It may be that same machine,
+	// rolled back to a snapshot.
 	machineWaiting machineState = "waiting"
 	// machineRefused is proven to be another machine.
 	machineRefused machineState = "refused"
@@ -26,22 +27,22 @@ const (
 	machineRejected machineState = "rejected"
 )
 
-// machine is one branch of a peer's history. It is recognised after a restart, because a chain has all
-// earlier epochs.
+// machine is one branch of a peer's history. It is recognised after a restart, because its epoch
+// chain includes all earlier epochs.
 type machine struct {
 	ID       int          `json:"id"`
 	State    machineState `json:"state"`
 	Epoch    model.Epoch  `json:"epoch"`              // the latest
 	Restores int          `json:"restores,omitempty"` // how often it was restored from a backup
 	Address  string       `json:"address"`
-	First    time.Time    `json:"first"` // zero for the one that was linked before any other came
+	First    time.Time    `json:"first"` // zero for the machine that was linked before any other connected
 	Last     time.Time    `json:"last"`
 }
 
 func isClone(m machine) bool { return m.State == machineRefused || m.State == machineRejected }
 
-// machines is what a link has seen of nodes with its peer's ID. It is unused while Others is empty.
-// It is a value: its methods return a changed copy.
+// machines records the machines that have connected to a link with its peer's ID. It is unused
+// while Others is empty. It is a value type: its methods return a changed copy.
 type machines struct {
 	Accepted machine   `json:"accepted"`
 	Others   []machine `json:"others"`
@@ -68,7 +69,8 @@ func (s machines) find(chain model.Chain) int {
 	return -1
 }
 
-// aliveAt marks the machines as clones that came before a sign of life of the accepted one.
+// aliveAt notes that the accepted machine was alive at this time. Waiting machines that had
+// connected by then are thus proven to be clones.
 func (s machines) aliveAt(at time.Time) machines {
 	s.Others = slices.Clone(s.Others)
 	for i, other := range s.Others {
@@ -79,7 +81,7 @@ func (s machines) aliveAt(at time.Time) machines {
 	return s
 }
 
-// judge is judgeEpoch for a link that may have seen clones.
+// judge is like judgeEpoch, for a link that may have seen clones.
 func (s machines) judge(m *peering.Meeting, restores []peering.RestoreID, left []model.Epoch, now time.Time) epochVerdict {
 	usual := judgeEpoch(m, restores, left, now)
 	i := s.find(m.Told.Chain)
@@ -87,7 +89,7 @@ func (s machines) judge(m *peering.Meeting, restores []peering.RestoreID, left [
 	switch {
 	// An administrator's choice outranks all history.
 	case s.Accepted.State == machineChosen && onward:
-		return epochVerdict{note: true}
+		return epochVerdict{storeRestores: true}
 	case i >= 0 && s.Others[i].State == machineRejected && len(m.Told.Restores) <= max(len(restores), s.Others[i].Restores):
 		return epochVerdict{refused: "an administrator has chosen another machine with this ID", final: true}
 
@@ -101,11 +103,11 @@ func (s machines) judge(m *peering.Meeting, restores []peering.RestoreID, left [
 	case usual.refused != "":
 		return usual
 
-	// A copy of a running node looks like its restart, but for this.
+		// A copy of a running node looks like a restart, except that the original still answers.
 	case m.Answers && m.Told.Chain.Last().Epoch != m.Known.Last().Epoch:
 		return epochVerdict{refused: "it is a copy of a node that is connected"}
 
-	// An image that was written twice may be written again, which looks like a rollback.
+		// An image that was deployed twice may be deployed again, which looks like a rollback.
 	case s.cloned() && !onward:
 		return epochVerdict{refused: "it is a copy of a node that has been copied before"}
 	}
@@ -114,8 +116,8 @@ func (s machines) judge(m *peering.Meeting, restores []peering.RestoreID, left [
 
 // isRestored reports whether the peer has been restored from a backup since it was last accepted.
 func isRestored(m *peering.Meeting, restores []peering.RestoreID) bool {
-	told := m.Told.Restores
-	return len(told) > len(restores) && slices.Equal(told[:len(restores)], restores)
+	reported := m.Told.Restores
+	return len(reported) > len(restores) && slices.Equal(reported[:len(restores)], restores)
 }
 
 // refuse records a machine that was refused.
@@ -132,7 +134,7 @@ func (s machines) refuse(m *peering.Meeting, now time.Time) machines {
 		s.Others = append(s.Others, machine{ID: s.LastID, State: machineWaiting, First: now})
 	}
 	if i >= 0 {
-		s.Others[i].see(m, now)
+		s.Others[i].update(m, now)
 	}
 	if m.Answers || s.cloned() {
 		return s.aliveAt(now)
@@ -153,11 +155,12 @@ func (s machines) accept(m *peering.Meeting, now time.Time) machines {
 	}
 
 	s.Accepted.State = machineAccepted
-	s.Accepted.see(m, now)
+	s.Accepted.update(m, now)
 	return s
 }
 
-func (m *machine) see(at *peering.Meeting, now time.Time) {
+// update records a connection attempt of the machine.
+func (m *machine) update(at *peering.Meeting, now time.Time) {
 	m.Epoch = at.Told.Chain.Last().Epoch
 	m.Restores = len(at.Told.Restores)
 	m.Address = at.Address
@@ -177,8 +180,8 @@ func (s machines) choose(id int) (machines, bool) {
 	return s, len(s.Others) > 0 && s.Accepted.ID == id
 }
 
-// decidesLike reports whether two lists differ at most in addresses and times.
-func (s machines) decidesLike(other machines) bool {
+// equivalent reports whether two lists differ at most in addresses and times.
+func (s machines) equivalent(other machines) bool {
 	same := func(a, b machine) bool { return a.ID == b.ID && a.State == b.State && a.Epoch == b.Epoch }
 	return same(s.Accepted, other.Accepted) && slices.EqualFunc(s.Others, other.Others, same)
 }

@@ -18,7 +18,7 @@ import (
 	"banyan/tree"
 )
 
-// The variables and the function by which a link shows the clones of its peer, and lets one be chosen.
+// The variables that show the clones of a link's peer, and the function that chooses among them.
 const (
 	VariableMachines     = "machines"
 	VariableCloneProblem = "clone_problem"
@@ -96,11 +96,12 @@ func (l *Links) storeMachines(ctx context.Context, link *tree.Context, r *cloneR
 	return nil
 }
 
-// noteMachines takes the outcome of a meeting. A clone's retries write nothing. If the disk is full,
-// the outcome holds in memory, and the next meeting tries again. The caller holds r.mu.
+// noteMachines records the outcome of a connection attempt. A clone's retries write nothing. If the
+// disk is full, the outcome stays in memory, and the next attempt tries to store it again. The
+// caller holds r.mu.
 func (l *Links) noteMachines(ctx context.Context, link *tree.Context, r *cloneRecord, s machines) {
 	r.seen.Store(&s)
-	if s.decidesLike(r.stored) {
+	if s.equivalent(r.stored) {
 		return
 	}
 	if err := l.storeMachines(ctx, link, r, s); err != nil {
@@ -150,14 +151,14 @@ func (l *Links) ForgetClones(ctx context.Context, link *tree.Context, more ...st
 
 // sweepClones deletes the records of links that were removed.
 func (l *Links) sweepClones(ctx context.Context) {
-	there := map[string]bool{}
+	exists := map[string]bool{}
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
-		there[c.ID.String()] = true
+		exists[c.ID.String()] = true
 	}
 
 	var changes []store.Change
 	err := l.Store.Records(ctx, spaceClones, "", func(key string, _ []byte) error {
-		if !there[key] {
+		if !exists[key] {
 			changes = append(changes, store.DeleteRecord{Space: spaceClones, Key: key})
 		}
 		return nil
@@ -172,8 +173,8 @@ func (l *Links) sweepClones(ctx context.Context) {
 
 // hasClones is HubConfig.Cloned.
 func (l *Links) hasClones(ctx context.Context, name string) bool {
-	link, there := l.LinkNamed(name)
-	if !there {
+	link, exists := l.LinkNamed(name)
+	if !exists {
 		return false
 	}
 	r, err := l.clonesOf(ctx, &link)
@@ -212,7 +213,7 @@ func (s machines) values(status *peering.Status) map[string]model.Value {
 	return map[string]model.Value{VariableCloneProblem: model.String(s.problem()), VariableMachines: model.TableValue(table)}
 }
 
-// problem describes the clones on which no administrator has decided, or is empty.
+// problem describes the clones that no administrator has decided on, or returns "".
 func (s machines) problem() string {
 	i := slices.IndexFunc(s.Others, func(m machine) bool { return m.State == machineRefused })
 	if i < 0 {
@@ -229,7 +230,7 @@ func (s machines) problem() string {
 	return text
 }
 
-// host leaves out the port, which changes with each attempt.
+// host returns the address without the port, which changes with each attempt.
 func (m *machine) host() string {
 	if host, _, err := net.SplitHostPort(m.Address); err == nil {
 		return host
@@ -237,7 +238,7 @@ func (m *machine) host() string {
 	return cmp.Or(m.Address, "address unknown")
 }
 
-// minuteOf rounds a time down, so that the table is not sent up with each attempt.
+// minuteOf rounds a time down, so that the table is not sent to consumers after each attempt.
 func minuteOf(t time.Time) model.Value {
 	if t.IsZero() {
 		return model.Value{}

@@ -12,10 +12,11 @@ import (
 	"banyan/tree"
 )
 
-// SettingChanges is the setting with which an export shares the changes of what it covers.
+// SettingChanges is the export setting that shares the change log of the exported contexts.
 const SettingChanges = "allow_changes"
 
-// consent is something that exports have granted only since releases.ExportConsent.
+// consent is a permission that exports have granted only since releases.ExportConsent. An older
+// export withholds it until its owner agrees.
 type consent struct {
 	to          access.Withheld
 	kind        string      // of the contexts that it concerns
@@ -33,7 +34,7 @@ var consents = []consent{
 		"Whether the other node can change a node's label and position, if it is granted configure on /system."},
 }
 
-// ConsentSettings returns the settings with which the owner of an export agrees to those.
+// ConsentSettings returns the export settings with which an owner gives each consent.
 func ConsentSettings() (settings []model.Setting) {
 	for _, c := range consents {
 		settings = append(settings, model.Setting{
@@ -53,8 +54,8 @@ func readWithheld(setting func(string) model.Value) (withheld access.Withheld) {
 	return withheld
 }
 
-// ReviewConsents lists what exports would grant if their owner agreed. Setting it to true or to
-// false ends a finding.
+// ReviewConsents lists what exports would grant if their owner agreed. Setting the consent to true
+// or to false resolves a finding.
 func (l *Links) ReviewConsents(_ context.Context, by access.Principal) (found []doctor.Finding) {
 	var concerned map[string][]model.Path
 	for _, at := range controller.DirectlyBelow(l.Tree, controller.ExportsPath) {

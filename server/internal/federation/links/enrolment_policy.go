@@ -32,6 +32,7 @@ const (
 	VariableRefused = "refused"
 )
 
+// PermitSettings declares the enrolment policy settings of a mount.
 var PermitSettings = []model.Setting{
 	{Name: SettingEnrol, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 		Description: "Whether to accept nodes that the other node has mounted."},
@@ -108,8 +109,8 @@ func (l *Links) RevokedIDs() (list []model.NodeID) {
 
 // revokedNodes returns the nodes that are rejected on every route.
 func (l *Links) revokedNodes() (list []tree.Hop) {
-	c, there := l.Tree.Lookup(controller.LinksPath)
-	if !there || c.Schema.SettingIndex(SettingRevokedIDs) < 0 {
+	c, exists := l.Tree.Lookup(controller.LinksPath)
+	if !exists || c.Schema.SettingIndex(SettingRevokedIDs) < 0 {
 		return nil
 	}
 	for _, entry := range controller.SplitList(c.SettingNamed(SettingRevokedIDs).Text()) {
@@ -120,8 +121,8 @@ func (l *Links) revokedNodes() (list []tree.Hop) {
 	return list
 }
 
-// ownPermit returns the policy in a mount's settings, and when it closes to new nodes.
-func (l *Links) ownPermit(c *tree.Context) (peering.Permit, model.Time) {
+// ownPolicy returns the policy in a mount's settings, and when it closes to new nodes.
+func (l *Links) ownPolicy(c *tree.Context) (peering.Permit, model.Time) {
 	p := peering.Free()
 	p.Revoked = l.RevokedIDs()
 	if c.Schema.SettingIndex(SettingEnrol) < 0 {
@@ -148,30 +149,30 @@ func (l *Links) ownPermit(c *tree.Context) (peering.Permit, model.Time) {
 
 // Permission returns a mount's policy, and the version sent to its provider, which is further
 // restricted by the policies of this node's own consumers.
-func (l *Links) Permission(c *tree.Context, path model.Path, above []consumerPermit) *peering.Permission {
+func (l *Links) Permission(c *tree.Context, path model.Path, above []consumerPolicy) *peering.Permission {
 	if l.InTenant(path) {
 		return l.probePermission()
 	}
-	own, until := l.ownPermit(c)
-	told := &linkv1.Permit{Nodes: uint32(own.Nodes), Hops: uint32(own.Hops), Until: int64(until)}
+	own, until := l.ownPolicy(c)
+	sent := &linkv1.Permit{Nodes: uint32(own.Nodes), Hops: uint32(own.Hops), Until: int64(until)}
 	by := map[string]bool{}
 	limited := own.Nodes < peering.Unlimited || own.Hops < peering.Unlimited
 	if limited || until != 0 || len(own.Patterns) > 0 {
 		by[l.Self.Name] = true
 	}
 	for _, p := range own.Patterns {
-		told.Patterns = append(told.Patterns, p.String())
+		sent.Patterns = append(sent.Patterns, p.String())
 	}
 	revoked := slices.Clone(own.Revoked)
-	if all := permitsAt(path, above); len(all) > 0 {
+	if all := policiesAt(path, above); len(all) > 0 {
 		above := loosest(all)
-		shorter := above.Until != 0 && (told.GetUntil() == 0 || int64(above.Until) < told.GetUntil())
+		shorter := above.Until != 0 && (sent.GetUntil() == 0 || int64(above.Until) < sent.GetUntil())
 		if above.Nodes < own.Nodes || above.Hops < own.Hops || shorter {
 			by[above.By] = true
 		}
-		told.Nodes, told.Hops = min(told.GetNodes(), uint32(above.Nodes)), min(told.GetHops(), uint32(above.Hops))
+		sent.Nodes, sent.Hops = min(sent.GetNodes(), uint32(above.Nodes)), min(sent.GetHops(), uint32(above.Hops))
 		if shorter {
-			told.Until = int64(above.Until)
+			sent.Until = int64(above.Until)
 		}
 		for _, id := range above.Revoked {
 			if len(revoked) < peering.MostRevoked && !slices.Contains(own.Revoked, id) {
@@ -181,19 +182,19 @@ func (l *Links) Permission(c *tree.Context, path model.Path, above []consumerPer
 	}
 	slices.SortFunc(revoked, func(a, b model.NodeID) int { return strings.Compare(string(a[:]), string(b[:])) })
 	for _, id := range slices.Compact(revoked) {
-		told.Revoked = append(told.Revoked, slices.Clone(id[:]))
+		sent.Revoked = append(sent.Revoked, slices.Clone(id[:]))
 	}
 	names := make([]string, 0, len(by))
 	for name := range by {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	told.By = controller.Clip(strings.Join(names, ", "), 200)
-	return &peering.Permission{Permit: own, Told: told}
+	sent.By = controller.Clip(strings.Join(names, ", "), 200)
+	return &peering.Permission{Permit: own, Told: sent}
 }
 
-// permitAbove is a consumer's policy as it applies to one path.
-type permitAbove struct {
+// pathPolicy is a consumer's policy as it applies to one path.
+type pathPolicy struct {
 	peering.Permitted
 	at model.Path // relative to the export's root
 	by string     // who restricted it
@@ -201,7 +202,7 @@ type permitAbove struct {
 
 // onward returns what remains of a policy for this node's provider, which itself uses up one node
 // and one hop.
-func (p *permitAbove) onward() peering.Permitted {
+func (p *pathPolicy) onward() peering.Permitted {
 	q := p.Permitted
 	q.By, q.Revoked = p.by, slices.Clone(p.Revoked)
 	if q.Nodes < peering.Unlimited {
@@ -218,7 +219,7 @@ func (p *permitAbove) onward() peering.Permitted {
 
 // loosest returns the union of several consumers' policies. One consumer must not restrict what
 // this node shows to the others.
-func loosest(all []permitAbove) peering.Permitted {
+func loosest(all []pathPolicy) peering.Permitted {
 	sum := all[0].onward()
 	for i := range all[1:] {
 		p := all[i+1].onward()
@@ -245,8 +246,8 @@ func common(a, b []model.NodeID) []model.NodeID {
 	return slices.DeleteFunc(a, func(id model.NodeID) bool { return !in[id] })
 }
 
-// consumerPermit is a consumer's policy for one of this node's exports.
-type consumerPermit struct {
+// consumerPolicy is a consumer's policy for one of this node's exports.
+type consumerPolicy struct {
 	peering.Permitted
 	paths []model.Pattern // paths that the export shows
 	root  model.Path      // root path of the export
@@ -254,13 +255,13 @@ type consumerPermit struct {
 	key   string          // key in Links.Permits
 }
 
-// permitsAt returns the policies of the consumers that would see a mount at path.
-func permitsAt(path model.Path, told []consumerPermit) (found []permitAbove) {
-	for i := range told {
-		p := &told[i]
+// policiesAt returns the policies of the consumers that would see a mount at path.
+func policiesAt(path model.Path, reported []consumerPolicy) (found []pathPolicy) {
+	for i := range reported {
+		p := &reported[i]
 		at, inside := p.root.Below(path)
 		if inside && slices.ContainsFunc(p.paths, func(shown model.Pattern) bool { return shown.Matches(path) || shown.MayMatchBelow(path) }) {
-			found = append(found, permitAbove{p.Permitted, at, p.by})
+			found = append(found, pathPolicy{p.Permitted, at, p.by})
 		}
 	}
 	return found
@@ -268,7 +269,7 @@ func permitsAt(path model.Path, told []consumerPermit) (found []permitAbove) {
 
 // PermitsTold returns the policy of every consumer for each export. A consumer that has sent none
 // permits everything.
-func (l *Links) PermitsTold(rows []tree.Context) (found []consumerPermit) {
+func (l *Links) PermitsTold(rows []tree.Context) (found []consumerPolicy) {
 	for i := range rows {
 		link := &rows[i]
 		if link.Schema.Kind != controller.KindLink || RoleOf(link) != pki.RoleProvider {
@@ -284,16 +285,16 @@ func (l *Links) PermitsTold(rows []tree.Context) (found []consumerPermit) {
 			}
 			key := link.Path.Base() + "/" + export.Name
 			l.mu.RLock()
-			p, told := l.Permits[key]
+			p, known := l.Permits[key]
 			l.mu.RUnlock()
-			if !told {
+			if !known {
 				p = peering.Permitted{Nodes: peering.Unlimited, Hops: peering.Unlimited}
 			}
 			by := p.By
 			if by == "" {
 				by = link.SettingNamed(SettingPeerName).Text()
 			}
-			found = append(found, consumerPermit{p, export.Paths, root, by, key})
+			found = append(found, consumerPolicy{p, export.Paths, root, by, key})
 		}
 	}
 	return found
@@ -311,20 +312,20 @@ func (l *Links) Permitted(p peering.Permitted) {
 	}
 }
 
-// allow gives each mirror its current policy.
-func (l *Links) allow(rows []tree.Context, mounts map[string][]tree.Context) {
+// applyPolicies gives each mirror its current policy.
+func (l *Links) applyPolicies(rows []tree.Context, mounts map[string][]tree.Context) {
 	above := l.PermitsTold(rows) // computed once: doing it per mount would cost a million lookups for a thousand links
-	l.forgetPermits(above)
+	l.forgetPolicies(above)
 	for _, list := range mounts {
 		for i := range list {
-			l.allowMount(&list[i], above)
+			l.applyMountPolicy(&list[i], above)
 		}
 	}
 }
 
-// forgetPermits drops the policies of removed links and exports, so that a new one with the same
+// forgetPolicies drops the policies of removed links and exports, so that a new one with the same
 // name does not inherit them.
-func (l *Links) forgetPermits(here []consumerPermit) {
+func (l *Links) forgetPolicies(here []consumerPolicy) {
 	may := make(map[string]bool, len(here))
 	for i := range here {
 		may[here[i].key] = true
@@ -334,7 +335,7 @@ func (l *Links) forgetPermits(here []consumerPermit) {
 	maps.DeleteFunc(l.Permits, func(key string, _ peering.Permitted) bool { return !may[key] })
 }
 
-func (l *Links) allowMount(c *tree.Context, above []consumerPermit) {
+func (l *Links) applyMountPolicy(c *tree.Context, above []consumerPolicy) {
 	l.mu.RLock()
 	m := l.Running[c.ID]
 	l.mu.RUnlock()
@@ -351,12 +352,13 @@ func (l *Links) allowMount(c *tree.Context, above []consumerPermit) {
 	}
 }
 
+// FreePermit is the enrolment policy that restricts nothing.
 var FreePermit = &linkv1.Permit{Nodes: peering.Unlimited, Hops: peering.Unlimited}
 
 // CheckEnrol refuses a mount at a path where no consumer of this node would accept it. Its data
 // would be dropped there, and nobody here would learn why.
 func (l *Links) CheckEnrol(path model.Path) (refused error) {
-	for _, p := range permitsAt(path, l.PermitsTold(controller.DirectlyBelow(l.Tree, controller.LinksPath))) {
+	for _, p := range policiesAt(path, l.PermitsTold(controller.DirectlyBelow(l.Tree, controller.LinksPath))) {
 		why := ""
 		switch {
 		case p.Nodes == 0:
@@ -385,7 +387,7 @@ func (l *Links) CheckRevoked(node model.NodeID) error {
 		by = l.Self.Name
 	}
 	all := l.PermitsTold(controller.DirectlyBelow(l.Tree, controller.LinksPath))
-	if by == "" && len(all) > 0 && !slices.ContainsFunc(all, func(p consumerPermit) bool { return !slices.Contains(p.Revoked, node) }) {
+	if by == "" && len(all) > 0 && !slices.ContainsFunc(all, func(p consumerPolicy) bool { return !slices.Contains(p.Revoked, node) }) {
 		by = all[0].by
 	}
 	if by == "" {

@@ -18,7 +18,7 @@ const (
 	SettingHide   = "hide"
 )
 
-// SettingRelated adds what is about the exported contexts.
+// SettingRelated also exports the alerts, checks and maintenance windows of the exported contexts.
 const SettingRelated = "related"
 
 // Presets of exports.

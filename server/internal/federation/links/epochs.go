@@ -26,6 +26,7 @@ const (
 	FunctionReadmit     = "readmit"
 )
 
+// LifeSettings declares the settings in which a link stores its peer's epoch history.
 var LifeSettings = []model.Setting{
 	{Name: SettingPeerEpoch, Type: model.TypeString, Right: model.RightAdminister, Local: true,
 		Description: "On a provider, the last accepted epoch (run) of the other node. Set by the node and cleared by readmit."},
@@ -58,23 +59,23 @@ const (
 
 // epochVerdict is the decision on an epoch that a peer presents.
 type epochVerdict struct {
-	refused string        // why the epoch was rejected; empty if it was accepted
-	left    []model.Epoch // epochs that it supersedes
-	note    bool          // the peer's list of restores must be stored
-	final   bool          // it is a known clone, which a renewed invitation does not let in
+	refused       string        // why the epoch was rejected; empty if it was accepted
+	supersedes    []model.Epoch // epochs that it supersedes
+	storeRestores bool          // the peer's list of restores must be stored
+	final         bool          // it is a known clone, which not even a renewed invitation admits
 }
 
 // judgeEpoch decides on the epoch presented on a new connection. restores is the peer's list of
-// restores when it was last accepted, and left holds the abandoned epochs.
+// restores when it was last accepted, and abandoned holds the abandoned epochs.
 //
 // A normal restart, which continues the known epoch, is accepted. So is a restore from the known
 // epoch or an earlier one, once the known one is disconnected. A node that a restore has replaced
 // is rejected. Of two epochs that forked without a restore, the known one wins while it is alive.
 // An abandoned epoch never returns.
-func judgeEpoch(m *peering.Meeting, restores []peering.RestoreID, left []model.Epoch, now time.Time) epochVerdict {
-	told := m.Told.Restores
+func judgeEpoch(m *peering.Meeting, restores []peering.RestoreID, abandoned []model.Epoch, now time.Time) epochVerdict {
+	reported := m.Told.Restores
 	for _, begin := range m.Told.Chain {
-		if slices.Contains(left, begin.Epoch) {
+		if slices.Contains(abandoned, begin.Epoch) {
 			return epochVerdict{refused: fmt.Sprintf("another instance of it was accepted after epoch %s", begin.Epoch)}
 		}
 	}
@@ -82,21 +83,21 @@ func judgeEpoch(m *peering.Meeting, restores []peering.RestoreID, left []model.E
 	known := m.Known.Last().Epoch
 	onward := known.IsZero() || m.Told.Chain.Index(known) >= 0
 	switch {
-	case !newer && !slices.Equal(told, restores):
-		if len(restores) > 0 && len(told) < len(restores) {
+	case !newer && !slices.Equal(reported, restores):
+		if len(restores) > 0 && len(reported) < len(restores) {
 			return epochVerdict{refused: "it was replaced by one that was restored from a backup"}
 		}
 		return epochVerdict{refused: "it was restored from a backup separately from the instance that was accepted"}
 	case newer && m.Live && m.Told.Chain.Last().Epoch != known:
 		return epochVerdict{refused: "it was restored from a backup, and the node that it is to replace is still linked"}
 	case newer && !onward:
-		return epochVerdict{note: true, left: []model.Epoch{known}}
+		return epochVerdict{storeRestores: true, supersedes: []model.Epoch{known}}
 	case newer || onward:
-		return epochVerdict{note: newer}
+		return epochVerdict{storeRestores: newer}
 	case m.Live || now.Sub(m.Heard.Std()) < ForkPatience:
 		return epochVerdict{refused: "it is a copy of a node that is connected, or was a moment ago"}
 	}
-	return epochVerdict{left: []model.Epoch{known}}
+	return epochVerdict{supersedes: []model.Epoch{known}}
 }
 
 // Meet accepts or rejects the epoch of a link's peer, and stores the result.
@@ -116,7 +117,7 @@ func (l *Links) Meet(ctx context.Context, m peering.Meeting) error {
 	if m.Live || RoleOf(&c) == pki.RoleConsumer { // otherwise Heard may only be this node's start
 		seen = seen.aliveAt(m.Heard.Std())
 	}
-	if !seen.Accepted.Epoch.IsZero() { // the mirror knows of no choice, and a failover loses it
+	if !seen.Accepted.Epoch.IsZero() { // the mirror does not know of an administrator's choice, and a failover loses it
 		m.Known = model.Chain{{Epoch: seen.Accepted.Epoch, First: 1}}
 	}
 
@@ -133,7 +134,7 @@ func (l *Links) Meet(ctx context.Context, m peering.Meeting) error {
 	return nil
 }
 
-// applyReadmission overrules a refusal if the link is to accept whichever epoch connects next.
+// applyReadmission overrides a refusal if the link was told to accept whichever epoch connects next.
 func (l *Links) applyReadmission(m *peering.Meeting, verdict epochVerdict, now time.Time) epochVerdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -145,16 +146,17 @@ func (l *Links) applyReadmission(m *peering.Meeting, verdict epochVerdict, now t
 	if verdict.refused == "" {
 		return verdict
 	}
-	verdict = epochVerdict{note: true}
+	verdict = epochVerdict{storeRestores: true}
 	if known := m.Known.Last().Epoch; !known.IsZero() && m.Told.Chain.Index(known) < 0 {
-		verdict.left = []model.Epoch{known}
+		verdict.supersedes = []model.Epoch{known}
 	}
 	return verdict
 }
 
-// acceptEpoch stores what has changed with an accepted epoch. left holds the epochs abandoned before.
-func (l *Links) acceptEpoch(ctx context.Context, c *tree.Context, m *peering.Meeting, verdict epochVerdict, left []model.Epoch) error {
-	if !verdict.note && len(verdict.left) == 0 {
+// acceptEpoch stores the changes that an accepted epoch causes. abandoned holds the epochs that
+// were abandoned earlier.
+func (l *Links) acceptEpoch(ctx context.Context, c *tree.Context, m *peering.Meeting, verdict epochVerdict, abandoned []model.Epoch) error {
+	if !verdict.storeRestores && len(verdict.supersedes) == 0 {
 		if m.Told.Chain.Last().Epoch == m.Known.Last().Epoch || RoleOf(c) == pki.RoleConsumer {
 			return nil // a consumer's mirror already records the epoch
 		}
@@ -163,11 +165,11 @@ func (l *Links) acceptEpoch(ctx context.Context, c *tree.Context, m *peering.Mee
 	}
 	l.Log.Warn("a peer came back with a different history; resynchronising",
 		"link", m.Link, "address", m.Address, "epoch", m.Told.Chain.Last().Epoch, "before", m.Known.Last().Epoch, "restores", len(m.Told.Restores))
-	if len(verdict.left) > 0 {
+	if len(verdict.supersedes) > 0 {
 		l.PublishValues(c, map[string]model.Value{VariableRolledBack: model.String(rolledBack(c, m, l.Config.Now()))})
 	}
-	left = slices.DeleteFunc(left, func(e model.Epoch) bool { return m.Told.Chain.Index(e) >= 0 })
-	return l.noteHistory(ctx, c, m, append(left, verdict.left...))
+	abandoned = slices.DeleteFunc(abandoned, func(e model.Epoch) bool { return m.Told.Chain.Index(e) >= 0 })
+	return l.noteHistory(ctx, c, m, append(abandoned, verdict.supersedes...))
 }
 
 // rolledBack describes a peer that came back with an older history, and what happens to its data.
@@ -205,8 +207,8 @@ func knownEpoch(c *tree.Context) model.Chain {
 	return model.Chain{{Epoch: epoch, First: 1}}
 }
 
-// twins reports that two nodes with the same ID alternate on a link.
-func (l *Links) twins(link, address, other string) {
+// reportTwins reports that two nodes with the same ID alternate on a link.
+func (l *Links) reportTwins(link, address, other string) {
 	c, ok := l.LinkNamed(link)
 	if !ok {
 		return
@@ -222,8 +224,8 @@ func (l *Links) LinkNamed(name string) (tree.Context, bool) {
 	if err != nil {
 		return tree.Context{}, false
 	}
-	c, there := l.Tree.Lookup(path)
-	return c, there && c.Schema.Kind == controller.KindLink
+	c, exists := l.Tree.Lookup(path)
+	return c, exists && c.Schema.Kind == controller.KindLink
 }
 
 // refuseClone rejects an epoch and shows that on the link.

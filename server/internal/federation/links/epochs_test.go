@@ -48,7 +48,7 @@ func TestJudgeLife(t *testing.T) {
 		heard := model.TimeOf(now.Add(-test.silent))
 		m := &peering.Meeting{Told: peering.Life{Chain: test.told, Restores: test.tells}, Known: test.known, Heard: heard, Live: test.live}
 		v := judgeEpoch(m, test.restores, test.left, now)
-		if (v.refused != "") != test.refused || (len(v.left) > 0) != test.leaves || v.note != test.notes {
+		if (v.refused != "") != test.refused || (len(v.supersedes) > 0) != test.leaves || v.storeRestores != test.notes {
 			t.Errorf("%s: %+v", test.name, v)
 		}
 	}

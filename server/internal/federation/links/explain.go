@@ -95,8 +95,8 @@ func (l *Links) ExplainTo(ctx context.Context, link string, request *linkv1.Expl
 		}
 	}
 	need := model.Right(min(max(0, request.GetRight()), modelv1.Right(model.RightAdminister)))
-	c, there := l.Tree.Lookup(at.Path)
-	if !there || !l.Config.Router.Decide(who, access.Entity{Path: at.Path, Kind: c.Schema.Kind}, model.RightView, false).Allowed {
+	c, exists := l.Tree.Lookup(at.Path)
+	if !exists || !l.Config.Router.Decide(who, access.Entity{Path: at.Path, Kind: c.Schema.Kind}, model.RightView, false).Allowed {
 		return &linkv1.ExplainResponse{Hops: []*linkv1.ExplainedHop{{
 			Node: l.Self.Name, Known: true, Need: modelv1.Right(max(need, model.RightView)), Text: "denied by " + l.Self.Name + ": nothing at this path is visible over this link",
 		}}}, nil

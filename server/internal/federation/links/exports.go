@@ -44,19 +44,19 @@ func (l *Links) Exported(at *tree.Context) (*follow.View, *access.Selection, err
 	selected = selected.In(l.Config.Subjects)
 	// The key identifies the view to the peer, and is stable across restarts. It depends on this node's
 	// secret, because a plain hash would let a peer confirm a guess of the patterns.
-	made := follow.NewView(l.Tree, root, follow.KeyedExport(selected, l.Config.Sealer.Name(root.String()+"\n"+selected.Key())))
+	view := follow.NewView(l.Tree, root, follow.KeyedExport(selected, l.Config.Sealer.Name(root.String()+"\n"+selected.Key())))
 	if !selected.Shows(access.EverythingBelow(model.Root)) {
 		sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows}
-		made.Mask = func(at model.Address, v model.Value) model.Value { return sight.Setting(l.Config.Subjects, at, v) }
+		view.Mask = func(at model.Address, v model.Value) model.Value { return sight.Setting(l.Config.Subjects, at, v) }
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.reaches[made.ID] = reach(root, export.Paths)
-	if known := l.views[made.ID]; known != nil {
+	l.reaches[view.ID] = reach(root, export.Paths)
+	if known := l.views[view.ID]; known != nil {
 		return known, selected, nil
 	}
-	l.views[made.ID] = made
-	return made, selected, nil
+	l.views[view.ID] = view
+	return view, selected, nil
 }
 
 // linkOfExport returns the named link of an export, or its first link if name is empty.
@@ -74,8 +74,8 @@ func (l *Links) linkOfExport(at *tree.Context, name string) (tree.Context, error
 	if err != nil {
 		return tree.Context{}, err
 	}
-	c, there := l.Tree.Lookup(path)
-	if !there {
+	c, exists := l.Tree.Lookup(path)
+	if !exists {
 		return c, model.Errorf(model.KindNotFound, "there is no link called %s", name)
 	}
 	return c, nil

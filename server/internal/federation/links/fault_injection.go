@@ -108,8 +108,8 @@ func (r *Rehearsals) Start(at *tree.Context, g controller.Arguments, who access.
 		return nil, err
 	}
 	link := at.Path.Base()
-	status, there := r.links.Hub.Status(link)
-	if !there || status.State == "disabled" {
+	status, exists := r.links.Hub.Status(link)
+	if !exists || status.State == "disabled" {
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "link " + link + " is not in use", Remedy: "enable it, or let the other node join first"}
 	}
 	var random [8]byte
@@ -117,25 +117,25 @@ func (r *Rehearsals) Start(at *tree.Context, g controller.Arguments, who access.
 	for _, b := range random {
 		plan.Seed = plan.Seed<<8 | uint64(b)
 	}
-	one := &injection{
+	active := &injection{
 		id: hex.EncodeToString(random[:]), by: who.Chain.String(), plan: plan, until: model.TimeOf(r.links.Config.Now().Add(plan.For).Truncate(time.Second)),
 		begun: make(chan struct{}), done: make(chan struct{}),
 	}
-	if err := r.begin(at.Path, one); err != nil {
+	if err := r.begin(at.Path, active); err != nil {
 		return nil, err
 	}
 	select { // so that nothing the caller sends next gets past the faults
-	case <-one.begun:
-	case <-one.done:
+	case <-active.begun:
+	case <-active.done:
 	}
 	r.publish(at.Path) // publish now, so that the state is visible before the call returns
 	return []model.Argument{
-		{Name: "id", Value: model.String(one.id)}, {Name: "plan", Value: model.String(plan.String())}, {Name: "until", Value: model.Instant(one.until)},
+		{Name: "id", Value: model.String(active.id)}, {Name: "plan", Value: model.String(plan.String())}, {Name: "until", Value: model.Instant(active.until)},
 	}, nil
 }
 
 // begin starts a rehearsal, unless the link already has one.
-func (r *Rehearsals) begin(path model.Path, one *injection) error {
+func (r *Rehearsals) begin(path model.Path, active *injection) error {
 	link := path.Base()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,25 +148,25 @@ func (r *Rehearsals) begin(path model.Path, one *injection) error {
 		}
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
-	one.cancel = cancel
-	one.lease = time.AfterFunc(r.Lease, func() { cancel(errAbandoned) })
-	begins, _ := one.plan.At(0)
-	one.now = begins.String()
-	r.running[link] = one
-	r.work.Go(func() { r.run(ctx, path, one) })
+	active.cancel = cancel
+	active.lease = time.AfterFunc(r.Lease, func() { cancel(errAbandoned) })
+	begins, _ := active.plan.At(0)
+	active.now = begins.String()
+	r.running[link] = active
+	r.work.Go(func() { r.run(ctx, path, active) })
 	return nil
 }
 
 // run carries out a rehearsal and records its end.
-func (r *Rehearsals) run(ctx context.Context, path model.Path, one *injection) {
-	defer close(one.done)
+func (r *Rehearsals) run(ctx context.Context, path model.Path, active *injection) {
+	defer close(active.done)
 	link := path.Base()
-	r.links.Log.Warn("an outage is rehearsed", "link", link, "by", one.by, "plan", one.plan.String(), "until", one.until)
-	begun := sync.OnceFunc(func() { close(one.begun) })
-	err := r.lines.Line(link).Run(ctx, one.plan, func(e rehearsal.Effects) {
+	r.links.Log.Warn("an outage is rehearsed", "link", link, "by", active.by, "plan", active.plan.String(), "until", active.until)
+	begun := sync.OnceFunc(func() { close(active.begun) })
+	err := r.lines.Line(link).Run(ctx, active.plan, func(e rehearsal.Effects) {
 		begun()
 		r.mu.Lock()
-		one.now = e.String()
+		active.now = e.String()
 		r.mu.Unlock()
 		r.publish(path)
 	})
@@ -174,14 +174,14 @@ func (r *Rehearsals) run(ctx context.Context, path model.Path, one *injection) {
 	if err != nil {
 		why = context.Cause(ctx).Error()
 	}
-	one.lease.Stop()
-	one.cancel(nil)
+	active.lease.Stop()
+	active.cancel(nil)
 	r.mu.Lock()
 	delete(r.running, link)
 	r.mu.Unlock()
 	r.publish(path)
-	r.links.Log.Warn("the rehearsal of an outage ended", "link", link, "by", one.by, "reason", why)
-	row := store.Audit{Who: audit.Text(one.by), Operation: FunctionRehearse, Path: path.String(), What: audit.Text("ended: " + why), Outcome: audit.OutcomeDone}
+	r.links.Log.Warn("the rehearsal of an outage ended", "link", link, "by", active.by, "reason", why)
+	row := store.Audit{Who: audit.Text(active.by), Operation: FunctionRehearse, Path: path.String(), What: audit.Text("ended: " + why), Outcome: audit.OutcomeDone}
 	wait, cancel := context.WithTimeout(context.Background(), audit.RecordWait)
 	defer cancel()
 	if _, err := r.links.Commits.Do(wait, store.Commit{Changes: audit.AuditChanges(row)}); err != nil {
@@ -193,24 +193,24 @@ func (r *Rehearsals) run(ctx context.Context, path model.Path, one *injection) {
 func (r *Rehearsals) Extend(link, id string) ([]model.Argument, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	one := r.running[link]
-	if one == nil || one.id != id || !one.lease.Reset(r.Lease) {
+	active := r.running[link]
+	if active == nil || active.id != id || !active.lease.Reset(r.Lease) {
 		return nil, &model.Error{Kind: model.KindNotFound, Detail: "this rehearsal is over", Remedy: "start another one"}
 	}
-	return []model.Argument{{Name: "now", Value: model.String(one.now)}, {Name: "until", Value: model.Instant(one.until)}}, nil
+	return []model.Argument{{Name: "now", Value: model.String(active.now)}, {Name: "until", Value: model.Instant(active.until)}}, nil
 }
 
 // End stops a link's rehearsal and waits until its faults are cleared.
 func (r *Rehearsals) End(ctx context.Context, link string, why error) {
 	r.mu.Lock()
-	one := r.running[link]
+	active := r.running[link]
 	r.mu.Unlock()
-	if one == nil {
+	if active == nil {
 		return
 	}
-	one.cancel(why)
+	active.cancel(why)
 	select {
-	case <-one.done:
+	case <-active.done:
 	case <-ctx.Done():
 	}
 }
@@ -219,9 +219,9 @@ func (r *Rehearsals) End(ctx context.Context, link string, why error) {
 func (r *Rehearsals) settle(used func(link string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for link, one := range r.running {
+	for link, active := range r.running {
 		if !used(link) {
-			one.cancel(errLinkGone)
+			active.cancel(errLinkGone)
 		}
 	}
 }
@@ -230,8 +230,8 @@ func (r *Rehearsals) settle(used func(link string) bool) {
 func (r *Rehearsals) stop() {
 	r.mu.Lock()
 	r.over = true
-	for _, one := range r.running {
-		one.cancel(errNodeStops)
+	for _, active := range r.running {
+		active.cancel(errNodeStops)
 	}
 	r.mu.Unlock()
 	r.work.Wait()
@@ -241,13 +241,13 @@ func (r *Rehearsals) stop() {
 func (r *Rehearsals) Text(link string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	one := r.running[link]
-	if one == nil {
+	active := r.running[link]
+	if active == nil {
 		return ""
 	}
-	text := fmt.Sprintf("%s, by %s until %s", one.plan.String(), one.by, one.until)
-	if len(one.plan.Steps) > 0 {
-		text += ", now " + one.now
+	text := fmt.Sprintf("%s, by %s until %s", active.plan.String(), active.by, active.until)
+	if len(active.plan.Steps) > 0 {
+		text += ", now " + active.now
 	}
 	return text
 }
@@ -266,7 +266,7 @@ func (r *Rehearsals) names() []string {
 
 func (r *Rehearsals) publish(path model.Path) {
 	r.links.Hub.Tell(path.Base())
-	if c, there := r.links.Tree.Lookup(path); there && c.Schema.Kind == controller.KindLink {
+	if c, exists := r.links.Tree.Lookup(path); exists && c.Schema.Kind == controller.KindLink {
 		r.links.PublishValues(&c, map[string]model.Value{variableRehearsal: model.String(r.Text(path.Base()))})
 	}
 }

@@ -107,8 +107,8 @@ func checkLink(in controller.View, setting, name, role string) error {
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "setting %s: %w", setting, err)
 	}
-	c, there := in.Lookup(at)
-	if !there || c.Schema.Kind != controller.KindLink {
+	c, exists := in.Lookup(at)
+	if !exists || c.Schema.Kind != controller.KindLink {
 		return &model.Error{Kind: model.KindInvalid, Name: setting, Detail: "there is no link called " + name, Remedy: "invite the other node or join it first"}
 	}
 	if c.SettingNamed(SettingRole).Text() != role {

@@ -1,6 +1,6 @@
 package links
 
-// This file lets the tests of whole nodes look at guarded state, and hold up the reconcile loop.
+// This file lets tests of whole nodes inspect guarded state and pause the reconcile loop.
 
 import (
 	"maps"

@@ -105,14 +105,14 @@ func newInterests(l *Links) *interests {
 // Look requests live samples for the contexts in at and the subtrees in below, until end is called.
 func (l *Links) Look(at, below []model.Path) (end func()) {
 	i := l.Interests
-	made := &watch{At: at, Below: below}
+	w := &watch{At: at, Below: below}
 	i.mu.Lock()
-	i.Looks[made] = true
+	i.Looks[w] = true
 	i.mu.Unlock()
 	controller.Signal(i.wake)
 	return sync.OnceFunc(func() {
 		i.mu.Lock()
-		made.Until = l.Config.Now().Add(watchLinger)
+		w.Until = l.Config.Now().Add(watchLinger)
 		i.mu.Unlock()
 		controller.Signal(i.wake)
 	})
@@ -162,9 +162,9 @@ func wantedOf(pace follow.Pace, demand *peering.Demand, mount model.Path) *peeri
 	return wanted
 }
 
-// wishOf converts a consumer's rules to a demand on this node's tree, limited to the paths in
-// reach.
-func wishOf(root model.Path, rules []follow.InterestRule, reach []model.Path) *peering.Demand {
+// consumerDemand converts a consumer's rules to a demand on this node's tree, limited to the paths
+// in reach.
+func consumerDemand(root model.Path, rules []follow.InterestRule, reach []model.Path) *peering.Demand {
 	return peering.DemandOf(rules).Under(root).Within(reach...)
 }
 
@@ -174,24 +174,24 @@ func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 	next := time.Hour
 	demand := peering.NewDemand(follow.Never)
 	i.mu.Lock()
-	for made := range i.Looks {
-		if left := made.Until.Sub(now); !made.Until.IsZero() {
+	for w := range i.Looks {
+		if left := w.Until.Sub(now); !w.Until.IsZero() {
 			if left <= 0 {
-				delete(i.Looks, made)
+				delete(i.Looks, w)
 				continue
 			}
 			next = min(next, left)
 		}
-		for _, path := range made.At {
+		for _, path := range w.At {
 			demand.RaiseAt(path, follow.Pace{})
 		}
-		for _, path := range made.Below {
+		for _, path := range w.Below {
 			demand.RaiseBelow(path, follow.Pace{})
 		}
 	}
 	i.mu.Unlock()
 	for _, w := range i.links.Hub.Wishes() {
-		demand.Raise(wishOf(w.View.Root, w.Rules, i.links.reachOf(w.View)))
+		demand.Raise(consumerDemand(w.View.Root, w.Rules, i.links.reachOf(w.View)))
 	}
 	return demand, next
 }
@@ -267,10 +267,10 @@ func wantedText(rules []follow.InterestRule) string {
 	if rules[0].Pattern.Equal(model.Everything) {
 		text, rest = writeInterval(rules[0].Pace.Interval), rules[1:]
 	}
-	const most = 3
+	const limit = 3
 	for n, r := range rest {
-		if n == most {
-			return text + fmt.Sprintf(" and %d more", len(rest)-most)
+		if n == limit {
+			return text + fmt.Sprintf(" and %d more", len(rest)-limit)
 		}
 		text += fmt.Sprintf(", %s at %s", writeInterval(r.Pace.Interval), r.Pattern)
 	}

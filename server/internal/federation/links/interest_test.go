@@ -55,7 +55,7 @@ func TestInterestsAddUpOverTiers(t *testing.T) {
 				}
 			}
 			if above := asked[tier]; above != nil {
-				demand.Raise(wishOf(model.Root, above.Rules(), reach(model.Root, []model.Pattern{model.MustPattern("/m/**")})))
+				demand.Raise(consumerDemand(model.Root, above.Rules(), reach(model.Root, []model.Pattern{model.MustPattern("/m/**")})))
 			}
 			wanted := wantedOf(base, demand, mount)
 			for _, leaf := range leaves {
@@ -77,7 +77,7 @@ func TestInterestsAddUpOverTiers(t *testing.T) {
 func TestInterestEndsAtTheExport(t *testing.T) {
 	root := model.MustPath("/sites")
 	patterns := []model.Pattern{model.MustPattern("/sites/berlin/**"), model.MustPattern("/secret/**")}
-	demand := wishOf(root, nil, reach(root, patterns)) // one that says nothing wants all that it sees live
+	demand := consumerDemand(root, nil, reach(root, patterns)) // one that says nothing wants all that it sees live
 	for path, live := range map[string]bool{"/sites/berlin": true, "/sites/berlin/a": true, "/sites/bonn": false, "/secret": false, "/secret/a": false, "/": false} {
 		if got := demand.Of(model.MustPath(path)).Live(); got != live {
 			t.Errorf("%s is wanted live: %v", path, got)

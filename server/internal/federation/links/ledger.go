@@ -12,7 +12,7 @@ import (
 
 // AnswerLook tells a peer the outcome of an earlier request.
 func (l *Links) AnswerLook(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
-	return l.served(ctx, link, request, true)
+	return l.serve(ctx, link, request, true)
 }
 
 // forwardDurable forwards a durable request, which is retried until a deadline, or asks for its
@@ -35,7 +35,7 @@ func (l *Links) forwardDurable(ctx context.Context, p router.MountPoint, q *rout
 		sent := !peering.NotSent(err)
 		return router.Response{Handed: sent, Broken: sent}, err
 	}
-	response, err := l.answered(&p, answer)
+	response, err := l.decodeResponse(&p, answer)
 	response.Fate = model.Fate(answer.GetFate())
 	response.Owner = proto.ToPosition(answer.GetOwner())
 	response.Via = l.viaOf(&p, answer)

@@ -40,14 +40,14 @@ type Links struct {
 	wake    chan struct{}      // capacity 1: links, exports or mounts changed
 	settled chan chan struct{} // callers of Settle waiting for a reconcile
 
-	// kept holds the mirror rows loaded from disk until their mounts are created. Only Mounts and
-	// the first Reconcile use it.
-	kept map[model.ContextID][]peering.Row
+	// loadedRows holds the mirror rows loaded from disk until their mounts are created. Only Mounts
+	// and the first Reconcile use it.
+	loadedRows map[model.ContextID][]peering.Row
 
 	Interests *interests
 	renewals  *renewals
 	traffic   *dailyTraffic
-	reaches   map[uint64][]model.Path // subtrees covered by each view; guarded by Mu
+	reaches   map[uint64][]model.Path // subtrees covered by each view; guarded by mu
 
 	forgot atomic.Bool   // a mirror was purged, along with its tombstones
 	Purged chan struct{} // capacity 1: the same, for the module withdrawal
@@ -57,7 +57,8 @@ type Links struct {
 	published uint64
 	// lastAnnounced is /links:announce as of the last reconcile.
 	lastAnnounced []string
-	// expected says by when each link should be back after a planned restart. It is read at the start.
+	// expected holds the time by which each link should be back after a planned restart. It is read at
+	// startup.
 	expected map[string]time.Time
 
 	clones sync.Map // the *cloneRecord of each link, by its ID
@@ -140,7 +141,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 	l.PinnedRoots, l.views = roots, views // drops unused views
 	l.mu.Unlock()
 	l.pinning.Unlock()
-	l.allow(rows, mounts) // set enrolment policies before sessions start, since a session sends its policy first
+	l.applyPolicies(rows, mounts) // set enrolment policies before sessions start, since a session sends its policy first
 	l.announceChanges()
 	l.Hub.Reconcile(wanted)
 	l.Rehearsed.settle(func(link string) bool {
@@ -198,6 +199,7 @@ func (l *Links) rootOf(node model.NodeID, raw []byte) (*x509.Certificate, error)
 	return x509.ParseCertificate(raw)
 }
 
+// RoleOf returns this node's role on a link.
 func RoleOf(c *tree.Context) pki.Role {
 	if c.SettingNamed(SettingRole).Text() == RoleConsumer {
 		return pki.RoleConsumer
@@ -249,8 +251,8 @@ func (l *Links) Provider(name string) (tree.Context, model.NodeID, bool) {
 	if err != nil {
 		return tree.Context{}, model.NodeID{}, false
 	}
-	c, there := l.Tree.Lookup(path)
-	if !there || c.Schema.Kind != controller.KindLink || RoleOf(&c) != pki.RoleConsumer {
+	c, exists := l.Tree.Lookup(path)
+	if !exists || c.Schema.Kind != controller.KindLink || RoleOf(&c) != pki.RoleConsumer {
 		return c, model.NodeID{}, false
 	}
 	peer, err := model.ParseNodeID(c.SettingNamed(SettingPeer).Text())

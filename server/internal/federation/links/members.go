@@ -35,8 +35,8 @@ var MemberSettings = []model.Setting{{
 
 // Announced returns the addresses in /links:announce.
 func (l *Links) Announced() []string {
-	c, there := l.Tree.Lookup(controller.LinksPath)
-	if !there {
+	c, exists := l.Tree.Lookup(controller.LinksPath)
+	if !exists {
 		return nil
 	}
 	return SplitAddresses(c.SettingNamed(SettingAnnounce).Text())
@@ -49,7 +49,7 @@ func (l *Links) memberAddresses() []string {
 	return l.Config.Cluster.LinkAddresses()
 }
 
-// OwnAddresses returns all that this node announces.
+// OwnAddresses returns all addresses that this node announces.
 func (l *Links) OwnAddresses() []string { return limited(l.Announced(), l.memberAddresses()) }
 
 // CheckAnnounce validates the value of /links:announce.
@@ -77,10 +77,10 @@ func (l *Links) announceChanges() {
 	}
 }
 
-// storeMembers keeps the addresses that a peer has announced for the next start.
+// storeMembers stores the addresses that a peer has announced, for use after a restart.
 func (l *Links) storeMembers(ctx context.Context, link string, addresses []string) {
-	c, there := l.LinkNamed(link)
-	if !there {
+	c, exists := l.LinkNamed(link)
+	if !exists {
 		return
 	}
 	setting := store.Setting{Name: SettingPeerMembers}
@@ -94,8 +94,8 @@ func (l *Links) storeMembers(ctx context.Context, link string, addresses []strin
 }
 
 func (l *Links) storedMembers(link string) []string {
-	c, there := l.LinkNamed(link)
-	if !there {
+	c, exists := l.LinkNamed(link)
+	if !exists {
 		return nil
 	}
 	return controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())

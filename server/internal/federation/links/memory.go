@@ -35,8 +35,8 @@ func mountMemory(v model.Value) int64 {
 	if !v.IsNone() {
 		return v.Int64()
 	}
-	if most := memlimit.Declared(); most < math.MaxInt64 {
-		return min(maxMountMemory, max(minMountMemory, most/2))
+	if limit := memlimit.Declared(); limit < math.MaxInt64 {
+		return min(maxMountMemory, max(minMountMemory, limit/2))
 	}
 	return maxMountMemory
 }

@@ -66,10 +66,10 @@ func (l *Links) Mounts(puts []tree.Put) []store.Mount {
 			continue
 		}
 		mounts = append(mounts, store.Mount{ID: put.ID, Path: path, Each: func(row *store.MirrorRow, count int) {
-			if l.kept[put.ID] == nil {
-				l.kept[put.ID] = make([]peering.Row, 0, count)
+			if l.loadedRows[put.ID] == nil {
+				l.loadedRows[put.ID] = make([]peering.Row, 0, count)
 			}
-			l.kept[put.ID] = append(l.kept[put.ID], peering.Row{
+			l.loadedRows[put.ID] = append(l.loadedRows[put.ID], peering.Row{
 				ID: row.ID, Path: row.Path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version,
 				Change: row.ProviderChange, Local: row.Change, Route: row.Route, Extra: row.Extra,
 			})
@@ -83,7 +83,7 @@ func (l *Links) Mounts(puts []tree.Put) []store.Mount {
 func (l *Links) MarkStale(ctx context.Context, mounts []store.Mount) error {
 	var markers []tree.Overlay
 	for _, mount := range mounts {
-		rows := l.kept[mount.ID]
+		rows := l.loadedRows[mount.ID]
 		if len(rows) == 0 || len(rows[0].Route) == 0 {
 			continue
 		}
@@ -118,7 +118,7 @@ func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tr
 		m := l.Running[c.ID]
 		l.mu.RUnlock()
 		switch {
-		case m != nil && !m.is(path, cfg.Name, export, cfg.Peer):
+		case m != nil && !m.matches(path, cfg.Name, export, cfg.Peer):
 			controller.Signal(l.wake)
 			continue
 		case m == nil:
@@ -134,36 +134,37 @@ func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tr
 	return mounts
 }
 
-// is reports whether a mount still matches its settings. The empty export name is compared
+// matches reports whether a mount still matches its settings. The empty export name is compared
 // literally, since it may stand for a different export.
-func (m *Mount) is(path model.Path, link, export string, peer model.NodeID) bool {
+func (m *Mount) matches(path model.Path, link, export string, peer model.NodeID) bool {
 	sameSource := m.Link == link && m.Export == export && m.peer == peer
 	return m.Path == path && sameSource
 }
 
+// newMount opens a mount's stored mirror, starts writing to it, and adds the mount to Running.
 func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.MountPoint, peer model.NodeID, peerName string) (*Mount, error) {
-	kept, err := l.Store.Mirror(ctx, id, at.Path)
+	stored, err := l.Store.Mirror(ctx, id, at.Path)
 	if err != nil {
 		return nil, err
 	}
 	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	m := &Mount{MountPoint: at, ID: id, peer: peer, store: kept, cancel: cancel, done: make(chan struct{})}
+	m := &Mount{MountPoint: at, ID: id, peer: peer, store: stored, cancel: cancel, done: make(chan struct{})}
 	m.Owners = search.Owners{Tree: l.Tree, Below: at.Path, Self: peer, Sets: new(atomic.Uint64)}
-	state := kept.State()
+	state := stored.State()
 	place := peering.Place{View: state.View, Epoch: state.Epoch, Chain: state.Chain, Changes: state.Position, Heard: state.Heard}
-	rows := l.kept[id]
-	delete(l.kept, id)
+	rows := l.loadedRows[id]
+	delete(l.loadedRows, id)
 	if len(rows) == 0 {
 		place = peering.Place{Heard: state.Heard}
 	}
 	m.mirror = peering.NewMirror(peering.MirrorConfig{
-		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: keeper{kept, l},
-		Room: l.contextsLeft, KeepOutages: kept.KeepOutages, Outages: kept.Outages(),
-		Admit: l.admitterOf(at.Path, peer), FixedName: l.InTenant(at.Path) || l.namedHere(at.Link),
+		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: mirrorWriter{stored, l},
+		Room: l.contextsLeft, KeepOutages: stored.KeepOutages, Outages: stored.Outages(),
+		Admit: l.admitterOf(at.Path, peer), FixedName: l.InTenant(at.Path) || l.hasLocalName(at.Link),
 	}, rows, place)
 	go func() {
 		defer close(m.done)
-		if err := kept.Run(runCtx); err != nil {
+		if err := stored.Run(runCtx); err != nil {
 			l.Log.Warn("a mount's cache is no longer being written", "mount", at.Path, "error", err)
 		}
 	}()
@@ -174,8 +175,8 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 	return m, nil
 }
 
-// dropMounts purges unused mirrors, and relocates those whose path has changed. No file has the
-// tombstones of either, so returning consumers must compare everything.
+// dropMounts purges unused mirrors, and relocates those whose path has changed. The tombstones of
+// both are not stored, so consumers that reconnect must compare everything.
 func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 	dropped := make(map[model.ContextID]*Mount)
 	l.mu.Lock()
@@ -217,7 +218,7 @@ func (l *Links) relocate(ctx context.Context, m *Mount) bool {
 	}
 	to, err := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
 	peer, _ := model.ParseNodeID(link.SettingNamed(SettingPeer).Text())
-	if err != nil || !m.is(m.Path, c.SettingNamed(controller.SettingLink).Text(), c.SettingNamed(SettingExport).Text(), peer) {
+	if err != nil || !m.matches(m.Path, c.SettingNamed(controller.SettingLink).Text(), c.SettingNamed(SettingExport).Text(), peer) {
 		return false
 	}
 
@@ -232,7 +233,7 @@ func (l *Links) relocate(ctx context.Context, m *Mount) bool {
 	state := m.store.State()
 	state.Heard = m.mirror.Place().Heard
 	m.store.Keep(nil, storedRows(rows), state)
-	l.kept[m.ID] = rows
+	l.loadedRows[m.ID] = rows
 	if _, err := l.newMount(ctx, m.ID, router.MountPoint{Path: to, Link: m.Link, Export: m.Export}, peer, link.SettingNamed(SettingPeerName).Text()); err != nil {
 		l.Log.Error("opening a mount's cache failed", "mount", c.Path, "error", err)
 	}
@@ -264,7 +265,7 @@ func (l *Links) suspended(id model.ContextID, m *Mount) bool {
 
 func (l *Links) contextOf(id model.ContextID) *tree.Context {
 	for _, path := range l.Tree.ByID(id) {
-		if c, there := l.Tree.Lookup(path); there && controller.Own(&c) {
+		if c, exists := l.Tree.Lookup(path); exists && controller.Own(&c) {
 			return &c
 		}
 	}
@@ -276,18 +277,18 @@ func (l *Links) hasLink(name string) bool {
 	if err != nil {
 		return false
 	}
-	_, there := l.Tree.Lookup(path)
-	return there
+	_, exists := l.Tree.Lookup(path)
+	return exists
 }
 
-// keeper passes a mirror's changes to the store.
-type keeper struct {
+// mirrorWriter passes a mirror's changes to the store.
+type mirrorWriter struct {
 	to    *store.Mirror
 	links *Links
 }
 
 // Forget deletes the stored mirror, including its tombstones.
-func (k keeper) Forget() {
+func (k mirrorWriter) Forget() {
 	k.to.Forget()
 	k.links.forgot.Store(true)
 	controller.Signal(k.links.wake)
@@ -295,7 +296,7 @@ func (k keeper) Forget() {
 }
 
 // Keep queues changes for the store.
-func (k keeper) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) {
+func (k mirrorWriter) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) {
 	removals := make([]store.MirrorRemoval, len(gone))
 	for i, g := range gone {
 		removals[i] = store.MirrorRemoval{ID: g.ID, Path: g.Path, Version: g.Version, Change: g.Local, Withdrawn: g.Withdrawn}
@@ -304,14 +305,14 @@ func (k keeper) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) 
 }
 
 func storedRows(rows []peering.Row) []store.MirrorRow {
-	kept := make([]store.MirrorRow, len(rows))
+	stored := make([]store.MirrorRow, len(rows))
 	for i, r := range rows {
-		kept[i] = store.MirrorRow{
+		stored[i] = store.MirrorRow{
 			ID: r.ID, Path: r.Path, Label: r.Label, Schema: r.Schema, Settings: r.Settings, Version: r.Version,
 			ProviderChange: r.Change, Change: r.Local, Route: r.Route, Extra: r.Extra,
 		}
 	}
-	return kept
+	return stored
 }
 
 // CheckMount refuses a mount point that is not free. except is the mount being checked.
@@ -341,6 +342,7 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 			return err
 		}
 	}
+	// No local context may lie at or below the mount point, and only folders above it.
 	blocked := model.Path{}
 	in.Walk(path, nil, func(c *tree.Context) bool {
 		if controller.Own(c) {
@@ -353,7 +355,7 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 		top = tenant.Path
 	}
 	for up := path; blocked.IsRoot() && up != top && !up.IsRoot(); up = up.Parent() {
-		if c, there := in.Lookup(up); there && controller.Own(&c) && c.Schema.Kind != controller.KindFolder {
+		if c, exists := in.Lookup(up); exists && controller.Own(&c) && c.Schema.Kind != controller.KindFolder {
 			blocked = up
 		}
 	}

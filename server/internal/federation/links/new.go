@@ -40,7 +40,7 @@ type Config struct {
 	Mute func() []peering.MuteNode
 }
 
-// Hooks are how the packages that build on links take part in their life cycle. All are required.
+// Hooks let the packages that build on links take part in their life cycle. All are required.
 type Hooks struct {
 	// Run works beside the links until ctx ends.
 	Run func(ctx context.Context) error
@@ -67,8 +67,8 @@ func New(cfg Config) (*Links, error) {
 	l := &Links{
 		Config: cfg, Self: tree.Hop{Node: cfg.ID, Name: cfg.Name}, Tree: cfg.Tree, Store: cfg.Store, Commits: cfg.Commits, Kinds: cfg.Kinds,
 		Log: cfg.Log.Named("links"), Leaf: leaf, wake: make(chan struct{}, 1), settled: make(chan chan struct{}),
-		Purged: make(chan struct{}, 1),
-		kept:   make(map[model.ContextID][]peering.Row), Running: make(map[model.ContextID]*Mount), Permits: make(map[string]peering.Permitted),
+		Purged:     make(chan struct{}, 1),
+		loadedRows: make(map[model.ContextID][]peering.Row), Running: make(map[model.ContextID]*Mount), Permits: make(map[string]peering.Permitted),
 		points:      make(map[model.Path]router.MountPoint),
 		PinnedRoots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*follow.View), reaches: make(map[uint64][]model.Path),
 		Readmitted: make(map[string]time.Time),
@@ -105,8 +105,8 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Explain = l.ExplainTo
 	hub.Changed = l.publish
 	hub.Meet = l.Meet
-	hub.Succeed = l.succeed
-	hub.Twins = l.twins
+	hub.Succeed = l.pinRotatedRoot
+	hub.Twins = l.reportTwins
 	hub.Permitted = l.Permitted
 	hub.Members = l.OwnAddresses
 	hub.Learned = l.storeMembers

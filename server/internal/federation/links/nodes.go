@@ -92,12 +92,12 @@ func (l *Links) routeState(n *eventlog.NodeBelow) (line, since model.Value) {
 	return line, since
 }
 
-// nodeNamed finds a node by ID, ID prefix or name. A complete ID is accepted even if it is not in
-// among.
-func nodeNamed(text string, among []tree.Hop) (tree.Hop, error) {
+// nodeNamed finds a node by ID, ID prefix or name. A complete ID is accepted even if it is not
+// among the candidates.
+func nodeNamed(text string, candidates []tree.Hop) (tree.Hop, error) {
 	whole, err := model.ParseNodeID(text)
 	found := map[model.NodeID]tree.Hop{}
-	for _, hop := range among {
+	for _, hop := range candidates {
 		byID := err == nil && hop.Node == whole
 		byPrefix := len(text) >= 6 && strings.HasPrefix(hop.Node.String(), text)
 		if byID || byPrefix || hop.Name == text {
@@ -148,8 +148,8 @@ func (l *Links) AdmitNode(ctx context.Context, g controller.Arguments) ([]model.
 // each other.
 func (l *Links) setRevoked(ctx context.Context, change func([]tree.Hop) ([]tree.Hop, tree.Hop, error)) ([]model.Argument, error) {
 	defer l.HoldJoins()()
-	at, there := l.Tree.Lookup(controller.LinksPath)
-	if !there {
+	at, exists := l.Tree.Lookup(controller.LinksPath)
+	if !exists {
 		return nil, model.Errorf(model.KindNotFound, "there are no links")
 	}
 	list, node, err := change(l.revokedNodes())

@@ -10,8 +10,8 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// SettingAcceptOnAPI of /links lets other nodes link at the address that browsers use. A new node has
-// it on. It is off by default so that an upgrade opens no new way in.
+// SettingAcceptOnAPI of /links lets other nodes link at the HTTPS address of the API. It is turned
+// on for a new node. Its default is off, so that an upgrade does not expose a new entry point.
 const SettingAcceptOnAPI = "accept_on_api"
 
 var acceptOnAPISetting = model.Setting{
@@ -24,11 +24,12 @@ func (l *Links) AcceptsOnAPI() bool {
 	if l.Config.Options.Listeners.OnePort() {
 		return true
 	}
-	c, there := l.Tree.Lookup(controller.LinksPath)
-	return there && c.SettingNamed(SettingAcceptOnAPI).Bool()
+	c, exists := l.Tree.Lookup(controller.LinksPath)
+	return exists && c.SettingNamed(SettingAcceptOnAPI).Bool()
 }
 
-// FunctionListening of /links tells clients what AcceptsOnAPI returns, which the setting alone does not.
+// FunctionListening of /links reports the result of AcceptsOnAPI, which clients cannot derive from
+// the setting alone.
 const FunctionListening = "listening"
 
 // ListeningFunction declares it.
@@ -46,8 +47,8 @@ func (l *Links) Listening() []model.Argument {
 	return []model.Argument{{Name: "addresses", Value: model.String(l.ReachedAt())}, {Name: "on_api", Value: model.Bool(l.AcceptsOnAPI())}}
 }
 
-// AcceptFromAPI treats a connection that outer carries like one at the links listener: it gets that
-// listener's limits, and the same authentication.
+// AcceptFromAPI handles a connection that is tunnelled through outer like one at the links
+// listener: it gets that listener's limits, and the same authentication.
 func (l *Links) AcceptFromAPI(ctx context.Context, conn net.Conn, outer *doorstep.Conn, transport string) {
 	l.Hub.Accept(ctx, l.Config.Doors[config.DoorLinks].Adopt(conn, outer), transport)
 }

@@ -95,7 +95,7 @@ func (l *Links) Preview(at *tree.Context, g controller.Arguments, by access.Prin
 	if err != nil {
 		return nil, err
 	}
-	p.takeAll()
+	p.visitAll()
 	p.trim()
 	return p.results(at), nil
 }
@@ -123,8 +123,8 @@ func (l *Links) newPreview(at *tree.Context, g controller.Arguments, by access.P
 	return p, err
 }
 
-// takeAll visits every context in change order. One that changes meanwhile is counted only once.
-func (p *preview) takeAll() {
+// visitAll visits every context in change order. One that changes meanwhile is counted only once.
+func (p *preview) visitAll() {
 	const chunk = 512
 	seen := make(map[tree.Index]bool)
 	for at := uint64(0); ; {
@@ -132,7 +132,7 @@ func (p *preview) takeAll() {
 		for i := range d.Contexts {
 			if c := &d.Contexts[i]; !seen[c.Index] {
 				seen[c.Index] = true
-				p.take(c)
+				p.visit(c)
 			}
 		}
 		if at = d.Through; at >= d.Head {
@@ -141,8 +141,8 @@ func (p *preview) takeAll() {
 	}
 }
 
-// take counts a context as shown or omitted, as decided by the real view.
-func (p *preview) take(c *tree.Context) {
+// visit counts a context as shown or omitted, as decided by the real view.
+func (p *preview) visit(c *tree.Context) {
 	entry, shown := p.view.Shown(c)
 	if why := p.omits(c, shown); why != "" {
 		p.omit(c, why)

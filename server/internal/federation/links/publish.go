@@ -25,12 +25,12 @@ func (l *Links) publish(name string, status peering.Status) {
 	if err != nil {
 		return
 	}
-	c, there := l.Tree.Lookup(path)
-	if !there || c.Schema.Kind != controller.KindLink {
+	c, exists := l.Tree.Lookup(path)
+	if !exists || c.Schema.Kind != controller.KindLink {
 		return
 	}
 	state := string(status.State)
-	if c.SettingNamed(SettingRevoked).Bool() { // whatever becomes of the connection that tells the peer
+	if c.SettingNamed(SettingRevoked).Bool() { // even if the peer has not been notified of it
 		state = "revoked"
 	}
 
@@ -60,7 +60,7 @@ func (l *Links) publish(name string, status peering.Status) {
 		return
 	}
 	l.hooks.Provider(name, &status)
-	l.renewals.hear(name, status.Since)
+	l.renewals.observeLink(name, status.Since)
 	feeds := make(map[string]*peering.FeedStatus)
 	for i := range status.Feeds {
 		feeds[status.Feeds[i].Mount] = &status.Feeds[i]
@@ -69,18 +69,18 @@ func (l *Links) publish(name string, status peering.Status) {
 	below := l.below[name]
 	l.mu.RUnlock()
 	for _, path := range below {
-		m, there := l.Tree.Lookup(path)
+		m, exists := l.Tree.Lookup(path)
 		feed := feeds[path.Base()]
-		if there {
+		if exists {
 			l.hooks.Mount(m.ID, feed)
 		}
-		if there && feed != nil {
-			l.publishMount(&m, feed, cutText(name, &status, feed))
+		if exists && feed != nil {
+			l.publishMount(&m, feed, staleReason(name, &status, feed))
 		}
 	}
 }
 
-// addDetail adds the detail of a link to values that have its CloneVariables.
+// addDetail adds a link's detail to values, which must already hold the link's CloneVariables.
 func addDetail(values map[string]model.Value, c *tree.Context, status *peering.Status) {
 	detail := detailOf(c, status)
 	if detail == "" && values[VariableCloneProblem].Text() != "" {
@@ -108,8 +108,8 @@ func detailOf(c *tree.Context, status *peering.Status) string {
 	return detail
 }
 
-// cutText names the link that makes a mount stale, and the reason. It returns "" if the link is up.
-func cutText(name string, link *peering.Status, feed *peering.FeedStatus) string {
+// staleReason names the link that makes a mount stale, and the cause. It returns "" if the link is up.
+func staleReason(name string, link *peering.Status, feed *peering.FeedStatus) string {
 	state, why := link.State, link.Detail
 	if state == peering.StatePartial { // a partial state means that the link's other mounts are up
 		state, why = feed.State, feed.Detail
@@ -120,7 +120,7 @@ func cutText(name string, link *peering.Status, feed *peering.FeedStatus) string
 	return "link " + name + " is " + string(state) + controller.Because(why)
 }
 
-func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut string) {
+func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, reason string) {
 	path, err := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
 	if err != nil {
 		return
@@ -132,7 +132,7 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	l.mu.RUnlock()
 	state, detail, since := "good", "", feed.Since
 	if o, stale := l.Tree.Staleness(path); stale && o.Before == 0 {
-		state, detail, since = "stale", cmp.Or(cut, o.Hop), o.Since
+		state, detail, since = "stale", cmp.Or(reason, o.Hop), o.Since
 	}
 	switch {
 	case feed.State == peering.StateWithdrawn, feed.State == peering.StateRefused:
@@ -167,7 +167,7 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	l.PublishValues(c, values)
 }
 
-// These save garbage when a thousand links and mounts publish their statistics in turn.
+// These pools reduce allocations when a thousand links and mounts publish their statistics in turn.
 var (
 	spareBatches = sync.Pool{New: func() any { return new(tree.Batch) }}
 	spareValues  = sync.Pool{New: func() any { return map[string]model.Value{} }}
@@ -186,8 +186,8 @@ func (l *Links) PublishValues(c *tree.Context, values map[string]model.Value) {
 		if !given {
 			continue
 		}
-		r, there := l.Tree.Read(model.Address{Path: c.Path, Name: name})
-		unchanged := there && r.Sample.Value.Equal(value) && r.Sample.Quality == model.QualityGood
+		r, exists := l.Tree.Read(model.Address{Path: c.Path, Name: name})
+		unchanged := exists && r.Sample.Value.Equal(value) && r.Sample.Quality == model.QualityGood
 		if unchanged && name != VariableLag {
 			continue
 		}
@@ -209,11 +209,11 @@ func (l *Links) PublishChanged(rows []tree.Context, mounts map[string][]tree.Con
 		if l.published > 0 && !changed(*c) && !slices.ContainsFunc(mounts[name], changed) {
 			continue
 		}
-		if status, there := l.Hub.Status(name); there {
+		if status, exists := l.Hub.Status(name); exists {
 			l.publish(name, status)
 			continue
 		}
-		if now, there := l.LinkNamed(name); !there || now.Slots != c.Slots {
+		if now, exists := l.LinkNamed(name); !exists || now.Slots != c.Slots {
 			continue // removed since it was listed; its slots may have been reassigned
 		}
 		state, detail := "invited", "nobody has joined yet"
@@ -231,8 +231,8 @@ func (l *Links) Traffic() peering.Traffic { return l.Hub.Traffic() }
 func (l *Links) LinkStates() (links, feeds map[string]int) {
 	links, feeds = make(map[string]int), make(map[string]int)
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
-		status, there := l.Hub.Status(c.Path.Base())
-		if !there {
+		status, exists := l.Hub.Status(c.Path.Base())
+		if !exists {
 			continue
 		}
 		links[string(status.State)]++

@@ -17,17 +17,19 @@ import (
 	protobuf "google.golang.org/protobuf/proto"
 )
 
-// listingBackoff spaces the listings of a provider's authors after a connection or a change. One is
-// not enough, because a relay needs a moment to learn of those behind it.
+// listingBackoff spaces the requests for a provider's list of authors after a connection or a
+// change. One request is not enough, because a relay needs a moment to learn of the authors that
+// are stored behind it.
 var listingBackoff = backoff.Policy{First: time.Second, Max: 15 * time.Minute}
 
 const (
-	renewalRetry = 10 * time.Second
-	renewalTime  = time.Minute
-	maxUpdates   = 4 // in one message
+	renewalRetry   = 10 * time.Second
+	renewalTimeout = time.Minute
+	maxUpdates     = 4 // in one message
 )
 
-// renewals keeps the restrictions that providers have stored equal to their authors' rights here.
+// renewals keeps the restrictions that providers have stored in sync with the rights that their
+// authors have on this node.
 type renewals struct {
 	links *Links
 
@@ -38,15 +40,15 @@ type renewals struct {
 // renewal is the state of one link to a provider.
 type renewal struct {
 	stored   []*linkv1.Restriction // as last listed
-	decider  *access.Decider       // that they were compared with
-	due      time.Time             // of the next listing
+	decider  *access.Decider       // the access policy that stored was last compared with
+	due      time.Time             // when to list them next
 	listings int                   // since the last connection or change
 	since    model.Time            // when the link entered its state
 	busy     bool
 }
 
-// soon has a provider asked again, because it may have stored something new.
-func (r *renewals) soon(link string) {
+// relistSoon makes a provider's next listing due now, because it may have stored something new.
+func (r *renewals) relistSoon(link string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if state := r.byLink[link]; state != nil {
@@ -54,8 +56,9 @@ func (r *renewals) soon(link string) {
 	}
 }
 
-// hear has a provider asked again when its link changes state: it may have been restored meanwhile.
-func (r *renewals) hear(link string, since model.Time) {
+// observeLink makes the next listing due when the link changes state, because the provider may have
+// been restored from a backup in the meantime.
+func (r *renewals) observeLink(link string, since model.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if state := r.byLink[link]; state != nil && state.since != since {
@@ -151,11 +154,12 @@ func (r *renewals) renew(ctx context.Context, link string, stored []*linkv1.Rest
 	return all, nil
 }
 
-// ask uses the first of the link's mounts that answers.
-func (r *renewals) ask(ctx context.Context, link string, of runas.Provider, updates []*linkv1.Restriction) (answer *linkv1.AuthorsResponse, err error) {
-	ctx, cancel := context.WithTimeout(ctx, renewalTime)
+// ask sends updates through the first of the link's mounts that answers. Without updates, it
+// requests the list of stored restrictions.
+func (r *renewals) ask(ctx context.Context, link string, provider runas.Provider, updates []*linkv1.Restriction) (answer *linkv1.AuthorsResponse, err error) {
+	ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
 	defer cancel()
-	for _, mount := range of.Mounts {
+	for _, mount := range provider.Mounts {
 		if answer, err = r.links.Hub.AskAuthors(ctx, link, mount.Export, &linkv1.AuthorsRequest{Updates: updates}); err == nil {
 			break
 		}

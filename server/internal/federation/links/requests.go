@@ -17,7 +17,7 @@ func (l *Links) PointOf(path model.Path) (router.MountPoint, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	for ; !path.IsRoot(); path = path.Parent() {
-		if p, there := l.points[path]; there {
+		if p, exists := l.points[path]; exists {
 			return p, true
 		}
 	}
@@ -64,7 +64,7 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 		}
 	}
 	if q.MaySave() {
-		defer l.renewals.soon(p.Link)
+		defer l.renewals.relistSoon(p.Link)
 	}
 
 	if q.Until != 0 {
@@ -74,11 +74,11 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	if err != nil {
 		return router.Response{}, cmp.Or(l.tooOld(request, err), err)
 	}
-	return l.answered(&p, answer)
+	return l.decodeResponse(&p, answer)
 }
 
-// answered converts a peer's response.
-func (l *Links) answered(p *router.MountPoint, answer *linkv1.ExecuteResponse) (router.Response, error) {
+// decodeResponse converts a peer's response to the router's form.
+func (l *Links) decodeResponse(p *router.MountPoint, answer *linkv1.ExecuteResponse) (router.Response, error) {
 	if err := proto.ToError(answer.GetError()); err != nil {
 		return router.Response{}, err
 	}
@@ -112,10 +112,11 @@ func (l *Links) PrincipalOf(who access.Principal) *linkv1.Principal {
 
 // Serve runs a request from a link's peer.
 func (l *Links) Serve(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
-	return l.served(ctx, link, request, false)
+	return l.serve(ctx, link, request, false)
 }
 
-func (l *Links) served(ctx context.Context, link string, request *linkv1.ExecuteRequest, look bool) (*linkv1.ExecuteResponse, error) {
+// serve implements Serve. With lookupOnly, it only looks up the outcome of a queued request.
+func (l *Links) serve(ctx context.Context, link string, request *linkv1.ExecuteRequest, lookupOnly bool) (*linkv1.ExecuteResponse, error) {
 	who, root, err := l.ConsumerOf(link, request.GetExport(), request.GetPrincipal())
 	if err != nil {
 		return nil, err
@@ -134,8 +135,8 @@ func (l *Links) served(ctx context.Context, link string, request *linkv1.Execute
 	q.Until = model.Time(request.GetUntil())
 	q.Owner = proto.ToPosition(request.GetOwner())
 	q.Attempt = request.GetAttempt()
-	q.Look = look
-	if look && q.Until == 0 {
+	q.Look = lookupOnly
+	if lookupOnly && q.Until == 0 {
 		return nil, model.Errorf(model.KindInvalid, "only queued requests, which have a deadline, can be looked up")
 	}
 	q.Direct = true
@@ -165,9 +166,9 @@ func (l *Links) ConsumerOf(link, name string, p *linkv1.Principal) (access.Princ
 	if err != nil {
 		return access.Principal{}, model.Root, err
 	}
-	c, there := l.Tree.Lookup(at)
+	c, exists := l.Tree.Lookup(at)
 	export, exported := ExportFor(l.Tree, link, name)
-	if !there || !exported {
+	if !exists || !exported {
 		return access.Principal{}, model.Root, model.Errorf(model.KindDenied, "nothing is provided over this link")
 	}
 	_, root, err := ReadExport(export.Path.Base(), export.SettingNamed)

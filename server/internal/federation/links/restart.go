@@ -17,15 +17,16 @@ const (
 	// The record says by when each link is expected back after this node's own restart.
 	spaceRestart = "links-restart"
 	keyRestart   = "expected"
-	// ownGrace adds the backoff of peers that have been dialling this node in vain.
+	// ownGrace is the grace period after this node's own restart. It allows for the backoff of peers
+	// that have been dialling this node while it was down.
 	ownGrace = peering.RestartGrace + 15*time.Second
-	// storeRestartWithin keeps a slow disk from holding up the restart.
-	storeRestartWithin = 2 * time.Second
+	// storeRestartTimeout keeps a slow disk from delaying the restart.
+	storeRestartTimeout = 2 * time.Second
 )
 
-// AnnounceRestart tells the peers above and below that the stop which follows is planned, so that they
-// raise no alert for peering.RestartGrace. Nor does this node after its start, for the links that are
-// up now. It blocks for at most four seconds, and the node must then be stopped.
+// AnnounceRestart tells the peers above and below that the coming stop is planned, so that they raise
+// no alert for peering.RestartGrace. After the restart, this node likewise raises none for the links
+// that are up now. It blocks for at most four seconds, and the node must then be stopped.
 func (l *Links) AnnounceRestart() {
 	if err := l.storeExpected(); err != nil {
 		l.Log.Warn("storing the planned restart failed; links that are slow to return will raise alerts", "error", err)
@@ -33,8 +34,8 @@ func (l *Links) AnnounceRestart() {
 	l.Hub.AnnounceRestart(context.Background())
 }
 
-// Restarting reports whether a restart explains that a link is down: a planned one of either end, or
-// this node's own, while its providers return.
+// Restarting reports whether a link is down because of a restart: either end has announced one, or
+// this node has just started and its providers are still reconnecting.
 func (l *Links) Restarting(link string) bool {
 	status, _ := l.Hub.Status(link)
 	return status.Grace > 0 || status.Returning
@@ -44,6 +45,7 @@ func isConnected(state peering.State) bool {
 	return state == peering.StateUp || state == peering.StatePartial || state == peering.StateIdle
 }
 
+// storeExpected stores, for each link, the time by which it should be back after the restart.
 func (l *Links) storeExpected() error {
 	now, expected := l.Config.Now(), map[string]time.Time{}
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
@@ -59,7 +61,7 @@ func (l *Links) storeExpected() error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), storeRestartWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), storeRestartTimeout)
 	defer cancel()
 	_, err = l.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.PutRecord{Space: spaceRestart, Key: keyRestart, Value: value}}})
 	return err

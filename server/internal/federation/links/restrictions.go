@@ -27,6 +27,7 @@ func (l *Links) providerOf(link string) (p runas.Provider) {
 	return p
 }
 
+// pointsOf returns the paths and exports of the mounts, by link.
 func pointsOf(mounts map[string][]tree.Context) map[string][]access.Mount {
 	points := make(map[string][]access.Mount, len(mounts))
 	for link, list := range mounts {

@@ -18,9 +18,9 @@ import (
 // far certificates are backdated.
 const ClockTolerance = 5 * time.Minute
 
-// succeed pins a peer's rotated root CA in place of the old one, which is then rejected on all
-// links with that node.
-func (l *Links) succeed(ctx context.Context, who pki.Peer) error {
+// pinRotatedRoot pins a peer's rotated root CA in place of the old one, which is then rejected on
+// all links with that node.
+func (l *Links) pinRotatedRoot(ctx context.Context, who pki.Peer) error {
 	l.pinning.Lock()
 	defer l.pinning.Unlock()
 	if l.Pinned(who.Node, who.Root) && !l.Pinned(who.Node, who.Succeeds) {
@@ -84,6 +84,7 @@ func (l *Links) HasPinnedRoot(node model.NodeID) bool {
 	return len(l.PinnedRoots[node]) > 0
 }
 
+// Pinned reports whether root is a pinned root CA of the node.
 func (l *Links) Pinned(node model.NodeID, root *x509.Certificate) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -110,8 +111,8 @@ func (l *Links) ClocksAgree() (linked, agree bool) {
 			continue
 		}
 		linked = true
-		status, there := l.Hub.Status(c.Path.Base())
-		if there && status.State == peering.StateUp && status.Skew.Abs() < ClockTolerance {
+		status, exists := l.Hub.Status(c.Path.Base())
+		if exists && status.State == peering.StateUp && status.Skew.Abs() < ClockTolerance {
 			agree = true
 		}
 	}

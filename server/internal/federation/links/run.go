@@ -31,13 +31,13 @@ func (l *Links) Run(ctx context.Context) error {
 	work.Go(func() { l.renewals.run(inner) })
 	ticker := time.NewTicker(refreshTime)
 	defer ticker.Stop()
-	for waiting, over := []chan struct{}(nil), false; !over; {
+	for waiting, stopped := []chan struct{}(nil), false; !stopped; {
 		began := time.Now()
 		l.Reconcile(ctx)
 		for _, done := range waiting {
 			close(done)
 		}
-		waiting, over = l.await(ctx, ticker.C, time.Since(began))
+		waiting, stopped = l.awaitChange(ctx, ticker.C, time.Since(began))
 	}
 	l.Rehearsed.stop()
 	l.hooks.Stopping()
@@ -54,23 +54,23 @@ func (l *Links) Run(ctx context.Context) error {
 	return nil
 }
 
-// Between reconciles the loop pauses restAfter times the last one's duration, up to maxRest,
+// Between reconciles the loop pauses for pauseFactor times the last one's duration, up to maxPause,
 // unless Settle is waiting. When a thousand nodes join, each one changes something, and each
 // reconcile visits them all.
 const (
-	restAfter = 4
-	maxRest   = 250 * time.Millisecond
+	pauseFactor = 4
+	maxPause    = 250 * time.Millisecond
 )
 
-// await waits until a reconcile is needed, and returns the Settle calls waiting for it. over means
-// that ctx has ended.
-func (l *Links) await(ctx context.Context, ticks <-chan time.Time, took time.Duration) (waiting []chan struct{}, over bool) {
-	rest := time.NewTimer(min(maxRest, restAfter*took))
-	defer rest.Stop()
+// awaitChange waits until a reconcile is needed, and returns the Settle calls waiting for it.
+// stopped means that ctx has ended.
+func (l *Links) awaitChange(ctx context.Context, ticks <-chan time.Time, took time.Duration) (waiting []chan struct{}, stopped bool) {
+	pause := time.NewTimer(min(maxPause, pauseFactor*took))
+	defer pause.Stop()
 	var wake <-chan struct{}
 	for {
 		select {
-		case <-rest.C:
+		case <-pause.C:
 			wake = l.wake
 		case <-wake:
 			return nil, false

@@ -11,9 +11,10 @@ import (
 	"banyan/tree"
 )
 
-// Quotas holds the probes of tenants to their quotas. point is a mount point inside a tenant.
+// Quotas enforces the quotas of tenants on their probes. point is a mount point inside a tenant.
 type Quotas interface {
-	// AdmitMirrored refuses contexts that a probe sends, given those that go in the same change.
+	// AdmitMirrored checks the contexts that a probe adds, allowing for those that the same change
+	// removes.
 	AdmitMirrored(point model.Path, coming, going []peering.Row) error
 	// AdmitForwarded refuses a request that would create too much at a probe.
 	AdmitForwarded(point model.Path, q *router.Request) error
@@ -53,7 +54,7 @@ func (l *Links) admitterOf(point model.Path, peer model.NodeID) func(coming, goi
 	}
 	return func(coming, going []peering.Row) error {
 		for i := range coming {
-			// Events and history go by ID, so the ID of another tenant's context would show them here.
+			// Events and history are looked up by ID, so a foreign ID would expose another tenant's data.
 			if coming[i].ID.Node != peer {
 				return model.Errorf(model.KindDenied, "the probe sent %s with the ID of another node", coming[i].Path)
 			}
@@ -62,7 +63,8 @@ func (l *Links) admitterOf(point model.Path, peer model.NodeID) func(coming, goi
 	}
 }
 
-// viaOf returns the nodes that a response has passed. A probe has its link's name, as in routes.
+// viaOf returns the nodes that a response has passed through. A probe is named after its link, as
+// it is in routes.
 func (l *Links) viaOf(p *router.MountPoint, answer *linkv1.ExecuteResponse) []string {
 	if l.InTenant(p.Path) && len(answer.GetVia()) > 0 {
 		return []string{p.Link}
@@ -70,7 +72,8 @@ func (l *Links) viaOf(p *router.MountPoint, answer *linkv1.ExecuteResponse) []st
 	return answer.GetVia()
 }
 
-// probePermission accepts no nodes behind a probe, and tells it nothing of other nodes.
+// probePermission returns the enrolment policy for a probe. It accepts no nodes behind the probe,
+// and reveals nothing about other nodes.
 func (l *Links) probePermission() *peering.Permission {
 	permit := peering.Permit{Revoked: l.RevokedIDs()}
 	return &peering.Permission{Permit: permit, Told: &linkv1.Permit{By: l.Self.Name}}

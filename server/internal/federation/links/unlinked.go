@@ -12,7 +12,7 @@ func UnlinkedDetail(link string) string {
 	return "its link " + link + " was removed; remove the mount, or give it another link"
 }
 
-// publishUnlinked publishes the state of the mounts whose link was removed, since no feed does any more.
+// publishUnlinked publishes the state of mounts whose link was removed, since no feed reports it.
 func (l *Links) publishUnlinked(mounts map[string][]tree.Context) {
 	for link, list := range mounts {
 		if l.hasLink(link) {
@@ -21,9 +21,9 @@ func (l *Links) publishUnlinked(mounts map[string][]tree.Context) {
 
 		detail := model.String(UnlinkedDetail(link))
 		for i := range list {
-			c, there := l.Tree.Lookup(list[i].Path)
+			c, exists := l.Tree.Lookup(list[i].Path)
 			shown, _ := l.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableDetail})
-			if !there || shown.Sample.Value.Equal(detail) && shown.Sample.Quality == model.QualityGood {
+			if !exists || shown.Sample.Value.Equal(detail) && shown.Sample.Quality == model.QualityGood {
 				continue
 			}
 			l.PublishValues(&c, map[string]model.Value{

@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	// maxBackupAge is the age at which a backup is replaced although no setting has changed; the audit
-	// log has grown.
+	// maxBackupAge is the age at which a backup is replaced even if no setting has changed, because
+	// the audit log has grown.
 	maxBackupAge = 24 * time.Hour
 	// checkEvery is how often the loop checks for work.
 	checkEvery = 15 * time.Second
@@ -44,22 +44,23 @@ type Sent struct {
 	wake    chan struct{} // capacity 1: settings changed
 	changes uint64        // Backups.Changes before the newest backup; only Run uses it
 
-	mu      sync.Mutex // guards all below
-	failed  time.Time  // time of the last failure; zero after a success
-	header  backup.Header
-	sum     []byte // SHA-256 of the file; nil if there is none
-	size    int64
-	kept    map[string]model.Time // by link: the time of the newest backup stored there
-	problem map[string]string     // by link: why the newest backup is not stored there
-	unmade  map[string]string     // by waiting link: why no new backup could be made
+	mu        sync.Mutex // guards all below
+	failed    time.Time  // time of the last failure; zero after a success
+	header    backup.Header
+	sum       []byte // SHA-256 of the file; nil if there is none
+	size      int64
+	storedAt  map[string]model.Time // by link: the time of the newest backup stored there
+	problem   map[string]string     // by link: why the newest backup is not stored there
+	makeError map[string]string     // by waiting link: why no new backup could be made
 }
 
 var _ peering.BackupSource = (*Sent)(nil)
 
+// NewSent returns the sender of this node's backups. Run starts it.
 func NewSent(b *backups.Backups, l *links.Links) *Sent {
 	return &Sent{
 		backups: b, links: l, log: b.Log, file: filepath.Join(b.Config.Dir, "outgoing"+backups.BackupSuffix), wake: make(chan struct{}, 1),
-		kept: map[string]model.Time{}, problem: map[string]string{}, unmade: map[string]string{},
+		storedAt: map[string]model.Time{}, problem: map[string]string{}, makeError: map[string]string{},
 	}
 }
 
@@ -68,12 +69,12 @@ func (s *Sent) Run(ctx context.Context) error {
 	if err := s.load(); err != nil {
 		s.log.Warn("the backup for consumers is made anew", "error", err)
 	}
-	due := time.Now().Add(min(startDelay, s.every()))
+	due := time.Now().Add(min(startDelay, s.interval()))
 	for {
-		timer := time.NewTimer(min(time.Until(due), s.every()))
+		timer := time.NewTimer(min(time.Until(due), s.interval()))
 		select {
 		case <-timer.C:
-			s.look(ctx)
+			s.sendIfDue(ctx)
 			due = time.Now().Add(checkEvery)
 		case <-s.wake: // the interval may have changed
 			timer.Stop()
@@ -93,19 +94,19 @@ func (s *Sent) Observe(changed []tree.Context, _ []tree.Tombstone) {
 	}
 }
 
-func (s *Sent) every() time.Duration {
+func (s *Sent) interval() time.Duration {
 	return max(time.Second, s.backups.Config.SystemSetting(backups.SettingSendEvery).Duration())
 }
 
-// look makes a backup if one is due and a consumer is connected, and notifies the links that lack
-// it.
-func (s *Sent) look(ctx context.Context) {
+// sendIfDue makes a backup if one is due and a consumer is connected, and notifies the links that
+// lack it.
+func (s *Sent) sendIfDue(ctx context.Context) {
 	to := s.receivers()
 	if len(to) == 0 {
 		return
 	}
 	if s.due() {
-		err := s.make(ctx)
+		err := s.makeBackup(ctx)
 		s.publishFailure(to, err)
 		if err != nil {
 			s.log.Warn("no backup for consumers could be made", "error", err)
@@ -113,14 +114,14 @@ func (s *Sent) look(ctx context.Context) {
 		}
 	}
 	s.mu.Lock()
-	var missing []string
+	var lacking []string
 	for _, link := range to {
-		if s.sum != nil && s.kept[link] != s.header.Made && s.problem[link] == "" {
-			missing = append(missing, link)
+		if s.sum != nil && s.storedAt[link] != s.header.Made && s.problem[link] == "" {
+			lacking = append(lacking, link)
 		}
 	}
 	s.mu.Unlock()
-	for _, link := range missing {
+	for _, link := range lacking {
 		s.links.Hub.BackupReady(link)
 	}
 }
@@ -128,15 +129,15 @@ func (s *Sent) look(ctx context.Context) {
 // publishFailure publishes on the waiting links why no backup could be made, or clears that.
 func (s *Sent) publishFailure(to []string, err error) {
 	s.mu.Lock()
-	clear(s.unmade)
+	clear(s.makeError)
 	if err != nil {
 		for _, link := range to {
-			s.unmade[link] = controller.Clip("none could be made: "+err.Error(), audit.MostShown)
+			s.makeError[link] = controller.Clip("none could be made: "+err.Error(), audit.MostShown)
 		}
 	}
 	s.mu.Unlock()
 	for _, link := range to {
-		s.show(link)
+		s.publish(link)
 	}
 }
 
@@ -147,8 +148,8 @@ func (s *Sent) receivers() []string {
 		if c.Schema.Kind != controller.KindLink || links.RoleOf(&c) != pki.RoleProvider || !c.SettingNamed(SettingBackupUp).Bool() {
 			continue
 		}
-		status, there := s.links.Hub.Status(c.Path.Base())
-		if there && (status.State == peering.StateUp || status.State == peering.StateStalled) {
+		status, exists := s.links.Hub.Status(c.Path.Base())
+		if exists && (status.State == peering.StateUp || status.State == peering.StateStalled) {
 			names = append(names, c.Path.Base())
 		}
 	}
@@ -162,21 +163,21 @@ func (s *Sent) due() bool {
 		return false
 	}
 	s.mu.Lock()
-	made, header, failed := s.sum != nil, s.header, s.failed
+	exists, header, failed := s.sum != nil, s.header, s.failed
 	s.mu.Unlock()
-	if !failed.IsZero() && s.backups.Config.Now().Sub(failed) < s.every() {
+	if !failed.IsZero() && s.backups.Config.Now().Sub(failed) < s.interval() {
 		return false // do not keep retrying on a full disk
 	}
 	age := s.backups.Config.Now().Sub(header.Made.Std())
 	switch {
-	case !made, header.Recipient != recipient, age < 0, age > maxBackupAge, s.backups.RootSince(header.Made):
+	case !exists, header.Recipient != recipient, age < 0, age > maxBackupAge, s.backups.RootSince(header.Made):
 		return true
 	}
 	changed := s.backups.Config.Store.LastChange() != header.Change || s.backups.Changes() != s.changes
-	return changed && age >= s.every()
+	return changed && age >= s.interval()
 }
 
-func (s *Sent) make(ctx context.Context) error {
+func (s *Sent) makeBackup(ctx context.Context) error {
 	changes := s.backups.Changes()
 	_, _, err := s.backups.Make(ctx, s.file, backups.ForConsumers)
 	s.mu.Lock()
@@ -241,7 +242,7 @@ func (s *Sent) Sent(link string, sum []byte, err error) {
 	if hex.EncodeToString(sum) == hex.EncodeToString(s.sum) {
 		delete(s.problem, link)
 		if err == nil {
-			s.kept[link] = s.header.Made
+			s.storedAt[link] = s.header.Made
 		} else {
 			s.problem[link] = controller.Clip(err.Error(), audit.MostShown)
 		}
@@ -252,18 +253,18 @@ func (s *Sent) Sent(link string, sum []byte, err error) {
 	} else {
 		s.log.Info("a backup is kept by a consumer", "link", link)
 	}
-	s.show(link)
+	s.publish(link)
 }
 
-// show publishes the state of the backup at a link's consumer.
-func (s *Sent) show(link string) {
-	path, bad := controller.LinksPath.Child(link)
-	if bad != nil {
+// publish publishes the state of the backup at a link's consumer.
+func (s *Sent) publish(link string) {
+	path, err := controller.LinksPath.Child(link)
+	if err != nil {
 		return
 	}
-	if c, there := s.links.Tree.Lookup(path); there && c.Schema.Kind == controller.KindLink {
+	if c, exists := s.links.Tree.Lookup(path); exists && c.Schema.Kind == controller.KindLink {
 		values := s.Values(link)
-		if _, told := values[VariableSentProblem]; !told {
+		if _, ok := values[VariableSentProblem]; !ok {
 			values[VariableSentProblem] = model.String("") // clears an earlier problem
 		}
 		s.links.PublishValues(&c, values)
@@ -275,10 +276,10 @@ func (s *Sent) Values(link string) map[string]model.Value {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	values := map[string]model.Value{}
-	if at := s.kept[link]; at != 0 {
+	if at := s.storedAt[link]; at != 0 {
 		values[VariableSentBackup] = model.Instant(at)
 	}
-	if at, problem := s.kept[link], cmp.Or(s.unmade[link], s.problem[link]); at != 0 || problem != "" {
+	if at, problem := s.storedAt[link], cmp.Or(s.makeError[link], s.problem[link]); at != 0 || problem != "" {
 		values[VariableSentProblem] = model.String(problem)
 	}
 	return values

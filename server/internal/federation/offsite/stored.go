@@ -28,9 +28,10 @@ const (
 const (
 	defaultKeepBackups = 64 << 20
 	maxKeepBackups     = 1 << 40
-	KeptOfEach         = 2
+	KeptOfEach         = 2 // backups that are stored for each provider
 )
 
+// KeepSettings are the backup settings of a link.
 var KeepSettings = []model.Setting{
 	{Name: SettingBackupUp, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 		Description: "On a provider with a recovery key: whether to send the consumer encrypted backups of this node. The consumer cannot read them, but this node can be restored from there."},
@@ -38,6 +39,7 @@ var KeepSettings = []model.Setting{
 		Description: "On a consumer: maximum size of an encrypted backup of the other node that is stored here; 0 stores none. The newest two are kept."},
 }
 
+// KeepVariables are the backup variables of a link.
 var KeepVariables = []model.Variable{
 	{Name: variableKeptBackup, Type: model.TypeTime, Description: "On a consumer: time of the other node's newest backup that is stored here."},
 	{Name: variableKeptSize, Type: model.TypeInt64, Unit: "B", Description: "Its size."},
@@ -57,6 +59,7 @@ type KeptShelf struct {
 
 var _ peering.Shelf = (*KeptShelf)(nil)
 
+// NewKeptShelf returns the store for the providers' backups, in the node's data folder.
 func NewKeptShelf(l *links.Links) *KeptShelf {
 	return &KeptShelf{links: l, Shelf: backup.NewShelf(filepath.Join(l.Config.Dir, "kept"), KeptOfEach), newest: map[model.NodeID]backup.Kept{}}
 }
@@ -67,27 +70,27 @@ func (s *KeptShelf) Keeps(link string) (int64, []byte) {
 	if !ok {
 		return 0, nil
 	}
-	kept, there := s.Of(peer)
-	if !there {
+	newest, exists := s.Of(peer)
+	if !exists {
 		return c.SettingNamed(SettingKeepBackups).Int64(), nil
 	}
-	return c.SettingNamed(SettingKeepBackups).Int64(), kept.Sum[:]
+	return c.SettingNamed(SettingKeepBackups).Int64(), newest.Sum[:]
 }
 
 // Of returns a node's newest backup. The result is cached, except after a read error.
 func (s *KeptShelf) Of(node model.NodeID) (backup.Kept, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	kept, known := s.newest[node]
+	newest, known := s.newest[node]
 	if !known {
 		var err error
-		if kept, err = s.Shelf.Newest(node); err != nil {
+		if newest, err = s.Shelf.Newest(node); err != nil {
 			s.links.Config.Log.Warn("kept backups cannot be read", "node", node.Short(), "error", err)
-			return kept, false
+			return newest, false
 		}
-		s.newest[node] = kept
+		s.newest[node] = newest
 	}
-	return kept, !kept.Node.IsZero()
+	return newest, !newest.Node.IsZero()
 }
 
 // Drop deletes all backups of a node.
@@ -122,14 +125,14 @@ type incomingBackup struct {
 
 // Finish stores the backup.
 func (t *incomingBackup) Finish() error {
-	kept, err := t.Incoming.Finish()
+	newest, err := t.Incoming.Finish()
 	if err != nil {
 		return err
 	}
 	t.shelf.mu.Lock()
-	t.shelf.newest[t.peer] = kept
+	t.shelf.newest[t.peer] = newest
 	t.shelf.mu.Unlock()
-	t.shelf.links.Log.Info("a backup of a provider is kept", "link", t.link, "made", kept.Made, "bytes", kept.Size)
+	t.shelf.links.Log.Info("a backup of a provider is kept", "link", t.link, "made", newest.Made, "bytes", newest.Size)
 	if c, _, ok := t.shelf.links.Provider(t.link); ok {
 		t.shelf.links.PublishValues(&c, t.shelf.Values(&c))
 	}
@@ -142,12 +145,12 @@ func (s *KeptShelf) Values(c *tree.Context) map[string]model.Value {
 	if err != nil || links.RoleOf(c) != pki.RoleConsumer {
 		return nil
 	}
-	kept, there := s.Of(peer)
-	if !there {
+	newest, exists := s.Of(peer)
+	if !exists {
 		return nil
 	}
 	return map[string]model.Value{
-		variableKeptBackup: model.Instant(kept.Made), variableKeptSize: model.Int64(kept.Size), variableKeptRevision: model.String(kept.Revision.String()),
+		variableKeptBackup: model.Instant(newest.Made), variableKeptSize: model.Int64(newest.Size), variableKeptRevision: model.String(newest.Revision.String()),
 	}
 }
 

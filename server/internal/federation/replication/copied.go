@@ -19,17 +19,17 @@ import (
 // CopiedLog replicates one log of a mount's provider.
 type CopiedLog struct {
 	*Copying
-	To   *eventlog.Log
-	Wish store.Wish
+	To   *eventlog.Log // the local log that receives the copies
+	Wish store.Wish    // which events to copy
 
 	mu           sync.Mutex                                 // guards all below
 	Offers       map[model.EventSource][]model.CountedRange // what the provider last offered
 	fetching     bool
 	changed      bool                         // Offers changed since the last call of Missing
-	news         controller.Bell              // rings when changed is set
+	news         controller.Bell              // signalled when changed is set
 	Behind       time.Time                    // when the current backlog began; zero if there is none
 	disconnected bool                         // no contact with the provider, so the backlog is unknown
-	Owed         map[model.EventSource]uint64 // each source's last number when contact resumed
+	Owed         map[model.EventSource]uint64 // each source's last offered number when contact resumed
 
 	Passed skipped // used only by the fetch goroutine
 }
@@ -53,8 +53,9 @@ func (l *CopiedLog) Lose() {
 	l.setBehind(true)
 }
 
-// owes reports whether a missing range includes events that already existed when contact resumed.
-func (l *CopiedLog) owes(m *model.EventRange) bool {
+// isBacklog reports whether a missing range includes events that already existed when contact
+// resumed.
+func (l *CopiedLog) isBacklog(m *model.EventRange) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return m.First <= l.Owed[m.EventSource]
@@ -70,21 +71,21 @@ func (l *CopiedLog) Lag() time.Duration {
 	return time.Since(l.Behind)
 }
 
-// Hear stores an offer. It covers the sources that changed or, if anew is set, all sources.
-func (l *CopiedLog) Hear(offer *linkv1.LogOffer, anew bool) error {
-	told, err := readOffer(offer)
+// Hear stores an offer. It covers the sources that changed or, if full is set, all sources.
+func (l *CopiedLog) Hear(offer *linkv1.LogOffer, full bool) error {
+	offered, err := readOffer(offer)
 	if err != nil {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if anew {
+	if full {
 		clear(l.Offers)
 		l.disconnected, l.Owed = false, map[model.EventSource]uint64{}
 	}
-	for source, ranges := range told {
+	for source, ranges := range offered {
 		l.Offers[source] = ranges
-		if anew {
+		if full {
 			for i := range ranges {
 				l.Owed[source] = max(l.Owed[source], ranges[i].Last)
 			}
@@ -94,7 +95,7 @@ func (l *CopiedLog) Hear(offer *linkv1.LogOffer, anew bool) error {
 		clear(l.Offers)
 		return err
 	}
-	if anew || len(told) > 0 {
+	if full || len(offered) > 0 {
 		l.changed = true
 		l.news.Ring()
 	}
@@ -112,21 +113,21 @@ func readOffer(offer *linkv1.LogOffer) (map[model.EventSource][]model.CountedRan
 		}
 		counts[r.EventSource]++
 	}
-	told := make(map[model.EventSource][]model.CountedRange, len(counts))
+	bySource := make(map[model.EventSource][]model.CountedRange, len(counts))
 	for source, count := range counts {
-		told[source] = make([]model.CountedRange, 0, count)
+		bySource[source] = make([]model.CountedRange, 0, count)
 	}
 	for _, m := range offer.GetRanges() {
 		r, _ := proto.ToCountedRange(m) // checked above
-		told[r.EventSource] = append(told[r.EventSource], r)
+		bySource[r.EventSource] = append(bySource[r.EventSource], r)
 	}
-	for source, ranges := range told {
-		if more := len(ranges) - maxPieces; more > 0 { // defer the oldest, so that new events and other nodes are not held up
+	for source, ranges := range bySource {
+		if excess := len(ranges) - maxPieces; excess > 0 { // defer the oldest, so that new events and other nodes are not held up
 			slices.SortFunc(ranges, func(a, b model.CountedRange) int { return cmp.Compare(a.First, b.First) })
-			told[source] = slices.Clone(ranges[more:])
+			bySource[source] = slices.Clone(ranges[excess:])
 		}
 	}
-	return told, nil
+	return bySource, nil
 }
 
 // fetchMissing starts the fetch goroutine if the offers have changed.
@@ -140,8 +141,8 @@ func (l *CopiedLog) fetchMissing(ctx context.Context) {
 	l.fetches.Go(func() { l.fetch(ctx) })
 }
 
-// settled marks fetching as finished, unless the offers have changed again.
-func (l *CopiedLog) settled(ctx context.Context) bool {
+// finishFetching marks fetching as finished and returns true, unless the offers have changed again.
+func (l *CopiedLog) finishFetching(ctx context.Context) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.changed && ctx.Err() == nil {
@@ -162,7 +163,7 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 			var took time.Duration
 			var allowed int
 			if wanted, allowed, err = l.withinQuota(ctx, wanted, size); err == nil {
-				took, err = l.get(ctx, wanted, allowed, &last)
+				took, err = l.fetchRanges(ctx, wanted, allowed, &last)
 			}
 			if err == nil {
 				// Subtract the round-trip time: latency is no reason to ask for less.
@@ -173,7 +174,7 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 			}
 		}
 		if last.done != nil { // wait until the last batch is stored, then check again what is missing
-			err = errors.Join(err, last.end())
+			err = errors.Join(err, last.wait())
 			if err == nil {
 				continue
 			}
@@ -196,36 +197,36 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 			waitOrLinked(ctx, ownerPollInterval, nil)
 		}
 		caughtUp := err == nil && !waiting
-		if (caughtUp || ctx.Err() != nil) && l.settled(ctx) {
+		if (caughtUp || ctx.Err() != nil) && l.finishFetching(ctx) {
 			return
 		}
 	}
 }
 
 // Missing returns each source's newest missing range, newest sources first, ignoring the pieces in
-// besides. It also records lost events. waiting means that events are offered for nodes whose
+// exclude. It also records lost events. waiting means that events are offered for nodes whose
 // contexts have not arrived yet; a provider may speak only for itself and the nodes it has mounted.
-func (l *CopiedLog) Missing(ctx context.Context, besides []store.Piece) (wanted []model.EventRange, waiting bool, err error) {
+func (l *CopiedLog) Missing(ctx context.Context, exclude []store.Piece) (wanted []model.EventRange, waiting bool, err error) {
 	l.mu.Lock()
 	l.changed = false
 	l.mu.Unlock()
-	missing := l.To.Kept.Missing(l.Offered(), l.Wish, besides)
+	missing := l.To.Kept.Missing(l.Offered(), l.Wish, exclude)
 	if len(missing) == 0 {
-		l.setBehind(l.Passed.hides(0))
+		l.setBehind(l.Passed.hasFailures(0))
 		return nil, false, nil
 	}
-	behind, _ := l.owners.Now()
+	owners, _ := l.owners.Now()
 	newest, older := map[model.EventSource]model.EventRange{}, false
 	var gone []model.CountedRange
 	for _, m := range missing {
 		switch {
-		case !behind[m.Origin]:
+		case !owners[m.Origin]:
 			waiting = true
 		case m.Lost:
 			gone = append(gone, m)
 		default:
 			exceedsOneFetch := newest[m.EventSource].Last > 0 || m.Last-m.First >= CopiesAtOnce
-			older = older || exceedsOneFetch || l.owes(&m.EventRange)
+			older = older || exceedsOneFetch || l.isBacklog(&m.EventRange)
 			if m.Last <= newest[m.EventSource].Last {
 				continue
 			}
@@ -235,7 +236,7 @@ func (l *CopiedLog) Missing(ctx context.Context, besides []store.Piece) (wanted 
 			newest[m.EventSource] = m.EventRange
 		}
 	}
-	l.setBehind(l.Passed.hides(len(newest)) || older)
+	l.setBehind(l.Passed.hasFailures(len(newest)) || older)
 	if err := l.noteLost(ctx, gone); err != nil {
 		return nil, false, err
 	}
@@ -256,21 +257,21 @@ func (l *CopiedLog) Offered() (offers []model.CountedRange) {
 	return offers
 }
 
-// get fetches ranges and starts storing them. It returns how long the request took.
-func (l *CopiedLog) get(ctx context.Context, wanted []model.EventRange, size int, last *pendingWrite) (took time.Duration, err error) {
+// fetchRanges fetches ranges and starts storing them. It returns how long the request took.
+func (l *CopiedLog) fetchRanges(ctx context.Context, wanted []model.EventRange, size int, last *pendingWrite) (took time.Duration, err error) {
 	q := &linkv1.FetchEventsRequest{Log: linkv1.EventLog(l.To.Of), Export: l.Point.Export, Severity: uint32(l.Wish.Least), Where: l.Wish.Where, Bytes: uint32(size)}
 	for _, m := range wanted {
 		q.Ranges = append(q.Ranges, proto.FromEventRange(m))
 	}
-	asking, cancel := context.WithTimeout(ctx, requestTimeout)
+	askCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	asked := time.Now()
-	answer, err := l.Links.Hub.AskEvents(asking, l.Point.Link, q)
+	answer, err := l.Links.Hub.AskEvents(askCtx, l.Point.Link, q)
 	if err != nil {
 		return 0, err
 	}
 	took = time.Since(asked)
-	pieces, err := l.pieces(answer, wanted)
+	pieces, err := l.decodePieces(answer, wanted)
 	if err != nil {
 		return took, err
 	}
@@ -279,18 +280,18 @@ func (l *CopiedLog) get(ctx context.Context, wanted []model.EventRange, size int
 	return took, last.begin(ctx, l.To, pieces)
 }
 
-// pieces validates a response and converts it for storage.
-func (l *CopiedLog) pieces(answer *linkv1.FetchEventsResponse, wanted []model.EventRange) ([]store.Piece, error) {
+// decodePieces validates a response and converts it for storage.
+func (l *CopiedLog) decodePieces(answer *linkv1.FetchEventsResponse, wanted []model.EventRange) ([]store.Piece, error) {
 	var pieces []store.Piece
 	for _, m := range answer.GetPieces() {
-		of, events, problems, err := proto.ToEvents(answer, m)
+		span, events, problems, err := proto.ToEvents(answer, m)
 		if err != nil {
 			return nil, err
 		}
 		asked := slices.IndexFunc(wanted, func(w model.EventRange) bool {
-			return w.EventSource == of.EventSource && w.First <= of.First && of.Last <= w.Last
+			return w.EventSource == span.EventSource && w.First <= span.First && span.Last <= w.Last
 		})
-		if asked < 0 || of.Least > wanted[asked].Least {
+		if asked < 0 || span.Least > wanted[asked].Least {
 			return nil, model.Errorf(model.KindInvalid, "the provider sent events that were not requested")
 		}
 		if problems > 0 {
@@ -299,8 +300,8 @@ func (l *CopiedLog) pieces(answer *linkv1.FetchEventsResponse, wanted []model.Ev
 		for i := range events {
 			l.Place(&events[i])
 		}
-		of.Least, of.Choice = wanted[asked].Least, wanted[asked].Choice
-		pieces = append(pieces, store.Piece{CountedRange: of, Events: events})
+		span.Least, span.Choice = wanted[asked].Least, wanted[asked].Choice
+		pieces = append(pieces, store.Piece{CountedRange: span, Events: events})
 	}
 	if len(pieces) == 0 {
 		return nil, errOfferGone

@@ -47,16 +47,16 @@ func (p *skipped) By(wanted []model.EventRange, err error) bool {
 			m.Last = m.First + (m.Last-m.First)/2
 			p.Ranges = append(p.Ranges, store.Piece{CountedRange: model.CountedRange{EventRange: m}})
 		} else {
-			p.byEnd(m)
+			p.skipEnd(m)
 		}
 	}
 	return true
 }
 
-// byEnd skips the end of an unreadable range. It starts with one number and doubles on each
+// skipEnd skips the end of an unreadable range. It starts with one number and doubles on each
 // adjacent failure, up to half the range, so that a whole damaged file is soon passed. At least
 // half of the readable events before the damage arrive now, and the rest on the next attempt.
-func (p *skipped) byEnd(m model.EventRange) {
+func (p *skipped) skipEnd(m model.EventRange) {
 	half := (m.Last-m.First)/2 + 1
 	for i := range p.Ranges {
 		if r := &p.Ranges[i]; r.EventSource == m.EventSource && r.First == m.Last+1 {
@@ -68,19 +68,19 @@ func (p *skipped) byEnd(m model.EventRange) {
 	p.Ranges = append(p.Ranges, store.Piece{CountedRange: model.CountedRange{EventRange: m}})
 }
 
-// hides reports whether requested events have failed to arrive. It resets once nothing is missing
-// and nothing is skipped.
-func (p *skipped) hides(missing int) bool {
+// hasFailures reports whether requested events have failed to arrive. It resets once nothing is
+// missing and nothing is skipped.
+func (p *skipped) hasFailures(missing int) bool {
 	p.failed = p.failed && (missing > 0 || len(p.Ranges) > 0)
 	return p.failed
 }
 
-// unanswered returns the ranges that came back empty although the response had room, as shown by a
-// later range that did not.
-func unanswered(wanted []model.EventRange, came []store.Piece) (empty []model.EventRange) {
+// unanswered returns the ranges that came back empty although the response was not full, as shown
+// by a later range that has events.
+func unanswered(wanted []model.EventRange, received []store.Piece) (empty []model.EventRange) {
 	count := 0
 	for _, m := range wanted {
-		if slices.ContainsFunc(came, func(p store.Piece) bool { return p.EventSource == m.EventSource }) {
+		if slices.ContainsFunc(received, func(p store.Piece) bool { return p.EventSource == m.EventSource }) {
 			count = len(empty)
 		} else {
 			empty = append(empty, m)
@@ -97,7 +97,7 @@ type pendingWrite struct {
 
 // begin starts storing pieces, after the previous write has finished.
 func (k *pendingWrite) begin(ctx context.Context, to *eventlog.Log, pieces []store.Piece) error {
-	if err := k.end(); err != nil {
+	if err := k.wait(); err != nil {
 		return err
 	}
 	k.pieces, k.done = pieces, make(chan error, 1)
@@ -105,7 +105,8 @@ func (k *pendingWrite) begin(ctx context.Context, to *eventlog.Log, pieces []sto
 	return nil
 }
 
-func (k *pendingWrite) end() (err error) {
+// wait waits for the write to finish, if there is one, and returns its error.
+func (k *pendingWrite) wait() (err error) {
 	if k.done != nil {
 		err = <-k.done
 	}
@@ -116,9 +117,9 @@ func (k *pendingWrite) end() (err error) {
 // nextFetch adapts the request size to how long the last request took.
 func nextFetch(size int, took time.Duration) int {
 	switch {
-	case took < fetchWithin/2:
+	case took < targetFetchTime/2:
 		return min(2*size, eventlog.MostFetched)
-	case took > 2*fetchWithin:
+	case took > 2*targetFetchTime:
 		return max(size/2, minFetch)
 	}
 	return size

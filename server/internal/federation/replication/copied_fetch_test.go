@@ -29,14 +29,14 @@ func TestOneEventHoldsUpNoOther(t *testing.T) {
 		}
 	}
 	p.By([]model.EventRange{of(1, 1, 100)}, errOfferGone)
-	if !p.hides(0) {
+	if !p.hasFailures(0) {
 		t.Error("what did not come counts as here while it is passed over")
 	}
 	p.since = time.Now().Add(-2 * ownerPollInterval)
 	if len(p.current()) != 0 {
 		t.Error("it is never tried again")
 	}
-	if p.hides(0) {
+	if p.hasFailures(0) {
 		t.Error("something is missing for ever")
 	}
 	p.Ranges = make([]store.Piece, maxPieces)

@@ -18,6 +18,7 @@ import (
 // SettingCopyEvents is the minimum severity of a mount's events that are copied here.
 const SettingCopyEvents = "copy_events"
 
+// CopySetting declares SettingCopyEvents.
 var CopySetting = model.Setting{
 	Name: SettingCopyEvents, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightConfigure,
 	Description: "Minimum severity of the other node's events that are copied here: debug, info, notice, warning, error, critical or none. Earlier events are copied too, if it still has them.",
@@ -26,6 +27,7 @@ var CopySetting = model.Setting{
 // SettingCopyWhere is a condition that a mount's events must meet to be copied.
 const SettingCopyWhere = "copy_where"
 
+// CopyWhereSetting declares SettingCopyWhere.
 var CopyWhereSetting = model.Setting{
 	Name: SettingCopyWhere, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 	Description: "An extra condition that copied events must meet, such as name == \"trap\" && fields.level < 0.2. path is relative to the mount. If you change it, events that it excluded before are fetched.",
@@ -48,24 +50,24 @@ func CopiedFrom(v model.Value) (least model.Severity, on bool, err error) {
 
 // copies runs event replication for each mount that has it enabled.
 type copies struct {
-	links *Replication
+	replication *Replication
 
 	mu      sync.Mutex // guards Running; held while one stops, which may take a while
 	Running map[model.ContextID]*Copying
 	Shown   atomic.Pointer[[]*Copying] // lock-free snapshot of Running
 	sets    atomic.Uint64              // generates owner set numbers; see search.Owners
 
-	ups sync.Map // since when each link is up, by name
+	upSince sync.Map // since when each link is up, by name
 }
 
 // Hear receives a link's status. When the link comes up, its pending retries run at once. Those of
 // other links would only fail again, once for each link that returns after a restart.
 func (c *copies) Hear(link string, status *peering.Status) {
 	if status.State != peering.StateUp && status.State != peering.StatePartial {
-		c.ups.Delete(link)
+		c.upSince.Delete(link)
 		return
 	}
-	if before, _ := c.ups.Swap(link, status.Since); before == status.Since {
+	if before, _ := c.upSince.Swap(link, status.Since); before == status.Since {
 		return
 	}
 
@@ -84,8 +86,8 @@ func (c *copies) all() []*Copying {
 	return nil
 }
 
-// show updates the lock-free snapshot. The caller holds mu.
-func (c *copies) show() {
+// publishSnapshot updates the lock-free snapshot. The caller holds mu.
+func (c *copies) publishSnapshot() {
 	shown := slices.Collect(maps.Values(c.Running))
 	c.Shown.Store(&shown)
 }
@@ -96,40 +98,40 @@ func (c *copies) Settle(ctx context.Context) {
 	defer c.mu.Unlock()
 	var starts []func()
 	wanted := map[model.ContextID]bool{}
-	for _, at := range controller.DirectlyBelow(c.links.Tree, controller.MountsPath) {
-		least, on, err := CopiedFrom(at.SettingNamed(SettingCopyEvents))
-		wish := store.Wish{Least: least, Where: at.SettingNamed(SettingCopyWhere).Text()}
-		path, bad := model.ParsePath(at.SettingNamed(controller.SettingPath).Text())
-		link, there := c.links.LinkNamed(at.SettingNamed(controller.SettingLink).Text())
-		validMount := at.Schema.Kind == controller.KindMount && err == nil && bad == nil
-		if !validMount || !on || !there {
+	for _, mount := range controller.DirectlyBelow(c.replication.Tree, controller.MountsPath) {
+		least, on, err := CopiedFrom(mount.SettingNamed(SettingCopyEvents))
+		wish := store.Wish{Least: least, Where: mount.SettingNamed(SettingCopyWhere).Text()}
+		path, pathErr := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
+		link, exists := c.replication.LinkNamed(mount.SettingNamed(controller.SettingLink).Text())
+		validMount := mount.Schema.Kind == controller.KindMount && err == nil && pathErr == nil
+		if !validMount || !on || !exists {
 			continue
 		}
 		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())
 		if err != nil {
 			continue // no node has joined yet
 		}
-		point := router.MountPoint{Path: path, Link: link.Path.Base(), Export: at.SettingNamed(links.SettingExport).Text()}
-		wanted[at.ID] = true
-		wish = c.links.Transitions.wish(ctx, &at, wish)
-		if r := c.Running[at.ID]; r != nil {
+		point := router.MountPoint{Path: path, Link: link.Path.Base(), Export: mount.SettingNamed(links.SettingExport).Text()}
+		wanted[mount.ID] = true
+		wish = c.replication.Transitions.filterFor(ctx, &mount, wish)
+		if r := c.Running[mount.ID]; r != nil {
 			if r.Point == point && r.peer == peer && r.wish == wish {
 				continue
 			}
-			r.end()
+			r.stopAndWait()
 		}
-		r, run := c.prepare(ctx, at.ID, point, peer, wish)
-		c.Running[at.ID] = r
+		r, run := c.prepare(ctx, mount.ID, point, peer, wish)
+		c.Running[mount.ID] = r
 		starts = append(starts, run)
 	}
 	for id, r := range c.Running {
 		if !wanted[id] {
-			r.end()
+			r.stopAndWait()
 			delete(c.Running, id)
 		}
 	}
 
-	c.show() // first, so that Hear finds each one that waits for its link
+	c.publishSnapshot() // first, so that Hear finds each one that waits for its link
 	for _, run := range starts {
 		go run()
 	}
@@ -140,7 +142,7 @@ func (c *copies) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for id, r := range c.Running {
-		r.end()
+		r.stopAndWait()
 		delete(c.Running, id)
 	}
 }

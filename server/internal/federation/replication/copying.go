@@ -20,7 +20,7 @@ import (
 const (
 	minFetch          = 32 << 10 // bytes per request; adapted to the response time
 	firstFetch        = 128 << 10
-	fetchWithin       = 250 * time.Millisecond
+	targetFetchTime   = 250 * time.Millisecond
 	CopiesAtOnce      = 2 * store.CountedEvery // maximum event numbers per source and request
 	sourcesAtOnce     = 64
 	maxPieces         = 5000          // ranges per source; adjacent ranges count as one
@@ -55,7 +55,7 @@ type Copying struct {
 	stop  context.CancelFunc
 	done  chan struct{}
 
-	linked controller.Bell // rings when its link comes up
+	linked controller.Bell // signalled when its link comes up
 
 	ofTenant bool // the provider is a tenant's probe
 
@@ -66,20 +66,20 @@ type Copying struct {
 	Logs    [model.Logs]*CopiedLog
 }
 
-// prepare makes a replication, and the function that runs it.
+// prepare returns a replication, and the function that runs it.
 func (c *copies) prepare(ctx context.Context, mount model.ContextID, point router.MountPoint, peer model.NodeID, wish store.Wish) (*Copying, func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &Copying{Links: c.links, mount: mount, Point: point, peer: peer, wish: wish, stop: cancel, done: make(chan struct{})}
-	r.ofTenant = c.links.InTenant(point.Path)
-	r.owners = search.Owners{Tree: c.links.Tree, Below: point.Path, Self: peer, Sets: &c.sets}
-	for of, to := range c.links.logs.All {
+	r := &Copying{Links: c.replication, mount: mount, Point: point, peer: peer, wish: wish, stop: cancel, done: make(chan struct{})}
+	r.ofTenant = c.replication.InTenant(point.Path)
+	r.owners = search.Owners{Tree: c.replication.Tree, Below: point.Path, Self: peer, Sets: &c.sets}
+	for of, to := range c.replication.logs.All {
 		r.Logs[of] = &CopiedLog{Copying: r, To: to, Offers: map[model.EventSource][]model.CountedRange{}}
 	}
 	r.Logs[model.LogEvent].Wish = wish
 	return r, func() { r.run(ctx) }
 }
 
-func (r *Copying) end() {
+func (r *Copying) stopAndWait() {
 	r.stop()
 	<-r.done
 }
@@ -90,7 +90,7 @@ func (r *Copying) run(ctx context.Context) {
 	defer r.fetches.Wait()
 	for failures := 1; ctx.Err() == nil; failures++ {
 		began, linked := time.Now(), r.linked.Next()
-		err := r.follow(ctx)
+		err := r.pollOffers(ctx)
 		for _, log := range r.Logs {
 			log.Lose()
 		}
@@ -123,26 +123,26 @@ func waitOrLinked(ctx context.Context, d time.Duration, linked <-chan struct{}) 
 	return false
 }
 
-// follow receives the provider's offers and starts fetching what is missing.
-func (r *Copying) follow(ctx context.Context) error {
+// pollOffers long-polls for the provider's offers and starts fetching what is missing.
+func (r *Copying) pollOffers(ctx context.Context) error {
 	q := &linkv1.OfferEventsRequest{Export: r.Point.Export}
 	for of, log := range r.Logs {
 		q.Logs = append(q.Logs, &linkv1.LogWish{Log: linkv1.EventLog(of), Severity: uint32(log.Wish.Least), Lost: log.lost()})
 	}
 	for {
-		asking, cancel := context.WithTimeout(ctx, time.Duration(q.GetWaitNanoseconds())+requestTimeout)
-		answer, err := r.Links.Hub.AskOffers(asking, r.Point.Link, q)
+		askCtx, cancel := context.WithTimeout(ctx, time.Duration(q.GetWaitNanoseconds())+requestTimeout)
+		answer, err := r.Links.Hub.AskOffers(askCtx, r.Point.Link, q)
 		cancel()
 		if err != nil {
 			return err
 		}
-		anew := proto.ToEpoch(q.GetEpoch()) != proto.ToEpoch(answer.GetEpoch())
+		full := proto.ToEpoch(q.GetEpoch()) != proto.ToEpoch(answer.GetEpoch())
 		for _, offer := range answer.GetLogs() {
 			of := offer.GetLog()
 			if of < 0 || int(of) >= len(r.Logs) {
 				return model.Errorf(model.KindInvalid, "the provider offers a log that was not requested")
 			}
-			if err := r.Logs[of].Hear(offer, anew || q.GetLogs()[of].GetAt() == 0); err != nil {
+			if err := r.Logs[of].Hear(offer, full || q.GetLogs()[of].GetAt() == 0); err != nil {
 				return err
 			}
 			q.Logs[of].At = offer.GetAt()

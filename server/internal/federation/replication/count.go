@@ -15,12 +15,12 @@ func (x *eventExports) Count(ctx context.Context, link string, q *linkv1.CountRe
 	if err != nil {
 		return nil, err
 	}
-	turns, leave, err := e.enterSearch(ctx, &x.links.searcher.Peers, link)
+	turns, leave, err := e.enterSearch(ctx, &x.replication.searcher.Peers, link)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	s, err := x.question(link, e, q.GetSearch(), turns)
+	s, err := x.buildQuery(link, e, q.GetSearch(), turns)
 	if err != nil {
 		return nil, err
 	}

@@ -29,9 +29,9 @@ const (
 	// maxOfferWait limits a consumer's long poll for offers. Each response costs a few hundred
 	// bytes, even on an idle link.
 	maxOfferWait = 2 * time.Minute
-	// gatherEvents delays an offer after new events, so that a flood makes one offer instead of
+	// offerDebounce delays an offer after new events, so that a flood makes one offer instead of
 	// thousands.
-	gatherEvents = 20 * time.Millisecond
+	offerDebounce = 20 * time.Millisecond
 	// setBits is how many low bits of an offer position count writes. The high bits identify the
 	// set of owners.
 	setBits = 40
@@ -40,7 +40,7 @@ const (
 // eventExports serves events to consumers: those of an export's contexts, from the export's minimum
 // severity.
 type eventExports struct {
-	links *Replication
+	replication *Replication
 
 	mu    sync.Mutex // guards Known
 	Known map[model.ContextID]*EventExport
@@ -57,7 +57,7 @@ type EventExport struct {
 	Owners search.Owners
 
 	mu       sync.Mutex // guards the rest
-	offered  map[offeredTo]offered
+	offered  map[offerKey]offerState
 	reading  map[LogReader]*requestQueue
 	searches map[string]*consumerSearches         // by link
 	lost     map[string]*[model.Logs]consumerLoss // by link
@@ -65,8 +65,8 @@ type EventExport struct {
 
 // Of resolves an export name from a link's consumer.
 func (x *eventExports) Of(link, name string) (*EventExport, error) {
-	c, there := links.ExportFor(x.links.Tree, link, name)
-	if !there {
+	c, exists := links.ExportFor(x.replication.Tree, link, name)
+	if !exists {
 		return nil, &model.Error{Kind: model.KindNotFound, Detail: "no export of this name is available over this link"}
 	}
 	x.mu.Lock()
@@ -74,18 +74,18 @@ func (x *eventExports) Of(link, name string) (*EventExport, error) {
 	if e := x.Known[c.ID]; e != nil && e.version == c.Version {
 		return e, nil
 	}
-	view, selected, err := x.links.Exported(&c)
+	view, selected, err := x.replication.Exported(&c)
 	if err != nil {
 		return nil, err
 	}
 	e := &EventExport{version: c.Version, view: view, selected: selected}
-	e.Owners = search.Owners{Tree: x.links.Tree, Below: view.Root, Self: x.links.Self.Node, Sets: &x.sets, Counts: func(c *tree.Context) bool {
+	e.Owners = search.Owners{Tree: x.replication.Tree, Below: view.Root, Self: x.replication.Self.Node, Sets: &x.sets, Counts: func(c *tree.Context) bool {
 		return e.sends(c) // do not ask the view, which would call the tree during a walk
 	}}
-	e.offered = map[offeredTo]offered{}
+	e.offered = map[offerKey]offerState{}
 	e.reading = map[LogReader]*requestQueue{}
 	e.searches = map[string]*consumerSearches{}
-	maps.DeleteFunc(x.Known, func(id model.ContextID, _ *EventExport) bool { return len(x.links.Tree.ByID(id)) == 0 }) // exports that were removed
+	maps.DeleteFunc(x.Known, func(id model.ContextID, _ *EventExport) bool { return len(x.replication.Tree.ByID(id)) == 0 }) // exports that were removed
 	x.Known[c.ID] = e
 	return e, nil
 }
@@ -112,18 +112,18 @@ func (x *eventExports) Fetch(ctx context.Context, link string, q *linkv1.FetchEv
 		return nil, err
 	}
 	defer leave()
-	filter, log := x.Telling(e), x.links.logs.All[q.GetLog()].Kept
+	filter, log := x.Telling(e), x.replication.logs.All[q.GetLog()].Kept
 	filter.copied = true
 	if filter.where, err = condition.Optional(q.GetWhere()); err != nil {
 		return nil, err
 	}
-	answer, unread := filter.fetch(ctx, log, q)
-	if unread == nil || ctx.Err() != nil || answer == nil {
-		return answer, unread
+	answer, readErr := filter.fetch(ctx, log, q)
+	if readErr == nil || ctx.Err() != nil || answer == nil {
+		return answer, readErr
 	}
-	x.links.Log.Warn("events that another node copies cannot be read", "link", link, "error", unread)
+	x.replication.Log.Warn("events that another node copies cannot be read", "link", link, "error", readErr)
 	if len(answer.GetPieces()) == 0 {
-		return nil, unread
+		return nil, readErr
 	}
 	return answer, nil
 }
@@ -138,59 +138,59 @@ type eventFilter struct {
 	copied  bool                              // for replication: include events of removed contexts
 }
 
+// Telling returns a new filter for the events that an export's consumer may see.
 func (x *eventExports) Telling(e *EventExport) *eventFilter {
 	return &eventFilter{exports: x, export: e, seen: map[model.ContextID]*tree.Context{}}
 }
 
 // fetch reads the requested ranges. An unreadable range does not block the others; its error is
 // returned alongside them.
-func (t *eventFilter) fetch(ctx context.Context, log *store.EventLog, q *linkv1.FetchEventsRequest) (answer *linkv1.FetchEventsResponse, unread error) {
+func (t *eventFilter) fetch(ctx context.Context, log *store.EventLog, q *linkv1.FetchEventsRequest) (answer *linkv1.FetchEventsResponse, readErr error) {
 	left := int(min(max(q.GetBytes(), 1), eventlog.MostFetched))
 	shown, _ := t.export.Owners.Now()
 	var packer proto.EventPacker
 	for _, wanted := range q.GetRanges() {
-		of, err := proto.ToEventRange(wanted)
+		span, err := proto.ToEventRange(wanted)
 		if err != nil {
 			return nil, err
 		}
-		if left <= 0 || !shown[of.Origin] {
+		if left <= 0 || !shown[span.Origin] {
 			continue
 		}
-		of.Least = max(of.Least, model.Severity(min(q.GetSeverity(), uint32(model.SeverityCritical))))
-		parts, took, err := t.readable(ctx, log, of, left)
-		unread = errors.Join(unread, err)
+		span.Least = max(span.Least, model.Severity(min(q.GetSeverity(), uint32(model.SeverityCritical))))
+		parts, bytesRead, err := t.readAfterDamage(ctx, log, span, left)
+		readErr = errors.Join(readErr, err)
 		for i := range parts {
 			packer.Add(&parts[i].CountedRange, parts[i].Events)
 		}
-		left -= took
+		left -= bytesRead
 	}
-	return packer.Message(), unread
+	return packer.Message(), readErr
 }
 
-// readable is read, falling back to the newest readable part of the range, so that damage does not
-// block later events. It still returns the original error.
-func (t *eventFilter) readable(ctx context.Context, log *store.EventLog, of model.EventRange, most int) (parts []store.Piece, took int, err error) {
-	parts, took, err = t.read(ctx, log, of, most)
-	for problem := err; problem != nil && ctx.Err() == nil && of.First < of.Last; {
-		of.First += (of.Last-of.First)/2 + 1
-		parts, took, problem = t.read(ctx, log, of, most)
+// readAfterDamage is read, falling back to the newest readable part of the range, so that damage
+// does not block later events. It still returns the original error.
+func (t *eventFilter) readAfterDamage(ctx context.Context, log *store.EventLog, span model.EventRange, maxBytes int) (parts []store.Piece, bytesRead int, err error) {
+	parts, bytesRead, err = t.read(ctx, log, span, maxBytes)
+	for problem := err; problem != nil && ctx.Err() == nil && span.First < span.Last; {
+		span.First += (span.Last-span.First)/2 + 1
+		parts, bytesRead, problem = t.read(ctx, log, span, maxBytes)
 	}
-	return parts, took, err
+	return parts, bytesRead, err
 }
 
-// read returns the visible events of a range, up to most bytes, with their counts. took is the
-// number of bytes read.
-func (t *eventFilter) read(ctx context.Context, log *store.EventLog, of model.EventRange, most int) (parts []store.Piece, took int, err error) {
-	piece, err := log.Range(ctx, of, most)
+// read returns the visible events of a range, up to maxBytes, with their counts.
+func (t *eventFilter) read(ctx context.Context, log *store.EventLog, span model.EventRange, maxBytes int) (parts []store.Piece, bytesRead int, err error) {
+	piece, err := log.Range(ctx, span, maxBytes)
 	if err != nil {
 		return nil, 0, err
 	}
 	if piece == nil {
-		t.exports.links.logs.Happened.Ring() // the events were dropped after they were offered: send the consumer a new offer
+		t.exports.replication.logs.Happened.Ring() // the events were dropped after they were offered: send the consumer a new offer
 		return nil, 0, nil
 	}
 	for i := range piece.Events {
-		took += piece.Events[i].Size()
+		bytesRead += piece.Events[i].Size()
 	}
 	whole := piece.EventRange
 	parts = t.Told(ctx, piece)
@@ -202,7 +202,7 @@ func (t *eventFilter) read(ctx context.Context, log *store.EventLog, of model.Ev
 			return nil, 0, err
 		}
 	}
-	return parts, took, ctx.Err()
+	return parts, bytesRead, ctx.Err()
 }
 
 // Told returns the decided parts of a piece, with the events that the consumer may see. An event
@@ -267,14 +267,14 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	return t.where.Holds(&condition.Subject{KeptEvent: e, Path: below.String()})
 }
 
-// allowsSubject reports whether what an event is about is exported. A transition goes with its
-// alert, and a finding with what it names.
+// allowsSubject reports whether the subject of an event is exported. The subject of a transition is
+// its alert, and that of a finding is the entity that it names.
 func (t *eventFilter) allowsSubject(c *tree.Context, e *model.KeptEvent) bool {
-	at := func(c tree.Context) bool {
-		entity := t.exports.links.Config.Subjects.OfEvent(c.Path, c.Schema.Kind, e)
+	selected := func(c tree.Context) bool {
+		entity := t.exports.replication.Config.Subjects.OfEvent(c.Path, c.Schema.Kind, e)
 		return t.export.selected.SelectsEntity(&entity)
 	}
-	return at(*c) || len(c.Route) > 0 && slices.ContainsFunc(t.shownContexts(c.ID), at) // it may be mounted twice
+	return selected(*c) || len(c.Route) > 0 && slices.ContainsFunc(t.shownContexts(c.ID), selected) // it may be mounted twice
 }
 
 func (t *eventFilter) shownContext(id model.ContextID) *tree.Context {
@@ -287,29 +287,29 @@ func (t *eventFilter) shownContext(id model.ContextID) *tree.Context {
 // removedContext rebuilds a removed context from its tombstone, so that its earlier events can
 // still be sent.
 func (t *eventFilter) removedContext(id model.ContextID) *tree.Context {
-	stone, removed := t.exports.links.Tree.Removed(id)
-	if !removed || stone.Withdrawn || !t.export.view.Root.Contains(stone.Path) {
+	tombstone, removed := t.exports.replication.Tree.Removed(id)
+	if !removed || tombstone.Withdrawn || !t.export.view.Root.Contains(tombstone.Path) {
 		return nil
 	}
-	if stone.Kind != access.KindAlert && !t.export.selected.Selects(stone.Path, stone.Kind) { // see allowsSubject
+	if tombstone.Kind != access.KindAlert && !t.export.selected.Selects(tombstone.Path, tombstone.Kind) { // see allowsSubject
 		return nil
 	}
-	had := &model.Schema{Kind: stone.Kind} // the removed context's variables are unknown: assume those that state events repeat
+	schema := &model.Schema{Kind: tombstone.Kind} // the removed context's variables are unknown: assume those that state events repeat
 	for _, name := range repeatedByState {
-		had.Variables = append(had.Variables, model.Variable{Name: name})
+		schema.Variables = append(schema.Variables, model.Variable{Name: name})
 	}
-	return &tree.Context{ID: id, Path: stone.Path, Schema: had}
+	return &tree.Context{ID: id, Path: tombstone.Path, Schema: schema}
 }
 
 // shownContexts returns each visible instance of a context, which may be mounted more than once.
 func (t *eventFilter) shownContexts(id model.ContextID) (all []tree.Context) {
-	in := t.exports.links.Tree
+	in := t.exports.replication.Tree
 	for _, path := range in.ByID(id) {
-		c, there := in.Lookup(path)
-		if !there || !t.export.view.Root.Contains(path) || !t.within.Contains(path) {
+		c, exists := in.Lookup(path)
+		if !exists || !t.export.view.Root.Contains(path) || !t.within.Contains(path) {
 			continue
 		}
-		if _, told := t.export.view.Shown(&c); told {
+		if _, visible := t.export.view.Shown(&c); visible {
 			all = append(all, c)
 		}
 	}

@@ -6,15 +6,15 @@ import "testing"
 func TestMoreIsLost(t *testing.T) {
 	var there consumerLoss
 	for i, step := range []struct{ lost, more uint64 }{{7, 0}, {7, 0}, {19, 12}, {19, 0}, {20, 0}, {25, 0}} {
-		if more := there.more(step.lost); more != step.more {
+		if more := there.increase(step.lost); more != step.more {
 			t.Errorf("step %d: %d more, not %d", i, more, step.more)
 		}
 	}
-	there.told = there.told.Add(-lossReportInterval)
-	if more := there.more(25); more != 6 {
+	there.recordedAt = there.recordedAt.Add(-lossReportInterval)
+	if more := there.increase(25); more != 6 {
 		t.Errorf("after a while %d more", more)
 	}
-	if there.more(3) != 0 || there.more(25) != 0 {
+	if there.increase(3) != 0 || there.increase(25) != 0 {
 		t.Errorf("a consumer that has just begun, and does not know all nodes yet: %+v", there)
 	}
 }

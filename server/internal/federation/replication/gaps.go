@@ -16,8 +16,8 @@ import (
 // EventGap is the event that reports lost events of another node.
 const EventGap = "gap"
 
-// gap returns one gap event for each node that has lost events.
-func (l *CopiedLog) gap(lost []store.Piece) (told []model.Event) {
+// gapEvents returns one gap event for each node that has lost events.
+func (l *CopiedLog) gapEvents(lost []store.Piece) (events []model.Event) {
 	known := eventlog.NodesBelow(l.Links.Tree)
 	counts := map[model.NodeID]uint64{}
 	severities := map[model.NodeID]model.SeverityCounts{}
@@ -30,32 +30,32 @@ func (l *CopiedLog) gap(lost []store.Piece) (told []model.Event) {
 		}
 		severities[p.Origin] = sum
 	}
-	for of, count := range counts {
-		name := of.Short()
-		if n := known[of]; n != nil {
+	for node, count := range counts {
+		name := node.Short()
+		if n := known[node]; n != nil {
 			name = n.Hop.Name
 		}
 		gap := model.Event{
 			Time: model.TimeOf(l.To.Now()), Context: l.mount, Name: EventGap, Severity: model.SeverityWarning, Source: strings.ToValidUTF8(name, "?"),
 			Message: fmt.Sprintf("%d %ss of %s are lost: they were deleted there before they could be copied", count, l.To.Of, name),
-			Fields:  []model.Argument{{Name: "events", Value: model.Int64(int64(count))}, {Name: "node", Value: model.String(of.String())}},
+			Fields:  []model.Argument{{Name: "events", Value: model.Int64(int64(count))}, {Name: "node", Value: model.String(node.String())}},
 		}
-		for severity, n := range severities[of] {
+		for severity, n := range severities[node] {
 			if n > 0 {
 				gap.Fields = append(gap.Fields, model.Argument{Name: model.Severity(severity).String(), Value: model.Int64(int64(n))})
 			}
 		}
-		told = append(told, gap)
+		events = append(events, gap)
 	}
-	return told
+	return events
 }
 
 // lost counts the lost events of the provider and the nodes behind it, including losses offered but
 // not yet recorded.
 func (l *CopiedLog) lost() uint64 {
-	behind, _ := l.owners.Now()
-	lost := l.To.Kept.Lost(func(of model.NodeID) bool { return behind[of] })
-	gone := slices.DeleteFunc(l.To.Kept.Missing(l.Offered(), l.Wish, nil), func(m model.CountedRange) bool { return !m.Lost || !behind[m.Origin] })
+	owners, _ := l.owners.Now()
+	lost := l.To.Kept.Lost(func(of model.NodeID) bool { return owners[of] })
+	gone := slices.DeleteFunc(l.To.Kept.Missing(l.Offered(), l.Wish, nil), func(m model.CountedRange) bool { return !m.Lost || !owners[m.Origin] })
 	for _, m := range l.Nowhere(gone) {
 		lost += m.Last - m.First + 1
 	}
@@ -81,7 +81,7 @@ func (l *CopiedLog) noteLost(ctx context.Context, gone []model.CountedRange) err
 	for _, m := range gone {
 		lost = append(lost, store.Piece{CountedRange: m})
 	}
-	return l.To.Copy(ctx, lost, l.gap(lost)...)
+	return l.To.Copy(ctx, lost, l.gapEvents(lost)...)
 }
 
 // Nowhere returns the parts of the provider's lost ranges that no other mount can still supply.
@@ -111,45 +111,45 @@ func (l *CopiedLog) Nowhere(gone []model.CountedRange) []model.CountedRange {
 
 // consumerLoss is a consumer's last reported count of lost events in one log.
 type consumerLoss struct {
-	heard bool
-	count uint64
-	told  time.Time // when an increase was last recorded
+	reported   bool
+	count      uint64
+	recordedAt time.Time // when an increase was last recorded
 }
 
 // lossReportInterval is the minimum time between gap events about a consumer.
 const lossReportInterval = 10 * time.Second
 
-// more returns the increase in a consumer's losses, once it is due to be recorded. Losses in its
-// first report are not counted.
-func (there *consumerLoss) more(lost uint64) (more uint64) {
-	if !there.heard {
-		there.heard, there.count = true, lost
+// increase returns by how much a consumer's losses have grown, once that is due to be recorded.
+// Losses in its first report are not counted.
+func (exists *consumerLoss) increase(lost uint64) (added uint64) {
+	if !exists.reported {
+		exists.reported, exists.count = true, lost
 	}
-	if lost <= there.count || time.Since(there.told) < lossReportInterval {
+	if lost <= exists.count || time.Since(exists.recordedAt) < lossReportInterval {
 		return 0
 	}
-	more = lost - there.count
-	there.count, there.told = lost, time.Now()
-	return more
+	added = lost - exists.count
+	exists.count, exists.recordedAt = lost, time.Now()
+	return added
 }
 
-// moreLost calls more for a link's consumer.
-func (e *EventExport) moreLost(link string, of model.Log, lost uint64) uint64 {
+// newLosses calls increase for a link's consumer.
+func (e *EventExport) newLosses(link string, of model.Log, lost uint64) uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	there := e.lost[link]
-	if there == nil {
+	exists := e.lost[link]
+	if exists == nil {
 		if e.lost == nil {
 			e.lost = map[string]*[model.Logs]consumerLoss{}
 		}
-		there = &[model.Logs]consumerLoss{}
-		e.lost[link] = there
+		exists = &[model.Logs]consumerLoss{}
+		e.lost[link] = exists
 	}
-	return there[of].more(lost)
+	return exists[of].increase(lost)
 }
 
-// notRecorded undoes moreLost, so that the loss is reported again.
-func (e *EventExport) notRecorded(link string, of model.Log, count uint64) {
+// undoNewLosses undoes newLosses, so that the loss is reported again.
+func (e *EventExport) undoNewLosses(link string, of model.Log, count uint64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.lost[link][of].count -= count
@@ -161,10 +161,10 @@ func (x *eventExports) recordLoss(ctx context.Context, e *EventExport, link stri
 		if wish.GetLog() < 0 || int(wish.GetLog()) >= int(model.Logs) {
 			continue
 		}
-		of, to := model.Log(wish.GetLog()), x.links.logs.All[model.LogEvent]
-		count := e.moreLost(link, of, wish.GetLost())
-		at, there := x.links.LinkNamed(link)
-		if count == 0 || !there {
+		of, to := model.Log(wish.GetLog()), x.replication.logs.All[model.LogEvent]
+		count := e.newLosses(link, of, wish.GetLost())
+		at, exists := x.replication.LinkNamed(link)
+		if count == 0 || !exists {
 			continue
 		}
 		if _, err := to.Add(ctx, at.ID, []model.Event{{
@@ -172,7 +172,7 @@ func (x *eventExports) recordLoss(ctx context.Context, e *EventExport, link stri
 			Message: fmt.Sprintf("%s missed %d %ss, which were deleted before it could copy them; check the retention of %s", link, count, of, eventlog.LogPaths[of]),
 		}}, nil); err != nil {
 			to.Log.Warn("recording another node's lost events failed; will retry", "link", link, "count", count, "error", err)
-			e.notRecorded(link, of, count)
+			e.undoNewLosses(link, of, count)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // SetCaughtUp sets since when a mount has had all its contexts. The zero time means that it has not.
-func (l *listed) SetCaughtUp(mount model.ContextID, since time.Time) {
+func (l *syncedMounts) SetCaughtUp(mount model.ContextID, since time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if since.IsZero() {

@@ -11,17 +11,17 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// listed tracks since when each mount has had all its contexts. Until then, a missing context may
-// still arrive.
-type listed struct {
-	links *Replication
+// syncedMounts tracks since when each mount has had all its contexts. Until then, a missing context
+// may still arrive.
+type syncedMounts struct {
+	replication *Replication
 
 	mu  sync.Mutex                    // guards all
 	All map[model.ContextID]time.Time // by mount; only those that have caught up
 }
 
 // Hear receives a mount's status; feed is nil if its link does not carry it.
-func (l *listed) Hear(mount model.ContextID, feed *peering.FeedStatus) {
+func (l *syncedMounts) Hear(mount model.ContextID, feed *peering.FeedStatus) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	withdrawn := feed != nil && feed.State == peering.StateWithdrawn // nothing more comes from a withdrawn export
@@ -36,8 +36,8 @@ func (l *listed) Hear(mount model.ContextID, feed *peering.FeedStatus) {
 
 // Since returns when the last of the mounts that carry a node caught up. all is false if one has
 // not. With no such mount, nothing more can arrive, so all is true.
-func (l *listed) Since(of model.NodeID) (last time.Time, all bool) {
-	mounts := l.links.MountsByID()
+func (l *syncedMounts) Since(of model.NodeID) (last time.Time, all bool) {
+	mounts := l.replication.MountsByID()
 	maps.DeleteFunc(mounts, func(_ model.ContextID, m *links.Mount) bool {
 		behind, _ := m.Owners.Now()
 		return !behind[of]
@@ -60,22 +60,22 @@ func (l *listed) Since(of model.NodeID) (last time.Time, all bool) {
 // separate stream, which restarts after an outage or a discarded mirror, and whose initial listing
 // can be slow.
 func (t *eventFilter) Undecided(e *model.KeptEvent) bool {
-	in := t.exports.links
+	in := t.exports.replication
 	if e.Origin == in.Self.Node || e.Context.IsZero() || len(in.Tree.ByID(e.Context)) > 0 {
 		return false
 	}
-	if stone, removed := in.Tree.Removed(e.Context); removed && !stone.Withdrawn {
+	if tombstone, removed := in.Tree.Removed(e.Context); removed && !tombstone.Withdrawn {
 		return false
 	}
-	if cameLately(e) {
+	if isRecent(e) {
 		return true
 	}
 	since, listed := in.Listed.Since(e.Origin)
 	return !listed || time.Since(since) < eventlog.ContextWithin
 }
 
-// cameLately reports whether an event is so recent that its context may still be in flight. A clock
+// isRecent reports whether an event is so recent that its context may still be in flight. A clock
 // that was set back does not extend the wait.
-func cameLately(e *model.KeptEvent) bool {
+func isRecent(e *model.KeptEvent) bool {
 	return time.Since(e.Key.Time().Std()).Abs() < eventlog.ContextWithin
 }

@@ -17,17 +17,17 @@ type Replication struct {
 	searcher        *search.Searcher
 	ExportsOfEvents *eventExports
 	Copies          *copies
-	Listed          *listed
+	Listed          *syncedMounts
 	Transitions     *transitions
 }
 
 // New returns the replication part of a node's federation module.
 func New(l *links.Links, logs *eventlog.Logs, searcher *search.Searcher) *Replication {
 	r := &Replication{Links: l, logs: logs, searcher: searcher}
-	r.ExportsOfEvents = &eventExports{links: r, Known: make(map[model.ContextID]*EventExport)}
-	r.Copies = &copies{links: r, Running: make(map[model.ContextID]*Copying)}
-	r.Listed = &listed{links: r, All: make(map[model.ContextID]time.Time)}
-	r.Transitions = &transitions{links: r, wake: make(chan struct{}, 1), asked: make(map[model.ContextID]bool)}
+	r.ExportsOfEvents = &eventExports{replication: r, Known: make(map[model.ContextID]*EventExport)}
+	r.Copies = &copies{replication: r, Running: make(map[model.ContextID]*Copying)}
+	r.Listed = &syncedMounts{replication: r, All: make(map[model.ContextID]time.Time)}
+	r.Transitions = &transitions{replication: r, wake: make(chan struct{}, 1), asked: make(map[model.ContextID]bool)}
 	return r
 }
 
@@ -35,9 +35,9 @@ func New(l *links.Links, logs *eventlog.Logs, searcher *search.Searcher) *Replic
 // has already passed through.
 func (l *Replication) Search(s *search.Query) (mounts []*search.Mount) {
 	for _, p := range l.AllMounts() {
-		link, there := l.LinkNamed(p.Link)
+		link, exists := l.LinkNamed(p.Link)
 		overlaps := s.Below.Contains(p.Path) || p.Path.Contains(s.Below)
-		if !there || !overlaps || !s.Reaches(p.Path) {
+		if !exists || !overlaps || !s.Reaches(p.Path) {
 			continue
 		}
 		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())

@@ -29,8 +29,8 @@ type requestQueue struct {
 	maxWaiting int32
 }
 
-func newRequestQueue(atOnce int, mostWaiting int32) *requestQueue {
-	return &requestQueue{Turn: search.Turns{make(chan struct{}, atOnce)}, maxWaiting: mostWaiting}
+func newRequestQueue(atOnce int, maxWaiting int32) *requestQueue {
+	return &requestQueue{Turn: search.Turns{make(chan struct{}, atOnce)}, maxWaiting: maxWaiting}
 }
 
 // enter waits for a request's turn, or refuses it if the queue is full. On success the caller must
@@ -63,6 +63,7 @@ type consumerSearches struct {
 	Gathered atomic.Int64  // bytes of events that the requests hold
 }
 
+// SearchesOf returns the search limits of a link's consumer, creating them on first use.
 func (e *EventExport) SearchesOf(link string) *consumerSearches {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -73,7 +74,7 @@ func (e *EventExport) SearchesOf(link string) *consumerSearches {
 }
 
 // enterSearch admits a search or count within the limits of the node and of the export. It returns
-// the turns to wait for before reading a log. Unless it fails, leave has to be called.
+// the semaphores to acquire before reading a log. On success the caller must call leave.
 func (e *EventExport) enterSearch(ctx context.Context, node *search.PeerLimits, link string) (turns search.Turns, leave func(), err error) {
 	shared, leaveNode, err := node.Admit(link)
 	if err != nil {

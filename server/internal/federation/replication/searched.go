@@ -23,12 +23,12 @@ func (x *eventExports) Search(ctx context.Context, link string, q *linkv1.Search
 	if err != nil {
 		return nil, err
 	}
-	turns, leave, err := e.enterSearch(ctx, &x.links.searcher.Peers, link)
+	turns, leave, err := e.enterSearch(ctx, &x.replication.searcher.Peers, link)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	s, err := x.question(link, e, q, turns)
+	s, err := x.buildQuery(link, e, q, turns)
 	if err != nil {
 		return nil, err
 	}
@@ -62,9 +62,9 @@ func timeoutOf(q *linkv1.SearchRequest) time.Duration {
 	return min(time.Duration(max(q.GetTimeoutNanoseconds(), 0)), search.LongestSearch)
 }
 
-// question builds a query from a consumer's request.
-func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchRequest, turns search.Turns) (*search.Query, error) {
-	who, root, err := x.links.ConsumerOf(link, q.GetExport(), q.GetPrincipal())
+// buildQuery builds a query from a consumer's request.
+func (x *eventExports) buildQuery(link string, e *EventExport, q *linkv1.SearchRequest, turns search.Turns) (*search.Query, error) {
+	who, root, err := x.replication.ConsumerOf(link, q.GetExport(), q.GetPrincipal())
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchReq
 	}
 	others := e.SearchesOf(link)
 	s := &search.Query{
-		Node: x.links.searcher, Log: x.links.logs.All[q.GetLog()], Source: q.GetSource(), Name: q.GetName(), Text: q.GetText(), Where: q.GetWhere(), Principal: x.links.PrincipalOf(who),
+		Node: x.replication.searcher, Log: x.replication.logs.All[q.GetLog()], Source: q.GetSource(), Name: q.GetName(), Text: q.GetText(), Where: q.GetWhere(), Principal: x.replication.PrincipalOf(who),
 		Reading: turns, Gathered: &others.Gathered,
 		Shows:   func(c *tree.Context) bool { return root.Contains(c.Path) && e.sends(c) },
 		Reaches: e.selected.MayMatchBelow,
@@ -99,36 +99,38 @@ func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchReq
 // consumerSight is the search.EventSight of an export's consumer.
 type consumerSight struct {
 	*search.Query
-	filter *eventFilter
-	where  *condition.Condition
-	called map[model.ContextID][]string // the original caller's paths for each context
+	filter      *eventFilter
+	where       *condition.Condition
+	callerPaths map[model.ContextID][]string // the original caller's paths for each context
 }
 
+// Knows reports whether the consumer may see an event.
 func (c *consumerSight) Knows(e *model.KeptEvent) bool { return c.filter.allows(e) }
 
+// Wanted reports whether an event is visible, and has the query's source and name.
 func (c *consumerSight) Wanted(e *model.KeptEvent) bool {
 	sourceMatches := c.Source == "" || c.Source == e.Source
 	nameMatches := c.Name == "" || c.Name == e.Name
 	return sourceMatches && nameMatches && c.filter.allows(e)
 }
 
-// Holds passes all events that contain references, since only the caller's own node can decide
-// which targets the caller may see.
+// Holds evaluates the query's condition. It passes all events that contain references, since only
+// the caller's own node can decide which targets the caller may see.
 func (c *consumerSight) Holds(e *model.KeptEvent) bool {
 	for i := range e.Fields {
 		if t := e.Fields[i].Value.Type(); !c.Blind && (t == model.TypeRef || t == model.TypeTable) {
 			return true
 		}
 	}
-	called, known := c.called[e.Context]
+	paths, known := c.callerPaths[e.Context]
 	if !known {
 		for _, at := range c.filter.shownContexts(e.Context) {
-			called = append(called, c.Calls(at.Path).String())
+			paths = append(paths, c.Calls(at.Path).String())
 		}
-		c.called[e.Context] = called
+		c.callerPaths[e.Context] = paths
 	}
 	subject := &condition.Subject{KeptEvent: e, Shown: router.Unreferred}
-	return slices.ContainsFunc(called, func(path string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
 		subject.Path = path
 		return c.where.Holds(subject)
 	})

@@ -17,9 +17,9 @@ func (l *Replication) Tells(link string) func(*model.KeptEvent) bool {
 	}
 	return func(e *model.KeptEvent) bool {
 		return slices.ContainsFunc(all, func(t *eventFilter) bool {
-			told := *e
-			told.Fields = slices.Clone(e.Fields) // copy, because t.allows rewrites the references in the fields
-			return t.allows(&told)
+			clone := *e
+			clone.Fields = slices.Clone(e.Fields) // copy, because t.allows rewrites the references in the fields
+			return t.allows(&clone)
 		})
 	}
 }

@@ -7,25 +7,25 @@ import (
 	"banyan/store"
 )
 
-// withinQuota waits until a tenant's quota has room, and cuts a request to it. Ranges keep their
-// newest numbers. What is left out is still missing afterwards, so it is late and not lost.
+// withinQuota waits until a tenant has quota left, and trims a request to fit it. Ranges keep their
+// newest numbers. What is left out is still missing afterwards, so it is delayed and not lost.
 func (r *Copying) withinQuota(ctx context.Context, wanted []model.EventRange, size int) ([]model.EventRange, int, error) {
 	if !r.ofTenant {
 		return wanted, size, nil
 	}
-	room, err := r.Links.Config.Quotas().AwaitEventQuota(ctx, r.Point.Path)
+	quota, err := r.Links.Config.Quotas().AwaitEventQuota(ctx, r.Point.Path)
 	if err != nil {
 		return nil, 0, err
 	}
 
-	size = int(min(uint64(size), max(min(room, 1<<20)<<10, minFetch))) // an event counts once for each KiB
+	size = int(min(uint64(size), max(min(quota, 1<<20)<<10, minFetch))) // an event counts once for each KiB
 	var cut []model.EventRange
 	for _, m := range wanted {
-		if room == 0 {
+		if quota == 0 {
 			break
 		}
-		m.First = m.Last - min(m.Last-m.First, room-1)
-		cut, room = append(cut, m), room-(m.Last-m.First+1)
+		m.First = m.Last - min(m.Last-m.First, quota-1)
+		cut, quota = append(cut, m), quota-(m.Last-m.First+1)
 	}
 	return cut, size, nil
 }
@@ -37,7 +37,7 @@ func (r *Copying) countCopied(pieces []store.Piece) {
 	}
 }
 
-// admitGap waits until a tenant's quota has room for a gap event, and counts it. A probe could
+// admitGap waits until a tenant has quota left for a gap event, and counts it. A probe could
 // otherwise fill the log by reporting losses.
 func (r *Copying) admitGap(ctx context.Context) error {
 	if !r.ofTenant {

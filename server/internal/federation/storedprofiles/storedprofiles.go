@@ -27,12 +27,13 @@ var schema = model.Schema{
 	Settings: []model.Setting{{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "The profile's YAML text."}},
 }
 
-type stored struct {
+// profileController validates stored profiles.
+type profileController struct {
 	controller.Passive
 	registry *profiles.Registry
 }
 
-func (s stored) Check(_ context.Context, p *controller.Proposal) error {
+func (s profileController) Check(_ context.Context, p *controller.Proposal) error {
 	switch {
 	case p.Op == controller.OpRemove:
 		return nil
@@ -56,13 +57,13 @@ func In(registry *profiles.Registry) func(controller.View) *profiles.Registry {
 	}
 }
 
-// Module registers the kind, and keeps the registry in step with its contexts. It calls report,
-// which must not block, with the profiles that a commit has changed, before that is confirmed.
+// Module registers the kind, and keeps the registry in sync with its contexts. Before a commit is
+// confirmed, it calls report with the names of the changed profiles. report must not block.
 func Module(env controller.Env, registry *profiles.Registry, report func(names []string)) controller.Module {
 	sources := map[model.Path]string{} // observers are called one at a time
 	return controller.Module{
 		Name:  "stored profiles",
-		Kinds: []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: stored{registry: registry}, Folder: Folder}}},
+		Kinds: []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: profileController{registry: registry}, Folder: Folder}}},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			var names []string
 			for i := range removed {

@@ -16,24 +16,25 @@ import (
 	"banyan/store"
 )
 
+// The default and maximum size of the first ring.
 const (
 	defaultFirst = 3
 	maxFirst     = 1000
 )
 
-// start begins a roll-out, or goes on with a running one of the same release.
-func (s *Service) start(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
+// start begins a roll-out, or continues a running one of the same release.
+func (s *Service) start(ctx context.Context, by access.Principal, args controller.Arguments) ([]model.Argument, error) {
 	first := int64(defaultFirst)
-	if !given["first"].IsNone() {
-		first = given["first"].Int64()
+	if !args["first"].IsNone() {
+		first = args["first"].Int64()
 	}
 	if first < 1 || first > maxFirst {
 		return nil, invalid.Input("", "first must be 1 to %d", maxFirst)
 	}
 
 	r, err := newRollout(order{
-		Signed: signedOf(given), ID: rand.Text(), Author: runas.Encode(s.Tree, by),
-		Sites: cmp.Or(given["sites"].Text(), "/**"), Tags: given["site_tags"].Text(), First: int(first),
+		Signed: signedOf(args), ID: rand.Text(), Author: runas.Encode(s.Tree, by),
+		Sites: cmp.Or(args["sites"].Text(), "/**"), Tags: args["site_tags"].Text(), First: int(first),
 	})
 	if err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func (s *Service) start(ctx context.Context, by access.Principal, given controll
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	changes := r.succeed(s.rollout)
+	changes := r.takeOver(s.rollout)
 	if err := s.commit(ctx, append(changes, record(recordOrder, r.order))...); err != nil {
 		return nil, err
 	}
@@ -59,12 +60,13 @@ func (s *Service) start(ctx context.Context, by access.Principal, given controll
 	s.rollout = r
 	s.offered.Store(r.manifest)
 	controller.Signal(s.wake)
-	return []model.Argument{named("version", r.manifest.Version), counted("sites", int64(matches))}, nil
+	return []model.Argument{stringArgument("version", r.manifest.Version), intArgument("sites", int64(matches))}, nil
 }
 
-// succeed takes over what still holds of the roll-out before, and returns the deletion of the rest. Repeating
-// a running one must not forget a trial or an unhealthy site, or it would widen the ring.
-func (r *rollout) succeed(before *rollout) (changes []store.Change) {
+// takeOver cancels the previous roll-out. If that was running with the same release, r inherits its
+// progress: forgetting a trial or an unhealthy site would widen the ring. Otherwise it returns the
+// changes that delete that progress.
+func (r *rollout) takeOver(before *rollout) (changes []store.Change) {
 	if before == nil {
 		return nil
 	}
@@ -74,11 +76,11 @@ func (r *rollout) succeed(before *rollout) (changes []store.Change) {
 	if repeats {
 		r.ID = before.ID
 	}
-	for key, at := range before.sites {
+	for key, target := range before.sites {
 		switch {
-		case !at.isRecorded():
+		case !target.isRecorded():
 		case repeats:
-			r.sites[key] = &site{progress: at.progress, answered: at.answered, began: at.began, settledAt: at.settledAt}
+			r.sites[key] = &site{progress: target.progress, answered: target.answered, began: target.began, settledAt: target.settledAt}
 		default:
 			changes = append(changes, store.DeleteRecord{Space: recordSpace, Key: key})
 		}
@@ -100,7 +102,7 @@ func (s *Service) stop(ctx context.Context, _ access.Principal, _ controller.Arg
 	return nil, s.commit(ctx, record(recordOrder, s.rollout.order))
 }
 
-func (s *Service) status(ctx context.Context, who access.Principal, given controller.Arguments) ([]model.Argument, error) {
+func (s *Service) status(ctx context.Context, who access.Principal, args controller.Arguments) ([]model.Argument, error) {
 	if err := s.Tree.AwaitLoaded(ctx); err != nil {
 		return nil, err
 	}
@@ -113,34 +115,35 @@ func (s *Service) status(ctx context.Context, who access.Principal, given contro
 	defer s.mu.Unlock()
 	var version, stopped string
 	if r := s.rollout; r != nil {
-		version, stopped = r.manifest.Version, s.obstacle(r)
-		s.list(r)
-		for _, at := range r.matched {
-			if controller.Sees(s.Router.Decider(), who, &at.System) {
+		version, stopped = r.manifest.Version, s.stopReason(r)
+		s.refreshSites(r)
+		for _, target := range r.matched {
+			if controller.Sees(s.Router.Decider(), who, &target.System) {
 				table.Rows = append(table.Rows, []model.Value{
-					model.String(at.Root.String()), model.String(at.Name), model.String(s.Fleet.VersionOf(who, &at.Site)),
-					model.String(at.State), model.String(s.detailOf(at, stopped != "")),
+					model.String(target.Root.String()), model.String(target.Name), model.String(s.Fleet.VersionOf(who, &target.Site)),
+					model.String(target.State), model.String(s.detailOf(target, stopped != "")),
 				})
 			}
 		}
 	}
-	return append(fleet.Paged("sites", table, given), named("version", version), named("stopped", stopped)), nil
+	return append(fleet.Paged("sites", table, args), stringArgument("version", version), stringArgument("stopped", stopped)), nil
 }
 
-func (s *Service) detailOf(at *site, stopped bool) string {
-	switch offline := s.Fleet.IsOffline(&at.Site); {
-	case at.hasFailed(), at.State == stateRefused:
-		return at.Detail
-	case at.State == stateUpgraded:
-		return s.ailmentOf(at)
-	case at.State == stateTrial && offline:
+// detailOf returns the text of a site's detail column in the status table.
+func (s *Service) detailOf(target *site, stopped bool) string {
+	switch offline := s.Fleet.IsOffline(&target.Site); {
+	case target.hasFailed(), target.State == stateRefused:
+		return target.Detail
+	case target.State == stateUpgraded:
+		return s.healthProblem(target)
+	case target.State == stateTrial && offline:
 		return "it is restarting, or has not linked again"
-	case at.State == stateTrial && !at.began.IsZero():
-		return fmt.Sprintf("for %d min; %s", int(time.Since(at.began).Minutes()), cmp.Or(at.Detail, "it is restarting"))
-	case at.State != stateTrial && stopped:
+	case target.State == stateTrial && !target.began.IsZero():
+		return fmt.Sprintf("for %d min; %s", int(time.Since(target.began).Minutes()), cmp.Or(target.Detail, "it is restarting"))
+	case target.State != stateTrial && stopped:
 		return "the roll-out has stopped"
 	case offline:
 		return "it is offline, and catches up when it is back"
 	}
-	return at.Detail
+	return target.Detail
 }

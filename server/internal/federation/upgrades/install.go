@@ -26,32 +26,32 @@ type offer struct {
 	release.Signed
 	rollout string
 
-	// consider fills in the rest.
+	// evaluateOffer fills in the rest.
 	version string
 	program release.Program
 	before  release.State
 }
 
-func signedOf(given controller.Arguments) release.Signed {
-	return release.Signed{Manifest: given["manifest"].Text(), Signature: given["signature"].Text()}
+func signedOf(args controller.Arguments) release.Signed {
+	return release.Signed{Manifest: args["manifest"].Text(), Signature: args["signature"].Text()}
 }
 
-func offerOf(given controller.Arguments) *offer {
-	return &offer{Signed: signedOf(given), rollout: controller.Clip(given["rollout"].Text(), 100)}
+func offerOf(args controller.Arguments) *offer {
+	return &offer{Signed: signedOf(args), rollout: controller.Clip(args["rollout"].Text(), 100)}
 }
 
 func answer(state, detail string) []model.Argument {
-	return []model.Argument{named("state", state), named("detail", detail), named("platform", release.Platform)}
+	return []model.Argument{stringArgument("state", state), stringArgument("detail", detail), stringArgument("platform", release.Platform)}
 }
 
-func (s *Service) check(_ context.Context, _ access.Principal, given controller.Arguments) ([]model.Argument, error) {
+func (s *Service) check(_ context.Context, _ access.Principal, args controller.Arguments) ([]model.Argument, error) {
 	s.installing.Lock()
 	defer s.installing.Unlock()
-	return answer(s.consider(offerOf(given))), nil
+	return answer(s.evaluateOffer(offerOf(args))), nil
 }
 
-// consider says where this node stands with an offer.
-func (s *Service) consider(o *offer) (state, detail string) {
+// evaluateOffer returns this node's state for an offered release, and the reason.
+func (s *Service) evaluateOffer(o *offer) (state, detail string) {
 	m, err := o.Parse()
 	switch {
 	case err != nil:
@@ -99,12 +99,13 @@ func (s *Service) consider(o *offer) (state, detail string) {
 	return stateReady, ""
 }
 
-func (s *Service) install(_ context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
+// install unpacks an offered release, and has the node restart with it on trial.
+func (s *Service) install(_ context.Context, by access.Principal, args controller.Arguments) ([]model.Argument, error) {
 	s.installing.Lock()
 	defer s.installing.Unlock()
 
-	o := offerOf(given)
-	if state, detail := s.consider(o); state != stateReady {
+	o := offerOf(args)
+	if state, detail := s.evaluateOffer(o); state != stateReady {
 		return answer(state, detail), nil
 	}
 	if !s.files.Has(o.program.Gzip) {
@@ -166,7 +167,7 @@ func (s *Service) awaitRestart(ctx context.Context) error {
 			linked := s.linkedRoles()
 			s.Host.Report(!slices.ContainsFunc(s.Host.Trial.Roles, func(role string) bool { return !slices.Contains(linked, role) }))
 		case <-s.installed:
-			if backoff.Sleep(ctx, time.Second) { // for the answer to the call
+			if backoff.Sleep(ctx, time.Second) { // lets the response to the install call go out
 				s.restart()
 			}
 		case <-s.Host.Ended:

@@ -12,7 +12,8 @@ import (
 	"banyan/store"
 )
 
-// The records: the order, and the progress of each site that has begun a trial or has the version.
+// A roll-out is stored as one record for the order, and one for each site that has begun a trial or
+// has the version.
 const (
 	recordSpace = "rollout"
 	recordOrder = "order"
@@ -28,7 +29,7 @@ type order struct {
 	Tags    string `json:"tags"`
 	First   int    `json:"first"`
 	Stopped string `json:"stopped,omitempty"` // the reason
-	// Failed is the /system of the site whose trial has stopped it, or the root.
+	// Failed is the /system of the site whose failed trial stopped the roll-out, or the root if none.
 	Failed model.Path `json:"failed,omitzero"`
 }
 
@@ -46,17 +47,18 @@ type rollout struct {
 	listAt  time.Time
 }
 
-// progress is how far a site has come.
+// progress is the stored state of a site's upgrade.
 type progress struct {
 	State    string `json:"state"`
 	Detail   string `json:"detail,omitempty"`
 	Platform string `json:"platform"`
-	Down     int    `json:"down"` // before its upgrade
+	Down     int    `json:"down"` // devices and links that were down before its upgrade
 }
 
 func (p *progress) hasFailed() bool { return p.State == stateRolledBack || p.State == stateMissing }
 
-// isRecorded reports whether the state must outlast a restart. The site can be asked for the others.
+// isRecorded reports whether the state must be stored to survive a restart. For other states, the
+// site can be asked again.
 func (p *progress) isRecorded() bool {
 	return p.State == stateTrial || p.State == stateUpgraded || p.hasFailed()
 }
@@ -67,10 +69,10 @@ type site struct {
 	progress
 
 	cancel    context.CancelFunc // of the worker that is talking to it, or nil
-	askAt     time.Time          // zero until it has been asked
-	answered  time.Time
-	began     time.Time // its trial
-	settledAt time.Time // when its health can be judged after its last restart
+	pollAt    time.Time          // zero until it has been asked
+	answered  time.Time          // when it last answered
+	began     time.Time          // when its trial began
+	settledAt time.Time          // when its health can be judged after its last restart
 }
 
 func siteKey(node model.NodeID) string { return sitePrefix + node.String() }
@@ -87,11 +89,11 @@ func newRollout(o order) (r *rollout, err error) {
 	return r, err
 }
 
-// cancelWorkers leaves each site's state as it is.
+// cancelWorkers cancels all workers, without changing the state of any site.
 func (r *rollout) cancelWorkers() {
-	for _, at := range r.sites {
-		if at.cancel != nil {
-			at.cancel()
+	for _, target := range r.sites {
+		if target.cancel != nil {
+			target.cancel()
 		}
 	}
 }
@@ -130,26 +132,26 @@ func (s *Service) commit(ctx context.Context, changes ...store.Change) error {
 }
 
 // advance stores a site's progress, and stops the roll-out if it has failed. s.mu must be held.
-func (s *Service) advance(ctx context.Context, r *rollout, at *site, next progress) error {
+func (s *Service) advance(ctx context.Context, r *rollout, target *site, next progress) error {
 	var changes []store.Change
 	switch {
 	case r != s.rollout:
 		return context.Canceled
-	case next == at.progress:
+	case next == target.progress:
 		return nil
 	case next.isRecorded():
-		changes = append(changes, record(siteKey(at.Node), next))
-	case at.isRecorded():
-		changes = append(changes, store.DeleteRecord{Space: recordSpace, Key: siteKey(at.Node)})
+		changes = append(changes, record(siteKey(target.Node), next))
+	case target.isRecorded():
+		changes = append(changes, store.DeleteRecord{Space: recordSpace, Key: siteKey(target.Node)})
 	}
 
-	if next.hasFailed() && r.Stopped == "" { // also if that cannot be stored
-		r.Stopped = "a site has failed its trial, because " + next.Detail // its readers may not see which
-		r.Failed = at.System.Path
+	if next.hasFailed() && r.Stopped == "" { // stop even if the commit below fails
+		r.Stopped = "a site has failed its trial, because " + next.Detail // omits the site, which readers may not be allowed to see
+		r.Failed = target.System.Path
 		r.cancelWorkers()
 	}
 	if next.hasFailed() {
-		s.Log.Warn("a site has failed its trial", "site", at.Root, "version", r.manifest.Version, "cause", next.Detail)
+		s.Log.Warn("a site has failed its trial", "site", target.Root, "version", r.manifest.Version, "cause", next.Detail)
 		changes = append(changes, record(recordOrder, r.order))
 	}
 	if err := s.commit(ctx, changes...); err != nil {
@@ -157,11 +159,11 @@ func (s *Service) advance(ctx context.Context, r *rollout, at *site, next progre
 	}
 
 	switch {
-	case next.State == stateTrial && at.State != stateTrial:
-		at.began, at.answered = time.Now(), time.Now()
-	case next.State == stateUpgraded && at.State == stateTrial:
-		at.settledAt = time.Now().Add(min(settleTime, time.Since(at.began)))
+	case next.State == stateTrial && target.State != stateTrial:
+		target.began, target.answered = time.Now(), time.Now()
+	case next.State == stateUpgraded && target.State == stateTrial:
+		target.settledAt = time.Now().Add(min(settleTime, time.Since(target.began)))
 	}
-	at.progress = next
+	target.progress = next
 	return nil
 }

@@ -34,9 +34,9 @@ func (s *Service) run(ctx context.Context) error {
 		s.mu.Lock()
 		if r := s.rollout; r != nil {
 			again = time.After(passEvery)
-			s.pass(ctx, r, &workers)
+			s.runPass(ctx, r, &workers)
 			s.failed.Store(r.Failed)
-			if why := s.obstacle(r); why != "" && why != stoppedByUser {
+			if why := s.stopReason(r); why != "" && why != stoppedByUser {
 				problem = fmt.Sprintf("the roll-out of %s has stopped: %s (Fleet in the console, or banyan fleet upgrade, shows the sites)", r.manifest.Version, why)
 			}
 		}
@@ -55,24 +55,26 @@ func (s *Service) run(ctx context.Context) error {
 	return nil
 }
 
-// obstacle says why no further site may begin, or is empty.
-func (s *Service) obstacle(r *rollout) string {
+// stopReason says why no further site may begin its upgrade. It returns "" if they may.
+func (s *Service) stopReason(r *rollout) string {
 	switch {
 	case r.Stopped != "":
 		return r.Stopped
 	case !s.hasAuthor(r):
 		return "the user who started it no longer has the right"
-	case slices.ContainsFunc(r.matched, func(at *site) bool { return at.State == stateReady }) && s.missingFile(r) != "":
+	case slices.ContainsFunc(r.matched, func(target *site) bool { return target.State == stateReady }) && s.missingFile(r) != "":
 		return "this machine does not have the release's files, so start it again"
 	}
 	return ""
 }
 
+// hasAuthor reports whether the user who started a roll-out still has the right to run it.
 func (s *Service) hasAuthor(r *rollout) bool {
 	d := s.Router.Decider()
 	return r.author.Present(s.Tree, d, controller.SystemPath, controller.KindNode) && Screen(d, r.author.Principal, functionStart) == nil
 }
 
+// missingFile returns the name of a program of the release that this node lacks, or "".
 func (s *Service) missingFile(r *rollout) string {
 	for _, p := range r.manifest.Programs {
 		if !s.files.Has(p.Gzip) {
@@ -82,8 +84,9 @@ func (s *Service) missingFile(r *rollout) string {
 	return ""
 }
 
-// list finds the sites again if that is due. It walks the tree, and so takes at most 1 % of the time.
-func (s *Service) list(r *rollout) {
+// refreshSites lists the matching sites again if that is due. That walks the tree, so it is
+// throttled to 1 % of the time.
+func (s *Service) refreshSites(r *rollout) {
 	began := time.Now()
 	if began.Before(r.listAt) {
 		return
@@ -101,111 +104,114 @@ func (s *Service) list(r *rollout) {
 	r.listAt = time.Now().Add(max(time.Second, 100*time.Since(began)))
 }
 
-// pass asks the sites that are due, and admits those whose turn has come.
-func (s *Service) pass(ctx context.Context, r *rollout, workers *sync.WaitGroup) {
+// runPass polls the sites that are due, and starts the upgrades that the ring allows.
+func (s *Service) runPass(ctx context.Context, r *rollout, workers *sync.WaitGroup) {
 	if !s.hasAuthor(r) {
 		return
 	}
-	s.list(r)
+	s.refreshSites(r)
 
-	asking := countOf(r.matched, func(at *site) bool { return at.cancel != nil && at.State != stateSending })
-	for _, at := range r.matched {
-		if at.State == stateTrial && time.Since(at.answered) > missingAfter {
-			next := at.progress
+	asking := countOf(r.matched, func(target *site) bool { return target.cancel != nil && target.State != stateSending })
+	for _, target := range r.matched {
+		if target.State == stateTrial && time.Since(target.answered) > missingAfter {
+			next := target.progress
 			next.State, next.Detail = stateMissing, "it has not answered for 30 minutes of its trial"
-			_ = s.advance(ctx, r, at, next) // the next pass tries again
+			_ = s.advance(ctx, r, target, next) // the next pass tries again
 		}
-		if s.isDue(r, at) && asking < maxWorkers {
+		if s.isDue(r, target) && asking < maxWorkers {
 			asking++
-			s.startWorker(ctx, r, at, workers, (*worker).ask)
+			s.startWorker(ctx, r, target, workers, (*worker).ask)
 		}
 	}
 
 	// A site that has not answered yet may be on trial.
-	unasked := slices.ContainsFunc(r.matched, func(at *site) bool { return at.cancel != nil && at.askAt.IsZero() })
-	if !unasked && s.obstacle(r) == "" {
+	unasked := slices.ContainsFunc(r.matched, func(target *site) bool { return target.cancel != nil && target.pollAt.IsZero() })
+	if !unasked && s.stopReason(r) == "" {
 		s.admit(ctx, r, workers)
 	}
 }
 
-func (s *Service) isDue(r *rollout, at *site) bool {
-	if s.Fleet.IsOffline(&at.Site) {
-		at.askAt = time.Time{} // it may come back with another key or version
+// isDue reports whether a site should be polled now.
+func (s *Service) isDue(r *rollout, target *site) bool {
+	if s.Fleet.IsOffline(&target.Site) {
+		target.pollAt = time.Time{} // it may come back with another key or version
 		return false
 	}
 
 	switch {
-	case at.cancel != nil, time.Now().Before(at.askAt):
+	case target.cancel != nil, time.Now().Before(target.pollAt):
 		return false
-	case at.State == stateTrial, at.State == stateMissing:
+	case target.State == stateTrial, target.State == stateMissing:
 		return true
-	case at.State == stateUpgraded:
-		return s.Fleet.VersionOf(r.author.Principal, &at.Site) != r.manifest.Version
+	case target.State == stateUpgraded:
+		return s.Fleet.VersionOf(r.author.Principal, &target.Site) != r.manifest.Version
 	}
-	return r.Stopped == "" && (at.State == statePending || at.State == stateRefused)
+	return r.Stopped == "" && (target.State == statePending || target.State == stateRefused)
 }
 
-// admit begins with the sites that are furthest away, because a region's failure would cut off those below it.
+// admit starts the upgrades that the ring allows. It begins with the sites that are furthest away,
+// because a region's failure would cut off those below it.
 func (s *Service) admit(ctx context.Context, r *rollout, workers *sync.WaitGroup) {
 	tallies := map[string]rings.Tally{}
 	var ready []*site
-	for _, at := range r.matched {
-		t := tallies[at.Platform]
+	for _, target := range r.matched {
+		t := tallies[target.Platform]
 		switch {
-		case at.State == stateSending, at.State == stateTrial, time.Now().Before(at.settledAt):
+		case target.State == stateSending, target.State == stateTrial, time.Now().Before(target.settledAt):
 			t.UnderWay++
-		case at.State == stateUpgraded && s.ailmentOf(at) != "":
+		case target.State == stateUpgraded && s.healthProblem(target) != "":
 			t.Unhealthy++
-		case at.State == stateUpgraded:
+		case target.State == stateUpgraded:
 			t.Healthy++
-		case at.State == stateReady && at.cancel == nil && !s.Fleet.IsOffline(&at.Site):
-			ready = append(ready, at)
+		case target.State == stateReady && target.cancel == nil && !s.Fleet.IsOffline(&target.Site):
+			ready = append(ready, target)
 		}
-		tallies[at.Platform] = t
+		tallies[target.Platform] = t
 	}
 	slices.SortStableFunc(ready, func(a, b *site) int { return cmp.Compare(len(b.System.Route), len(a.System.Route)) })
 
-	sending := countOf(r.matched, func(at *site) bool { return at.State == stateSending })
-	for _, at := range ready {
-		t := tallies[at.Platform]
-		at.Detail = cmp.Or(t.Admits(r.First), r.conflictOf(at))
-		if at.Detail != "" || sending >= maxWorkers {
+	sending := countOf(r.matched, func(target *site) bool { return target.State == stateSending })
+	for _, target := range ready {
+		t := tallies[target.Platform]
+		target.Detail = cmp.Or(t.Admits(r.First), r.conflictOf(target))
+		if target.Detail != "" || sending >= maxWorkers {
 			continue
 		}
 
 		sending++
 		t.UnderWay++
-		tallies[at.Platform] = t
-		at.State = stateSending
-		s.startWorker(ctx, r, at, workers, (*worker).upgrade)
+		tallies[target.Platform] = t
+		target.State = stateSending
+		s.startWorker(ctx, r, target, workers, (*worker).upgrade)
 	}
 }
 
-// conflictOf keeps a region and its sites from being on trial together, where one would fail the other.
-func (r *rollout) conflictOf(at *site) string {
+// conflictOf says why a site must wait for another node, or returns "". A region and its sites must
+// not be on trial together, because the restart of one would fail the trial of the other.
+func (r *rollout) conflictOf(target *site) string {
 	for _, other := range r.matched {
 		underWay := other.State == stateSending || other.State == stateTrial
-		if underWay && (at.Root.Contains(other.Root) || other.Root.Contains(at.Root)) {
+		if underWay && (target.Root.Contains(other.Root) || other.Root.Contains(target.Root)) {
 			return "a node above or below it is being upgraded"
 		}
 	}
 	return ""
 }
 
-// ailmentOf says why an upgraded site is not healthy, or is empty.
-func (s *Service) ailmentOf(at *site) string {
+// healthProblem says why an upgraded site is not healthy. It returns "" if it is.
+func (s *Service) healthProblem(target *site) string {
 	switch {
-	case s.Fleet.IsOffline(&at.Site):
+	case s.Fleet.IsOffline(&target.Site):
 		return "it is offline"
-	case at.DownNow > at.Down:
+	case target.DownNow > target.Down:
 		return "more of its devices or links are down than before"
 	}
 	return ""
 }
 
 func countOf(all []*site, counts func(*site) bool) (n int) {
-	for _, at := range all {
-		if counts(at) {
+	for _, target := range all {
+		if counts(target) {
 			n++
 		}
 	}

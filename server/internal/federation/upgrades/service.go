@@ -19,27 +19,27 @@ import (
 	"banyan/server/internal/federation/upgrades/files"
 )
 
-// Config is what the module needs of a node.
+// Config holds the module's dependencies.
 type Config struct {
 	controller.Env
 	Router      *router.Router
 	Links       *links.Links
 	Fleet       *fleet.Fleet
 	Keys        string        // upgrades.keys of the configuration file
-	TrialLength time.Duration // its upgrades.trial
+	TrialLength time.Duration // upgrades.trial of the configuration file
 	Host        *release.Host // nil unless `banyan serve` runs the node
 }
 
-// Service is the module.
+// Service runs roll-outs, and installs the releases that this node is offered.
 type Service struct {
 	Config
 	folder release.Folder
 	files  *files.Store
 
 	installing sync.Mutex    // guards the folder's programs and state
-	installed  chan struct{} // the node is to restart
+	installed  chan struct{} // signals that the node is to restart
 
-	wake      chan struct{} // the roll-out's loop
+	wake      chan struct{} // wakes the roll-out's loop
 	receivers sync.Map      // a mutex for each node that is sent files, by its ID
 	offered   atomic.Pointer[release.Manifest]
 	failed    atomic.Value // the path that FailedSite returns; stored before the problem is published
@@ -48,7 +48,7 @@ type Service struct {
 	rollout *rollout   // nil before the first
 }
 
-// New makes the module.
+// New returns the service.
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("upgrades")
 	cfg.Host = cmp.Or(cfg.Host, &release.Host{Refusal: "it is not run by `banyan serve`"})
@@ -57,7 +57,7 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// Module registers it with a node.
+// Module returns the module that registers the service with a node.
 func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "upgrades", Start: s.load,
@@ -73,8 +73,8 @@ func (s *Service) Calls() map[string]controller.SystemCall {
 	}
 }
 
-// Screen refuses the functions that upgrade any node to this node's confined users. A site cannot do so
-// itself, because its export gives the same right to all users above it.
+// Screen denies the upgrade functions to this node's users unless they administer everything. A site
+// cannot enforce that itself, because its export gives the same right to all users above it.
 func Screen(d *access.Decider, who access.Principal, function string) error {
 	switch function {
 	case functionStart, functionStop, functionCheck, functionReceive, functionForward, functionInstall:
@@ -92,6 +92,7 @@ func (s *Service) FailedSite() (system model.Path, found bool) {
 	return system, !system.IsRoot()
 }
 
+// isOffered reports whether a checksum belongs to a program of the latest roll-out.
 func (s *Service) isOffered(sum string) bool {
 	if m := s.offered.Load(); m != nil {
 		for _, p := range m.Programs {
@@ -111,10 +112,10 @@ func (s *Service) call(ctx context.Context, who access.Principal, system model.P
 	return controller.ArgumentsOf(done.Results), err
 }
 
-func named(name, value string) model.Argument {
+func stringArgument(name, value string) model.Argument {
 	return model.Argument{Name: name, Value: model.String(value)}
 }
 
-func counted(name string, value int64) model.Argument {
+func intArgument(name string, value int64) model.Argument {
 	return model.Argument{Name: name, Value: model.Int64(value)}
 }

@@ -15,41 +15,43 @@ import (
 	"banyan/tree"
 )
 
-func digestOf(given controller.Arguments) release.Digest {
-	return release.Digest{Size: given["size"].Int64(), SHA256: given["sha256"].Text()}
+func digestOf(args controller.Arguments) release.Digest {
+	return release.Digest{Size: args["size"].Int64(), SHA256: args["sha256"].Text()}
 }
 
 func fileArguments(d release.Digest, more ...model.Argument) []model.Argument {
-	return append(more, named("sha256", d.SHA256), counted("size", d.Size))
+	return append(more, stringArgument("sha256", d.SHA256), intArgument("size", d.Size))
 }
 
 // receive stores files for this node, or for the sites below it.
-func (s *Service) receive(_ context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
+func (s *Service) receive(_ context.Context, by access.Principal, args controller.Arguments) ([]model.Argument, error) {
 	if by.Link != "" && s.Keys == "" && !s.isRelay() {
 		return nil, model.Errorf(model.KindUnsupported, notOptedIn)
 	}
-	has, err := s.files.Receive(digestOf(given), given["offset"].Int64(), given["chunk"].Bytes())
-	return []model.Argument{counted("received", has)}, err
+	has, err := s.files.Receive(digestOf(args), args["offset"].Int64(), args["chunk"].Bytes())
+	return []model.Argument{intArgument("received", has)}, err
 }
 
-// isRelay reports whether the node stores files without having opted in. The exports of an earlier release did not grant that.
+// isRelay reports whether the node stores files for the sites below it without having opted in. The
+// exports of an earlier release did not grant that.
 func (s *Service) isRelay() bool {
 	return !s.Releases.Keeps(releases.UpgradeRelay) && slices.Contains(s.linkedRoles(), pki.RoleConsumer.String())
 }
 
-// forward acts with the caller's rights, so it reaches only what the caller could send to directly.
-func (s *Service) forward(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
-	to, err := model.ParsePath(given["to"].Text())
+// forward sends a stored file to a node below. It acts with the caller's rights, so it reaches only
+// nodes that the caller could send to directly.
+func (s *Service) forward(ctx context.Context, by access.Principal, args controller.Arguments) ([]model.Argument, error) {
+	to, err := model.ParsePath(args["to"].Text())
 	if err != nil {
 		return nil, err
 	}
-	has, err := s.send(ctx, by, digestOf(given), to)
-	return []model.Argument{counted("received", has)}, err
+	has, err := s.send(ctx, by, digestOf(args), to)
+	return []model.Argument{intArgument("received", has)}, err
 }
 
 func (s *Service) send(ctx context.Context, who access.Principal, d release.Digest, to model.Path) (int64, error) {
 	return s.files.Send(d, func(offset int64, chunk []byte) (int64, error) {
-		arguments := fileArguments(d, counted("offset", offset), model.Argument{Name: "chunk", Value: model.Bytes(chunk)})
+		arguments := fileArguments(d, intArgument("offset", offset), model.Argument{Name: "chunk", Value: model.Bytes(chunk)})
 		results, err := s.call(ctx, who, to, functionReceive, arguments)
 		return results["received"].Int64(), err
 	})
@@ -63,7 +65,7 @@ type delivery struct {
 	progress func(node string, percent int64)
 }
 
-func (d *delivery) to(ctx context.Context, system *tree.Context) error {
+func (d *delivery) deliver(ctx context.Context, system *tree.Context) error {
 	from := model.Root
 	for _, relay := range d.relaysOf(system) {
 		switch err := d.hop(ctx, from, &relay); {
@@ -80,9 +82,9 @@ func (d *delivery) to(ctx context.Context, system *tree.Context) error {
 
 // relaysOf returns the /system of the nodes between this one and a site, nearest first.
 func (s *Service) relaysOf(system *tree.Context) (relays []tree.Context) {
-	for at := system.Path.Parent().Parent(); !at.IsRoot(); at = at.Parent() {
-		c, there := s.Tree.Lookup(systemAt(at))
-		if !there || controller.Own(&c) || c.Schema.FunctionIndex(functionForward) < 0 {
+	for target := system.Path.Parent().Parent(); !target.IsRoot(); target = target.Parent() {
+		c, exists := s.Tree.Lookup(systemAt(target))
+		if !exists || controller.Own(&c) || c.Schema.FunctionIndex(functionForward) < 0 {
 			continue
 		}
 		if len(c.Route) < len(system.Route) && slices.Equal(c.Route, system.Route[:len(c.Route)]) {
@@ -98,7 +100,7 @@ func systemAt(root model.Path) model.Path {
 	return path
 }
 
-// hop has the node that is mounted at from, or this one, send the file.
+// hop transfers the file from the node that is mounted at from. The root stands for this node.
 func (d *delivery) hop(ctx context.Context, from model.Path, to *tree.Context) error {
 	receiver := to.Route[len(to.Route)-1]
 	stored, _ := d.receivers.LoadOrStore(receiver.Node, new(sync.Mutex))
@@ -107,7 +109,7 @@ func (d *delivery) hop(ctx context.Context, from model.Path, to *tree.Context) e
 	defer sending.Unlock()
 
 	for had := int64(0); had != d.file.Size; {
-		has, err := d.turn(ctx, from, to.Path)
+		has, err := d.sendSome(ctx, from, to.Path)
 		if err != nil {
 			return err
 		}
@@ -120,11 +122,12 @@ func (d *delivery) hop(ctx context.Context, from model.Path, to *tree.Context) e
 	return nil
 }
 
-func (d *delivery) turn(ctx context.Context, from, to model.Path) (int64, error) {
+// sendSome continues the transfer for some seconds, and returns how many bytes the receiver has.
+func (d *delivery) sendSome(ctx context.Context, from, to model.Path) (int64, error) {
 	if from.IsRoot() {
 		return d.send(ctx, d.who, d.file, to)
 	}
-	below := named("to", strings.TrimPrefix(to.String(), from.String()))
+	below := stringArgument("to", strings.TrimPrefix(to.String(), from.String()))
 	results, err := d.call(ctx, d.who, systemAt(from), functionForward, fileArguments(d.file, below))
 	return results["received"].Int64(), err
 }

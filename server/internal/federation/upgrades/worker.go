@@ -16,27 +16,28 @@ import (
 
 const (
 	callTimeout = time.Minute
-	// askSoon is the least time between two questions to a site, and askLater that after a refusal.
-	askSoon   = 3 * time.Second
-	askLater  = time.Hour
-	maxDetail = 500
+	// minPollInterval is the minimum time between two polls of a site. slowPollInterval applies once
+	// it has refused or is upgraded.
+	minPollInterval  = 3 * time.Second
+	slowPollInterval = time.Hour
+	maxDetail        = 500
 )
 
 // worker talks to one site, without holding the lock.
 type worker struct {
 	*Service
 	r      *rollout
-	at     *site
+	target *site
 	system tree.Context
 }
 
 // reply is a site's answer to an offer.
 type reply struct{ state, detail, platform string }
 
-func (s *Service) startWorker(ctx context.Context, r *rollout, at *site, workers *sync.WaitGroup, job func(*worker, context.Context) (reply, error)) {
-	w := &worker{s, r, at, at.System}
+func (s *Service) startWorker(ctx context.Context, r *rollout, target *site, workers *sync.WaitGroup, job func(*worker, context.Context) (reply, error)) {
+	w := &worker{s, r, target, target.System}
 	ctx, cancel := context.WithCancel(ctx)
-	at.cancel = cancel
+	target.cancel = cancel
 	workers.Go(func() {
 		defer controller.Signal(s.wake)
 		defer cancel()
@@ -56,7 +57,7 @@ func (w *worker) ask(ctx context.Context) (reply, error) {
 }
 
 func (w *worker) offer(ctx context.Context, function string) (reply, error) {
-	arguments := []model.Argument{named("manifest", w.r.Manifest), named("signature", w.r.Signature), named("rollout", w.r.ID)}
+	arguments := []model.Argument{stringArgument("manifest", w.r.Manifest), stringArgument("signature", w.r.Signature), stringArgument("rollout", w.r.ID)}
 	results, err := w.call(ctx, w.r.author.Principal, w.system.Path, function, arguments)
 	got := reply{results["state"].Text(), results["detail"].Text(), controller.Clip(results["platform"].Text(), 100)}
 	if err == nil && !slices.Contains([]string{stateReady, stateTrial, stateUpgraded, stateRefused, stateRolledBack}, got.state) {
@@ -72,7 +73,7 @@ func (w *worker) upgrade(ctx context.Context) (reply, error) {
 	}
 
 	d := &delivery{w.Service, w.r.author.Principal, w.r.manifest.Programs[got.platform].Gzip, w.showProgress}
-	if err := d.to(ctx, &w.system); err != nil {
+	if err := d.deliver(ctx, &w.system); err != nil {
 		return got, err
 	}
 	if err := w.recordTrial(ctx, got.platform); err != nil {
@@ -84,57 +85,59 @@ func (w *worker) upgrade(ctx context.Context) (reply, error) {
 func (w *worker) showProgress(node string, percent int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.at.Detail = fmt.Sprintf("%d %% of the program is at %s", percent, node)
+	w.target.Detail = fmt.Sprintf("%d %% of the program is at %s", percent, node)
 }
 
-// recordTrial comes first, so that a site which never answers again keeps its place in the ring.
+// recordTrial stores the trial before the install call, so that a site which never answers again
+// keeps its place in the ring.
 func (w *worker) recordTrial(ctx context.Context, platform string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return w.advance(ctx, w.r, w.at, progress{State: stateTrial, Platform: platform, Down: w.at.DownNow})
+	return w.advance(ctx, w.r, w.target, progress{State: stateTrial, Platform: platform, Down: w.target.DownNow})
 }
 
+// finish stores the outcome of the worker's job, and schedules the site's next poll.
 func (w *worker) finish(ctx context.Context, got reply, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	at, next := w.at, w.at.progress
+	target, next := w.target, w.target.progress
 	switch {
 	case err == nil:
-		at.answered = time.Now()
+		target.answered = time.Now()
 		next.State = got.state
 		next.Detail = got.detail
 		next.Platform = got.platform
-	case at.isRecorded(): // only the site can say that this has changed
+	case target.isRecorded(): // only the site can say that this has changed
 	case isTransient(err):
 		next.State, next.Detail = statePending, "it will be tried again: "+err.Error()
 	default:
 		next.State, next.Detail = stateRefused, err.Error()
 	}
 	next.Detail = controller.Clip(next.Detail, maxDetail)
-	if !at.isRecorded() {
-		next.Down = at.DownNow
+	if !target.isRecorded() {
+		next.Down = target.DownNow
 	}
 
-	if w.advance(ctx, w.r, at, next) != nil && !at.isRecorded() {
-		at.State = statePending
+	if w.advance(ctx, w.r, target, next) != nil && !target.isRecorded() {
+		target.State = statePending
 	}
-	at.cancel = nil
-	at.askAt = time.Now().Add(at.pause())
+	target.cancel = nil
+	target.pollAt = time.Now().Add(target.pollInterval())
 }
 
-// pause is the time until the next question. A site is also asked whenever it comes back.
-func (at *site) pause() time.Duration {
-	switch at.State {
+// pollInterval returns the time until the next poll. A site is also polled whenever it reconnects.
+func (target *site) pollInterval() time.Duration {
+	switch target.State {
 	case stateRefused, stateUpgraded:
-		return askLater
+		return slowPollInterval
 	case stateTrial:
-		return askSoon + min(time.Since(at.began)/20, 15*time.Second)
+		return minPollInterval + min(time.Since(target.began)/20, 15*time.Second)
 	}
-	return askSoon
+	return minPollInterval
 }
 
 func isTransient(err error) bool {

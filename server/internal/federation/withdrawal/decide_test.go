@@ -57,11 +57,11 @@ func TestOnlyWhatWasTakenBackIsWithdrawn(t *testing.T) {
 		if c.livesAt != "" {
 			live.Apply([]tree.Put{{ID: id, Path: model.MustPath(c.livesAt), Schema: schema}}, nil)
 		}
-		g := granted{self: id.Node}
+		g := grantHistory{self: id.Node}
 		if c.now != "" {
-			g.now = []view{viewOf(t, c.now)}
+			g.current = []view{viewOf(t, c.now)}
 		}
-		g.ever = append([]view{viewOf(t, c.before)}, g.now...)
+		g.versions = append([]view{viewOf(t, c.before)}, g.current...)
 		got, _ := g.decide(live, Entry{Path: model.MustPath(c.stored), Context: id, Kind: "pump", Name: "flow", Sort: model.EntryVariable})
 		if got.Withdrawn() != c.withdrawn || got.State == Purged {
 			t.Errorf("%s: %v", c.name, got)
@@ -71,18 +71,18 @@ func TestOnlyWhatWasTakenBackIsWithdrawn(t *testing.T) {
 
 // grantedAfter compiles the versions of an export, of which the last is current. "purge" marks those
 // before the one that it follows.
-func grantedAfter(t *testing.T, steps string) *granted {
-	g := &granted{self: model.NodeID{1}}
+func grantedAfter(t *testing.T, steps string) *grantHistory {
+	g := &grantHistory{self: model.NodeID{1}}
 	for step := range strings.SplitSeq(steps, ", ") {
 		if step == "purge" {
-			g.purged, g.sincePurge = true, g.now
+			g.purged, g.sincePurge = true, g.current
 			continue
 		}
-		for i := range g.ever {
-			g.ever[i].replaced = true
+		for i := range g.versions {
+			g.versions[i].replaced = true
 		}
-		g.now = []view{viewOf(t, step)}
-		g.ever, g.sincePurge = append(g.ever, g.now...), append(g.sincePurge, g.now...)
+		g.current = []view{viewOf(t, step)}
+		g.versions, g.sincePurge = append(g.versions, g.current...), append(g.sincePurge, g.current...)
 	}
 	return g
 }

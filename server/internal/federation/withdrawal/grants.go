@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	// spaceGrants has a record for each version of each export of a link, at prefixOf and a hash.
+	// spaceGrants has a record for each version of each export of a link. The key is the result of
+	// prefixOf followed by a hash.
 	spaceGrants = "export-versions"
 	// maxFormer is how many former versions are stored for a link. A consumer that misses more
 	// changes than that goes on showing what only the oldest had.
@@ -51,8 +52,8 @@ func (g *grant) put(key string) store.Change {
 	return store.PutRecord{Space: spaceGrants, Key: key, Value: value}
 }
 
-// prefixOf returns how the keys of a link begin. It changes with a restore, which may bring back an
-// export that was widened later: that is no withdrawal.
+// prefixOf returns the key prefix of a link's records. It changes with a restore, because a restore
+// may bring back an export that was widened later, and that is not a withdrawal.
 func (s *Service) prefixOf(link model.ContextID) string {
 	restore := ""
 	if all := s.cfg.Store.Restores(); len(all) > 0 {
@@ -98,9 +99,9 @@ func (s *Service) storedGrants(ctx context.Context, prefix string) (map[string]g
 	})
 }
 
-// grantsOf compiles what a link has, and has had in the exports that pass a test.
-func (s *Service) grantsOf(ctx context.Context, link *tree.Context, isAsked func(*grant) bool) (*granted, error) {
-	// The purge is read first. Read later, it could meet versions from before they were all stored.
+// grantsOf compiles the current exports of a link, and all versions of those that isAsked selects.
+func (s *Service) grantsOf(ctx context.Context, link *tree.Context, isAsked func(*grant) bool) (*grantHistory, error) {
+	// Read the purge first. Otherwise a new purge could be paired with an incomplete list of versions.
 	_, purged, err := s.lastPurge(ctx, link.ID)
 	if err != nil {
 		return nil, err
@@ -118,7 +119,7 @@ func (s *Service) grantsOf(ctx context.Context, link *tree.Context, isAsked func
 		all[key] = g
 	}
 
-	found := &granted{self: s.cfg.ID, purged: purged}
+	found := &grantHistory{self: s.cfg.ID, purged: purged}
 	for key, g := range all {
 		v, err := g.compile()
 		if err != nil {
@@ -126,13 +127,13 @@ func (s *Service) grantsOf(ctx context.Context, link *tree.Context, isAsked func
 		}
 		_, isCurrent := current[key]
 		if isCurrent {
-			found.now = append(found.now, v)
+			found.current = append(found.current, v)
 		}
 		if !g.Purged {
 			found.sincePurge = append(found.sincePurge, v)
 		}
 		if isAsked(&g) {
-			found.ever = append(found.ever, v)
+			found.versions = append(found.versions, v)
 			found.changed = found.changed || !isCurrent
 		}
 	}
@@ -141,6 +142,7 @@ func (s *Service) grantsOf(ctx context.Context, link *tree.Context, isAsked func
 
 func anyExport(*grant) bool { return true }
 
+// runGrants stores the versions of the exports whenever they change, until ctx ends.
 func (s *Service) runGrants(ctx context.Context) error {
 	for retry := (<-chan time.Time)(nil); ; {
 		select {
@@ -185,7 +187,7 @@ func (s *Service) storeGrants(ctx context.Context) error {
 
 		announced[link.ID] = strings.Join(slices.Sorted(maps.Keys(current)), "")
 		if before, known := s.announced[link.ID]; before != announced[link.ID] || !known {
-			if known || s.hasPast(ctx, link.ID, own) {
+			if known || s.everChanged(ctx, link.ID, own) {
 				changed = append(changed, link.Path.Base())
 			}
 		}
@@ -213,8 +215,8 @@ func (s *Service) storeGrants(ctx context.Context) error {
 	return nil
 }
 
-// hasPast reports whether a link has had a change or a purge, which its consumer may have missed.
-func (s *Service) hasPast(ctx context.Context, link model.ContextID, versions map[string]grant) bool {
+// everChanged reports whether a link has had a change or a purge, which its consumer may have missed.
+func (s *Service) everChanged(ctx context.Context, link model.ContextID, versions map[string]grant) bool {
 	_, purged, err := s.lastPurge(ctx, link)
 	return purged || err != nil || slices.ContainsFunc(slices.Collect(maps.Values(versions)), func(g grant) bool { return g.Replaced })
 }
@@ -232,7 +234,7 @@ func (s *Service) updateVersions(prefix string, stored, current map[string]grant
 		_, isCurrent := current[key]
 		return isCurrent
 	})
-	// Purged versions give way first: without the others, a purge would seem to take more than it did.
+	// Purged versions are dropped first. Without the others, a purge would seem to cover more than it did.
 	rank := map[bool]int{true: 1}
 	slices.SortFunc(former, func(a, b string) int {
 		return cmp.Or(rank[stored[a].Purged]-rank[stored[b].Purged], stored[b].Since.Compare(stored[a].Since))

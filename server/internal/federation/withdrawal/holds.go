@@ -11,15 +11,15 @@ import (
 
 const changesAtOnce = 1000
 
-// Hold says that something stored is hidden. The zero value says that it is not.
+// Hold marks stored data as hidden. The zero value means that it is not hidden.
 type Hold struct {
 	Distance Distance
 	Note     string // whatever its store needs to ask about it again
 }
 
-// Holds is what one store hides, by keys of its own choice. They are records, so that they outlive
-// the mount, and so that backups and the members of a cluster have them. Anyone may read them, but
-// only one goroutine changes them.
+// Holds is the set of holds of one store, under keys that the store chooses. They are stored as
+// records, so that they outlive the mount, and so that backups and the members of a cluster have
+// them. Any goroutine may read them, but only one changes them.
 type Holds struct {
 	space   string
 	unsaved map[string]bool
@@ -28,7 +28,7 @@ type Holds struct {
 	all map[string]Hold
 }
 
-// NewHolds returns the holds that are stored in a space of records, once they are loaded.
+// NewHolds returns the holds of a record space. They are empty until Load is called.
 func NewHolds(space string) *Holds {
 	return &Holds{space: space, unsaved: map[string]bool{}, all: map[string]Hold{}}
 }
@@ -59,7 +59,7 @@ func (h *Holds) Len() int {
 	return len(h.all)
 }
 
-// All visits the holds, for the goroutine that changes them.
+// All iterates over the holds without locking. Only the goroutine that changes them may call it.
 func (h *Holds) All(visit func(key string, hold Hold) bool) {
 	for key, hold := range h.all {
 		if !visit(key, hold) {
@@ -102,9 +102,10 @@ func (h *Holds) Update(ctx context.Context, commits *controller.Commits, changed
 	return nil
 }
 
-func commit(ctx context.Context, commits *controller.Commits, changes []store.Change, atOnce int) error {
-	for some := range slices.Chunk(changes, atOnce) {
-		if _, err := commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {
+// commit stores changes in batches of batchSize.
+func commit(ctx context.Context, commits *controller.Commits, changes []store.Change, batchSize int) error {
+	for batch := range slices.Chunk(changes, batchSize) {
+		if _, err := commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: batch}); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 const (
 	maxEntries = 1000 // of one request
-	askWithin  = 10 * time.Second
+	askTimeout = 10 * time.Second
 )
 
 // answer is what a provider says about some entries.
@@ -29,8 +29,8 @@ type answer struct {
 // An older release confirms none.
 func (s *Service) Confirmed(ctx context.Context, m *links.Mount, entries []Entry) ([]bool, error) {
 	confirmed := make([]bool, 0, len(entries))
-	for some := range slices.Chunk(entries, maxEntries) {
-		answer, err := s.ask(ctx, m, some, 0)
+	for batch := range slices.Chunk(entries, maxEntries) {
+		answer, err := s.ask(ctx, m, batch, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -60,14 +60,14 @@ func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, rela
 		q.Entries = append(q.Entries, wire)
 	}
 
-	within := askWithin
+	timeout := askTimeout
 	if deadline, bounded := ctx.Deadline(); bounded {
-		within = min(within, time.Until(deadline)*4/5)
+		timeout = min(timeout, time.Until(deadline)*4/5)
 	}
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	// With a principal and a limit, older releases take it for a request for no series.
+	// With a principal and a limit, older releases treat this as a history request for no series.
 	l := s.cfg.Links()
 	who := l.PrincipalOf(access.Principal{Chain: access.Chain{Person: access.Person{Name: "history"}}})
 	response, err := l.Hub.AskWithdrawn(ctx, m.Link, &linkv1.HistoryRequest{Principal: who, Export: m.Export, Limit: 1, Withdrawn: q})
@@ -85,7 +85,7 @@ func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, rela
 	return found, nil
 }
 
-// answerForRevoked answers in the place of a provider that has revoked the link.
+// answerForRevoked answers on behalf of a provider that has revoked the link.
 func answerForRevoked(m *links.Mount, state State, entries []Entry, relays uint32) answer {
 	found := answer{exportsChanged: true}
 	for _, e := range entries {
@@ -110,8 +110,8 @@ func (s *Service) Serve(ctx context.Context, name string, wire *linkv1.HistoryRe
 		return nil, model.Errorf(model.KindExhausted, "a request has at most %d entries, and passes at most %d nodes", maxEntries, access.MaxHops)
 	}
 	path, err := controller.LinksPath.Child(name)
-	link, there := s.cfg.Tree.Lookup(path)
-	if err != nil || !there {
+	link, exists := s.cfg.Tree.Lookup(path)
+	if err != nil || !exists {
 		return nil, model.Errorf(model.KindDenied, "nothing is provided over this link")
 	}
 	granted, err := s.grantsOf(ctx, &link, func(g *grant) bool {
@@ -121,9 +121,9 @@ func (s *Service) Serve(ctx context.Context, name string, wire *linkv1.HistoryRe
 		return nil, err
 	}
 
-	mounts := &Round{mounts: map[model.Path]*progress{}}
+	mounts := &Round{mounts: map[model.Path]*mountState{}}
 	for _, m := range s.cfg.Links().AllMounts() {
-		mounts.mounts[m.Path] = &progress{Mount: m}
+		mounts.mounts[m.Path] = &mountState{Mount: m}
 	}
 	verdicts := make([]Verdict, len(q.GetEntries()))
 	entries := map[*links.Mount][]Entry{}
@@ -148,12 +148,12 @@ func (s *Service) Serve(ctx context.Context, name string, wire *linkv1.HistoryRe
 	var asking sync.WaitGroup
 	for m := range entries {
 		asking.Go(func() {
-			theirs, err := s.ask(ctx, m, entries[m], q.GetRelays()+1)
+			provider, err := s.ask(ctx, m, entries[m], q.GetRelays()+1)
 			if err != nil {
-				theirs.verdicts = make([]Verdict, len(entries[m]))
+				provider.verdicts = make([]Verdict, len(entries[m]))
 			}
 			for n, i := range indexes[m] {
-				verdicts[i] = relay(verdicts[i], theirs.verdicts[n], entries[m][n].Withheld+1)
+				verdicts[i] = combineVerdicts(verdicts[i], provider.verdicts[n], entries[m][n].Withheld+1)
 			}
 		})
 	}

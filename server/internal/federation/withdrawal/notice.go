@@ -9,14 +9,15 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// notify has the consumer of a link ask again. The caller holds granting.
+// notify tells the consumer of a link to ask again. The caller holds granting.
 func (s *Service) notify(link string, relays int) { s.cfg.Links().Hub.Notify(link, relays) }
 
-// passOn notifies the consumers that may have got something through some mounts, whose providers may
-// answer differently now. Each mount comes with the number of nodes that have passed that news on.
-func (s *Service) passOn(ctx context.Context, news map[*links.Mount]int) {
-	maps.DeleteFunc(news, func(_ *links.Mount, relays int) bool { return relays >= access.MaxHops })
-	if len(news) == 0 {
+// propagate notifies the consumers that may have received data through the changed mounts, whose
+// providers may answer differently now. changed has, for each mount, the number of nodes that have
+// relayed the notice so far.
+func (s *Service) propagate(ctx context.Context, changed map[*links.Mount]int) {
+	maps.DeleteFunc(changed, func(_ *links.Mount, relays int) bool { return relays >= access.MaxHops })
+	if len(changed) == 0 {
 		return
 	}
 
@@ -29,9 +30,9 @@ func (s *Service) passOn(ctx context.Context, news map[*links.Mount]int) {
 		}
 
 		var relays []int
-		for m, count := range news {
+		for m, count := range changed {
 			isBack := m.Peer().String() == link.SettingNamed(links.SettingPeer).Text()
-			if !isBack && slices.ContainsFunc(g.ever, func(v view) bool { return v.MayMatchBelow(m.Path) }) {
+			if !isBack && slices.ContainsFunc(g.versions, func(v view) bool { return v.MayMatchBelow(m.Path) }) {
 				relays = append(relays, count)
 			}
 		}

@@ -15,13 +15,13 @@ import (
 	"banyan/tree"
 )
 
-// spacePurges has a record for each link that has had a purge, at prefixOf.
+// spacePurges has a record for each link that has had a purge. The key is the result of prefixOf.
 const spacePurges = "link-purges"
 
 // purge is the last purge of a link.
 type purge struct {
 	At      time.Time `json:"at"`
-	Revoked bool      `json:"revoked,omitempty"` // the link was revoked by then, so the purge took everything
+	Revoked bool      `json:"revoked,omitempty"` // the link was revoked by then, so the purge covered everything
 }
 
 func (s *Service) lastPurge(ctx context.Context, link model.ContextID) (p purge, found bool, err error) {
@@ -39,7 +39,7 @@ func (s *Service) PurgedAll(ctx context.Context, link model.ContextID) bool {
 }
 
 // Purge runs the function purge of a link.
-func (s *Service) Purge(ctx context.Context, link *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
+func (s *Service) Purge(ctx context.Context, link *tree.Context, args controller.Arguments, by access.Principal) ([]model.Argument, error) {
 	if links.RoleOf(link) != pki.RoleProvider {
 		return nil, &model.Error{
 			Kind: model.KindInvalid, Detail: "only the provider of a link can purge what it has withdrawn",
@@ -57,7 +57,7 @@ func (s *Service) Purge(ctx context.Context, link *tree.Context, given controlle
 		return nil, err
 	}
 
-	confirmed := given[links.ParameterConfirm].Bool()
+	confirmed := args[links.ParameterConfirm].Bool()
 	if confirmed {
 		if err := s.storePurge(ctx, link); err != nil {
 			return nil, err
@@ -92,6 +92,7 @@ func (s *Service) storePurge(ctx context.Context, link *tree.Context) error {
 	return commit(ctx, s.cfg.Commits, changes, len(changes))
 }
 
+// describePurge returns the summary that the user confirms.
 func (s *Service) describePurge(ctx context.Context, link *tree.Context, by access.Principal) (string, error) {
 	const rest = " This cannot be undone. Their stored reports stay."
 	if isRevoked(link) {
@@ -103,7 +104,7 @@ func (s *Service) describePurge(ctx context.Context, link *tree.Context, by acce
 		return "", err
 	}
 	text := peerOf(link) + " and the nodes above it delete the history that they have copied of everything that this link no longer exports"
-	if lost := s.lossOf(g.ever, g.now, link, by); !lost.empty() {
+	if lost := s.lossOf(g.versions, g.current, link, by); !lost.empty() {
 		text += ": " + lost.String() + ", and any removed devices that the exports no longer cover"
 	}
 	return text + "." + rest, nil

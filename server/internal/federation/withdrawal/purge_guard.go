@@ -13,8 +13,8 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// purgeTakes is how long a purge may take to reach every tier that is connected.
-const purgeTakes = time.Minute
+// purgePropagationTime is how long a purge may take to reach every tier that is connected.
+const purgePropagationTime = time.Minute
 
 // GuardPurge refuses a change of a link or an export that would cancel a purge on its way up: the nodes
 // above ask what to delete, and must still get the same answer. It never refuses to withdraw more.
@@ -35,10 +35,10 @@ func (s *Service) GuardPurge(ctx context.Context, p *controller.Proposal) error 
 		if err != nil {
 			return err
 		}
-		if age := s.cfg.Now().Sub(last.At); purged && age >= 0 && age < purgeTakes {
+		if age := s.cfg.Now().Sub(last.At); purged && age >= 0 && age < purgePropagationTime {
 			return &model.Error{
 				Kind: model.KindConflict, Detail: "a purge of the link " + link.Path.Base() + " is on its way to the nodes above, and this could cancel it",
-				Remedy: fmt.Sprintf("try again in %d s", (purgeTakes-age)/time.Second+1),
+				Remedy: fmt.Sprintf("try again in %d s", (purgePropagationTime-age)/time.Second+1),
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func mayWiden(p *controller.Proposal, link string) bool {
 	return err != nil || !oldRoot.Contains(root) || !includes(&old, &next)
 }
 
-// includes reports whether an export certainly has all the variables that another has.
+// includes reports whether old certainly exports all the variables that next does.
 func includes(old, next *access.Export) bool {
 	addsPath := slices.ContainsFunc(next.Paths, func(pattern model.Pattern) bool { return !coversPattern(old.Paths, pattern) })
 	addsKind := len(old.Kinds) > 0 && (len(next.Kinds) == 0 || !isSubset(next.Kinds, old.Kinds))
@@ -69,13 +69,13 @@ func includes(old, next *access.Export) bool {
 	return omitsAsMuch && !addsContexts && !addsRelated
 }
 
-// coversPattern reports whether one of some patterns certainly matches all that another does.
+// coversPattern reports whether one of the patterns certainly matches everything that other does.
 func coversPattern(patterns []model.Pattern, other model.Pattern) bool {
 	return slices.ContainsFunc(patterns, func(p model.Pattern) bool {
 		return p.Equal(other) || strings.HasSuffix(p.String(), "/**") && p.Matches(other.Prefix())
 	})
 }
 
-func isSubset[T comparable](some, all []T) bool {
-	return !slices.ContainsFunc(some, func(one T) bool { return !slices.Contains(all, one) })
+func isSubset[T comparable](subset, all []T) bool {
+	return !slices.ContainsFunc(subset, func(item T) bool { return !slices.Contains(all, item) })
 }

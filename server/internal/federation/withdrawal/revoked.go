@@ -31,8 +31,8 @@ func (s *Service) noteRevocations(ctx context.Context) error {
 	return s.revoked.Update(ctx, s.cfg.Commits, changed)
 }
 
-// revocationOf returns Withheld or Purged if the provider has taken back all that came through a mount,
-// and otherwise Unchanged.
+// revocationOf returns Withheld or Purged if the provider has revoked the link of a mount, and
+// otherwise Unchanged.
 func (s *Service) revocationOf(m *links.Mount) State {
 	stored := s.revoked.Of(m.ID.String())
 	if !m.Revoked() && m.Losses() > 0 { // its first session counts as a loss

@@ -19,36 +19,36 @@ import (
 
 const askedAtOnce = 32 // mounts
 
-// progress is how far the stores have been checked for one mount.
-type progress struct {
+// mountState is the state of the checks of one mount.
+type mountState struct {
 	*links.Mount
 	// The state of the mount at its last round.
 	losses     uint64
 	revocation State
 	notice     peering.Notice
 
-	due        time.Time              // of the next round, if that state stays
+	due        time.Time              // when the next round is due, if that state does not change
 	unanswered map[model.NodeID]Entry // one for each owner that could not be reached
 	failed     bool                   // the provider is not asked again in this round
 }
 
 // Round is one pass through the stores, for the mounts that may have lost something.
 type Round struct {
-	service *Service
-	mounts  map[model.Path]*progress
-	stones  []tree.Tombstone // below the mounts, when the round began
+	service    *Service
+	mounts     map[model.Path]*mountState
+	tombstones []tree.Tombstone // below the mounts, when the round began
 
-	// The latest of the stones at each path and with each ID. Few rounds need these.
+	// These index the latest tombstone by path and by ID. They are lazy, since few rounds need them.
 	byPath func() map[model.Path]*tree.Tombstone
 	byID   func() map[model.ContextID]*tree.Tombstone
 }
 
 // latestBy returns a function that indexes tombstones when it is first called.
-func latestBy[K comparable](stones []tree.Tombstone, key func(*tree.Tombstone) K) func() map[K]*tree.Tombstone {
+func latestBy[K comparable](tombstones []tree.Tombstone, key func(*tree.Tombstone) K) func() map[K]*tree.Tombstone {
 	return sync.OnceValue(func() map[K]*tree.Tombstone {
-		latest := make(map[K]*tree.Tombstone, len(stones))
-		for i := range stones {
-			latest[key(&stones[i])] = &stones[i]
+		latest := make(map[K]*tree.Tombstone, len(tombstones))
+		for i := range tombstones {
+			latest[key(&tombstones[i])] = &tombstones[i]
 		}
 		return latest
 	})
@@ -67,14 +67,15 @@ func (r *Round) MountOf(path model.Path) *links.Mount {
 	return nil
 }
 
+// runRound checks all stores for the mounts that have changed or are due.
 func (s *Service) runRound(ctx context.Context) (err error) {
-	current := map[*links.Mount]*progress{}
+	current := map[*links.Mount]*mountState{}
 	var probes errgroup.Group
 	probes.SetLimit(askedAtOnce)
 	for _, m := range s.cfg.Links().AllMounts() {
 		p := s.mounts[m]
 		if p == nil {
-			p = &progress{Mount: m}
+			p = &mountState{Mount: m}
 		}
 		if current[m] = p; len(p.unanswered) > 0 {
 			probes.Go(func() error { s.probe(ctx, p); return nil })
@@ -83,29 +84,29 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 	_ = probes.Wait() // none fails
 	s.mounts = current
 
-	round := &Round{service: s, mounts: map[model.Path]*progress{}}
-	news := map[*links.Mount]int{}
+	round := &Round{service: s, mounts: map[model.Path]*mountState{}}
+	changed := map[*links.Mount]int{}
 	for m, p := range current {
-		next := progress{Mount: m, losses: m.Losses(), revocation: s.revocationOf(m), notice: m.Notice()}
+		next := mountState{Mount: m, losses: m.Losses(), revocation: s.revocationOf(m), notice: m.Notice()}
 		if next.revocation != p.revocation { // this includes a new mount
-			news[m] = 0
+			changed[m] = 0
 		} else if next.notice != p.notice {
-			news[m] = next.notice.Relays()
+			changed[m] = next.notice.Relays()
 		}
 
-		if _, isNews := news[m]; isNews || next.losses != p.losses || time.Now().After(p.due) {
+		if _, hasChanged := changed[m]; hasChanged || next.losses != p.losses || time.Now().After(p.due) {
 			next.due, next.unanswered = time.Now().Add(recheckEvery), map[model.NodeID]Entry{}
 			*p, round.mounts[m.Path] = next, p
 		}
 	}
-	s.passOn(ctx, news)
+	s.propagate(ctx, changed)
 	if len(round.mounts) == 0 {
 		return nil
 	}
 
-	round.stones = s.cfg.Tree.Tombstones(func(path model.Path) bool { return round.MountOf(path) != nil })
-	round.byPath = latestBy(round.stones, func(t *tree.Tombstone) model.Path { return t.Path })
-	round.byID = latestBy(round.stones, func(t *tree.Tombstone) model.ContextID { return t.ID })
+	round.tombstones = s.cfg.Tree.Tombstones(func(path model.Path) bool { return round.MountOf(path) != nil })
+	round.byPath = latestBy(round.tombstones, func(t *tree.Tombstone) model.Path { return t.Path })
+	round.byID = latestBy(round.tombstones, func(t *tree.Tombstone) model.ContextID { return t.ID })
 	for _, store := range s.stores {
 		err = errors.Join(err, store(ctx, round))
 	}
@@ -118,7 +119,7 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 }
 
 // probe makes a mount due once an owner that could not be reached answers.
-func (s *Service) probe(ctx context.Context, p *progress) {
+func (s *Service) probe(ctx context.Context, p *mountState) {
 	answer, err := s.ask(ctx, p.Mount, slices.Collect(maps.Values(p.unanswered)), 0)
 	if err == nil && slices.ContainsFunc(answer.verdicts, func(v Verdict) bool { return v.State != Undecided }) {
 		p.due = time.Time{}
@@ -136,7 +137,7 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 		return e
 	}
 
-	indexes := map[*links.Mount][]int{} // of the items to ask about; their entries are much larger
+	indexes := map[*links.Mount][]int{} // indexes of the items to ask about; their entries are much larger
 	for i := range items {
 		e := entryAt(i)
 		m := r.MountOf(e.Path)
@@ -160,7 +161,7 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 	for m, candidates := range indexes {
 		entries, asked := make([]Entry, 0, len(candidates)), candidates[:0]
 		for _, i := range candidates {
-			if e := entryAt(i); r.MountOf(e.Path) == m { // or it has just moved, and stays undecided
+			if e := entryAt(i); r.MountOf(e.Path) == m { // otherwise it has just moved, and stays undecided
 				entries, asked = append(entries, e), append(asked, i)
 			}
 		}
@@ -169,7 +170,7 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 			for n, v := range r.service.judgeMount(ctx, p, entries) {
 				verdicts[asked[n]] = v
 				if v.Withdrawn() && entries[n].Withheld == 0 {
-					p.due = time.Time{} // once more, for what was being stored meanwhile
+					p.due = time.Time{} // run another round, for data that was being stored meanwhile
 				}
 			}
 			return nil
@@ -179,8 +180,9 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 	return verdicts
 }
 
-// Locate follows a context that was last seen at a path, through moves of its own and of its site. If
-// the ID is zero or has gone without a trace, it takes whatever is or was below a mount at that path.
+// Locate returns the current path and ID of a context that was last seen at a path. The context or
+// its whole site may have moved. If the ID is zero or unknown, and the path is below a mount, it
+// returns the context that is there or was there last.
 func (r *Round) Locate(path model.Path, id model.ContextID) (model.Path, model.ContextID) {
 	paths := r.service.cfg.Tree.ByID(id)
 	switch {
@@ -198,17 +200,17 @@ func (r *Round) Locate(path model.Path, id model.ContextID) (model.Path, model.C
 
 // contextAt returns the context that is at a path or was there last, or zero.
 func (r *Round) contextAt(path model.Path) model.ContextID {
-	if c, there := r.service.cfg.Tree.Lookup(path); there {
+	if c, exists := r.service.cfg.Tree.Lookup(path); exists {
 		return c.ID
 	}
-	if stone := r.byPath()[path]; stone != nil {
-		return stone.ID
+	if tombstone := r.byPath()[path]; tombstone != nil {
+		return tombstone.ID
 	}
 	return model.ContextID{}
 }
 
-// judgeMount asks the provider of one mount.
-func (s *Service) judgeMount(ctx context.Context, p *progress, entries []Entry) []Verdict {
+// judgeMount asks the provider of one mount for the verdicts on some entries.
+func (s *Service) judgeMount(ctx context.Context, p *mountState, entries []Entry) []Verdict {
 	verdicts := make([]Verdict, len(entries))
 
 	// The first request is small, since its answer mostly settles all that the provider owns.
@@ -248,15 +250,15 @@ func (s *Service) judgeMount(ctx context.Context, p *progress, entries []Entry) 
 }
 
 // isEventOfMirrored reports whether an entry is an event of a context in the tree. Schemas do not list
-// events, so this is all that shows its return from a provider of an earlier release.
+// events, so with a provider of an earlier release this is the only sign that it is exported again.
 func (s *Service) isEventOfMirrored(e *Entry) bool {
 	return e.Sort == model.EntryEvent && isMirrored(s.cfg.Tree, &Entry{Path: e.Path, Kind: e.Kind})
 }
 
 // isMirrored reports whether the tree has an entry at its path.
 func isMirrored(t *tree.Tree, e *Entry) bool {
-	c, there := t.Lookup(e.Path)
-	if !there {
+	c, exists := t.Lookup(e.Path)
+	if !exists {
 		return false
 	}
 	return (e.Kind == "" || e.Kind == c.Schema.Kind) && hasName(c.Schema, e)

@@ -10,37 +10,39 @@ import (
 	"banyan/tree"
 )
 
-// maxGone bounds the withdrawn contexts that are remembered.
-const maxGone = 500_000
+// maxWithdrawn limits how many withdrawn contexts are remembered.
+const maxWithdrawn = 500_000
 
 // Withdrawn reports whether a context that is not in the tree was withdrawn, rather than removed.
-func (s *Service) Withdrawn(id model.ContextID) bool { return s.gone.Of(id.String()).Distance != 0 }
+func (s *Service) Withdrawn(id model.ContextID) bool {
+	return s.withdrawn.Of(id.String()).Distance != 0
+}
 
-// followTombstones is the Store of the mirrors' tombstones. It erases those that were withdrawn, and
-// notes their contexts, so that searches hide their events.
-func (s *Service) followTombstones(ctx context.Context, round *Round) error {
+// checkTombstones is the Store for the mirrors' tombstones. It erases those that were withdrawn, and
+// records their contexts, so that searches hide their events.
+func (s *Service) checkTombstones(ctx context.Context, round *Round) error {
 	changed := s.returnedContexts(ctx, round)
-	verdicts := Judge(ctx, round, round.stones, func(t tree.Tombstone) Entry {
-		return Entry{Path: t.Path, Context: t.ID, Kind: t.Kind, Withheld: s.gone.Of(t.ID.String()).Distance}
+	verdicts := Judge(ctx, round, round.tombstones, func(t tree.Tombstone) Entry {
+		return Entry{Path: t.Path, Context: t.ID, Kind: t.Kind, Withheld: s.withdrawn.Of(t.ID.String()).Distance}
 	})
 
 	erased := map[*links.Mount]map[uint64]bool{}
-	free, forgotten := maxGone-s.gone.Len(), 0
-	for i, stone := range round.stones {
+	free, forgotten := maxWithdrawn-s.withdrawn.Len(), 0
+	for i, tombstone := range round.tombstones {
 		if !verdicts[i].Withdrawn() {
 			continue
 		}
-		if m := round.MountOf(stone.Path); !stone.Withdrawn { // the others are not stored, and soon expire
+		if m := round.MountOf(tombstone.Path); !tombstone.Withdrawn { // the others are not stored, and soon expire
 			if erased[m] == nil {
 				erased[m] = map[uint64]bool{}
 			}
-			erased[m][stone.Change] = true
+			erased[m][tombstone.Change] = true
 		}
 
-		key := stone.ID.String()
-		hold := s.gone.Of(key)
+		key := tombstone.ID.String()
+		hold := s.withdrawn.Of(key)
 		switch {
-		case stone.ID.Node == s.cfg.ID || len(s.cfg.Tree.ByID(stone.ID)) > 0:
+		case tombstone.ID.Node == s.cfg.ID || len(s.cfg.Tree.ByID(tombstone.ID)) > 0:
 			continue
 		case hold.Distance == 0 && free <= 0:
 			forgotten++
@@ -51,17 +53,17 @@ func (s *Service) followTombstones(ctx context.Context, round *Round) error {
 		hold.Distance = verdicts[i].After(hold.Distance)
 		if verdicts[i].State == Purged {
 			hold.Note = ""
-		} else if !stone.Withdrawn { // it will not come back into the tree, so it has to be asked about
-			hold.Note = stone.Path.String() + " " + stone.Kind
+		} else if !tombstone.Withdrawn { // it will not come back into the tree, so it has to be asked about
+			hold.Note = tombstone.Path.String() + " " + tombstone.Kind
 		}
 		changed[key] = hold
 	}
 	if forgotten > 0 {
-		s.cfg.Log.Warn("administrators can still read the events of some withdrawn contexts", "contexts", forgotten, "limit", maxGone)
+		s.cfg.Log.Warn("administrators can still read the events of some withdrawn contexts", "contexts", forgotten, "limit", maxWithdrawn)
 	}
 
-	// The tombstones are this store's only trace of what it has to hide, so they go last.
-	err := s.gone.Update(ctx, s.cfg.Commits, changed)
+	// The tombstones are this store's only trace of what it has to hide, so they are erased last.
+	err := s.withdrawn.Update(ctx, s.cfg.Commits, changed)
 	if err != nil {
 		return err
 	}
@@ -76,7 +78,7 @@ func (s *Service) followTombstones(ctx context.Context, round *Round) error {
 func (s *Service) returnedContexts(ctx context.Context, round *Round) map[string]Hold {
 	changed := map[string]Hold{}
 	var removed []Entry
-	for key, hold := range s.gone.All {
+	for key, hold := range s.withdrawn.All {
 		id, _ := model.ParseContextID(key)
 		text, kind, _ := strings.Cut(hold.Note, " ")
 		if len(s.cfg.Tree.ByID(id)) > 0 {

@@ -6,8 +6,8 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// Distance is how many links away the node is that withholds something: 1 is the provider of the
-// mount, and 0 is nobody. Only that node, or the owner, can say that it is covered again.
+// Distance is the number of links to the node that withholds an entry: 1 is the provider of the
+// mount, and 0 means that none does. Only that node, or the owner, can say that it is covered again.
 type Distance uint8
 
 // Entry is something stored about a mounted context, or about one of its names.
@@ -17,7 +17,7 @@ type Entry struct {
 	Kind     string          // empty if unknown
 	Name     string          // empty for the context itself
 	Sort     model.EntrySort
-	Withheld Distance // as the store has it so far
+	Withheld Distance // the distance that the store has recorded so far
 }
 
 // State is what the nodes below say about an entry.
@@ -41,7 +41,7 @@ type Verdict struct {
 // Withdrawn reports whether the entry is withheld or purged.
 func (v Verdict) Withdrawn() bool { return v.State == Withheld || v.State == Purged }
 
-// After returns who withholds an entry now, given who did before.
+// After returns the distance of the node that withholds an entry, given the distance before.
 func (v Verdict) After(before Distance) Distance {
 	switch {
 	case v.State == Covered:
@@ -52,17 +52,17 @@ func (v Verdict) After(before Distance) Distance {
 	return before
 }
 
-// relay combines a node's own verdict on a mounted entry with that of its provider.
-func relay(own, theirs Verdict, held Distance) Verdict {
+// combineVerdicts combines a node's own verdict on a mounted entry with that of its provider.
+func combineVerdicts(own, provider Verdict, held Distance) Verdict {
 	switch {
-	case theirs.Withdrawn():
-		return Verdict{theirs.State, theirs.Distance + 1}
+	case provider.Withdrawn():
+		return Verdict{provider.State, provider.Distance + 1}
 	case own.Withdrawn():
 		return own
-	case theirs.State == Undecided:
-		return theirs
+	case provider.State == Undecided:
+		return provider
 	case held > 1: // a node further down has withheld it, so that one decides
-		return theirs
+		return provider
 	}
 	return own
 }
@@ -86,17 +86,17 @@ func encodeVerdicts(verdicts []Verdict, answer *linkv1.WithdrawnResponse) {
 // decodeVerdict reads the answer for entry i. An older provider says neither that something is
 // covered or purged, nor who has withdrawn it.
 func decodeVerdict(answer *linkv1.WithdrawnResponse, i int, ownedByProvider bool) Verdict {
-	is := func(flags []bool) bool { return i < len(flags) && flags[i] }
+	isSet := func(flags []bool) bool { return i < len(flags) && flags[i] }
 	switch answer.GetEntries()[i] {
 	case linkv1.Retention_RETENTION_KEEP:
-		if is(answer.GetCovered()) {
+		if isSet(answer.GetCovered()) {
 			return Verdict{State: Covered}
 		}
 		return Verdict{State: Unchanged}
 
 	case linkv1.Retention_RETENTION_DELETE:
 		v := Verdict{Withheld, 1}
-		if is(answer.GetPurged()) {
+		if isSet(answer.GetPurged()) {
 			v.State = Purged
 		}
 		if i < len(answer.GetDistances()) {

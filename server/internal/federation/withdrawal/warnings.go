@@ -56,8 +56,8 @@ func hasAllAlerts(views []view) bool {
 
 // viewsOf compiles the exports of a link. One that is revoked or removed has none.
 func (s *Service) viewsOf(in controller.View, path model.Path) (views []view) {
-	link, there := in.Lookup(path)
-	if !there || isRevoked(&link) {
+	link, exists := in.Lookup(path)
+	if !exists || isRevoked(&link) {
 		return nil
 	}
 	current, _ := s.currentGrants(in, &link) // an export that cannot be used shows nothing
@@ -69,8 +69,8 @@ func (s *Service) viewsOf(in controller.View, path model.Path) (views []view) {
 	return views
 }
 
-// dropsPatterns reports whether a place in one of this node's folders is no longer covered, where a
-// removed device may have been.
+// dropsPatterns reports whether a path pattern in one of this node's folders is no longer covered.
+// A removed device may have been there.
 func (s *Service) dropsPatterns(had, has []view) bool {
 	for _, v := range had {
 		for _, pattern := range v.patterns {
@@ -83,7 +83,7 @@ func (s *Service) dropsPatterns(had, has []view) bool {
 	return false
 }
 
-// loss is what exists now, and is in some views but not in others.
+// loss lists the existing contexts and variables that a change of exports would withdraw.
 type loss struct {
 	contexts, variables int          // the variables are those of contexts that stay
 	examples            []model.Path // the outermost of those contexts
@@ -99,15 +99,16 @@ func (l *loss) String() string {
 		for i, path := range l.examples {
 			paths[i] = path.String()
 		}
-		parts = append(parts, counted(l.contexts, "context", paths))
+		parts = append(parts, countWithExamples(l.contexts, "context", paths))
 	}
 	if l.variables > 0 {
-		parts = append(parts, counted(l.variables, "variable", l.names))
+		parts = append(parts, countWithExamples(l.variables, "variable", l.names))
 	}
 	return strings.Join(parts, " and ")
 }
 
-func counted(count int, noun string, examples []string) string {
+// countWithExamples formats a count, like "3 contexts (such as /a, /b)".
+func countWithExamples(count int, noun string, examples []string) string {
 	if count == 1 {
 		return fmt.Sprintf("1 %s (%s)", noun, examples[0])
 	}
@@ -127,16 +128,16 @@ func (s *Service) lossOf(had, has []view, link *tree.Context, by access.Principa
 	s.cfg.Tree.Walk(model.Root, mayMatch, func(c *tree.Context) bool {
 		whole := Entry{Kind: c.Schema.Kind}
 		cameFromPeer := slices.ContainsFunc(c.Route, func(hop tree.Hop) bool { return hop.Node == peer })
-		if cameFromPeer || !anyHas(had, c.Path, &whole) {
+		if cameFromPeer || !anyCovers(had, c.Path, &whole) {
 			return true
 		}
-		if !anyHas(has, c.Path, &whole) {
+		if !anyCovers(has, c.Path, &whole) {
 			lost = append(lost, access.Entity{Path: c.Path, Kind: whole.Kind})
 			return true
 		}
 		for i := range c.Schema.Variables {
 			e := Entry{Kind: whole.Kind, Name: c.Schema.Variables[i].Name, Sort: model.EntryVariable}
-			if !anyHas(has, c.Path, &e) && anyHas(had, c.Path, &e) {
+			if !anyCovers(has, c.Path, &e) && anyCovers(had, c.Path, &e) {
 				lost = append(lost, access.Entity{Path: c.Path, Kind: e.Kind, Name: e.Name, Sort: e.Sort})
 			}
 		}

@@ -20,15 +20,15 @@ import (
 
 const (
 	roundEvery = 10 * time.Second
-	// recheckEvery catches a change further down that no node on the way has passed on, as older ones do not.
+	// recheckEvery catches changes further down that were not relayed, as older releases do not.
 	recheckEvery = 24 * time.Hour
 )
 
-// Store passes what it holds below the mounts of a round to Judge, and follows the verdicts. After an
-// error the round is repeated.
+// Store checks one kind of stored data. It passes what it has below the mounts of a round to Judge,
+// and applies the verdicts. After an error the round is repeated.
 type Store func(ctx context.Context, round *Round) error
 
-// Config is what the module is made of.
+// Config holds the module's dependencies.
 type Config struct {
 	controller.Env
 	Decider func() *access.Decider
@@ -36,34 +36,34 @@ type Config struct {
 	Links func() *links.Links
 }
 
-// Service is the module.
+// Service tracks withdrawals, both as a provider and as a consumer.
 type Service struct {
-	cfg     Config
-	changed chan struct{} // capacity 1: an export or a link has changed
-	revoked *Holds        // mounts whose provider has revoked the link, by their IDs
-	gone    *Holds        // contexts that were withdrawn, by their IDs
+	cfg       Config
+	changed   chan struct{} // capacity 1: an export or a link has changed
+	revoked   *Holds        // mounts whose provider has revoked the link, by their IDs
+	withdrawn *Holds        // contexts that were withdrawn, by their IDs
 
 	granting  sync.Mutex                 // guards announced, and is held while versions and notices change
 	announced map[model.ContextID]string // by link: the versions that its consumer was last notified of
 
 	// Only runRounds uses these.
 	stores []Store
-	mounts map[*links.Mount]*progress
+	mounts map[*links.Mount]*mountState
 }
 
-// New makes the module.
+// New returns the service.
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("withdrawal")
-	return &Service{cfg: cfg, changed: make(chan struct{}, 1), revoked: NewHolds("revoked-mounts"), gone: NewHolds("withdrawn-contexts")}
+	return &Service{cfg: cfg, changed: make(chan struct{}, 1), revoked: NewHolds("revoked-mounts"), withdrawn: NewHolds("withdrawn-contexts")}
 }
 
-// Module registers the service with a node, with all stores other than the mirrors.
+// Module registers the service with a node. stores are all the stores other than the mirrors.
 func (s *Service) Module(stores ...Store) controller.Module {
-	s.stores = append([]Store{s.followTombstones}, stores...)
+	s.stores = append([]Store{s.checkTombstones}, stores...)
 	return controller.Module{
 		Name: "withdrawal", Observe: s.observe,
 		Start: func(ctx context.Context) error {
-			return errors.Join(s.revoked.Load(ctx, s.cfg.Store), s.gone.Load(ctx, s.cfg.Store))
+			return errors.Join(s.revoked.Load(ctx, s.cfg.Store), s.withdrawn.Load(ctx, s.cfg.Store))
 		},
 		Tasks: []controller.Task{{Name: "withdrawal-grants", Run: s.runGrants}, {Name: "withdrawal", Run: s.runRounds}},
 	}

@@ -12,24 +12,24 @@ import (
 const (
 	Running  = "running"
 	Waiting  = "waiting" // no site can go first
-	Paused   = "paused"  // a person must look at a finding
-	Stopped  = "stopped" // a site has taken the version back
+	Paused   = "paused"  // a user must review a finding
+	Stopped  = "stopped" // a site has rolled the version back
 	Complete = "complete"
 )
 
-// Held reports whether the version may be applied nowhere until a person resumes.
+// Held reports whether the roll-out is paused or stopped, until a user resumes it.
 func (r *Rollout) Held() bool {
 	phase, _ := r.Phase()
 	return phase == Stopped || phase == Paused
 }
 
-// Phase returns the phase and its reason. That names no site and quotes none, since its readers may
-// not see every site.
+// Phase returns the phase and its reason. The reason neither names nor quotes a site, since its
+// readers may not be allowed to see every site.
 func (r *Rollout) Phase() (phase, reason string) {
 	verdicts, findings := map[trial.Verdict]int{}, map[string]int{}
 	for _, m := range r.Members {
 		verdicts[m.Verdict]++
-		findings[r.pauses(m)]++
+		findings[r.pauseReason(m)]++
 	}
 	delete(findings, "")
 
@@ -48,7 +48,7 @@ func (r *Rollout) Phase() (phase, reason string) {
 		}
 		slices.Sort(reasons)
 		return Paused, strings.Join(reasons, "; ")
-	case r.storms():
+	case r.hasAlertFlood():
 		return Paused, fmt.Sprintf("%s: the change has raised %d at %d sites", floodReason, r.alerts(), len(r.Members))
 	case r.Proven:
 		return Complete, ""
@@ -60,10 +60,10 @@ func (r *Rollout) Phase() (phase, reason string) {
 
 const floodReason = "a flood of new alerts"
 
-// pauses returns why a member pauses the roll-out, or "".
-func (r *Rollout) pauses(m *Member) string {
+// pauseReason returns why a member pauses the roll-out, or "".
+func (r *Rollout) pauseReason(m *Member) string {
 	switch {
-	// It may have taken the version back.
+	// The site may have rolled the version back.
 	case m.Verdict == trial.Missing:
 		return "a site has lost the record of its trial"
 
@@ -98,13 +98,14 @@ func onlyIf(holds bool, reason string) string {
 	return ""
 }
 
-// storms reports whether the change has raised one alert per site, on average. Small sites never
-// have a flood of their own, while the fleet would.
-func (r *Rollout) storms() bool {
+// hasAlertFlood reports whether the change has raised at least one alert per site, on average.
+// Small sites never have a flood of their own, even when the fleet as a whole does.
+func (r *Rollout) hasAlertFlood() bool {
 	return !r.Proven && !slices.Contains(r.Accepted, trial.Flood) && r.alerts() >= max(FirstSites, len(r.Members))
 }
 
-// alerts leaves out running trials, whose alerts may be about devices that will be taken back.
+// alerts sums the members' new alerts. It skips running trials, whose alerts may be about devices
+// that will be rolled back.
 func (r *Rollout) alerts() (sum int) {
 	for _, m := range r.Members {
 		if !m.unfinished() && !m.Verdict.TookBack() {

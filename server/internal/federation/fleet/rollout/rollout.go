@@ -1,5 +1,6 @@
-// Package rollout has the rules by which one version of a staged assignment goes from site to site:
-// whose turn it is, and what stops or pauses it. It has no clock, storage or network.
+// Package rollout holds the rules for rolling out one version of a staged assignment in rings of
+// sites: which sites go next, and what stops or pauses the roll-out. It has no clock, storage or
+// network.
 package rollout
 
 import (
@@ -13,7 +14,7 @@ import (
 const (
 	// FirstSites is how many sites must pass before a ring may be larger than that.
 	FirstSites = 3
-	// growth is how many times as many sites a later ring has as all rings before it.
+	// growth is the size of a later ring, as a multiple of the sites in all earlier rings.
 	growth = 3
 	// SilentFor is how long a site whose turn it is may go without a report.
 	SilentFor = 30 * time.Minute
@@ -23,7 +24,7 @@ const (
 const (
 	Admitted trial.Verdict = "admitted" // it is the site's turn
 	Refused  trial.Verdict = "refused"  // the site has refused the version
-	Untried  trial.Verdict = "untried"  // it has got the version, and cannot run a trial
+	Untried  trial.Verdict = "untried"  // the site has received the version, but cannot run a trial
 )
 
 // Site is a managed site that the assignment matches, and that the version fits.
@@ -33,8 +34,8 @@ type Site struct {
 	Online   bool
 	Approved bool
 	CanTry   bool // it can run a trial
-	// Tainted means that it has another version than the last good one. Its trial sees only the
-	// difference from that, so it says little about the sites that are still to come.
+	// Tainted means that the site's version is not the last good one. Its trial tests only the
+	// difference from that version, so it says little about the remaining sites.
 	Tainted bool
 }
 
@@ -45,10 +46,10 @@ type Member struct {
 	Turn    time.Time `json:"turn"`            // when it was admitted, or admitted again
 	First   bool      `json:"first,omitempty"` // it is one of those that must pass before the rings grow
 	Tainted bool      `json:"tainted,omitempty"`
-	Excused bool      `json:"excused,omitempty"` // a person has resumed in spite of its present verdict
+	Excused bool      `json:"excused,omitempty"` // a user has resumed despite its current verdict
 
-	heard  time.Time
-	silent bool
+	lastReport time.Time // time of its latest report
+	silent     bool      // it has not reported for SilentFor
 }
 
 // Rollout is the progress of one version. Its exported fields are stored as JSON.
@@ -57,9 +58,9 @@ type Rollout struct {
 	Resumed time.Time          `json:"resumed,omitzero"`
 	Ring    int                `json:"ring"`
 	Members map[string]*Member `json:"members"`
-	// Proven means that every site that was reachable has had its turn. Later ones wait for no ring.
+	// Proven means that every reachable site has had its turn. Later sites get the version at once.
 	Proven bool `json:"proven,omitempty"`
-	// Accepted are the findings that a person has resumed in spite of, and that pause it no more.
+	// Accepted lists the findings that a user has overridden by resuming. They no longer pause it.
 	Accepted []trial.Verdict `json:"accepted,omitempty"`
 
 	waiting string // why no site can go next
@@ -70,13 +71,13 @@ func New(version string) *Rollout {
 	return &Rollout{Version: version, Members: map[string]*Member{}}
 }
 
-// Record takes a member's latest report.
+// Record stores a member's latest report.
 func (r *Rollout) Record(id string, report trial.Report, now time.Time) {
 	m := r.Members[id]
 	if m.Verdict != report.Verdict {
 		m.Excused = false
 	}
-	m.Report, m.heard, m.silent = report, now, false
+	m.Report, m.lastReport, m.silent = report, now, false
 }
 
 // Due reports whether the site is still to get the version.
@@ -95,10 +96,10 @@ func (r *Rollout) Advance(sites []Site, now time.Time) {
 
 	running := false
 	for _, m := range r.Members {
-		if m.heard.IsZero() {
-			m.heard = now
+		if m.lastReport.IsZero() {
+			m.lastReport = now
 		}
-		m.silent = m.unfinished() && now.Sub(m.heard) >= SilentFor
+		m.silent = m.unfinished() && now.Sub(m.lastReport) >= SilentFor
 		running = running || m.unfinished() && !m.Excused
 	}
 	r.waiting = ""
@@ -110,6 +111,8 @@ func (r *Rollout) Advance(sites []Site, now time.Time) {
 	r.admitNext(lacking, len(sites), now)
 }
 
+// admitNext chooses the next ring among the sites that lack the version, or marks the roll-out as
+// waiting or proven. matched is the number of all sites.
 func (r *Rollout) admitNext(lacking []Site, matched int, now time.Time) {
 	eligible := slices.DeleteFunc(slices.Clone(lacking), func(s Site) bool { return !s.Approved || !s.CanTry })
 	passed, untainted := r.passed()
@@ -129,7 +132,7 @@ func (r *Rollout) admitNext(lacking []Site, matched int, now time.Time) {
 	case passed == 0 && (len(lacking) > 0 || matched == 0):
 		r.waiting = "no site can go first: that takes an approved site that the change affects, of a release with staged assignments, which exports /devices"
 	case len(online(lacking)) > 0:
-		// Those that can take a change back go before those that cannot.
+		// Sites that can roll a change back go before those that cannot.
 		next := slices.DeleteFunc(online(lacking), func(s Site) bool { return !s.CanTry })
 		if len(next) == 0 {
 			next = online(lacking)
@@ -144,7 +147,7 @@ func online(sites []Site) []Site {
 	return slices.DeleteFunc(slices.Clone(sites), func(s Site) bool { return !s.Online })
 }
 
-// passed counts the members whose trial has ended well, or with a finding that a person has accepted.
+// passed counts the members whose trial has passed, or ended with a finding that a user accepted.
 func (r *Rollout) passed() (all, untainted int) {
 	for _, m := range r.Members {
 		accepted := slices.Contains([]trial.Verdict{trial.Flood, trial.Less, trial.Lost, trial.Unproven}, m.Verdict)
@@ -165,14 +168,14 @@ func (r *Rollout) admit(sites []Site, limit int, first bool, now time.Time) {
 	}
 	r.Ring++
 	for _, s := range sites[:min(limit, len(sites))] {
-		r.Members[s.ID] = &Member{Report: trial.Report{Verdict: Admitted}, Ring: r.Ring, Turn: now, First: first, Tainted: s.Tainted, heard: now}
+		r.Members[s.ID] = &Member{Report: trial.Report{Verdict: Admitted}, Ring: r.Ring, Turn: now, First: first, Tainted: s.Tainted, lastReport: now}
 	}
 }
 
-// Resume goes on in spite of what holds the roll-out. A site that has taken the version back, or has
-// lost its trial, gets it again.
+// Resume continues a held roll-out. A site that has rolled the version back, or has lost its trial,
+// gets the version again.
 func (r *Rollout) Resume(now time.Time) {
-	if r.storms() {
+	if r.hasAlertFlood() {
 		r.Accepted = append(r.Accepted, trial.Flood)
 	}
 	r.Resumed = now
@@ -181,12 +184,12 @@ func (r *Rollout) Resume(now time.Time) {
 		switch {
 		case m.Verdict.TookBack() || m.Verdict == trial.Missing:
 			m.Report, m.Turn = trial.Report{Verdict: Admitted}, now
-		case r.pauses(m) == "":
+		case r.pauseReason(m) == "":
 		case m.Verdict == trial.Flood || m.Verdict == trial.Less:
 			r.Accepted = append(r.Accepted, m.Verdict)
 		default:
 			m.Excused = true
 		}
-		m.heard, m.silent = now, false
+		m.lastReport, m.silent = now, false
 	}
 }

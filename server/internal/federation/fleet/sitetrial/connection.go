@@ -18,8 +18,9 @@ import (
 	"banyan/tree"
 )
 
-// connectionSettings say how a device is reached, in any driver that has them. Secrets count too, and
-// so does all that decides where they are sent: an old secret must never go to a new address.
+// connectionSettings are the settings that define how a device is reached, in any driver. Secrets
+// count too, and so does every setting that decides where they are sent, because an old secret must
+// never go to a new address.
 var connectionSettings = strings.Fields(`
 	address url host server socket proxy parent timeout request_timeout retries family transport
 	user username proxy_username psk_identity client_id context_name mechanism
@@ -27,7 +28,7 @@ var connectionSettings = strings.Fields(`
 	tls starttls ca server_name server_subject client_certificate insecure_skip_verify legacy_tls
 	unit framing serial_device serial_parameters instance network mac bbmd`)
 
-// settingsOf returns the settings that are set on a context, with its secrets in the clear.
+// settingsOf returns the settings that are set on a context, with its secrets in plaintext.
 func (t *Trials) settingsOf(ctx context.Context, c *tree.Context) (map[string]model.Typed, error) {
 	all := map[string]model.Typed{}
 	for i := range c.Schema.Settings {
@@ -52,7 +53,7 @@ func (t *Trials) settingsOf(ctx context.Context, c *tree.Context) (map[string]mo
 // connectionIn returns the connection settings among all those of a device. Other contexts have none.
 func (t *Trials) connectionIn(c *tree.Context, all map[string]model.Typed) map[string]model.Typed {
 	driver, names := t.drivers[c.Schema.Kind], connectionSettings
-	if confidant, is := driver.(devices.Confidant); is {
+	if confidant, ok := driver.(devices.Confidant); ok {
 		names = slices.Concat(names, confidant.SecretsGoBy())
 	}
 
@@ -75,22 +76,23 @@ func (t *Trials) digest(parts ...any) []byte {
 	return t.cfg.Sealer.Digest(encoded)[:16]
 }
 
-// edited reports whether a device's connection settings are no longer those that the version has set.
-// Revisions cannot tell, since they also change when a driver finds variables.
-func (t *Trials) edited(ctx context.Context, c *tree.Context, hidden *secrets) (bool, error) {
+// edited reports whether a device's connection settings differ from those that the version set.
+// Revisions cannot show that, since they also change when a driver discovers variables.
+func (t *Trials) edited(ctx context.Context, c *tree.Context, private *secrets) (bool, error) {
 	all, err := t.settingsOf(ctx, c)
-	if err != nil || hidden == nil {
+	if err != nil || private == nil {
 		return false, err
 	}
-	return !bytes.Equal(hidden.After, t.digest(t.connectionIn(c, all))), nil
+	return !bytes.Equal(private.After, t.digest(t.connectionIn(c, all))), nil
 }
 
-// takeBack restores the connection settings of one device. After a passing error it stays due.
-func (t *Trials) takeBack(ctx context.Context, who access.Principal, r *record, i int) {
+// rollBack restores the connection settings of one device. After a transient error, the rollback
+// stays due and is retried.
+func (t *Trials) rollBack(ctx context.Context, who access.Principal, r *record, i int) {
 	p, subject := &r.Places[i], r.Subjects[i]
-	c, there := t.cfg.Tree.Lookup(p.Path)
-	hidden := r.secrets[p.Path]
-	if !there || c.ID != p.ID || hidden == nil {
+	c, exists := t.cfg.Tree.Lookup(p.Path)
+	private := r.secrets[p.Path]
+	if !exists || c.ID != p.ID || private == nil {
 		subject.Undo = trial.Impossible
 		return
 	}
@@ -101,15 +103,15 @@ func (t *Trials) takeBack(ctx context.Context, who access.Principal, r *record, 
 
 	present := t.connectionIn(&c, all)
 	switch digest := t.digest(present); {
-	case bytes.Equal(digest, t.digest(hidden.Connection)): // it was done before a crash
+	case bytes.Equal(digest, t.digest(private.Connection)): // it was done before a crash
 		subject.Restored()
 		return
-	case !bytes.Equal(digest, hidden.After): // someone has changed it since
+	case !bytes.Equal(digest, private.After): // someone has changed it since
 		subject.Undo = trial.Impossible
 		return
 	}
 
-	edit := router.Edit{Op: controller.OpSet, Path: p.Path, Expected: c.Version, Settings: t.restoring(who, &c, present, hidden.Connection)}
+	edit := router.Edit{Op: controller.OpSet, Path: p.Path, Expected: c.Version, Settings: t.restoring(who, &c, present, private.Connection)}
 	_, err = t.cfg.Router.Execute(ctx, who, router.Request{ID: batchid.New(batchid.Trial).Next(), Op: controller.OpApply, Edits: []router.Edit{edit}})
 	switch model.KindOf(err) {
 	case model.KindDenied, model.KindNotFound, model.KindInvalid, model.KindUnsupported:
@@ -122,8 +124,8 @@ func (t *Trials) takeBack(ctx context.Context, who access.Principal, r *record, 
 	}
 }
 
-// restoring returns the settings that turn present into earlier. It repeats unchanged secrets where
-// the author may, because a change of the address is refused without them.
+// restoring returns the settings that turn present into earlier. It repeats unchanged secrets that
+// the author may set, because a change of address is refused without them.
 func (t *Trials) restoring(who access.Principal, c *tree.Context, present, earlier map[string]model.Typed) (settings []model.Argument) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(present)), maps.Keys(earlier))
 	slices.Sort(names)

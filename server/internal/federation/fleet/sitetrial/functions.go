@@ -15,7 +15,7 @@ import (
 	"banyan/store"
 )
 
-// The functions that the node above calls. They belong to /devices, because relays of earlier
+// The functions that the assigning node calls. They belong to /devices, because relays of earlier
 // releases refuse unknown functions of /system.
 const (
 	FunctionBegin  = "begin_trial"
@@ -116,7 +116,7 @@ func (t *Trials) begin(ctx context.Context, by access.Principal, given controlle
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// The state is noted first. If the batch has not been applied after that, it is the state before.
+	// Record the state first. If the batch is then found not to be applied, that was the state before.
 	if err := t.noteBefore(ctx, by, next, paths); err != nil {
 		return nil, err
 	}
@@ -138,8 +138,8 @@ func (t *Trials) begin(ctx context.Context, by access.Principal, given controlle
 	return results(next.Report), nil
 }
 
-// prevents reports whether a trial keeps the next one of its assignment from beginning, and what
-// the caller is told then.
+// prevents reports whether a trial blocks the next trial of its assignment, and the report that the
+// caller gets in that case.
 func (r *record) prevents(next *record) (trial.Report, bool) {
 	sameAttempt := r.Version == next.Version && next.Resumed <= r.Resumed
 	switch {
@@ -148,7 +148,7 @@ func (r *record) prevents(next *record) (trial.Report, bool) {
 	case r.Request == next.Request:
 		return r.Report, true
 
-	// The node above has forgotten the take-back, as after its restore.
+		// The assigning node has forgotten the rollback, for example after it was restored.
 	case sameAttempt && r.Report.Verdict.TookBack():
 		r.Request, r.unsaved = next.Request, true
 		return r.Report, true

@@ -11,59 +11,60 @@ import (
 )
 
 const (
-	// Both spaces have one record for each link and assignment. The second holds what must stay out of
-	// backups, and is encrypted.
+	// Both record spaces have one record for each link and assignment. The second is encrypted, and
+	// holds what must stay out of backups.
 	recordSpace = "fleet-trial"
 	secretSpace = store.ReplacedSpacePrefix + "fleet-trial"
 
 	maxTrials = 256
-	// keepReady is how long a trial waits for its batch, and keepSecrets how long it can take settings
-	// back, however often the node restarts. The rights of its author are kept for as long.
+	// keepReady is how long a trial waits for its batch. keepSecrets is how long it can roll settings
+	// back, even across restarts. The rights of its author are stored for as long.
 	keepReady   = time.Hour
 	keepSecrets = 24 * time.Hour
 )
 
-// record is the latest trial of one assignment. It stays after the trial has ended, so that a version
-// that was taken back is not tried again.
+// record is the latest trial of one assignment. It stays after the trial has ended, so that a
+// version that was rolled back is not tried again.
 type record struct {
 	Link       string          `json:"link"`
 	Assignment string          `json:"assignment"`
 	Version    string          `json:"version"`
 	Resumed    model.Time      `json:"resumed,omitempty"`
 	Request    store.RequestID `json:"request"`
-	Author     string          `json:"author"` // as the setting principal has it
+	Author     string          `json:"author"` // in the format of the setting "principal"
 	Began      time.Time       `json:"began"`
-	Places     []place         `json:"places,omitempty"` // one for each subject
+	Places     []location      `json:"places,omitempty"` // one for each subject
 	trial.Trial
 
 	secrets map[model.Path]*secrets // nil once they have expired, and after a restore
-	alerts  map[string]bool         // the new ones by ID, and whether each is related
+	alerts  map[string]bool         // new alerts by ID, and whether each is related to the change
 	unsaved bool
 }
 
-// place is where a subject is.
-type place struct {
+// location identifies the context of a subject.
+type location struct {
 	Path model.Path      `json:"path"`
 	ID   model.ContextID `json:"id,omitzero"` // zero until it exists
 	// OfProfile means that the batch changes the device's profile, and not the device.
 	OfProfile model.Path `json:"of_profile,omitzero"`
-	// NewParent means that being suspended may be the version's fault.
+	// NewParent means that the version changed the device's parent, so it may be to blame if the
+	// device is suspended.
 	NewParent bool `json:"new_parent,omitempty"`
 
 	seen   model.Version // of the device, when edited was determined
 	edited bool
 }
 
-// secrets is what is known of a context that contains its secrets, or is derived from them.
+// secrets holds the data about a context that contains its secrets or is derived from them.
 type secrets struct {
-	Before     []byte                 `json:"before,omitempty"`     // the digest of the whole context before the change
-	Connection map[string]model.Typed `json:"connection,omitempty"` // a device's connection settings then
-	After      []byte                 `json:"after,omitempty"`      // the digest of those that the version has set
+	Before     []byte                 `json:"before,omitempty"`     // digest of the whole context before the change
+	Connection map[string]model.Typed `json:"connection,omitempty"` // a device's connection settings before the change
+	After      []byte                 `json:"after,omitempty"`      // digest of the connection settings that the version set
 }
 
 func (r *record) key() string { return r.Link + " " + r.Assignment }
 
-// load reads the stored trials. A damaged one is left out, and the node above is told that it is missing.
+// load reads the stored trials. A corrupt one is skipped, and is later reported as missing.
 func (t *Trials) load(ctx context.Context) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -81,14 +82,14 @@ func (t *Trials) load(ctx context.Context) error {
 	return t.cfg.Store.Records(ctx, secretSpace, "", func(key string, value []byte) error {
 		plain, err := t.cfg.Sealer.Open(value, model.ContextID{}, secretSpace+key)
 		if r := t.all[key]; r != nil && err == nil {
-			_ = packed.Decode(plain, &r.secrets) // without them, nothing is taken back
+			_ = packed.Decode(plain, &r.secrets) // without them, nothing is rolled back
 		}
 		return nil
 	})
 }
 
-// add stores a new trial in place of its assignment's last one. At the limit, the oldest trial that has
-// ended goes.
+// add stores a new trial, replacing its assignment's previous one. At the limit, it evicts the
+// oldest trial that has ended.
 func (t *Trials) add(ctx context.Context, r *record) error {
 	if t.all[r.key()] == nil && len(t.all) >= maxTrials {
 		var oldest *record
@@ -116,17 +117,17 @@ func (t *Trials) add(ctx context.Context, r *record) error {
 func (r *record) active() bool { return r.Report.Verdict == trial.Ready || r.Report.Verdict.Watching() }
 
 func (t *Trials) save(ctx context.Context, r *record) error {
-	var hidden store.Change = store.DeleteRecord{Space: secretSpace, Key: r.key()}
+	var private store.Change = store.DeleteRecord{Space: secretSpace, Key: r.key()}
 	if r.secrets != nil {
 		sealed := t.cfg.Sealer.Seal(packed.Encode(r.secrets), model.ContextID{}, secretSpace+r.key())
-		hidden = store.PutRecord{Space: secretSpace, Key: r.key(), Value: sealed}
+		private = store.PutRecord{Space: secretSpace, Key: r.key(), Value: sealed}
 	}
-	err := t.commit(ctx, store.PutRecord{Space: recordSpace, Key: r.key(), Value: packed.Encode(r)}, hidden)
+	err := t.commit(ctx, store.PutRecord{Space: recordSpace, Key: r.key(), Value: packed.Encode(r)}, private)
 	r.unsaved = err != nil
 	return err
 }
 
-// DropSecrets deletes the former secrets of some devices, which no trial can then take back.
+// DropSecrets deletes the former secrets of these devices. No trial can roll them back afterwards.
 func (t *Trials) DropSecrets(ctx context.Context, devices []model.Path) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -1,7 +1,7 @@
-// Package sitetrial runs the trials of staged assignments at the site that gets them. It notes the
-// state before a change, watches what follows, and restores connection settings with the rights of
-// the change's author. It does not apply the change, which is an ordinary batch, and leaves the rules
-// to package trial.
+// Package sitetrial runs the trials (canary tests) of staged assignments at the site that receives
+// them. It records the state before a change, monitors the effects, and rolls back connection
+// settings with the rights of the change's author. It does not apply the change, which is an
+// ordinary batch, and leaves the rules to package trial.
 package sitetrial
 
 import (
@@ -39,9 +39,10 @@ type Config struct {
 	Sealer  *pki.Sealer
 	Drivers []devices.Driver
 	Alerts  func() []Alert
-	// Prompt has a device polled soon.
+	// Prompt schedules a device to be polled soon.
 	Prompt func(model.ContextID)
-	// CheckDelay returns the longest delay of the checks that an override applies to; zero for another kind.
+	// CheckDelay returns the longest delay of the checks that an override applies to. It returns zero
+	// for any other kind of context.
 	CheckDelay func(*tree.Context) time.Duration
 }
 
@@ -70,7 +71,7 @@ func New(cfg Config) *Trials {
 func (t *Trials) Module() controller.Module {
 	return controller.Module{
 		Name: "fleet trials", Start: t.load, Tasks: []controller.Task{{Name: "fleet trials", Run: t.run}},
-		// What a batch has set must be noted at once, or a later change would count as part of it.
+		// Record what a batch has set at once, or a later change would count as part of it.
 		Observe: func([]tree.Context, []tree.Tombstone) {
 			if t.awaited.Load() {
 				controller.Signal(t.wake)
@@ -99,7 +100,7 @@ func (t *Trials) run(ctx context.Context) error {
 	}
 }
 
-// stepAll reports whether any trial needs another step.
+// stepAll advances all trials, and reports whether any needs another step.
 func (t *Trials) stepAll(ctx context.Context) (more bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -141,7 +142,7 @@ func (t *Trials) step(ctx context.Context, r *record) error {
 	return nil
 }
 
-// watch judges a running trial, and takes back what is due.
+// watch evaluates a running trial, and performs the rollbacks that are due.
 func (t *Trials) watch(ctx context.Context, r *record) error {
 	author, err := runas.Parse(r.Author)
 	if err != nil {
@@ -168,14 +169,14 @@ func (t *Trials) watch(ctx context.Context, r *record) error {
 	}
 
 	// The decision is stored first. After a crash, the restored settings would otherwise look like
-	// someone's later change, and the take-back would go unreported.
+	// someone's later change, and the rollback would go unreported.
 	if err := t.save(ctx, r); err != nil {
 		return err
 	}
 	r.unsaved = true
 	for i, s := range r.Subjects {
 		if s.Undo == trial.Due {
-			t.takeBack(ctx, author.Principal, r, i)
+			t.rollBack(ctx, author.Principal, r, i)
 		}
 	}
 	return nil
@@ -191,8 +192,8 @@ func (t *Trials) countAlerts(r *record, who access.Principal) (count trial.Alert
 		if counted || a.Since < model.TimeOf(r.Began) || len(r.alerts) >= router.MaxEdits {
 			continue
 		}
-		if _, visible := t.look(who, a.Context); visible {
-			r.alerts[a.ID] = slices.ContainsFunc(r.Places, func(p place) bool { return p.concerns(&a) })
+		if _, visible := t.lookup(who, a.Context); visible {
+			r.alerts[a.ID] = slices.ContainsFunc(r.Places, func(p location) bool { return p.concerns(&a) })
 		}
 	}
 
@@ -211,13 +212,13 @@ var (
 )
 
 // concerns reports whether an alert is about a changed context, or was raised by one.
-func (p *place) concerns(a *Alert) bool {
+func (p *location) concerns(a *Alert) bool {
 	byOverride := checksFolder.Contains(p.Path) && a.Definition == checksDefinition
 	return byOverride || p.Path == a.Definition || p.Path.Contains(a.Subject)
 }
 
-// look returns an own context that a principal may see.
-func (t *Trials) look(who access.Principal, path model.Path) (tree.Context, bool) {
+// lookup returns a context that this node owns and that a principal may see.
+func (t *Trials) lookup(who access.Principal, path model.Path) (tree.Context, bool) {
 	c, err := t.cfg.Router.Look(who, "get", model.Address{Path: path})
 	return c, err == nil && controller.Own(&c)
 }

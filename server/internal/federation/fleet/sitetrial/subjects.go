@@ -16,12 +16,12 @@ import (
 	"banyan/tree"
 )
 
-// noteBefore fills in the subjects of a new trial: the contexts at paths, which need not exist yet, and
-// the devices that name a profile among them.
+// noteBefore records the state of a new trial's subjects: the contexts at paths, which need not
+// exist yet, and the devices that use one of the profiles among them.
 func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record, paths []model.Path) error {
 	r.secrets = map[model.Path]*secrets{}
-	for _, p := range t.placesOf(who, paths) {
-		subject, hidden := &trial.Subject{Name: p.Path.String()}, &secrets{}
+	for _, p := range t.locationsOf(who, paths) {
+		subject, private := &trial.Subject{Name: p.Path.String()}, &secrets{}
 		if !p.OfProfile.IsRoot() { // the readers of the report may see the profile, and perhaps not the device
 			subject.Name = "a device with " + p.OfProfile.String()
 		}
@@ -29,7 +29,7 @@ func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record
 			subject.Watched = 1
 		}
 
-		if c, there := t.look(who, p.Path); there {
+		if c, exists := t.lookup(who, p.Path); exists {
 			all, err := t.settingsOf(ctx, &c)
 			if err != nil {
 				return err
@@ -39,24 +39,26 @@ func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record
 			subject.Answered = state == devices.StateOK || state == devices.StateStarting
 			subject.Watched = t.watched(&c)
 			subject.Before = c.SettingNamed(devices.SettingPollInterval).Duration()
-			hidden.Before = t.digest(c.Label, []byte(c.Extra), all)
-			hidden.Connection = t.connectionIn(&c, all)
+			private.Before = t.digest(c.Label, []byte(c.Extra), all)
+			private.Connection = t.connectionIn(&c, all)
 		}
 		r.Places = append(r.Places, p)
 		r.Subjects = append(r.Subjects, subject)
-		r.secrets[p.Path] = hidden
+		r.secrets[p.Path] = private
 	}
 	return nil
 }
 
-func (t *Trials) placesOf(who access.Principal, paths []model.Path) (places []place) {
+// locationsOf returns the distinct paths, followed by the visible devices that use a profile among
+// them.
+func (t *Trials) locationsOf(who access.Principal, paths []model.Path) (places []location) {
 	listed, profiles := map[model.Path]bool{}, map[string]model.Path{}
 	for _, path := range paths {
 		if path.Parent() == storedprofiles.Folder {
 			profiles[path.Base()] = path
 		}
 		if !listed[path] {
-			places = append(places, place{Path: path})
+			places = append(places, location{Path: path})
 		}
 		listed[path] = true
 	}
@@ -64,23 +66,23 @@ func (t *Trials) placesOf(who access.Principal, paths []model.Path) (places []pl
 		return places
 	}
 
-	var users []place
+	var users []location
 	t.cfg.Tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
 		for _, name := range controller.SplitList(c.SettingNamed(devices.SettingProfile).Text()) {
 			if profile, changes := profiles[name]; changes && !listed[c.Path] {
-				users, listed[c.Path] = append(users, place{Path: c.Path, OfProfile: profile}), true
+				users, listed[c.Path] = append(users, location{Path: c.Path, OfProfile: profile}), true
 			}
 		}
 		return true
 	})
-	return append(places, slices.DeleteFunc(users, func(p place) bool {
-		_, visible := t.look(who, p.Path)
+	return append(places, slices.DeleteFunc(users, func(p location) bool {
+		_, visible := t.lookup(who, p.Path)
 		return !visible
 	})...)
 }
 
-// startIfApplied starts a trial whose batch has been committed, with the subjects that it has changed.
-// A version sets its secrets again wherever it has any, which alone is no change.
+// startIfApplied starts a trial once its batch has been committed, keeping only the subjects that
+// the batch changed. A version always writes its secrets again, which alone is not a change.
 func (t *Trials) startIfApplied(ctx context.Context, r *record) error {
 	if r.Report.Verdict != trial.Ready {
 		return nil
@@ -94,9 +96,9 @@ func (t *Trials) startIfApplied(ctx context.Context, r *record) error {
 		return err
 	}
 	// The store shows a commit before the tree does. The tree has it once a later commit has returned.
-	shown := slices.ContainsFunc(r.Places, func(p place) bool {
-		c, there := t.cfg.Tree.Lookup(p.Path)
-		return there && c.Version == request.Revision
+	shown := slices.ContainsFunc(r.Places, func(p location) bool {
+		c, exists := t.cfg.Tree.Lookup(p.Path)
+		return exists && c.Version == request.Revision
 	})
 	if !shown {
 		if err := t.save(ctx, r); err != nil {
@@ -104,7 +106,7 @@ func (t *Trials) startIfApplied(ctx context.Context, r *record) error {
 		}
 	}
 
-	var places []place
+	var places []location
 	var subjects []*trial.Subject
 	for i := range r.Places {
 		changed, err := t.noteAfter(ctx, author.Principal, r, i)
@@ -120,11 +122,11 @@ func (t *Trials) startIfApplied(ctx context.Context, r *record) error {
 	return nil
 }
 
-// noteAfter completes a subject with what the batch has made of it, and reports whether that differs.
+// noteAfter records a subject's state after the batch, and reports whether it has changed.
 func (t *Trials) noteAfter(ctx context.Context, who access.Principal, r *record, i int) (changed bool, err error) {
 	p, subject := &r.Places[i], r.Subjects[i]
-	c, there := t.look(who, p.Path)
-	if !there {
+	c, exists := t.lookup(who, p.Path)
+	if !exists {
 		return false, nil
 	}
 	all, err := t.settingsOf(ctx, &c)
@@ -138,18 +140,18 @@ func (t *Trials) noteAfter(ctx context.Context, who access.Principal, r *record,
 	if t.drivers[c.Schema.Kind] != nil {
 		subject.Interval = c.SettingNamed(devices.SettingPollInterval).Duration()
 	}
-	hidden := r.secrets[p.Path]
-	if hidden == nil {
+	private := r.secrets[p.Path]
+	if private == nil {
 		return true, nil
 	}
 
 	connection := t.connectionIn(&c, all)
-	hidden.After = t.digest(connection)
-	if existed && !bytes.Equal(hidden.After, t.digest(hidden.Connection)) {
+	private.After = t.digest(connection)
+	if existed && !bytes.Equal(private.After, t.digest(private.Connection)) {
 		subject.Undo = trial.Possible
-		p.NewParent = !connection[devices.SettingParent].Equal(hidden.Connection[devices.SettingParent].Value)
+		p.NewParent = !connection[devices.SettingParent].Equal(private.Connection[devices.SettingParent].Value)
 	}
-	return !p.OfProfile.IsRoot() || !bytes.Equal(hidden.Before, t.digest(c.Label, []byte(c.Extra), all)), nil
+	return !p.OfProfile.IsRoot() || !bytes.Equal(private.Before, t.digest(c.Label, []byte(c.Extra), all)), nil
 }
 
 // delayOf returns how long an alert definition, or an override of a check, may take to raise an alert.
@@ -194,8 +196,8 @@ func (t *Trials) watched(c *tree.Context) (count int) {
 // read returns the present state of a subject.
 func (t *Trials) read(ctx context.Context, r *record, i int) (trial.Reading, error) {
 	p, subject := &r.Places[i], r.Subjects[i]
-	c, there := t.cfg.Tree.Lookup(p.Path)
-	if !there || c.ID != p.ID {
+	c, exists := t.cfg.Tree.Lookup(p.Path)
+	if !exists || c.ID != p.ID {
 		return trial.Reading{Edited: true}, nil
 	}
 	reading := trial.Reading{Watched: func() int { return t.watched(&c) }}

@@ -1,5 +1,6 @@
-// Package trial has the rules by which a site judges one version of a staged assignment, and decides
-// which devices get their earlier connection settings back. It has no clock, storage or network.
+// Package trial holds the rules by which a site evaluates one version of a staged assignment, as in
+// a canary test, and decides which devices have their connection settings rolled back. It has no
+// clock, storage or network.
 package trial
 
 import (
@@ -8,16 +9,16 @@ import (
 )
 
 const (
-	// MinLength is how long a trial lasts at least, on top of the longest changed delay. It outlasts
-	// the minute for which the alert definition-failing waits.
+	// MinLength is the minimum duration of a trial, in addition to the longest changed delay. It
+	// exceeds the one-minute delay of the alert definition-failing.
 	MinLength = 90 * time.Second
 	// DownFor is how long a device must stay down before it counts as having stopped answering.
 	DownFor = 30 * time.Second
 	// FloodAlerts is how many new alerts at one site are a flood, whatever their cause.
 	FloodAlerts = 10
 
-	// A device has three poll intervals for its good polls, within these bounds. After that, nothing
-	// is taken back.
+	// A device has three poll intervals, within these bounds, to complete its good polls. After that,
+	// nothing is rolled back.
 	minWindow = 10 * time.Minute
 	maxWindow = 3 * time.Hour
 
@@ -26,10 +27,10 @@ const (
 	slowerBy  = 10        // an interval that grows by more than this factor counts as watching less
 )
 
-// Health is what a device's state says about its settings.
+// Health classifies a device's state, as evidence about its settings.
 type Health int
 
-// The healths of a device.
+// Values of Health.
 const (
 	Unknown Health = iota // it is starting, or waits for its parent
 	Up
@@ -37,14 +38,14 @@ const (
 	Off // it is disabled
 )
 
-// Undo is how far the take-back of a device has come. Its numbers are stored.
+// Undo is the progress of a device's rollback. Its numeric values are stored.
 type Undo int
 
-// The steps of a take-back.
+// The stages of a rollback.
 const (
 	Impossible Undo = iota // the version has changed no connection setting, or they cannot be restored
 	Possible
-	Due // the caller is to restore the settings, and then to set Done or Impossible
+	Due // the caller must restore the settings, and then set Done or Impossible
 	Done
 )
 
@@ -58,7 +59,7 @@ type Subject struct {
 	Watched  int           `json:"watched,omitempty"`  // how many variables, before the change
 	Undo     Undo          `json:"undo,omitempty"`
 
-	// These are not stored, so a restart gives a device its whole time again.
+	// These are not stored, so after a restart a device gets its full time again.
 	since, downSince time.Time
 	polls            int64
 	good             int
@@ -69,7 +70,7 @@ type Reading struct {
 	Health  Health
 	Polls   int64      // its counter of polls
 	Polled  bool       // its last poll was after the change
-	Edited  bool       // someone has removed it, or changed its connection settings, since the version did
+	Edited  bool       // someone has removed it, or changed its connection settings, after the version
 	Watched func() int // it is called only at the end of a trial
 }
 
@@ -85,24 +86,24 @@ type Trial struct {
 	settled bool
 }
 
-// AtStake reports whether the trial may still have to take something back. Another version must wait
-// until then, or its trial would note the harmful settings as the good ones.
+// AtStake reports whether the trial may still have to roll something back. Another version must
+// wait until then, or its trial would record the harmful settings as the good ones.
 func (t *Trial) AtStake() bool { return t.Report.Verdict.Watching() && !t.settled }
 
-// finding is what is known about one device.
+// finding is the current result for one device.
 type finding int
 
 const (
-	open finding = iota
-	fine
-	unproven
-	lost
-	restoring
-	recovered
-	stillDown
+	undetermined finding = iota // not decided yet
+	healthy                     // it answers with the new settings, or is disabled
+	unproven                    // its polls prove nothing about the version
+	lost                        // it stopped answering, and cannot be rolled back
+	restoring                   // its rollback is due, or has had no effect yet
+	recovered                   // it answers again after the rollback
+	stillDown                   // it stays down after the rollback
 )
 
-// Step takes one reading for each subject, marks the take-backs that are due, and updates the report.
+// Step takes one reading for each subject, marks the rollbacks that are due, and updates the report.
 func (t *Trial) Step(now time.Time, readings []Reading, alerts Alerts) {
 	if t.since.IsZero() {
 		t.since = now
@@ -117,9 +118,9 @@ func (t *Trial) Step(now time.Time, readings []Reading, alerts Alerts) {
 			continue
 		}
 		s.observe(now, &readings[i])
-		f := s.judge(now, &readings[i])
+		f := s.evaluate(now, &readings[i])
 		found[f] = append(found[f], s.Name)
-		if s.Undo == Due || s.Undo == Possible && f == open {
+		if s.Undo == Due || s.Undo == Possible && f == undetermined {
 			t.settled = false
 		}
 	}
@@ -128,23 +129,24 @@ func (t *Trial) Step(now time.Time, readings []Reading, alerts Alerts) {
 	t.Report = Report{Verdict: verdict, Detail: detail, Alerts: alerts.Related}
 }
 
+// decide derives the verdict from the devices' findings. left is the remaining minimum duration.
 func (t *Trial) decide(found map[finding][]string, left time.Duration, readings []Reading, alerts Alerts) (Verdict, string) {
-	taken := append(append(found[restoring], found[recovered]...), found[stillDown]...)
-	tookBack := "it took back the connection settings of " + list(taken) + ", which had stopped answering"
-	undecided := len(found[open])+len(found[restoring]) > 0
+	rolledBack := append(append(found[restoring], found[recovered]...), found[stillDown]...)
+	tookBack := "it took back the connection settings of " + list(rolledBack) + ", which had stopped answering"
+	undecided := len(found[undetermined])+len(found[restoring]) > 0
 	switch {
 	case len(t.Subjects) == 0:
 		return Unchanged, "this version has changed nothing there"
-	case len(taken) > 0 && undecided:
+	case len(rolledBack) > 0 && undecided:
 		return TakenBack, tookBack
 	case len(found[recovered]) > 0:
-		return Recovered, fmt.Sprintf("%s; answering again: %d of %d", tookBack, len(found[recovered]), len(taken))
-	case len(taken) > 0:
+		return Recovered, fmt.Sprintf("%s; answering again: %d of %d", tookBack, len(found[recovered]), len(rolledBack))
+	case len(rolledBack) > 0:
 		return StillDown, tookBack + "; that did not help, so the change was probably not the cause"
 
-	// Nothing below may end the trial first: devices that were blinded raise a flood too.
+		// This must come before the cases below, because unreachable devices also raise a flood.
 	case undecided:
-		return Running, "waiting for good polls of " + list(found[open])
+		return Running, "waiting for good polls of " + list(found[undetermined])
 	case len(found[lost]) > 0:
 		return Lost, list(found[lost]) + " stopped answering, and no connection setting could be taken back"
 	case alerts.All >= FloodAlerts:
@@ -174,12 +176,13 @@ func (t *Trial) watchingLess(readings []Reading) (names []string) {
 	return names
 }
 
-// IsSlow reports whether a device needs only one good poll, which its site should not wait for.
+// IsSlow reports whether a device is polled so rarely that one good poll is enough. The site should
+// trigger that poll instead of waiting for it.
 func (s *Subject) IsSlow() bool { return s.Interval > slowPolls }
 
 func (s *Subject) isMuchSlower() bool { return s.Before > 0 && s.Interval > slowerBy*s.Before }
 
-// observe counts a device's good polls in a row, and notes since when it is down.
+// observe counts a device's consecutive good polls, and records when it went down.
 func (s *Subject) observe(now time.Time, r *Reading) {
 	if s.since.IsZero() { // the counter may still be that of the earlier settings
 		s.since, s.polls = now, r.Polls
@@ -197,11 +200,12 @@ func (s *Subject) observe(now time.Time, r *Reading) {
 	s.polls = r.Polls
 }
 
-func (s *Subject) judge(now time.Time, r *Reading) finding {
+// evaluate returns the finding for a device, and marks its rollback as due if necessary.
+func (s *Subject) evaluate(now time.Time, r *Reading) finding {
 	stopped := r.Health == Down && now.Sub(s.downSince) >= DownFor
 	overdue := now.Sub(s.since) > min(max(3*s.Interval, minWindow), maxWindow)
-	// A slow device may have polled before its first reading here. One that has become much slower pauses
-	// the roll-out anyway, so nobody need wait for its polls.
+	// A slow device may have polled before its first reading here. A device that has become much
+	// slower pauses the roll-out anyway, so there is no need to wait for its polls.
 	needsNoMorePolls := s.IsSlow() && r.Polled || s.isMuchSlower()
 	slowAndUp := needsNoMorePolls && r.Health == Up && now.Sub(s.since) >= MinLength
 
@@ -219,7 +223,7 @@ func (s *Subject) judge(now time.Time, r *Reading) finding {
 	case r.Edited:
 		return unproven
 	case r.Health == Off || s.good >= goodPolls || slowAndUp:
-		return fine
+		return healthy
 	case stopped && !s.Answered:
 		return unproven
 	case stopped && (s.Undo == Impossible || overdue):
@@ -228,14 +232,14 @@ func (s *Subject) judge(now time.Time, r *Reading) finding {
 		s.Undo = Due
 		return restoring
 
-	// A device that fails only now and then has had its time.
+		// A device that fails only intermittently has run out of time.
 	case overdue && r.Health != Down:
 		return unproven
 	}
-	return open
+	return undetermined
 }
 
-// Restored records that a device has its earlier settings again, and starts to watch it anew.
+// Restored records that a device's settings were rolled back, and restarts its observation.
 func (s *Subject) Restored() {
 	s.Undo = Done
 	s.since, s.downSince = time.Time{}, time.Time{}

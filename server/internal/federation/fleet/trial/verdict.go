@@ -6,10 +6,10 @@ type Verdict string
 
 // The verdicts before a trial has ended.
 const (
-	Ready   Verdict = "ready"   // the site has noted its settings, and the change has not arrived
-	Busy    Verdict = "busy"    // an earlier trial may still have to take something back
+	Ready   Verdict = "ready"   // the site has recorded its settings, and the change has not arrived
+	Busy    Verdict = "busy"    // an earlier trial may still have to roll something back
 	Running Verdict = "running" // the change is being watched
-	// TakenBack means that settings were taken back, and that the effect is not known yet.
+	// TakenBack means that settings were rolled back, and that the effect is not known yet.
 	TakenBack Verdict = "taken-back"
 )
 
@@ -17,16 +17,16 @@ const (
 const (
 	Passed    Verdict = "passed"
 	Unchanged Verdict = "unchanged"  // the version has changed nothing at this site
-	Recovered Verdict = "recovered"  // devices answer again since their settings were taken back
-	StillDown Verdict = "still-down" // none of them does
-	Lost      Verdict = "lost"       // devices stopped answering, and nothing could be taken back
+	Recovered Verdict = "recovered"  // devices answer again after the rollback
+	StillDown Verdict = "still-down" // no device answers after the rollback
+	Lost      Verdict = "lost"       // devices stopped answering, and nothing could be rolled back
 	Flood     Verdict = "flood"      // the site has raised many new alerts
-	Less      Verdict = "less"       // it watches less than before
+	Less      Verdict = "less"       // the site monitors less than before
 	Unproven  Verdict = "unproven"   // a changed device has not had its good polls
 	Missing   Verdict = "missing"    // the site knows no such trial, as after a restore
 )
 
-// TookBack reports whether the site has taken settings back.
+// TookBack reports whether the site has rolled settings back.
 func (v Verdict) TookBack() bool { return v == TakenBack || v == Recovered || v == StillDown }
 
 // Watching reports whether the change has arrived, and the trial has not ended.

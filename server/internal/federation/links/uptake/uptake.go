@@ -27,10 +27,10 @@ const (
 	// an address and then goes offline still counts.
 	recordSpace = "uptake"
 
-	// askWithin bounds a listing, and maxChecks the connections that peers open to this node at once
-	// for it. The listener closes unauthenticated ones beyond 128 from one address.
-	askWithin = 25 * time.Second
-	maxChecks = 64
+	// listTimeout limits a listing. maxChecks limits the connections that peers open to this node at
+	// once for it, because the listener closes unauthenticated ones beyond 128 from one address.
+	listTimeout = 25 * time.Second
+	maxChecks   = 64
 )
 
 // Function declares /links:announced.
@@ -57,10 +57,10 @@ type record struct {
 	Known    []string `json:"known,omitempty"`
 }
 
-// Reported keeps a peer's report if it has changed. A node that never announced stores none.
+// Reported stores a peer's report if it has changed. A node that never announced stores none.
 func (l *Tracker) Reported(ctx context.Context, link string, u peering.Uptake) {
-	c, there := l.LinkNamed(link)
-	if !there {
+	c, exists := l.LinkNamed(link)
+	if !exists {
 		return
 	}
 	before, found, err := l.Store.Record(ctx, recordSpace, c.ID.String())
@@ -90,21 +90,22 @@ func (l *Tracker) ForgetRemoved(ctx context.Context) error {
 		return nil
 	})
 	if err == nil && len(orphans) > 0 {
-		_, _ = l.Commits.Do(ctx, store.Commit{Changes: orphans[:min(len(orphans), 1000)]}) // the rest goes at the next start
+		_, _ = l.Commits.Do(ctx, store.Commit{Changes: orphans[:min(len(orphans), 1000)]}) // the rest is deleted at the next start
 	}
-	return nil //nolint:nilerr // they do no harm, and must not keep the node from starting
+	return nil //nolint:nilerr // leftover reports are harmless, and must not keep the node from starting
 }
 
-// uptakeOf returns the newest that is known of a link's peer, and false if nothing is.
-func (l *Tracker) uptakeOf(ctx, asking context.Context, c *tree.Context, check bool) (peering.Uptake, bool) {
-	u, heard := l.Hub.AskUptake(asking, c.Path.Base(), check)
-	if !heard {
+// uptakeOf returns the latest report of a link's peer, or else the stored one. It returns false if
+// there is neither.
+func (l *Tracker) uptakeOf(ctx, askCtx context.Context, c *tree.Context, check bool) (peering.Uptake, bool) {
+	u, known := l.Hub.AskUptake(askCtx, c.Path.Base(), check)
+	if !known {
 		var r record
-		value, _, _ := l.Store.Record(ctx, recordSpace, c.ID.String()) // unreadable is as unknown
-		heard = json.Unmarshal(value, &r) == nil
+		value, _, _ := l.Store.Record(ctx, recordSpace, c.ID.String()) // an unreadable record counts as none
+		known = json.Unmarshal(value, &r) == nil
 		u = peering.Uptake{Software: r.Software, Reports: r.Reports, Follows: r.Follows, Known: r.Known}
 	}
-	return u, heard
+	return u, known
 }
 
 // peersEnd returns the other end of a link, if the provider exports it.
@@ -135,18 +136,18 @@ func (l *Tracker) List(ctx context.Context, check bool) []model.Argument {
 		slices.SortFunc(rows, func(a, b tree.Context) int { return strings.Compare(a.Path.Base(), b.Path.Base()) })
 	}
 
-	asking, cancel := context.WithTimeout(ctx, askWithin)
+	askCtx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	t := &model.Table{Rows: make([][]model.Value, len(rows)), Columns: []model.Column{
 		{Name: "link", Type: model.TypeString}, {Name: "ready", Type: model.TypeBool}, {Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString},
 	}}
-	turns := make(chan struct{}, maxChecks/max(1, len(l.OwnAddresses())))
+	slots := make(chan struct{}, maxChecks/max(1, len(l.OwnAddresses())))
 	var work sync.WaitGroup
 	for i := range rows {
-		turns <- struct{}{}
+		slots <- struct{}{}
 		work.Go(func() {
-			defer func() { <-turns }()
-			v := l.peerFacts(ctx, asking, &rows[i], check).judge(announced, check)
+			defer func() { <-slots }()
+			v := l.peerFacts(ctx, askCtx, &rows[i], check).assess(announced, check)
 			t.Rows[i] = []model.Value{model.String(rows[i].Path.Base()), model.Bool(v.ready), model.String(v.state), model.String(v.detail)}
 		})
 	}
@@ -162,21 +163,21 @@ func (l *Tracker) mayConnect(c *tree.Context) bool {
 	return usable && (joined || invited)
 }
 
-func (l *Tracker) peerFacts(ctx, asking context.Context, c *tree.Context, check bool) *peerFacts {
+func (l *Tracker) peerFacts(ctx, askCtx context.Context, c *tree.Context, check bool) *peerFacts {
 	p := &peerFacts{joined: c.SettingNamed(links.SettingPeer).Text() != "", dialled: c.SettingNamed(links.SettingDials).Bool()}
 	if !p.joined || p.dialled {
 		return p
 	}
 
 	status, _ := l.Hub.Status(c.Path.Base())
-	p.line, p.provider = status.State, c.SettingNamed(links.SettingRole).Text() == links.RoleConsumer
-	uptake, heard := l.uptakeOf(ctx, asking, c, check)
-	p.Uptake, p.old = uptake, heard && !uptake.Reports
+	p.linkState, p.provider = status.State, c.SettingNamed(links.SettingRole).Text() == links.RoleConsumer
+	uptake, known := l.uptakeOf(ctx, askCtx, c, check)
+	p.Uptake, p.old = uptake, known && !uptake.Reports
 	if p.Reports {
 		return p
 	}
 
-	// Older releases do not report, but their settings tell the same.
+	// Older releases do not report, but their mounted settings hold the same information.
 	if end := l.peersEnd(c); end != nil {
 		p.mounted, p.tooOld = true, end.Schema.SettingIndex(links.SettingPeerMembers) < 0
 		p.Follows, p.Known = end.SettingNamed(links.SettingFollowMembers).Bool(), links.SplitAddresses(end.SettingNamed(links.SettingAddresses).Text())

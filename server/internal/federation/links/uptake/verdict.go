@@ -8,16 +8,16 @@ import (
 	"banyan/peering"
 )
 
-// peerFacts is what a node knows of how one peer has taken its announced addresses.
+// peerFacts is what this node knows about one peer's use of the announced addresses.
 type peerFacts struct {
 	peering.Uptake
-	joined   bool
-	dialled  bool // by this node
-	provider bool
-	line     peering.State
-	old      bool // it has answered as older releases do
-	mounted  bool // Follows and Known were read from the peer's mounted settings
-	tooOld   bool // to learn addresses
+	joined    bool // a node has joined the link
+	dialled   bool // this node dials the peer
+	provider  bool // the peer is the provider
+	linkState peering.State
+	old       bool // it runs an older release, which sends no report
+	mounted   bool // Follows and Known were read from the peer's mounted settings
+	tooOld    bool // its release cannot learn addresses
 }
 
 // verdict is one row of /links:announced.
@@ -32,12 +32,12 @@ func lacking(wanted, have []string) string {
 }
 
 func (p *peerFacts) connected() bool {
-	return !slices.Contains([]peering.State{"", peering.StateConnecting, peering.StateStale, peering.StateRefused, peering.StateDisabled}, p.line)
+	return !slices.Contains([]peering.State{"", peering.StateConnecting, peering.StateStale, peering.StateRefused, peering.StateDisabled}, p.linkState)
 }
 
-// judge says whether the peer would find this node at the announced addresses alone. With check,
-// it must have reached them all.
-func (p *peerFacts) judge(announced []string, check bool) verdict {
+// assess says whether the peer would find this node at the announced addresses alone. With check,
+// the peer must also have reached all of them.
+func (p *peerFacts) assess(announced []string, check bool) verdict {
 	const byHand = "set the link's addresses there"
 	missing := lacking(announced, p.Known)
 	switch {
@@ -46,13 +46,13 @@ func (p *peerFacts) judge(announced []string, check bool) verdict {
 	case p.dialled:
 		return verdict{true, "not-needed", "this node dials"}
 	case missing == "":
-		return p.judgeReach(announced, check)
+		return p.assessReachability(announced, check)
 	case p.tooOld:
 		return verdict{false, "too-old", "it cannot learn addresses; upgrade it, or " + byHand}
 	case (p.Reports || p.mounted) && !p.Follows:
 		return verdict{false, "opted-out", "its link has follow_members false; change that, or " + byHand}
 	case !p.connected():
-		return verdict{false, "offline", "the link is " + cmp.Or(string(p.line), "not running") + "; it must connect once at an address that it knows"}
+		return verdict{false, "offline", "the link is " + cmp.Or(string(p.linkState), "not running") + "; it must connect once at an address that it knows"}
 	case p.old && !p.mounted:
 		return verdict{false, "unconfirmed", "it runs " + oldReleases + ", which does not confirm addresses; look at the link's peer_members there, or upgrade it"}
 	case slices.ContainsFunc(announced, peering.IsLocalAddress):
@@ -61,8 +61,8 @@ func (p *peerFacts) judge(announced []string, check bool) verdict {
 	return verdict{false, "pending", "it has not stored " + missing + "; if that lasts, see its log"}
 }
 
-// judgeReach is judge for a peer that knows all addresses.
-func (p *peerFacts) judgeReach(announced []string, check bool) verdict {
+// assessReachability is assess for a peer that knows all addresses.
+func (p *peerFacts) assessReachability(announced []string, check bool) verdict {
 	unreached := lacking(announced, p.Reached)
 	switch {
 	case !check && p.old:

@@ -20,14 +20,14 @@ func TestPeerIsReadyOnlyWithEveryAddress(t *testing.T) {
 		{peerFacts{Uptake: uptake{Known: both}}, true, "unchecked", false},
 		{peerFacts{Uptake: uptake{Known: both, Checked: true, Reached: both}}, true, "reachable", true},
 		{peerFacts{Uptake: uptake{Known: both, Checked: true, Reached: one}}, true, "unreachable", false},
-		{peerFacts{Uptake: uptake{Reports: true, Follows: true, Known: one}, line: peering.StateUp}, false, "pending", false},
-		{peerFacts{Uptake: uptake{Reports: true, Follows: true, Known: one}, line: peering.StateStale}, false, "offline", false},
+		{peerFacts{Uptake: uptake{Reports: true, Follows: true, Known: one}, linkState: peering.StateUp}, false, "pending", false},
+		{peerFacts{Uptake: uptake{Reports: true, Follows: true, Known: one}, linkState: peering.StateStale}, false, "offline", false},
 		{peerFacts{Uptake: uptake{Reports: true}}, false, "opted-out", false},
-		{peerFacts{old: true, line: peering.StateUp}, false, "unconfirmed", false},
+		{peerFacts{old: true, linkState: peering.StateUp}, false, "unconfirmed", false},
 		{peerFacts{old: true, mounted: true, tooOld: true}, false, "too-old", false},
 	} {
 		c.facts.joined = true
-		if got := c.facts.judge(both, c.check); got.state != c.state || got.ready != c.ready {
+		if got := c.facts.assess(both, c.check); got.state != c.state || got.ready != c.ready {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}

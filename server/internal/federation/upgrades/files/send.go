@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	// Only one chunk is on its way, and it is sized to delay the link's other messages by less than maxDelay.
+	// Only one chunk is in flight. It is sized to delay the link's other messages by less than maxDelay.
 	maxDelay = 500 * time.Millisecond
 	minChunk = 2 << 10
 	maxChunk = 256 << 10
 
-	// turn is how long one call of Send goes on.
-	turn = 10 * time.Second
+	// sendDuration is how long one call of Send runs.
+	sendDuration = 10 * time.Second
 )
 
 // Receiver is Store.Receive at another node.
@@ -39,7 +39,7 @@ func (s *Store) Send(d release.Digest, to Receiver) (has int64, err error) {
 	}
 	defer file.Close()
 
-	for size := int64(minChunk); has != d.Size && time.Since(began) < turn+roundTrip; {
+	for size := int64(minChunk); has != d.Size && time.Since(began) < sendDuration+roundTrip; {
 		if has < 0 || has > d.Size {
 			return 0, model.Errorf(model.KindInvalid, "the receiver claims to have %d of %d bytes", has, d.Size)
 		}
@@ -64,6 +64,7 @@ func (s *Store) Send(d release.Digest, to Receiver) (has int64, err error) {
 	return has, nil
 }
 
+// nextSize adapts the chunk size to the delay that the last chunk caused.
 func nextSize(size int64, delay time.Duration) int64 {
 	switch {
 	case delay < maxDelay/2:

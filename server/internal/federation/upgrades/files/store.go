@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// maxFiles has room for all platforms of two releases.
+	// maxFiles is enough for all platforms of two releases.
 	maxFiles = 8
-	// keepFor is how long a file is stored after it was last asked for.
-	keepFor = 30 * 24 * time.Hour
-	// reserve is the least disk space that an upgrade leaves for the node's data.
+	// retention is how long a file is stored after it was last asked for.
+	retention = 30 * 24 * time.Hour
+	// reserve is the minimum disk space that an upgrade leaves for the node's data.
 	reserve = 256 << 20
 
 	partSuffix = ".part"
 )
 
-// Store is a folder of files. One that has its final name was complete and correct when it got it.
+// Store is a folder of files. A file gets its final name only once it is complete and verified.
 type Store struct {
 	Dir string
 	// Needed reports whether a file must not be deleted.
@@ -49,7 +49,7 @@ func sizeOf(path string) int64 {
 	return 0
 }
 
-// CheckSpace fails unless the disk of a folder can take so many more bytes.
+// CheckSpace fails unless the disk of a folder has space for size more bytes.
 func CheckSpace(dir string, size int64) error {
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(dir, &disk); err != nil {
@@ -91,20 +91,22 @@ func (s *Store) Receive(d release.Digest, offset int64, chunk []byte) (int64, er
 	}
 
 	if err := d.Check(part); err != nil {
-		_ = os.Remove(part) // or else the next attempt does
+		_ = os.Remove(part) // on failure, the next attempt removes it
 		return 0, err
 	}
 	return d.Size, os.Rename(part, s.Path(d))
 }
 
-// touch postpones a file's expiry. It does so once a day, because a cluster's members then copy it again.
+// touch postpones a file's expiry. It does so at most once a day, because each time a cluster's
+// members copy the file again.
 func touch(path string) {
 	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
-		_ = os.Chtimes(path, time.Time{}, time.Now()) // or else it expires sooner
+		_ = os.Chtimes(path, time.Time{}, time.Now()) // on failure, the file only expires sooner
 	}
 }
 
-// append does not sync: a file that a power cut has damaged fails its check, and is sent again.
+// append adds a chunk to a partial file. It does not sync: a file that a power cut has damaged fails
+// its check, and is sent again.
 func (s *Store) append(part string, chunk []byte, missing int64) error {
 	if err := durable.MakeDirs(s.Dir, 0o700); err != nil {
 		return err
@@ -122,7 +124,7 @@ func (s *Store) append(part string, chunk []byte, missing int64) error {
 	return err
 }
 
-// DropIfDamaged checks a complete file again.
+// DropIfDamaged verifies a complete file again, and deletes it if it is corrupt.
 func (s *Store) DropIfDamaged(d release.Digest) {
 	if s.Has(d) && model.KindOf(d.Check(s.Path(d))) == model.KindCorrupt {
 		s.Drop(d)
@@ -132,7 +134,7 @@ func (s *Store) DropIfDamaged(d release.Digest) {
 // Drop deletes a complete file.
 func (s *Store) Drop(d release.Digest) {
 	if s.Has(d) {
-		_ = os.Remove(s.Path(d)) // or else the next attempt does
+		_ = os.Remove(s.Path(d)) // on failure, the next attempt removes it
 	}
 }
 
@@ -143,6 +145,7 @@ func (s *Store) Expire() {
 	s.prune(maxFiles)
 }
 
+// prune deletes expired files, and all but the newest keep of the others. It spares needed files.
 func (s *Store) prune(keep int) {
 	entries, _ := os.ReadDir(s.Dir) // there may be none yet
 	var spare []os.FileInfo
@@ -154,8 +157,8 @@ func (s *Store) prune(keep int) {
 
 	slices.SortFunc(spare, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
 	for i, info := range spare {
-		if i >= keep || time.Since(info.ModTime()) > keepFor {
-			_ = os.Remove(filepath.Join(s.Dir, info.Name())) // or else the next time
+		if i >= keep || time.Since(info.ModTime()) > retention {
+			_ = os.Remove(filepath.Join(s.Dir, info.Name())) // on failure, the next prune removes it
 		}
 	}
 }

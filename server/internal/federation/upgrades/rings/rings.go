@@ -4,7 +4,7 @@ package rings
 import "fmt"
 
 const (
-	// growth is how many sites may be under way for each one that is proven.
+	// growth is how many sites may be upgrading for each healthy upgraded one.
 	growth = 4
 	// One in tolerance upgraded sites may be unhealthy, since in a large fleet some always are.
 	tolerance = 5
@@ -14,10 +14,11 @@ const (
 type Tally struct {
 	UnderWay  int // receiving the program, on trial, or upgraded a moment ago
 	Healthy   int // upgraded
-	Unhealthy int // upgraded, and now offline or with more of it down than before
+	Unhealthy int // upgraded, and now offline or with more devices or links down than before
 }
 
-// Admits returns "" if another site may begin, and otherwise what it waits for. first is the size of the first ring.
+// Admits returns "" if another site may begin, and otherwise why it must wait. first is the size of
+// the first ring.
 func (t Tally) Admits(first int) (reason string) {
 	upgraded := t.Healthy + t.Unhealthy
 	switch {

@@ -34,14 +34,14 @@ var InviteAgainFunction = model.Function{
 }
 
 // InviteAgain creates an invitation to an existing link. It replaces any unused earlier one.
-func (l *Enrolment) InviteAgain(ctx context.Context, at *tree.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+func (l *Enrolment) InviteAgain(ctx context.Context, at *tree.Context, args controller.Arguments, by string) ([]model.Argument, error) {
 	switch {
 	case at.SettingNamed(links.SettingPeer).Text() == "":
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "nobody has joined this link yet", Remedy: "remove it, and invite the other node again"}
 	case at.SettingNamed(links.SettingRevoked).Bool():
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "the link was revoked", Remedy: "remove it, and invite the other node again"}
 	}
-	addresses, err := l.ownAddresses(g)
+	addresses, err := l.ownAddresses(args)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (l *Enrolment) InviteAgain(ctx context.Context, at *tree.Context, g control
 	token := pki.Token{
 		Addresses: addresses, Node: l.Self.Node, JoinDials: !at.SettingNamed(links.SettingDials).Bool(), Inviter: links.RoleOf(at), Again: true,
 	}
-	if token.Expires, err = expiresOf(g, now); err != nil {
+	if token.Expires, err = expiresOf(args, now); err != nil {
 		return nil, err
 	}
 	if token, err = pki.NewToken(token, now); err != nil {
@@ -67,8 +67,8 @@ func (l *Enrolment) InviteAgain(ctx context.Context, at *tree.Context, g control
 	}, nil
 }
 
-// used reports whether an invitation was redeemed.
-func (l *Enrolment) used(ctx context.Context, c *tree.Context) (bool, error) {
+// isRedeemed reports whether a link's invitation was redeemed.
+func (l *Enrolment) isRedeemed(ctx context.Context, c *tree.Context) (bool, error) {
 	attempt, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt)
 	return len(attempt.Bytes()) > 0, err
 }
@@ -86,12 +86,12 @@ func (l *Enrolment) redeemAgain(ctx context.Context, c *tree.Context, candidate 
 	if c.SettingNamed(links.SettingDials).Bool() {
 		settings = append(settings, links.AddAddresses(c, "", request.GetAddresses()))
 	}
-	return l.renew(ctx, row, c, candidate, settings, c.Version)
+	return l.repin(ctx, row, c, candidate, settings, c.Version)
 }
 
-// renew pins a root CA for a link's peer on all links with it, and clears the peer's epoch history:
-// the node that holds the invitation is the right one.
-func (l *Enrolment) renew(ctx context.Context, row store.Audit, c *tree.Context, peer pki.Peer, settings []store.Setting, expected model.Revision) error {
+// repin pins a root CA for a link's peer on all links with it. It also clears the peer's epoch
+// history, because holding the invitation proves that this is the legitimate node.
+func (l *Enrolment) repin(ctx context.Context, row store.Audit, c *tree.Context, peer pki.Peer, settings []store.Setting, expected model.Revision) error {
 	row.What = audit.Text(strings.TrimPrefix(row.What+", its root "+pki.Fingerprint(peer.Root).Short()+" pinned again", ", "))
 	settings = append(settings, store.Setting{Name: links.SettingPeerRestores}, store.Setting{Name: links.SettingPeerLeft}, store.Setting{Name: links.SettingPeerEpoch})
 	return l.PinAndReadmit(ctx, row, c, peer, store.Set{Target: store.ByID(c.ID), Settings: settings, Expected: expected})
@@ -99,14 +99,14 @@ func (l *Enrolment) renew(ctx context.Context, row store.Audit, c *tree.Context,
 
 // joinAgain redeems an invitation to an existing link. Besides the trust, it repairs how the nodes
 // find each other: who dials, at which addresses, and through which proxy.
-func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller.Arguments) ([]model.Argument, error) {
+func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, args controller.Arguments) ([]model.Argument, error) {
 	for _, other := range []string{"name", "mount", "paths", "right"} {
-		if g.Text(other, "") != "" {
+		if args.Text(other, "") != "" {
 			return nil, &model.Error{Kind: model.KindInvalid, Detail: "the invitation renews an existing link, which keeps its " + other, Remedy: "leave it out, and change the setting afterwards if needed"}
 		}
 	}
-	c, there := l.linkWith(token.Node, token.Inviter.Other())
-	if !there {
+	c, exists := l.linkWith(token.Node, token.Inviter.Other())
+	if !exists {
 		return nil, &model.Error{
 			Kind: model.KindNotFound, Detail: "the invitation renews a link, and this node has none with the node " + token.Node.Short(),
 			Remedy: "ask for an invitation to a new link, after the other node has removed this one",
@@ -115,14 +115,14 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 	secret := token.Secret.Reveal()
 	attempt := sha256.Sum256(append(append([]byte("attempt"), l.Self.Node[:]...), secret...))
 	result := []model.Argument{{Name: "link", Value: model.String(c.Path.Base())}, {Name: "peer", Value: c.SettingNamed(links.SettingPeerName)}}
-	if kept, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt); err != nil || subtle.ConstantTimeCompare(kept.Bytes(), attempt[:]) == 1 {
+	if stored, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt); err != nil || subtle.ConstantTimeCompare(stored.Bytes(), attempt[:]) == 1 {
 		return result, err
 	}
-	proxy, proxySettings, err := links.ProxyGiven(g)
+	proxy, proxySettings, err := links.ProxyGiven(args)
 	if err != nil {
 		return nil, err
 	}
-	addresses, err := l.addressesForInviter(token, g)
+	addresses, err := l.addressesForInviter(token, args)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 	}
 	// The inviter has accepted this node's certificate by its own clock, and has pinned the root.
 	if l.Config.Authority.IsProvisional() {
-		if err := l.succeedRoot(ctx, "banyan", "joining "+address+" by an invitation"); err != nil {
+		if err := l.rotateRoot(ctx, "banyan", "joining "+address+" by an invitation"); err != nil {
 			return nil, err
 		}
 	}
@@ -150,7 +150,7 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 		settings = append(settings, links.AddAddresses(&c, address, token.Addresses))
 		settings = append(settings, links.ReplaceProxy(proxySettings)...)
 	}
-	if err := l.renew(ctx, row, &c, who, settings, model.Revision{}); err != nil {
+	if err := l.repin(ctx, row, &c, who, settings, model.Revision{}); err != nil {
 		return nil, err
 	}
 	l.Hub.Reconnect()
