@@ -79,7 +79,7 @@ func slot(ipv6 bool) int {
 	return 0
 }
 
-// acquire opens the socket of a family or shares it; each hold is followed by one release.
+// acquire opens the socket of a family or shares it; each call is followed by one release.
 func (p *pool) acquire(ipv6 bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

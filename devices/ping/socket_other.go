@@ -11,8 +11,8 @@ import (
 )
 
 type socket struct {
-	six bool
-	id  uint16
+	ipv6 bool
+	id   uint16
 }
 
 type packet struct {

@@ -71,7 +71,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if unreported := d.target.report(publish, all, now, time.Since(began)); err != nil || unreported != nil {
 		return cmp.Or(err, unreported)
 	}
-	own, leftOut, err := d.take(ctx, publish, all, now)
+	own, leftOut, err := d.publishScrape(ctx, publish, all, now)
 	if err != nil {
 		return err
 	}
@@ -91,11 +91,11 @@ func (*device) Repeatable() bool { return true }
 
 // publishScrape publishes the series as child contexts. It returns the device's own readings and the number
 // of series left out. Contexts that it cannot create before ctx ends are created by the next poll.
-func (d *device) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) (own []devices.Update, leftOut int, err error) {
+func (d *device) publishScrape(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) (own []devices.Update, leftOut int, err error) {
 	d.last = nil // a failure may leave contexts of two layouts
 	keep := []string{devices.SegmentScrapeTarget}
 	if d.points != nil {
-		if own, leftOut, err = d.points.take(ctx, publish, cmp.Or(all.sent, all), now); err != nil {
+		if own, leftOut, err = d.points.publishScrape(ctx, publish, cmp.Or(all.sent, all), now); err != nil {
 			return nil, 0, err
 		}
 		for _, table := range d.points.rows {

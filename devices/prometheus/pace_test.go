@@ -72,7 +72,7 @@ func TestABusyStoreDoesNotStopScrapes(t *testing.T) {
 		poll := func(value, wantLeftOut int, wants ...string) {
 			t.Helper()
 			e, _ := parse(fmt.Appendf(nil, "a %d\nb %[1]d\nc %[1]d\nd %[1]d\ne %[1]d\n", value), "")
-			if _, leftOut, err := v.take(t.Context(), busy, grouped(t, e), model.TimeOf(time.Now())); err != nil || leftOut != wantLeftOut {
+			if _, leftOut, err := v.publishScrape(t.Context(), busy, grouped(t, e), model.TimeOf(time.Now())); err != nil || leftOut != wantLeftOut {
 				t.Errorf("poll %d: %d are left out, %v", value, leftOut, err)
 			}
 			if omitted := v.(*device).series.omitted; omitted.Postponed() != (wantLeftOut > 0) {
@@ -85,7 +85,7 @@ func TestABusyStoreDoesNotStopScrapes(t *testing.T) {
 		poll(3, 0, "a/value:value 3 good", "e/value:value 3 good")
 		v, _ = showAll() // a restart
 		e, _ := parse([]byte("a 4\nb 4\nc 4\nd 4\ne 4\n"), "")
-		if _, leftOut, _ := v.take(t.Context(), busy, grouped(t, e), model.TimeOf(time.Now())); leftOut != 3 || len(record.Children()) != 5 {
+		if _, leftOut, _ := v.publishScrape(t.Context(), busy, grouped(t, e), model.TimeOf(time.Now())); leftOut != 3 || len(record.Children()) != 5 {
 			t.Errorf("%d are left out, and %v remain", leftOut, record.Children())
 		}
 	})

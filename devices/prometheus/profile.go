@@ -142,7 +142,7 @@ func newProfiled(p *plan) *profiled {
 	return v
 }
 
-func (v *profiled) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) ([]devices.Update, int, error) {
+func (v *profiled) publishScrape(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) ([]devices.Update, int, error) {
 	r := round{all: all, before: v.before, after: counterReadings{}, now: now, optional: v.optional}
 	var own []devices.Update
 	for i, p := range v.plan.points {

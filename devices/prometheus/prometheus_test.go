@@ -215,7 +215,7 @@ func TestRates(t *testing.T) {
 			t.Fatal(err)
 		}
 		now = model.TimeOf(now.Std().Add(10 * time.Second))
-		if _, _, err := d.take(t.Context(), record, families, now); err != nil {
+		if _, _, err := d.publishScrape(t.Context(), record, families, now); err != nil {
 			t.Fatal(err)
 		}
 	}

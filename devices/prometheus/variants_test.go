@@ -23,7 +23,7 @@ import (
 
 // view makes contexts and readings of a scrape.
 type view interface {
-	take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) ([]devices.Update, int, error)
+	publishScrape(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) ([]devices.Update, int, error)
 }
 
 // feed shows a body through a view, as a scrape at the given second.
@@ -33,7 +33,7 @@ func feed(t *testing.T, v view, record *devicetest.Recorder, contentType, body s
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, _, err := v.take(t.Context(), record, grouped(t, e), model.TimeOf(time.Unix(second, 0)))
+	own, _, err := v.publishScrape(t.Context(), record, grouped(t, e), model.TimeOf(time.Unix(second, 0)))
 	if err != nil {
 		t.Fatal(err)
 	}
