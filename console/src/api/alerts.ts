@@ -18,7 +18,7 @@ export async function act(alerts: Alert[], body: AlertAction) {
   const queue = [...alerts];
   const work = async () => {
     for (let alert = queue.shift(); alert; alert = queue.shift()) {
-      await api<{ pending?: boolean }>('POST', `alerts/${encodeURIComponent(alert.id)}/actions`, { body }).then(
+      await api('POST', '/alerts/{id}/actions', { at: alert.id, body }).then(
         (answer) => (answer.pending ? outcome.pending++ : outcome.done++),
         (error) => outcome.failures.push(error),
       );

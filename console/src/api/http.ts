@@ -1,4 +1,5 @@
 import { withoutCommands } from '../format/hints';
+import type { BodyOf, Method, Operation, ParameterOf, ResponseOf, Route } from './routes';
 import type { ProblemBody } from './types';
 
 /** How many errors of a request's parts its message lists. */
@@ -107,10 +108,24 @@ export async function send(method: string, url: string, { query, body, headers, 
   throw new Problem({ detail: problem.message, ...problem }); // an RPC's error has a message instead of a detail
 }
 
-/** Calls an operation of the REST API. */
-export async function api<T>(method: string, url: string, options?: Options): Promise<T> {
-  const text = await (await send(method, `api/v1/${url}`, options)).text();
-  return (text ? JSON.parse(text) : undefined) as T;
+interface Request<O> extends Pick<Options, 'headers' | 'signal'> {
+  query?: Partial<Record<ParameterOf<O>, Query[string]>>;
+  body?: BodyOf<O>;
+}
+
+/** A route with a placeholder, such as `/contexts/{path}`, needs its value as `at`. */
+type RequestArguments<O, R> = R extends `${string}{${string}` ? [Request<O> & { at: string }] : [Request<O>?];
+
+/** Calls an operation of the REST API. Its route decides the types of the request and of the answer. */
+export async function api<M extends Method, R extends Route<M>>(
+  method: M,
+  route: R,
+  ...[request]: RequestArguments<Operation<M, R>, R>
+): Promise<ResponseOf<Operation<M, R>>> {
+  const { at = '', ...options } = (request ?? {}) as Options & { at?: string };
+  const url = route.replace(/\{\w+\}/, () => encodeURIComponent(at));
+  const text = await (await send(method, `api/v1${url}`, options)).text();
+  return text ? JSON.parse(text) : (undefined as never);
 }
 
 /** A path or an address as the last segment of a URL. */

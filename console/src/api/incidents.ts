@@ -1,15 +1,14 @@
 import { download } from '../format/download';
 import { api, at, Problem, send, type Query } from './http';
 import { changing } from './resource.svelte';
-import type { Incident, IncidentOutcome, IncidentAction, IncidentDetail, IncidentPage, NewIncident } from './types';
+import type { Incident, IncidentAction, IncidentDetail, NewIncident } from './types';
 
-export const listIncidents = (query: Query, signal: AbortSignal) =>
-  api<IncidentPage>('GET', 'incidents', { query, signal });
+export const listIncidents = (query: Query, signal: AbortSignal) => api('GET', '/incidents', { query, signal });
 
 /** An incident with its whole timeline. Pages overlap by one entry, since a late one moves those after it. */
 export async function getIncident(id: string, query: Query, signal: AbortSignal): Promise<IncidentDetail> {
   const read = (skip_entries?: number) =>
-    api<IncidentDetail>('GET', at('incidents', id), { query: { ...query, skip_entries }, signal });
+    api('GET', '/incidents/{id}', { at: id, query: { ...query, skip_entries }, signal });
 
   let detail = await read();
   while (detail.more_entries) {
@@ -21,10 +20,10 @@ export async function getIncident(id: string, query: Query, signal: AbortSignal)
   return detail;
 }
 
-export const openIncident = (body: NewIncident) => changing(api<IncidentOutcome>('POST', 'incidents', { body }));
+export const openIncident = (body: NewIncident) => changing(api('POST', '/incidents', { body }));
 
 export const actOnIncident = (id: string, body: IncidentAction) =>
-  changing(api<IncidentOutcome>('POST', `${at('incidents', id)}/actions`, { body }));
+  changing(api('POST', '/incidents/{id}/actions', { at: id, body }));
 
 export async function saveReview(id: string, timezone: string): Promise<void> {
   const answer = await send('GET', `api/v1/${at('incidents', id)}/review`, { query: { timezone } });

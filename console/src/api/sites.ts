@@ -1,14 +1,14 @@
 // Retiring a site, and handing a device over to another.
 import { api } from './http';
 import { changing } from './resource.svelte';
-import type { HandedOver, Handover, Retired, Retirement } from './types';
+import type { Handover, Retirement } from './types';
 
-export const retire = (body: Retirement) => changing(api<Retired>('POST', 'retirements', { body }));
+export const retire = (body: Retirement) => changing(api('POST', '/retirements', { body }));
 
 export const previewRetirement = (body: Retirement, signal: AbortSignal) =>
-  api<Retired>('POST', 'retirements', { body: { ...body, dry_run: true }, signal });
+  api('POST', '/retirements', { body: { ...body, dry_run: true }, signal });
 
-export const handOver = (body: Handover) => changing(api<HandedOver>('POST', 'handovers', { body }));
+export const handOver = (body: Handover) => changing(api('POST', '/handovers', { body }));
 
 export const previewHandover = (body: Handover, signal: AbortSignal) =>
-  api<HandedOver>('POST', 'handovers', { body: { ...body, dry_run: true }, signal });
+  api('POST', '/handovers', { body: { ...body, dry_run: true }, signal });

@@ -52,12 +52,10 @@ export type Undone = Schemas['Undone'];
 export type UndoStep = Schemas['UndoStep'];
 export type Who = Schemas['Who'];
 
-export interface Table {
-  columns: { name: string; type: string }[];
-  rows: unknown[][];
-}
+/** The JSON form of a setting's or a variable's value. */
+export type Value = NonNullable<NonNullable<Edit['change']>['settings']>[string];
 
-export type Value = boolean | number | string | Table | null;
+export type Table = Extract<Value, object>;
 
 /** What a form needs to know of a setting, a writable variable or a function's parameter. */
 export interface FieldSpec {

@@ -29,7 +29,7 @@
     // It takes a moment to get here from another node.
     for (let i = 0; i < ARRIVAL_TRIES; i++) {
       await new Promise((resolve) => setTimeout(resolve, 500));
-      if (await api('GET', `alerts/${encodeURIComponent(started)}`).catch(() => undefined)) break;
+      if (await api('GET', '/alerts/{id}', { at: started }).catch(() => undefined)) break;
     }
     id = started;
   }

@@ -1,9 +1,8 @@
 <!-- The last 24 hours of a device, with a mark for each hour. -->
 <script lang="ts">
-  import { api, at } from '../api/http';
+  import { api } from '../api/http';
   import { Resource } from '../api/resource.svelte';
   import { duration, MINUTE } from '../format/time';
-  import type { History } from '../history/series';
   import { DAY_LENGTH, hoursOf, verdictOf } from './hours';
   import { percentUp } from './uptime';
 
@@ -21,7 +20,8 @@
     await new Promise((resolve) => setTimeout(resolve, PAUSE));
     const until = Date.now();
     const query = { from: new Date(until - DAY_LENGTH).toISOString(), until: new Date(until).toISOString() };
-    const { previous, samples, recording, missing, next } = await api<History>('GET', at('history', address), {
+    const { previous, samples, recording, missing, next } = await api('GET', '/history/{address}', {
+      at: address,
       query,
       signal,
     });

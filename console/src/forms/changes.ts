@@ -1,5 +1,5 @@
 // Compares new values of settings with the stored ones, for a preview.
-import { api, asProblem, at } from '../api/http';
+import { api, asProblem } from '../api/http';
 import { isTable, type Input } from '../api/tree';
 import type { FieldSpec, Value } from '../api/types';
 import { parseDuration } from '../format/time';
@@ -9,7 +9,7 @@ import { same, toDraft } from './draft';
 
 /** The settings of a context, without its secrets. */
 export interface Stored {
-  kind: string;
+  kind?: string;
   label?: string;
   settings: Record<string, Value>;
 }
@@ -30,7 +30,7 @@ export async function readStored(paths: string[], signal?: AbortSignal): Promise
   const found = new Map<string, Stored>();
   await inParallel(paths, async (path) => {
     try {
-      found.set(path, await api<Stored>('GET', at('settings', path), { signal }));
+      found.set(path, await api('GET', '/settings/{path}', { at: path, signal }));
     } catch (error) {
       if (asProblem(error).kind !== 'not-found') throw error;
     }

@@ -1,5 +1,5 @@
 // Conversions between the API's values and what form controls hold.
-import { isTable, type Input } from '../api/tree';
+import { isTable, textColumns, type Input } from '../api/tree';
 import type { FieldSpec, Table } from '../api/types';
 import { durationOf } from '../format/time';
 
@@ -13,7 +13,7 @@ const COLUMNS = new Map([
   ['hints', ['name', 'value']],
 ]);
 
-export const RULE_COLUMNS = [...RULES.map((name) => ({ name, type: 'string' })), { name: 'related', type: 'bool' }];
+export const RULE_COLUMNS: Table['columns'] = [...textColumns(RULES), { name: 'related', type: 'bool' }];
 
 const namesOf = (table: Table) => String(table.columns.map((column) => column.name));
 
@@ -33,7 +33,7 @@ export function toDraft(spec: FieldSpec, value: unknown): Draft {
   if (spec.type === 'bool') return value === true;
   if (isTable(value)) return value;
   const columns = spec.type === 'table' && COLUMNS.get(spec.name);
-  if (columns) return { columns: columns.map((name) => ({ name, type: 'string' })), rows: [] };
+  if (columns) return { columns: textColumns(columns), rows: [] };
   const text = String(value ?? '');
   return spec.type === 'duration' ? text.replace(/(?<=[hm])0s$/, '').replace(/(?<=h)0m$/, '') : text;
 }

@@ -1,6 +1,6 @@
 // Tests a device or a channel with settings that are not saved yet.
 import { asProblem, Problem } from '../api/http';
-import { byName, call, create, remove, type Input } from '../api/tree';
+import { byName, call, create, remove, textColumns, type Input } from '../api/tree';
 import type { Kind } from '../api/types';
 import { join } from '../format/paths';
 import { duration, parseDuration } from '../format/time';
@@ -12,7 +12,7 @@ type Trial = (site: string, kind: Kind, input: Input) => Promise<string>;
 
 /** Settings as the table that the functions of /devices take. */
 export const hintsOf = (settings: Record<string, unknown>) => ({
-  columns: ['name', 'value'].map((name) => ({ name, type: 'string' })),
+  columns: textColumns(['name', 'value']),
   rows: Object.entries(settings).map(([name, value]) => [name, String(value ?? '')]),
 });
 

@@ -1,6 +1,6 @@
 <!-- Deletes a range of one variable's history, at its owner. -->
 <script lang="ts">
-  import { api, at } from '../api/http';
+  import { api } from '../api/http';
   import { exact } from '../format/time';
   import Confirm from '../ui/Confirm.svelte';
   import { iso, type Range } from './period';
@@ -9,7 +9,10 @@
     $props();
 
   const run = () =>
-    api('DELETE', at('history', address), { query: { from: iso(range.from), until: iso(range.until) } }).then(done);
+    api('DELETE', '/history/{address}', {
+      at: address,
+      query: { from: iso(range.from), until: iso(range.until) },
+    }).then(done);
 </script>
 
 <Confirm

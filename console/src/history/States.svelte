@@ -1,6 +1,6 @@
 <!-- The history of a variable that is not a number: when it had which value. -->
 <script lang="ts">
-  import { api, at } from '../api/http';
+  import { api } from '../api/http';
   import { Resource } from '../api/resource.svelte';
   import { valueKey, type Key } from '../format/order';
   import { duration, exact, SECOND, withLocalTimes } from '../format/time';
@@ -12,7 +12,7 @@
   import Loaded from '../ui/Loaded.svelte';
   import SortedTable from '../ui/SortedTable.svelte';
   import { iso, rangeOf, type Period } from './period';
-  import { absence, type History } from './series';
+  import { absence } from './series';
 
   interface Props {
     address: string;
@@ -26,7 +26,7 @@
   const past = new Resource(async (signal) => {
     const { from, until } = rangeOf(period, clock.read());
     const query = { from: iso(from), until: iso(until), limit: 40_000 };
-    const history = await api<History>('GET', at('history', address), { query, signal });
+    const history = await api('GET', '/history/{address}', { at: address, query, signal });
     const states: { from: number; until: number; text: string; good: boolean; key: Key; time: string }[] = [];
     const samples = [...(history.previous ? [history.previous] : []), ...history.samples];
     // Nothing is known beyond a full page, or beyond a copy whose owner does not answer.

@@ -1,6 +1,5 @@
 // When disks are full, as the nodes that poll them forecast it.
-import { api, at } from '../api/http';
-import type { Reading } from '../api/types';
+import { api } from '../api/http';
 import { DAY, monthAndDay } from '../format/time';
 import { plural } from '../format/words';
 import { splitAddress } from './series';
@@ -13,7 +12,7 @@ export async function loadForecasts(addresses: string[], signal: AbortSignal): P
   const paths = addresses.map(splitAddress).flatMap(([path, name]) => (name === USED ? [path] : []));
   // A chart does without: its row may be no disk, or its node too old.
   const read = (path: string) =>
-    api<Reading>('GET', at('values', `${path}:${DAYS}`), { signal }).catch(() => undefined);
+    api('GET', '/values/{address}', { at: `${path}:${DAYS}`, signal }).catch(() => undefined);
   const readings = await Promise.all(paths.map(read));
   return new Map(
     readings.flatMap((r) => (r?.quality === 'good' && r.value !== null ? [[r.path, Number(r.value)]] : [])),

@@ -1,6 +1,6 @@
 // When alerts were active on variables, from the transitions in the event logs.
 import { api } from '../api/http';
-import type { Alert, LogEvent, SearchPage } from '../api/types';
+import type { Alert, LogEvent } from '../api/types';
 import { join } from '../format/paths';
 import { DAY } from '../format/time';
 import { iso, type Range } from './period';
@@ -34,7 +34,7 @@ export async function loadMarks(
     const pages = roots.map(async (root) => {
       const query = { path: join(root, 'alerts'), name, where, from: iso(range.from - DAY), limit: LIMIT };
       const until = iso(range.until + DAY);
-      const { events } = await api<SearchPage>('GET', 'search', { query: { ...query, until, newest: true }, signal });
+      const { events } = await api('GET', '/search', { query: { ...query, until, newest: true }, signal });
       return events.filter((e) => addresses.includes(`${join(root, field(e, 'subject'))}:${field(e, 'variable')}`));
     });
     return (await Promise.all(pages)).flat();

@@ -1,6 +1,6 @@
 // Loads what a chart draws: one value per step of its grid, and null where none was good.
 import type { components } from '../../../clients/typescript/schema';
-import { api, asProblem, at } from '../api/http';
+import { api, asProblem } from '../api/http';
 import type { MissingNode } from '../api/types';
 import { parseDuration, withLocalTimes } from '../format/time';
 import { capital } from '../format/words';
@@ -93,7 +93,7 @@ async function beginning(address: string, history: History, times: number[], sig
   const complete = !history.missing.length && !(Date.parse(history.kept_from ?? '') > start);
   if (!complete || typeof history.initial === 'number' || !(first > start)) return 0;
   const query = { from: iso(start - 1), until: iso(start), limit: 1 };
-  const earlier = await api<History>('GET', at('history', address), { query, signal }).catch(() => undefined);
+  const earlier = await api('GET', '/history/{address}', { at: address, query, signal }).catch(() => undefined);
   const mayHaveExisted = !earlier || earlier.previous || earlier.samples_from || earlier.missing.length;
   return mayHaveExisted ? 0 : times.findLastIndex((time) => time <= first);
 }
@@ -101,7 +101,7 @@ async function beginning(address: string, history: History, times: number[], sig
 export async function loadVariable(address: string, grid: Grid, shift: number, signal: AbortSignal): Promise<Loaded> {
   const times = grid.times.map((time) => time - shift);
   const query = { from: iso(times[0] ?? 0), until: iso(grid.until - shift), step: durationText(grid.step) };
-  const history = await api<History>('GET', at('history', address), { query, signal });
+  const history = await api('GET', '/history/{address}', { at: address, query, signal });
   const [path, name] = splitAddress(address);
   const unit = { duration: 's', bool: 'bool' }[history.type] ?? history.unit ?? '';
   const columns = columnsOf(history, times);

@@ -40,8 +40,8 @@ export interface Weekly {
 /** Without `from` it begins now, whatever the clock of each node says. */
 export type Times = { from?: number; until: number } | (Weekly & { timezone: string });
 
-function settingsOf(times: Times) {
-  if ('until' in times) return { from: times.from && iso(times.from), until: iso(times.until) };
+function settingsOf(times: Times): Record<string, string> {
+  if ('until' in times) return { ...(times.from ? { from: iso(times.from) } : {}), until: iso(times.until) };
   const { days, at, hours, timezone } = times;
   return { days: DAYS.filter((day) => days.includes(day)).join(','), at, duration: `${hours * 60}m`, timezone };
 }
@@ -127,7 +127,7 @@ async function createAt(target: Target, name: string, label: string, comment: st
   const until = 'until' in times ? times.until : Infinity;
   const remote = Boolean(target.site?.via?.length);
   const query = { until: remote ? iso(Math.min(until, clock.read() + MAX_QUEUED)) : undefined };
-  const done = await api<Done>('POST', 'contexts', { body: { path, kind: 'maintenance', label, settings }, query });
+  const done = await api('POST', '/contexts', { body: { path, kind: 'maintenance', label, settings }, query });
   const outcome = outcomeOf(done);
   if (outcome.state !== 'done' || String(done.via ?? []) === String(target.site?.via ?? [])) return outcome;
   await remove(path); // its patterns would mean something else on the node that got it

@@ -1,8 +1,8 @@
 // The current and planned windows of all tiers, and how they are ended.
-import { api, asProblem, at } from '../api/http';
+import { api, asProblem } from '../api/http';
 import { changing } from '../api/resource.svelte';
 import { describe, find } from '../api/tree';
-import type { Child, Context, Done, KeptRequest } from '../api/types';
+import type { Child, Context, KeptRequest } from '../api/types';
 import { base, parent } from '../format/paths';
 import { durationText, iso } from '../history/period';
 import { eachNode } from '../state/checks.svelte';
@@ -43,7 +43,7 @@ async function queuedRequests(signal: AbortSignal) {
   const all: KeptRequest[] = [];
   for (let more = true; more;) {
     const query = { limit: 1000, after: all.at(-1)?.id };
-    const page = await api<{ requests: KeptRequest[]; more: boolean }>('GET', 'requests', { query, signal });
+    const page = await api('GET', '/requests', { query, signal });
     all.push(...page.requests);
     more = page.more;
   }
@@ -90,9 +90,9 @@ export async function loadWindows(over: Set<string>, signal: AbortSignal): Promi
 function endPart(part: Part, now: number, thisTime: boolean) {
   const query = { until: part.via?.length ? durationText(MAX_QUEUED) : undefined };
   const set = (name: string, text: string) =>
-    api<Done>('PUT', at('values', `${part.path}:${name}`), { body: { text }, query });
+    api('PUT', '/values/{address}', { at: `${part.path}:${name}`, body: { text }, query });
   if (thisTime) return set('ended_early', [part.ended_early, iso(now)].filter(Boolean).join());
-  return isPlanned(part, now) ? api<Done>('DELETE', at('contexts', part.path), { query }) : set('until', iso(now));
+  return isPlanned(part, now) ? api('DELETE', '/contexts/{path}', { at: part.path, query }) : set('until', iso(now));
 }
 
 /** Ends or cancels a window on all its nodes. Returns the paths at which that is not done, and why. */
@@ -101,7 +101,7 @@ export async function end({ parts, queued }: Window, thisTime: boolean) {
   const left: { path: string; state: string; detail: string }[] = [];
   const work = async () => {
     for (const { id, path } of queued.filter((request) => request.operation === 'create' && !thisTime))
-      await api('DELETE', `requests/${id}`).catch((error) => left.push({ path, ...failureOf(error) }));
+      await api('DELETE', '/requests/{id}', { at: id }).catch((error) => left.push({ path, ...failureOf(error) }));
     await eachNode(parts, async (part) => {
       const outcome = await endPart(part, now, thisTime).then(outcomeOf, failureOf);
       if (outcome.state !== 'done') left.push({ path: part.path, ...outcome });

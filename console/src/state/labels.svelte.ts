@@ -1,5 +1,5 @@
 // The labels of contexts that the console knows only by their paths, as in queries and alerts.
-import { api, at } from '../api/http';
+import { api } from '../api/http';
 import { children } from '../api/tree';
 import { base, lineage, parent } from '../format/paths';
 import { MINUTE } from '../format/time';
@@ -63,7 +63,7 @@ async function work(): Promise<void> {
     }
     for (const path of paths) {
       paths.delete(path);
-      await api<{ label?: string; kind?: string }>('GET', at('settings', path)).then(
+      await api('GET', '/settings/{path}', { at: path }).then(
         ({ label, kind }) => learn(path, label, kind),
         () => {}, // gone, or not visible: the name will do
       );

@@ -42,7 +42,7 @@ export class Sites extends Resource<Overview> {
   );
 
   constructor() {
-    super((signal) => api<Overview>('GET', 'status', { signal }).then(normalized), 2000);
+    super((signal) => api('GET', '/status', { signal }).then(normalized), 2000);
   }
 
   /** What to call a site: the label of its /system, or else the node's name. */

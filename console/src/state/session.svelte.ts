@@ -70,8 +70,8 @@ class Session {
   }
 
   async load(signal?: AbortSignal): Promise<void> {
-    this.node = await api<NodeInfo>('GET', 'node', { signal });
-    const who = await api<Who>('GET', 'session', { signal });
+    this.node = await api('GET', '/node', { signal });
+    const who = await api('GET', '/session', { signal });
     const owner = `${who.name} ${who.token ?? ''}`;
     if ((this.#owner ??= owner) !== owner) {
       this.who = undefined;

@@ -1,7 +1,6 @@
 <script lang="ts">
   import { api } from '../../api/http';
   import { changing, Resource } from '../../api/resource.svelte';
-  import type { Who } from '../../api/types';
   import { timeKey } from '../../format/order';
   import { toastFailure } from '../../state/overlays.svelte';
   import { preferences } from '../../state/preferences.svelte';
@@ -11,8 +10,8 @@
   import Time from '../../ui/Time.svelte';
   import Credentials from '../signin/Credentials.svelte';
 
-  const who = new Resource((signal) => api<Who>('GET', 'session', { signal }), 5000);
-  const end = (id: string) => changing(api('DELETE', 'session', { query: { session: id } })).catch(toastFailure);
+  const who = new Resource((signal) => api('GET', '/session', { signal }), 5000);
+  const end = (id: string) => changing(api('DELETE', '/session', { query: { session: id } })).catch(toastFailure);
 </script>
 
 <Loaded from={who}>

@@ -9,7 +9,7 @@
 
   async function save() {
     if (password !== repeated) throw new Error('The two new passwords differ');
-    await api('PUT', 'session/password', { body: { current, password } });
+    await api('PUT', '/session/password', { body: { current, password } });
     toast('Password changed');
     close();
   }

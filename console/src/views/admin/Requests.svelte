@@ -10,11 +10,9 @@
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
 
-  const list = new Resource(
-    (signal) => api<{ requests: KeptRequest[]; more: boolean }>('GET', 'requests', { query: { ended: true }, signal }),
-    2000,
-  );
-  const cancel = (request: KeptRequest) => changing(api('DELETE', `requests/${request.id}`)).catch(toastFailure);
+  const list = new Resource((signal) => api('GET', '/requests', { query: { ended: true }, signal }), 2000);
+  const cancel = (request: KeptRequest) =>
+    changing(api('DELETE', '/requests/{id}', { at: request.id })).catch(toastFailure);
 </script>
 
 <Loaded from={list}>

@@ -4,7 +4,7 @@
   import { api } from '../../api/http';
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
-  import type { Alert, AlertDetail } from '../../api/types';
+  import type { Alert } from '../../api/types';
   import WhatChanged from '../../changes/WhatChanged.svelte';
   import { HOUR } from '../../format/time';
   import { toneOf } from '../../format/tones';
@@ -36,10 +36,7 @@
   let { id }: { id: string } = $props();
 
   const sites = useSites();
-  const detail = new Resource(
-    (signal) => api<AlertDetail>('GET', `alerts/${encodeURIComponent(id)}`, { signal }),
-    3000,
-  );
+  const detail = new Resource((signal) => api('GET', '/alerts/{id}', { at: id, signal }), 3000);
   const listed = $derived(alerts.byId.get(id));
   const current = $derived(isDrill(id) && !detail.value?.closed ? detail.value?.alert : listed);
   const alert = $derived(current ?? detail.value?.alert);

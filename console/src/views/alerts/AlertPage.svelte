@@ -5,7 +5,6 @@
   import { api } from '../../api/http';
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
-  import type { AlertDetail } from '../../api/types';
   import Changes from '../../changes/Changes.svelte';
   import { toneOf } from '../../format/tones';
   import { capital } from '../../format/words';
@@ -28,10 +27,7 @@
   let { id }: { id: string } = $props();
 
   const sites = useSites();
-  const detail = new Resource(
-    (signal) => api<AlertDetail>('GET', `alerts/${encodeURIComponent(id)}`, { signal }),
-    10_000,
-  );
+  const detail = new Resource((signal) => api('GET', '/alerts/{id}', { at: id, signal }), 10_000);
   const listed = $derived(alerts.byId.get(id));
   const current = $derived(isDrill(id) && !detail.value?.closed ? detail.value?.alert : listed);
   // Until the open alerts have arrived, an open one would look closed.

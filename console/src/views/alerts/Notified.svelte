@@ -37,7 +37,7 @@
   const shown = $derived(id);
   const current = $derived(alerts.byId.get(shown));
   const explanation = new Resource(
-    (signal) => api<AlertExplanation>('GET', `alerts/${encodeURIComponent(shown)}/explanation`, { signal }),
+    (signal) => api('GET', '/alerts/{id}/explanation', { at: shown, signal }),
     untrack(() => every),
   );
   const unmatched = $derived(explanation.value?.routes.filter((r) => r.state === 'unmatched') ?? []);

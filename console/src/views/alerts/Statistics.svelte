@@ -17,7 +17,7 @@
   const PERIODS = { '1h': '1 hour', '24h': '24 hours', '168h': '7 days' };
   const sites = useSites();
   let since = $state('24h');
-  const stats = new Resource((signal) => api<AlertStats>('GET', 'alert-stats', { query: { since, path }, signal }));
+  const stats = new Resource((signal) => api('GET', '/alert-stats', { query: { since, path }, signal }));
 
   const figures = (s: AlertStats) => ({
     Raised: s.raised,

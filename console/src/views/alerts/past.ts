@@ -13,12 +13,15 @@ export type Summarized = AlertStats & { summary: components['schemas']['AlertSum
 
 /** Loads all pages. Later ones name the times of the first, so that they cover the same period. */
 export async function loadSummary(list: string, period: Period, path: string, signal: AbortSignal) {
-  const page = (times: Record<string, string | undefined>) =>
-    api<Summarized>('GET', 'alert-stats', { query: { list, path, limit: 10_000, ...times }, signal });
+  const page = async (times: Record<string, string | undefined>): Promise<Summarized> => {
+    const query = { list, path, limit: 10_000, ...times };
+    const { summary, ...stats } = await api('GET', '/alert-stats', { query, signal });
+    if (!summary) throw new Error('The node is too old to summarize alerts');
+    return { ...stats, summary };
+  };
   const all = await page(
     typeof period === 'number' ? { since: `${period}ms` } : { since: iso(period.from), until: iso(period.until) },
   );
-  if (!all.summary) throw new Error('The node is too old to summarize alerts');
   for (let after = all.summary.next; after;) {
     const more = await page({ since: all.from, until: all.until, after });
     all.summary.alerts.push(...more.summary.alerts);

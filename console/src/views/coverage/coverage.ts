@@ -1,9 +1,9 @@
 import { api } from '../../api/http';
-import type { Coverage, CoverageHole } from '../../api/types';
+import type { CoverageHole } from '../../api/types';
 import type { Tone } from '../../format/tones';
 
 export const loadCoverage = (query: { path?: string; summary?: boolean; mqtt?: boolean }, signal: AbortSignal) =>
-  api<Coverage>('GET', 'coverage', { query, signal });
+  api('GET', '/coverage', { query, signal });
 
 /** Only a hole and what is unknown have a colour. */
 export function toneOfCoverage(state: string, aspect: string): Tone {

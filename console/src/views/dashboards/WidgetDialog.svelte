@@ -79,7 +79,7 @@
       .filter(([, value]) => ![undefined, null, '', false].includes(value as never));
     const result = Object.fromEntries(entries) as unknown as Widget;
     const change = { settings: { widgets: widgetText([result]) } };
-    await api('POST', 'edits', { body: { edits: [{ path: dashboard.context.path, change }], dry_run: true } }).catch(
+    await api('POST', '/edits', { body: { edits: [{ path: dashboard.context.path, change }], dry_run: true } }).catch(
       (error) => Promise.reject(new Error(asProblem(error).message.replace(/^.*?widget 1: /, ''))),
     );
     onapply(result);

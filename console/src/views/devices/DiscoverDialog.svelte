@@ -2,7 +2,7 @@
 <script lang="ts">
   import { Problem } from '../../api/http';
   import { Action } from '../../api/resource.svelte';
-  import { byName, call, isTable, records } from '../../api/tree';
+  import { byName, call, isTable, records, textColumns } from '../../api/tree';
   import type { Table, Value } from '../../api/types';
   import { join } from '../../format/paths';
   import { plural } from '../../format/words';
@@ -17,7 +17,7 @@
 
   const COLUMNS = ['address', 'instance', 'name', 'kind', 'profile', 'device', 'problem'];
   const KINDS = ['bacnet', 'dns', 'http', 'ping', 'snmp', 'tcp'];
-  const HINT_COLUMNS = ['name', 'value'].map((name) => ({ name, type: 'string' }));
+  const HINT_COLUMNS = textColumns(['name', 'value']);
 
   const id = $props.id();
   const action = new Action();

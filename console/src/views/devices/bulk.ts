@@ -44,7 +44,7 @@ function planned(device: Child, kind: Kind | undefined, input: Input, stored: St
 async function send(batch: Outcome[], { values, texts }: Input, dryRun: boolean, headers: Batch): Promise<void> {
   const edits = batch.map(({ device }) => ({ path: device.path, change: { settings: values, texts } }));
   try {
-    await api('POST', 'edits', { body: { edits, dry_run: dryRun }, headers: dryRun ? {} : headers() });
+    await api('POST', '/edits', { body: { edits, dry_run: dryRun }, headers: dryRun ? {} : headers() });
     for (const one of batch) one.result = one.detail ? 'changed' : 'unchanged';
   } catch (error) {
     const problem = asProblem(error);

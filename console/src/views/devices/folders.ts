@@ -68,7 +68,7 @@ export async function folderAt(root: string, { folder, added }: Destination, sig
 /** Gives a new folder its label. */
 export async function createFolder({ path, label }: Folder): Promise<void> {
   if (!label) return;
-  await api('POST', 'contexts', { body: { path, kind: 'folder', label } }).catch((error) => {
+  await api('POST', '/contexts', { body: { path, kind: 'folder', label } }).catch((error) => {
     if (asProblem(error).kind !== 'exists') throw error;
   });
 }
@@ -83,7 +83,7 @@ export async function moveAll(moves: Move[], rights: boolean, done: Move[] = [])
   const NAMED = 3;
   const failures: string[] = [];
   for (const move of moves) {
-    await api('POST', 'moves', { body: { ...move, rights } }).then(
+    await api('POST', '/moves', { body: { ...move, rights } }).then(
       () => done.push(move),
       (error) => failures.push(`${labelOf(move.path)}: ${asProblem(error).message}`),
     );

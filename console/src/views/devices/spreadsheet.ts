@@ -21,7 +21,7 @@ export async function readSheet(file: File): Promise<Sheet> {
     reader.onerror = () => reject(reader.error);
     reader.readAsDataURL(file);
   });
-  return api('POST', 'spreadsheets', { body: { name: file.name, content: url.slice(url.lastIndexOf(',') + 1) } });
+  return api('POST', '/spreadsheets', { body: { name: file.name, content: url.slice(url.lastIndexOf(',') + 1) } });
 }
 
 /** The sheet with its first row as a device, and columns that are named by their numbers. */

@@ -18,7 +18,7 @@ const STEPS = '1s 2s 5s 10s 30s 1m 5m 15m 30m 1h 3h 6h 12h 24h 168h'.split(' ');
 export const iso = (time: number) => new Date(time).toISOString();
 
 export const count = (query: Filter & Record<string, string | number | undefined>, signal: AbortSignal) =>
-  api<EventCounts>('GET', 'count', { query, signal });
+  api('GET', '/count', { query, signal });
 
 /** Counts events by severity in at most `bars` steps of a round length. */
 export async function histogram(filter: Filter, range: Range, bars: number, signal: AbortSignal): Promise<Histogram> {

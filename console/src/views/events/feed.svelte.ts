@@ -14,7 +14,7 @@ export type Search = Filter & { from?: string; until?: string };
 export const eventKey = (event: LogEvent) => `${event.node.slice(0, 12)}.${event.position}`;
 
 export const searchPage = (search: Search, limit: number, after?: string, signal?: AbortSignal) =>
-  api<SearchPage>('GET', 'search', { query: { ...search, newest: true, limit, after }, signal });
+  api('GET', '/search', { query: { ...search, newest: true, limit, after }, signal });
 
 /** The events that match a search, newest first: page by page, and as they arrive if it is live. */
 export class Feed implements Loading<LogEvent[]> {

@@ -1,4 +1,5 @@
 // A rotation as the form holds it.
+import { textColumns } from '../../api/tree';
 import { DAY, parseDuration } from '../../format/time';
 
 const FIELDS = ['name', 'users', 'shift', 'start', 'end', 'hours', 'holidays'] as const;
@@ -23,6 +24,6 @@ export function shortShift(text: string): string {
 }
 
 export const layersTable = (layers: Layer[]) => ({
-  columns: FIELDS.map((name) => ({ name, type: 'string' })),
+  columns: textColumns(FIELDS),
   rows: layers.map((layer) => FIELDS.map((name) => layer[name])),
 });

@@ -1,5 +1,5 @@
 // Status pages and their notices, as the view loads them.
-import { children, describe, find, records } from '../../api/tree';
+import { children, describe, find, records, textColumns } from '../../api/tree';
 import { readStored } from '../../forms/changes';
 import { session } from '../../state/session.svelte';
 
@@ -51,7 +51,7 @@ export function publicUrl(path: string): string {
 export const serviceNames = (rows: Row[]) => [...new Set(rows.map((row) => row.name))];
 
 export const asTable = (rows: Row[]) => ({
-  columns: ['name', 'device'].map((name) => ({ name, type: 'string' })),
+  columns: textColumns(['name', 'device']),
   rows: rows.map(({ name, device }) => [name, device]),
 });
 
