@@ -16,16 +16,17 @@ import (
 const (
 	// batchesAtOnce is how many batches of one owner are evaluated at a time.
 	batchesAtOnce = 2
-	// A batch has about batchSamples if its series have one every usualInterval milliseconds.
+	// A batch is sized to hold about batchSamples samples, assuming that its series have one every
+	// usualInterval milliseconds.
 	batchSamples, usualInterval = 500_000, 15_000
-	// maxBatchValues bounds the groups of a batch times its steps, so that they fit in a message.
+	// maxBatchValues bounds a batch's groups times its steps, so that its result fits in a message.
 	maxBatchValues = 100_000
 )
 
-// groups is the result of an aggregation while it is being made.
+// groups accumulates the result of an aggregation.
 type groups struct {
-	of      []int32 // for each variable
-	metrics []labels.Labels
+	groupOf []int32         // the number of each variable's group
+	metrics []labels.Labels // the labels of each group
 
 	mu     sync.Mutex // guards the fields below, and the source's shortfall and units
 	totals []total
@@ -37,8 +38,9 @@ type groupUnit struct {
 	unit  string
 }
 
+// groupsOf assigns the variables to the groups of an aggregation's by or without clause.
 func groupsOf(found []variable, a *aggregation) *groups {
-	g := &groups{of: make([]int32, len(found)), units: map[groupUnit]bool{}}
+	g := &groups{groupOf: make([]int32, len(found)), units: map[groupUnit]bool{}}
 	numbers := map[string]int32{}
 	byName := !a.without && slices.Contains(a.grouping, labelName)
 	builder := labels.NewBuilder(labels.EmptyLabels())
@@ -46,7 +48,7 @@ func groupsOf(found []variable, a *aggregation) *groups {
 	for i := range found {
 		v := &found[i]
 		if i > 0 && v.origin == found[i-1].origin && !byName {
-			g.of[i] = g.of[i-1]
+			g.groupOf[i] = g.groupOf[i-1]
 			continue
 		}
 		var metric labels.Labels
@@ -65,13 +67,13 @@ func groupsOf(found []variable, a *aggregation) *groups {
 			number = int32(len(g.metrics))
 			numbers[string(key)], g.metrics = number, append(g.metrics, metric)
 		}
-		g.of[i] = number
+		g.groupOf[i] = number
 	}
 	g.totals = make([]total, len(g.metrics))
 	return g
 }
 
-// aggregate evaluates an aggregation batch by batch, each at its owner if that can do it.
+// aggregate evaluates an aggregation in batches. Each batch is pushed down to its owner if possible.
 func (s *source) aggregate(ctx context.Context, a *aggregation, found []variable) ([]*series, error) {
 	found, earlier := joinTwins(found, a.from, a.until)
 	g := groupsOf(found, a)
@@ -79,33 +81,34 @@ func (s *source) aggregate(ctx context.Context, a *aggregation, found []variable
 		return nil, errTooManySeries(MaxSeries)
 	}
 
-	template := batch{question: s.question, operation: a.operation, earlier: earlier}
-	template.question.text = a.expression
-	all := &batches{reader: s.reader, template: template, span: a.until - a.from, found: found, groupOf: g.of}
+	template := batch{request: s.request, operation: a.operation, earlier: earlier}
+	template.request.text = a.expression
+	all := &batches{reader: s.reader, template: template, span: a.until - a.from, found: found, groupOf: g.groupOf}
 	all.collect = func(members []int, numbers []int32, result *batchResult) error {
 		return s.collect(a, g, found, members, numbers, result)
 	}
 	if err := eachOwner(ctx, found, all.evaluate); err != nil {
 		return nil, err
 	}
-	s.lacks.endSelector()
-	return g.series(a.operation, &s.question), nil
+	s.shortfall.endSelector()
+	return g.series(a.operation, &s.request), nil
 }
 
 // batches evaluates an expression for many variables, a few at a time.
 type batches struct {
 	*reader
 	template batch
-	span     int64 // of the time that is read
+	span     int64 // the length of the time range that is read, in milliseconds
 	found    []variable
 	groupOf  []int32
-	// collect takes a result, with the indexes of its variables and the numbers of its groups.
+	// collect receives the result of a batch, with the indexes of its variables in found and the
+	// numbers of its groups in the query.
 	collect func(members []int, numbers []int32, result *batchResult) error
 }
 
-// evaluate takes the indexes of the variables of one owner.
+// evaluate splits the variables of one owner into batches, and evaluates those. part holds their indexes.
 func (all *batches) evaluate(ctx context.Context, part []int) error {
-	steps := all.template.question.steps()
+	steps := all.template.request.steps()
 	samples := min(batchSamples, all.engine.cfg.MaxSamples/10)
 	size := max(1, min(history.MaxAddresses, samples/max(steps, int(all.span/usualInterval))))
 	state, alone := &ownerState{}, len(part) <= size
@@ -115,7 +118,7 @@ func (all *batches) evaluate(ctx context.Context, part []int) error {
 		b := all.template
 		b.mounted, b.owner = all.found[part[0]].mounted, state
 		b.alone = alone
-		var numbers []int32 // of the batch's groups in the query
+		var numbers []int32 // for each group of the batch, its number in the query
 		local := map[int32]uint32{}
 		for _, i := range part[:min(size, len(part))] {
 			group := all.groupOf[i]
@@ -146,7 +149,7 @@ func (all *batches) evaluate(ctx context.Context, part []int) error {
 // ownerState is what the batches of one owner have found out about it.
 type ownerState struct {
 	silent   atomic.Bool // it did not answer in time
-	declined atomic.Bool // it does not aggregate
+	declined atomic.Bool // it cannot evaluate batches
 }
 
 // collect adds the result of a batch to that of the aggregation.
@@ -165,16 +168,16 @@ func (s *source) collect(a *aggregation, g *groups, found []variable, members []
 	for n, i := range members {
 		m := &result.members[n]
 		m.gaps = s.markBrief(m.gaps, a.from, a.until)
-		s.lacks.noteMember(found[i], *m)
-		if key := (groupUnit{g.of[i], found[i].Unit}); key.unit != "" && !m.empty && !g.units[key] {
+		s.shortfall.noteMember(found[i], *m)
+		if key := (groupUnit{g.groupOf[i], found[i].Unit}); key.unit != "" && !m.empty && !g.units[key] {
 			g.units[key], s.units[a.position] = true, append(s.units[a.position], measure{metric: g.metrics[key.group], unit: key.unit})
 		}
 	}
 	return nil
 }
 
-// series returns the result. Where a group has no value, a stale marker keeps the last from holding.
-func (g *groups) series(operation string, q *question) (all []*series) {
+// series returns the result. Where a group has no value, a stale marker ends the previous value.
+func (g *groups) series(operation string, q *queryRequest) (all []*series) {
 	start, step := q.start.UnixMilli(), q.step.Milliseconds()
 	for number := range g.totals {
 		t := &g.totals[number]

@@ -24,15 +24,15 @@ const (
 	LabelAlertState = "alertstate"
 	AlertFiring     = "firing"
 	AlertPending    = "pending"
-	// LabelAlertID tells alerts apart whose other labels are equal.
+	// LabelAlertID distinguishes alerts whose other labels are equal.
 	LabelAlertID = "banyan_id"
 )
 
 const (
-	// queryDelay is how many milliseconds later a query for "now" arrives at most.
+	// queryDelay is the longest time, in milliseconds, that a query for "now" is assumed to take to arrive.
 	queryDelay = 1000
-	// alertInterval is how far the samples of an alert are apart in a range: Prometheus's default
-	// evaluation interval, in milliseconds.
+	// alertInterval is the time between the samples of an alert in a range, in milliseconds. It is
+	// Prometheus's default evaluation interval.
 	alertInterval = 60_000
 
 	warningPending = "incomplete: ALERTS has pending alerts only of this node's definitions on queries, and only those that are pending now; " +
@@ -58,9 +58,9 @@ type AlertSpan struct {
 	From, Until int64 // Until is 0 while it lasts
 }
 
-// AlertGap is a time for which alerts may be lacking.
+// AlertGap is a time for which alerts may be missing.
 type AlertGap struct {
-	Node         string // empty if it may be any
+	Node         string // empty if it may affect any node
 	Reason, Text string
 	From, Until  int64 // Until is 0 while it lasts
 }
@@ -72,7 +72,7 @@ type alertReader struct {
 	since     int64 // the earliest time that the request reads
 	forClient bool
 
-	checked bool
+	checked bool      // findStored has run
 	stored  *variable // a stored series of that name that the user sees
 
 	found    *Alerts
@@ -82,8 +82,8 @@ type alertReader struct {
 	warnings []string
 }
 
-// selects reports whether a selector means the generated series: it has exactly that name, and no
-// stored series has it.
+// selects reports whether a selector refers to the generated series: it has exactly the name ALERTS,
+// and no stored series has that name.
 func (r *alertReader) selects(ctx context.Context, matchers []*labels.Matcher) (bool, error) {
 	i := slices.IndexFunc(matchers, func(m *labels.Matcher) bool {
 		return m.Name == labelName && m.Type == labels.MatchEqual && m.Value == metricAlerts
@@ -101,9 +101,9 @@ func (r *alertReader) selects(ctx context.Context, matchers []*labels.Matcher) (
 	return r.stored == nil, nil
 }
 
-// findStored looks for a stored series of the name. One that was removed counts if the request reads its
-// time, and always if it was pushed: Prometheus sends its own only while an alert is active, and a
-// dashboard must not show other alerts in between.
+// findStored looks for a stored series named ALERTS. A removed one counts if the request reads its time
+// range. A removed one that was pushed always counts: Prometheus sends its ALERTS only while an alert
+// is active, and a dashboard must not switch to other alerts in between.
 func (r *alertReader) findStored(ctx context.Context, name []*labels.Matcher) error {
 	take := func(v *variable, _ bool) { r.stored = new(*v) }
 	takePushed := func(v *variable, doubtful bool) {
@@ -130,13 +130,13 @@ func (r *alertReader) findStored(ctx context.Context, name []*labels.Matcher) er
 	return nil
 }
 
-// alertSeries is the spans with the same labels, in order and without overlaps.
+// alertSeries holds the spans with the same labels, in order and without overlaps.
 type alertSeries struct {
 	metric labels.Labels
 	spans  []AlertSpan
 }
 
-// read returns the series that match and were active in a time, and notes what they may lack.
+// read returns the series that match and were active in a range, and records the gaps that they may have.
 func (r *alertReader) read(ctx context.Context, matchers []*labels.Matcher, from, until int64) ([]*alertSeries, error) {
 	now := r.engine.cfg.Now().UnixMilli()
 	isPast := from < now-queryDelay
@@ -165,7 +165,7 @@ func (r *alertReader) read(ctx context.Context, matchers []*labels.Matcher, from
 	}), nil
 }
 
-// allows reports whether some matchers take a value of a label.
+// allows reports whether the matchers accept a value of a label.
 func allows(matchers []*labels.Matcher, name, text string) bool {
 	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return m.Name == name && !m.Matches(text) })
 }
@@ -193,7 +193,7 @@ func (r *alertReader) warn(text string) {
 	}
 }
 
-// spansWithin returns the spans that overlap a time, oldest first and each with an end.
+// spansWithin returns the spans that overlap a range, oldest first. Open spans end at lastTime.
 func spansWithin(all []AlertSpan, from, until, now int64) (within []AlertSpan) {
 	for _, s := range all {
 		// A node whose clock is ahead must not make an active alert look like one of the future.
@@ -216,8 +216,8 @@ func spansWithin(all []AlertSpan, from, until, now int64) (within []AlertSpan) {
 	return within
 }
 
-// seriesOfSpans joins the spans that have the same labels. One that overlaps an earlier one gets its ID
-// as a label, so that a count has both.
+// seriesOfSpans joins the spans that have the same labels. A span that overlaps an earlier one gets its
+// ID as a label, so that a count includes both.
 func seriesOfSpans(spans []AlertSpan) []*alertSeries {
 	byLabels := map[labels.Labels]*alertSeries{}
 	for _, span := range spans {
@@ -290,15 +290,15 @@ func (s *source) appendSpan(to []promql.FPoint, span AlertSpan, w window, now in
 	return to, nil
 }
 
-// generatesAlerts reports whether a selector of the query means the generated series. Only clients
-// get it: a definition, rule or model that read its own alerts could keep raising itself.
+// generatesAlerts reports whether a selector of the query refers to the generated series. Only clients
+// get that series: a definition, rule or model that read its own alerts could keep raising itself.
 func (s *source) generatesAlerts(ctx context.Context, matchers []*labels.Matcher) bool {
 	selects, err := s.alerts.selects(ctx, matchers)
 	s.err = cmp.Or(s.err, err)
-	if selects && !s.question.remote {
+	if selects && !s.request.remote {
 		s.alerts.warn(warningNoAlerts)
 	}
-	return selects && s.question.remote
+	return selects && s.request.remote
 }
 
 // generated returns the labels of the generated series that the selectors of a listing match.

@@ -16,17 +16,17 @@ import (
 
 // batch is an aggregation over some variables of one owner.
 type batch struct {
-	question  question // for each variable
+	request   queryRequest // the expression to evaluate for each variable
 	operation string
 	addresses []model.Address
-	groups    []uint32 // for each address, and less than their number
+	groups    []uint32 // the group of each address, numbered from 0
 	earlier   predecessors
 	mounted   bool
-	apart     bool // each address is a group of its own
-	alone     bool // its owner has no other in this selector
+	ungrouped bool // each address is a group of its own
+	alone     bool // it is its owner's only batch for this selector
 	owner     *ownerState
-	// forConsumer leaves out the series whose owner is missing, and skipHoles those with holes: the
-	// consumer may have copies of them.
+	// forConsumer leaves out the series whose owner is missing, and skipHoles those with holes, because
+	// the consumer may have copies of them.
 	forConsumer, skipHoles bool
 }
 
@@ -35,7 +35,7 @@ type batchResult struct {
 	members []member
 }
 
-// member is what was found for one address of a batch.
+// member describes what was found for one address of a batch.
 type member struct {
 	gaps           []gap
 	failure        string
@@ -43,7 +43,7 @@ type member struct {
 	empty, skipped bool
 }
 
-// evaluateBatch has the owner evaluate a batch, and does here what the owner leaves undone.
+// evaluateBatch asks the owner to evaluate a batch, and evaluates locally what the owner does not.
 func (r *reader) evaluateBatch(ctx context.Context, b *batch) (*batchResult, error) {
 	result := &batchResult{totals: make([]total, len(b.addresses)), members: make([]member, len(b.addresses))}
 	rest := make([]int, len(b.addresses))
@@ -51,18 +51,18 @@ func (r *reader) evaluateBatch(ctx context.Context, b *batch) (*batchResult, err
 		rest[i] = i
 	}
 	answers := b.mounted && !b.owner.silent.Load() && !b.owner.declined.Load()
-	joins := len(b.earlier.of(b.addresses)) > 0 // a request cannot say so
+	joins := len(b.earlier.of(b.addresses)) > 0 // a request to the owner cannot express twins
 	if answers && !joins && r.askOwner(ctx, b, result) {
 		rest = slices.DeleteFunc(rest, func(i int) bool { return !result.members[i].skipped })
-		if b.apart && r.recent {
+		if b.ungrouped && r.recent {
 			rest = append(rest, result.takeLost(b)...)
 		}
 	}
-	return result, r.evaluateHere(ctx, b, rest, result)
+	return result, r.evaluateLocally(ctx, b, rest, result)
 }
 
-// takeLost withdraws the results of series whose owner has lost history, and returns their indexes.
-// The recent copy may have it. Each must be a group of its own.
+// takeLost discards the results of series whose owner has lost history, and returns their indexes, since
+// the recent copy may have that history. Each series must be a group of its own.
 func (r *batchResult) takeLost(b *batch) (lost []int) {
 	for i := range r.members {
 		if slices.ContainsFunc(r.members[i].gaps, func(g gap) bool { return g.reason == reasonLost }) {
@@ -73,7 +73,7 @@ func (r *batchResult) takeLost(b *batch) (lost []int) {
 	return lost
 }
 
-// memberLabel tells the series of a batch apart.
+// memberLabel holds the index of a series in its batch.
 const memberLabel = "member"
 
 var memberLabels = sync.OnceValue(func() (all [history.MaxAddresses]labels.Labels) {
@@ -83,17 +83,17 @@ var memberLabels = sync.OnceValue(func() (all [history.MaxAddresses]labels.Label
 	return all
 })
 
-// batchSource gives the engine some series of a batch, whatever the selector is.
+// batchSource is a storage.Queryable that returns some series of a batch, whatever the selector is.
 type batchSource struct {
 	querier
 	*reader
 	batch *batch
 	part  []int
 	all   []series
-	uses  map[*labels.Matcher]*use
+	uses  map[*labels.Matcher]*selectorUse
 
-	direct   *direct   // may be nil
-	withheld []*series // from the engine, and left to direct
+	direct       *direct   // may be nil
+	directSeries []*series // the series that are left to direct instead of the engine
 }
 
 func (s *batchSource) Querier(int64, int64) (storage.Querier, error) { return s, nil }
@@ -116,12 +116,13 @@ func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectH
 
 	hasRollups := func(one *series) bool { return len(one.runs) > 0 }
 	if s.direct != nil && !slices.ContainsFunc(set.rest, hasRollups) {
-		s.withheld, set.rest = set.rest, nil
+		s.directSeries, set.rest = set.rest, nil
 	}
 	return set
 }
 
-// readPart fills in all, also with an error. A lone batch of this node takes the CPUs that several would.
+// readPart reads the series into s.all, which is filled in even after an error. If this is the only
+// batch and is local, it is split to use as many CPUs as several batches would.
 func (s *batchSource) readPart(ctx context.Context, w window) error {
 	b, size := s.batch, len(s.part)
 	if b.alone && !b.mounted && w.samples(size) >= worthSplitting {
@@ -144,12 +145,12 @@ func (s *batchSource) readPart(ctx context.Context, w window) error {
 	})
 }
 
-// addWithheld evaluates the series that the engine did not get. It adds them in the order of the
-// engine's results, since that affects how a sum is rounded.
-func (s *batchSource) addWithheld(ctx context.Context, result *batchResult) (err error) {
-	slices.SortFunc(s.withheld, func(a, b *series) int { return labels.Compare(a.metric, b.metric) })
+// addDirect evaluates the series that bypassed the engine. It adds them in the order of the engine's
+// results, since the order affects how a sum is rounded.
+func (s *batchSource) addDirect(ctx context.Context, result *batchResult) (err error) {
+	slices.SortFunc(s.directSeries, func(a, b *series) int { return labels.Compare(a.metric, b.metric) })
 	var points []promql.FPoint
-	for _, one := range s.withheld {
+	for _, one := range s.directSeries {
 		if points, err = s.direct.evaluate(ctx, points[:0], one.floats); err != nil {
 			return s.engine.explain(ctx, err)
 		}
@@ -160,21 +161,23 @@ func (s *batchSource) addWithheld(ctx context.Context, result *batchResult) (err
 	return nil
 }
 
+// skips reports whether a series is left out of the result, for the consumer to read itself.
 func (b *batch) skips(s *series) bool {
 	failed := b.forConsumer && s.failure != ""
 	incomplete := b.skipHoles && s.holes
 	return failed || incomplete
 }
 
-// evaluateHere adds some series of a batch to its result, from their samples.
-func (r *reader) evaluateHere(ctx context.Context, b *batch, part []int, result *batchResult) error {
+// evaluateLocally evaluates some series of a batch from their samples, and adds them to the result. If
+// they exceed the limit of samples, it evaluates them in halves.
+func (r *reader) evaluateLocally(ctx context.Context, b *batch, part []int, result *batchResult) error {
 	if len(part) == 0 {
 		return nil
 	}
 	err := r.evaluatePart(ctx, b, part, result)
 	if half := len(part) / 2; model.KindOf(err) == model.KindExhausted && half > 0 { // they have more samples than usual
-		if err = r.evaluateHere(ctx, b, part[:half], result); err == nil {
-			err = r.evaluateHere(ctx, b, part[half:], result)
+		if err = r.evaluateLocally(ctx, b, part[:half], result); err == nil {
+			err = r.evaluateLocally(ctx, b, part[half:], result)
 		}
 	}
 	return err
@@ -182,7 +185,7 @@ func (r *reader) evaluateHere(ctx context.Context, b *batch, part []int, result 
 
 func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result *batchResult) error {
 	from := &batchSource{reader: r, batch: b, part: part}
-	prepared, err := r.engine.parseQuery(ctx, from, b.question)
+	prepared, err := r.engine.parseQuery(ctx, from, b.request)
 	if err != nil {
 		return r.engine.explain(ctx, err)
 	}
@@ -193,6 +196,7 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 	if evaluated.Err != nil {
 		return r.engine.explain(ctx, evaluated.Err)
 	}
+
 	for n, i := range part {
 		result.members[i] = member{empty: true}
 		if n < len(from.all) {
@@ -204,7 +208,7 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 		}
 	}
 	result.add(b, evaluated)
-	return from.addWithheld(ctx, result)
+	return from.addDirect(ctx, result)
 }
 
 // add includes the values of single series in the totals of their groups.
@@ -223,8 +227,8 @@ func (r *batchResult) add(b *batch, evaluated *promql.Result) {
 
 func (r *batchResult) addPoints(b *batch, metric labels.Labels, points []promql.FPoint) {
 	t := r.totalOf(b, metric)
-	start := b.question.start.UnixMilli()
-	step := max(1, b.question.step.Milliseconds())
+	start := b.request.start.UnixMilli()
+	step := max(1, b.request.step.Milliseconds())
 	for _, p := range points {
 		t.add(b.operation, int((p.T-start)/step), 1, p.F)
 	}
@@ -232,8 +236,8 @@ func (r *batchResult) addPoints(b *batch, metric labels.Labels, points []promql.
 
 // totalOf returns the total of the group that a series of the batch belongs to.
 func (r *batchResult) totalOf(b *batch, metric labels.Labels) *total {
-	i, _ := strconv.Atoi(metric.Get(memberLabel)) // every function of a batch keeps it
+	i, _ := strconv.Atoi(metric.Get(memberLabel)) // every function of a batch keeps this label
 	t := &r.totals[b.groups[i]]
-	t.grow(b.question.steps())
+	t.grow(b.request.steps())
 	return t
 }

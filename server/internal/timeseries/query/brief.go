@@ -6,22 +6,23 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// ReasonBrief replaces the reasons of a series' gaps in the query of an alert, if they have ended and
-// take little of its range. Such a result is still incomplete, but good enough to show a recovery.
+// ReasonBrief replaces the reasons of a series' gaps in the query of an alert, if the gaps have ended
+// and cover little of the range. The result is still incomplete, but good enough to show a recovery.
 const ReasonBrief = "brief"
 
-// briefShare is the inverse of the share of a range that brief gaps may take together.
+// Gaps are brief if together they cover at most 1/briefShare of a range.
 const briefShare = 10
 
-// tallying are the functions whose result falls short by whatever a gap hides.
-var tallying = []string{"sum_over_time", "count_over_time", "changes", "resets"}
+// tallyFunctions are the functions whose result is too low by whatever a gap hides.
+var tallyFunctions = []string{"sum_over_time", "count_over_time", "changes", "resets"}
 
-func tallies(node parser.Node) bool {
+// usesTally reports whether an expression calls one of tallyFunctions.
+func usesTally(node parser.Node) bool {
 	call, is := node.(*parser.Call)
-	return is && slices.Contains(tallying, call.Func.Name) || slices.ContainsFunc(parser.Children(node), tallies)
+	return is && slices.Contains(tallyFunctions, call.Func.Name) || slices.ContainsFunc(parser.Children(node), usesTally)
 }
 
-// markBrief changes the reasons of the gaps of a series that was read from one time until another.
+// markBrief sets ReasonBrief on the gaps of a series that was read in [from, until), if they qualify.
 func (s *source) markBrief(gaps []gap, from, until int64) []gap {
 	if s.alerting { // a logger that uploads late always lacks the newest time, and its alerts must clear
 		gaps = slices.DeleteFunc(gaps, func(g gap) bool { return g.reason == reasonNoData })

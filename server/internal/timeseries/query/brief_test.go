@@ -28,7 +28,7 @@ func TestOnlyShortGapsThatHaveEndedAreBrief(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]bool{"avg_over_time(x[1h]) > 1": false, "max(sum_over_time(x[1h])) > 1": true} {
-		if e, err := parser.NewParser(parser.Options{}).ParseExpr(text); err != nil || tallies(e) != want {
+		if e, err := parser.NewParser(parser.Options{}).ParseExpr(text); err != nil || usesTally(e) != want {
 			t.Errorf("%s: want %v (%v)", text, want, err)
 		}
 	}

@@ -9,12 +9,13 @@ import (
 	"banyan/tree"
 )
 
-// tellApart gives series that have equal labels one that differs.
+// disambiguate adds a label to series that would otherwise have equal labels.
 //
-// That is banyan_source, the path of each device or receiver. But a device is one instance, so that label
-// would keep a query from combining a site's instances. Then all series get the label of their node
-// instead, like an external label, and only clashes within a node are left to banyan_source.
-func (n *naming) tellApart(selected [][]variable) {
+// Normally that is banyan_source, the path of each device or receiver. But a device is one instance, so
+// that label would keep a query from combining the instances of a site. For such a query all series get
+// the label of their node instead, like an external label in Prometheus, and banyan_source is used only
+// for clashes within a node.
+func (n *naming) disambiguate(selected [][]variable) {
 	n.clashes = findClashes(selected, false)
 	if len(n.clashes) == 0 || n.all || !n.spansSources(selected) {
 		return
@@ -47,7 +48,7 @@ func (n *naming) spansSources(selected [][]variable) bool {
 	return scraped && collides
 }
 
-// siteLabel returns the label that tells the owners of the metrics apart, or nothing if there is one owner.
+// siteLabel returns the label that distinguishes the owners of the metrics, or "" if there is only one.
 func (n *naming) siteLabel(selected [][]variable) string {
 	owners, names := map[tree.Hop]bool{}, map[string]bool{}
 	taken := n.owned[labelNode]
@@ -70,7 +71,7 @@ func (n *naming) siteLabel(selected [][]variable) string {
 	return labelNode
 }
 
-// scope is where the labels of a series must be unique.
+// scope is the set of series within which labels must be unique.
 type scope struct {
 	target
 	owner model.NodeID // zero for all nodes
@@ -83,12 +84,12 @@ func scopeOf(v *variable, byOwner bool) scope {
 	return scope{target: v.metric.target()}
 }
 
-// findClashes returns the targets with series that only their source tells apart, such as those of
+// findClashes returns the targets with series that differ only in their source, such as those of
 // localhost:9100 at two sites. With byOwner, the series of different nodes do not clash.
 func findClashes(selected [][]variable, byOwner bool) map[target]bool {
 	clashes := map[target]bool{}
 	for _, list := range selected {
-		// Only a target that two sources claim needs a look at the labels, and that is rare.
+		// Labels need to be compared only for a target that two sources share, which is rare.
 		shared, seen := sharedScopes(list, byOwner), map[uint64]model.Path{}
 		for i := 0; i < len(list) && len(shared) > 0; i++ {
 			m := list[i].metric
@@ -106,6 +107,7 @@ func findClashes(selected [][]variable, byOwner bool) map[target]bool {
 	return clashes
 }
 
+// sharedScopes returns the scopes that have series from more than one source.
 func sharedScopes(list []variable, byOwner bool) map[scope]bool {
 	first := slices.IndexFunc(list, func(v variable) bool { return v.metric != nil })
 	if first < 0 || !slices.ContainsFunc(list, func(v variable) bool { return v.metric != nil && v.metric.source != list[first].metric.source }) {
@@ -128,6 +130,7 @@ func sharedScopes(list []variable, byOwner bool) map[scope]bool {
 
 var clashSeed = maphash.MakeSeed()
 
+// hash returns a hash of the metric's name and own labels that does not depend on their order.
 func (m *metric) hash() uint64 {
 	sum := maphash.String(clashSeed, m.name)
 	if m.step != "" {

@@ -11,34 +11,34 @@ import (
 )
 
 const (
-	// subqueryStep is that of a subquery which names none.
+	// subqueryStep is the step of a subquery that does not name one.
 	subqueryStep = time.Minute
 	// maxSubquerySteps exists because the engine allocates by steps before it counts samples.
 	maxSubquerySteps = 1_000_000
 	// maxWork bounds the values that functions read from subqueries. At a few nanoseconds each, more
 	// would not end within maxDuration.
 	maxWork = 10_000_000_000
-	// maxUnwatched bounds the milliseconds in all windows of a series, and so its samples, which
-	// are evaluated without looking for a cancellation.
+	// maxUnwatched bounds the milliseconds in all windows of a series, and so its samples, up to which
+	// the series is evaluated without checking for cancellation.
 	maxUnwatched = 200_000_000
 )
 
-// cost is what a query takes at least, judged by its text.
+// cost is a lower bound for the work of a query, estimated from its text.
 type cost struct {
-	steps     float64                  // of the subquery that has most
+	steps     float64                  // of the subquery that has the most
 	work      float64                  // values that functions read from subqueries, for one series
 	perSeries map[posrange.Pos]float64 // the part of work that each series of a selector adds
 	windows   float64                  // the milliseconds that all windows of one series cover
 }
 
-func costOf(expression parser.Expr, q *question) *cost {
+func costOf(expression parser.Expr, q *queryRequest) *cost {
 	c := &cost{perSeries: map[posrange.Pos]float64{}}
 	c.add(expression, float64(q.end.UnixMilli()-q.start.UnixMilli()), float64(q.steps()), 0)
 	return c
 }
 
-// add counts a node that is evaluated at so many steps, over a span in milliseconds. above is the
-// work that each series of its result causes.
+// add adds the cost of a node that is evaluated at a number of steps, over a span in milliseconds. above
+// is the work that each series of its result causes in the enclosing subqueries.
 func (c *cost) add(node parser.Node, span, steps, above float64) {
 	switch n := node.(type) {
 	case *parser.SubqueryExpr:

@@ -14,33 +14,35 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 )
 
-// A function is left to the owners if its ranges have at least minReduction samples for each result,
-// and the selector has a delegatedShare of the limit. Below that, reading the samples costs less.
+// A function is pushed down to the owners if its ranges have at least minReduction samples for each
+// result, and the selector has at least 1/delegatedShare of the limit of samples. Below that, reading
+// the samples costs less.
 const minReduction, delegatedShare = 3, 50
 
-// counterSuffixes end the names that the engine takes for those of counters.
+// counterSuffixes are the endings of names that the engine considers to be counters.
 var counterSuffixes = []string{"_total", "_sum", "_count", "_bucket"}
 
-// delegated is a function of a range that is evaluated part by part where the samples are, so that
-// only its results are sent and held.
+// delegated is a range function that is pushed down to the owners of the samples, so that only its
+// results are sent and held in memory.
 type delegated struct {
-	question question // for each series, in the times of its samples
-	// counter is where the range stands in the query, if the function is meant for counters.
+	request queryRequest // what to evaluate for each series, with offsets already applied to the times
+	// counter is the position of the range in the query, if the function is meant for counters.
 	counter *posrange.PositionRange
 }
 
-// delegation says which functions of a query are left to the owners.
+// delegation says which functions of a query are pushed down to the owners.
 type delegation int
 
 const (
-	delegateLarge delegation = iota // those for which it pays, if their series have the usual interval
+	delegateLarge delegation = iota // those for which it pays, assuming that their series have the usual interval
 	delegateAll
 	delegateNone
 )
 
-// delegate returns nil if the engine is to evaluate the function around a selector of some series.
-func (s *source) delegate(u *use, hints *storage.SelectHints, series int) *delegated {
-	q, possible := u.question(hints)
+// delegate decides whether to push down the function around a selector with a number of series. It
+// returns nil if the engine is to evaluate the function.
+func (s *source) delegate(u *selectorUse, hints *storage.SelectHints, series int) *delegated {
+	q, possible := u.ownerRequest(hints)
 	if !possible || s.delegation == delegateNone {
 		return nil
 	}
@@ -56,13 +58,13 @@ func (s *source) delegate(u *use, hints *storage.SelectHints, series int) *deleg
 	return u.replaceCall(q)
 }
 
-// question returns what the owners would be asked for each series.
-func (u *use) question(hints *storage.SelectHints) (q question, possible bool) {
+// ownerRequest returns the request that the owners would evaluate for each series.
+func (u *selectorUse) ownerRequest(hints *storage.SelectHints) (q queryRequest, possible bool) {
 	if u.matrix == nil || u.call == nil {
 		return q, false
 	}
 	first := hints.Start + hints.Range - 1
-	q = question{text: u.expression(), start: time.UnixMilli(first), end: time.UnixMilli(hints.End)}
+	q = queryRequest{text: u.expression(), start: time.UnixMilli(first), end: time.UnixMilli(hints.End)}
 	if first != hints.End {
 		q.step = time.Duration(hints.Step) * time.Millisecond
 	}
@@ -83,15 +85,17 @@ func (u *use) question(hints *storage.SelectHints) (q question, possible bool) {
 	return q, !q.end.Before(q.start) && q.steps()-1 <= maxSteps
 }
 
-// replaceCall replaces the function by one that passes on the only sample of a millisecond.
-func (u *use) replaceCall(q question) *delegated {
-	d := &delegated{question: q}
+// replaceCall rewrites the query for a delegated function. Its results will come as the samples of the
+// selector, so the call becomes one that just passes on the only sample in a range of one millisecond.
+func (u *selectorUse) replaceCall(q queryRequest) *delegated {
+	d := &delegated{request: q}
 	name := u.call.Func.Name
 	if name == "rate" || name == "increase" {
 		d.counter = new(u.matrix.PositionRange())
 	}
 
-	// The first alone keeps the metric's name, and the second looks at all series together.
+	// These two stay: last_over_time alone keeps the metric's name, and absent_over_time looks at all
+	// series together.
 	if name != "last_over_time" && name != "absent_over_time" {
 		u.call.Func = parser.Functions["max_over_time"]
 	}
@@ -100,9 +104,9 @@ func (u *use) replaceCall(q question) *delegated {
 	return d
 }
 
-// expression writes the call for a placeholder, without @ and offset. It is empty if the owner's
-// results or warnings could differ from those of the engine here.
-func (u *use) expression() string {
+// expression returns the call as text, with a placeholder for the selector and without @ and offset. It
+// returns "" if the owner's results or warnings could differ from those of the local engine.
+func (u *selectorUse) expression() string {
 	name := u.call.Func.Name
 	if name == "absent_over_time" {
 		name = "present_over_time"
@@ -149,15 +153,16 @@ func constant(expression parser.Expr) (number float64, is bool) {
 
 func isFraction(v float64) bool { return v >= 0 && v <= 1 }
 
+// readDelegated has the owners evaluate the function, and returns its results as series.
 func (p *pending) readDelegated(ctx context.Context) ([]*series, error) {
-	s, q := p.source, p.delegated.question
+	s, q := p.source, p.delegated.request
 	found, earlier := joinTwins(p.found, p.from, p.until)
 	all, groups := make([]*series, len(found)), make([]int32, len(found))
 	for i := range groups {
 		groups[i] = int32(i)
 	}
 
-	template := batch{question: q, operation: "max", earlier: earlier, apart: true}
+	template := batch{request: q, operation: "max", earlier: earlier, ungrouped: true}
 	parts := &batches{reader: s.reader, template: template, span: p.until - p.from, found: found, groupOf: groups}
 	parts.collect = func(members []int, _ []int32, result *batchResult) error {
 		held := 0
@@ -189,7 +194,7 @@ func (p *pending) warnOfGauges(all []*series) {
 }
 
 // points returns the values of a single series, at the steps that have one.
-func (t *total) points(q *question) []promql.FPoint {
+func (t *total) points(q *queryRequest) []promql.FPoint {
 	start, step := q.start.UnixMilli(), q.step.Milliseconds()
 	points := make([]promql.FPoint, 0, len(t.counts))
 	for i, count := range t.counts {
@@ -197,7 +202,7 @@ func (t *total) points(q *question) []promql.FPoint {
 			points = append(points, promql.FPoint{T: start + int64(i)*step, F: t.result("max", i)})
 		}
 	}
-	if len(points) < len(t.counts)/2 { // the limit counts only these
+	if len(points) < len(t.counts)/2 { // free the spare capacity, which the limit does not count
 		return slices.Clone(points)
 	}
 	return points

@@ -13,9 +13,9 @@ import (
 // samplesPerCheck is how many samples functions may read before the next check for a cancellation.
 const samplesPerCheck = 1 << 20
 
-// direct evaluates the commonest expressions of a batch: a selector, or a function of one range. The
-// engine would copy each sample through an iterator and two buffers, which costs more than most
-// functions do. Here a window is a slice of the series, and the function is still the engine's own.
+// direct is a fast path for the most common expressions of a batch: a selector, or a function of one
+// range. The engine would copy each sample through an iterator and two buffers, which costs more than
+// most functions do. Here a window is a slice of the series, passed to the engine's own function.
 type direct struct {
 	statement *parser.EvalStmt
 	selector  *parser.VectorSelector
@@ -24,8 +24,8 @@ type direct struct {
 	unchecked int          // samples that were read since the last check for a cancellation
 }
 
-// directOf returns nil if only the engine can evaluate a query. That must not have run yet, which turns
-// subqueries into selectors.
+// directOf returns nil if only the engine can evaluate a query. Call it before the query runs, because
+// running it turns subqueries into selectors.
 func directOf(prepared promql.Query) *direct {
 	statement, is := prepared.Statement().(*parser.EvalStmt)
 	if !is || statement.Interval < time.Millisecond {
@@ -61,7 +61,7 @@ func (d *direct) evaluate(ctx context.Context, results, samples []promql.FPoint)
 	return d.appendCalls(ctx, results, samples)
 }
 
-// times returns the first and the last step, their distance, and how far before each the selector looks.
+// times returns the first and the last evaluation time, the step, and the selector's offset.
 func (d *direct) times() (first, last, step, offset int64) {
 	s := d.statement
 	return s.Start.UnixMilli(), s.End.UnixMilli(), s.Interval.Milliseconds(), d.selector.Offset.Milliseconds()

@@ -31,7 +31,7 @@ func (s sole) Select(context.Context, bool, *storage.SelectHints, ...*labels.Mat
 }
 
 // runByEngine returns the engine's results, and what would evaluate the question without it.
-func runByEngine(t *testing.T, e *Engine, q question, floats []promql.FPoint) ([]promql.FPoint, *direct) {
+func runByEngine(t *testing.T, e *Engine, q queryRequest, floats []promql.FPoint) ([]promql.FPoint, *direct) {
 	t.Helper()
 	prepared, err := e.parseQuery(t.Context(), sole{floats: floats}, q)
 	if err != nil {
@@ -73,7 +73,7 @@ func TestDirectEvaluationGivesTheBitsOfTheEngine(t *testing.T) {
 
 		for _, form := range forms {
 			offset := []string{"", " offset 7s", " offset -13s"}[r.IntN(3)]
-			q := question{text: fmt.Sprintf(form, fmt.Sprint(1+r.IntN(40), "s"), offset), step: time.Duration(1+r.IntN(300)) * 100 * time.Millisecond}
+			q := queryRequest{text: fmt.Sprintf(form, fmt.Sprint(1+r.IntN(40), "s"), offset), step: time.Duration(1+r.IntN(300)) * 100 * time.Millisecond}
 			q.start = time.UnixMilli(floats[0].T).Add(time.Duration(r.IntN(600)-100) * time.Second)
 			q.end = q.start.Add(time.Duration(r.IntN(200)) * q.step)
 
@@ -97,7 +97,7 @@ func TestOtherExpressionsAreLeftToTheEngine(t *testing.T) {
 	t.Parallel()
 	e := New(Config{})
 	for text := range strings.SplitSeq("x @ 5;rate(x[1m] @ end());timestamp(x);abs(x);-x;x * 2;rate(x[5m:]);quantile_over_time(0.5, x[1m]);absent_over_time(x[1m])", ";") {
-		if _, d := runByEngine(t, e, question{text: text, start: time.Unix(1, 0), end: time.Unix(9, 0), step: time.Second}, nil); d != nil {
+		if _, d := runByEngine(t, e, queryRequest{text: text, start: time.Unix(1, 0), end: time.Unix(9, 0), step: time.Second}, nil); d != nil {
 			t.Errorf("%s is evaluated directly", text)
 		}
 	}
@@ -109,7 +109,7 @@ func TestDirectEvaluationEndsWithinASeries(t *testing.T) {
 	for i := range floats {
 		floats[i].T = int64(i + 1)
 	}
-	_, d := runByEngine(t, New(Config{}), question{text: "max_over_time(x[1h])", start: time.Unix(100, 0), end: time.Unix(300, 0), step: time.Second}, nil)
+	_, d := runByEngine(t, New(Config{}), queryRequest{text: "max_over_time(x[1h])", start: time.Unix(100, 0), end: time.Unix(300, 0), step: time.Second}, nil)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

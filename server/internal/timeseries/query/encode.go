@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// partBytes is how much of an answer is encoded at a time. All of it could take more memory than
-	// the query did.
+	// partBytes is how much of an answer is encoded at a time. Encoding all at once could take more
+	// memory than the query did.
 	partBytes = 64 << 10
-	// maxPointBytes is more than any point takes; values have no exponent.
+	// maxPointBytes exceeds the length of any point, even though values are written without an exponent.
 	maxPointBytes = 512
 )
 
 var idleWriters = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, partBytes) }}
 
-// write sends the envelope. Writing fails only when the client has gone, and texts, lists, maps and
-// the engine's results always encode.
+// write sends the envelope. It ignores errors: writing fails only when the client has gone, and texts,
+// lists, maps and the engine's results always encode.
 func (out *envelope) write(w io.Writer) {
 	to := idleWriters.Get().(*bufio.Writer) //nolint:forcetypeassert // nothing else is stored
 	defer idleWriters.Put(to)
@@ -56,7 +56,7 @@ func writeResult(to *bufio.Writer, value parser.Value) {
 	_ = to.WriteByte('}')
 }
 
-// writeList stops when the client has gone.
+// writeList writes a JSON array. It stops when the client has gone.
 func writeList[T any](to *bufio.Writer, list []T, write func(*bufio.Writer, *T)) {
 	_ = to.WriteByte('[')
 	for i := range list {
@@ -83,8 +83,8 @@ func hasHistograms(value parser.Value) bool {
 	return false
 }
 
-// writeMatrix removes the points of a large matrix from it as it goes: freeing them matters more than
-// reusing them.
+// writeMatrix writes a matrix. If it is large, the points of each series are dropped once written,
+// since freeing them matters more than letting the engine reuse them.
 func writeMatrix(to *bufio.Writer, matrix promql.Matrix) {
 	large := matrix.TotalSamples() >= largePoints
 	writeList(to, matrix, func(to *bufio.Writer, s *promql.Series) {

@@ -29,7 +29,7 @@ func TestMatrixIsEncodedAsPrometheusDoes(t *testing.T) {
 		result, _ := json.Marshal(matrix)
 
 		out := &envelope{Status: "success"}
-		out.take(&outcome{value: matrix, lacks: &shortfall{}, close: func() {}})
+		out.setResult(&queryResult{value: matrix, shortfall: &shortfall{}, close: func() {}})
 		var got parts
 		out.write(&got)
 
@@ -67,7 +67,7 @@ func TestOtherResultsAreEncodedAsPrometheusDoes(t *testing.T) {
 	} {
 		result, _ := json.Marshal(value)
 		out := &envelope{Status: "success"}
-		out.take(&outcome{value: value, lacks: &shortfall{}, close: func() {}})
+		out.setResult(&queryResult{value: value, shortfall: &shortfall{}, close: func() {}})
 		var got bytes.Buffer
 		out.write(&got)
 
@@ -86,7 +86,7 @@ func TestEvaluatedQueryDropsTheSamplesThatItRead(t *testing.T) {
 			return &seriesSet{rest: []*series{read}}
 		},
 	}}
-	prepared, err := New(Config{}).parseQuery(t.Context(), from, question{text: "x + max_over_time(x[1m])", end: time.Unix(2, 0)})
+	prepared, err := New(Config{}).parseQuery(t.Context(), from, queryRequest{text: "x + max_over_time(x[1m])", end: time.Unix(2, 0)})
 	if err != nil {
 		t.Fatal(err)
 	}

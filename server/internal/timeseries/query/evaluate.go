@@ -13,7 +13,7 @@ import (
 // milliseconds. Nodes that did not answer are in its Missing, and are no error. A value
 // must not count as good if the answer is Incomplete or Estimated.
 func (e *Engine) Instant(ctx context.Context, who access.Principal, text string, at time.Time) (*apiv1.QueryResponse, error) {
-	return e.evaluate(ctx, who, question{text: text, end: at})
+	return e.evaluate(ctx, who, queryRequest{text: text, end: at})
 }
 
 // Range is like Instant, for each step from start to end.
@@ -21,7 +21,7 @@ func (e *Engine) Range(ctx context.Context, who access.Principal, text string, s
 	if step < time.Millisecond {
 		return nil, model.Errorf(model.KindInvalid, "the step must be at least 1ms")
 	}
-	return e.evaluate(ctx, who, question{text: text, start: start, end: end, step: step.Truncate(time.Millisecond)})
+	return e.evaluate(ctx, who, queryRequest{text: text, start: start, end: end, step: step.Truncate(time.Millisecond)})
 }
 
 // Check parses PromQL without running it, and returns the type of its result: vector, scalar,

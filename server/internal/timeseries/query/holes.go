@@ -13,15 +13,15 @@ const reasonNoData = "no-data"
 // sums reports whether each missing reading makes the result too small.
 func (w *window) sums() bool { return w.length > 0 && w.function == "sum_over_time" }
 
-// counts reports whether a reading that is repeated would make the result too large.
+// counts reports whether a resent reading would make the result too large.
 func (w *window) counts() bool { return w.sums() || w.length > 0 && w.function == "count_over_time" }
 
-// lacks reports whether a gap point says that the result lacks time.
-func (w *window) lacks(p *archive.Point, page *history.Series) bool {
+// isMissingData reports whether a gap point makes the result incomplete.
+func (w *window) isMissingData(p *archive.Point, page *history.Series) bool {
 	switch {
 	case p.Code != archive.GapNoData:
 		return p.Code != archive.GapClock
-	case page.Metric: // such series come and go; one that returns has a hole
+	case page.Metric: // such series come and go; if one returns, it has a hole
 		return false
 	case w.length == 0:
 		return true
@@ -30,7 +30,7 @@ func (w *window) lacks(p *archive.Point, page *history.Series) bool {
 	return !asksWhetherAny && p.Time < w.until-1
 }
 
-// addHoles names the missing readings that no other gap explains.
+// addHoles adds a gap for each hole, a time of missing readings, that no other gap explains.
 func (s *series) addHoles(w window) {
 	for _, h := range s.missed {
 		explained := slices.ContainsFunc(s.gaps, func(g gap) bool { return g.from < h.Until && h.From < g.until })
@@ -40,10 +40,10 @@ func (s *series) addHoles(w window) {
 	}
 }
 
-// withoutMissedPolls removes the short failures that cost a counter's increase nothing, because the
-// window has readings on both sides of them. It leaves a failure at the end of a page, which began
-// at from, to the next page.
-func withoutMissedPolls(page *history.Series, from int64, w window) {
+// dropMissedPolls removes short failures that do not affect a counter's increase, because the window
+// has readings on both sides of them. A failure at the end of the page is left to the next page. from
+// is where the page began.
+func dropMissedPolls(page *history.Series, from int64, w window) {
 	if w.length == 0 || w.function != "increase" && w.function != "rate" {
 		return
 	}
@@ -52,10 +52,11 @@ func withoutMissedPolls(page *history.Series, from int64, w window) {
 	}
 
 	longest := w.length / briefShare
-	if w.until-w.from > w.length+1 { // in some step, the failure is at the edge of the range
+	if w.until-w.from > w.length+1 { // with several steps, the failure is at the edge of some range
 		longest /= briefShare
 	}
 
+	// good is the index in kept of the last good point, or -1.
 	kept, good := page.Points[:0], -1
 	for _, p := range page.Points {
 		if p.Good() && good >= 0 && good < len(kept)-1 {

@@ -26,9 +26,10 @@ type envelope struct {
 	Warnings  []string `json:"warnings,omitempty"`
 	Infos     []string `json:"infos,omitempty"`
 
-	stream func(*bufio.Writer) // takes the place of Data
+	stream func(*bufio.Writer) // if set, it writes the data instead of Data
 }
 
+// endpoint handles one path of the API, by filling in the envelope.
 type endpoint func(ctx context.Context, r *http.Request, out *envelope) error
 
 func (e *Engine) routes() (routes []controller.Route) {
@@ -75,10 +76,10 @@ func (answer endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out.write(w)
 }
 
-// parseTime reads RFC 3339 or Unix seconds. Empty text is an error if otherwise is zero.
-func parseTime(name, text string, otherwise time.Time) (time.Time, error) {
-	if text == "" && !otherwise.IsZero() {
-		return otherwise, nil
+// parseTime reads RFC 3339 or Unix seconds. Empty text gives fallback, or an error if that is zero.
+func parseTime(name, text string, fallback time.Time) (time.Time, error) {
+	if text == "" && !fallback.IsZero() {
+		return fallback, nil
 	}
 	if seconds, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(seconds) < lastTime/1000 {
 		return time.UnixMilli(int64(math.Round(seconds * 1000))), nil
@@ -112,7 +113,7 @@ func parseRange(name, startText, stepText string) (start time.Time, step time.Du
 }
 
 func (e *Engine) instant(ctx context.Context, r *http.Request, out *envelope) (err error) {
-	q := question{text: r.Form.Get("query")}
+	q := queryRequest{text: r.Form.Get("query")}
 	if q.end, err = parseTime("time", r.Form.Get("time"), e.cfg.Now()); err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (e *Engine) instant(ctx context.Context, r *http.Request, out *envelope) (e
 }
 
 func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) (err error) {
-	q := question{text: r.Form.Get("query"), chart: true}
+	q := queryRequest{text: r.Form.Get("query"), chart: true}
 	if q.start, q.step, err = parseRange("start", r.Form.Get("start"), r.Form.Get("step")); err != nil {
 		return err
 	}
@@ -130,28 +131,28 @@ func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) 
 	return e.answer(ctx, q, out)
 }
 
-func (e *Engine) answer(ctx context.Context, q question, out *envelope) error {
+func (e *Engine) answer(ctx context.Context, q queryRequest, out *envelope) error {
 	q.remote = true
 	o, err := e.run(ctx, auth.CallerOf(ctx).Principal, q)
 	if err == nil {
-		out.take(o)
+		out.setResult(o)
 	}
 	return err
 }
 
-// take makes an outcome the envelope's data. Writing the envelope closes it.
-func (out *envelope) take(o *outcome) {
+// setResult makes a query's result the envelope's data. Writing the envelope closes the result.
+func (out *envelope) setResult(o *queryResult) {
 	out.stream = func(to *bufio.Writer) {
 		defer o.close()
 		writeResult(to, o.value)
 	}
 	out.Warnings, out.Infos = o.warnings, o.infos
-	for _, m := range o.lacks.missing {
+	for _, m := range o.shortfall.missing {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out, or come from a copy that ends early", m.GetName(), m.GetReason()))
 	}
 }
 
-// buildInfo names the Prometheus release whose engine this is: clients choose features by it.
+// buildInfo reports the Prometheus release of the engine, because clients choose features by it.
 func (e *Engine) buildInfo(_ context.Context, _ *http.Request, out *envelope) error {
 	out.Data = map[string]string{"application": "banyan", "version": "3.16.0", "revision": e.cfg.Version}
 	return nil

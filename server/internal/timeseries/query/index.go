@@ -13,28 +13,28 @@ import (
 	"banyan/tree"
 )
 
-// index finds the contexts that have a numeric variable of some name. It goes from names to schemas
-// and from those to paths, so it takes about 40 bytes for a context and nothing for a variable.
+// index finds the contexts that have a numeric variable of some name. It maps names to schemas and
+// schemas to paths, so it takes about 40 bytes for a context and nothing for a variable.
 //
-// It is brought up to date from the tree's change log when it is used. It lacks no context, but may
-// list one that has gone or changed: the caller looks each path up.
+// It is updated from the tree's change log when it is used. It never misses a context, but may list one
+// that has gone or changed, so the caller must look each path up.
 type index struct {
-	mu      sync.Mutex // guards the fields below
-	paths   map[*model.Schema]map[model.Path]struct{}
-	schemas map[string][]*model.Schema             // by the names of their numeric variables, and of their metrics
-	owning  map[*model.Schema]bool                 // whether one of its series may have a label like a built-in one
-	pushed  map[*model.Schema]map[string]*postings // by the names of the labels that queries have asked for
-	leftOut map[model.Path][]leftout.Period        // by the context that has them
-	native  map[*model.Schema]bool                 // whether one of its series is a bucket of a native histogram
-	posted  int                                    // entries in all of them
-	change  uint64                                 // of the tree, up to which it is complete
-	size    int                                    // when it was built
-	changes int                                    // since then; each may have left an entry that is of no use
+	mu           sync.Mutex // guards the fields below
+	paths        map[*model.Schema]map[model.Path]struct{}
+	schemas      map[string][]*model.Schema             // by the names of their numeric variables, and of their metrics
+	owning       map[*model.Schema]bool                 // the schemas with a series that may have an own label named like a built-in one
+	postings     map[*model.Schema]map[string]*postings // by the names of the labels that queries have asked for
+	leftOut      map[model.Path][]leftout.Period        // by the context that stores them
+	native       map[*model.Schema]bool                 // the schemas with a series that is a bucket of a native histogram
+	postingCount int                                    // the number of entries in all postings
+	change       uint64                                 // the tree's change number up to which the index is complete
+	size         int                                    // the number of contexts when the index was built
+	changes      int                                    // the number of changes since then; each may have left a useless entry
 }
 
 // candidates returns the paths of the contexts that a selector may match, in no order.
 func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
-	text, onePath := only(s.path)
+	text, onePath := exactValue(s.path)
 	if path, err := model.ParsePath(text); onePath && err == nil {
 		found = append(found, path)
 	}
@@ -44,7 +44,7 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.update(t)
-	name, oneName := only(s.name)
+	name, oneName := exactValue(s.name)
 	schemas := x.schemas[name]
 	if stored := buckets.StoredMetric(name); stored != name {
 		schemas = slices.Concat(schemas, x.schemas[stored])
@@ -52,11 +52,12 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	if !oneName {
 		schemas = slices.Collect(maps.Keys(x.paths))
 	}
+
 	schemas = slices.DeleteFunc(slices.Clone(schemas), func(schema *model.Schema) bool {
 		coveredByPath := onePath && !x.owning[schema]
 		return coveredByPath || x.paths[schema] == nil || len(s.variablesOf(schema)) == 0
 	})
-	s.mayOwn = s.mode != asVariables && s.aware && slices.ContainsFunc(schemas, func(schema *model.Schema) bool { return x.owning[schema] })
+	s.mayOwn = s.mode != asVariables && s.mentionsBuiltIn && slices.ContainsFunc(schemas, func(schema *model.Schema) bool { return x.owning[schema] })
 	for _, schema := range schemas {
 		if paths, narrowed := x.narrow(t, schema, s); narrowed {
 			found = append(found, paths...)
@@ -78,6 +79,7 @@ func (x *index) leftOutPeriods(t *tree.Tree) map[model.Path][]leftout.Period {
 	return maps.Clone(x.leftOut)
 }
 
+// update applies the tree's changes. It rebuilds the index once they outnumber its contexts. mu is held.
 func (x *index) update(t *tree.Tree) {
 	if x.paths != nil && x.changes <= x.size+1000 {
 		x.change = t.ChangesOf(x.change, 1,
@@ -94,8 +96,8 @@ func (x *index) update(t *tree.Tree) {
 	x.change = t.ChangeHead()
 	x.size = 0
 	x.changes = 0
-	x.pushed = nil
-	x.posted = 0
+	x.postings = nil
+	x.postingCount = 0
 	t.Walk(model.Root, nil, func(c *tree.Context) bool {
 		x.add(c)
 		x.size++
@@ -139,8 +141,8 @@ func (x *index) add(c *tree.Context) {
 	if history.MayHaveLabel(c, builtIn) {
 		x.owning[c.Schema] = true
 	}
-	for name, p := range x.pushed[c.Schema] {
+	for name, p := range x.postings[c.Schema] {
 		p.add(c, name)
-		x.posted++
+		x.postingCount++
 	}
 }

@@ -53,10 +53,10 @@ func (e *Engine) MaySelectRemoved(s Selectors, r *history.Removed) bool {
 		s.MaySelect(map[string]string{labelName: r.Variable.Name, labelPath: r.Context.Path.String(), labelKind: r.Context.Schema.Kind})
 }
 
-// Unfiltered rewrites a query so that it has a series wherever there is data for one, whether or not
-// its comparisons hold. That tells a series that is back in order from one that has no data: both
-// are absent from the result of a filter. sameValues means that only a comparison with a number was
-// taken off the end, so that the values are those that were compared.
+// Unfiltered rewrites a query so that it has a series wherever there is data for one, whether or not its
+// comparisons hold. That distinguishes a series that has recovered from one that has no data, although
+// both are absent from the result of a filter. sameValues means that only a final comparison with a
+// number was removed, so that the values are those that were compared.
 func (e *Engine) Unfiltered(text string) (rewritten string, sameValues bool, err error) {
 	expression, err := e.parser.ParseExpr(text)
 	if err != nil {
@@ -71,6 +71,7 @@ func (e *Engine) Unfiltered(text string) (rewritten string, sameValues bool, err
 	return rewritten, plain.Replace(rewritten) == plain.Replace(compared), nil
 }
 
+// unfiltered removes the filtering operators from an expression, in place.
 func unfiltered(expression parser.Expr) parser.Expr {
 	switch e := expression.(type) {
 	case *parser.ParenExpr:
@@ -130,8 +131,9 @@ func (v *variable) input(q model.Quality) Input {
 	return in
 }
 
-// inputs gives metrics no label of Banyan's that their query does not mention, because its result may
-// have another of that name. Their source is always there, for the results that it tells apart.
+// inputs returns the variables that a query selects. Metrics get no label of Banyan's that the query does
+// not mention, because its result may have another label of that name. They always get banyan_source,
+// for the results that it disambiguates.
 func (e *Engine) inputs(who access.Principal, limit int, s Selectors) ([]variable, error) {
 	found, err := e.find(who, limit, s...)
 	found = slices.DeleteFunc(found, e.isAbsent)
@@ -141,7 +143,7 @@ func (e *Engine) inputs(who access.Principal, limit int, s Selectors) ([]variabl
 	return found, err
 }
 
-// isAbsent reports whether a variable is of a series that its target does not have. It counts as removed.
+// isAbsent reports whether a variable is a scraped series that its target no longer has. It counts as removed.
 func (e *Engine) isAbsent(v variable) bool {
 	if v.kind != devices.KindScraped {
 		return false
@@ -150,9 +152,9 @@ func (e *Engine) isAbsent(v variable) bool {
 	return r.Sample.Quality == devices.QualityAbsent
 }
 
-// Inputs counts the variables that a query selects, and lists those that are not good now. PromQL
-// leaves these out without notice, so a result may be incomplete. A variable that its device does
-// not support is not missed. Beyond maxNotGood, one entry without labels stands for all the others.
+// Inputs counts the variables that a query selects, and lists those that are not good now. PromQL leaves
+// these out without notice, so a result may be incomplete. A variable that its device does not support
+// is not listed. Beyond maxNotGood, one entry without labels stands for all the others.
 func (e *Engine) Inputs(who access.Principal, s Selectors) (count int, notGood []Input, err error) {
 	found, err := e.inputs(who, maxAggregated, s)
 	for i := range found {

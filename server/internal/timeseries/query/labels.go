@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// NodeLabels returns a function that gives a variable its labels, as a user with all rights sees
-// them, or none if it is not to be sent. The function is for one goroutine and a short time.
+// NodeLabels returns a function that gives a variable its labels, as a user with all rights sees them,
+// or no labels if the variable is not to be sent. Use the function from one goroutine, and only briefly.
 // Native buckets keep their stored names, since a remote store cannot align them.
 func (e *Engine) NodeLabels() history.Labeler {
 	reader := tags.NewNodeReader(e.cfg.Tree)
@@ -22,11 +22,11 @@ func (e *Engine) NodeLabels() history.Labeler {
 	external := &naming{mentioned: map[string]bool{labelNode: true, labelNodeID: true}}
 	withSource := &naming{mentioned: map[string]bool{labelNode: true, labelNodeID: true, labelSource: true}}
 	asMetrics := e.prometheusNames()
-	return func(c *tree.Context, of *model.Variable) labels.Labels {
-		v := variable{of, new(e.originOf(c))}
-		metric, released := storedMetricOf(c.Schema, of.Name)
+	return func(c *tree.Context, declared *model.Variable) labels.Labels {
+		v := variable{declared, new(e.originOf(c))}
+		metric, released := storedMetricOf(c.Schema, declared.Name)
 		if asMetrics && metric != "" {
-			v.metric = newMetric(c, metric, of.Name, ownLabels(c))
+			v.metric = newMetric(c, metric, declared.Name, ownLabels(c))
 			if v.metric.shown = external; c.Schema.Kind == archive.KindReceived && v.metric.source.Base() != "default" {
 				v.metric.shown = withSource
 			}
@@ -35,15 +35,15 @@ func (e *Engine) NodeLabels() history.Labeler {
 			return labels.EmptyLabels()
 		}
 		v.tags = withPushed(reader.At(c.Path), history.PushedLabels(c))
-		if v.label(labelName) != of.Name {
-			return labels.NewBuilder(v.labels()).Set(labelName, of.Name).Labels()
+		if v.label(labelName) != declared.Name {
+			return labels.NewBuilder(v.labels()).Set(labelName, declared.Name).Labels()
 		}
 		return v.labels()
 	}
 }
 
-// withPushed adds tags to the labels that a series was pushed with, which win. They may come from
-// another node, and cannot replace the built-in labels.
+// withPushed merges tags into the labels that a series was pushed with, and the pushed labels win. They
+// may come from another node, and cannot replace the built-in labels.
 func withPushed(inherited model.Tags, pushed map[string]string) model.Tags {
 	if len(pushed) == 0 {
 		return inherited

@@ -24,15 +24,15 @@ const ReasonSourceLimit = "source-limit"
 type limitedSource struct {
 	origin
 	periods []leftout.Period
-	end     int64 // of a period that lasts
+	end     int64 // the end to use for a period that is still open
 }
 
-// limitedSources returns those of which a user may know it, in the order of their paths.
+// limitedSources returns the limited sources that a user may know about, in the order of their paths.
 func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
 	decider := e.cfg.Policies.Decider()
 	for stored, periods := range e.index.leftOutPeriods(e.cfg.Tree) {
-		c, there := e.cfg.Tree.Lookup(stored)
-		if !there {
+		c, exists := e.cfg.Tree.Lookup(stored)
+		if !exists {
 			continue
 		}
 		entity := access.Entity{Path: stored, Kind: c.Schema.Kind, Name: leftout.Setting, Sort: model.EntrySetting}
@@ -43,7 +43,7 @@ func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
 		path := stored.Parent()
 		source := limitedSource{e.originOf(&c), periods, lastTime}
 		live, _ := e.cfg.Tree.Read(model.Address{Path: path, Name: devices.LeftOutMetrics.Name})
-		if live.Sample.Quality.Reason == model.ReasonDisabled { // no scrape will end it
+		if live.Sample.Quality.Reason == model.ReasonDisabled { // no scrape will end the period
 			source.end = live.Sample.Owner.Std().UnixMilli()
 		}
 
@@ -62,19 +62,20 @@ func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
 }
 
 // noteLeftOut adds a gap for each time in which a source has left out series that a selector may match.
-func (s *source) noteLeftOut(one *selector, from, until int64) {
+func (s *source) noteLeftOut(sel *selector, from, until int64) {
 	for _, source := range s.limited() {
 		for _, p := range source.periods {
 			g := gap{ReasonSourceLimit, max(from, p.From), min(until, cmp.Or(p.Until, source.end))}
 			if g.from < g.until {
-				s.notePeriod(one, source.origin, p.Series, g)
+				s.notePeriod(sel, source.origin, p.Series, g)
 			}
 		}
 	}
 }
 
-func (s *source) notePeriod(one *selector, at origin, series devices.LeftOut, g gap) {
-	name := selectedMetric(series, one.name)
+// notePeriod adds the gap for one period, if the selector may match a series that was left out in it.
+func (s *source) notePeriod(sel *selector, at origin, series devices.LeftOut, g gap) {
+	name := selectedMetric(series, sel.name)
 	if name == "" {
 		return
 	}
@@ -82,15 +83,15 @@ func (s *source) notePeriod(one *selector, at origin, series devices.LeftOut, g 
 	v := variable{&model.Variable{Name: name}, &at}
 	v.metric = &metric{name: name, own: series.Labels(), source: at.path, postponed: series.Postponed()}
 	maps.DeleteFunc(v.metric.own, isUnusableLabel)
-	if mayMatchLeftOut(one, &v) {
+	if mayMatchLeftOut(sel, &v) {
 		v.metric.shown = &naming{} // only its own labels are certain
-		s.lacks.add(v, []gap{g})
+		s.shortfall.add(v, []gap{g})
 	}
 }
 
 func (v *variable) isPostponed() bool { return v.metric != nil && v.metric.postponed }
 
-// selectedMetric returns a metric with series left out whose name may match, or nothing.
+// selectedMetric returns the name of a metric that has series left out and may match, or "".
 func selectedMetric(series devices.LeftOut, matchers []*labels.Matcher) string {
 	for name := range series.Metrics() {
 		prefix, shortened := strings.CutSuffix(name, "*")
@@ -103,7 +104,8 @@ func selectedMetric(series devices.LeftOut, matchers []*labels.Matcher) string {
 	return ""
 }
 
-// mayMatchLeftOut is false if what is known of some series, for which v stands, fails a matcher.
+// mayMatchLeftOut reports whether the left-out series that v stands for may match, judging by the labels
+// that are known.
 func mayMatchLeftOut(s *selector, v *variable) bool {
 	refutes := func(m *labels.Matcher) bool {
 		value := v.label(m.Name)
@@ -115,7 +117,7 @@ func mayMatchLeftOut(s *selector, v *variable) bool {
 	return s.mayOwn || !slices.ContainsFunc(s.context, refutes) && mayMatchPrefix(s.path, v.path.String()+"/")
 }
 
-// mayMatchPrefix is false if no text with a prefix can match.
+// mayMatchPrefix reports whether a text that begins with prefix may match.
 func mayMatchPrefix(matchers []*labels.Matcher, prefix string) bool {
 	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool {
 		switch m.Type {

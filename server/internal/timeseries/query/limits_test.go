@@ -45,15 +45,15 @@ func TestCostlyQueriesAreRefusedBeforeTheyRun(t *testing.T) {
 	e, now := New(Config{}), time.Now()
 	nested := strings.Repeat("sum_over_time(", 4) + "vector(1)" + strings.Repeat("[1d:1s])", 4)
 	for _, test := range []struct {
-		question
+		queryRequest
 		refused bool
 	}{
-		{question{text: nested, end: now}, true},
-		{question{text: "max_over_time(avg_over_time(x[5d:1s])[5d:1s])", end: now}, true},
-		{question{text: "sum_over_time(x[30d:5s])", start: now.Add(-time.Hour), end: now, step: time.Second}, false},
-		{question{text: "max_over_time(avg_over_time(x[1h:1m])[1y:1h])", end: now}, false},
+		{queryRequest{text: nested, end: now}, true},
+		{queryRequest{text: "max_over_time(avg_over_time(x[5d:1s])[5d:1s])", end: now}, true},
+		{queryRequest{text: "sum_over_time(x[30d:5s])", start: now.Add(-time.Hour), end: now, step: time.Second}, false},
+		{queryRequest{text: "max_over_time(avg_over_time(x[1h:1m])[1y:1h])", end: now}, false},
 	} {
-		_, err := e.parseQuery(t.Context(), &source{}, test.question)
+		_, err := e.parseQuery(t.Context(), &source{}, test.queryRequest)
 		if refused := err != nil && strings.Contains(err.Error(), "too costly"); refused != test.refused || err != nil && !refused {
 			t.Errorf("%s: %v", test.text, err)
 		}
@@ -92,7 +92,7 @@ func TestCancellationEndsTheEvaluationOfOneSeries(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	wire := &tripwire{series: s, inner: s.Iterator(nil), cancel: cancel}
-	q := question{text: "sum_over_time(x[1d])", start: time.Unix(1, 0), end: time.Unix(samples, 0), step: time.Second}
+	q := queryRequest{text: "sum_over_time(x[1d])", start: time.Unix(1, 0), end: time.Unix(samples, 0), step: time.Second}
 	prepared, err := New(Config{}).parseQuery(ctx, &fixed{read: func(window) storage.Series { return wire }}, q)
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func TestRulesHavePlacesThatUsersAndTenantsCannotTake(t *testing.T) {
 		e := New(Config{})
 		for _, c := range []class{forUser, forTenantRule, forConsumer, forRule} {
 			ctx, cancel := context.WithTimeout(context.WithValue(t.Context(), classKey{}, c), time.Minute)
-			for range cap(e.places[c]) {
+			for range cap(e.slots[c]) {
 				if _, err := e.admit(ctx); err != nil {
 					t.Fatalf("class %d: %v", c, err)
 				}

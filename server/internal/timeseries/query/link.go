@@ -15,12 +15,12 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// busyAfter is how long a consumer's aggregation waits for a place. Then the consumer reads samples.
+// busyAfter is how long a consumer's aggregation waits for a slot. After that the consumer reads samples.
 const busyAfter = time.Second
 
 // askOwner fills in the result of a batch from its provider, and reports whether that worked.
 func (r *reader) askOwner(ctx context.Context, b *batch, result *batchResult) bool {
-	q := &b.question
+	q := &b.request
 	answer, timedOut := r.engine.cfg.History.AskAggregate(ctx, r.who, b.addresses, &linkv1.AggregateRequest{
 		Groups: b.groups, Expression: q.text, Operation: b.operation, SkipHoles: b.skipHoles,
 		Start: q.start.UnixMilli(), End: q.end.UnixMilli(), Step: q.step.Milliseconds(),
@@ -37,9 +37,9 @@ func (r *reader) askOwner(ctx context.Context, b *batch, result *batchResult) bo
 	return true
 }
 
-// decodeResult reports whether an answer fits its request.
+// decodeResult fills in result from an answer, and reports whether the answer fits its request.
 func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResult) bool {
-	steps, size := b.question.steps(), uint32(len(b.addresses))
+	steps, size := b.request.steps(), uint32(len(b.addresses))
 	for _, g := range answer.GetGroups() {
 		counts, values := g.GetCounts(), g.GetValues()
 		if b.operation == "count" && len(values) == 0 && len(counts) == steps {
@@ -51,6 +51,7 @@ func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResul
 		}
 		result.totals[g.GetGroup()] = total{counts, values, make([]float64, steps)}
 	}
+
 	for _, g := range answer.GetGaps() {
 		validReason := len(g.GetReason()) <= 32 && model.CheckSegment(g.GetReason()) == nil
 		validRange := g.GetFrom() >= 0 && g.GetUntil() >= g.GetFrom() && g.GetUntil() <= lastTime
@@ -60,6 +61,7 @@ func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResul
 		m := &result.members[g.GetIndex()]
 		m.gaps = append(m.gaps, gap{g.GetReason(), g.GetFrom(), g.GetUntil()})
 	}
+
 	for i, at := range answer.GetSameTimes() {
 		if i >= size || at < 0 || at > lastTime {
 			return false
@@ -69,6 +71,7 @@ func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResul
 	if slices.ContainsFunc(slices.Concat(answer.GetSkipped(), answer.GetEmpty()), func(i uint32) bool { return i >= size }) {
 		return false
 	}
+
 	for _, i := range answer.GetSkipped() {
 		result.members[i].skipped = true
 	}
@@ -78,30 +81,33 @@ func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResul
 	return true
 }
 
-// Later returns what answers the aggregations of consumers, for an engine that is made after history.
+// Later returns the Aggregator that answers consumers. It looks the engine up at each call, because the
+// engine is created after history.
 func Later(engine func() *Engine) history.Aggregator {
-	return func(ctx context.Context, who access.Principal, of []model.Address, q *linkv1.AggregateRequest) (*linkv1.AggregateResponse, error) {
-		return engine().serve(ctx, who, of, q)
+	return func(ctx context.Context, who access.Principal, addresses []model.Address, q *linkv1.AggregateRequest) (*linkv1.AggregateResponse, error) {
+		return engine().serve(ctx, who, addresses, q)
 	}
 }
 
 // serve answers a consumer. It reads through History.Fetch, like a request for the samples, so
 // the rights are the same.
-func (e *Engine) serve(ctx context.Context, who access.Principal, of []model.Address, wire *linkv1.AggregateRequest) (*linkv1.AggregateResponse, error) {
-	b, err := e.decodeBatch(of, wire)
+func (e *Engine) serve(ctx context.Context, who access.Principal, addresses []model.Address, wire *linkv1.AggregateRequest) (*linkv1.AggregateResponse, error) {
+	b, err := e.decodeBatch(addresses, wire)
 	if err != nil {
 		return nil, err
 	}
 	select {
-	case e.places[forConsumer] <- struct{}{}:
-		defer func() { <-e.places[forConsumer] }()
+	case e.slots[forConsumer] <- struct{}{}:
+		defer func() { <-e.slots[forConsumer] }()
 	case <-time.After(busyAfter):
 		return nil, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	// The next node decides by this node's link, so only what this consumer may see is passed on.
-	b.mounted = !slices.ContainsFunc(of, func(at model.Address) bool {
+
+	// The next provider checks only this node's rights. So the batch is passed on only if this consumer
+	// may see all of it.
+	b.mounted = !slices.ContainsFunc(addresses, func(at model.Address) bool {
 		c, _, _, err := e.cfg.History.Resolve(ctx, who, "history", at)
 		return err != nil || len(c.Route) == 0
 	})
@@ -111,7 +117,7 @@ func (e *Engine) serve(ctx context.Context, who access.Principal, of []model.Add
 		return err
 	})
 	switch {
-	case errors.Is(err, memguard.ErrNoMemory): // it may be an alert's, so the consumer reads samples instead
+	case errors.Is(err, memguard.ErrNoMemory): // it may be for an alert, so let the consumer read samples instead
 		return nil, nil
 	case err != nil:
 		return nil, err
@@ -119,14 +125,15 @@ func (e *Engine) serve(ctx context.Context, who access.Principal, of []model.Add
 	return encodeBatch(b, result), nil
 }
 
-func (e *Engine) decodeBatch(of []model.Address, wire *linkv1.AggregateRequest) (*batch, error) {
+// decodeBatch validates a consumer's request, and converts it to a batch.
+func (e *Engine) decodeBatch(addresses []model.Address, wire *linkv1.AggregateRequest) (*batch, error) {
 	refused := model.Errorf(model.KindInvalid, "the aggregation is malformed or beyond the limits")
 	start := wire.GetStart()
 	end := wire.GetEnd()
 	step := wire.GetStep()
 	groups := wire.GetGroups()
-	validCount := len(of) > 0 && len(of) <= history.MaxAddresses
-	validGroups := validCount && len(groups) == len(of) && int(slices.Max(groups)) < len(of)
+	validCount := len(addresses) > 0 && len(addresses) <= history.MaxAddresses
+	validGroups := validCount && len(groups) == len(addresses) && int(slices.Max(groups)) < len(addresses)
 	validRange := start >= -lastTime && end >= start && end <= lastTime
 	instant := step == 0 && start == end
 	validStep := instant || step > 0 && step <= lastTime
@@ -135,18 +142,19 @@ func (e *Engine) decodeBatch(of []model.Address, wire *linkv1.AggregateRequest) 
 	if !validGroups || !validTimes || !validQuery {
 		return nil, refused
 	}
+
 	b := &batch{
-		question:  question{text: wire.GetExpression(), start: time.UnixMilli(start), end: time.UnixMilli(end), step: time.Duration(step) * time.Millisecond},
-		operation: wire.GetOperation(), addresses: of, groups: groups, owner: &ownerState{}, forConsumer: true, skipHoles: wire.GetSkipHoles(),
+		request:   queryRequest{text: wire.GetExpression(), start: time.UnixMilli(start), end: time.UnixMilli(end), step: time.Duration(step) * time.Millisecond},
+		operation: wire.GetOperation(), addresses: addresses, groups: groups, owner: &ownerState{}, forConsumer: true, skipHoles: wire.GetSkipHoles(),
 	}
-	expression, err := e.parser.ParseExpr(b.question.text)
-	steps := b.question.steps()
+	expression, err := e.parser.ParseExpr(b.request.text)
+	steps := b.request.steps()
 	supported := err == nil && expression.Type() == parser.ValueTypeVector && soleSelector(expression) != nil
 	tooLarge := steps-1 > maxSteps || steps*int(slices.Max(groups)+1) > maxBatchValues
 	if !supported || tooLarge {
 		return nil, refused
 	}
-	return b, checkWork(float64(len(of))*costOf(expression, &b.question).work, model.KindExhausted)
+	return b, checkWork(float64(len(addresses))*costOf(expression, &b.request).work, model.KindExhausted)
 }
 
 func encodeBatch(b *batch, result *batchResult) *linkv1.AggregateResponse {

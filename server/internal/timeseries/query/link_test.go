@@ -25,8 +25,8 @@ func TestOnlyWhatTreatsEachSeriesAloneIsAggregatedAtTheOwner(t *testing.T) {
 		"max_over_time(sum(a)[1h:1m])":            "",
 		`sum(label_replace(a, "b", "c", "", ""))`: "",
 	} {
-		s := &source{reader: &reader{engine: e}, question: question{text: text, start: time.Unix(9000, 0), end: time.Unix(9000, 0)}}
-		prepared, err := e.parseQuery(t.Context(), s, s.question)
+		s := &source{reader: &reader{engine: e}, request: queryRequest{text: text, start: time.Unix(9000, 0), end: time.Unix(9000, 0)}}
+		prepared, err := e.parseQuery(t.Context(), s, s.request)
 		if err == nil {
 			_, err = s.plan(t.Context(), prepared)
 		}

@@ -29,9 +29,9 @@ func (e *Engine) parseSelectors(texts []string) ([][]*labels.Matcher, error) {
 	if len(texts) == 0 {
 		return [][]*labels.Matcher{nil}, nil
 	}
-	const most = 32
-	if len(texts) > most || slices.ContainsFunc(texts, func(text string) bool { return len(text) > maxQueryBytes }) {
-		return nil, model.Errorf(model.KindInvalid, "at most %d selectors of %d bytes are allowed", most, maxQueryBytes)
+	const maxSelectors = 32
+	if len(texts) > maxSelectors || slices.ContainsFunc(texts, func(text string) bool { return len(text) > maxQueryBytes }) {
+		return nil, model.Errorf(model.KindInvalid, "at most %d selectors of %d bytes are allowed", maxSelectors, maxQueryBytes)
 	}
 	return e.parser.ParseMetricSelectors(texts)
 }
@@ -41,17 +41,17 @@ type listing struct {
 	engine      *Engine
 	who         access.Principal
 	selectors   [][]*labels.Matcher
-	timed       bool // it names a start or an end, and so includes the series that were removed since
+	timed       bool // it has a start or an end, and so includes the series that were removed since
 	ofNames     bool // it asks for the names of metrics
 	from, until int64
-	addsNothing func(*variable) bool // spares reading the history of a series; optional
+	addsNothing func(*variable) bool // optional; if it returns true, the history of the series is not read
 	silent      bool                 // as in history.Request
 	alerts      alertReader
 	unanswered  map[string]bool // the names of the nodes whose history could not be read
 }
 
 // list runs a listing within the limits of running queries and of memory.
-func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look func(context.Context, *listing) error) error {
+func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, work func(context.Context, *listing) error) error {
 	startText, endText := r.Form.Get("start"), r.Form.Get("end")
 	selectors, err := e.parseSelectors(r.Form["match[]"])
 	if err != nil {
@@ -61,6 +61,7 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 	if err != nil {
 		return err
 	}
+
 	end, err := parseBound("end", endText, lastTime)
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 			return err
 		}
 		defer leave()
-		return look(ctx, l)
+		return work(ctx, l)
 	})
 	out.Warnings = append(out.Warnings, l.alerts.warnings...)
 	for _, node := range slices.Sorted(maps.Keys(l.unanswered)) {
@@ -86,8 +87,8 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 	return err
 }
 
-// parseBound reads the start or the end of a listing, in milliseconds. Clients that mean "any time" send
-// years far outside those that a node can store, so these are open too.
+// parseBound reads the start or the end of a listing, in milliseconds, and returns open if there is none.
+// Clients that mean "any time" send years far outside those that a node can store, which count as none.
 func parseBound(name, text string, open int64) (int64, error) {
 	seconds, err := strconv.ParseFloat(text, 64)
 	outOfRange := farYear.MatchString(text) || err == nil && math.Abs(seconds) >= lastTime/1000
@@ -102,21 +103,21 @@ var farYear = regexp.MustCompile(`^(-\d+|\d{5,}|0\d{3}|[3-9]\d{3})-\d\d-\d\dT`)
 
 // each visits the series that match, until visit returns false.
 func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit func(*variable) bool) (err error) {
-	some, more := false, true
+	foundAny, more := false, true
 	see := func(v *variable) bool {
-		some, more = true, more && ctx.Err() == nil && visit(v)
+		foundAny, more = true, more && ctx.Err() == nil && visit(v)
 		return more
 	}
 	for _, s := range l.engine.selectorsOf(matchers) {
 		s.listsNames = l.ofNames
-		if some, err = l.eachInRange(ctx, s, see); err == nil && more && l.timed {
+		if foundAny, err = l.eachInRange(ctx, s, see); err == nil && more && l.timed {
 			err = l.engine.eachRemoved(ctx, l.who, s, l.from, l.until, func(v *variable, doubtful bool) {
 				if !doubtful {
 					see(v)
 				}
 			})
 		}
-		if some && s.histogram == "" || err != nil {
+		if foundAny && s.histogram == "" || err != nil {
 			break
 		}
 	}
@@ -130,8 +131,8 @@ func errListingTimeout() error {
 	return model.Errorf(model.KindTimeout, "the series were not listed in time: narrow them with match[]")
 }
 
-// limited applies the parameter limit, and says so.
-func limited[T any](r *http.Request, out *envelope, list []T) []T {
+// applyLimit applies the parameter limit, and adds a warning if it truncates the list.
+func applyLimit[T any](r *http.Request, out *envelope, list []T) []T {
 	if limit, err := strconv.Atoi(r.Form.Get("limit")); err == nil && limit > 0 && limit < len(list) {
 		list, out.Warnings = list[:limit], append(out.Warnings, "results truncated due to limit")
 	}
@@ -170,7 +171,7 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 				seen[set], all = true, append(all, set)
 			}
 		}
-		if all = limited(r, out, all); len(all) > MaxSeries {
+		if all = applyLimit(r, out, all); len(all) > MaxSeries {
 			return model.Errorf(model.KindExhausted, "more than %d series match: narrow them by node, kind or path, or set limit", MaxSeries)
 		}
 		out.stream = func(to *bufio.Writer) { writeList(to, all, writeJSON) }
@@ -243,7 +244,7 @@ func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope)
 		for _, set := range generated {
 			maps.Copy(names, set.Map())
 		}
-		out.Data = limited(r, out, slices.Sorted(maps.Keys(names)))
+		out.Data = applyLimit(r, out, slices.Sorted(maps.Keys(names)))
 		return nil
 	})
 }
@@ -256,6 +257,6 @@ func (e *Engine) labelValues(ctx context.Context, r *http.Request, out *envelope
 		out.Warnings = nil
 		values, err = e.distinct(ctx, r, out, unescaped)
 	}
-	out.Data = limited(r, out, slices.Sorted(maps.Keys(values)))
+	out.Data = applyLimit(r, out, slices.Sorted(maps.Keys(values)))
 	return err
 }

@@ -10,8 +10,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// endMargin is longer than the time between a series' last sample and the point that marks its end, in
-// milliseconds. It also covers a live value that is behind its history.
+// endMargin exceeds the time between a series' last sample and the point that marks its end, in
+// milliseconds. It also allows for a live value that lags behind its history.
 const endMargin = int64(time.Hour / time.Millisecond)
 
 // presence is whether a series has samples in the range of a listing.
@@ -25,10 +25,10 @@ const (
 
 // eachInRange is eachLive without the pushed and scraped series that have no sample in the range. Other
 // variables are listed while they exist, as are series whose owner does not answer.
-func (l *listing) eachInRange(ctx context.Context, s *selector, visit func(*variable) bool) (some bool, err error) {
+func (l *listing) eachInRange(ctx context.Context, s *selector, visit func(*variable) bool) (foundAny bool, err error) {
 	var open []*variable
 	more := true
-	some = l.engine.eachLive(l.who, s, func(v *variable) bool {
+	foundAny = l.engine.eachLive(l.who, s, func(v *variable) bool {
 		if p := l.byLiveValue(v); p == present {
 			more = visit(v)
 		} else if p == undecided {
@@ -46,9 +46,10 @@ func (l *listing) eachInRange(ctx context.Context, s *selector, visit func(*vari
 		}
 		err = l.byHistory(ctx, part, func(v *variable) { more = more && visit(v) })
 	}
-	return some, err
+	return foundAny, err
 }
 
+// byLiveValue decides the presence of a series from its live value, where that is enough.
 func (l *listing) byLiveValue(v *variable) presence {
 	pushed := v.kind == archive.KindReceived
 	if !l.timed || v.metric == nil && !pushed {
@@ -97,6 +98,7 @@ func (l *listing) byHistory(ctx context.Context, all []*variable, visit func(*va
 	})
 }
 
+// byLastPoint decides the presence of a series from its last point before the end of the range.
 func (l *listing) byLastPoint(v *variable, page *history.Series) presence {
 	onlyRollups := max(l.from, 0) < page.SamplesFrom
 	switch {

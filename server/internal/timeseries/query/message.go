@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// evaluate answers a question with a message of the RPC service.
-func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question) (*apiv1.QueryResponse, error) {
+// evaluate runs a query, and returns the result as a message of the RPC service.
+func (e *Engine) evaluate(ctx context.Context, who access.Principal, q queryRequest) (*apiv1.QueryResponse, error) {
 	out := &apiv1.QueryResponse{}
 	o, err := e.run(ctx, who, q)
 	if err != nil {
@@ -33,8 +33,8 @@ func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question)
 	out.Type = string(o.value.Type())
 	out.Warnings = o.warnings
 	out.Warnings = append(out.Warnings, o.infos...)
-	out.Missing = o.lacks.missing
-	out.Gaps, out.Estimated = o.lacks.gaps(), o.lacks.estimated() || o.mixedUnits
+	out.Missing = o.shortfall.missing
+	out.Gaps, out.Estimated = o.shortfall.gaps(), o.shortfall.estimated() || o.mixedUnits
 	out.Incomplete = len(out.Missing)+len(out.Gaps) > 0
 	switch v := o.value.(type) {
 	case promql.String:
@@ -51,7 +51,7 @@ func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question)
 	return out, nil
 }
 
-// takeSeries removes the points of a large matrix from it as it goes, like writeMatrix.
+// takeSeries converts a matrix. Like writeMatrix, it drops the points of a large one as it goes.
 func takeSeries(matrix promql.Matrix) (all []*apiv1.QuerySeries) {
 	large := matrix.TotalSamples() >= largePoints
 	for i, s := range matrix {

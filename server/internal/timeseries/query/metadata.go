@@ -26,19 +26,19 @@ func (e *Engine) metadata(ctx context.Context, r *http.Request, out *envelope) e
 			}
 			family = asked
 		}
-		if all[family] == nil || all[family]["unit"] == "" { // of a histogram, only the sum has one
+		if all[family] == nil || all[family]["unit"] == "" { // of a histogram's series, only the sum has a unit
 			all[family] = described
 		}
 	}
 	data := map[string][]map[string]string{}
-	for _, name := range limited(r, out, slices.Sorted(maps.Keys(all))) {
+	for _, name := range applyLimit(r, out, slices.Sorted(maps.Keys(all))) {
 		data[name] = []map[string]string{all[name]}
 	}
 	out.Data = data
 	return err
 }
 
-// isAliasOfFamily reports whether a pushed metric has a name and a suffix in another spelling.
+// isAliasOfFamily reports whether a pushed metric is name plus suffix, in another spelling.
 func isAliasOfFamily(name string, v variable, suffix string) bool {
 	return v.kind == archive.KindReceived && v.metric != nil && buckets.QueryName(history.MetricName(v.metric.schema)) == buckets.StoredMetric(name)+suffix
 }
@@ -75,10 +75,11 @@ func describe(name string, v variable, all map[string]variable) (family string, 
 	return family, map[string]string{"type": cmp.Or(typ, "unknown"), "help": help, "unit": v.Unit}
 }
 
+// pushedType guesses the family and the type of a pushed metric from the names and labels of all metrics.
 func pushedType(name string, all map[string]variable) (family, typ string) {
 	has := func(name, label string) bool {
-		v, there := all[name]
-		return there && v.label(label) != ""
+		v, exists := all[name]
+		return exists && v.label(label) != ""
 	}
 	for _, suffix := range []string{"_bucket", "_sum", "_count", ""} {
 		base, found := strings.CutSuffix(name, suffix)
@@ -94,7 +95,7 @@ func pushedType(name string, all map[string]variable) (family, typ string) {
 	return name, ""
 }
 
-// exemplars answers as a Prometheus does that stores none.
+// exemplars answers like a Prometheus server that stores no exemplars.
 func (e *Engine) exemplars(_ context.Context, r *http.Request, out *envelope) error {
 	out.Data = []any{}
 	_, err := e.Check(r.Form.Get("query"))

@@ -21,21 +21,21 @@ import (
 const (
 	labelJob      = "job"
 	labelInstance = "instance"
-	// labelSource is the path of the device or receiver. It tells series apart whose labels are equal.
+	// labelSource is the path of the device or receiver. It distinguishes series whose labels are equal.
 	labelSource = "banyan_source"
 
 	metricUp = "up"
 	exported = "exported_"
 )
 
-// The settings of /system. Init sets the second, which settings files leave out: a file resets what it
-// omits, and must not thereby switch a new node to the old names.
+// The settings of /system. Init sets the second one, which settings files leave out. A file resets the
+// settings that it omits, and that must not switch a new node to the old names.
 const (
 	SettingPrometheusNames = "prometheus_names"
 	SettingNamesDefault    = "prometheus_names_default"
 )
 
-// SystemSettings declares them.
+// SystemSettings declares those settings.
 var SystemSettings = []model.Setting{{
 	Name: SettingPrometheusNames, Type: model.TypeBool, Right: model.RightConfigure,
 	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write. While it is not set, prometheus_names_default applies.",
@@ -48,8 +48,8 @@ var SystemSettings = []model.Setting{{
 func Implied(_ *tree.Context, setting string) bool { return setting == SettingNamesDefault }
 
 func (e *Engine) prometheusNames() bool {
-	system, there := e.cfg.Tree.Lookup(controller.SystemPath)
-	if !there {
+	system, exists := e.cfg.Tree.Lookup(controller.SystemPath)
+	if !exists {
 		return false
 	}
 	if chosen := system.SettingNamed(SettingPrometheusNames); !chosen.IsNone() {
@@ -58,16 +58,16 @@ func (e *Engine) prometheusNames() bool {
 	return system.SettingNamed(SettingNamesDefault).Bool()
 }
 
-// metric is what a scraped or pushed variable is in Prometheus.
+// metric is the Prometheus identity of a scraped or pushed variable.
 type metric struct {
 	name   string
-	own    map[string]string // shared by the variables of a context
+	own    map[string]string // its own labels, shared by the variables of a context
 	schema *model.Schema
 	source model.Path // its device or receiver
 
 	step, bound string  // le or quantile and its value, if the variable stands for one
-	owns        [4]bool // the built-in labels that some series of this metric has as its own
-	shown       *naming // which other labels it has; nil for all
+	owns        [4]bool // for each of builtIn, whether some series of this metric has it as an own label
+	shown       *naming // decides which of Banyan's labels it has; nil for all
 
 	histogram bool // the variable stands for a whole native histogram
 	postponed bool // it stands for series that are left out only until they are created
@@ -87,8 +87,8 @@ func metricOf(schema *model.Schema, variable string) (name string, released bool
 	return queryName(schema.Kind, name), released
 }
 
-// storedMetricOf returns the Prometheus name of a variable, or none. released is false for one that is
-// newer than releases.PrometheusNames, and so only has that name.
+// storedMetricOf returns the Prometheus name of a variable, or "". released is false for a variable that
+// was introduced with releases.PrometheusNames or later, and so is known only by that name.
 func storedMetricOf(schema *model.Schema, variable string) (name string, released bool) {
 	family := history.MetricName(schema)
 	if family == "" || schema.Kind == archive.KindReceived {
@@ -133,7 +133,7 @@ func ownLabels(c *tree.Context) map[string]string {
 	return own
 }
 
-// isUnusableLabel is needed because a provider may send anything.
+// isUnusableLabel reports whether a label must be dropped. A provider may send anything.
 func isUnusableLabel(name, value string) bool { return name == "" || name == labelName || value == "" }
 
 func newMetric(c *tree.Context, name, variable string, own map[string]string) *metric {
@@ -144,7 +144,8 @@ func newMetric(c *tree.Context, name, variable string, own map[string]string) *m
 	return m
 }
 
-// label returns the value of a label, unless Banyan supplies it.
+// label returns the value of a label. decided is false if it is one of Banyan's labels, which the
+// variable supplies.
 func (m *metric) label(name string) (value string, decided bool) {
 	if value = m.own[name]; name == labelName {
 		return m.name, true
@@ -175,7 +176,7 @@ func (m *metric) isBound(matcher *labels.Matcher) bool {
 	return err == nil && asked == own
 }
 
-// target is what Prometheus assumes to be unique.
+// target identifies a scrape target, which Prometheus assumes to be unique.
 type target struct{ job, instance string }
 
 func (m *metric) target() target { return target{m.own[labelJob], m.own[labelInstance]} }

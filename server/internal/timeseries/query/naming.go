@@ -11,30 +11,32 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// anything is the pattern of a matcher that only mentions its label.
+// anything is the pattern of a matcher that filters nothing, and only marks its label as mentioned.
 const anything = ".*"
 
 // matchAnything is compiled once, and copied for each label.
 var matchAnything = sync.OnceValue(func() *labels.Matcher { return labels.MustNewMatcher(labels.MatchRegexp, "", anything) })
 
-// naming decides which of Banyan's labels the metrics of one query have: those that it mentions. Any
-// other would take part in matching and grouping, and so change what the query means.
+// naming decides which of Banyan's labels, such as node and path, the metrics of one query have. They
+// get those that the query mentions. Any other label would take part in matching and grouping, and so
+// change the meaning of a query that was written for Prometheus.
 type naming struct {
 	mentioned map[string]bool
 	combines  bool // the query matches or groups series by labels that it does not name
 
 	listed        map[string]bool // the labels that it groups or matches by, ignores, or passes to a function
-	required      map[string]bool // the labels that a selector finds nothing without
-	matchesAll    bool            // an operator matches series without on
-	intersects    bool            // one of those gives nothing for series that do not match
+	required      map[string]bool // the labels without which some selector finds nothing
+	matchesAll    bool            // an operator matches series without an on clause
+	intersects    bool            // such an operator drops the series that do not match
 	groupsWithout bool
-	dropsTarget   bool // without or ignoring names job or instance
+	dropsTarget   bool // a without or ignoring clause names job or instance
 
 	owned   map[string]bool // built-in labels that the query or its metrics use for something else
-	all     bool            // it is written for Banyan's labels, and gets them as before releases.PrometheusNames
-	clashes map[target]bool // that have series with the same labels from several sources
+	all     bool            // the query is written for Banyan's labels, and gets all, as before releases.PrometheusNames
+	clashes map[target]bool // the targets that have series with the same labels from several sources
 }
 
+// namingOf analyzes how an expression uses labels.
 func namingOf(expression parser.Expr) *naming {
 	n := &naming{mentioned: map[string]bool{}, owned: map[string]bool{}, listed: map[string]bool{}, required: map[string]bool{}}
 	var grouping []string
@@ -112,7 +114,7 @@ func (n *naming) noteCall(e *parser.Call) {
 	}
 }
 
-// mentions returns matchers that allow anything, and tell a selector what its query mentions.
+// mentions returns matchers that filter nothing. They tell a selector which labels its query mentions.
 func (n *naming) mentions() (matchers []*labels.Matcher) {
 	for name := range n.mentioned {
 		m := *matchAnything()
@@ -141,11 +143,11 @@ func (n *naming) apply(selected ...[]variable) {
 	}
 	uses := func(name string) bool { return n.mentioned[name] && !n.owned[name] }
 	n.all = uses(labelPath) || !n.combines && slices.ContainsFunc(builtIn, uses)
-	n.tellApart(selected)
+	n.disambiguate(selected)
 }
 
-// hideFilters takes path and kind from the metrics if the query only selects by them, and they would
-// keep series apart that it means to combine: a{path!="/x"} / b has the result that it has in Prometheus.
+// hideFilters removes path and kind from the metrics if the query only filters by them, and they would
+// separate series that it means to combine. So a{path!="/x"} / b has the same result as in Prometheus.
 func (n *naming) hideFilters(selected [][]variable) {
 	for _, name := range []string{labelPath, labelKind} {
 		if !n.mentioned[name] || n.listed[name] {
@@ -163,7 +165,7 @@ func (n *naming) hideFilters(selected [][]variable) {
 
 // shareValue reports whether there is a value of a label that every selector has a series with.
 func shareValue(selected [][]variable, name string) bool {
-	lists := map[string]int{} // how many of the first ones have a value
+	lists := map[string]int{} // by value, how many of the first lists all have it
 	for i, list := range selected {
 		for j := range list {
 			if value := list[j].label(name); lists[value] == i {

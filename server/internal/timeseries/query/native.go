@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// A native histogram is stored as bucket series, which differ between senders and over time. Summed
-// by le as they are, they would give wrong quantiles. So a query selects only the bucket +Inf of
-// each, its anchor, and the histogram is put together from its series when that is read.
+// A native histogram is stored as bucket series, whose bounds differ between senders and over time.
+// Summing those by le would give wrong quantiles. So a query selects only the +Inf bucket of each
+// histogram, called its anchor, and the histogram is assembled from all its series when it is read.
 
 const infinity = "+Inf"
 
@@ -34,7 +34,7 @@ func namesWith(name string, suffixes ...string) *labels.Matcher {
 	return labels.MustNewMatcher(labels.MatchRegexp, labelName, strings.Join(names, "|"))
 }
 
-// nativeSchemas returns those of the buckets of native histograms.
+// nativeSchemas returns the schemas that have buckets of native histograms.
 func (x *index) nativeSchemas(t *tree.Tree) []*model.Schema {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -46,11 +46,11 @@ func (s *selector) picksAny(schemas []*model.Schema) bool {
 	return slices.ContainsFunc(schemas, func(schema *model.Schema) bool { return len(s.variablesOf(schema)) > 0 })
 }
 
-// selectorsOf returns the ways to read some matchers, of which the first that finds anything counts.
-// One for the native histograms of their name may come before those, and counts besides.
+// selectorsOf returns the alternative ways to interpret some matchers. The first that finds anything is
+// used. A selector for native histograms of that name may come first, and is used in addition.
 func (e *Engine) selectorsOf(matchers []*labels.Matcher) []*selector {
 	all := e.floatSelectorsOf(matchers)
-	name, one := only(all[0].name)
+	name, one := exactValue(all[0].name)
 	if !one || !matchAll(all[0].name, name) || !e.index.hasNative(e.cfg.Tree, name) {
 		return all
 	}
@@ -76,7 +76,7 @@ func (x *index) hasNative(t *tree.Tree, name string) bool {
 	return slices.ContainsFunc(schemas, func(schema *model.Schema) bool { return x.native[schema] })
 }
 
-// addHistogram is add for a selector of native histograms. An anchor stands for each.
+// addHistogram is add for a selector of native histograms. It adds the anchor of each.
 func (s *selector) addHistogram(to []variable, c *tree.Context, from origin, picks []pick) []variable {
 	if bound, found := history.PushedLabel(c, buckets.LabelBound); len(picks) == 0 || found && bound != infinity {
 		return to
@@ -97,20 +97,20 @@ func (s *selector) addHistogram(to []variable, c *tree.Context, from origin, pic
 	return to
 }
 
-// selectsNative reports whether a selector may need native histograms put together. One that takes
-// all kinds of metrics gets the stored series, as does a query that mentions their label.
+// selectsNative reports whether a selector may need native histograms to be assembled. A selector for all
+// kinds of metrics gets the stored series instead, as does a query that mentions buckets.Label.
 func (s *source) selectsNative(matchers []*labels.Matcher) bool {
 	schemas := s.engine.index.nativeSchemas(s.engine.cfg.Tree)
 	if len(schemas) == 0 {
 		return false
 	}
 
-	return slices.ContainsFunc(s.engine.selectorsOf(matchers), func(one *selector) bool {
-		forBuckets := s.naming.mentioned[labels.BucketLabel] || slices.ContainsFunc(one.name, func(m *labels.Matcher) bool {
+	return slices.ContainsFunc(s.engine.selectorsOf(matchers), func(sel *selector) bool {
+		forBuckets := s.naming.mentioned[labels.BucketLabel] || slices.ContainsFunc(sel.name, func(m *labels.Matcher) bool {
 			return strings.Contains(m.Value, "bucket")
 		})
 		aligned := forBuckets && !s.naming.mentioned[buckets.Label]
-		return one.histogram != "" || aligned && one.picksAny(schemas)
+		return sel.histogram != "" || aligned && sel.picksAny(schemas)
 	})
 }
 

@@ -17,8 +17,8 @@ import (
 
 const noteClassicBounds = "estimated: native histograms are given the buckets of the classic ones that are selected with them; leave out _bucket to query them alone"
 
-// alignBuckets adds native histograms to some classic bucket series. All get the same bounds at all
-// times, so that they can be summed by le.
+// alignBuckets converts native histograms to bucket series, and adds those to some classic ones. All get
+// the same bounds at all times, so that they can be summed by le.
 func (p *pending) alignBuckets(families []*family, classic []*series) ([]*series, error) {
 	bounds, twins := map[string]float64{}, map[string]*series{}
 	for _, s := range classic {
@@ -64,7 +64,8 @@ func histogramOf(bucket labels.Labels) string {
 	return shared.Labels().String()
 }
 
-// boundsOf returns the bounds that a selector names, or else all of the histograms that it matches.
+// boundsOf returns the bounds of the histograms and those that the selector names, as far as the
+// selector's matchers on le allow them.
 func (p *pending) boundsOf(families []*family) map[string]float64 {
 	numbers := map[float64]string{}
 	for _, f := range families {
@@ -76,6 +77,7 @@ func (p *pending) boundsOf(families []*family) map[string]float64 {
 			}
 		}
 	}
+
 	for _, m := range p.bounds {
 		for _, text := range listedNames(m) {
 			if bound, err := strconv.ParseFloat(text, 64); err == nil && !math.IsNaN(bound) {
@@ -93,22 +95,24 @@ func (p *pending) boundsOf(families []*family) map[string]float64 {
 	return bounds
 }
 
-// yieldTo drops the samples for whose times a classic bucket of the same histogram has a value, and
-// reports whether any are left.
-func (f *family) yieldTo(classic *series) (some bool) {
+// yieldTo marks the samples as stale at whose times a classic bucket of the same histogram has a value,
+// and reports whether any other samples are left.
+func (f *family) yieldTo(classic *series) (anyLeft bool) {
 	for i, sample := range f.samples {
 		n := sort.Search(len(classic.floats), func(n int) bool { return classic.floats[n].T > sample.T })
 		if n > 0 && !value.IsStaleNaN(classic.floats[n-1].F) {
 			f.samples[i].H = staleHistogram
 		}
-		some = some || !isStale(f.samples[i].H)
+		anyLeft = anyLeft || !isStale(f.samples[i].H)
 	}
-	return some
+	return anyLeft
 }
 
-// bucketSeries returns a series for each bound. For a rate, they add up the histogram's increases:
-// single buckets would miss some resets, and show a change of scale as one. They all begin at its
-// count then, because a rate is not extrapolated below zero, which would shift quantiles.
+// bucketSeries returns a series for each bound.
+//
+// For a rate, the series accumulate the increases of the whole histogram, because single buckets would
+// miss some resets and mistake a change of scale for one. They then all begin at the histogram's count:
+// a rate is not extrapolated below zero, so different starting values would shift quantiles.
 func (f *family) bucketSeries(metric *labels.Builder, bounds map[string]float64, forRate bool) (all []*series) {
 	var numbers []float64
 	for text, bound := range bounds {

@@ -26,14 +26,14 @@ var staleHistogram = &histogram.FloatHistogram{Sum: staleMarker}
 
 func isStale(h *histogram.FloatHistogram) bool { return h == staleHistogram }
 
-// family is the stored series of one native histogram.
+// family holds the stored series of one native histogram.
 type family struct {
 	anchor variable
-	// forms has the times of its samples. The form is empty where it ends.
+	// forms has the form of the histogram at the time of each sample. It is empty where the histogram ends.
 	forms   map[int64]buckets.Form
 	parts   []part
 	samples []promql.HPoint
-	member  // what it lacks
+	member  // its gaps and failure
 }
 
 type familyKey struct {
@@ -41,7 +41,7 @@ type familyKey struct {
 	name, labels string
 }
 
-// part is a bucket, or else the sum.
+// part is one stored series of a family: a bucket, or the sum if form is empty.
 type part struct {
 	address model.Address
 	form    buckets.Form
@@ -51,7 +51,7 @@ type part struct {
 // partOf identifies a series by how it is stored, since queries can give it other names and labels.
 func (e *Engine) partOf(v *variable) (familyKey, part) {
 	name, own := v.Name, map[string]string(nil)
-	if c, there := e.cfg.Tree.Lookup(v.path); there {
+	if c, exists := e.cfg.Tree.Lookup(v.path); exists {
 		name, own = history.MetricName(c.Schema), history.SeriesLabels(&c)
 	} else if v.metric != nil {
 		name, own = history.MetricName(v.metric.schema), maps.Clone(v.metric.own)
@@ -97,18 +97,19 @@ func (s *source) assemble(ctx context.Context, w window, anchors []variable) ([]
 	for _, f := range families {
 		f.gaps = s.markBrief(f.gaps, w.from, w.until)
 		f.empty = !slices.ContainsFunc(f.samples, func(p promql.HPoint) bool { return !isStale(p.H) })
-		s.lacks.noteMember(f.anchor, f.member)
+		s.shortfall.noteMember(f.anchor, f.member)
 	}
-	s.lacks.endSelector()
+	s.shortfall.endSelector()
 	return slices.DeleteFunc(families, func(f *family) bool { return f.empty }), err
 }
 
+// eachOwner calls do concurrently with the indexes of each owner's variables.
 func eachOwner(ctx context.Context, found []variable, do func(context.Context, []int) error) error {
 	return eachPart(ctx, byOwner(found), do)
 }
 
-// familiesOf groups anchors: a histogram has another for each form and suffix that it has had.
-// wanted has the keys of the series to read.
+// familiesOf groups anchors into families. A histogram has one anchor for each form and suffix that it has
+// had. wanted has the keys of the series to read.
 func (s *source) familiesOf(anchors []variable, read []series) (families []*family, wanted map[familyKey]*family) {
 	bySum, wanted := map[familyKey]*family{}, map[familyKey]*family{}
 	for i, v := range anchors {
@@ -136,24 +137,25 @@ func (s *source) familiesOf(anchors []variable, read []series) (families []*fami
 }
 
 // addTimes adds the samples of an anchor, and reports whether any has a value.
-func (f *family) addTimes(samples []promql.FPoint, form buckets.Form) (some bool) {
+func (f *family) addTimes(samples []promql.FPoint, form buckets.Form) (hasValue bool) {
 	holds := false
 	for _, sample := range samples {
 		_, taken := f.forms[sample.T]
 		ends := value.IsStaleNaN(sample.F)
 		if !ends {
 			f.forms[sample.T] = form
-			some = true
+			hasValue = true
 		} else if holds && !taken {
 			f.forms[sample.T] = ""
 		}
 		holds = !ends
 	}
-	return some
+	return hasValue
 }
 
+// findParts selects the stored series of the wanted families, and adds them to their parts.
 func (s *source) findParts(ctx context.Context, w window, wanted map[familyKey]*family) error {
-	instances := map[string]string{} // by name, the one that all its series have
+	instances := map[string]string{} // by name, the instance that all its series have, or ""
 	for key, f := range wanted {
 		instance := f.anchor.label(labelInstance)
 		if other, known := instances[key.name]; known && other != instance {
@@ -168,9 +170,9 @@ func (s *source) findParts(ctx context.Context, w window, wanted map[familyKey]*
 		if instance != "" {
 			matchers = append(matchers, labels.MustNewMatcher(labels.MatchEqual, labelInstance, instance))
 		}
-		one := new(selectorOf(matchers))
-		one.mode = asMetrics
-		if err := s.gather(ctx, one, w.from, w.until, maxAggregated, found); err != nil {
+		sel := new(selectorOf(matchers))
+		sel.mode = asMetrics
+		if err := s.gather(ctx, sel, w.from, w.until, maxAggregated, found); err != nil {
 			return err
 		}
 		if len(found.list) > maxAggregated {
@@ -187,7 +189,8 @@ func (s *source) findParts(ctx context.Context, w window, wanted map[familyKey]*
 	return ctx.Err()
 }
 
-// fetchParts reads the families of one owner a few at a time, since histograms take less memory than their series.
+// fetchParts reads the families of one owner a few at a time, since assembled histograms take less memory
+// than their series.
 func (s *source) fetchParts(ctx context.Context, w window, families []*family, indexes []int) error {
 	const samplesAtOnce = 100_000
 	silent := false
@@ -222,13 +225,13 @@ func (s *source) fetchParts(ctx context.Context, w window, families []*family, i
 	return nil
 }
 
-// restore makes the samples of a family from those of its parts. It returns as how many floats they count.
+// restore builds the samples of a family from those of its parts. It returns their size in float samples.
 func (f *family) restore(read []series, w window) (size int) {
-	var kept int64 // from when no samples were deleted
+	var completeFrom int64 // the time from which no samples have expired
 	for i := range read {
 		f.failure = cmp.Or(f.failure, read[i].failure)
 		if len(read[i].floats) > 0 {
-			kept = max(kept, read[i].state.SamplesFrom)
+			completeFrom = max(completeFrom, read[i].state.SamplesFrom)
 		}
 	}
 
@@ -239,7 +242,7 @@ func (f *family) restore(read []series, w window) (size int) {
 		}
 		h := staleHistogram
 		if f.forms[at] != "" {
-			if h = f.histogramAt(at, read); h == nil || at < kept {
+			if h = f.histogramAt(at, read); h == nil || at < completeFrom {
 				h, lacking = staleHistogram, gap{reasonBuckets, cmp.Or(lacking.from, at), w.until}
 			}
 		}
@@ -254,7 +257,7 @@ func (f *family) restore(read []series, w window) (size int) {
 	return size
 }
 
-// histogramAt takes only the samples of exactly one time, and drops earlier ones from what was read.
+// histogramAt builds the histogram from the samples at exactly one time, and drops earlier ones from read.
 func (f *family) histogramAt(at int64, read []series) *histogram.FloatHistogram {
 	steps, sum := make(buckets.Steps, 0, len(read)), math.NaN()
 	form := f.forms[at]

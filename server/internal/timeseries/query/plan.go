@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser/posrange"
 )
 
-// aggregation is a part of a query whose series can be evaluated one by one, wherever they are, and
-// then combined. It never needs all of them in memory.
+// aggregation is a part of a query whose series can be evaluated one by one, on any node, and then
+// combined. It never needs all of them in memory.
 type aggregation struct {
 	operation  string
 	grouping   []string
@@ -28,13 +28,15 @@ type aggregation struct {
 
 var operations = []string{"sum", "count", "min", "max", "avg"}
 
-// perSeriesFunctions give a series a result that depends on no other, and keep its labels but the name.
+// perSeriesFunctions compute the result of each series from that series alone, and keep all its labels
+// except the name.
 var perSeriesFunctions = strings.Fields(`abs ceil floor round sgn sqrt exp ln log2 log10 clamp clamp_min clamp_max timestamp
 	rate irate increase delta idelta deriv predict_linear changes resets
 	avg_over_time min_over_time max_over_time sum_over_time count_over_time quantile_over_time
 	stddev_over_time stdvar_over_time last_over_time present_over_time`)
 
-// soleSelector returns the selector of an expression that treats each of its series alone, or nil.
+// soleSelector returns the only selector of an expression that evaluates each series independently, or
+// nil for any other expression.
 func soleSelector(expression parser.Expr) *parser.VectorSelector {
 	switch e := expression.(type) {
 	case *parser.VectorSelector:
@@ -68,10 +70,10 @@ func soleOperand(operands ...parser.Expr) *parser.VectorSelector {
 	return soleSelector(operands[0])
 }
 
-// plan replaces the aggregations of a prepared query by selectors for their results. It returns
-// the expression as it was written.
+// plan replaces the aggregations of a prepared query that can be evaluated in batches by selectors for
+// their results. It returns the expression as it was written.
 func (s *source) plan(ctx context.Context, prepared promql.Query) (written parser.Expr, err error) {
-	q := &s.question
+	q := &s.request
 	statement, is := prepared.Statement().(*parser.EvalStmt)
 	if !is {
 		return nil, errors.New("the query is not an expression")
@@ -79,6 +81,7 @@ func (s *source) plan(ctx context.Context, prepared promql.Query) (written parse
 	if written, err = s.engine.parser.ParseExpr(q.text); err != nil {
 		return nil, err
 	}
+
 	s.cost, s.aggregations = costOf(written, q), map[*labels.Matcher]*aggregation{}
 	s.naming = namingOf(written)
 	s.mentions = s.naming.mentions()
@@ -88,7 +91,7 @@ func (s *source) plan(ctx context.Context, prepared promql.Query) (written parse
 		return nil, err
 	}
 	s.planMeans(statement.Expr)
-	if len(s.weighted) == 0 { // owners would not weigh
+	if len(s.weighted) == 0 { // owners would not weight by time
 		s.replaceAggregations(ctx, &planned)
 	}
 	if len(s.aggregations) > 0 {
@@ -100,7 +103,8 @@ func (s *source) plan(ctx context.Context, prepared promql.Query) (written parse
 	return written, nil
 }
 
-// replaceAggregations leaves subqueries alone: they have other steps than the query.
+// replaceAggregations replaces the aggregations in an expression by placeholders. It skips subqueries,
+// which have other steps than the query.
 func (s *source) replaceAggregations(ctx context.Context, at *parser.Expr) {
 	switch e := (*at).(type) {
 	case *parser.ParenExpr:
@@ -122,9 +126,9 @@ func (s *source) replaceAggregations(ctx context.Context, at *parser.Expr) {
 		if selector != nil && s.generatesAlerts(ctx, selector.LabelMatchers) {
 			return // no owner has those series
 		}
-		if a := aggregationOf(e, &s.question); a != nil {
-			stand := placeholder()
-			*at, s.aggregations[stand[0]] = &parser.VectorSelector{LabelMatchers: stand, PosRange: e.PosRange}, a
+		if a := aggregationOf(e, &s.request); a != nil {
+			matchers := placeholder()
+			*at, s.aggregations[matchers[0]] = &parser.VectorSelector{LabelMatchers: matchers, PosRange: e.PosRange}, a
 		} else {
 			s.replaceAggregations(ctx, &e.Expr)
 		}
@@ -135,8 +139,9 @@ func placeholder() []*labels.Matcher {
 	return []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, labelName, "x")}
 }
 
-// aggregationOf returns nil if the engine has to evaluate an aggregation. Otherwise it changes e.
-func aggregationOf(e *parser.AggregateExpr, q *question) *aggregation {
+// aggregationOf returns nil if the engine has to evaluate an aggregation. Otherwise it also replaces the
+// selector in e by a placeholder.
+func aggregationOf(e *parser.AggregateExpr, q *queryRequest) *aggregation {
 	selector := soleSelector(e.Expr)
 	if selector == nil || !slices.Contains(operations, e.Op.String()) {
 		return nil

@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	// minPosted is from how many series of one metric on an index of their labels pays.
+	// minPosted is the number of series of one metric from which an index of their labels pays.
 	minPosted = 64
-	// postedPerContext bounds the entries of all postings together. Beyond it they are made anew.
+	// postedPerContext bounds the entries of all postings, per context. Beyond that they are rebuilt.
 	postedPerContext = 8
 )
 
-// postings finds the pushed or scraped series of one metric by the value of one label.
+// postings is an inverted index, which finds the pushed or scraped series of one metric by the value of
+// one label.
 type postings struct {
 	byValue map[string][]model.Path
 	others  []model.Path // without that label, which a tag may supply
@@ -31,7 +32,7 @@ func (p *postings) add(c *tree.Context, name string) {
 	}
 }
 
-// narrow returns the series of a metric that the most selective equality leaves.
+// narrow returns the series of a metric that can satisfy the selector's most selective equality matcher.
 func (x *index) narrow(t *tree.Tree, schema *model.Schema, s *selector) (found []model.Path, narrowed bool) {
 	if len(x.paths[schema]) < minPosted || !s.byOwnLabels(schema) {
 		return nil, false
@@ -48,22 +49,22 @@ func (x *index) narrow(t *tree.Tree, schema *model.Schema, s *selector) (found [
 }
 
 func (x *index) postingsOf(t *tree.Tree, schema *model.Schema, name string) *postings {
-	if p := x.pushed[schema][name]; p != nil {
+	if p := x.postings[schema][name]; p != nil {
 		return p
 	}
-	if x.pushed == nil || x.posted > postedPerContext*(x.size+x.changes) {
-		x.pushed, x.posted = map[*model.Schema]map[string]*postings{}, 0
+	if x.postings == nil || x.postingCount > postedPerContext*(x.size+x.changes) {
+		x.postings, x.postingCount = map[*model.Schema]map[string]*postings{}, 0
 	}
-	if x.pushed[schema] == nil {
-		x.pushed[schema] = map[string]*postings{}
+	if x.postings[schema] == nil {
+		x.postings[schema] = map[string]*postings{}
 	}
 	p := &postings{byValue: map[string][]model.Path{}}
 	for path := range x.paths[schema] {
-		if c, there := t.Lookup(path); there {
+		if c, exists := t.Lookup(path); exists {
 			p.add(&c, name)
-			x.posted++
+			x.postingCount++
 		}
 	}
-	x.pushed[schema][name] = p
+	x.postings[schema][name] = p
 	return p
 }

@@ -42,13 +42,13 @@ const (
 	maxDuration   = 30 * time.Second
 )
 
-// lookback makes an instant selector take the last sample however old it is. Prometheus looks back
-// five minutes, since it cannot tell a steady value from a dead one; here an outage ends in a stale
-// marker, and a door that reports only changes stays open for hours. Repeating held values would do
-// the same, but falsify range functions such as count_over_time.
+// lookback makes an instant selector take the last sample however old it is. Prometheus looks back five
+// minutes, since it cannot distinguish a steady value from a dead one. Here an outage ends with a stale
+// marker, and a door that reports only changes stays open for hours. Repeating held values would have
+// the same effect, but would falsify range functions such as count_over_time.
 const lookback = 100 * 365 * 24 * time.Hour
 
-// Config is what the module is made of.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Policies *auth.Policies
@@ -58,8 +58,8 @@ type Config struct {
 	// MaxSamples bounds the samples that a query holds at a time, and again those that the engine
 	// holds for it. Each takes 16 bytes. The default is config.DefaultQuerySamples.
 	MaxSamples int
-	// SpareMemory, if set, returns how many more bytes the process can take. Users' large queries
-	// take turns if they do not fit into that together.
+	// SpareMemory, if set, returns how many more bytes the process can take. Users' large queries wait
+	// for each other if together they do not fit into that.
 	SpareMemory func() int64
 	// Memory decides whether a user's query fits. The default is that of the process.
 	Memory *memguard.Memory
@@ -69,19 +69,19 @@ type Config struct {
 type Engine struct {
 	cfg    Config
 	parser parser.Parser
-	// watchful looks for a cancellation at every sample; fast, only between series.
-	fast, watchful *promql.Engine
-	places         places
-	room           memguard.Room
-	guard          *memguard.Guard
-	index          index
+	// cancelable checks for cancellation at every sample, and fast only between series.
+	fast, cancelable *promql.Engine
+	slots            slots
+	memory           memguard.Room // the memory budget for users' large queries
+	guard            *memguard.Guard
+	index            index
 }
 
 // New makes the module.
 func New(cfg Config) *Engine {
 	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
-	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), places: newPlaces()}
-	e.room.Spare, e.guard = cfg.SpareMemory, newGuard(*cmp.Or(cfg.Memory, &memguard.Process))
+	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), slots: newSlots()}
+	e.memory.Spare, e.guard = cfg.SpareMemory, newGuard(*cmp.Or(cfg.Memory, &memguard.Process))
 	options := promql.EngineOpts{
 		MaxSamples: cfg.MaxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
 		EnableAtModifier: true, EnableNegativeOffset: true,
@@ -89,7 +89,7 @@ func New(cfg Config) *Engine {
 	}
 	e.fast = promql.NewEngine(options)
 	options.EnableQueryCost = true
-	e.watchful = promql.NewEngine(options)
+	e.cancelable = promql.NewEngine(options)
 	return e
 }
 
@@ -106,37 +106,37 @@ func (e *Engine) Module() controller.Module {
 	}}}
 }
 
-// question is an instant query at end, or a range query if step is not 0.
-type question struct {
+// queryRequest is an instant query at end, or a range query if step is not 0.
+type queryRequest struct {
 	text       string
 	start, end time.Time
 	step       time.Duration
 	chart      bool    // the result is for display, so a thinned copy may stand in for a missing node
-	remote     bool    // the answer is sent to a client, by the time that the context ends
+	remote     bool    // the answer goes to a client, and has been sent by the time that the context ends
 	weigh      Weigher // nil unless avg_over_time is weighted by time
 	tracer     *tracer // nil unless the caller asks which series lack what
 }
 
-// steps returns how many times the question is evaluated.
-func (q *question) steps() int {
+// steps returns how many times the query is evaluated.
+func (q *queryRequest) steps() int {
 	if q.step == 0 {
 		return 1
 	}
 	return int((q.end.UnixMilli()-q.start.UnixMilli())/q.step.Milliseconds()) + 1
 }
 
-// outcome is valid until it is closed: the engine reuses its memory.
-type outcome struct {
+// queryResult is the result of a query. It is valid until it is closed, since the engine reuses its memory.
+type queryResult struct {
 	value           parser.Value
 	warnings, infos []string
-	lacks           *shortfall
+	shortfall       *shortfall
 	mixedUnits      bool
-	reserved        int64 // bytes of the engine's room
+	reserved        int64 // bytes of the engine's memory budget
 	close           func()
 }
 
-// run evaluates a question. The caller must close the outcome.
-func (e *Engine) run(ctx context.Context, who access.Principal, q question) (out *outcome, err error) {
+// run evaluates a query. The caller must close the result.
+func (e *Engine) run(ctx context.Context, who access.Principal, q queryRequest) (out *queryResult, err error) {
 	if q.step == 0 {
 		q.start = q.end
 	}
@@ -151,41 +151,42 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question) (out
 	switch {
 	case err != nil, out.reserved == 0:
 	case q.remote:
-		e.room.ReleaseWhenSent(ctx, out.reserved)
+		e.memory.ReleaseWhenSent(ctx, out.reserved)
 	default:
-		e.room.Release(out.reserved)
+		e.memory.Release(out.reserved)
 	}
 	return out, err
 }
 
-// runWithinSamples looks for a plan that holds no more samples than the limit allows.
-func (e *Engine) runWithinSamples(ctx context.Context, who access.Principal, q question) (out *outcome, err error) {
+// runWithinSamples runs a query, and retries with other plans if it holds more samples than the limit allows.
+func (e *Engine) runWithinSamples(ctx context.Context, who access.Principal, q queryRequest) (out *queryResult, err error) {
 	var from *source
 	overflows := func(d delegation) bool {
-		from = &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, delegation: d}
+		from = &source{reader: &reader{engine: e, who: who, recent: q.chart}, request: q, delegation: d}
 		out, err = from.run(ctx)
 		return err != nil && from.held.Load() > int64(e.cfg.MaxSamples)
 	}
 
-	// Frequent samples take more room than was expected.
+	// If samples are more frequent than expected, push down more functions.
 	failed := overflows(delegateLarge)
 	delegated := from.delegates && len(from.uses) > 1
 	if failed && from.couldDelegateMore {
 		failed = overflows(delegateAll)
 	}
-	// Rare samples take less room than the results of a function, and the engine frees those of one
-	// selector before it turns to the next.
+	// If samples are rare, they take less memory than the results of a function. Without pushdown the
+	// engine also frees the samples of one selector before it turns to the next.
 	if failed && delegated {
 		overflows(delegateNone)
 	}
 	return out, err
 }
 
-func (s *source) run(ctx context.Context) (out *outcome, err error) {
-	e, q, who := s.engine, s.question, s.who
+// run makes one attempt to evaluate the source's query.
+func (s *source) run(ctx context.Context) (out *queryResult, err error) {
+	e, q, who := s.engine, s.request, s.who
 	s.units = map[posrange.Pos][]measure{}
 	s.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
-	s.lacks.tracer = q.tracer
+	s.shortfall.tracer = q.tracer
 	s.alerts = alertReader{engine: e, who: who, forClient: q.remote}
 	prepared, err := e.parseQuery(ctx, s, q)
 	if err != nil {
@@ -194,15 +195,17 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 	defer func() {
 		if out == nil {
 			prepared.Close()
-			s.releaseRoom()
+			s.releaseMemory()
 		}
 	}()
+
 	written, err := s.plan(ctx, prepared)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "%w", err)
 	}
 	s.alerting = ctx.Value(existingKey{}) != nil
-	s.lenient = s.alerting && !tallies(written)
+	s.lenient = s.alerting && !usesTally(written)
+
 	leave, err := e.admit(ctx)
 	if err != nil {
 		return nil, err
@@ -212,12 +215,13 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 	if err := cmp.Or(s.err, result.Err); err != nil {
 		return nil, e.explain(ctx, err)
 	}
+
 	dropSamples(prepared)
-	s.lacks.listed = append(s.lacks.listed, s.alerts.gaps...)
-	out = &outcome{value: result.Value, lacks: &s.lacks, reserved: s.reserved, close: prepared.Close}
+	s.shortfall.listed = append(s.shortfall.listed, s.alerts.gaps...)
+	out = &queryResult{value: result.Value, shortfall: &s.shortfall, reserved: s.reserved, close: prepared.Close}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, s.units)
-	out.warnings = slices.Concat(s.lacks.warnings(), s.alerts.warnings, s.skewWarnings(), mixed, out.warnings)
+	out.warnings = slices.Concat(s.shortfall.warnings(), s.alerts.warnings, s.skewWarnings(), mixed, out.warnings)
 	out.mixedUnits = len(mixed) > 0
 	if s.coarsened {
 		out.infos = append(out.infos, noteClassicBounds)
@@ -237,7 +241,7 @@ func dropSamples(evaluated promql.Query) {
 	})
 }
 
-// explain gives an error of the engine its kind.
+// explain converts an error of the engine to a model.Error of the right kind.
 func (e *Engine) explain(ctx context.Context, err error) error {
 	var known *model.Error
 	switch {
@@ -256,8 +260,8 @@ func (e *Engine) errTooManySamples() error {
 	return model.Errorf(model.KindExhausted, "the query needs more than %d samples at once: %s", e.cfg.MaxSamples, hint)
 }
 
-// parseQuery refuses what is malformed, or beyond the limits whatever the data is.
-func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q question) (promql.Query, error) {
+// parseQuery prepares a query. It refuses one that is malformed, or beyond the limits whatever the data is.
+func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q queryRequest) (promql.Query, error) {
 	switch {
 	case len(q.text) > maxQueryBytes:
 		return nil, model.Errorf(model.KindInvalid, "the query is longer than %d bytes", maxQueryBytes)
@@ -268,6 +272,7 @@ func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q quest
 	case q.steps()-1 > maxSteps:
 		return nil, model.Errorf(model.KindInvalid, "the range has more than %d steps: use a longer step", maxSteps)
 	}
+
 	expression, err := e.parser.ParseExpr(q.text)
 	if err != nil {
 		return nil, err
@@ -278,7 +283,7 @@ func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q quest
 	}
 	engine := e.fast
 	if c.mayRunLong() {
-		engine = e.watchful
+		engine = e.cancelable
 	}
 	if q.step == 0 {
 		return engine.NewInstantQuery(ctx, from, nil, q.text, q.end)
@@ -288,7 +293,7 @@ func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q quest
 
 // Query answers the gRPC method.
 func (e *Engine) Query(ctx context.Context, wire *apiv1.QueryRequest) (*apiv1.QueryResponse, error) {
-	q := question{text: wire.GetQuery(), remote: true}
+	q := queryRequest{text: wire.GetQuery(), remote: true}
 	var err error
 	if q.end, err = parseTime("time", wire.GetTime(), e.cfg.Now()); err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 
 func TestQueriesBeyondTheLimitsAreRefusedBeforeTheyRun(t *testing.T) {
 	e, now := New(Config{}), time.Now()
-	for want, q := range map[string]question{
+	for want, q := range map[string]queryRequest{
 		"parse error":          {text: "sum(", end: now},
 		"longer than":          {text: strings.Repeat("a", maxQueryBytes+1), end: now},
 		"more than 11000":      {text: "a", start: now.Add(-24 * time.Hour), end: now, step: time.Second},
@@ -31,6 +31,6 @@ func FuzzParameters(f *testing.F) {
 			t.Fatalf("%q is a step of %s", text, step)
 		}
 		_, _ = e.parseSelectors([]string{text})
-		_, _ = e.parseQuery(t.Context(), &source{}, question{text: text, end: time.Unix(1, 0)})
+		_, _ = e.parseQuery(t.Context(), &source{}, queryRequest{text: text, end: time.Unix(1, 0)})
 	})
 }

@@ -32,7 +32,7 @@ type reader struct {
 	held   atomic.Int64 // samples in memory
 }
 
-// hold counts samples against the limit.
+// hold counts samples of a series against the limit, until release.
 func (r *reader) hold(s *series, samples int) error {
 	s.held += samples
 	return r.reserve(samples)
@@ -46,7 +46,7 @@ func (r *reader) reserve(samples int) error {
 	return nil
 }
 
-// release is for series that are no longer needed.
+// release stops counting the samples of series that are no longer needed.
 func (r *reader) release(all []series) {
 	for i := range all {
 		r.held.Add(-int64(all[i].held))
@@ -55,17 +55,17 @@ func (r *reader) release(all []series) {
 
 // read returns the series of one owner, also with an error. If the owner fails, a series that was
 // not read to its end and has no copy is left empty.
-func (r *reader) read(ctx context.Context, of []model.Address, w window) ([]series, error) {
-	return r.readFrom(ctx, of, w, false)
+func (r *reader) read(ctx context.Context, addresses []model.Address, w window) ([]series, error) {
+	return r.readFrom(ctx, addresses, w, false)
 }
 
-// idlePoints has memory for the points of a page, which are converted before the next is fetched.
+// idlePoints pools the memory for the points of a page, which are converted before the next is fetched.
 var idlePoints = sync.Pool{New: func() any { return new([]archive.Point) }}
 
-// readFrom is read. If the owner is known to be silent, it reads only copies: waiting for it again
-// would cost the query the answers of the others.
-func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, silent bool) ([]series, error) {
-	all, queue := make([]series, len(of)), make([]int, len(of))
+// readFrom implements read. If silent is set, the owner has already timed out, and only copies are read.
+// Waiting for it again would leave no time for the answers of the others.
+func (r *reader) readFrom(ctx context.Context, addresses []model.Address, w window, silent bool) ([]series, error) {
+	all, queue := make([]series, len(addresses)), make([]int, len(addresses))
 	for i := range all {
 		queue[i], all[i].next = i, w.from
 	}
@@ -78,7 +78,7 @@ func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, sil
 		q.Scratch, *scratch = scratch, (*scratch)[:0]
 		q.Addresses, q.From = make([]model.Address, len(part)), make([]int64, len(part))
 		for n, i := range part {
-			q.Addresses[n], q.From[n] = of[i], all[i].next
+			q.Addresses[n], q.From[n] = addresses[i], all[i].next
 		}
 		pages, err := r.fetch(ctx, q)
 		if err != nil {
@@ -98,13 +98,13 @@ func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, sil
 				again = append(again, i)
 			}
 		}
-		// Each address costs the owner a look-up, so it is asked for about as many as fit in a page.
+		// Each address costs the owner a lookup, so ask for about as many as fit in a page.
 		size = min(history.MaxAddresses, 2*(len(part)-unread)+2)
 		queue = queue[len(part)-len(again):]
 		copy(queue, again)
 	}
 	for i := range all {
-		if err := r.complete(ctx, of[i], w, &all[i], &silent); err != nil {
+		if err := r.complete(ctx, addresses[i], w, &all[i], &silent); err != nil {
 			return all, err
 		}
 	}
@@ -119,8 +119,8 @@ func (r *reader) fetch(ctx context.Context, q *history.Request) ([]history.Serie
 	return pages, err
 }
 
-// add appends a page, and returns how many samples were new. Whatever is not a good sample becomes
-// a stale marker, which ends the series, apart from a recorded result of incomplete input.
+// add appends a page, and returns how many samples were new. A point that is not a good sample becomes a
+// stale marker, which ends the series. The exception is a recorded result of incomplete input.
 func (s *series) add(page *history.Series, w window) int {
 	if page.Failure != "" && !page.Copied {
 		if *s = (series{held: s.held, failure: page.Failure}); page.Failure == history.NotFound {
@@ -134,11 +134,12 @@ func (s *series) add(page *history.Series, w window) int {
 	if page.Next == s.next { // the limit was used up before it
 		return 0
 	}
-	if page.Partial && page.Failure == "" && len(s.floats) == 0 { // thinned samples stand in for those that the owner has lost
+	if page.Partial && page.Failure == "" && len(s.floats) == 0 { // thinned samples replace those that the owner has lost
 		s.gaps = append(s.gaps, gap{reasonLost, w.from, w.until})
 	}
+
 	s.holes = s.holes || page.HasHoles(s.next)
-	withoutMissedPolls(page, s.next, w)
+	dropMissedPolls(page, s.next, w)
 	s.next = page.Next
 	s.found = true
 	s.removed = page.Removed
@@ -154,6 +155,7 @@ func (s *series) add(page *history.Series, w window) int {
 	return len(s.floats) - before
 }
 
+// addPoints converts the points of a page to samples, and tracks the gaps among them.
 func (s *series) addPoints(page *history.Series, w window) {
 	floats, counts := slices.Grow(s.floats, len(page.Points)), w.counts()
 	for i := range page.Points {
@@ -174,7 +176,7 @@ func (s *series) addPoints(page *history.Series, w window) {
 			number = math.Float64frombits(p.Bits)
 		} else if p.Usable() && !uncounted {
 			number = p.Number(page.Type)
-		} else if p.IsGap() && w.lacks(p, page) {
+		} else if p.IsGap() && w.isMissingData(p, page) {
 			s.beginGap(p, w)
 		}
 		floats = append(floats, promql.FPoint{T: p.Time, F: number})
@@ -182,10 +184,11 @@ func (s *series) addPoints(page *history.Series, w window) {
 	s.floats = floats
 }
 
-// noteFailure follows the times in which a value exists, but is not good. The wait for a first
-// reading counts only if it outlasts the window: otherwise every new device would leave a gap.
+// noteFailure tracks the times in which a value exists but is not good. The wait for a first reading
+// counts only if it outlasts the window, since otherwise every new device would leave a gap.
 func (s *series) noteFailure(p *archive.Point, w window) {
-	// A receiver says in the next millisecond that a stale marker was the end of a target, and no failure.
+	// If a receiver marks a series as absent one millisecond after a stale marker, that marker was the end
+	// of a target and not a failure.
 	if s.inBad && p.Code == devices.QualityAbsent.Code()|tree.NoValue && p.Time == s.badSince+1 {
 		s.bad = s.earlier
 	} else if s.inBad {
@@ -194,12 +197,12 @@ func (s *series) noteFailure(p *archive.Point, w window) {
 		}
 	}
 	q := model.QualityFromCode(p.Code &^ tree.NoValue)
-	// A device reports so what it does not have, such as the certificate of a check without TLS.
+	// This is how a device reports what it does not have, such as the certificate of a check without TLS.
 	unset := q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
 	none := q.Reason == model.ReasonUnsupported || unset
 	if s.inBad = !p.IsGap() && q.Level != model.Good && !none; s.inBad {
 		s.earlier, s.badSince = s.bad, p.Time
-		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is named as a gap
+		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is already reported as a gap
 		s.unread = s.bad.reason == "" && (q.Reason == model.ReasonNotRead || restored)
 		s.bad = gap{ReasonBad, cmp.Or(s.bad.from, p.Time), w.until}
 	}
@@ -220,12 +223,13 @@ func (s *series) endGap(at int64, w window) {
 	}
 }
 
-// complete adds rollups to a series whose samples were read, and notes what else it lacks.
+// complete finishes a series whose samples were read: it settles its gaps, and adds rollups where samples
+// have expired.
 func (r *reader) complete(ctx context.Context, at model.Address, w window, s *series, silent *bool) error {
 	if !s.found {
 		return nil
 	}
-	if s.removed && s.inGap && slices.Contains([]string{reasonNotRecorded, reasonNoData}, s.gaps[len(s.gaps)-1].reason) { // nothing is lacking after its end
+	if s.removed && s.inGap && slices.Contains([]string{reasonNotRecorded, reasonNoData}, s.gaps[len(s.gaps)-1].reason) { // nothing is missing after its end
 		s.gaps = s.gaps[:len(s.gaps)-1]
 	}
 	if s.bad.reason != "" {
@@ -234,6 +238,7 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		}
 		s.gaps = append(s.gaps, s.bad)
 	}
+
 	s.addHoles(w)
 	noSamples := s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0
 	off := !s.state.Recording && !s.removed && noSamples
@@ -241,7 +246,7 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 	case s.failure != "": // the owner is named as missing
 		s.gaps = nil
 	case len(s.gaps) == 0 && !off && !s.state.Unrecorded:
-	case r.hasEnded(at): // it lacks only what it did before its end
+	case r.hasEnded(at): // only the gaps before its end count
 		end := s.lastValueTime()
 		s.gaps = slices.DeleteFunc(s.gaps, func(g gap) bool {
 			if g.reason == ReasonBad { // the window can end between the marker and the next point
@@ -267,8 +272,8 @@ func (r *reader) hasEnded(at model.Address) bool {
 	if r.quality(at) != devices.QualityAbsent {
 		return false
 	}
-	c, there := r.engine.cfg.Tree.Lookup(at.Path)
-	return there && c.Schema.Kind == archive.KindReceived
+	c, exists := r.engine.cfg.Tree.Lookup(at.Path)
+	return exists && c.Schema.Kind == archive.KindReceived
 }
 
 func (s *series) lastValueTime() int64 {

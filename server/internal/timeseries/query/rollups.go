@@ -19,8 +19,9 @@ const (
 
 var counterFunctions = []string{"rate", "irate", "increase"}
 
-// run stands for the samples of a rollup: evenly spread, the first and the last as they were, and
-// those between with the value that gives a function its true result.
+// run is a sequence of synthetic samples that stands for those of a rollup. They are evenly spread. The
+// first and the last have their real values, and those between have the value that gives the function
+// its true result.
 type run struct {
 	from, until, count  int64
 	first, middle, last float64
@@ -41,23 +42,24 @@ func (r *run) sample(i int64) promql.FPoint {
 	return p
 }
 
-// fitsRollups reports whether rollups say enough for the function around a selector.
+// fitsRollups reports whether rollups have enough information for the function around a selector.
 func (w *window) fitsRollups() bool {
 	return w.length == 0 || !slices.Contains([]string{"quantile_over_time", "stddev_over_time", "stdvar_over_time", "mad_over_time", "changes", "resets"}, w.function)
 }
 
-// addRollups puts rollups in the place of the samples of a window that were deleted.
+// addRollups replaces the expired samples of a window with rollups.
 func (r *reader) addRollups(ctx context.Context, at model.Address, w window, s *series, silent *bool) error {
 	until := min(w.until, s.state.SamplesFrom)
-	kept := max(w.from, s.state.KeptFrom)
+	keptFrom := max(w.from, s.state.KeptFrom)
 	if !w.fitsRollups() {
-		kept = until
+		keptFrom = until
 	}
-	if kept > w.from {
-		s.gaps = append(s.gaps, gap{reasonDeleted, w.from, min(kept, until)})
+	if keptFrom > w.from {
+		s.gaps = append(s.gaps, gap{reasonDeleted, w.from, min(keptFrom, until)})
 	}
+
 	var all []archive.Bucket
-	for from := kept; from < until; {
+	for from := keptFrom; from < until; {
 		step, end := int64(archive.Hour), until
 		if from < s.state.HoursFrom {
 			step, end = archive.Day, min(until, s.state.HoursFrom)
@@ -86,7 +88,7 @@ func (r *reader) addRollups(ctx context.Context, at model.Address, w window, s *
 	}
 	s.useRollups(all, w)
 	if len(all) > 0 {
-		s.gaps = append(s.gaps, gap{reasonRollups, max(kept, all[0].Time), until})
+		s.gaps = append(s.gaps, gap{reasonRollups, max(keptFrom, all[0].Time), until})
 	}
 	return nil
 }
@@ -105,8 +107,8 @@ func (s *series) useRollups(buckets []archive.Bucket, w window) {
 	}
 }
 
-// heldValues returns samples for an instant selector. The value between the first and the last
-// sample of a rollup is its mean weighted by time, or its extreme if a subquery looks for that.
+// heldValues converts rollups to samples for an instant selector. The value between the first and the last
+// sample of a rollup is its time-weighted mean, or its extreme if a subquery looks for that.
 func heldValues(buckets []archive.Bucket, function string) (points []promql.FPoint) {
 	add := func(at int64, v float64) {
 		if n := len(points); n == 0 || at > points[n-1].T {
@@ -135,8 +137,8 @@ func heldValues(buckets []archive.Bucket, function string) (points []promql.FPoi
 	return points
 }
 
-// innerMean returns the mean weighted by time between the first and the last sample of a rollup.
-// Its Area also has the value that held before the first, and the last until the period's end.
+// innerMean returns the time-weighted mean between the first and the last sample of a rollup. It
+// subtracts from Area the value that held before the first sample, and that after the last.
 func innerMean(before, b *archive.Bucket) float64 {
 	mean := b.Mean()
 	inner := b.ReadTime - b.FirstTime
@@ -150,17 +152,17 @@ func innerMean(before, b *archive.Bucket) float64 {
 	return min(max(mean, b.Min), b.Max)
 }
 
-func extremeOr(b *archive.Bucket, function string, otherwise float64) float64 {
+func extremeOr(b *archive.Bucket, function string, fallback float64) float64 {
 	switch function {
 	case "min_over_time":
 		return b.Min
 	case "max_over_time":
 		return b.Max
 	}
-	return otherwise
+	return fallback
 }
 
-// runsOf returns samples for a range selector.
+// runsOf converts rollups to runs for a range selector.
 func runsOf(buckets []archive.Bucket, w window) (runs []run) {
 	counted := slices.Contains([]string{"sum_over_time", "avg_over_time", "count_over_time"}, w.function)
 	counter := slices.Contains(counterFunctions, w.function)
@@ -179,7 +181,7 @@ func runsOf(buckets []archive.Bucket, w window) (runs []run) {
 			r.count = min(r.count, 3+4*span/w.length)
 		}
 		if counter {
-			// Resets are taken out, backwards, so that the last value is true and the samples continue it.
+			// Remove resets, going backwards, so that the last value is true and the real samples continue it.
 			if later != nil {
 				r.last = runs[len(runs)-1].first - archive.Rise(b.Last, later.First)
 			}

@@ -28,7 +28,7 @@ func TestRollupsGiveWhatTheirSamplesGave(t *testing.T) {
 		points = append(points, archive.PointOf(at, model.Float64(v), model.QualityGood))
 	}
 	evaluate := func(text string, deletedBefore int64) []promql.FPoint {
-		q := question{text: text, start: time.UnixMilli(start + archive.Day), end: time.UnixMilli(end), step: 6 * time.Hour}
+		q := queryRequest{text: text, start: time.UnixMilli(start + archive.Day), end: time.UnixMilli(end), step: 6 * time.Hour}
 		prepared, err := e.parseQuery(t.Context(), &fixed{read: func(w window) storage.Series {
 			s, n := &series{next: 1}, slices.IndexFunc(points, func(p archive.Point) bool { return p.Time >= deletedBefore })
 			s.add(&history.Series{Type: model.TypeFloat64, Result: archive.Result{Points: points[max(0, n-1):]}}, w)

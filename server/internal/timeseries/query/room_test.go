@@ -40,7 +40,7 @@ func TestLargeQueriesTakeTurnsOnlyIfTheyDoNotFit(t *testing.T) {
 			_, large := admitted(t, e, forUser, 100, 100)
 			_, small := admitted(t, e, forUser, 199)
 			_, rule := admitted(t, e, forRule, 200)
-			time.AfterFunc(time.Second/2, last.releaseRoom)
+			time.AfterFunc(time.Second/2, last.releaseMemory)
 			if _, next := admitted(t, e, forUser, 400); large || !small || !rule || !next {
 				t.Errorf("with %d bytes, admitted: one more %t, a small one %t, a rule %t, the next %t", spare, large, small, rule, next)
 			}
@@ -53,10 +53,10 @@ func TestOnlyUsersAreRefusedForLackOfMemory(t *testing.T) {
 		e := New(Config{Memory: &memguard.Memory{Headroom: func() int64 { return -1 }, Collect: func() {}}})
 		for _, c := range []class{forUser, forRule, forTenantRule} {
 			// Virtual time passes only while the query waits for a place.
-			for range cap(e.places[c]) {
-				e.places[c] <- struct{}{}
+			for range cap(e.slots[c]) {
+				e.slots[c] <- struct{}{}
 			}
-			freeing := time.AfterFunc(time.Second, func() { <-e.places[c] })
+			freeing := time.AfterFunc(time.Second, func() { <-e.slots[c] })
 
 			_, err := e.Instant(context.WithValue(t.Context(), classKey{}, c), access.Principal{}, "vector(1)", time.Now())
 			if c == forUser && !errors.Is(err, memguard.ErrNoMemory) || c != forUser && err != nil {

@@ -16,7 +16,7 @@ type sameTimes struct {
 	several bool
 }
 
-// note takes a variable, and the first such time that it has, or 0.
+// note records a variable with the first such time that it has. It does nothing if that is 0.
 func (s *sameTimes) note(v variable, at int64) {
 	switch {
 	case at == 0:

@@ -26,10 +26,10 @@ const (
 
 var labelNames = []string{labelName, labelKind, labelNode, labelNodeID, labelPath}
 
-// builtIn are those that Banyan supplies.
+// builtIn are the labels that Banyan supplies.
 var builtIn = labelNames[1:]
 
-// variable is a series. It is small, because a query may select every variable of a node.
+// variable is a selected series. It is small, because a query may select every variable of a node.
 type variable struct {
 	*model.Variable
 	*origin
@@ -43,7 +43,7 @@ type origin struct {
 	owner   tree.Hop
 	mounted bool
 	twins   string     // as in history.SettingTwins
-	tags    model.Tags // and the labels that it was pushed with, unless it is a metric
+	tags    model.Tags // includes the labels that it was pushed with, unless metric is set
 	metric  *metric    // set if the one variable with this origin is selected as a Prometheus series
 }
 
@@ -92,6 +92,7 @@ func (v *variable) labels() labels.Labels {
 	return labels.FromStrings(pairs...)
 }
 
+// metricLabels returns the labels of a metric: its own, and those of Banyan's that the query gives it.
 func (v *variable) metricLabels() labels.Labels {
 	m := v.metric
 	all := labels.NewScratchBuilder(len(m.own) + 2)
@@ -104,6 +105,7 @@ func (v *variable) metricLabels() labels.Labels {
 			all.Add(name, value)
 		}
 	}
+
 	supply := func(name string) {
 		if value := v.label(name); value != "" && m.own[name] == "" && name != m.step {
 			all.Add(name, value)
@@ -140,8 +142,8 @@ func (v *variable) refutes(matchers []*labels.Matcher) bool {
 	return slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return v.tags[m.Name] != "" && !m.Matches(v.tags[m.Name]) })
 }
 
-// each visits the numeric variables that somebody may see and that match, in the order of their
-// paths, until visit returns false.
+// each visits the numeric variables that a principal may see and that match, in the order of their paths,
+// until visit returns false.
 func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit func(*variable) bool) {
 	for _, s := range e.selectorsOf(matchers) {
 		if e.eachLive(who, s, visit) && s.histogram == "" {
@@ -150,23 +152,23 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 	}
 }
 
-// eachLive is each for one way to read the matchers. It reports whether it found anything.
-func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variable) bool) (some bool) {
+// eachLive is each for one selector. It reports whether it found anything.
+func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variable) bool) (foundAny bool) {
 	e.learnOwnNames(who, s)
 	decider := e.cfg.Policies.Decider()
 	reader := tags.NewReader(e.cfg.Tree, decider, who)
 	var found []variable
-	var contexts [][2]int32 // the beginning and the end of each in found
+	var contexts [][2]int32 // the range in found of each context's variables
 	for _, path := range e.index.candidates(e.cfg.Tree, s) {
 		if !s.mayOwn && !matchAll(s.path, path.String()) || !decider.MayMatchBelow(who, path.Parent()) {
 			continue
 		}
-		c, there := e.cfg.Tree.Lookup(path)
-		if !there || len(s.variablesOf(c.Schema)) == 0 || !s.mayHaveLabels(&c) {
+		c, exists := e.cfg.Tree.Lookup(path)
+		if !exists || len(s.variablesOf(c.Schema)) == 0 || !s.mayHaveLabels(&c) {
 			continue
 		}
 		from, before := e.originOf(&c), len(found)
-		if !s.mayOwn && !(&variable{origin: &from}).placed(s.context) {
+		if !s.mayOwn && !(&variable{origin: &from}).matchesOrigin(s.context) {
 			continue
 		}
 		from.tags = reader.At(path)
@@ -174,6 +176,7 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 			contexts = append(contexts, [2]int32{int32(before), int32(len(found))})
 		}
 	}
+
 	sees := func(v *variable) bool {
 		entity := access.Entity{Path: v.path, Kind: v.kind, Name: v.Name, Sort: model.EntryVariable}
 		return decider.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
@@ -184,21 +187,22 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 		}
 	}
 	s.noteOwnName(found, sees)
+
 	slices.SortFunc(contexts, func(a, b [2]int32) int { return found[a[0]].path.Compare(found[b[0]].path) })
 	for _, c := range slices.CompactFunc(contexts, func(a, b [2]int32) bool { return found[a[0]].path == found[b[0]].path }) {
 		for i := c[0]; i < c[1]; i++ {
 			if v := &found[i]; s.keeps(v) && sees(v) {
-				if some = true; !visit(v) {
+				if foundAny = true; !visit(v) {
 					return true
 				}
 			}
 		}
 	}
-	return some
+	return foundAny
 }
 
-// placed is matches for the labels that an origin decides alone.
-func (v *variable) placed(matchers []*labels.Matcher) bool {
+// matchesOrigin is matches for the labels that depend only on the origin.
+func (v *variable) matchesOrigin(matchers []*labels.Matcher) bool {
 	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return m.Name != labelSource && !m.Matches(v.label(m.Name)) })
 }
 
@@ -208,7 +212,7 @@ type selection struct {
 	list []variable
 	seen map[model.ContextID][]string // the names in the list
 	last *origin
-	old  int // how many names of the last origin's context an earlier origin added
+	old  int // how many names of the last origin's context were added by earlier origins
 }
 
 func (s *selection) add(v *variable) {
@@ -249,7 +253,7 @@ func (e *Engine) selectLive(who access.Principal, limit int, selectors ...[]*lab
 	return found, nil
 }
 
-// find is selectLive for those who need only the list.
+// find is selectLive for callers that need only the list.
 func (e *Engine) find(who access.Principal, limit int, selectors ...[]*labels.Matcher) ([]variable, error) {
 	found, err := e.selectLive(who, limit, selectors...)
 	if err != nil {
@@ -258,18 +262,19 @@ func (e *Engine) find(who access.Principal, limit int, selectors ...[]*labels.Ma
 	return found.list, nil
 }
 
-// eachRemoved visits the removed variables that match and have history in a time. They have the
-// tags that they had then, and others that their paths inherit now. doubtful is set for one that lacks
-// a tag which it needs to match, because the record of its tags may be missing.
+// eachRemoved visits the removed variables that match and have history in a range. They have the tags that
+// they had then, and others that their paths inherit now. doubtful is set for a variable that fails to
+// match only because it lacks a tag, since the record of its tags may be missing.
 func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selector, from, until int64, visit func(v *variable, doubtful bool)) error {
-	below, mayOwn := model.Root, s.mode != asVariables && s.aware
-	if text, one := only(s.path); one {
+	below, mayOwn := model.Root, s.mode != asVariables && s.mentionsBuiltIn
+	if text, one := exactValue(s.path); one {
 		below, _ = model.ParsePath(text)
-		if _, there := e.cfg.Tree.Lookup(below); mayOwn && (s.mayOwn || !there) { // it may be a label of the series
+		if _, exists := e.cfg.Tree.Lookup(below); mayOwn && (s.mayOwn || !exists) { // it may be a label of the series
 			below = model.Root
 		}
 	}
-	// A site that cannot list them is named as missing wherever a query selects a series of it.
+
+	// A site that cannot list its removed series is reported wherever a query selects a series of it.
 	removed, _, err := e.cfg.History.RemovedWhere(ctx, who, below, func(r *history.Removed) bool {
 		if r.Until < from || r.From >= until {
 			return false
@@ -277,6 +282,7 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selec
 		p, matches := s.pickOf(e.cfg.History.Described(r).Schema, r.Variable)
 		return matches && (p.metric != "" || matchAll(s.path, r.Context.Path.String()))
 	})
+
 	reader := tags.NewReader(e.cfg.Tree, e.cfg.Policies.Decider(), who)
 	var found []variable
 	var picks []pick
@@ -293,6 +299,7 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selec
 			found, picks = s.add(found, c, at, picks, func(v *variable) { visit(v, true) }), picks[:0]
 		}
 	}
+
 	for i := range found {
 		s.noteOwned(&found[i])
 	}

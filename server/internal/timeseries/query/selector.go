@@ -23,21 +23,21 @@ const (
 	asRenamed               // as asMetrics, but only those whose variables have another name
 )
 
-// selector is the matchers of a series selector, by what they need to be decided.
+// selector holds the matchers of a series selector, grouped by the data that is needed to test them.
 type selector struct {
 	name, path, context, tags []*labels.Matcher
 
-	mode      mode
-	mentioned map[string]bool   // by the query
-	aware     bool              // it mentions a built-in label
-	named     bool              // it lists the names that it takes
-	listed    map[string]string // those names, by their spelling with underscores
-	dotted    []string          // the mentioned labels that a receiver would store with underscores
+	mode            mode
+	mentioned       map[string]bool   // the labels that the query mentions
+	mentionsBuiltIn bool              // it mentions a built-in label
+	hasExactNames   bool              // it lists the exact names that it takes
+	listed          map[string]string // those names, by their spelling with underscores
+	dotted          []string          // the mentioned labels that a receiver would store with underscores
 
-	listsNames bool // it serves a list of names, to which a pattern adds only standard ones
+	listsNames bool // it is for a list of names, to which a pattern adds only standard names
 
-	mayOwn bool                 // the index has candidates with a label of their own that it takes for a built-in one
-	owned  map[metricLabel]bool // what was found of that
+	mayOwn bool                 // some candidates have an own label with the name of a built-in one that it mentions
+	owned  map[metricLabel]bool // the metrics that were found to have such a label
 	picks  map[*model.Schema][]pick
 
 	ownNames map[string]bool // see noteOwnName
@@ -47,7 +47,7 @@ type selector struct {
 
 type metricLabel struct{ metric, label string }
 
-// selectorOf takes a matcher that allows anything as a mention of its label.
+// selectorOf builds a selector. A matcher that allows anything only marks its label as mentioned.
 func selectorOf(matchers []*labels.Matcher) selector {
 	s := selector{mentioned: map[string]bool{}, owned: map[metricLabel]bool{}, picks: map[*model.Schema][]pick{}}
 	s.listed = map[string]string{}
@@ -56,13 +56,13 @@ func selectorOf(matchers []*labels.Matcher) selector {
 		if !s.mentioned[m.Name] && buckets.StoredLabel(m.Name) != m.Name {
 			s.dotted = append(s.dotted, m.Name)
 		}
-		s.mentioned[m.Name], s.aware = true, s.aware || slices.Contains(builtIn, m.Name)
+		s.mentioned[m.Name], s.mentionsBuiltIn = true, s.mentionsBuiltIn || slices.Contains(builtIn, m.Name)
 		switch {
 		case m.Type == labels.MatchRegexp && m.Value == anything:
 		case m.Name == labelName:
 			s.name = append(s.name, m)
 			for _, name := range listedNames(m) {
-				s.named, s.listed[buckets.StoredMetric(name)] = true, name
+				s.hasExactNames, s.listed[buckets.StoredMetric(name)] = true, name
 			}
 		case m.Name == labelPath:
 			s.path = append(s.path, m)
@@ -75,15 +75,15 @@ func selectorOf(matchers []*labels.Matcher) selector {
 	return s
 }
 
-// floatSelectorsOf returns the ways to read some matchers. The first that finds anything counts: without
-// the setting, a metric's name is still understood where the old names have no result.
+// floatSelectorsOf returns the alternative ways to interpret some matchers. The first that finds anything
+// is used. So even without prometheus_names, a metric's name works where the old names have no result.
 func (e *Engine) floatSelectorsOf(matchers []*labels.Matcher) []*selector {
 	s := new(selectorOf(matchers))
 	if e.prometheusNames() {
 		s.mode = asMetrics
 		return []*selector{s}
 	}
-	if name, one := only(s.name); !one || name == metricUp && !s.ofTargets() {
+	if name, one := exactValue(s.name); !one || name == metricUp && !s.mentionsTarget() {
 		return []*selector{s}
 	}
 	second := new(selectorOf(matchers))
@@ -91,14 +91,15 @@ func (e *Engine) floatSelectorsOf(matchers []*labels.Matcher) []*selector {
 	return []*selector{s, second}
 }
 
-func (s *selector) ofTargets() bool { return s.mentioned[labelJob] || s.mentioned[labelInstance] }
+// mentionsTarget reports whether the query mentions job or instance.
+func (s *selector) mentionsTarget() bool { return s.mentioned[labelJob] || s.mentioned[labelInstance] }
 
 func matchAll(matchers []*labels.Matcher, text string) bool {
 	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(text) })
 }
 
-// only returns the one value that some matchers allow, if there is just one.
-func only(matchers []*labels.Matcher) (string, bool) {
+// exactValue returns the value of an equality matcher, if there is one among matchers.
+func exactValue(matchers []*labels.Matcher) (string, bool) {
 	for _, m := range matchers {
 		if m.Type == labels.MatchEqual {
 			return m.Value, true
@@ -111,10 +112,10 @@ func only(matchers []*labels.Matcher) (string, bool) {
 type pick struct {
 	*model.Variable
 	asVariable bool
-	metric     string // empty if that does not match
+	metric     string // the name of the metric; empty if that does not match
 }
 
-// pickOf decides by the names alone.
+// pickOf tests a variable against the selector by its names alone.
 func (s *selector) pickOf(schema *model.Schema, v *model.Variable) (p pick, matches bool) {
 	if !archive.Numeric(v.Type) {
 		return p, false
@@ -131,9 +132,9 @@ func (s *selector) pickOf(schema *model.Schema, v *model.Variable) (p pick, matc
 	switch {
 	case s.mode != asMetrics:
 	case history.MetricName(schema) != "":
-		p.asVariable = p.asVariable && (s.named || s.aware)
-	case v.Name == metricUp && s.named: // an interface is not a scrape target
-		p.asVariable = p.asVariable && s.aware && !s.ofTargets()
+		p.asVariable = p.asVariable && (s.hasExactNames || s.mentionsBuiltIn)
+	case v.Name == metricUp && s.hasExactNames: // an interface is not a scrape target
+		p.asVariable = p.asVariable && s.mentionsBuiltIn && !s.mentionsTarget()
 	}
 	return p, p.asVariable || p.metric != ""
 }
@@ -152,31 +153,31 @@ func (s *selector) variablesOf(schema *model.Schema) []pick {
 	return found
 }
 
-// prefersVariable reports whether a query is written for the old labels, where a series
-// with these labels of its own matches under both of its names.
+// prefersVariable reports whether a series that matches under both of its names is taken as a variable,
+// because the query is written for the old labels. own holds the series' own labels.
 func (s *selector) prefersVariable(own map[string]string) bool {
 	return slices.ContainsFunc(builtIn, func(name string) bool {
 		if own[name] != "" {
 			return s.mentioned[exported+name] && own[exported+name] == ""
 		}
-		return !s.named && s.mentioned[name]
+		return !s.hasExactNames && s.mentioned[name]
 	})
 }
 
-// byOwnLabels reports whether the stored labels of a schema's series may rule them out. They may not
-// if the series are needed to tell what a built-in label means, or can match as mere variables.
+// byOwnLabels reports whether the series of a schema can be ruled out by their stored labels. They cannot
+// if they are needed to decide what a built-in label means, or if they can match as plain variables.
 func (s *selector) byOwnLabels(schema *model.Schema) bool {
 	return !s.mayOwn && (schema.Kind == archive.KindReceived ||
 		history.MetricName(schema) != "" && !slices.ContainsFunc(s.variablesOf(schema), func(p pick) bool { return p.asVariable }))
 }
 
-// indexable reports whether a series has a label alike under both of its names, and in what is stored.
+// indexable reports whether a label has the same value under both names of a series, and in what is stored.
 func indexable(name string) bool {
 	step, _ := devices.StepOf(name + "_")
 	return step == "" && !strings.HasPrefix(name, exported)
 }
 
-// mayHaveLabels spares most series the decoding of their labels.
+// mayHaveLabels is a quick test that rules out most series without decoding their labels.
 func (s *selector) mayHaveLabels(c *tree.Context) bool {
 	return len(s.tags) == 0 || !s.byOwnLabels(c.Schema) || !slices.ContainsFunc(s.tags, func(m *labels.Matcher) bool {
 		value, found := history.PushedLabel(c, m.Name)
@@ -184,8 +185,8 @@ func (s *selector) mayHaveLabels(c *tree.Context) bool {
 	})
 }
 
-// add appends the picked variables of a context that match. Those that are metrics must still pass
-// keeps. doubted is for removed contexts, and takes those that only lack a tag.
+// add appends the picked variables of a context that match. Those that are metrics must still pass keeps.
+// doubted is only for removed contexts, and is called with the variables that only lack a tag.
 func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick, doubted func(*variable)) []variable {
 	if s.histogram != "" {
 		return s.addHistogram(to, c, from, picks)
@@ -195,6 +196,8 @@ func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick
 	if slices.ContainsFunc(picks, func(p pick) bool { return p.metric != "" }) {
 		own = s.respell(from.kind, buckets.QueryLabels(ownLabels(c)))
 	}
+
+	// First take the picks as variables, and then the others as metrics.
 	prefers := own == nil || s.prefersVariable(own)
 	takes := func(p pick) bool { return p.asVariable && (prefers || p.metric == "") }
 	matches := false
@@ -216,6 +219,7 @@ func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick
 			}
 		}
 	}
+
 	for _, p := range picks {
 		if p.metric == "" || matches && prefers {
 			continue
@@ -228,7 +232,8 @@ func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick
 	return to
 }
 
-// noteOwned is called with every metric that the user may see, before keeps.
+// noteOwned records which built-in labels a metric has as its own. It must be called with every metric
+// that the user may see, before keeps.
 func (s *selector) noteOwned(v *variable) {
 	for i := 0; v.metric != nil && i < len(builtIn); i++ {
 		if v.metric.own[builtIn[i]] != "" {
@@ -237,8 +242,8 @@ func (s *selector) noteOwned(v *variable) {
 	}
 }
 
-// keeps applies the matchers of built-in labels to a metric. Where one of its series has such a label
-// of its own, the others lack it, as in Prometheus.
+// keeps applies the matchers of built-in labels to a metric. If one of its series has such a label as its
+// own, the other series lack that label, as in Prometheus.
 func (s *selector) keeps(v *variable) bool {
 	if v.metric == nil {
 		return v.kind != archive.KindReceived || !s.ownNames[v.Name]

@@ -16,24 +16,24 @@ type series struct {
 	metric labels.Labels
 	runs   []run // made from rollups; before floats
 	floats []promql.FPoint
-	// histograms is set instead of those for a native histogram.
+	// histograms is set instead of runs and floats for a native histogram.
 	histograms []promql.HPoint
 
 	gaps     []gap
 	missed   []cadence.Hole
-	earlier  gap    // what bad was before the last point
+	earlier  gap    // the value of bad before the last point
 	badSince int64  // the time of that point
-	bad      gap    // from the first to the last time in which it was not good; without a reason if it always was
+	bad      gap    // from the first to the last time in which it was not good; no reason if it always was
 	failure  string // why its owner is missing
 	state    archive.Result
 	next     int64 // where the next page begins
-	held     int   // what it counts against the limit of samples
+	held     int   // the samples that it counts against the limit
 
 	sameTime int64 // as in archive.Result, if the series is summed
 
 	found, removed bool
-	inGap          bool // its last point begins the last of gaps
-	inBad          bool // its last point is one of those
+	inGap          bool // its last point begins the last element of gaps
+	inBad          bool // its last point is a value that is not good
 	heldBack       bool // its last point says that its recording rule holds it back
 	unread         bool // bad is only the wait for its first reading
 	holes          bool // a copy could add to it
@@ -57,7 +57,7 @@ func (s *series) Iterator(old chunkenc.Iterator) chunkenc.Iterator {
 	return it
 }
 
-// iterator makes the samples of runs as they are needed, so that they take no memory.
+// iterator generates the samples of runs as they are needed, so that they take no memory.
 type iterator struct {
 	chunkenc.Iterator // there are no histograms and no errors
 
@@ -84,7 +84,7 @@ func (it *iterator) Next() chunkenc.ValueType {
 	return it.typ
 }
 
-// millis keeps go vet from taking Seek for that of io.Seeker.
+// millis keeps go vet from mistaking Seek for that of io.Seeker.
 type millis = int64
 
 func (it *iterator) Seek(t millis) chunkenc.ValueType {

@@ -15,7 +15,7 @@ import (
 	"banyan/tree"
 )
 
-// ReasonLimit is the reason of a gap that is a whole series, which its owner has no room to record.
+// ReasonLimit is the reason of a gap for a whole series, which its owner does not record because of max_series.
 const ReasonLimit = "series-limit"
 
 // ReasonBad is the reason of a gap in which history has samples that are not good, such as those of
@@ -32,15 +32,15 @@ const (
 	reasonNotRecorded = "not-recorded"
 	// reasonHeld is for a recorded series that its rule is still holding back.
 	reasonHeld = "held-back"
-	// reasonOff is for a variable that no policy records. It is lacking only if others like it are
-	// recorded: /system is not, and has variables with the names of those of devices.
+	// reasonOff is for a variable that no policy records. That counts as a gap only if similar variables
+	// are recorded. /system, for example, is not recorded, and has variables with the same names as devices.
 	reasonOff = "off"
 	// reasonRollups marks an estimate rather than a gap.
 	reasonRollups = "rollups"
 )
 
 const (
-	maxListedGaps  = 1000 // with the labels of their series; and as many again of ReasonBad
+	maxListedGaps  = 1000 // with the labels of their series; the same number again for ReasonBad
 	maxGapWarnings = 50
 )
 
@@ -50,7 +50,7 @@ type gap struct {
 	from, until int64
 }
 
-// outage is the overlapping gaps that series of one owner have for one reason.
+// outage is the union of the overlapping gaps that series of one owner have for one reason.
 type outage struct {
 	gap
 	example variable
@@ -62,8 +62,8 @@ type cause struct {
 	reason string
 }
 
-// likeness is what variables that measure the same thing on different devices share.
-type likeness struct{ kind, name string }
+// similarityKey is the same for variables that measure the same thing on different devices.
+type similarityKey struct{ kind, name string }
 
 // shortfall collects what the result of a query lacks. It takes little memory however many series
 // have gaps. It is not safe for concurrent use.
@@ -71,18 +71,18 @@ type shortfall struct {
 	missing  []*apiv1.MissingNode
 	outages  map[cause][]outage
 	listed   []*apiv1.QueryGap
-	bad      []*apiv1.QueryGap // apart, so that dead devices do not take the places of other gaps
+	bad      []*apiv1.QueryGap // kept separately, so that dead devices do not crowd out other gaps
 	unlisted map[cause]bool
 	tracer   *tracer
 	sameTime sameTimes
 
 	// Of the selector that is being read.
-	recorded map[likeness]bool
+	recorded map[similarityKey]bool
 	off      []outage
 }
 
-// noteMember takes what was found for one selected variable. One of which nothing at all was found
-// does not show that its like is recorded.
+// noteMember records what was found for one selected variable. If nothing at all was found, that is no
+// evidence that similar variables are recorded.
 func (s *shortfall) noteMember(v variable, m member) {
 	s.sameTime.note(v, m.sameTime)
 	if !m.empty || len(m.gaps) > 0 || m.failure != "" {
@@ -90,7 +90,7 @@ func (s *shortfall) noteMember(v variable, m member) {
 	}
 }
 
-// note takes a variable that has samples or gaps, or whose owner has failed.
+// note records a variable that has samples or gaps, or whose owner has failed.
 func (s *shortfall) note(v variable, gaps []gap, failure string) {
 	if failure != "" {
 		s.tracer.add(&v, lineage.Unanswered, "")
@@ -98,7 +98,8 @@ func (s *shortfall) note(v variable, gaps []gap, failure string) {
 	if failure != "" && !slices.ContainsFunc(s.missing, func(m *apiv1.MissingNode) bool { return m.GetId() == v.owner.Node.String() }) {
 		s.missing = append(s.missing, history.Missing(v.owner, v.path, failure))
 	}
-	// An alert finds the series of a missing node by the label node, which this one uses otherwise.
+	// An alert finds the series of a missing node by the label "node". This series uses that label for
+	// something else, so it is listed explicitly.
 	hidesNodeLabel := failure != "" && v.metric != nil && v.metric.own[labelNode] != ""
 	if hidesNodeLabel && len(s.listed) < maxListedGaps {
 		s.listed = append(s.listed, &apiv1.QueryGap{Labels: v.labels().Map(), Reason: failure})
@@ -108,22 +109,24 @@ func (s *shortfall) note(v variable, gaps []gap, failure string) {
 		return
 	}
 	if s.recorded == nil {
-		s.recorded = map[likeness]bool{}
+		s.recorded = map[similarityKey]bool{}
 	}
-	s.recorded[likeness{v.kind, v.Name}] = true
+	s.recorded[similarityKey{v.kind, v.Name}] = true
 	s.add(v, gaps)
 }
 
-// endSelector is called when all variables of a selector were noted.
+// endSelector is called when all variables of a selector were noted. It decides which of the variables
+// that are not recorded count as gaps.
 func (s *shortfall) endSelector() {
 	for _, o := range s.off {
-		if s.recorded[likeness{o.example.kind, o.example.Name}] {
+		if s.recorded[similarityKey{o.example.kind, o.example.Name}] {
 			s.add(o.example, []gap{{reasonNotRecorded, o.from, o.until}})
 		}
 	}
 	s.recorded, s.off = nil, nil
 }
 
+// add merges the gaps of a variable into the outages, and lists them as far as the limits allow.
 func (s *shortfall) add(v variable, gaps []gap) {
 	if len(gaps) > 0 && s.outages == nil {
 		s.outages, s.unlisted = map[cause][]outage{}, map[cause]bool{}

@@ -19,36 +19,36 @@ import (
 const (
 	// fetchedAtOnce is how many owners are asked at a time.
 	fetchedAtOnce = 32
-	// worthSplitting is how many samples take long enough to decode that another CPU helps.
+	// worthSplitting is the number of samples from which decoding them on another CPU helps.
 	worthSplitting = 20_000
-	// lastTime is the latest that history has, in the year 2262.
+	// lastTime is the latest time that history can hold, in the year 2262.
 	lastTime = math.MaxInt64 / 1_000_000
 )
 
-// querier is the part of a storage that the engine needs apart from Select.
+// querier provides the methods of storage.Querier other than Select.
 type querier struct {
 	storage.LabelQuerier // the engine never asks for labels
 }
 
 func (querier) Close() error { return nil }
 
-// source gives the engine the series of one query, as far as one user may see them.
+// source is the storage.Queryable for one query. It gives the engine the series that one user may see.
 type source struct {
 	querier
 	*reader
-	question question
+	request  queryRequest
 	cost     *cost
 	alerting bool // the query is that of an alert
-	lenient  bool // gaps may be brief
+	lenient  bool // gaps may get ReasonBrief
 
 	delegation                   delegation
-	delegates, couldDelegateMore bool
+	delegates, couldDelegateMore bool // whether some function was pushed down, and whether another could have been
 
 	points   int64 // about how many the selected series have at the query's steps
-	reserved int64 // bytes of the engine's room
+	reserved int64 // bytes of the engine's memory budget
 
-	// Select is given only the matchers of a selector, so these two find it by the first of them.
-	uses         map[*labels.Matcher]*use
+	// Select is given only the matchers of a selector, so uses and aggregations are keyed by the first matcher.
+	uses         map[*labels.Matcher]*selectorUse
 	aggregations map[*labels.Matcher]*aggregation
 	weighted     map[posrange.Pos]*weightedRange
 
@@ -57,20 +57,21 @@ type source struct {
 	naming   *naming
 	mentions []*labels.Matcher
 	pending  []*pending
-	waiting  int    // variables in all of them
-	finish   func() // reads them
+	waiting  int    // the number of variables in pending
+	finish   func() // reads the pending selectors
 
-	err    error // of the first selector that failed
-	series int
-	lacks  shortfall
-	owners map[tree.Hop]model.Path    // a selected context of each other node
-	units  map[posrange.Pos][]measure // of the series of each selector
+	err       error // of the first selector that failed
+	series    int
+	shortfall shortfall
+	owners    map[tree.Hop]model.Path    // a selected context of each other node
+	units     map[posrange.Pos][]measure // of the series of each selector
 
 	coarsened bool // native histograms were given the bounds of classic ones
 }
 
 func (s *source) Querier(int64, int64) (storage.Querier, error) { return s, nil }
 
+// Select finds the series of a selector. It reads them at once, unless they include metrics; see pending.
 func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints, matchers ...*labels.Matcher) storage.SeriesSet {
 	// The engine asks for every selector before it looks at an error.
 	if s.err = cmp.Or(s.err, ctx.Err()); s.err != nil {
@@ -103,6 +104,7 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	if s.err == nil && p.aggregation == nil {
 		s.err = s.admitSeries(ctx, len(p.found))
 	}
+
 	s.noteOwners(p.found)
 	if s.err == nil && slices.ContainsFunc(p.found, func(v variable) bool { return v.metric != nil }) {
 		s.pending, s.waiting = append(s.pending, p), s.waiting+len(p.found)
@@ -135,8 +137,8 @@ func (s *source) skewWarnings() (texts []string) {
 	return texts[:min(len(texts), maxGapWarnings)]
 }
 
-// pending is the result of a selector. Which labels its metrics have depends on those of all other
-// selectors, so it is read only when the engine has asked for all and begins to iterate.
+// pending is the result of a selector. The labels of its metrics depend on the metrics of all other
+// selectors, so it is read only when the engine has asked for all selectors and begins to iterate.
 type pending struct {
 	seriesSet
 	window
@@ -146,7 +148,7 @@ type pending struct {
 	delegated   *delegated
 	found       []variable
 	native      bool              // found may have anchors of native histograms
-	bounds      []*labels.Matcher // of le, if so
+	bounds      []*labels.Matcher // the matchers on le, if native is set
 }
 
 func (p *pending) Next() bool {
@@ -159,7 +161,7 @@ func (p *pending) Next() bool {
 func (p *pending) Err() error { return p.source.err }
 
 func (p *pending) read(ctx context.Context) (err error) {
-	p.source.lacks.tracer.enter(p.at)
+	p.source.shortfall.tracer.enter(p.at)
 	if p.aggregation != nil {
 		p.rest, err = p.source.aggregate(ctx, p.aggregation, p.found)
 	} else if p.native {
@@ -188,7 +190,7 @@ func (s *source) readPending(ctx context.Context) {
 	s.pending = nil
 }
 
-// window is the time that a selector reads, and what it is read for.
+// window is the time range that a selector reads, and how the query uses it.
 type window struct {
 	from, until int64
 	length      int64  // of a range selector; 0 for an instant selector
@@ -196,7 +198,7 @@ type window struct {
 	steps       steps.Grid
 }
 
-// samples estimates how many some series have in the window.
+// samples estimates how many samples a number of series have in the window.
 func (w *window) samples(series int) int64 {
 	return int64(series) * ((w.until - w.from) / usualInterval)
 }
@@ -209,50 +211,51 @@ func windowOf(hints *storage.SelectHints) window {
 	return window{from: min(max(from, 1), lastTime-1), until: min(hints.End, lastTime-1) + 1, length: hints.Range, function: hints.Func}
 }
 
-// variables returns those that a selector matches, the removed ones with history in the time too.
+// variables returns the variables that a selector matches, including removed ones with history in the range.
 func (s *source) variables(ctx context.Context, from, until int64, limit int, at posrange.Pos, matchers []*labels.Matcher) ([]variable, error) {
-	s.lacks.tracer.enter(at)
+	s.shortfall.tracer.enter(at)
 	found := &selection{}
-	for _, one := range s.engine.selectorsOf(slices.Concat(matchers, s.mentions)) {
-		if err := s.gather(ctx, one, from, until, limit, found); err != nil {
+	for _, sel := range s.engine.selectorsOf(slices.Concat(matchers, s.mentions)) {
+		if err := s.gather(ctx, sel, from, until, limit, found); err != nil {
 			return nil, err
 		}
-		if one.mode != asVariables || len(found.list) > 0 {
-			s.noteLeftOut(one, from, until)
+		if sel.mode != asVariables || len(found.list) > 0 {
+			s.noteLeftOut(sel, from, until)
 		}
 		if len(found.list) > limit {
 			return nil, errTooManySeries(limit)
-		} else if len(found.list) > 0 && one.histogram == "" {
+		} else if len(found.list) > 0 && sel.histogram == "" {
 			break
 		}
 	}
 	return found.list, checkWork(float64(len(found.list))*s.cost.perSeries[at], model.KindExhausted)
 }
 
-// gather stops soon after the limit.
-func (s *source) gather(ctx context.Context, one *selector, from, until int64, limit int, found *selection) (err error) {
-	s.engine.eachLive(s.who, one, func(v *variable) bool {
+// gather adds the live and the removed variables of one selector to found. It stops soon after the limit.
+func (s *source) gather(ctx context.Context, sel *selector, from, until int64, limit int, found *selection) (err error) {
+	s.engine.eachLive(s.who, sel, func(v *variable) bool {
 		found.add(v)
 		return len(found.list) <= limit
 	})
 	// A query for "now" finds nothing that is gone.
 	if len(found.list) <= limit && ctx.Value(existingKey{}) == nil && from < s.engine.cfg.Now().UnixMilli()-queryDelay {
-		err = s.engine.eachRemoved(ctx, s.who, one, from, until, func(v *variable, doubtful bool) {
+		err = s.engine.eachRemoved(ctx, s.who, sel, from, until, func(v *variable, doubtful bool) {
 			if doubtful {
-				s.lacks.add(*v, []gap{{reasonTags, from, until}})
+				s.shortfall.add(*v, []gap{{reasonTags, from, until}})
 			} else {
 				found.add(v)
 			}
 		})
 		for _, mount := range s.engine.cfg.History.Unlisted() {
 			if i := slices.IndexFunc(found.list, func(v variable) bool { return mount.Contains(v.path) }); i >= 0 {
-				s.lacks.add(found.list[i], []gap{{reasonUnlisted, from, until}})
+				s.shortfall.add(found.list[i], []gap{{reasonUnlisted, from, until}})
 			}
 		}
 	}
 	return err
 }
 
+// selectSamples reads the samples of the variables, and returns the labeled series that have any.
 func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, found []variable) ([]*series, error) {
 	found, earlier := joinTwins(found, w.from, w.until)
 	all := make([]*series, len(found))
@@ -271,7 +274,7 @@ func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, f
 
 // eachPart calls do for up to fetchedAtOnce parts at a time, until one fails.
 func eachPart(ctx context.Context, parts [][]int, do func(context.Context, []int) error) error {
-	if len(parts) == 1 { // growing the stack of a new goroutine would be a tenth of a small query
+	if len(parts) == 1 { // growing the stack of a new goroutine would take a tenth of a small query's time
 		return do(ctx, parts[0])
 	}
 
@@ -293,12 +296,12 @@ func inParallel(owners [][]int, w window) (parts [][]int) {
 	return parts
 }
 
-// label notes what the series of a selector lack, and returns those with samples.
+// label records the gaps of a selector's series, and returns those with samples, with their labels set.
 func (s *source) label(all []*series, found []variable, w window, at posrange.Pos) []*series {
 	kept := all[:0]
 	for i, one := range all {
 		gaps := s.markBrief(one.gaps, w.from, w.until)
-		s.lacks.noteMember(found[i], member{gaps: gaps, failure: one.failure, sameTime: one.sameTime, empty: one.empty()})
+		s.shortfall.noteMember(found[i], member{gaps: gaps, failure: one.failure, sameTime: one.sameTime, empty: one.empty()})
 		if !one.empty() {
 			one.metric = found[i].labels()
 			if kept = append(kept, one); found[i].Unit != "" {
@@ -306,11 +309,11 @@ func (s *source) label(all []*series, found []variable, w window, at posrange.Po
 			}
 		}
 	}
-	s.lacks.endSelector()
+	s.shortfall.endSelector()
 	return kept
 }
 
-// byOwner groups the indexes of variables.
+// byOwner groups the indexes of variables by their owners.
 func byOwner(found []variable) (parts [][]int) {
 	numbers := map[model.NodeID]int{}
 	n := 0

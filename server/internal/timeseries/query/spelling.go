@@ -27,8 +27,8 @@ func listedNames(m *labels.Matcher) []string {
 	return nil
 }
 
-// aliasOf returns the name by which a selector finds a pushed metric, if that is not the one under
-// which it is listed: it lacks the unit, or has dots. Patterns never match a name with dots.
+// aliasOf returns the name by which a selector finds a pushed metric, if that is not the name under which
+// the metric is listed. An alias lacks the unit, or has dots. Patterns never match a name with dots.
 func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 	if schema.Kind != archive.KindReceived || s.mode == asVariables {
 		return ""
@@ -40,19 +40,19 @@ func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 		}
 	}
 
-	takesPlain := !s.named && !s.listsNames && plain != listed
+	takesPlain := !s.hasExactNames && !s.listsNames && plain != listed
 	if takesPlain && matchAll(s.name, plain) && !s.excludes(listed) {
 		return plain
 	}
 	return ""
 }
 
-// noteOwnName finds the names that a symbol in ASCII has become. Such a name does not also select the
-// metrics whose variables merely have it: __value means Home Assistant's %, and not its € as well. A
-// query that mentions a built-in label still finds those variables. Other names with underscores keep
-// selecting all metrics that share them, because older queries rely on that.
+// noteOwnName records the metric names that came from an ASCII symbol, such as __value for Home Assistant's
+// "%". Such a name selects only that metric, and not others whose variables merely have the same name,
+// such as the one for "€". A query that mentions a built-in label still finds those variables. Other names
+// with underscores keep selecting all metrics that share them, because older queries rely on that.
 func (s *selector) noteOwnName(found []variable, sees func(*variable) bool) {
-	if s.aware || !s.named {
+	if s.mentionsBuiltIn || !s.hasExactNames {
 		return
 	}
 	for i := range found {
@@ -73,7 +73,7 @@ func beginsWithSymbol(name string) bool {
 // learnOwnNames applies noteOwnName to the series that the selector's labels rule out, so that a further
 // matcher never adds a series.
 func (e *Engine) learnOwnNames(who access.Principal, s *selector) {
-	if s.aware || len(s.tags) == 0 || !slices.ContainsFunc(slices.Collect(maps.Keys(s.listed)), beginsWithSymbol) {
+	if s.mentionsBuiltIn || len(s.tags) == 0 || !slices.ContainsFunc(slices.Collect(maps.Keys(s.listed)), beginsWithSymbol) {
 		return
 	}
 	byName := selectorOf(s.name)
@@ -99,8 +99,8 @@ func (s Selectors) FindByPlainPattern(in *Input) bool {
 	return in.plain && !slices.ContainsFunc(s, func(matchers []*labels.Matcher) bool { return slices.ContainsFunc(matchers, namesIt) })
 }
 
-// excludes reports whether a negative matcher rules out a name. The series must then not come back
-// under its other one.
+// excludes reports whether a negative matcher rules out a name. The series must then not match under its
+// other name either.
 func (s *selector) excludes(name string) bool {
 	return slices.ContainsFunc(s.name, func(m *labels.Matcher) bool {
 		negative := m.Type == labels.MatchNotEqual || m.Type == labels.MatchNotRegexp
@@ -124,8 +124,8 @@ func (s *selector) respell(kind string, own map[string]string) map[string]string
 
 func isScopeLabel(name, _ string) bool { return strings.HasPrefix(name, scopePrefix) }
 
-// hideScopes drops the scope labels that a receiver has added if they would only keep the operands of
-// a / b from matching. They stay if the query mentions one, or if nothing else tells two series apart.
+// hideScopes drops the scope labels that a receiver has added, if they would only keep the operands of
+// a / b from matching. They stay if the query mentions one, or if nothing else distinguishes two series.
 func (n *naming) hideScopes(selected [][]variable) {
 	if !n.matchesAll {
 		return

@@ -34,7 +34,7 @@ type activeTarget struct {
 	Source             string            `json:"banyanSource"`
 }
 
-// targets lists the own and mounted targets whose series up the caller may view.
+// targets lists the own and mounted targets whose "up" series the caller may view.
 func (e *Engine) targets(ctx context.Context, r *http.Request, out *envelope) error {
 	state := strings.ToLower(cmp.Or(r.Form.Get("state"), "any"))
 	if !slices.Contains([]string{"any", "active", "dropped"}, state) {
@@ -68,8 +68,9 @@ func (e *Engine) targets(ctx context.Context, r *http.Request, out *envelope) er
 	})
 }
 
-// variablesOf returns the series of a name in contexts of a kind, and stops just beyond MaxSeries. The kind
-// is no matcher, since a target may have such a label. Mentioning job finds up without prometheus_names too.
+// variablesOf returns the series of a name in contexts of a kind, and stops just beyond MaxSeries. It does
+// not use a matcher for the kind, since a target may have an own label of that name. It mentions job, so
+// that "up" is found even without prometheus_names.
 func (l *listing) variablesOf(kind, name string) []variable {
 	matchers := []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, labelName, name), labels.MustNewMatcher(labels.MatchRegexp, labelJob, anything)}
 	found := &selection{}
@@ -110,7 +111,7 @@ func (l *listing) activeTarget(v *variable) activeTarget {
 // poolOf returns the job of a list of targets before relabeling, or "" for any other context.
 func (l *listing) poolOf(list model.Path) string {
 	job := l.visible(list, labelJob).Value
-	if c, there := l.engine.cfg.Tree.Lookup(list); !there || c.Schema.Kind != kindTargetList || job.IsNone() {
+	if c, exists := l.engine.cfg.Tree.Lookup(list); !exists || c.Schema.Kind != kindTargetList || job.IsNone() {
 		return ""
 	}
 	return cmp.Or(job.Text(), list.Base())
@@ -125,8 +126,8 @@ func (l *listing) durationText(device model.Path, setting string) string {
 
 // visible returns a setting or a variable, or no value if the caller may not view it.
 func (l *listing) visible(path model.Path, name string) model.Sample {
-	c, there := l.engine.cfg.Tree.Lookup(path)
-	if !there {
+	c, exists := l.engine.cfg.Tree.Lookup(path)
+	if !exists {
 		return model.Sample{}
 	}
 

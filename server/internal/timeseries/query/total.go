@@ -6,7 +6,7 @@ import "math"
 type total struct {
 	counts []uint32
 	values []float64
-	errors []float64 // what rounding has taken from the sums in values (Neumaier's summation)
+	errors []float64 // the rounding errors of the sums in values (Neumaier's summation)
 }
 
 func (t *total) grow(steps int) {
@@ -17,7 +17,7 @@ func (t *total) grow(steps int) {
 	}
 }
 
-// add includes the aggregate of so many series. As in Prometheus, min and max prefer a number to NaN.
+// add includes v, the aggregate of count series. As in Prometheus, min and max prefer a number to NaN.
 func (t *total) add(operation string, step int, count uint32, v float64) {
 	old := t.values[step]
 	switch t.counts[step] += count; {

@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser/posrange"
 )
 
-// Trace is Instant for a query that gives numbers, and also says which series of the result lack
-// which inputs. recorded is what the recording rules lack that the query may read.
+// Trace is Instant for a query that gives numbers, and also says which series of the result lack which
+// inputs. recorded holds the missing inputs of the recording rules that the query may read.
 func (e *Engine) Trace(ctx context.Context, who access.Principal, text string, at time.Time, recorded []lineage.Recorded) (*apiv1.QueryResponse, *lineage.Lacks, error) {
 	routes, err := e.Routes(text)
 	if err != nil {
@@ -22,7 +22,7 @@ func (e *Engine) Trace(ctx context.Context, who access.Principal, text string, a
 	}
 
 	t := &tracer{engine: e, routes: routes, at: at.UnixMilli()}
-	answer, err := e.evaluate(ctx, who, question{text: text, start: at, end: at, step: time.Second, tracer: t})
+	answer, err := e.evaluate(ctx, who, queryRequest{text: text, start: at, end: at, step: time.Second, tracer: t})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -42,8 +42,8 @@ func (e *Engine) Routes(text string) (lineage.Routes, error) {
 	return lineage.RoutesOf(expression), nil
 }
 
-// tracer follows each series that a query lacks to the series of the result that it can affect. Its
-// methods do nothing if it is nil.
+// tracer maps each series that a query lacks to the series of the result that it can affect. Its methods
+// do nothing on a nil tracer.
 type tracer struct {
 	engine  *Engine
 	routes  lineage.Routes

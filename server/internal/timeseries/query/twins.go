@@ -12,11 +12,11 @@ import (
 	"github.com/prometheus/prometheus/promql"
 )
 
-// predecessors has the addresses that a series had before standard_names was switched, by its present one.
+// predecessors maps the current address of a series to those that it had before standard_names was switched.
 type predecessors map[model.Address][]model.Address
 
-// joinTwins takes out of a selection the series that another selected one continues within a time.
-// Otherwise a function over that time would give a result for each.
+// joinTwins removes from a selection the series that another selected one continues within a range, and
+// returns them as its predecessors. Otherwise a function over that range would give a result for each.
 func joinTwins(found []variable, from, until int64) ([]variable, predecessors) {
 	if until-from <= 1 || !slices.ContainsFunc(found, func(v variable) bool { return v.twins != "" }) {
 		return found, nil
@@ -69,19 +69,19 @@ func (p predecessors) of(addresses []model.Address) (all []model.Address) {
 }
 
 // fetchJoined is readFrom that gives each series the samples of its predecessors too.
-func (r *reader) fetchJoined(ctx context.Context, of []model.Address, earlier predecessors, w window, silent bool) ([]series, error) {
-	all, err := r.readFrom(ctx, append(slices.Clip(of), earlier.of(of)...), w, silent)
-	rest := all[len(of):]
+func (r *reader) fetchJoined(ctx context.Context, addresses []model.Address, earlier predecessors, w window, silent bool) ([]series, error) {
+	all, err := r.readFrom(ctx, append(slices.Clip(addresses), earlier.of(addresses)...), w, silent)
+	rest := all[len(addresses):]
 	for i := 0; len(rest) > 0; i++ {
-		for range earlier[of[i]] {
+		for range earlier[addresses[i]] {
 			all[i].absorb(&rest[0])
 			rest = rest[1:]
 		}
 	}
-	return all[:len(of)], err
+	return all[:len(addresses)], err
 }
 
-// absorb adds what was read of a predecessor.
+// absorb merges what was read of a predecessor into the series.
 func (s *series) absorb(other *series) {
 	s.held += other.held
 	s.gaps = append(s.gaps, other.gaps...)
@@ -102,8 +102,8 @@ func (s *series) absorb(other *series) {
 	s.runs = inSequence(runs)
 }
 
-// inSequence sorts runs. They overlap only if the setting was switched twice within one rollup, and
-// then the first stands for that time.
+// inSequence sorts runs, and drops those that overlap an earlier one. That happens only if the setting was
+// switched twice within one rollup.
 func inSequence(runs []run) (kept []run) {
 	slices.SortFunc(runs, func(a, b run) int { return cmp.Compare(a.from, b.from) })
 	for _, r := range runs {
@@ -114,7 +114,7 @@ func inSequence(runs []run) (kept []run) {
 	return kept
 }
 
-// interleave merges two series by time. The end of one does not end the other.
+// interleave merges two series by time. A stale marker in one is dropped while the other has a value.
 func interleave(a, b []promql.FPoint) []promql.FPoint {
 	merged := make([]promql.FPoint, 0, len(a)+len(b))
 	var aHolds, bHolds bool

@@ -16,8 +16,8 @@ const maxUnitWarnings = 10
 type measure struct {
 	metric labels.Labels
 	unit   string
-	// scale is what was done to the values. Units are compared only where that is the same, so that
-	// a user can convert by hand: kilowatts * 1000 + watts.
+	// scale records the arithmetic applied to the values. Units are compared only where it is the same, so
+	// that a user can convert by hand: kilowatts * 1000 + watts.
 	scale string
 }
 
@@ -34,7 +34,7 @@ func mixedUnits(expression parser.Expr, selected map[posrange.Pos][]measure) []s
 		for i := range list {
 			if unit != "" && list[i].unit != unit {
 				c := &unitCheck{selected: selected}
-				c.of(expression)
+				c.measuresOf(expression)
 				return c.warnings
 			}
 			unit = list[i].unit
@@ -43,18 +43,19 @@ func mixedUnits(expression parser.Expr, selected map[posrange.Pos][]measure) []s
 	return nil
 }
 
-func (c *unitCheck) of(expression parser.Expr) []measure {
+// measuresOf returns the units of the series that an expression gives, and warns where it mixes them.
+func (c *unitCheck) measuresOf(expression parser.Expr) []measure {
 	switch e := expression.(type) {
 	case *parser.VectorSelector:
 		return slices.Clone(c.selected[e.PosRange.Start])
 	case *parser.MatrixSelector:
-		return c.of(e.VectorSelector)
+		return c.measuresOf(e.VectorSelector)
 	case *parser.SubqueryExpr:
-		return c.of(e.Expr)
+		return c.measuresOf(e.Expr)
 	case *parser.ParenExpr:
-		return c.of(e.Expr)
+		return c.measuresOf(e.Expr)
 	case *parser.UnaryExpr:
-		return c.of(e.Expr)
+		return c.measuresOf(e.Expr)
 	case *parser.Call:
 		return c.ofCall(e)
 	case *parser.AggregateExpr:
@@ -74,7 +75,7 @@ func scaled(list []measure, by string) []measure {
 
 func (c *unitCheck) ofCall(e *parser.Call) (list []measure) {
 	for _, argument := range e.Args {
-		if found := c.of(argument); argument.Type() != parser.ValueTypeScalar {
+		if found := c.measuresOf(argument); argument.Type() != parser.ValueTypeScalar {
 			list = append(list, found...)
 		}
 	}
@@ -106,7 +107,7 @@ func grouped(metric labels.Labels, names []string, without bool) labels.Labels {
 }
 
 func (c *unitCheck) ofAggregation(e *parser.AggregateExpr) []measure {
-	list := c.of(e.Expr)
+	list := c.measuresOf(e.Expr)
 	if e.Op == parser.COUNT || e.Op == parser.GROUP || e.Op == parser.COUNT_VALUES {
 		return nil
 	}
@@ -127,7 +128,7 @@ func regrouped(list []measure, names []string, without bool) []measure {
 }
 
 func (c *unitCheck) ofOperation(e *parser.BinaryExpr) []measure {
-	left, right := c.of(e.LHS), c.of(e.RHS)
+	left, right := c.measuresOf(e.LHS), c.measuresOf(e.RHS)
 	name, compares := "the operator "+e.Op.String(), e.Op.IsComparisonOperator()
 	additive := compares || e.Op == parser.ADD || e.Op == parser.SUB
 	number := e.RHS
@@ -139,7 +140,7 @@ func (c *unitCheck) ofOperation(e *parser.BinaryExpr) []measure {
 		return append(left, right...)
 	case e.Op.IsSetOperator():
 		return left
-	case withNumber && compares && number.String() != "0": // one limit for all of them
+	case withNumber && compares && number.String() != "0": // one threshold for all series
 		all := regrouped(slices.Concat(left, right), nil, false)
 		c.compare(name, all, all)
 	case withNumber && additive && len(right) > 0:

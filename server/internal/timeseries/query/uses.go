@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/prometheus/storage"
 )
 
-// use is how a query uses a selector.
-type use struct {
+// selectorUse describes how a query uses a selector.
+type selectorUse struct {
 	selector *parser.VectorSelector
-	// matrix and call are the range around it and the function of that, if there are any.
+	// matrix is the range around the selector, and call is the function around that. Either may be nil.
 	matrix *parser.MatrixSelector
 	call   *parser.Call
 
@@ -23,8 +23,8 @@ type use struct {
 }
 
 // usesOf returns the selectors of a query by their first matchers, which is all that Select is given.
-func usesOf(prepared promql.Query) map[*labels.Matcher]*use {
-	all := map[*labels.Matcher]*use{}
+func usesOf(prepared promql.Query) map[*labels.Matcher]*selectorUse {
+	all := map[*labels.Matcher]*selectorUse{}
 	statement, is := prepared.Statement().(*parser.EvalStmt)
 	if !is {
 		return all
@@ -35,7 +35,7 @@ func usesOf(prepared promql.Query) map[*labels.Matcher]*use {
 		if !is {
 			return nil
 		}
-		u := &use{selector: selector, start: statement.Start.UnixMilli(), inSubquery: slices.ContainsFunc(above, isSubquery)}
+		u := &selectorUse{selector: selector, start: statement.Start.UnixMilli(), inSubquery: slices.ContainsFunc(above, isSubquery)}
 		if n := len(above); n >= 2 {
 			u.matrix, _ = above[n-1].(*parser.MatrixSelector)
 			u.call, _ = above[n-2].(*parser.Call)
@@ -52,8 +52,8 @@ func isSubquery(node parser.Node) bool {
 }
 
 // steps returns the times at which the engine looks at the selector's series.
-func (u *use) steps(hints *storage.SelectHints) steps.Grid {
-	if u.selector.Timestamp != nil || hints.Step <= 0 || hints.Step > lastTime { // it looks once
+func (u *selectorUse) steps(hints *storage.SelectHints) steps.Grid {
+	if u.selector.Timestamp != nil || hints.Step <= 0 || hints.Step > lastTime { // it is evaluated only once
 		return steps.Grid{}
 	}
 

@@ -53,7 +53,7 @@ func troubledPoints(r *rand.Rand) (points []archive.Point) {
 type paged struct {
 	querier
 	points []archive.Point
-	uses   map[*labels.Matcher]*use
+	uses   map[*labels.Matcher]*selectorUse
 	thins  *rand.Rand
 
 	gaps []gap
@@ -95,7 +95,7 @@ func TestThinnedSamplesGiveTheSameValuesAndGaps(t *testing.T) {
 	for range 40 {
 		points := troubledPoints(r)
 		for _, form := range forms {
-			q := question{text: strings.ReplaceAll(form, "R", fmt.Sprint(2+r.IntN(20), "s")), step: time.Duration(5000+r.IntN(100_000)) * time.Millisecond}
+			q := queryRequest{text: strings.ReplaceAll(form, "R", fmt.Sprint(2+r.IntN(20), "s")), step: time.Duration(5000+r.IntN(100_000)) * time.Millisecond}
 			q.start = time.UnixMilli(points[r.IntN(900)].Time + int64(r.IntN(3)-1))
 			q.end = q.start.Add(time.Duration(r.IntN(1500)) * time.Second)
 

@@ -18,15 +18,15 @@ import (
 // weighedAtOnce is how many calls of a Weigher run at a time.
 const weighedAtOnce = 8
 
-// Weigher returns a variable's means weighted by time over ranges of one length, by the ends of
-// those that have one. Ends are ascending Unix milliseconds. It notes by itself what the means lack.
+// Weigher returns a variable's time-weighted means over ranges of one length, keyed by the end of each range
+// that has a mean. ends are ascending Unix milliseconds. It keeps track of missing data by itself.
 type Weigher func(ctx context.Context, of model.Address, ends []int64, length time.Duration) (map[int64]float64, error)
 
 // InstantWeighted is like Instant, but takes each avg_over_time of a range selector from weigh. A
 // selector of scraped or pushed metrics alone, whose samples come at even intervals, is left to PromQL.
 // If such a mean is the whole query, its series keep their names.
 func (e *Engine) InstantWeighted(ctx context.Context, who access.Principal, text string, at time.Time, weigh Weigher) (*apiv1.QueryResponse, error) {
-	return e.evaluate(ctx, who, question{text: text, end: at, weigh: weigh})
+	return e.evaluate(ctx, who, queryRequest{text: text, end: at, weigh: weigh})
 }
 
 // PerSeries reports whether each series of a query's result depends on one selected series only.
@@ -41,10 +41,10 @@ type weightedRange struct {
 	step           time.Duration // of the nearest subquery around it
 }
 
-// planMeans shrinks the ranges to weigh to a millisecond. readMeans then puts a single sample into
-// each, the mean, and the engine does the rest.
+// planMeans shrinks the ranges of time-weighted means to a millisecond. readMeans then puts a single sample
+// into each range, the mean, and the engine does the rest.
 func (s *source) planMeans(root parser.Expr) {
-	if s.question.weigh == nil {
+	if s.request.weigh == nil {
 		return
 	}
 
@@ -65,14 +65,14 @@ func (s *source) planMeans(root parser.Expr) {
 
 		s.weighted[selector.PosRange.Start] = &weightedRange{matrix.Range, selector.OriginalOffset, stepWithin(above)}
 		matrix.Range = time.Millisecond
-		if len(above) == 0 { // so that it can have several variables of one context
+		if len(above) == 0 { // this keeps the names, so several variables of one context stay distinct
 			call.Func = parser.Functions["last_over_time"]
 		}
 		return nil
 	})
 }
 
-// rangeSelector returns nil for a subquery.
+// rangeSelector returns the range selector that an argument consists of, or nil for a subquery.
 func rangeSelector(argument parser.Node) *parser.MatrixSelector {
 	switch e := argument.(type) {
 	case *parser.MatrixSelector:
@@ -97,8 +97,8 @@ func stepWithin(above []parser.Node) time.Duration {
 
 func (s *source) selectsOnlyMetrics(selector *parser.VectorSelector) bool {
 	only := true
-	for _, one := range s.engine.selectorsOf(slices.Concat(selector.LabelMatchers, s.mentions)) {
-		some := s.engine.eachLive(s.who, one, func(v *variable) bool {
+	for _, sel := range s.engine.selectorsOf(slices.Concat(selector.LabelMatchers, s.mentions)) {
+		some := s.engine.eachLive(s.who, sel, func(v *variable) bool {
 			only = only && v.metric != nil
 			return only
 		})
@@ -109,7 +109,7 @@ func (s *source) selectsOnlyMetrics(selector *parser.VectorSelector) bool {
 	return false
 }
 
-// reach is how many milliseconds before its window a selector reads. It is 0 for nil.
+// reach returns how many milliseconds before its window a selector reads. It is 0 for nil.
 func (r *weightedRange) reach() int64 {
 	if r == nil {
 		return 0
@@ -145,7 +145,7 @@ func (p *pending) readMeans(ctx context.Context, r *weightedRange) ([]*series, e
 	for i, v := range p.found {
 		all[i] = &series{metric: v.labels()}
 		group.Go(func() error {
-			means, err := s.question.weigh(ctx, v.address(), ends, r.length)
+			means, err := s.request.weigh(ctx, v.address(), ends, r.length)
 			for _, end := range ends {
 				if mean, known := means[end]; known {
 					all[i].floats = append(all[i].floats, promql.FPoint{T: end, F: mean})

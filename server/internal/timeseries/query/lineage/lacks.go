@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// Kind says why an input is lacking.
+// Kind says why an input is missing.
 type Kind uint8
 
 // The kinds, from the one that says most about an outage to the one that says least.
@@ -18,14 +18,14 @@ const (
 	Failed                 // it has no good value now, as when its device is down, but has not ended
 )
 
-// Lack is an input that a result had to do without.
+// Lack is an input that was missing from the computation of a result.
 type Lack struct {
 	Kind   Kind
 	Reason string     // of a Gap
 	Path   model.Path // the input's context; the root if the caller may not know it
 	// Absence is set if the result is there because the input is not, as with absent().
 	Absence bool
-	// OnlyAdds is set if, besides, the lack cannot be why the series is not in the result.
+	// OnlyAdds is set if, in addition, the missing input cannot be the reason that a series is not in the result.
 	OnlyAdds bool
 }
 
@@ -40,7 +40,7 @@ type Lacks struct {
 	kinds  [Failed + 1]bool
 }
 
-// shape indexes the patterns that know the same labels by their values.
+// shape holds the patterns that know the same set of labels, indexed by the values of those.
 type shape struct {
 	names   []string
 	entries map[string][]entry
@@ -83,15 +83,15 @@ func (l *Lacks) AddInput(r *Route, input Pattern, lack Lack) {
 	l.Add(r.follow(input), lack)
 }
 
-// AddUnknown is AddInput for series that were never stored, and of which only some labels are known.
-// They matter only where series are mixed: elsewhere the pattern would blame their stored siblings.
+// AddUnknown is AddInput for series that were never stored, and of which only some labels are known. They
+// matter only where series are mixed. Elsewhere the pattern would wrongly match their stored siblings.
 func (l *Lacks) AddUnknown(r *Route, inputs Pattern, lack Lack) {
 	if r == nil || r.mixes {
 		l.AddInput(r, inputs, lack)
 	}
 }
 
-// compare puts the lack first that says most. It does not depend on the order in which nodes answer.
+// compare orders the most informative lack first. The order does not depend on which node answers first.
 func compare(a, b Lack) int {
 	if a.Kind != b.Kind {
 		return int(a.Kind) - int(b.Kind)
@@ -163,8 +163,8 @@ type Recorded struct {
 	Visible func(model.Path) bool
 }
 
-// Inherit adds what a query lacks because the recorded series that it selects do. That includes
-// series which were never recorded, and so have no history that could say it.
+// Inherit adds the inputs that a query lacks because the recorded series that it selects lack them. That
+// includes series that were never recorded, and so have no history that could show it.
 func (l *Lacks) Inherit(routes Routes, from Recorded) {
 	for e := range from.Lacks.all() {
 		e.pattern = e.pattern.open() // a query may add Banyan's labels

@@ -11,7 +11,7 @@ import (
 
 const (
 	labelName = "__name__"
-	// unknown stands for any value of a label. It is not UTF-8, so no series has it.
+	// unknown stands for any value of a label. It is not valid UTF-8, so no series has it.
 	unknown = "\xff"
 )
 
@@ -65,12 +65,14 @@ func (p Pattern) labelled(labels map[string]string) Pattern {
 	return p
 }
 
+// value returns the value of a label, if the pattern determines it.
 func (p Pattern) value(name string) (value string, known bool) {
 	value, listed := p.labels[name]
 	determined := listed || p.complete
 	return value, name != labelName && value != unknown && determined
 }
 
+// open returns the pattern with other labels allowed.
 func (p Pattern) open() Pattern { return Pattern{p.labels, false} }
 
 // with gives labels a value, which may be unknown. The empty value removes them.

@@ -9,18 +9,18 @@ import (
 	"github.com/prometheus/prometheus/promql/parser/posrange"
 )
 
-// Route is the way from one selector to the result of its query.
+// Route is the chain of operators from one selector to the result of its query.
 type Route struct {
 	steps    []step // from the selector outwards
 	matchers []*labels.Matcher
 	absences int // calls of absent() on the way
-	// Whether an operator mixes its operand with other series: before the first of those, and after.
+	// Whether an operator mixes its operand with other series: before the first absent(), and after it.
 	mixes, mixesAbsence bool
 	// monotone is set if all operators on the way satisfy keepsDirection.
 	monotone bool
 }
 
-// step gives the series that an operator can change, for those of one operand that may differ.
+// step maps a pattern of affected series in an operand to the affected series in the operator's result.
 type step func(Pattern) Pattern
 
 // Routes has the route of each selector of a query, by the selector's position in the text.
@@ -67,8 +67,8 @@ func (r *Route) maySelect(metric string, p Pattern) bool {
 	})
 }
 
-// showsAbsence reports whether the result has a series for the very reason that an input is lacking.
-// already says that the same goes for the selected series.
+// showsAbsence reports whether the result has a series precisely because an input is missing. already says
+// that the same is true of the selected series.
 func (r *Route) showsAbsence(already bool) bool {
 	if already {
 		return r.absences == 0 && !r.mixes
@@ -106,8 +106,8 @@ func isAbsent(call *parser.Call) bool {
 	return call.Func.Name == "absent" || call.Func.Name == "absent_over_time"
 }
 
-// keepsDirection reports whether less data can only make absent() give more series, in spite of an
-// operator inside it or around it.
+// keepsDirection reports whether an operator preserves the property that less data can only make absent()
+// give more series. around says whether the operator encloses the absent(), or is inside it.
 func keepsDirection(operator parser.Expr, around bool) bool {
 	switch e := operator.(type) {
 	case *parser.ParenExpr, *parser.MatrixSelector:
@@ -124,7 +124,7 @@ func keepsDirection(operator parser.Expr, around bool) bool {
 	return false
 }
 
-// mixes reports whether an operator can give a series for another reason than that an operand has it.
+// mixes reports whether an operator can produce a series for another reason than that the operand has it.
 func mixes(operator, operand parser.Expr) bool {
 	switch e := operator.(type) {
 	case *parser.AggregateExpr:
@@ -179,7 +179,7 @@ func binaryStep(e *parser.BinaryExpr, left bool) step {
 
 	matched := func(p Pattern) Pattern { return p.peers(m.MatchingLabels, !m.On) }
 	switch {
-	case e.Op == parser.LOR && left: // the right side stands in for what the left lacks
+	case e.Op == parser.LOR && left: // the right side fills in for what the left lacks
 		return matched
 	case e.Op == parser.LOR, e.Op.IsSetOperator() && left:
 		return nil
@@ -187,7 +187,7 @@ func binaryStep(e *parser.BinaryExpr, left bool) step {
 		return matched
 	case m.Card == parser.CardOneToOne:
 		return func(p Pattern) Pattern { return p.group(m.MatchingLabels, !m.On) }
-	case left == (m.Card == parser.CardManyToOne): // the side of the many
+	case left == (m.Card == parser.CardManyToOne): // the "many" side
 		return func(p Pattern) Pattern { return p.with(unknown, m.Include...) }
 	}
 	return func(p Pattern) Pattern { return matched(p).with(unknown, m.Include...) }

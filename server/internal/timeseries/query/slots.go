@@ -7,7 +7,7 @@ import (
 	"banyan/server/internal/core/isolation"
 )
 
-// class is who a query runs for. Each class has places of its own, so that none can hold up another.
+// class says for whom a query runs. Each class has its own concurrency slots, so none can hold up another.
 type class int
 
 const (
@@ -18,10 +18,10 @@ const (
 	classes
 )
 
-// places has an element for each running query. Others wait, and that counts against their time.
-type places [classes]chan struct{}
+// slots has a semaphore for each class. Queries wait for a slot, and that counts against their timeout.
+type slots [classes]chan struct{}
 
-func newPlaces() (p places) {
+func newSlots() (p slots) {
 	for c, n := range [classes]int{forUser: 4, forRule: 4, forTenantRule: 2, forConsumer: 4} {
 		p[c] = make(chan struct{}, n)
 	}
@@ -33,7 +33,7 @@ type (
 	existingKey struct{}
 )
 
-// ForRule returns a context in which queries take the places that are reserved for alerts and
+// ForRule returns a context in which queries use the concurrency slots that are reserved for alerts and
 // models. at is the path of the alert or model.
 func (e *Engine) ForRule(ctx context.Context, at model.Path) context.Context {
 	if _, inside := isolation.Above(e.cfg.Tree, at); inside {
@@ -42,15 +42,15 @@ func (e *Engine) ForRule(ctx context.Context, at model.Path) context.Context {
 	return context.WithValue(ctx, classKey{}, forRule)
 }
 
-// ForAlert is ForRule, and selects only variables that still exist: the alert about one that is
-// removed is withdrawn, and must not be raised again by its history. Gaps may be ReasonBrief.
+// ForAlert is ForRule, and selects only variables that still exist. The alert about a removed variable is
+// withdrawn, and its history must not raise it again. Gaps may have ReasonBrief.
 func (e *Engine) ForAlert(ctx context.Context, at model.Path) context.Context {
 	return context.WithValue(e.ForRule(ctx, at), existingKey{}, true)
 }
 
-// admit waits for a place.
+// admit waits for a slot.
 func (e *Engine) admit(ctx context.Context) (leave func(), err error) {
-	from := e.places[classOf(ctx)]
+	from := e.slots[classOf(ctx)]
 	select {
 	case from <- struct{}{}:
 		return func() { <-from }, nil
