@@ -13,7 +13,7 @@ import (
 	"banyan/tree"
 )
 
-// Correlation is the event processors and rules of a node.
+// Correlation holds the event processors and rules of a node.
 type Correlation struct {
 	Config
 	processors *processors
@@ -37,7 +37,7 @@ type Coverage interface {
 	Tells(link string) func(*model.KeptEvent) bool
 }
 
-// New makes the module, and puts the processors in front of the event log.
+// New returns the module, and installs the processors in front of the event log.
 func New(cfg Config) *Correlation {
 	n := &Correlation{Config: cfg}
 	n.processors = &processors{
@@ -48,13 +48,13 @@ func New(cfg Config) *Correlation {
 	return n
 }
 
-// NewRuleRunner makes a runner that has read nothing yet.
+// NewRuleRunner returns a runner that has read nothing yet.
 func (n *Correlation) NewRuleRunner() *RuleRunner {
 	cfg, began := &n.Config, time.Now()
 	return &RuleRunner{
 		Engine: rules.Engine{Clock: func() time.Duration { return time.Since(began) }},
 		logs:   cfg.Logs.All, tree: cfg.Tree, node: cfg.ID, File: cfg.Dir + "/rules.state", Now: cfg.Now, log: cfg.Log.Named("rules"),
-		wake: make(chan struct{}, 1), passed: make(chan latePass, 1),
+		wake: make(chan struct{}, 1), reviewDone: make(chan lateReview, 1),
 		absent: cfg.Coverage.Absent, awaited: eventlog.NewAwaited(cfg.Env), Away: rules.Away{Until: model.TimeOf(cfg.Started)},
 	}
 }
@@ -74,7 +74,7 @@ func (n *Correlation) Module() controller.Module {
 			n.rules.observe(changed, removed)
 		},
 		Start: func(context.Context) error {
-			n.processors.resolve() // before the first event comes in
+			n.processors.reload() // before the first event arrives
 			return nil
 		},
 		Tasks: []controller.Task{{Name: "processors", Run: n.processors.Run}, {Name: "rules", Run: n.rules.Run}},

@@ -29,8 +29,8 @@ type processors struct {
 	wake  chan struct{} // capacity 1
 	names *hostNames
 
-	chain atomic.Pointer[processing.Chain] // nil for none
-	set   []*processorState                // used only by Run
+	chain  atomic.Pointer[processing.Chain] // nil for none
+	states []*processorState                // used only by Run
 }
 
 // processorState is a processor's current settings and state.
@@ -41,24 +41,24 @@ type processorState struct {
 	ready    *processing.Ready // nil if disabled, failed or stopped
 	state    string
 	detail   string
-	pace     pace
-	figures  figures
+	usage    cpuUsage
+	stats    publishedStats
 
-	applied, unread int64 // counters as of when it was last active
+	applied, unread int64 // matched events and parse failures, as of when it was last active
 }
 
 // process applies the processors to a context's events, and returns those to store.
-func (p *processors) process(of model.ContextID, happened []model.Event) []model.Event {
+func (p *processors) process(id model.ContextID, events []model.Event) []model.Event {
 	chain := p.chain.Load()
 	if chain == nil {
-		return happened
+		return events
 	}
 	at := processing.Place{Node: p.node, Now: model.TimeOf(p.now())}
-	if all := p.tree.ByID(of); len(all) > 0 {
+	if all := p.tree.ByID(id); len(all) > 0 {
 		at.Path = all[0].String()
 	}
-	kept := make([]model.Event, 0, len(happened)) // a copy, because the caller may retry with the same events
-	for _, e := range happened {
+	kept := make([]model.Event, 0, len(events)) // a copy, because the caller may retry with the same events
+	for _, e := range events {
 		if chain.Process(&e, at) {
 			kept = append(kept, e)
 		}
@@ -76,98 +76,99 @@ func (p *processors) observe(changed []tree.Context, removed []tree.Tombstone) {
 
 // Run keeps the processors up to date until ctx ends.
 func (p *processors) Run(ctx context.Context) error {
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	asking.Go(func() { p.names.Run(ctx) })
-	ticker, again := time.NewTicker(rulesTick), time.NewTicker(lookUpAgain)
+	var lookups sync.WaitGroup
+	defer lookups.Wait()
+	lookups.Go(func() { p.names.Run(ctx) })
+	ticker, refresh := time.NewTicker(rulesTick), time.NewTicker(tableRefreshInterval)
 	defer ticker.Stop()
-	defer again.Stop()
+	defer refresh.Stop()
 	for {
 		select {
 		case <-p.wake:
-			p.resolve()
-		case <-again.C:
-			p.lookUp()
+			p.reload()
+		case <-refresh.C:
+			p.refreshTables()
 		case <-ticker.C:
-			p.look()
+			p.checkAndPublish()
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// resolve reloads the processors from the tree. Unchanged ones keep their state.
-func (p *processors) resolve() {
+// reload reloads the processors from the tree. Unchanged ones keep their state.
+func (p *processors) reload() {
 	before := map[model.ContextID]*processorState{}
-	for _, now := range p.set {
-		before[now.id] = now
+	for _, proc := range p.states {
+		before[proc.id] = proc
 	}
-	p.set = nil
+	p.states = nil
 	contexts, _ := p.tree.Snapshot(controller.RulesPath) // not Walk, whose callback must not call the tree
 	for i := range contexts {
 		c := &contexts[i]
 		if !controller.Own(c) || c.Schema.Kind != KindProcessor {
 			continue
 		}
-		now := before[c.ID]
-		if now == nil || !reflect.DeepEqual(now.settings, c.Settings) {
-			now = &processorState{id: c.ID, settings: c.Settings, state: RuleActive}
-			p.make(now, c)
+		proc := before[c.ID]
+		if proc == nil || !reflect.DeepEqual(proc.settings, c.Settings) {
+			proc = &processorState{id: c.ID, settings: c.Settings, state: RuleActive}
+			p.compile(proc, c)
 		}
-		now.path = c.Path.String()
-		p.set = append(p.set, now)
+		proc.path = c.Path.String()
+		p.states = append(p.states, proc)
 	}
-	slices.SortFunc(p.set, func(a, b *processorState) int { return strings.Compare(a.path, b.path) })
-	p.link()
-	p.look()
+	slices.SortFunc(p.states, func(a, b *processorState) int { return strings.Compare(a.path, b.path) })
+	p.buildChain()
+	p.checkAndPublish()
 }
 
-func (p *processors) make(now *processorState, c *tree.Context) {
+// compile prepares a processor from its settings, or marks it as disabled or failed.
+func (p *processors) compile(proc *processorState, c *tree.Context) {
 	if !c.SettingNamed(auth.SettingEnabled).Bool() {
-		now.state = ruleDisabled
+		proc.state = ruleDisabled
 		return
 	}
-	made, err := processorOf(p.tree, c.SettingNamed)
+	spec, err := processorOf(p.tree, c.SettingNamed)
 	if err == nil {
-		now.ready, err = processing.New(made, p.names.of)
+		proc.ready, err = processing.New(spec, p.names.nameOf)
 	}
 	if err != nil { // for example, settings that another version accepted
-		now.state, now.detail, now.ready = ruleFailed, err.Error(), nil
+		proc.state, proc.detail, proc.ready = ruleFailed, err.Error(), nil
 	}
 }
 
-// lookUpAgain is how often the tables of contexts are refreshed. They are polled because mounted
-// contexts change without a commit.
-const lookUpAgain = 10 * time.Second
+// tableRefreshInterval is how often the tables of contexts are refreshed. They are polled because
+// mounted contexts change without a commit.
+const tableRefreshInterval = 10 * time.Second
 
-// lookUp refreshes the tables of the processors that look up contexts.
-func (p *processors) lookUp() {
+// refreshTables refreshes the tables of the processors that look up contexts.
+func (p *processors) refreshTables() {
 	changed := false
-	for _, now := range p.set {
-		c, there := p.tree.Lookup(model.MustPath(now.path))
-		if !there || now.ready == nil || c.SettingNamed(settingWithin).Text() == "" {
+	for _, proc := range p.states {
+		c, exists := p.tree.Lookup(model.MustPath(proc.path))
+		if !exists || proc.ready == nil || c.SettingNamed(settingContexts).Text() == "" {
 			continue
 		}
-		made, err := processorOf(p.tree, c.SettingNamed)
-		if err != nil || reflect.DeepEqual(made.Table, now.ready.Table) {
+		spec, err := processorOf(p.tree, c.SettingNamed)
+		if err != nil || reflect.DeepEqual(spec.Table, proc.ready.Table) {
 			continue
 		}
-		if ready, err := processing.New(made, p.names.of); err == nil {
-			ready.Continue(now.ready)
-			now.ready, changed = ready, true
+		if ready, err := processing.New(spec, p.names.nameOf); err == nil {
+			ready.Continue(proc.ready)
+			proc.ready, changed = ready, true
 		}
 	}
 	if changed {
-		p.link()
+		p.buildChain()
 	}
 }
 
-// link builds the chain from the active processors.
-func (p *processors) link() {
+// buildChain builds the chain from the active processors.
+func (p *processors) buildChain() {
 	var chain processing.Chain
-	for _, now := range p.set {
-		if now.ready != nil {
-			chain = append(chain, now.ready)
+	for _, proc := range p.states {
+		if proc.ready != nil {
+			chain = append(chain, proc.ready)
 		}
 	}
 	if len(chain) == 0 {
@@ -177,20 +178,20 @@ func (p *processors) link() {
 	p.chain.Store(&chain)
 }
 
-// look stops processors that are too slow, and publishes the statistics of all.
-func (p *processors) look() {
-	for _, now := range p.set {
-		if now.ready != nil {
-			now.applied, now.unread = now.ready.Applied.Load(), now.ready.Unread.Load()
-			if why := now.pace.look(uint64(now.ready.Tried.Load()), time.Duration(now.ready.Took.Load())); why != "" {
-				p.log.Warn("a processor was stopped", "processor", now.path, "why", why)
-				now.state, now.detail, now.ready = RuleStopped, why, nil
-				p.link()
+// checkAndPublish stops processors that are too slow, and publishes the statistics of all.
+func (p *processors) checkAndPublish() {
+	for _, proc := range p.states {
+		if proc.ready != nil {
+			proc.applied, proc.unread = proc.ready.Applied.Load(), proc.ready.Unread.Load()
+			if why := proc.usage.check(uint64(proc.ready.Tried.Load()), time.Duration(proc.ready.Took.Load())); why != "" {
+				p.log.Warn("a processor was stopped", "processor", proc.path, "why", why)
+				proc.state, proc.detail, proc.ready = RuleStopped, why, nil
+				p.buildChain()
 			}
 		}
-		now.figures.publish(p.tree, now.id, &processorSchema, model.TimeOf(p.now()), []model.Value{
-			variableProcessorState: model.String(now.state), variableProcessorDetail: model.String(now.detail), variableProcessorApplied: model.Int64(now.applied),
-			variableProcessorUnread: model.Int64(now.unread),
+		proc.stats.publish(p.tree, proc.id, &processorSchema, model.TimeOf(p.now()), []model.Value{
+			variableProcessorState: model.String(proc.state), variableProcessorDetail: model.String(proc.detail), variableProcessorApplied: model.Int64(proc.applied),
+			variableProcessorUnread: model.Int64(proc.unread),
 		})
 	}
 }

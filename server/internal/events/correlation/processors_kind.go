@@ -17,12 +17,12 @@ const KindProcessor = "processor"
 
 // Settings of a processor, besides when and pattern.
 const (
-	settingParse  = "parse"
-	settingKey    = "match"
-	settingTable  = "table"
-	settingWithin = "contexts"
-	settingLookUp = "resolve"
-	settingDrop   = "drop"
+	settingParse    = "parse"
+	settingMatch    = "match"
+	settingTable    = "table"
+	settingContexts = "contexts"
+	settingResolve  = "resolve"
+	settingDrop     = "drop"
 )
 
 // Variables of a processor.
@@ -45,10 +45,10 @@ var processorSchema = model.Schema{
 			Description: "For regexp, a regular expression whose named groups become fields, such as (?P<user>\\w+). For grok, a pattern such as %{IP:client} %{INT:bytes:int}."},
 		{Name: auth.SettingFrom, Type: model.TypeString, Right: model.RightAdminister, Description: "The field to parse. Empty means the message."},
 		{Name: settingTable, Type: model.TypeTable, Right: model.RightAdminister, Description: "Lookup table: the first column has the keys, and the others become fields. It can be entered as CSV, up to 1 MiB."},
-		{Name: settingKey, Type: model.TypeString, Right: model.RightAdminister, Description: "The value to look up in `table` or `contexts`: source, name, path, or a field name."},
-		{Name: settingWithin, Type: model.TypeString, Right: model.RightAdminister,
+		{Name: settingMatch, Type: model.TypeString, Right: model.RightAdminister, Description: "The value to look up in `table` or `contexts`: source, name, path, or a field name."},
+		{Name: settingContexts, Type: model.TypeString, Right: model.RightAdminister,
 			Description: "Context patterns, separated by commas, such as /devices/**. The context whose address equals the `match` value is added as the field context, and its label as the field label."},
-		{Name: settingLookUp, Type: model.TypeString, Right: model.RightAdminister,
+		{Name: settingResolve, Type: model.TypeString, Right: model.RightAdminister,
 			Description: "Where to find an IP address: source, or a field name. Its DNS name is added as the field host once it is cached; events do not wait for the lookup."},
 		{Name: search.SettingSource, Type: model.TypeString, Right: model.RightAdminister, Description: "The field whose text becomes the event's source."},
 		{Name: search.SettingSeverity, Type: model.TypeString, Right: model.RightAdminister, Description: "New severity for the event: debug, info, notice, warning, error, critical. Empty leaves it unchanged."},
@@ -66,7 +66,7 @@ var processorSchema = model.Schema{
 func processorOf(in controller.View, setting func(string) model.Value) (p processing.Processor, err error) {
 	p = processing.Processor{
 		When: setting(SettingWhen).Text(), Parse: setting(settingParse).Text(), Pattern: setting(SettingPattern).Text(), From: setting(auth.SettingFrom).Text(),
-		Key: setting(settingKey).Text(), Resolve: setting(settingLookUp).Text(), Source: setting(search.SettingSource).Text(), Drop: setting(settingDrop).Bool(),
+		Key: setting(settingMatch).Text(), Resolve: setting(settingResolve).Text(), Source: setting(search.SettingSource).Text(), Drop: setting(settingDrop).Bool(),
 	}
 	if p.When == "" {
 		return p, &model.Error{Kind: model.KindInvalid, Detail: "a processor needs a condition that selects its events", Remedy: `set when, like when='path == "/devices/syslog"'; true is all`}
@@ -74,7 +74,7 @@ func processorOf(in controller.View, setting func(string) model.Value) (p proces
 	if v := setting(settingTable); !v.IsNone() {
 		p.Table = v.Table()
 	}
-	if patterns := setting(settingWithin).Text(); patterns != "" {
+	if patterns := setting(settingContexts).Text(); patterns != "" {
 		if p.Table != nil {
 			return p, model.Errorf(model.KindInvalid, "a processor looks things up in a table or in contexts, not in both")
 		}
@@ -96,16 +96,16 @@ func (processorControl) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if err := cmp.Or(belowRules(p), checkSight(p)); err != nil {
+	if err := cmp.Or(checkBelowRules(p), checkSeesAllEvents(p)); err != nil {
 		return err
 	}
 	return checkProcessor(p.Tree, p.After)
 }
 
 func checkProcessor(in controller.View, setting func(string) model.Value) error {
-	made, err := processorOf(in, setting)
+	spec, err := processorOf(in, setting)
 	if err == nil {
-		_, err = processing.New(made, nil)
+		_, err = processing.New(spec, nil)
 	}
 	return err
 }

@@ -27,21 +27,21 @@ type knownName struct {
 }
 
 const (
-	maxNames      = 20_000
-	namesAtOnce   = 16
-	lookupTimeout = 5 * time.Second
-	nameFor       = time.Hour
-	namelessFor   = 10 * time.Minute // cache time after a failed or empty lookup
-	maxNameLength = 253              // the DNS limit
-	againAfter    = time.Minute      // retry a lookup that has not finished by then
+	maxNames         = 20_000
+	lookupWorkers    = 16
+	lookupTimeout    = 5 * time.Second
+	nameTTL          = time.Hour
+	negativeTTL      = 10 * time.Minute // cache time after a failed or empty lookup
+	maxNameLength    = 253              // the DNS limit
+	lookupRetryAfter = time.Minute      // retry a lookup that has not finished by then
 )
 
 func newHostNames(now func() time.Time) *hostNames {
-	return &hostNames{lookup: net.DefaultResolver.LookupAddr, now: now, wanted: make(chan string, 16*namesAtOnce), known: map[string]knownName{}}
+	return &hostNames{lookup: net.DefaultResolver.LookupAddr, now: now, wanted: make(chan string, 16*lookupWorkers), known: map[string]knownName{}}
 }
 
-// of returns an address's cached name, and queues a lookup if it is missing or expired.
-func (n *hostNames) of(text string) string {
+// nameOf returns an address's cached name, and queues a lookup if it is missing or expired.
+func (n *hostNames) nameOf(text string) string {
 	address, err := netip.ParseAddr(text)
 	if err != nil || address.Zone() != "" {
 		return ""
@@ -49,8 +49,8 @@ func (n *hostNames) of(text string) string {
 	key, now := address.Unmap().String(), n.now()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	known, there := n.known[key]
-	if there && now.Before(known.until) {
+	known, exists := n.known[key]
+	if exists && now.Before(known.until) {
 		return known.name
 	}
 	select {
@@ -61,7 +61,7 @@ func (n *hostNames) of(text string) string {
 	if len(n.known) >= maxNames {
 		clear(n.known)
 	}
-	n.known[key] = knownName{known.name, now.Add(againAfter)}
+	n.known[key] = knownName{known.name, now.Add(lookupRetryAfter)}
 	return known.name
 }
 
@@ -69,12 +69,12 @@ func (n *hostNames) of(text string) string {
 func (n *hostNames) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	for range namesAtOnce {
+	for range lookupWorkers {
 		work.Go(func() {
 			for {
 				select {
 				case address := <-n.wanted:
-					n.ask(ctx, address)
+					n.resolve(ctx, address)
 				case <-ctx.Done():
 					return
 				}
@@ -83,13 +83,14 @@ func (n *hostNames) Run(ctx context.Context) {
 	}
 }
 
-func (n *hostNames) ask(ctx context.Context, address string) {
+// resolve looks up the name of an address, and caches the result.
+func (n *hostNames) resolve(ctx context.Context, address string) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	found, err := n.lookup(ctx, address)
-	answer := knownName{until: n.now().Add(namelessFor)}
+	answer := knownName{until: n.now().Add(negativeTTL)}
 	if err == nil && len(found) > 0 && len(found[0]) <= maxNameLength+1 {
-		answer = knownName{strings.ToValidUTF8(strings.TrimSuffix(found[0], "."), ""), n.now().Add(nameFor)}
+		answer = knownName{strings.ToValidUTF8(strings.TrimSuffix(found[0], "."), ""), n.now().Add(nameTTL)}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -30,16 +30,16 @@ func TestNamesAreAskedForOnce(t *testing.T) {
 		defer synctest.Wait()
 		defer cancel()
 		for range 3 {
-			if got := n.of("10.0.0.7") + n.of("::ffff:10.0.0.7") + n.of("10.0.0.8") + n.of("gate"); got != "" {
+			if got := n.nameOf("10.0.0.7") + n.nameOf("::ffff:10.0.0.7") + n.nameOf("10.0.0.8") + n.nameOf("gate"); got != "" {
 				t.Errorf("%q is known already", got)
 			}
 		}
 		time.Sleep(2 * time.Second)
-		if got := n.of("10.0.0.7") + " " + n.of("10.0.0.8"); got != "db-1.example " || fmt.Sprint(asked) != "map[10.0.0.7:1 10.0.0.8:1]" {
+		if got := n.nameOf("10.0.0.7") + " " + n.nameOf("10.0.0.8"); got != "db-1.example " || fmt.Sprint(asked) != "map[10.0.0.7:1 10.0.0.8:1]" {
 			t.Errorf("%q, asked were %v", got, asked)
 		}
 		time.Sleep(2 * time.Hour)
-		if got := n.of("10.0.0.7"); got != "db-1.example" {
+		if got := n.nameOf("10.0.0.7"); got != "db-1.example" {
 			t.Errorf("an old name is better than none, and it is %q", got)
 		}
 		time.Sleep(2 * time.Second)

@@ -31,7 +31,7 @@ func addressTable(in controller.View, patterns string) (*model.Table, error) {
 			if c.Label != "" {
 				row[2] = model.String(c.Label)
 			}
-			if other, there := rows[host]; there && (other == nil || other[1] != row[1]) {
+			if other, exists := rows[host]; exists && (other == nil || other[1] != row[1]) {
 				row = nil
 			}
 			rows[host] = row

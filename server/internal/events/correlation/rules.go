@@ -37,34 +37,34 @@ type RuleRunner struct {
 	changed atomic.Bool   // the rules may have changed
 
 	// The fields below are used only by Run.
-	Engine  rules.Engine
-	Rules   map[model.ContextID]*ruleState
-	active  int // number of active rules
-	placed  placed
-	awaited *eventlog.Awaited
-	at      model.EventKey            // the last event processed
-	told    storedFindings            // findings stored before the start
-	Away    rules.Away                // the node's last downtime
-	back    bool                      // all events from before the downtime have been processed
-	found   [model.Logs][]model.Event // findings not yet stored
-	saved   time.Time
-	savedAt model.EventKey // the value of at when the state was saved
-	stuck   bool           // progress is blocked, and that has been logged
-	unsure  bool           // a write failed, but some findings may have been stored
+	Engine          rules.Engine
+	Rules           map[model.ContextID]*ruleState
+	active          int // number of active rules
+	paths           pathCache
+	awaited         *eventlog.Awaited
+	cursor          model.EventKey            // the last event processed
+	stored          storedFindings            // findings stored before the start
+	Away            rules.Away                // the node's last downtime
+	downtimeApplied bool                      // all events from before the downtime have been processed
+	pending         [model.Logs][]model.Event // findings not yet stored
+	saved           time.Time
+	savedCursor     model.EventKey // the value of cursor when the state was saved
+	stuck           bool           // progress is blocked, and that has been logged
+	outcomeUnknown  bool           // a write failed, but some findings may have been stored
 
 	checkedPaths uint64 // the change number at which the paths in conditions were last looked up
 
-	passing bool       // a review of late events is running
-	rests   model.Time // no review starts before this time
-	passes  sync.WaitGroup
-	passed  chan latePass
+	reviewing    bool       // a review of late events is running
+	nextReviewAt model.Time // no review starts before this time
+	reviews      sync.WaitGroup
+	reviewDone   chan lateReview
 }
 
 const (
 	// rulesBatchDelay is how long events are batched before rules process them.
 	rulesBatchDelay = 50 * time.Millisecond
 	rulesTick       = time.Second // how often the engine's time advances and statistics are published
-	rulesSave       = 5 * time.Minute
+	saveInterval    = 5 * time.Minute
 )
 
 // observe marks that rules may have changed.
@@ -84,47 +84,47 @@ func (r *RuleRunner) observe(changed []tree.Context, removed []tree.Tombstone) {
 
 // Run applies the rules until ctx ends.
 func (r *RuleRunner) Run(ctx context.Context) error {
-	if !r.begin(ctx) {
+	if !r.restoreWithRetry(ctx) {
 		return nil
 	}
-	defer r.passes.Wait()
+	defer r.reviews.Wait()
 	ticker := time.NewTicker(rulesTick)
 	defer ticker.Stop()
-	rest := time.NewTimer(0)
-	defer rest.Stop()
+	batchDelay := time.NewTimer(0)
+	defer batchDelay.Stop()
 	for ctx.Err() == nil {
 		if r.changed.Swap(false) {
-			r.resolve()
+			r.reload()
 			r.Save()
 		}
-		came := r.logs[model.LogEvent].Came.Next()
+		newEvents := r.logs[model.LogEvent].Came.Next()
 		more, err := r.ReadOn(ctx)
 		switch {
 		case err != nil:
 			if ctx.Err() == nil && !r.stuck {
 				r.log.Warn("findings of rules cannot be stored; retrying", "error", err)
 			}
-			came, r.stuck = nil, true // retry after a pause
+			newEvents, r.stuck = nil, true // retry after a pause
 		case r.stuck:
 			r.stuck = false
-		case r.Now().Sub(r.saved) > rulesSave:
+		case r.Now().Sub(r.saved) > saveInterval:
 			r.Save()
 		}
 		if more { // reading took a whole tick
 			r.Tick(ctx)
-			came = already
+			newEvents = closedChannel
 		} else {
-			rest.Reset(rulesBatchDelay)
+			batchDelay.Reset(rulesBatchDelay)
 			select {
-			case <-rest.C:
+			case <-batchDelay.C:
 			case <-ctx.Done():
 			}
 		}
 		select {
-		case <-came:
+		case <-newEvents:
 		case <-r.wake:
-		case pass := <-r.passed:
-			r.endLate(pass)
+		case review := <-r.reviewDone:
+			r.endReview(review)
 		case <-ticker.C:
 			r.Tick(ctx)
 		case <-ctx.Done():
@@ -134,14 +134,16 @@ func (r *RuleRunner) Run(ctx context.Context) error {
 	return nil
 }
 
+// Tick does the periodic work: it stops rules that exceed their limits, starts a review of late
+// events if one is due, and publishes statistics.
 func (r *RuleRunner) Tick(ctx context.Context) {
-	r.stopGreedy()
-	r.startLate(ctx)
+	r.stopOverLimit()
+	r.startReview(ctx)
 	r.Publish()
 }
 
-// already is a closed channel, for continuing without a wait.
-var already = func() <-chan struct{} {
+// closedChannel is always ready, for continuing without a wait.
+var closedChannel = func() <-chan struct{} {
 	c := make(chan struct{})
 	close(c)
 	return c
@@ -154,19 +156,19 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	if r.active == 0 {
-		r.at = r.logs[model.LogEvent].Kept.Last()
+		r.cursor = r.logs[model.LogEvent].Kept.Last()
 		return false, nil
 	}
-	r.placed = newPlaced(r.tree)
+	r.paths = newPathCache(r.tree)
 	for began := time.Now(); ; {
 		now := r.logs[model.LogEvent].Arriving.Settled(r.Now)
-		page, err := r.logs[model.LogEvent].Kept.Read(ctx, store.EventQuery{After: r.at})
+		page, err := r.logs[model.LogEvent].Kept.Read(ctx, store.EventQuery{After: r.cursor})
 		if err != nil {
 			return false, err
 		}
-		clock := r.followClock()
+		clock := r.checkClock()
 		for i := range page.Events {
-			key, e := page.Events[i].Key, r.byClock(&page.Events[i], clock)
+			key, e := page.Events[i].Key, r.withArrivalKey(&page.Events[i], clock)
 			if key > r.logs[model.LogEvent].Before {
 				if err := r.applyDowntime(ctx); r.isFull() {
 					return false, err
@@ -175,18 +177,18 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 			if err := r.advance(ctx, e.Key.Time()); r.isFull() {
 				return false, err
 			}
-			subject := r.placed.subject(e)
+			subject := r.paths.subject(e)
 			if subject.Path == "" && r.awaited.Holds(e) {
 				return false, r.flush(ctx) // retry at the next tick
 			}
 			r.Engine.Observe(subject)
-			r.at = key
-			r.take()
+			r.cursor = key
+			r.collectFindings()
 			if time.Since(began) > rulesTick {
 				return true, r.flush(ctx)
 			}
 		}
-		r.at = max(r.at, page.Reached)
+		r.cursor = max(r.cursor, page.Reached)
 		if len(page.Events) < ReadAtOnce {
 			if err := r.applyDowntime(ctx); r.isFull() {
 				return false, err
@@ -196,23 +198,23 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 	}
 }
 
-// followClock returns the present time. If the clock was set back, it takes the rules back too.
-func (r *RuleRunner) followClock() model.Time {
+// checkClock returns the current time. If the clock was set back, it rewinds the rules too.
+func (r *RuleRunner) checkClock() model.Time {
 	now := model.TimeOf(r.Now())
 	if r.Engine.Over() > now+model.Time(store.ClockStep) {
 		r.Engine.Rewind(now)
-		r.take()
-		r.rests, r.saved = 0, time.Time{}
+		r.collectFindings()
+		r.nextReviewAt, r.saved = 0, time.Time{}
 		for _, rule := range r.Rules {
-			rule.waits, rule.again = 0, 0
+			rule.waitingSince, rule.reviewAgainAt = 0, 0
 		}
 	}
 	return now
 }
 
-// byClock gives an event a key with the time of its arrival, from which rules take their time. The
-// log's own keys stand still after the clock was set back.
-func (r *RuleRunner) byClock(e *model.KeptEvent, now model.Time) *model.KeptEvent {
+// withArrivalKey gives an event a key with the time of its arrival, from which rules take their time.
+// The log's own keys stop advancing after the clock was set back.
+func (r *RuleRunner) withArrivalKey(e *model.KeptEvent, now model.Time) *model.KeptEvent {
 	switch {
 	case e.Origin == r.node && e.Committed < e.Key.Time() && e.Committed <= now:
 		e.Key = model.EventKeyAt(e.Committed)
@@ -229,23 +231,23 @@ const ReadAtOnce = 1000
 func (r *RuleRunner) advance(ctx context.Context, now model.Time) (err error) {
 	for done := false; !done && !r.isFull(); {
 		done = r.Engine.Advance(now)
-		r.take()
-		if len(r.found[model.LogEvent])+len(r.found[model.LogAlert]) >= rulesFindings {
+		r.collectFindings()
+		if len(r.pending[model.LogEvent])+len(r.pending[model.LogAlert]) >= maxFindingsPerWrite {
 			err = r.flush(ctx)
 		}
 	}
 	return err
 }
 
-// placed resolves and caches the paths of events' contexts for conditions, without access checks.
-type placed struct {
+// pathCache resolves and caches the paths of events' contexts for conditions, without access checks.
+type pathCache struct {
 	tree *tree.Tree
 	seen map[model.ContextID]string
 }
 
-func newPlaced(t *tree.Tree) placed { return placed{t, map[model.ContextID]string{}} }
+func newPathCache(t *tree.Tree) pathCache { return pathCache{t, map[model.ContextID]string{}} }
 
-func (p placed) subject(e *model.KeptEvent) *condition.Subject {
+func (p pathCache) subject(e *model.KeptEvent) *condition.Subject {
 	path, known := p.seen[e.Context]
 	if !known {
 		if all := p.tree.ByID(e.Context); len(all) > 0 {

@@ -47,8 +47,9 @@ var behindTable = []model.Column{
 	{Name: "position", Type: model.TypeString},
 }
 
-func (n *Correlation) behind(ctx context.Context, at *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
-	limit := int(given["limit"].Int64())
+// listCauses implements FunctionBehind.
+func (n *Correlation) listCauses(ctx context.Context, at *tree.Context, args controller.Arguments, by access.Principal) ([]model.Argument, error) {
+	limit := int(args["limit"].Int64())
 	if limit == 0 {
 		limit = defaultBehindLimit
 	}
@@ -70,11 +71,11 @@ func (n *Correlation) behind(ctx context.Context, at *tree.Context, given contro
 		return nil, model.Errorf(model.KindOf(err), "timed out waiting for other searches: %w", err)
 	}
 	defer turns.Leave()
-	finding, err := n.finding(ctx, to, at.ID, given["position"].Text())
+	finding, err := n.readFinding(ctx, to, at.ID, args["position"].Text())
 	if err != nil {
 		return nil, err
 	}
-	if finding, err = n.whole(ctx, to, finding); err != nil {
+	if finding, err = n.latestReport(ctx, to, finding); err != nil {
 		return nil, err
 	}
 	belongs, err := rule.Behind(&finding.Event)
@@ -82,7 +83,7 @@ func (n *Correlation) behind(ctx context.Context, at *tree.Context, given contro
 		return nil, err
 	}
 	q := behindQuery(n.Logs.All[model.LogEvent].Kept, filter, finding, to, wanted, belongs)
-	q.After, q.Limit = max(q.After, model.EventKey(given["after"].Int64())), limit
+	q.After, q.Limit = max(q.After, model.EventKey(args["after"].Int64())), limit
 	page, err := n.Logs.All[model.LogEvent].Kept.Read(ctx, q)
 	if err != nil {
 		return nil, err
@@ -124,8 +125,8 @@ func behindRows(f *search.Filter, events []model.KeptEvent) *model.Table {
 	return table
 }
 
-// finding reads a rule's finding at a position in this node's log.
-func (n *Correlation) finding(ctx context.Context, in model.Log, of model.ContextID, position string) (*model.KeptEvent, error) {
+// readFinding reads a rule's finding at a position in this node's log.
+func (n *Correlation) readFinding(ctx context.Context, in model.Log, rule model.ContextID, position string) (*model.KeptEvent, error) {
 	at, err := model.ParsePosition(position)
 	if err != nil {
 		return nil, err
@@ -134,7 +135,7 @@ func (n *Correlation) finding(ctx context.Context, in model.Log, of model.Contex
 	if err != nil {
 		return nil, err
 	}
-	if piece == nil || len(piece.Events) == 0 || piece.Events[0].Context != of {
+	if piece == nil || len(piece.Events) == 0 || piece.Events[0].Context != rule {
 		return nil, &model.Error{
 			Kind: model.KindNotFound, Detail: "the rule has no finding at " + at.String() + " that is still stored", Remedy: "`banyan events show KEY --json` shows the position of an event",
 		}
@@ -142,9 +143,9 @@ func (n *Correlation) finding(ctx context.Context, in model.Log, of model.Contex
 	return &piece.Events[0], nil
 }
 
-// whole returns the latest report of a finding: its closing event or its correction, if there is
-// one, and otherwise the finding itself.
-func (n *Correlation) whole(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
+// latestReport returns the latest report of a finding: its closing event or its correction, if there
+// is one, and otherwise the finding itself.
+func (n *Correlation) latestReport(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
 	page, err := n.Logs.All[in].Kept.Read(ctx, store.EventQuery{
 		After: finding.Key, Least: finding.Severity, Newest: true, Limit: 1, Wanted: func(e *model.KeptEvent) bool {
 			if e.Name != rules.EventEnded || e.Context != finding.Context {

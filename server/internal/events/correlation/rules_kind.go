@@ -47,6 +47,7 @@ const (
 	variableRuleForgotten
 )
 
+// States of a rule or processor.
 const (
 	RuleActive   = "active"
 	ruleDisabled = "disabled"
@@ -80,6 +81,7 @@ var ruleSettings = []model.Setting{
 		Description: "What to do with events that arrive from another node more than 5 s late: tell (re-evaluate, and report or correct findings) or ignore."},
 }
 
+// RulesSchema is the schema of /rules.
 var RulesSchema = model.Schema{
 	Kind: controller.KindRules, Description: "This node's correlation rules and event processors.", Functions: []model.Function{rulesFunction, tryFunction, tryProcessorFunction},
 }
@@ -130,9 +132,9 @@ func RuleSchema(kind string) *model.Schema {
 
 // CheckRule validates the settings of a rule, processor or search. The values must have the
 // declared types, and omitted ones take their defaults.
-func CheckRule(kind string, given map[string]model.Value) error {
+func CheckRule(kind string, args map[string]model.Value) error {
 	setting := func(name string) model.Value {
-		if v, is := given[name]; is {
+		if v, ok := args[name]; ok {
 			return v
 		}
 		schema := RuleSchema(kind)
@@ -159,32 +161,32 @@ func (ruleControl) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove || p.Schema.Kind == controller.KindRules {
 		return nil
 	}
-	if err := cmp.Or(belowRules(p), checkSight(p)); err != nil {
+	if err := cmp.Or(checkBelowRules(p), checkSeesAllEvents(p)); err != nil {
 		return err
 	}
 	_, _, err := RuleOf(model.ContextID{}, p.After)
 	return err
 }
 
-func belowRules(p *controller.Proposal) error {
+func checkBelowRules(p *controller.Proposal) error {
 	if p.Op == controller.OpCreate && !controller.RulesPath.Contains(p.Path) {
 		return &model.Error{Kind: model.KindInvalid, Detail: "rules and processors must be below " + controller.RulesPath.String(), Remedy: "choose a path like /rules/" + p.Path.Base()}
 	}
 	return nil
 }
 
-// checkSight refuses the settings of a rule or processor from a user who does not see all events.
-// Switching it on or off reveals nothing.
-func checkSight(p *controller.Proposal) error {
+// checkSeesAllEvents refuses the settings of a rule or processor from a user who does not see all
+// events. Switching it on or off reveals nothing, and is allowed.
+func checkSeesAllEvents(p *controller.Proposal) error {
 	if !slices.ContainsFunc(p.Settings, func(s model.Argument) bool {
 		return s.Name != auth.SettingEnabled && p.Schema.SettingIndex(s.Name) >= 0
 	}) {
 		return nil
 	}
-	return requireSight(p.Rights, p.By, p.Schema.Kind)
+	return requireViewAll(p.Rights, p.By, p.Schema.Kind)
 }
 
-func requireSight(d *access.Decider, who access.Principal, what string) error {
+func requireViewAll(d *access.Decider, who access.Principal, what string) error {
 	if d.Covers(who, model.Everything, model.RightView) {
 		return nil
 	}
@@ -197,20 +199,20 @@ func requireSight(d *access.Decider, who access.Principal, what string) error {
 // Call runs a function of a rule.
 func (c ruleControl) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	if function == FunctionTry || function == FunctionTryProcessor {
-		if err := requireSight(c.node.Router.Decider(), by, "dry run"); err != nil {
+		if err := requireViewAll(c.node.Router.Decider(), by, "dry run"); err != nil {
 			return nil, err
 		}
 	}
 
 	switch function {
 	case FunctionBehind:
-		return c.node.behind(ctx, at, controller.ArgumentsOf(arguments), by)
+		return c.node.listCauses(ctx, at, controller.ArgumentsOf(arguments), by)
 	case FunctionRules:
 		return c.node.listRules(by), nil
 	case FunctionTry:
-		return c.node.tryRule(ctx, controller.ArgumentsOf(arguments))
+		return c.node.dryRunRule(ctx, controller.ArgumentsOf(arguments))
 	case FunctionTryProcessor:
-		return c.node.tryProcessor(ctx, controller.ArgumentsOf(arguments))
+		return c.node.dryRunProcessor(ctx, controller.ArgumentsOf(arguments))
 	}
 	return nil, model.Errorf(model.KindUnsupported, "a rule has no function %s", function)
 }

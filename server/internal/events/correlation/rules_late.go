@@ -20,20 +20,20 @@ const (
 )
 
 const (
-	lateQuiet = 2 * time.Second // late events are reviewed once none has arrived for this long
-	latePause = 5 * time.Minute // or after this long, if they keep arriving
+	lateQuietPeriod = 2 * time.Second // late events are reviewed once none has arrived for this long
+	lateMaxWait     = 5 * time.Minute // or after this long, if they keep arriving
 )
 
 // Pauses after a review, as multiples of its duration: before any other review, and before
 // repeating the same one.
 const (
-	lateRest  = 3
-	lateShare = 20
+	reviewPauseFactor = 3
+	repeatPauseFactor = 20
 )
 
-// latePass is one review of late events: it replays a rule over their period, and stores missing or
-// corrected findings. It runs soon after they arrive, and again once their groups have ended.
-type latePass struct {
+// lateReview is one review of late events: it replays a rule over their period, and stores missing
+// or corrected findings. It runs soon after they arrive, and again once their groups have ended.
+type lateReview struct {
 	rule   rules.Rule
 	to     model.Log
 	missed rules.Span
@@ -42,13 +42,13 @@ type latePass struct {
 	took   time.Duration
 }
 
-// startLate starts the next review that is due. Only one runs at a time.
-func (r *RuleRunner) startLate(ctx context.Context) {
-	if r.passing || len(r.found[model.LogEvent])+len(r.found[model.LogAlert]) > 0 {
+// startReview starts the next review that is due. Only one runs at a time.
+func (r *RuleRunner) startReview(ctx context.Context) {
+	if r.reviewing || len(r.pending[model.LogEvent])+len(r.pending[model.LogAlert]) > 0 {
 		return
 	}
 	now := model.TimeOf(r.Now())
-	if now < r.rests {
+	if now < r.nextReviewAt {
 		return
 	}
 	for id, rule := range r.Rules {
@@ -56,21 +56,21 @@ func (r *RuleRunner) startLate(ctx context.Context) {
 		if !r.isDue(now, rule, missed) {
 			continue
 		}
-		rule.waits, r.passing = 0, true
-		pass := latePass{rule: rule.rule, to: rule.to, missed: missed, over: r.Engine.Over()}
-		r.passes.Go(func() {
+		rule.waitingSince, r.reviewing = 0, true
+		review := lateReview{rule: rule.rule, to: rule.to, missed: missed, over: r.Engine.Over()}
+		r.reviews.Go(func() {
 			began := time.Now()
-			if err := r.pass(ctx, &pass); err != nil {
-				pass.again = 0
+			if err := r.runReview(ctx, &review); err != nil {
+				review.again = 0
 				if kind := model.KindOf(err); kind != model.KindCorrupt && kind != model.KindExhausted { // corruption and exceeded limits are permanent
-					pass.missed = rules.Span{} // leave them pending, to be retried
+					review.missed = rules.Span{} // leave them pending, to be retried
 				}
 				if ctx.Err() == nil {
 					r.log.Warn("a rule could not be applied to late events", "error", err)
 				}
 			}
-			pass.took = time.Since(began)
-			r.passed <- pass
+			review.took = time.Since(began)
+			r.reviewDone <- review
 		})
 		return
 	}
@@ -79,48 +79,48 @@ func (r *RuleRunner) startLate(ctx context.Context) {
 // isDue reports whether a rule's late events should be reviewed now.
 func (r *RuleRunner) isDue(now model.Time, rule *ruleState, missed rules.Span) bool {
 	if rule.State != RuleActive || missed.First == 0 {
-		rule.waits = 0
+		rule.waitingSince = 0
 		return false
 	}
 	if rule.late == LateIgnore || rule.rule.Usual > 0 {
 		r.Engine.Settled(rule.rule.ID, missed)
 		return false
 	}
-	if missed == rule.looked && r.Engine.Over() <= rule.again {
+	if missed == rule.reviewed && r.Engine.Over() <= rule.reviewAgainAt {
 		return false
 	}
-	if rule.waits == 0 {
-		rule.waits = now
+	if rule.waitingSince == 0 {
+		rule.waitingSince = now
 	}
-	return now >= missed.Came+model.Time(lateQuiet) || now >= rule.waits+model.Time(latePause)
+	return now >= missed.Came+model.Time(lateQuietPeriod) || now >= rule.waitingSince+model.Time(lateMaxWait)
 }
 
-// endLate handles a finished review.
-func (r *RuleRunner) endLate(pass latePass) {
-	r.passing, r.rests = false, model.TimeOf(r.Now().Add(lateRest*pass.took))
-	if rule := r.Rules[pass.rule.ID]; rule != nil && pass.again > 0 { // repeat slow reviews less often
-		rule.looked = pass.missed
-		rule.again = max(pass.again, pass.over+model.Time(lateShare*pass.took))
+// endReview handles a finished review.
+func (r *RuleRunner) endReview(review lateReview) {
+	r.reviewing, r.nextReviewAt = false, model.TimeOf(r.Now().Add(reviewPauseFactor*review.took))
+	if rule := r.Rules[review.rule.ID]; rule != nil && review.again > 0 { // repeat slow reviews less often
+		rule.reviewed = review.missed
+		rule.reviewAgainAt = max(review.again, review.over+model.Time(repeatPauseFactor*review.took))
 		return
 	}
-	r.Engine.Settled(pass.rule.ID, pass.missed)
+	r.Engine.Settled(review.rule.ID, review.missed)
 }
 
-// pass runs a review and stores its findings. After an error, the next review finds the rest again.
-func (r *RuleRunner) pass(ctx context.Context, p *latePass) error {
-	say, again, err := p.rule.Review(ctx, p.missed, p.over, &RulePast{events: r.logs[model.LogEvent].Kept, Findings: r.logs[p.to].Kept, Rule: &p.rule, placed: newPlaced(r.tree)})
+// runReview runs a review and stores its findings. After an error, the next review finds the rest.
+func (r *RuleRunner) runReview(ctx context.Context, p *lateReview) error {
+	findings, again, err := p.rule.Review(ctx, p.missed, p.over, &RulePast{events: r.logs[model.LogEvent].Kept, Findings: r.logs[p.to].Kept, Rule: &p.rule, paths: newPathCache(r.tree)})
 	if err != nil {
 		return err
 	}
 	p.again = again
-	say = slices.DeleteFunc(say, func(f model.Event) bool {
+	findings = slices.DeleteFunc(findings, func(f model.Event) bool {
 		err := f.Validate()
 		if err != nil {
 			r.log.Error("a finding of a rule is invalid and was not stored", "rule", p.rule.ID, "error", err)
 		}
 		return err != nil
 	})
-	_, err = recordAll(ctx, r.logs[p.to], say)
+	_, err = recordAll(ctx, r.logs[p.to], findings)
 	return err
 }
 
@@ -128,7 +128,7 @@ func (r *RuleRunner) pass(ctx context.Context, p *latePass) error {
 type RulePast struct {
 	events, Findings *store.EventLog
 	Rule             *rules.Rule
-	placed           placed
+	paths            pathCache
 }
 
 // Events reads the events in a time range, in commit order.
@@ -140,7 +140,7 @@ func (p *RulePast) Events(ctx context.Context, from, until model.Time, each func
 			return err
 		}
 		for i := range found.Events {
-			if !each(p.placed.subject(&found.Events[i])) {
+			if !each(p.paths.subject(&found.Events[i])) {
 				return nil
 			}
 		}
@@ -157,33 +157,33 @@ func (p *RulePast) Told(ctx context.Context, from model.Time, each func(*model.K
 		After: model.EventKeyAt(from) - 1, Least: p.Rule.Severity, Bytes: eventlog.MostFetched, Wanted: func(e *model.KeptEvent) bool { return e.Context == p.Rule.ID },
 	}
 	for {
-		told, err := p.Findings.Read(ctx, q)
+		stored, err := p.Findings.Read(ctx, q)
 		if err != nil {
 			return err
 		}
-		for i := range told.Events {
-			if !each(&told.Events[i]) {
+		for i := range stored.Events {
+			if !each(&stored.Events[i]) {
 				return nil
 			}
 		}
-		if !told.Full {
+		if !stored.Full {
 			return nil
 		}
-		q.After = told.Reached
+		q.After = stored.Reached
 	}
 }
 
 // FieldProvisional marks a finding that may be wrong, and gives the reason.
 const FieldProvisional = "provisional"
 
-// markProvisional marks a finding about an absent event as provisional if the event might have happened on an
-// unreachable node, or while this node was down.
+// markProvisional marks a finding about an absent event as provisional if the event might have
+// happened on an unreachable node, or while this node was down.
 func (r *RuleRunner) markProvisional(f *model.Event) {
 	var why []string
 	if away := r.absent(); len(away) > 0 {
 		why = append(why, "missing "+strings.Join(away[:min(len(away), maxMissingNamed)], ", "))
 	}
-	if r.back && r.Away.Touches(f) {
+	if r.downtimeApplied && r.Away.Touches(f) {
 		why = append(why, "this node was not running from "+r.Away.From.String()+" to "+r.Away.Until.String())
 	}
 	if len(why) > 0 {
@@ -197,10 +197,10 @@ const maxMissingNamed = 20
 // sameGroup reports whether two findings are about the same group: their fields are equal, apart
 // from metadata.
 func sameGroup(a, b *model.Event) bool {
-	of := func(e *model.Event) []model.Argument {
+	groupFields := func(e *model.Event) []model.Argument {
 		return slices.DeleteFunc(slices.Clone(e.Fields), func(f model.Argument) bool {
 			return f.Name == FieldProvisional || rules.IsAbout(f.Name)
 		})
 	}
-	return slices.EqualFunc(of(a), of(b), sameField)
+	return slices.EqualFunc(groupFields(a), groupFields(b), sameField)
 }

@@ -10,6 +10,7 @@ import (
 	"banyan/tree"
 )
 
+// FunctionRules lists the rules and processors.
 const FunctionRules = "list"
 
 var rulesFunction = model.Function{
@@ -32,13 +33,13 @@ var processorsTable = []model.Column{
 
 func (n *Correlation) listRules(by access.Principal) []model.Argument {
 	return []model.Argument{
-		{Name: "rules", Value: n.listed(by, KindRule, rulesTable)}, {Name: "processors", Value: n.listed(by, KindProcessor, processorsTable)},
+		{Name: "rules", Value: n.tableOf(by, KindRule, rulesTable)}, {Name: "processors", Value: n.tableOf(by, KindProcessor, processorsTable)},
 	}
 }
 
-// listed returns a row for each context of a kind below /rules, with its name and the settings and
+// tableOf returns a row for each context of a kind below /rules, with its name and the settings and
 // variables that the caller may see.
-func (n *Correlation) listed(by access.Principal, kind string, columns []model.Column) model.Value {
+func (n *Correlation) tableOf(by access.Principal, kind string, columns []model.Column) model.Value {
 	table := &model.Table{Columns: columns}
 	contexts, _ := n.Tree.Snapshot(controller.RulesPath) // not Walk, whose callback must not call the tree
 	for i := range contexts {

@@ -14,24 +14,24 @@ import (
 
 // ruleState is a rule's current settings and state.
 type ruleState struct {
-	to       model.Log
-	State    string
-	Detail   string
-	newest   model.Time // time of the latest finding
-	settings []model.Value
-	rule     rules.Rule
-	late     string     // the setting late
-	waits    model.Time // since when late events have been waiting for a review
-	looked   rules.Span // late events that were reviewed, but whose groups are still open
-	again    model.Time // when to review them again
-	dangling string     // a path in its condition, if none of them exists
-	pace     pace
-	Figures  figures
-	counts   rules.Counts // statistics as of when it was last active
+	to            model.Log
+	State         string
+	Detail        string
+	newest        model.Time // time of the latest finding
+	settings      []model.Value
+	rule          rules.Rule
+	late          string     // the setting late
+	waitingSince  model.Time // since when late events have been waiting for a review
+	reviewed      rules.Span // late events that were reviewed, but whose groups are still open
+	reviewAgainAt model.Time // when to review them again
+	dangling      string     // a path in its condition, if none of them exists
+	usage         cpuUsage
+	Figures       publishedStats
+	counts        rules.Counts // statistics as of when it was last active
 }
 
-// resolve reloads the rules from the tree.
-func (r *RuleRunner) resolve() {
+// reload reloads the rules from the tree.
+func (r *RuleRunner) reload() {
 	next := map[model.ContextID]*ruleState{}
 	var set []rules.Rule
 	var idle []model.ContextID
@@ -39,21 +39,21 @@ func (r *RuleRunner) resolve() {
 		if !controller.Own(c) || c.Schema.Kind != KindRule {
 			return true
 		}
-		now := r.Rules[c.ID]
-		if now == nil || !reflect.DeepEqual(now.settings, c.Settings) {
-			now = &ruleState{settings: c.Settings, State: RuleActive, Figures: figuresOf(now), late: c.SettingNamed(SettingLate).Text()}
+		state := r.Rules[c.ID]
+		if state == nil || !reflect.DeepEqual(state.settings, c.Settings) {
+			state = &ruleState{settings: c.Settings, State: RuleActive, Figures: statsOf(state), late: c.SettingNamed(SettingLate).Text()}
 			var err error
-			if now.rule, now.to, err = RuleOf(c.ID, c.SettingNamed); err != nil { // for example, settings that another version accepted
-				now.State, now.Detail = ruleFailed, err.Error()
+			if state.rule, state.to, err = RuleOf(c.ID, c.SettingNamed); err != nil { // for example, settings that another version accepted
+				state.State, state.Detail = ruleFailed, err.Error()
 			}
 			if !c.SettingNamed(auth.SettingEnabled).Bool() {
-				now.State, now.Detail = ruleDisabled, ""
+				state.State, state.Detail = ruleDisabled, ""
 			}
 		}
-		now.rule.Version = c.Version.String()
-		next[c.ID] = now
-		if now.State == RuleActive {
-			set = append(set, now.rule)
+		state.rule.Version = c.Version.String()
+		next[c.ID] = state
+		if state.State == RuleActive {
+			set = append(set, state.rule)
 		} else {
 			idle = append(idle, c.ID)
 		}
@@ -70,17 +70,17 @@ func (r *RuleRunner) resolve() {
 func (r *RuleRunner) Publish() {
 	at := model.TimeOf(r.Now())
 	r.findDangling()
-	for id, now := range r.Rules {
+	for id, state := range r.Rules {
 		counts, groups := r.Engine.Counts(id)
-		detail := now.Detail
-		if now.State != RuleActive { // the engine no longer has it
-			counts = now.counts
-		} else if now.dangling != "" {
-			detail = "it can match no event: there is no context at " + now.dangling
+		detail := state.Detail
+		if state.State != RuleActive { // the engine no longer has it
+			counts = state.counts
+		} else if state.dangling != "" {
+			detail = "it can match no event: there is no context at " + state.dangling
 		}
-		now.Figures.publish(r.tree, id, &ruleSchema, at, []model.Value{
-			variableRuleState: model.String(now.State), variableRuleDetail: model.String(detail), VariableRuleMatched: model.Int64(int64(counts.Matched)),
-			variableRuleFound: model.Int64(int64(counts.Found)), variableRuleNewest: controller.InstantOrNone(now.newest), variableRuleGroups: model.Int64(int64(groups)),
+		state.Figures.publish(r.tree, id, &ruleSchema, at, []model.Value{
+			variableRuleState: model.String(state.State), variableRuleDetail: model.String(detail), VariableRuleMatched: model.Int64(int64(counts.Matched)),
+			variableRuleFound: model.Int64(int64(counts.Found)), variableRuleNewest: controller.InstantOrNone(state.newest), variableRuleGroups: model.Int64(int64(groups)),
 			variableRuleLate: model.Int64(int64(counts.Late)), variableRuleForgotten: model.Int64(int64(counts.Forgotten)),
 		})
 	}
@@ -100,29 +100,29 @@ func (r *RuleRunner) findDangling() {
 	}
 }
 
-// figuresOf returns the statistics last published for a rule's previous settings.
-func figuresOf(before *ruleState) figures {
+// statsOf returns the statistics last published for a rule's previous settings.
+func statsOf(before *ruleState) publishedStats {
 	if before == nil {
-		return figures{}
+		return publishedStats{}
 	}
 	return before.Figures
 }
 
-// stopGreedy stops and logs the rules that are too slow or use too much memory.
-func (r *RuleRunner) stopGreedy() {
+// stopOverLimit stops and logs the rules that are too slow or use too much memory.
+func (r *RuleRunner) stopOverLimit() {
 	stopped := false
-	for id, now := range r.Rules {
-		if now.State != RuleActive {
+	for id, state := range r.Rules {
+		if state.State != RuleActive {
 			continue
 		}
 		counts, _ := r.Engine.Counts(id)
-		if why := cmp.Or(r.Engine.Stopped(id), now.pace.look(counts.Tries, counts.Took)); why != "" {
-			now.State, now.Detail, now.counts, stopped = RuleStopped, why, counts, true
+		if why := cmp.Or(r.Engine.Stopped(id), state.usage.check(counts.Tries, counts.Took)); why != "" {
+			state.State, state.Detail, state.counts, stopped = RuleStopped, why, counts, true
 			r.log.Warn("a rule was stopped", "rule", r.tree.ByID(id), "why", why)
 		}
 	}
 	if stopped {
-		r.resolve()
+		r.reload()
 		r.Save()
 	}
 }

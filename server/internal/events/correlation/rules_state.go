@@ -15,9 +15,9 @@ import (
 	"banyan/model"
 )
 
-// begin restores the state of the node's previous run, retrying until the logs can be read. It
-// returns false if ctx ends first.
-func (r *RuleRunner) begin(ctx context.Context) bool {
+// restoreWithRetry restores the state of the node's previous run, retrying until the logs can be
+// read. It returns false if ctx ends first.
+func (r *RuleRunner) restoreWithRetry(ctx context.Context) bool {
 	for {
 		err := r.Restore(ctx)
 		if err == nil || ctx.Err() != nil {
@@ -38,32 +38,32 @@ func (r *RuleRunner) begin(ctx context.Context) bool {
 // After a temporary read error, the saved state is left untouched.
 func (r *RuleRunner) Restore(ctx context.Context) error {
 	r.changed.Store(false)
-	r.resolve()
+	r.reload()
 	last := r.logs[model.LogEvent].Kept.Last()
-	at, state, lost := r.read()
-	if lost == nil {
-		r.at = min(at, last)
-		if r.told, lost = r.findingsSince(ctx, r.at); lost == nil {
-			lost = r.Engine.Restore(state, r.told.last)
+	at, state, loadErr := r.readStateFile()
+	if loadErr == nil {
+		r.cursor = min(at, last)
+		if r.stored, loadErr = r.findingsSince(ctx, r.cursor); loadErr == nil {
+			loadErr = r.Engine.Restore(state, r.stored.last)
 		}
 	}
-	if lost != nil { // no replay; numbers continue after the stored findings
-		fresh := errors.Is(lost, fs.ErrNotExist)
-		if !fresh && model.KindOf(lost) != model.KindCorrupt {
-			return lost
+	if loadErr != nil { // no replay; numbers continue after the stored findings
+		fresh := errors.Is(loadErr, fs.ErrNotExist)
+		if !fresh && model.KindOf(loadErr) != model.KindCorrupt {
+			return loadErr
 		}
 		var err error
-		if r.told, err = r.findingsSince(ctx, last); err != nil && model.KindOf(err) != model.KindCorrupt {
+		if r.stored, err = r.findingsSince(ctx, last); err != nil && model.KindOf(err) != model.KindCorrupt {
 			return err
 		}
-		if err := r.lastNumbers(ctx, r.told.last); err != nil {
+		if err := r.lastNumbers(ctx, r.stored.last); err != nil {
 			return err
 		}
 		if !fresh {
-			r.log.Warn("the saved state of rules is lost; they start empty", "error", lost)
+			r.log.Warn("the saved state of rules is lost; they start empty", "error", loadErr)
 		}
-		r.at = last
-		r.Engine.Continue(r.told.last)
+		r.cursor = last
+		r.Engine.Continue(r.stored.last)
 	}
 	r.Save()
 	return nil
@@ -73,7 +73,7 @@ func (r *RuleRunner) Restore(ctx context.Context) error {
 // It then saves the state, because a replay from an older one would report the events expected
 // during the downtime as absent.
 func (r *RuleRunner) applyDowntime(ctx context.Context) error {
-	if r.back {
+	if r.downtimeApplied {
 		return nil
 	}
 	for _, log := range r.logs {
@@ -85,7 +85,7 @@ func (r *RuleRunner) applyDowntime(ctx context.Context) error {
 	if err := r.advance(ctx, r.Away.From); r.isFull() {
 		return err
 	}
-	r.back, r.told.said = true, nil
+	r.downtimeApplied, r.stored.hashes = true, nil
 	r.Engine.Away(r.Away)
 	err := r.flush(ctx)
 	r.Save()
@@ -96,25 +96,26 @@ func (r *RuleRunner) applyDowntime(ctx context.Context) error {
 // state.
 const stateHead = crc32.Size + 8
 
+// Save writes the state file, unless findings are waiting to be stored.
 func (r *RuleRunner) Save() {
-	if len(r.found[model.LogEvent])+len(r.found[model.LogAlert]) > 0 {
+	if len(r.pending[model.LogEvent])+len(r.pending[model.LogAlert]) > 0 {
 		return // the pending findings must be reproducible from the previous save
 	}
 	state := bytes.NewBuffer(make([]byte, stateHead, 4096))
 	err := r.Engine.Save(state)
 	if err == nil {
 		raw := state.Bytes()
-		binary.BigEndian.PutUint64(raw[crc32.Size:], uint64(r.at))
+		binary.BigEndian.PutUint64(raw[crc32.Size:], uint64(r.cursor))
 		binary.BigEndian.PutUint32(raw, crc32.ChecksumIEEE(raw[crc32.Size:]))
 		err = durable.Replace(r.File, raw, 0o600)
 	}
 	if err != nil {
 		r.log.Warn("the state of rules cannot be saved", "error", err)
 	}
-	r.saved, r.savedAt = r.Now(), r.at
+	r.saved, r.savedCursor = r.Now(), r.cursor
 }
 
-func (r *RuleRunner) read() (at model.EventKey, engine []byte, err error) {
+func (r *RuleRunner) readStateFile() (at model.EventKey, engine []byte, err error) {
 	state, err := os.ReadFile(r.File)
 	if err != nil {
 		return 0, nil, err

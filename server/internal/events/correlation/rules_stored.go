@@ -15,8 +15,8 @@ import (
 // again. They are recognized by content, because their numbers can differ if rules now see some
 // events differently, such as those of a removed device.
 type storedFindings struct {
-	last map[model.ContextID]uint64 // the highest number, by rule
-	said map[uint64]bool            // the hash of each finding
+	last   map[model.ContextID]uint64 // the highest number, by rule
+	hashes map[uint64]bool            // the hash of each finding
 }
 
 // hashOf identifies a finding by its rule, name, group and start time.
@@ -31,10 +31,10 @@ func hashOf(f *model.Event) uint64 {
 	return sum.Sum64()
 }
 
-func (t *storedFindings) has(f *model.Event) bool { return len(t.said) > 0 && t.said[hashOf(f)] }
+func (t *storedFindings) has(f *model.Event) bool { return len(t.hashes) > 0 && t.hashes[hashOf(f)] }
 
-// number gives a new finding the next free number if its own is taken, and reports whether it did.
-func (t *storedFindings) number(f *model.Event) bool {
+// renumber gives a new finding the next free number if its own is taken, and reports whether it did.
+func (t *storedFindings) renumber(f *model.Event) bool {
 	last := t.last[f.Context]
 	if NumberOf(f) > last {
 		return false
@@ -51,9 +51,9 @@ func (t *storedFindings) number(f *model.Event) bool {
 // findingsSince returns the findings stored after a key of the event log. For the alert log, that key
 // gives only an approximate time, so it starts a minute earlier.
 func (r *RuleRunner) findingsSince(ctx context.Context, at model.EventKey) (storedFindings, error) {
-	told := storedFindings{map[model.ContextID]uint64{}, map[uint64]bool{}}
+	stored := storedFindings{map[model.ContextID]uint64{}, map[uint64]bool{}}
 	if len(r.Rules) == 0 {
-		return told, nil
+		return stored, nil
 	}
 	for of, log := range r.logs {
 		after := at
@@ -65,16 +65,16 @@ func (r *RuleRunner) findingsSince(ctx context.Context, at model.EventKey) (stor
 		}
 		q := store.EventQuery{After: after, Wanted: func(e *model.KeptEvent) bool {
 			if number := NumberOf(&e.Event); r.Rules[e.Context] != nil && number > 0 {
-				told.last[e.Context] = max(told.last[e.Context], number)
-				told.said[hashOf(&e.Event)] = true
+				stored.last[e.Context] = max(stored.last[e.Context], number)
+				stored.hashes[hashOf(&e.Event)] = true
 			}
 			return false
 		}}
 		if _, err := log.Kept.Read(ctx, q); err != nil {
-			return told, err
+			return stored, err
 		}
 	}
-	return told, nil
+	return stored, nil
 }
 
 // lastNumbers raises each rule's entry in last to the greatest number among its findings in the logs. It
@@ -84,7 +84,7 @@ func (r *RuleRunner) lastNumbers(ctx context.Context, last map[model.ContextID]u
 		return nil
 	}
 	for _, log := range r.logs {
-		// The newest first: damage ends the reading, and the greatest numbers are among the newest.
+		// Read newest first: damage ends the scan, and the highest numbers are among the newest.
 		_, err := log.Kept.Read(ctx, store.EventQuery{Newest: true, Wanted: func(e *model.KeptEvent) bool {
 			if r.Rules[e.Context] != nil {
 				last[e.Context] = max(last[e.Context], NumberOf(&e.Event))

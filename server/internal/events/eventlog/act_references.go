@@ -9,8 +9,8 @@ import (
 	"banyan/store"
 )
 
-// givenPath finds NAME=/PATH in the summary of an action.
-var givenPath = regexp.MustCompile(`\b\w+=/\S*`)
+// pathArgument finds NAME=/PATH in the summary of an action.
+var pathArgument = regexp.MustCompile(`\b\w+=/\S*`)
 
 // splitReferences moves the references in an action's summary into fields named what_NAME. The
 // viewers of a context see its actions, and only a typed reference is hidden from those who may not
@@ -32,7 +32,7 @@ func splitReferences(schema *model.Schema, row *store.Audit) (what string, refer
 		what = take(row.Name, row.What)
 		return what, references
 	}
-	what = givenPath.ReplaceAllStringFunc(row.What, func(pair string) string {
+	what = pathArgument.ReplaceAllStringFunc(row.What, func(pair string) string {
 		name, text, _ := strings.Cut(pair, "=")
 		return name + "=" + take(name, text)
 	})

@@ -41,7 +41,7 @@ func (a *Awaited) Holds(e *model.KeptEvent) bool {
 	return false
 }
 
-// NewAwaited makes the state of one reader.
+// NewAwaited returns the state for one reader.
 func NewAwaited(env controller.Env) *Awaited {
 	return &Awaited{tree: env.Tree, self: env.ID, Now: env.Now, missing: map[model.ContextID]bool{}}
 }

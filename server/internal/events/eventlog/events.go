@@ -14,19 +14,19 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// eventKeeper makes events durable; failover.Committer is one.
-type eventKeeper interface {
+// eventWriter makes events durable; failover.Committer is one.
+type eventWriter interface {
 	Record(ctx context.Context, recording store.Recording) (model.Position, error)
 }
 
 // Log is one of the node's event logs.
 type Log struct {
-	Of   model.Log
+	Of   model.Log // which log this is
 	node model.NodeID
-	name string // the node's
+	name string // the node's name
 	Log  hclog.Logger
-	Kept *store.EventLog
-	To   eventKeeper
+	Kept *store.EventLog // the log's files
+	To   eventWriter     // set by Logs.Connect
 	tree *tree.Tree
 	Now  func() time.Time
 	dir  string // the node's data directory
@@ -38,18 +38,18 @@ type Log struct {
 	Admit func(log model.Log, of model.ContextID, happened []model.Event) error
 
 	Arriving arriving
-	Before   model.EventKey // of the newest event when the node started
+	Before   model.EventKey // the key of the newest event when the node started
 
 	retention    atomic.Pointer[store.Retention]
 	refusedSince atomic.Int64 // model.Time since when events are refused for lack of disk space; 0 if they are not
 
 	spaceUnreported bool // the failure to record the disk space alert has been logged; only Run uses it
 
-	Came controller.Bell  // rings when events are stored in this log
-	any  *controller.Bell // rings when events are stored in any log
+	Came   controller.Bell  // signalled when events are stored in this log
+	anyLog *controller.Bell // signalled when events are stored in any log
 
-	publishing  sync.Mutex // guards counted and at
-	counted, at uint64     // the event count at the last measurement and its time in nanoseconds, for the rate
+	publishing             sync.Mutex // guards lastCount and lastCountAt
+	lastCount, lastCountAt uint64     // the event count at the last measurement and its time in nanoseconds, for the rate
 }
 
 // observeLogs applies changed log settings.
@@ -57,12 +57,13 @@ func (l *Logs) observeLogs(changed []tree.Context, _ []tree.Tombstone) {
 	for i := range changed {
 		for _, log := range l.All {
 			if changed[i].Path == log.Path() {
-				log.set(&changed[i])
+				log.applySettings(&changed[i])
 			}
 		}
 	}
 }
 
+// Path returns the log's path in the tree.
 func (e *Log) Path() model.Path { return LogPaths[e.Of] }
 
 // added is the position of the first stored event, and the number stored. Processors may drop some
@@ -73,27 +74,27 @@ type added struct {
 }
 
 // Offer is Add for events from users and devices, which count against quotas.
-func (e *Log) Offer(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) (added, error) {
+func (e *Log) Offer(ctx context.Context, id model.ContextID, events []model.Event, mark []byte) (added, error) {
 	if e.Admit != nil {
-		if err := e.Admit(e.Of, of, happened); err != nil {
+		if err := e.Admit(e.Of, id, events); err != nil {
 			return added{}, err
 		}
 	}
-	return e.Add(ctx, of, happened, mark)
+	return e.Add(ctx, id, events, mark)
 }
 
 // Add runs a context's events through the processors and stores them.
-func (e *Log) Add(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) (added, error) {
-	for i := range happened {
-		happened[i].Context = of
+func (e *Log) Add(ctx context.Context, id model.ContextID, events []model.Event, mark []byte) (added, error) {
+	for i := range events {
+		events[i].Context = id
 	}
 	if e.Process != nil {
-		if happened = e.Process(of, happened); len(happened) == 0 && mark == nil {
+		if events = e.Process(id, events); len(events) == 0 && mark == nil {
 			return added{}, nil
 		}
 	}
-	first, err := e.Store(ctx, store.Recording{Events: happened, MarkOf: of, Mark: mark})
-	return added{first, len(happened)}, err
+	first, err := e.Store(ctx, store.Recording{Events: events, MarkOf: id, Mark: mark})
+	return added{first, len(events)}, err
 }
 
 // Store stores a recording unless the disk is nearly full, and wakes the log's readers.
@@ -116,14 +117,14 @@ func (e *Log) write(ctx context.Context, r store.Recording) (model.Position, err
 	first, err := e.To.Record(ctx, r)
 	e.Arriving.end(r.Arrived)
 	if err == nil && len(r.Events)+len(r.Pieces) > 0 {
-		e.ring()
+		e.wakeReaders()
 	}
 	return first, err
 }
 
 // Record stores events from a device.
-func (e *Log) Record(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) error {
-	_, err := e.Offer(ctx, of, happened, mark)
+func (e *Log) Record(ctx context.Context, id model.ContextID, events []model.Event, mark []byte) error {
+	_, err := e.Offer(ctx, id, events, mark)
 	return err
 }
 
@@ -133,39 +134,40 @@ func (e *Log) Copy(ctx context.Context, pieces []store.Piece, about ...model.Eve
 	return err
 }
 
-func (e *Log) ring() {
+func (e *Log) wakeReaders() {
 	e.Came.Ring()
-	e.any.Ring()
+	e.anyLog.Ring()
 }
 
 // Mark returns a device's stored read position.
-func (e *Log) Mark(_ context.Context, of model.ContextID) ([]byte, error) {
-	return e.Kept.Mark(of), nil
+func (e *Log) Mark(_ context.Context, id model.ContextID) ([]byte, error) {
+	return e.Kept.Mark(id), nil
 }
 
-func (e *Log) set(c *tree.Context) {
-	keep := store.Retention{Age: c.SettingNamed(SettingKeepFor).Duration(), Bytes: c.SettingNamed(settingMaxBytes).Int64()}
-	if keep.Bytes == 0 {
+// applySettings takes the retention from the settings of the log's context.
+func (e *Log) applySettings(c *tree.Context) {
+	retention := store.Retention{Age: c.SettingNamed(SettingKeepFor).Duration(), Bytes: c.SettingNamed(settingMaxBytes).Int64()}
+	if retention.Bytes == 0 {
 		_, size, _ := DiskRoom(e.dir)
-		keep.Bytes = size / 4
+		retention.Bytes = size / 4
 	}
-	e.retention.Store(&keep)
+	e.retention.Store(&retention)
 }
 
-// keep returns the retention, which is unlimited until the settings are loaded.
-func (e *Log) keep() store.Retention {
-	if keep := e.retention.Load(); keep != nil {
-		return *keep
+// currentRetention returns the retention, which is unlimited until the settings are loaded.
+func (e *Log) currentRetention() store.Retention {
+	if retention := e.retention.Load(); retention != nil {
+		return *retention
 	}
 	return store.Retention{}
 }
 
-// measureEvents is how often statistics are updated while events arrive.
-const measureEvents = time.Second
+// statsInterval is how often statistics are updated while events arrive.
+const statsInterval = time.Second
 
 // Run publishes the log's statistics and monitors free space until ctx ends.
 func (e *Log) Run(ctx context.Context) error {
-	ticker := time.NewTicker(measureEvents)
+	ticker := time.NewTicker(statsInterval)
 	defer ticker.Stop()
 	last := model.EventKey(-1)
 	idle := 0
@@ -203,8 +205,8 @@ func (e *Log) Run(ctx context.Context) error {
 func (e *Log) publish(ctx context.Context) {
 	e.publishing.Lock()
 	defer e.publishing.Unlock()
-	c, there := e.tree.Lookup(e.Path())
-	if !there || len(c.Schema.Variables) != len(EventsSchema.Variables) {
+	c, exists := e.tree.Lookup(e.Path())
+	if !exists || len(c.Schema.Variables) != len(EventsSchema.Variables) {
 		return
 	}
 	stats, err := e.Kept.Stats(ctx)
@@ -223,10 +225,10 @@ func (e *Log) publish(ctx context.Context) {
 		add(variableEventsDebug+int(severity-model.SeverityDebug), model.Int64(int64(stats.Numbered[severity])))
 	}
 	rate := 0.0
-	if span := uint64(now) - e.at; e.at != 0 && span > 0 {
-		rate = float64(numbered-e.counted) / time.Duration(span).Seconds()
+	if span := uint64(now) - e.lastCountAt; e.lastCountAt != 0 && span > 0 {
+		rate = float64(numbered-e.lastCount) / time.Duration(span).Seconds()
 	}
-	e.counted, e.at = numbered, uint64(now)
+	e.lastCount, e.lastCountAt = numbered, uint64(now)
 	add(variableEventsDropped, model.Int64(int64(dropped)))
 	add(variableEventsRate, model.Float64(rate))
 	add(variableEventsOldest, instantOf(stats.Oldest, numbered > dropped))
@@ -245,8 +247,8 @@ func (e *Log) publish(ctx context.Context) {
 	e.tree.Publish(&batch)
 }
 
-func instantOf(key model.EventKey, there bool) model.Value {
-	if !there {
+func instantOf(key model.EventKey, exists bool) model.Value {
+	if !exists {
 		return model.Value{}
 	}
 	return model.Instant(key.Time())

@@ -19,26 +19,26 @@ const mergeEvery = time.Minute
 // Events that are not yet indexed are still found, by scanning.
 func (e *Log) index(ctx context.Context) error {
 	for merged := time.Now(); ctx.Err() == nil; {
-		came, rest := e.Came.Next(), indexDelay
+		newEvents, pause := e.Came.Next(), indexDelay
 		if err := e.Kept.Maintain(ctx); err != nil && ctx.Err() == nil {
 			e.Log.Warn("events cannot be compacted or indexed; searches are slower meanwhile", "error", err)
-			rest = indexRetry
+			pause = indexRetry
 		}
 		if time.Since(merged) >= mergeEvery {
 			merged = time.Now()
-			if err := e.Kept.Merge(ctx, e.keep()); err != nil && ctx.Err() == nil {
+			if err := e.Kept.Merge(ctx, e.currentRetention()); err != nil && ctx.Err() == nil {
 				e.Log.Warn("small event files cannot be merged", "error", err)
 			}
 		}
 
 		select {
-		case <-came:
+		case <-newEvents:
 		case <-time.After(indexRetry): // a backup seals a segment, too
 		case <-ctx.Done():
 			return nil
 		}
 		select {
-		case <-time.After(rest):
+		case <-time.After(pause):
 		case <-ctx.Done():
 		}
 	}

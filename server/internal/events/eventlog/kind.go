@@ -41,6 +41,7 @@ const (
 	variableEventsBacklog
 )
 
+// EventsSchema is the schema of a log's context.
 var EventsSchema = model.Schema{
 	Kind: controller.KindEvents, Description: "An event log.",
 	Form: form,
@@ -78,8 +79,8 @@ var EventsSchema = model.Schema{
 
 // ShipperFormats returns the log's setting shipper_formats.
 func (e *Log) ShipperFormats() bool {
-	c, there := e.tree.Lookup(e.Path())
-	return there && c.SettingNamed(shipper.SettingName).Equal(model.Bool(true))
+	c, exists := e.tree.Lookup(e.Path())
+	return exists && c.SettingNamed(shipper.SettingName).Equal(model.Bool(true))
 }
 
 // eventLogs is the controller of the contexts of logs.

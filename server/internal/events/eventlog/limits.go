@@ -4,9 +4,9 @@ import "time"
 
 // Limits on the number of events in one request.
 const (
-	MostAppended = 10_000
-	MostRead     = 1000
-	UsuallyRead  = 100
+	MostAppended = 10_000 // maximum per append
+	MostRead     = 1000   // maximum per read
+	UsuallyRead  = 100    // default per read
 )
 
 // ContextWithin is how long a reader waits for an event's context. After that, the context is

@@ -10,18 +10,18 @@ import (
 // OfferMarked is Offer with a mark that is stored under markOf, atomically with the events. mark is
 // called with the number of events that the processors have left.
 func (e *Log) OfferMarked(
-	ctx context.Context, of model.ContextID, events []model.Event, markOf model.ContextID, mark func(count int) []byte,
+	ctx context.Context, id model.ContextID, events []model.Event, markOf model.ContextID, mark func(count int) []byte,
 ) (first model.Position, err error) {
 	if e.Admit != nil {
-		if err := e.Admit(e.Of, of, events); err != nil {
+		if err := e.Admit(e.Of, id, events); err != nil {
 			return first, err
 		}
 	}
 	for i := range events {
-		events[i].Context = of
+		events[i].Context = id
 	}
 	if e.Process != nil {
-		events = e.Process(of, events)
+		events = e.Process(id, events)
 	}
 	return e.Store(ctx, store.Recording{Events: events, MarkOf: markOf, Mark: mark(len(events))})
 }

@@ -39,19 +39,19 @@ func (m *eventMetrics) Collect(to chan<- prometheus.Metric) {
 		if err != nil {
 			continue // the node is stopping
 		}
-		tell := func(d *prometheus.Desc, sort prometheus.ValueType, v float64, labels ...string) {
+		emit := func(d *prometheus.Desc, sort prometheus.ValueType, v float64, labels ...string) {
 			to <- prometheus.MustNewConstMetric(d, sort, v, append([]string{log.Of.String()}, labels...)...)
 		}
 		var dropped uint64
 		for severity := model.SeverityDebug; severity <= model.SeverityCritical; severity++ {
-			tell(metricEvents, prometheus.CounterValue, float64(stats.Numbered[severity]), severity.String())
+			emit(metricEvents, prometheus.CounterValue, float64(stats.Numbered[severity]), severity.String())
 			dropped += stats.Dropped[severity]
 		}
-		tell(metricEventsDropped, prometheus.CounterValue, float64(dropped))
-		tell(metricEventsLost, prometheus.CounterValue, float64(log.Kept.Lost(nil)))
-		tell(metricEventBytes, prometheus.GaugeValue, float64(stats.Bytes))
-		tell(metricCompacted, prometheus.GaugeValue, float64(stats.CompactedBytes))
-		tell(metricBacklog, prometheus.GaugeValue, float64(stats.Backlog))
-		tell(metricUnindexed, prometheus.GaugeValue, time.Duration(log.Kept.Unindexed(model.TimeOf(log.Now()))).Seconds())
+		emit(metricEventsDropped, prometheus.CounterValue, float64(dropped))
+		emit(metricEventsLost, prometheus.CounterValue, float64(log.Kept.Lost(nil)))
+		emit(metricEventBytes, prometheus.GaugeValue, float64(stats.Bytes))
+		emit(metricCompacted, prometheus.GaugeValue, float64(stats.CompactedBytes))
+		emit(metricBacklog, prometheus.GaugeValue, float64(stats.Backlog))
+		emit(metricUnindexed, prometheus.GaugeValue, time.Duration(log.Kept.Unindexed(model.TimeOf(log.Now()))).Seconds())
 	}
 }

@@ -15,12 +15,12 @@ import (
 // Logs are the event logs of a node.
 type Logs struct {
 	All          [model.Logs]*Log
-	Happened     controller.Bell // rings when an event was stored in any of them
+	Happened     controller.Bell // signalled when an event is stored in any of them
 	systemEvents *systemEvents
 }
 
-// Open opens the logs. Env.Commits is not used: the committer needs the logs, so it is made
-// after them and handed in with Connect.
+// Open opens the logs. Env.Commits is not used: the committer needs the logs, so it is created
+// after them and passed to Connect.
 func Open(ctx context.Context, env controller.Env) (*Logs, error) {
 	var stores [model.Logs]*store.EventLog
 	for of := range stores {
@@ -43,13 +43,13 @@ func New(env controller.Env, stores [model.Logs]*store.EventLog) *Logs {
 		log := model.Log(of)
 		l.All[of] = &Log{
 			Of: log, node: env.ID, name: env.Name, Log: env.Log.Named(log.String() + "s"), Kept: opened, tree: env.Tree, Now: env.Now, dir: env.Dir,
-			any: &l.Happened, Before: opened.Last(),
+			anyLog: &l.Happened, Before: opened.Last(),
 		}
 	}
 	l.All[model.LogEvent].alerts = l.All[model.LogAlert]
 	l.systemEvents = &systemEvents{
 		events: l.All[model.LogEvent], tree: env.Tree, subjects: env.Subjects, node: env.Name, now: env.Now, log: env.Log.Named("events"),
-		wake: make(chan struct{}, 1), acts: make(chan store.Audit, maxQueuedActions),
+		wake: make(chan struct{}, 1), actions: make(chan store.Audit, maxQueuedActions),
 	}
 	return l
 }
@@ -63,10 +63,10 @@ func (l *Logs) Stores() (stores [model.Logs]*store.EventLog) {
 }
 
 // Retention returns a log's age and size limits.
-func (l *Logs) Retention(of model.Log) store.Retention { return l.All[of].keep() }
+func (l *Logs) Retention(of model.Log) store.Retention { return l.All[of].currentRetention() }
 
-// Connect sets what makes events durable.
-func (l *Logs) Connect(to eventKeeper) {
+// Connect sets the writer that makes events durable.
+func (l *Logs) Connect(to eventWriter) {
 	for _, log := range l.All {
 		log.To = to
 	}

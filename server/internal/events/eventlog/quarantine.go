@@ -32,15 +32,15 @@ var quarantineFunctions = []model.Function{
 	},
 	{
 		Name: FunctionRetry, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Decodes a quarantined event again, for example after upgrading this node, and stores the result.",
-		Parameters: quarantined, Results: []model.Field{{Name: "position", Type: model.TypeString, Description: "The event's new position among this node's events."}},
+		Parameters: quarantineKeyParameter, Results: []model.Field{{Name: "position", Type: model.TypeString, Description: "The event's new position among this node's events."}},
 	},
 	{
 		Name: FunctionDrop, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Removes an event from quarantine without decoding it. Its bytes stay in the log until retention deletes them.",
-		Parameters: quarantined,
+		Parameters: quarantineKeyParameter,
 	},
 }
 
-var quarantined = []model.Field{{Name: "key", Type: model.TypeInt64, Description: "The event's key, as listed by quarantine."}}
+var quarantineKeyParameter = []model.Field{{Name: "key", Type: model.TypeInt64, Description: "The event's key, as listed by quarantine."}}
 
 var quarantineTable = []model.Column{
 	{Name: "key", Type: model.TypeInt64}, {Name: "came", Type: model.TypeTime}, {Name: "node", Type: model.TypeString}, {Name: "position", Type: model.TypeString},
@@ -82,37 +82,37 @@ func (e *Log) quarantine(ctx context.Context) ([]model.Argument, error) {
 // Retry decodes a quarantined event again. The result is stored as an event of this node, because
 // the placeholder already has the original number.
 func (e *Log) Retry(ctx context.Context, at model.ContextID, key model.EventKey, by access.Principal) ([]model.Argument, error) {
-	stands, err := e.quarantinedAt(ctx, key)
+	placeholder, err := e.quarantinedAt(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	read, err := proto.ReadQuarantined(&stands.Event)
+	decoded, err := proto.ReadQuarantined(&placeholder.Event)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "event %d still cannot be decoded: %w", key, err)
 	}
-	if len(read.Fields) < model.MaxEventFields {
-		read.Fields = append(read.Fields, model.Argument{Name: "quarantined_as", Value: model.String(stands.Origin.String() + " " + stands.Position.String())})
+	if len(decoded.Fields) < model.MaxEventFields {
+		decoded.Fields = append(decoded.Fields, model.Argument{Name: "quarantined_as", Value: model.String(placeholder.Origin.String() + " " + placeholder.Position.String())})
 	}
-	if !e.speaksFor(stands.Origin, read.Context) {
-		read.Context = model.ContextID{}
+	if !e.ownsContext(placeholder.Origin, decoded.Context) {
+		decoded.Context = model.ContextID{}
 	}
-	for i := range read.Fields { // the event's mount is no longer known, so references cannot be translated
-		read.Fields[i].Value = router.Unreferred(read.Fields[i].Value)
+	for i := range decoded.Fields { // the event's mount is no longer known, so references cannot be translated
+		decoded.Fields[i].Value = router.Unreferred(decoded.Fields[i].Value)
 	}
-	first, err := e.settle(ctx, at, key, by, "retried", read.Event)
+	first, err := e.settle(ctx, at, key, by, "retried", decoded.Event)
 	return []model.Argument{{Name: "position", Value: model.String(first.String())}}, err
 }
 
-// speaksFor reports whether a context belongs, or belonged, to the event's origin node. A node must
+// ownsContext reports whether a context belongs, or belonged, to the event's origin node. A node must
 // not create events for another node's contexts.
-func (e *Log) speaksFor(origin model.NodeID, of model.ContextID) bool {
-	paths := e.tree.ByID(of)
+func (e *Log) ownsContext(origin model.NodeID, id model.ContextID) bool {
+	paths := e.tree.ByID(id)
 	for _, path := range paths {
-		if c, there := e.tree.Lookup(path); !there || len(c.Route) == 0 || c.Route[len(c.Route)-1].Node != origin {
+		if c, exists := e.tree.Lookup(path); !exists || len(c.Route) == 0 || c.Route[len(c.Route)-1].Node != origin {
 			return false
 		}
 	}
-	return len(paths) > 0 || of.Node == origin && of.Node != e.node
+	return len(paths) > 0 || id.Node == origin && id.Node != e.node
 }
 
 // drop takes an event out of quarantine.
@@ -126,13 +126,13 @@ func (e *Log) drop(ctx context.Context, at model.ContextID, key model.EventKey, 
 
 // settle records that a quarantined event was retried or dropped, in one write with the decoded
 // event, if any.
-func (e *Log) settle(ctx context.Context, at model.ContextID, key model.EventKey, by access.Principal, what string, became ...model.Event) (model.Position, error) {
+func (e *Log) settle(ctx context.Context, at model.ContextID, key model.EventKey, by access.Principal, what string, decoded ...model.Event) (model.Position, error) {
 	settled := model.Event{
 		Time: model.TimeOf(e.Now()), Context: at, Name: eventSettled, Severity: model.SeverityWarning, Source: by.Chain.String(),
 		Message: "an event in quarantine was " + what + " by " + by.Chain.String(),
 		Fields:  []model.Argument{{Name: "quarantined", Value: model.Int64(int64(key))}},
 	}
-	return e.write(ctx, store.Recording{Events: append(became, settled)})
+	return e.write(ctx, store.Recording{Events: append(decoded, settled)})
 }
 
 func (e *Log) quarantinedAt(ctx context.Context, key model.EventKey) (*model.KeptEvent, error) {

@@ -37,13 +37,13 @@ func (e *Log) CheckRoom() error {
 	}
 }
 
-// reportDiskSpace records an alert when the log starts refusing events, and another when it accepts them
-// again. told is the state last reported, and the result is the new one.
-func (e *Log) reportDiskSpace(ctx context.Context, told bool) (refused bool) {
+// reportDiskSpace records an alert when the log starts refusing events, and another when it accepts
+// them again. wasRefused is the state last reported, and the result is the new one.
+func (e *Log) reportDiskSpace(ctx context.Context, wasRefused bool) (refused bool) {
 	problem := e.CheckRoom()
-	if problem != nil == told {
+	if problem != nil == wasRefused {
 		e.spaceUnreported = false
-		return told
+		return wasRefused
 	}
 	alert := model.Event{Time: model.TimeOf(e.Now()), Name: EventState, Severity: model.SeverityNotice, Message: "events are accepted again: the disk has free space"}
 	if problem != nil {
@@ -55,9 +55,9 @@ func (e *Log) reportDiskSpace(ctx context.Context, told bool) (refused bool) {
 			e.Log.Warn("the disk space alert could not be recorded", "that", alert.Message, "error", err)
 		}
 		e.spaceUnreported = true
-		return told // retried on the next tick
+		return wasRefused // retried on the next tick
 	}
 	e.spaceUnreported = false
 	e.Log.Warn(alert.Message)
-	return !told
+	return !wasRefused
 }

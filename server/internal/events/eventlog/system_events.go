@@ -33,25 +33,25 @@ const (
 // actions. It watches states in the tree like any other subscriber, and takes actions from the
 // audit rows of commits. It never blocks their sources.
 type systemEvents struct {
-	events    *Log
-	tree      *tree.Tree
-	subjects  *subjects.Index
-	node      string // the node's name
-	now       func() time.Time
-	log       hclog.Logger
-	wake      chan struct{} // capacity 1
-	acts      chan store.Audit
-	missed    atomic.Int64 // actions dropped because acts was full
-	others    atomic.Bool  // the set of devices or links may have changed
-	withState sync.Map     // the IDs of the contexts that have had a watched state
+	events       *Log
+	tree         *tree.Tree
+	subjects     *subjects.Index
+	node         string // the node's name
+	now          func() time.Time
+	log          hclog.Logger
+	wake         chan struct{} // capacity 1
+	actions      chan store.Audit
+	missed       atomic.Int64 // actions dropped because the queue was full
+	needsRefresh atomic.Bool  // the set of devices or links may have changed
+	withState    sync.Map     // the IDs of the contexts that have had a watched state
 
 	watched *tree.Watcher
-	states  map[tree.Slot]*stateOf
+	states  map[tree.Slot]*watchedState
 	updates []tree.Update
 }
 
-// stateOf is the last reported state of a device or link.
-type stateOf struct {
+// watchedState is the last reported state of a device or link.
+type watchedState struct {
 	context model.ContextID
 	path    model.Path
 	detail  tree.Slot // the variable with the reason; noSlot if there is none
@@ -71,9 +71,9 @@ const (
 // committed queues a commit's audit rows. It never blocks.
 func (w *systemEvents) committed(changes []store.Change) {
 	for _, change := range changes {
-		if row, is := change.(store.Audit); is {
+		if row, ok := change.(store.Audit); ok {
 			select {
-			case w.acts <- row:
+			case w.actions <- row:
 			default:
 				w.missed.Add(1)
 			}
@@ -85,39 +85,39 @@ func (w *systemEvents) committed(changes []store.Change) {
 // observe notes that the set of devices or links may have changed.
 func (w *systemEvents) observe(changed []tree.Context, removed []tree.Tombstone) {
 	for i := range changed {
-		// A walk is not worth it for others, such as scraped series, of which a new target adds hundreds.
+		// Other contexts are not worth a walk: a new scrape target, for example, adds hundreds.
 		c := &changed[i]
 		_, had := w.withState.Load(c.ID)
 		if (had || c.Schema.VariableIndex(controller.VariableStateName) >= 0) &&
 			(controller.DevicesPath.Contains(c.Path) || controller.LinksPath.Contains(c.Path) || isolation.Root.Contains(c.Path)) {
-			w.others.Store(true)
+			w.needsRefresh.Store(true)
 		}
 	}
 	for i := range removed {
 		if _, had := w.withState.LoadAndDelete(removed[i].ID); had {
-			w.others.Store(true)
+			w.needsRefresh.Store(true)
 		}
 	}
-	if w.others.Load() {
+	if w.needsRefresh.Load() {
 		controller.Signal(w.wake)
 	}
 }
 
 // Run records system events until ctx ends.
 func (w *systemEvents) Run(ctx context.Context) error {
-	w.resolve()
+	w.refreshWatch()
 	defer func() { w.watched.Close() }()
-	w.record(ctx, []seenEvent{w.ofNode("started")})
-	rest := time.NewTimer(0)
-	defer rest.Stop()
+	w.record(ctx, []contextEvent{w.nodeEvent("started")})
+	batchDelay := time.NewTimer(0)
+	defer batchDelay.Stop()
 	for {
-		if w.others.Swap(false) {
-			w.resolve()
+		if w.needsRefresh.Swap(false) {
+			w.refreshWatch()
 		}
 		w.record(ctx, w.appendActions(w.appendStateChanges(nil)))
-		rest.Reset(systemEventDelay)
+		batchDelay.Reset(systemEventDelay)
 		select {
-		case <-rest.C:
+		case <-batchDelay.C:
 		case <-ctx.Done():
 		}
 		select {
@@ -126,26 +126,26 @@ func (w *systemEvents) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordPause)
 			defer cancel()
-			w.record(last, append(w.appendActions(nil), w.ofNode("is stopping")))
+			w.record(last, append(w.appendActions(nil), w.nodeEvent("is stopping")))
 			return nil
 		}
 	}
 }
 
-// ofNode returns a state event of the node itself.
-func (w *systemEvents) ofNode(does string) seenEvent {
+// nodeEvent returns a state event of the node itself.
+func (w *systemEvents) nodeEvent(what string) contextEvent {
 	c, _ := w.tree.Lookup(controller.SystemPath)
-	return seenEvent{c.ID, model.Event{
-		Time: model.TimeOf(w.now()), Name: EventState, Source: w.node, Severity: model.SeverityNotice, Message: w.node + " " + does,
+	return contextEvent{c.ID, model.Event{
+		Time: model.TimeOf(w.now()), Name: EventState, Source: w.node, Severity: model.SeverityNotice, Message: w.node + " " + what,
 	}}
 }
 
 // appendActions appends an event for each queued action.
-func (w *systemEvents) appendActions(seen []seenEvent) []seenEvent {
-	for len(seen) < MostAppended {
+func (w *systemEvents) appendActions(events []contextEvent) []contextEvent {
+	for len(events) < MostAppended {
 		select {
-		case row := <-w.acts:
-			seen = append(seen, w.act(&row))
+		case row := <-w.actions:
+			events = append(events, w.actionEvent(&row))
 			continue
 		default:
 		}
@@ -154,23 +154,23 @@ func (w *systemEvents) appendActions(seen []seenEvent) []seenEvent {
 	if missed := w.missed.Swap(0); missed > 0 {
 		w.log.Warn("some user actions are missing from the event log, and are only in the audit log", "count", missed)
 	}
-	return seen
+	return events
 }
 
-// seenEvent is an event and the context that it belongs to.
-type seenEvent struct {
-	of    model.ContextID
-	event model.Event
+// contextEvent is an event and the context that it belongs to.
+type contextEvent struct {
+	context model.ContextID
+	event   model.Event
 }
 
 // record stores events in order. Those of different contexts share one write, and so its fsync.
-func (w *systemEvents) record(ctx context.Context, seen []seenEvent) {
-	all := make([]model.Event, 0, len(seen))
-	for i := range seen {
-		one := []model.Event{seen[i].event}
-		one[0].Context = seen[i].of
+func (w *systemEvents) record(ctx context.Context, events []contextEvent) {
+	all := make([]model.Event, 0, len(events))
+	for i := range events {
+		one := []model.Event{events[i].event}
+		one[0].Context = events[i].context
 		if w.events.Process != nil {
-			one = w.events.Process(seen[i].of, one)
+			one = w.events.Process(events[i].context, one)
 		}
 		all = append(all, one...)
 	}
@@ -201,9 +201,9 @@ func (w *systemEvents) store(ctx context.Context, events []model.Event) {
 	}
 }
 
-// resolve finds the state variables to watch.
-func (w *systemEvents) resolve() {
-	states := map[tree.Slot]*stateOf{}
+// refreshWatch finds the state variables to watch.
+func (w *systemEvents) refreshWatch() {
+	states := map[tree.Slot]*watchedState{}
 	// Nearly all contexts below the tenants are those of their probes, and each new probe causes a walk.
 	isOwn := func(path model.Path) bool { return w.subjects.PointOf(path).IsRoot() }
 	for _, root := range []model.Path{controller.DevicesPath, controller.LinksPath, isolation.Root} {
@@ -214,7 +214,7 @@ func (w *systemEvents) resolve() {
 				return true
 			}
 			slot := c.Slots.First + tree.Slot(i)
-			s := &stateOf{context: c.ID, path: c.Path, detail: noSlot}
+			s := &watchedState{context: c.ID, path: c.Path, detail: noSlot}
 			for _, name := range []string{devices.VariableLastError, controller.VariableDetail} {
 				if d := c.Schema.VariableIndex(name); d >= 0 {
 					s.detail = c.Slots.First + tree.Slot(d)
@@ -251,7 +251,7 @@ func (w *systemEvents) resolve() {
 }
 
 // appendStateChanges appends an event for each state change.
-func (w *systemEvents) appendStateChanges(seen []seenEvent) []seenEvent {
+func (w *systemEvents) appendStateChanges(events []contextEvent) []contextEvent {
 	w.updates, _ = w.watched.Next(w.updates[:0])
 	for i := range w.updates {
 		u := &w.updates[i]
@@ -262,7 +262,7 @@ func (w *systemEvents) appendStateChanges(seen []seenEvent) []seenEvent {
 		before := s.state
 		s.state = state
 		name, severityOf := s.path.Base(), severityOfState
-		if part, is := w.partName(s.path); is {
+		if part, ok := w.partName(s.path); ok {
 			name, severityOf = part, severityOfPart
 		}
 		harmlessStart := before == "" && severityOf(state) <= model.SeverityWarning
@@ -278,13 +278,13 @@ func (w *systemEvents) appendStateChanges(seen []seenEvent) []seenEvent {
 		if before != "" {
 			e.Fields = append(e.Fields, model.Argument{Name: "before", Value: model.String(before)})
 		}
-		seen = append(seen, seenEvent{s.context, e})
+		events = append(events, contextEvent{s.context, e})
 	}
-	return seen
+	return events
 }
 
 // detail returns the reason for a state, if there is one.
-func (w *systemEvents) detail(s *stateOf) string {
+func (w *systemEvents) detail(s *watchedState) string {
 	if s.detail == noSlot {
 		return ""
 	}
@@ -308,28 +308,28 @@ func severityOfState(state string) model.Severity {
 	return model.SeverityWarning
 }
 
-// act converts an audit row into an event of the affected context. If that context is mounted or
-// does not exist, the event has no context, and only the log's administrators see it. /system is no
-// substitute, because many who may view it must not see users' actions elsewhere.
-func (w *systemEvents) act(row *store.Audit) seenEvent {
+// actionEvent converts an audit row into an event of the affected context. If that context is mounted
+// or does not exist, the event has no context, and only the log's administrators see it. /system is
+// no substitute, because many who may view it must not see users' actions elsewhere.
+func (w *systemEvents) actionEvent(row *store.Audit) contextEvent {
 	what := strings.TrimSpace(row.Operation + " " + row.Path)
 	if row.Name != "" {
 		what += ":" + row.Name
 	}
 	e := model.Event{
-		Time: model.TimeOf(w.now()), Name: EventAct, Source: sourceOfAct(row.From), Severity: model.SeverityInfo,
+		Time: model.TimeOf(w.now()), Name: EventAct, Source: sourceOfAction(row.From), Severity: model.SeverityInfo,
 		Message: row.Who + ": " + what + ": " + row.Outcome,
 	}
 	if strings.HasPrefix(row.Outcome, audit.OutcomeRefused) || strings.HasPrefix(row.Outcome, audit.OutcomeFailed) {
 		e.Severity = model.SeverityWarning
 	}
 
-	of := model.ContextID{}
+	id := model.ContextID{}
 	summary := row.What
 	references := []model.Argument(nil)
 	path, err := model.ParsePath(row.Path)
-	if c, there := w.tree.Lookup(path); err == nil && there && w.showsActs(&c) {
-		of = c.ID
+	if c, exists := w.tree.Lookup(path); err == nil && exists && w.showsActions(&c) {
+		id = c.ID
 		summary, references = splitReferences(c.Schema, row)
 	}
 
@@ -341,19 +341,19 @@ func (w *systemEvents) act(row *store.Audit) seenEvent {
 		}
 	}
 	e.Fields = append(e.Fields, references...)
-	return seenEvent{of, e}
+	return contextEvent{id, e}
 }
 
-// showsActs reports whether all who read a context's events may read what users did to it. A tenant's
-// users must not read the audit log, and the entries of incidents are hidden one by one.
-func (w *systemEvents) showsActs(c *tree.Context) bool {
+// showsActions reports whether all who read a context's events may read what users did to it. A
+// tenant's users must not read the audit log, and the entries of incidents are hidden one by one.
+func (w *systemEvents) showsActions(c *tree.Context) bool {
 	_, ofTenant := isolation.At(w.tree, c.Path)
 	ofIncidents := c.Schema.Kind == access.KindIncidents || access.OfIncident(c.Schema.Kind)
 	return controller.Own(c) && !ofTenant && !ofIncidents
 }
 
-// sourceOfAct returns the IP address of an action. The port and session are only in the audit log.
-func sourceOfAct(from string) string {
+// sourceOfAction returns the IP address of an action. The port and session are only in the audit log.
+func sourceOfAction(from string) string {
 	address, _, _ := strings.Cut(from, ",")
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		address = host

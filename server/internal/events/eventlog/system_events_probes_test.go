@@ -34,7 +34,7 @@ func besideProbe(mounted int) *systemEvents {
 
 func TestSystemEventsWatchADeviceBesideAProbe(t *testing.T) {
 	w := besideProbe(3)
-	w.resolve()
+	w.refreshWatch()
 	defer w.watched.Close()
 	if len(w.states) != 1 {
 		t.Errorf("%d states are watched, want the tenant's own", len(w.states))
@@ -47,7 +47,7 @@ func BenchmarkResolveBesideAProbe(b *testing.B) {
 		b.Run(fmt.Sprint(mounted), func(b *testing.B) {
 			w := besideProbe(mounted)
 			for b.Loop() {
-				w.resolve()
+				w.refreshWatch()
 			}
 			w.watched.Close()
 		})

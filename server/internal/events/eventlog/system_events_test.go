@@ -31,16 +31,16 @@ func (k *contextKeeper) Record(_ context.Context, r store.Recording) (model.Posi
 
 func TestSystemEventsOfManyContextsShareAWrite(t *testing.T) {
 	keeper := &contextKeeper{}
-	w := &systemEvents{log: hclog.NewNullLogger(), events: &Log{To: keeper, Now: time.Now, any: &controller.Bell{}}}
+	w := &systemEvents{log: hclog.NewNullLogger(), events: &Log{To: keeper, Now: time.Now, anyLog: &controller.Bell{}}}
 	w.events.Process = func(of model.ContextID, events []model.Event) []model.Event {
 		if of.Number == 2 {
 			return nil
 		}
 		return events
 	}
-	var seen []seenEvent
+	var seen []contextEvent
 	for i := range uint64(5) {
-		seen = append(seen, seenEvent{model.ContextID{Number: i}, model.Event{Time: 1, Name: EventAct, Severity: model.SeverityInfo}})
+		seen = append(seen, contextEvent{model.ContextID{Number: i}, model.Event{Time: 1, Name: EventAct, Severity: model.SeverityInfo}})
 	}
 
 	w.record(t.Context(), seen)

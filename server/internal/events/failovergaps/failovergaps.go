@@ -21,7 +21,7 @@ import (
 	"banyan/tree"
 )
 
-// listeners are the kinds of devices whose senders do not repeat what is lost.
+// listeners are the kinds of devices whose senders do not retransmit lost messages.
 var listeners = []string{"syslog", "snmptrap", "flows"}
 
 const (
@@ -30,13 +30,13 @@ const (
 	heartbeatEvery = 5 * time.Second
 	// buffered is how long a message may have waited in a device before it would have been stored.
 	buffered = time.Second
-	// startWithin is how long a gap waits for its device to start.
-	startWithin = 30 * time.Second
-	pollEvery   = 50 * time.Millisecond
+	// startTimeout is how long a gap waits for its device to start.
+	startTimeout = 30 * time.Second
+	pollEvery    = 50 * time.Millisecond
 )
 
-// heartbeatID names the heartbeat's mark in the event log. No context has such an ID. The mark goes
-// the same way as events, so it stops when they can no longer be stored.
+// heartbeatID names the heartbeat's mark in the event log. No context has such an ID. The mark is
+// written through the same path as events, so it stops when they can no longer be stored.
 var heartbeatID = model.ContextID{Epoch: model.Epoch{Ordinal: 1}, Number: 1}
 
 type service struct {
@@ -63,7 +63,7 @@ func (s *service) run(ctx context.Context) error {
 	switch {
 	case marked: // also on a single node that was recovered from a cluster
 		s.markGaps(ctx, model.Time(binary.BigEndian.Uint64(mark)))
-	case s.env.Cluster != nil && s.log.Before > 0: // the last leader wrote no heartbeat yet, or is older
+	case s.env.Cluster != nil && s.log.Before > 0: // the last leader wrote no heartbeat yet, or ran an older release
 		s.markGaps(ctx, s.log.Before.Time())
 	}
 	for ctx.Err() == nil {
@@ -93,19 +93,19 @@ func (s *service) devices() []tree.Context {
 // markGaps records a gap for each enabled device as soon as it has started. No heartbeat is written
 // before that, so that after another failover the gaps still begin at since.
 func (s *service) markGaps(ctx context.Context, since model.Time) {
-	deadline := time.Now().Add(startWithin)
+	deadline := time.Now().Add(startTimeout)
 	for waiting := s.devices(); len(waiting) > 0 && backoff.Sleep(ctx, pollEvery); {
 		var gaps []model.Event
 		waiting = slices.DeleteFunc(waiting, func(c tree.Context) bool {
-			reading, there := s.env.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName})
+			reading, exists := s.env.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName})
 			state := reading.Sample.Value.Text()
 			if reading.Received < model.TimeOf(s.env.Started) || state == "" {
 				state = devices.StateStarting // the value is from a checkpoint
 			}
-			if there && state == devices.StateStarting && time.Now().Before(deadline) {
+			if exists && state == devices.StateStarting && time.Now().Before(deadline) {
 				return false
 			}
-			if there && state != devices.StateDisabled {
+			if exists && state != devices.StateDisabled {
 				gaps = append(gaps, s.gap(&c, since))
 			}
 			return true

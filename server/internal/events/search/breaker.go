@@ -22,31 +22,31 @@ const (
 // search would last its full timeout. It resets when the connection ends.
 type breaker struct {
 	mu     sync.Mutex // guards silent
-	silent map[string]breakerState
+	byLink map[string]breakerState
 }
 
 // breakerState holds a peer's consecutive timeouts, the time of the last one, and until when the
 // peer is skipped.
 type breakerState struct {
-	times int
-	last  time.Time
-	until time.Time
+	timeouts int
+	last     time.Time
+	until    time.Time
 }
 
-// Lost returns an error if the peer is being skipped. Once the pause is over, one caller gets nil
-// and probes the peer, while the others keep skipping it.
+// Lost returns an error if the breaker is open, so that the peer is skipped. Once the pause is over,
+// one caller gets nil and probes the peer, while the others keep skipping it.
 func (p *breaker) Lost(link string, now time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := p.silent[link]
+	s := p.byLink[link]
 	if !now.Before(s.until) {
-		if s.times >= MostSilent {
+		if s.timeouts >= MostSilent {
 			s.until = now.Add(openTime)
-			p.silent[link] = s
+			p.byLink[link] = s
 		}
 		return nil
 	}
-	return model.Errorf(model.KindTimeout, "link %s timed out on %d searches in a row, and is skipped until %s", link, s.times, s.until.Format(time.RFC3339))
+	return model.Errorf(model.KindTimeout, "link %s timed out on %d searches in a row, and is skipped until %s", link, s.timeouts, s.until.Format(time.RFC3339))
 }
 
 // Learn records the result of asking a peer. Searches that were waiting at the same time count as
@@ -56,31 +56,31 @@ func (p *breaker) Learn(link string, err error, waited time.Duration, now time.T
 	defer p.mu.Unlock()
 	switch {
 	case err == nil || model.KindOf(err) != model.KindTimeout && model.KindOf(err) != model.KindCanceled:
-		delete(p.silent, link) // the peer answered, or is disconnected, in which case searches fail fast anyway
+		delete(p.byLink, link) // the peer answered, or is disconnected, in which case searches fail fast anyway
 		return
 	case model.KindOf(err) == model.KindCanceled || waited < LeastWaited:
 		return
 	}
-	s := p.silent[link]
+	s := p.byLink[link]
 	if now.Add(-waited).Before(s.last) {
 		return
 	}
 	s.last = now
-	s.times++
-	if s.times >= MostSilent {
+	s.timeouts++
+	if s.timeouts >= MostSilent {
 		s.until = now.Add(openTime)
 	}
-	if p.silent == nil {
-		p.silent = map[string]breakerState{}
+	if p.byLink == nil {
+		p.byLink = map[string]breakerState{}
 	}
-	p.silent[link] = s
+	p.byLink[link] = s
 }
 
 // forget resets the breaker of a link that went down.
 func (p *breaker) forget(link string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.silent, link)
+	delete(p.byLink, link)
 }
 
 // withBreaker asks the node behind a mount, unless its breaker is open.

@@ -22,8 +22,8 @@ const maxPerClass = 1 << 48
 // For other nodes, the nearest copies are counted.
 //
 // Visibility depends on context, name and severity, so counts are always grouped by these. Each
-// node on the route can then remove what the caller may not see. Only transitions of alerts may have
-// to be judged one by one.
+// node on the route can then remove what the caller may not see. Only alert transitions may have to
+// be checked one by one.
 type Census struct {
 	*Query
 	By    string        // what to group by
@@ -45,9 +45,9 @@ func (t *Tally) add(class model.EventClass, count uint64) {
 	if t.Counts == nil {
 		t.Counts = map[model.EventClass]uint64{}
 	}
-	if _, there := t.Counts[class]; !there && len(t.Counts) >= maxClasses {
+	if _, exists := t.Counts[class]; !exists && len(t.Counts) >= maxClasses {
 		class = model.EventClass{Context: class.Context, Name: class.Name, Severity: class.Severity, Others: true}
-		if _, there := t.Counts[class]; !there && len(t.Counts) >= 2*maxClasses {
+		if _, exists := t.Counts[class]; !exists && len(t.Counts) >= 2*maxClasses {
 			t.Cut = true
 			return
 		}
@@ -79,35 +79,35 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 	self, began := c.Node.ID, time.Now()
 	mounts := c.Node.remote.Search(c.Query)
 	reserve := reserveOf(timeout, len(mounts))
-	asking, cancel := context.WithDeadline(ctx, began.Add(timeout-reserve))
+	askCtx, cancel := context.WithDeadline(ctx, began.Add(timeout-reserve))
 	defer cancel()
 	parts := make([]CountedPart, len(mounts))
 	var work sync.WaitGroup
 	for i, m := range mounts {
-		work.Go(func() { parts[i] = m.count(asking, c) })
+		work.Go(func() { parts[i] = m.count(askCtx, c) })
 	}
-	own := c.Here(asking, store.EventScan{Alike: true, Numbers: func(of model.EventSource) uint64 {
-		if of.Origin == self {
+	own := c.Here(askCtx, store.EventScan{Alike: true, Numbers: func(source model.EventSource) uint64 {
+		if source.Origin == self {
 			return store.AllNumbers
 		}
 		return 0
 	}})
 	work.Wait()
 	a, left := countAnswer{}, c.Leftover(mounts, parts)
-	left.join(&a.Tally)
+	left.mergePeers(&a.Tally)
 
-	copying, cancel := context.WithTimeout(ctx, max(timeout-reserve/3-time.Since(began), reserve*2/3))
+	copiesCtx, cancel := context.WithTimeout(ctx, max(timeout-reserve/3-time.Since(began), reserve*2/3))
 	defer cancel()
-	copies, err := left.Count(copying, &a.Tally)
-	a.take(&own.Tally)
+	copies, err := left.Count(copiesCtx, &a.Tally)
+	a.merge(&own.Tally)
 	a.Sources = left.Sources(own.Looked, copies)
 	a.Responses = Responses{c.withLosses(SearchAnswered), mounts}
 	if err = errors.Join(own.Err, err); err != nil {
 		a.Here = outcomeOfSearch(err)
 	}
-	looking, cancel := context.WithTimeout(ctx, max(timeout-reserve/6-time.Since(began), reserve/6))
+	missingCtx, cancel := context.WithTimeout(ctx, max(timeout-reserve/6-time.Since(began), reserve/6))
 	defer cancel()
-	a.Missing, a.More = c.Missing(looking, &a.Responses, nil)
+	a.Missing, a.More = c.Missing(missingCtx, &a.Responses, nil)
 	return a
 }
 
@@ -142,7 +142,8 @@ func (c *Census) Here(ctx context.Context, q store.EventScan) (p CountedPart) {
 	return p
 }
 
-func (t *Tally) take(from *Tally) {
+// merge adds the counts of another tally.
+func (t *Tally) merge(from *Tally) {
 	for class, count := range from.Counts {
 		t.add(class, count)
 	}

@@ -16,18 +16,19 @@ import (
 // elsewhere, of older events, and of what is no longer exported.
 type leftover struct {
 	*Census
-	mounts []*Mount
-	parts  []CountedPart                // by mount
-	have   map[model.EventSource]uint64 // lowest event number stored here
+	mounts      []*Mount
+	parts       []CountedPart                // by mount
+	firstStored map[model.EventSource]uint64 // lowest event number stored here
 
 	best   map[model.ContextID]int // for each counted context, the mount whose count is used
 	shares map[model.EventSource]Share
 }
 
+// Leftover works out which local copies remain to be counted, given the peers' answers.
 func (c *Census) Leftover(mounts []*Mount, parts []CountedPart) *leftover {
-	l := &leftover{Census: c, mounts: mounts, parts: parts, have: c.Log.Kept.Sources(), best: map[model.ContextID]int{}, shares: map[model.EventSource]Share{}}
-	for of := range l.have {
-		l.ShareOf(of) // now, because the tree must not be called during a log scan
+	l := &leftover{Census: c, mounts: mounts, parts: parts, firstStored: c.Log.Kept.Sources(), best: map[model.ContextID]int{}, shares: map[model.EventSource]Share{}}
+	for source := range l.firstStored {
+		l.ShareOf(source) // now, because the tree must not be called during a log scan
 	}
 	return l
 }
@@ -38,26 +39,27 @@ type Share struct {
 	rule  shareRule
 }
 
+// shareRule says how to decide which events of a Share remain to be counted.
 type shareRule int
 
 const (
-	allLeft   shareRule = iota
-	byContext           // count the events of contexts and severities that no peer counted
-	byEvent             // the event number matters too, so events cannot be counted in bulk
+	allLeft   shareRule = iota // count all of them
+	byContext                  // count the events of contexts and severities that no peer counted
+	byEvent                    // the event number matters too, so events cannot be counted in bulk
 )
 
-// join merges the peers' counts. If a context is reachable over several mounts, the highest count
-// is used.
-func (l *leftover) join(all *Tally) {
-	most := map[model.ContextID]uint64{}
+// mergePeers merges the peers' counts. If a context is reachable over several mounts, the highest
+// count is used.
+func (l *leftover) mergePeers(all *Tally) {
+	highest := map[model.ContextID]uint64{}
 	for i := range l.parts {
-		of := map[model.ContextID]uint64{}
+		byContextID := map[model.ContextID]uint64{}
 		for class, count := range l.parts[i].Counts {
-			of[class.Context] += count
+			byContextID[class.Context] += count
 		}
-		for context, count := range of {
-			if count > most[context] {
-				most[context], l.best[context] = count, i
+		for context, count := range byContextID {
+			if count > highest[context] {
+				highest[context], l.best[context] = count, i
 			}
 		}
 	}
@@ -73,80 +75,80 @@ func (l *leftover) join(all *Tally) {
 
 // Count counts the remaining copies, in bulk where possible and otherwise one by one. On a timeout
 // it counts nothing, so that the node that asked can count its own copies instead.
-func (l *leftover) Count(ctx context.Context, all *Tally) (looked bool, err error) {
+func (l *leftover) Count(ctx context.Context, all *Tally) (scanned bool, err error) {
 	var found Tally
-	for _, together := range []bool{true, false} {
-		if !together && !slices.ContainsFunc(slices.Collect(maps.Values(l.shares)), func(s Share) bool { return s.rule == byEvent }) {
+	for _, inBulk := range []bool{true, false} {
+		if !inBulk && !slices.ContainsFunc(slices.Collect(maps.Values(l.shares)), func(s Share) bool { return s.rule == byEvent }) {
 			break
 		}
-		p := l.Here(ctx, store.EventScan{Alike: together, EventSearch: store.EventSearch{Wanted: l.isLeft}, Numbers: func(of model.EventSource) uint64 {
-			if s := l.ShareOf(of); (s.rule != byEvent) == together {
+		p := l.Here(ctx, store.EventScan{Alike: inBulk, EventSearch: store.EventSearch{Wanted: l.isLeft}, Numbers: func(of model.EventSource) uint64 {
+			if s := l.ShareOf(of); (s.rule != byEvent) == inBulk {
 				return s.Below
 			}
 			return 0
 		}})
-		found.take(&p.Tally)
-		looked, err = looked || p.Looked, errors.Join(err, p.Err)
+		found.merge(&p.Tally)
+		scanned, err = scanned || p.Looked, errors.Join(err, p.Err)
 	}
 	if err != nil {
 		return false, err
 	}
-	all.take(&found)
-	return looked, nil
+	all.merge(&found)
+	return scanned, nil
 }
 
 // ShareOf returns what remains of a source. Usually all mounts that carry it agree, and no event
 // needs checking.
-func (l *leftover) ShareOf(of model.EventSource) Share {
-	if s, known := l.shares[of]; known || of.Origin == l.Node.ID {
+func (l *leftover) ShareOf(source model.EventSource) Share {
+	if s, known := l.shares[source]; known || source.Origin == l.Node.ID {
 		return s
 	}
-	least := uint64(store.AllNumbers)
-	most := uint64(0)
+	lowest := uint64(store.AllNumbers)
+	highest := uint64(0)
 	counted := false
-	apart := false
+	differs := false
 	for i, m := range l.mounts {
-		if from, told := l.parts[i].Sources[of]; told {
-			least = min(least, from)
-			most = max(most, from)
+		if from, known := l.parts[i].Sources[source]; known {
+			lowest = min(lowest, from)
+			highest = max(highest, from)
 			counted = true
-			apart = apart || l.parts[i].least > max(l.Least, model.SeverityDebug)
-		} else if m.Owns(of.Origin) {
-			apart = true
+			differs = differs || l.parts[i].least > max(l.Least, model.SeverityDebug)
+		} else if m.Owns(source.Origin) {
+			differs = true
 		}
 	}
 	s := Share{Below: store.AllNumbers, rule: byEvent}
 	switch {
 	case !counted:
 		s.rule = allLeft
-	case !apart && least == most:
-		s = Share{Below: most}
-	case most <= l.have[of]:
+	case !differs && lowest == highest:
+		s = Share{Below: highest}
+	case highest <= l.firstStored[source]:
 		s.rule = byContext
 	}
-	l.shares[of] = s
+	l.shares[source] = s
 	return s
 }
 
 // isLeft reports whether an event within its source's share still needs counting.
 func (l *leftover) isLeft(e *model.KeptEvent) bool {
-	of := e.Place().EventSource
-	rule := l.ShareOf(of).rule
+	source := e.Place().EventSource
+	rule := l.ShareOf(source).rule
 	if rule == allLeft {
 		return true
 	}
 	counted := func(i int) bool {
-		from, told := l.parts[i].Sources[of]
+		from, known := l.parts[i].Sources[source]
 		if l.NamesPath && !l.mounts[i].sight.Holds(e) {
 			return false // the peer does not know the event's other paths
 		}
-		if !told || e.Severity < l.parts[i].least {
+		if !known || e.Severity < l.parts[i].least {
 			return false
 		}
 		inRange := rule == byContext || e.Position.Number >= from
 		return inRange && l.mounts[i].ownerOf(e.Context) == e.Origin
 	}
-	if best, there := l.best[e.Context]; there {
+	if best, exists := l.best[e.Context]; exists {
 		return !counted(best)
 	}
 	for i := range l.mounts {
@@ -160,24 +162,24 @@ func (l *leftover) isLeft(e *model.KeptEvent) bool {
 // Sources returns the sources that were counted, each with its first counted number.
 func (l *leftover) Sources(own, copies bool) map[model.EventSource]uint64 {
 	all := map[model.EventSource]uint64{}
-	add := func(of model.EventSource, first uint64) {
-		if before, there := all[of]; !there || first < before {
-			all[of] = first
+	add := func(source model.EventSource, first uint64) {
+		if before, exists := all[source]; !exists || first < before {
+			all[source] = first
 		}
 	}
-	for of, first := range l.have {
+	for source, first := range l.firstStored {
 		wanted := copies
-		if of.Origin == l.Node.ID {
+		if source.Origin == l.Node.ID {
 			wanted = own
 		}
 		if wanted {
-			add(of, first)
+			add(source, first)
 		}
 	}
 	for i, m := range l.mounts {
-		for of, first := range l.parts[i].Sources {
-			if m.Owns(of.Origin) {
-				add(of, first)
+		for source, first := range l.parts[i].Sources {
+			if m.Owns(source.Origin) {
+				add(source, first)
 			}
 		}
 	}

@@ -51,28 +51,28 @@ func (c *Census) Summary(t *Tally, filter *Filter, limit int) *apiv1.CountRespon
 		if values[value] == nil {
 			values[value] = map[int64]*group{}
 		}
-		at := values[value][class.Period]
-		if at == nil {
-			at = &group{sizes: map[int32]uint64{}}
-			values[value][class.Period] = at
+		g := values[value][class.Period]
+		if g == nil {
+			g = &group{sizes: map[int32]uint64{}}
+			values[value][class.Period] = g
 		}
-		at.count += count
-		at.sizes[class.Size] += count
+		g.count += count
+		g.sizes[class.Size] += count
 		totals[value] += count
 	}
 	out.Values = uint64(len(totals))
 	order := slices.SortedFunc(maps.Keys(totals), func(a, b string) int { return cmp.Or(cmp.Compare(totals[b], totals[a]), strings.Compare(a, b)) })
 	for _, value := range order[:min(len(order), limit)] {
 		for _, period := range slices.Sorted(maps.Keys(values[value])) {
-			at := values[value][period]
-			one := &apiv1.EventCount{Value: value, Count: at.count}
+			g := values[value][period]
+			row := &apiv1.EventCount{Value: value, Count: g.count}
 			if c.Every > 0 {
-				one.Time = model.Time(period * int64(c.Every)).String()
+				row.Time = model.Time(period * int64(c.Every)).String()
 			}
 			if c.Of != "" {
-				one.Sizes = sizesOf(at)
+				row.Sizes = percentilesOf(g)
 			}
-			out.Counts = append(out.Counts, one)
+			out.Counts = append(out.Counts, row)
 		}
 	}
 	return out
@@ -94,28 +94,28 @@ func (c *Census) valueOf(class *model.EventClass, filter *Filter) string {
 }
 
 // ownerOf returns the name of the node that owns a context.
-func (c *Census) ownerOf(of model.ContextID) string {
-	paths := c.Node.Tree.ByID(of)
+func (c *Census) ownerOf(id model.ContextID) string {
+	paths := c.Node.Tree.ByID(id)
 	if len(paths) == 0 {
 		return GoneContext
 	}
-	if at, there := c.Node.Tree.Lookup(paths[0]); there && len(at.Route) > 0 {
+	if at, exists := c.Node.Tree.Lookup(paths[0]); exists && len(at.Route) > 0 {
 		return at.Route[len(at.Route)-1].Name
 	}
 	return c.Node.Name
 }
 
-// sizesOf computes the minimum, maximum and percentiles from a histogram.
-func sizesOf(of *group) *apiv1.Sizes {
-	classes := slices.Sorted(maps.Keys(of.sizes))
-	at := func(share float64) float64 {
+// percentilesOf computes the minimum, maximum and percentiles from a histogram.
+func percentilesOf(g *group) *apiv1.Sizes {
+	classes := slices.Sorted(maps.Keys(g.sizes))
+	percentile := func(share float64) float64 {
 		passed := uint64(0)
 		for _, class := range classes {
-			if passed += of.sizes[class]; float64(passed) >= share*float64(of.count) {
+			if passed += g.sizes[class]; float64(passed) >= share*float64(g.count) {
 				return sizeOfClass(class)
 			}
 		}
 		return sizeOfClass(classes[len(classes)-1])
 	}
-	return &apiv1.Sizes{Least: sizeOfClass(classes[0]), Median: at(0.5), MostOfTen: at(0.9), MostOfHundred: at(0.99), Most: sizeOfClass(classes[len(classes)-1])}
+	return &apiv1.Sizes{Least: sizeOfClass(classes[0]), Median: percentile(0.5), MostOfTen: percentile(0.9), MostOfHundred: percentile(0.99), Most: sizeOfClass(classes[len(classes)-1])}
 }

@@ -44,7 +44,7 @@ func TestSizesAreAsByHand(t *testing.T) {
 			of.count++
 		}
 		slices.Sort(numbers)
-		told := sizesOf(of)
+		told := percentilesOf(of)
 		for inHundred, size := range map[int]float64{0: told.GetLeast(), 50: told.GetMedian(), 90: told.GetMostOfTen(), 99: told.GetMostOfHundred(), 100: told.GetMost()} {
 			if is := numbers[max((len(numbers)*inHundred+99)/100, 1)-1]; math.Abs(size-is) > 0.0101*math.Abs(is) {
 				t.Errorf("of %d numbers %d in a hundred are said to be at most %g, and are at most %g", len(numbers), inHundred, size, is)

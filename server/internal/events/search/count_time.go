@@ -2,14 +2,15 @@ package search
 
 import "time"
 
-// Each tier holds back a part of a count's timeout. Fixed fractions would leave a node two links
-// away a fifth of it, so the parts of a usual timeout are of a fixed length.
+// Each tier reserves a part of a count's timeout. Fixed fractions would leave only a fifth of it to a
+// node two links away, so for usual timeouts the reserved parts have a fixed length.
 const (
 	usualReserve = 600 * time.Millisecond
 	usualTransit = 400 * time.Millisecond
 )
 
-// reserveOf returns the time for counting copies in the place of silent nodes, and for naming those.
+// reserveOf returns the time reserved for counting local copies of unresponsive nodes' events, and
+// for listing those nodes.
 func reserveOf(timeout time.Duration, mounts int) time.Duration {
 	if mounts == 0 {
 		return timeout / 10

@@ -10,12 +10,12 @@ import (
 	"banyan/store"
 )
 
-// A transition is visible with its alert, which a count does not name. Unless the caller sees all
-// alerts of a definition, its transitions are therefore read to be counted. The same goes for the
-// findings of a correlation rule.
+// A transition is visible if its alert is, but a count does not say which alert it belongs to. Unless
+// the caller sees all alerts of a definition, its transitions are therefore read one by one to be
+// counted. The same applies to the findings of a correlation rule.
 
-// partlySeen returns a test for whether the events of a context with some name are such transitions.
-func (c *Census) partlySeen(sight EventSight) func(model.ContextID, string) bool {
+// partlyVisible returns a test for whether a context's events of some name must be read one by one.
+func (c *Census) partlyVisible(sight EventSight) func(model.ContextID, string) bool {
 	type named struct {
 		id   model.ContextID
 		name string
@@ -37,7 +37,8 @@ func (c *Census) partlySeen(sight EventSight) func(model.ContextID, string) bool
 	}
 }
 
-// maySeeAlerts reports whether a context is a definition of a node of which the caller sees something.
+// maySeeAlerts reports whether a context is an alert definition on a node that the caller sees at
+// least in part.
 func (c *Census) maySeeAlerts(id model.ContextID) bool {
 	for _, path := range c.Node.Tree.ByID(id) {
 		s := c.Node.Subjects.Of(path)
@@ -49,12 +50,13 @@ func (c *Census) maySeeAlerts(id model.ContextID) bool {
 	return false
 }
 
-// scan scans this node's log, and then once more if it has met such transitions.
+// scan scans this node's log in bulk. If it meets partly visible events, a second scan reads those
+// one by one.
 func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, do func(*model.KeptEvent, uint64)) error {
 	if !q.Alike {
 		return c.Log.Kept.Scan(ctx, q, do)
 	}
-	partly := c.partlySeen(sight)
+	partly := c.partlyVisible(sight)
 	wanted := q.Wanted
 	met := false
 	q.Wanted = func(e *model.KeptEvent) bool {
@@ -79,7 +81,7 @@ func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, 
 
 // visibleCounts returns the part of a peer's counts that the caller may see here.
 func (m *Mount) visibleCounts(ctx context.Context, c *Census, counts map[model.EventClass]uint64) (map[model.EventClass]uint64, error) {
-	partly, names := c.partlySeen(m.sight), map[string]bool{}
+	partly, names := c.partlyVisible(m.sight), map[string]bool{}
 	maps.DeleteFunc(counts, func(class model.EventClass, _ uint64) bool {
 		otherName := c.Name != "" && c.Name != class.Name
 		if m.ownerOf(class.Context).IsZero() || class.Severity < c.Least || otherName {

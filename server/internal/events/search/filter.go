@@ -114,7 +114,7 @@ func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
 		return places.visible
 	}
 	if overLink && e.Name == eventlog.EventAct {
-		return nil // what users do here is not for other nodes
+		return nil // user actions are not shown to other nodes
 	}
 	for _, path := range places.all {
 		if f.Node.Router.Decide(f.Who, f.Node.Subjects.OfEvent(path, places.kind, e), model.RightView, false).Allowed {
@@ -150,8 +150,8 @@ func (f *Filter) placesOf(id model.ContextID) (found Places) {
 	tree, decider := f.Node.Tree, f.Node.Router.Decider()
 	paths := tree.ByID(id)
 	for _, path := range paths {
-		c, there := tree.Lookup(path)
-		if !there || !f.Below.Contains(path) {
+		c, exists := tree.Lookup(path)
+		if !exists || !f.Below.Contains(path) {
 			continue
 		}
 		if controller.Sees(decider, f.Who, &c) {

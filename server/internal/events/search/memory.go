@@ -15,27 +15,29 @@ const (
 	minShare                = 64 << 10  // minimum bytes per node
 	maxGathered             = 256 << 20 // maximum bytes over all searches, and an eighth of the memory limit
 	MostGatheredForConsumer = 16 << 20  // over the searches of one consumer of an export
-	keptBytes               = 300       // overhead per event, besides its texts and values
+	eventOverhead           = 300       // overhead per event, besides its texts and values
 )
 
-// readingBytes is about what reading the log takes: a decompressed block, and the best events so far.
+// readingBytes estimates the memory for reading the log: a decompressed block, and the best events
+// so far.
 const readingBytes = 8 << 20
 
-// spareForReading has room for one user's searches at any time, so that a slow one blocks nobody.
+// spareForReading returns the memory for log reads. It always covers one user's searches, so that a
+// slow search blocks nobody.
 func spareForReading() int64 { return max(memlimit.Spare(), MostOfPerson*readingBytes) }
 
-// beginReading waits for a turn to read the log. While memory is short, there are fewer.
+// beginReading waits until the search may read the log. While memory is short, fewer may at once.
 func (s *Query) beginReading(ctx context.Context) (end func(), err error) {
 	if err := s.Reading.Enter(ctx); err != nil {
 		return nil, err
 	}
-	if s.Node.room.Reserve(ctx, readingBytes) != nil {
+	if s.Node.readMemory.Reserve(ctx, readingBytes) != nil {
 		s.Reading.Leave()
 		return nil, ctx.Err()
 	}
 
 	return func() {
-		s.Node.room.Release(readingBytes)
+		s.Node.readMemory.Release(readingBytes)
 		s.Reading.Leave()
 	}, nil
 }
@@ -57,15 +59,15 @@ func (r *memoryBudget) share(nodes int) int {
 	return min(max(all/max(nodes, 1), minShare), eventlog.MostFetched)
 }
 
-// cut charges an answer's events to the budget, and truncates the answer where they stop fitting.
-// The page ends there, and the next page continues from it. The first event always fits, so every
-// page makes progress.
-func (r *memoryBudget) cut(a *branchAnswer) bool {
+// truncate charges an answer's events to the budget, and truncates the answer where they stop
+// fitting. The page ends there, and the next page continues from it. The first event always fits, so
+// every page makes progress.
+func (r *memoryBudget) truncate(a *branchAnswer) bool {
 	if r == nil {
 		return false
 	}
 	for i := range a.Events {
-		if fits := r.add(int64(keptBytes + a.Events[i].Size())); !fits && i > 0 {
+		if fits := r.add(int64(eventOverhead + a.Events[i].Size())); !fits && i > 0 {
 			a.Events, a.through = slices.Clone(a.Events[:i]), a.Events[i-1].Place()
 			return true
 		}
@@ -80,5 +82,5 @@ func (r *memoryBudget) add(size int64) bool {
 	return r.all.Add(size) <= min(maxGathered, memlimit.Size()/8) && fits
 }
 
-// leave releases the search's memory.
-func (r *memoryBudget) leave() { r.add(-r.own.Load()) }
+// release releases the search's memory.
+func (r *memoryBudget) release() { r.add(-r.own.Load()) }

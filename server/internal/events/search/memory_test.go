@@ -76,7 +76,7 @@ func TestSearchesShareTheirRoom(t *testing.T) {
 		}
 		room := &memoryBudget{all: &held}
 		found, through := s.gather(t.Context(), []*branch{{ask: tellsFrom(1, 4, 6), budget: room}, {ask: tellsFrom(2, 3, 5), budget: room}})
-		room.leave()
+		room.release()
 		if len(found) > 2 || held.Load() != maxGathered {
 			t.Errorf("a page has %d events, and %d bytes are held then", len(found), held.Load()-maxGathered)
 		}

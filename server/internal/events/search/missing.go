@@ -13,6 +13,7 @@ import (
 	"banyan/tree"
 )
 
+// SearchAnswered is the outcome of a node that answered in full.
 const SearchAnswered = linkv1.SearchOutcome_SEARCH_OUTCOME_ANSWERED
 
 // searchDamaged is the outcome of a node that answered, but has lost event files.
@@ -104,29 +105,29 @@ func (s *Query) Missing(ctx context.Context, r *Responses, events []model.KeptEv
 			m.Outcome = m.over.outcomeOf(m.Node)
 		}
 		if damaged && s.Shows(c) {
-			s.lackCopies(found, r, c.Route, m)
+			s.addDamaged(found, r, c.Route, m)
 		}
 		switch {
 		case m.Outcome == SearchAnswered || m.Outcome == 0 || !s.Shows(c):
 		case answered[m.Node] && !s.NamesPath: // with a path in the condition, the route matters
 			unsure = append(unsure, missingContext{c.ID, c.Route, m})
 		default:
-			s.lack(found, r, c.Route, m)
+			s.addMissing(found, r, c.Route, m)
 		}
 		return true
 	})
 	for i := range unsure {
 		u := &unsure[i]
 		if !slices.ContainsFunc(r.Mounts, func(m *Mount) bool { return m.outcomeOf(u.Node) == SearchAnswered && m.ownerOf(u.id) == u.Node }) {
-			s.lack(found, r, u.route, u.MissingNode)
+			s.addMissing(found, r, u.route, u.MissingNode)
 		}
 	}
 	return s.Dated(ctx, found.Named, events, r.Here == SearchAnswered || r.Here == searchDamaged), found.More(r.Mounts)
 }
 
-// lack records the nodes missing for one context: its owner, and the nodes on its route that may
-// hold copies and did not search them.
-func (s *Query) lack(found *MissingNodes, r *Responses, route tree.Route, m MissingNode) {
+// addMissing records the nodes missing for one context: its owner, and the nodes on its route that
+// may hold copies and did not search them.
+func (s *Query) addMissing(found *MissingNodes, r *Responses, route tree.Route, m MissingNode) {
 	found.Add(m)
 	if len(route) == 0 {
 		return
@@ -141,9 +142,9 @@ func (s *Query) lack(found *MissingNodes, r *Responses, route tree.Route, m Miss
 	}
 }
 
-// lackCopies records the nodes on a context's route that have lost event files. They count even if
+// addDamaged records the nodes on a context's route that have lost event files. They count even if
 // the owner answered, since copies often outlive the events at their origin.
-func (s *Query) lackCopies(found *MissingNodes, r *Responses, route tree.Route, m MissingNode) {
+func (s *Query) addDamaged(found *MissingNodes, r *Responses, route tree.Route, m MissingNode) {
 	if len(route) == 0 {
 		return
 	}
@@ -180,11 +181,14 @@ func (m *Mount) outcomeOf(node model.NodeID) linkv1.SearchOutcome {
 	return m.Nodes[node]
 }
 
+// MissingNodes collects the nodes that did not answer a search.
 type MissingNodes struct {
 	Named  map[model.NodeID]*MissingNode
 	Others map[model.NodeID]bool // missing nodes beyond the first MostMissing
 }
 
+// Add records a missing node. If it is already known over the same mount, its path becomes the
+// common ancestor of both.
 func (all *MissingNodes) Add(m MissingNode) {
 	if before := all.Named[m.Node]; before == nil {
 		if len(all.Named) >= MostMissing {
@@ -194,7 +198,7 @@ func (all *MissingNodes) Add(m MissingNode) {
 		one := m // copy here, so that known nodes cause no allocation
 		all.Named[m.Node] = &one
 	} else if before.over == m.over {
-		before.path = above(before.path, m.path)
+		before.path = commonAncestor(before.path, m.path)
 	}
 }
 
@@ -232,8 +236,8 @@ func (s *Query) Dated(ctx context.Context, found map[model.NodeID]*MissingNode, 
 	return list
 }
 
-// above returns the nearest common ancestor of two paths.
-func above(a, b model.Path) model.Path {
+// commonAncestor returns the nearest common ancestor of two paths.
+func commonAncestor(a, b model.Path) model.Path {
 	for !a.Contains(b) {
 		a = a.Parent()
 	}
@@ -246,6 +250,7 @@ var reasons = map[linkv1.SearchOutcome]string{
 	linkv1.SearchOutcome_SEARCH_OUTCOME_VERSION: "version", searchDamaged: "damaged",
 }
 
+// Message converts the node to its form in the API.
 func (m *MissingNode) Message() *apiv1.MissingNode {
 	reason := reasons[m.Outcome]
 	if reason == "" {

@@ -30,7 +30,7 @@ func (s *Searcher) TurnsOf(who access.Principal) Turns {
 // could send any number of names.
 type searcherLink string
 
-// Searcher is what all searches of a node share: their limits, and the way to mounted nodes.
+// Searcher holds what all searches of a node share: their limits, and access to mounted nodes.
 type Searcher struct {
 	controller.Env
 	Router *router.Router
@@ -38,12 +38,12 @@ type Searcher struct {
 	// Withdrawn reports whether a provider has withdrawn a context. Nobody sees its events then.
 	Withdrawn func(model.ContextID) bool
 
-	gathered  atomic.Int64  // bytes of events held by searches
-	room      memguard.Room // for the searches that are reading a log
-	Searching chan struct{} // semaphore for the searches that are reading a log
-	searchers sync.Map      // a semaphore like Searching for each user name and each link
-	Patience  breaker       // circuit breaker for peers that time out
-	Peers     PeerLimits    // limits on searches that arrive over links
+	gathered   atomic.Int64  // bytes of events held by searches
+	readMemory memguard.Room // memory for the searches that are reading a log
+	Searching  chan struct{} // semaphore for the searches that are reading a log
+	searchers  sync.Map      // a semaphore like Searching for each user name and each link
+	Patience   breaker       // circuit breaker for peers that time out
+	Peers      PeerLimits    // limits on searches that arrive over links
 }
 
 // Remote finds the mounts that a search must ask.
@@ -51,17 +51,17 @@ type Remote interface {
 	Search(s *Query) []*Mount
 }
 
-// New makes the module. Connect must be called before it is used.
+// New returns the module. Connect must be called before it is used.
 func New(env controller.Env, router *router.Router) *Searcher {
 	s := &Searcher{Env: env, Router: router, Searching: make(chan struct{}, MostSearches), Withdrawn: func(model.ContextID) bool { return false }}
-	s.room.Spare = spareForReading
+	s.readMemory.Spare = spareForReading
 	return s
 }
 
-// Connect sets the way to mounted nodes.
+// Connect sets how mounted nodes are found.
 func (s *Searcher) Connect(remote Remote) { s.remote = remote }
 
-// LinkLost forgets that a peer was slow: its next connection gets a new chance.
+// LinkLost resets the circuit breaker of a link, so that its next connection is tried again.
 func (s *Searcher) LinkLost(link string) { s.Patience.forget(link) }
 
 // Module registers saved searches with a node.

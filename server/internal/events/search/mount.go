@@ -33,10 +33,10 @@ type Mount struct {
 	owners    *Owners                          // nodes with contexts below the mount
 	sight     EventSight                       // visibility filter for events below the mount
 	owned     map[model.ContextID]model.NodeID // owner of each context visible below the mount; zero for others
-	told      map[eventIdentity]bool           // events already accepted
+	accepted  map[eventIdentity]bool           // events already accepted
 	wordsOnly bool                             // the peer's version only searches messages for single words
 	foreign   bool                             // the peer is a tenant's probe, and must not learn the terms
-	widened   bool                             // so its answers match more than was asked for
+	widened   bool                             // terms were withheld, so its answers match more than was asked for
 	onlyName  string                           // if set, only events of this name are requested
 
 	Outcome linkv1.SearchOutcome                  // how the peer answered
@@ -78,7 +78,7 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 		if beforeStart || pastEnd {
 			return branchAnswer{Err: model.Errorf(model.KindInvalid, "the node behind %s returned an event outside the requested range", m.Point.Path)}
 		}
-		if m.counts(e) && !m.repeats(e) {
+		if m.accepts(e) && !m.isDuplicate(e) {
 			a.Events = append(a.Events, *e)
 		}
 	}
@@ -104,9 +104,9 @@ func (m *Mount) Owns(node model.NodeID) bool {
 	return owners[node]
 }
 
-// counts rewrites an event's references to local paths, and reports whether to accept it. A
+// accepts rewrites an event's references to local paths, and reports whether to accept it. A
 // provider may speak only for the owners of contexts below its mount.
-func (m *Mount) counts(e *model.KeptEvent) bool {
+func (m *Mount) accepts(e *model.KeptEvent) bool {
 	if m.ownerOf(e.Context) != e.Origin || !m.search.Meant(e) {
 		return false
 	}
@@ -126,27 +126,27 @@ func identityOf(e *model.KeptEvent) eventIdentity {
 	return eventIdentity{e.Place().EventSource, e.Position.Number}
 }
 
-// repeats reports whether an event was already accepted. A peer that kept repeating one would fill
-// memory without ever filling a page.
-func (m *Mount) repeats(e *model.KeptEvent) bool {
+// isDuplicate reports whether an event was already accepted. A peer that kept repeating one would
+// fill memory without ever filling a page.
+func (m *Mount) isDuplicate(e *model.KeptEvent) bool {
 	id := identityOf(e)
-	if m.told[id] {
+	if m.accepted[id] {
 		return true
 	}
-	if m.told == nil {
-		m.told = map[eventIdentity]bool{}
+	if m.accepted == nil {
+		m.accepted = map[eventIdentity]bool{}
 	}
-	m.told[id] = true
+	m.accepted[id] = true
 	return false
 }
 
 // ownerOf returns the owner of a context that the caller may see below the mount, or the zero ID.
-func (m *Mount) ownerOf(of model.ContextID) model.NodeID {
-	owner, known := m.owned[of]
+func (m *Mount) ownerOf(id model.ContextID) model.NodeID {
+	owner, known := m.owned[id]
 	if !known {
-		for _, path := range m.search.Node.Tree.ByID(of) {
-			c, there := m.search.Node.Tree.Lookup(path)
-			mountedHere := there && m.Point.Path.Contains(path) && len(c.Route) > 0
+		for _, path := range m.search.Node.Tree.ByID(id) {
+			c, exists := m.search.Node.Tree.Lookup(path)
+			mountedHere := exists && m.Point.Path.Contains(path) && len(c.Route) > 0
 			if mountedHere && m.search.mayShowEvents(&c) {
 				owner = c.Route[len(c.Route)-1].Node
 			}
@@ -154,12 +154,13 @@ func (m *Mount) ownerOf(of model.ContextID) model.NodeID {
 		if len(m.owned) >= maxOwned {
 			clear(m.owned)
 		}
-		m.owned[of] = owner
+		m.owned[id] = owner
 	}
 	return owner
 }
 
-// mayShowEvents is true for hidden definitions too, since each transition is judged by its alert.
+// mayShowEvents reports whether the caller may see any events of a context. That includes hidden
+// alert definitions, since the visibility of each transition depends on its alert.
 func (s *Query) mayShowEvents(c *tree.Context) bool {
 	return c.Schema.Kind == access.KindAlert || s.Shows(c)
 }
@@ -175,7 +176,7 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 		Called: model.Root.String(), From: int64(s.From), Until: int64(s.Until), Newest: s.Newest, Bytes: uint32(s.share),
 	}
 	if q.Anywhere = s.Words.IsAnywhere(); q.Anywhere && m.wordsOnly {
-		q.Text, q.Anywhere = "", false // the older peer then sends all events, and Mount.counts filters them here
+		q.Text, q.Anywhere = "", false // the older peer then sends all events, and Mount.accepts filters them here
 	}
 	at := s.narrowed(deeper(p.Path, s.Below))
 	below, _ := p.Path.Below(at)
@@ -213,7 +214,7 @@ func (s *Query) narrowed(at model.Path) model.Path {
 
 func (s *Query) deepest(at model.Path) model.Path {
 	for {
-		if c, there := s.Node.Tree.Lookup(at); there && s.Shows(&c) {
+		if c, exists := s.Node.Tree.Lookup(at); exists && s.Shows(&c) {
 			return at
 		}
 		children, more := s.Node.Tree.Children(at, "", maxNarrowed)

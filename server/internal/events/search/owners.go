@@ -21,9 +21,9 @@ type Owners struct {
 
 	mu   sync.Mutex // guards all below
 	all  map[model.NodeID]bool
-	set  uint64 // changes whenever the owners do
-	As   time.Time
-	head uint64
+	set  uint64    // changes whenever the owners do
+	As   time.Time // when all was computed
+	head uint64    // the tree's change number at that time
 }
 
 // Now returns the cached owners, and a number that identifies this set of them.

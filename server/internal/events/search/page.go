@@ -9,12 +9,12 @@ import (
 	"banyan/server/internal/events/eventlog"
 )
 
-// enough returns the page size: the requested limit, or fewer if they would not fit in one
+// pageSize returns the page size: the requested limit, or fewer if they would not fit in one
 // response.
-func (s *Query) enough(all []model.KeptEvent) int {
-	size, most := 0, cmp.Or(s.Most, eventlog.MostFetched)
+func (s *Query) pageSize(all []model.KeptEvent) int {
+	size, maxBytes := 0, cmp.Or(s.Most, eventlog.MostFetched)
 	for i := range all[:min(len(all), s.Limit)] {
-		if size += all[i].Size(); size > most && i > 0 {
+		if size += all[i].Size(); size > maxBytes && i > 0 {
 			return i
 		}
 	}
@@ -22,7 +22,7 @@ func (s *Query) enough(all []model.KeptEvent) int {
 }
 
 // page returns the complete part of the results, which ends where some branch may have more.
-func (s *Query) page(all []model.KeptEvent, enough int, end model.EventPlace, branches []*branch) (found []model.KeptEvent, through model.EventPlace) {
+func (s *Query) page(all []model.KeptEvent, pageSize int, end model.EventPlace, branches []*branch) (found []model.KeptEvent, through model.EventPlace) {
 	if !end.IsZero() {
 		at := slices.IndexFunc(all, func(e model.KeptEvent) bool { return s.Before(end, e.Place()) })
 		if at >= 0 {
@@ -30,8 +30,8 @@ func (s *Query) page(all []model.KeptEvent, enough int, end model.EventPlace, br
 		}
 		return all, end
 	}
-	more := len(all) > enough || slices.ContainsFunc(branches, func(b *branch) bool { return !b.through.IsZero() })
-	all = all[:min(len(all), enough)]
+	more := len(all) > pageSize || slices.ContainsFunc(branches, func(b *branch) bool { return !b.through.IsZero() })
+	all = all[:min(len(all), pageSize)]
 	if more && len(all) > 0 {
 		through = all[len(all)-1].Place()
 	}
@@ -70,10 +70,10 @@ func (s *Query) cursor(events []model.KeptEvent, through model.EventPlace) model
 	if n := len(events); n > 0 {
 		return events[n-1].Place()
 	}
-	const about = model.Time(time.Millisecond)
-	at := through.Committed / about * about
+	const resolution = model.Time(time.Millisecond)
+	at := through.Committed / resolution * resolution
 	if s.Newest {
-		at += about
+		at += resolution
 	}
 	next := model.EventPlace{Committed: max(at, 1)}
 	if !s.After.IsZero() && s.Before(next, s.After) {

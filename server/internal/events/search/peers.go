@@ -6,8 +6,8 @@ import (
 	"banyan/model"
 )
 
-// Limits on the searches and counts that peers send, over all exports. They are apart from those of
-// this node's users, so that neither can lock the other out. One link gets only a part of each.
+// Limits on the searches and counts that peers send, over all exports. They are separate from those
+// of this node's users, so that neither can lock the other out. One link gets only a part of each.
 const (
 	// MaxPeerReads searches read the logs at once; the others wait until their timeout.
 	MaxPeerReads = 20
@@ -31,7 +31,7 @@ type linkSearches struct {
 }
 
 // Admit counts a search that arrived over a link, or refuses it with KindExhausted. The search must
-// wait for the turns before it reads a log, and call leave when it is done.
+// acquire turns before it reads a log, and call leave when it is done.
 func (p *PeerLimits) Admit(link string) (turns Turns, leave func(), err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

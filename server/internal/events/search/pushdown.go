@@ -9,8 +9,8 @@ import (
 	"banyan/store"
 )
 
-// pushdown is what the log can check on columns, without knowing who asks. If blind is set, the
-// condition does not see what fields refer to.
+// pushdown returns the filters that the store can apply to its columns, without knowing the caller.
+// If blind is set, the condition does not see what fields refer to.
 func pushdown(source, name string, where *condition.Condition, blind bool) store.Pushdown {
 	p := store.Pushdown{Source: source, Name: name, Contains: where.Substrings()}
 	if where == nil || where.NamesPath() { // paths differ from caller to caller, so such a condition is not pushed down

@@ -10,7 +10,7 @@ import (
 func TestSearchesTakeTurnsWhileMemoryIsShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := &Query{Node: &Searcher{}, Reading: Turns{make(chan struct{}, MostSearches)}}
-		q.Node.room.Spare = func() int64 { return readingBytes }
+		q.Node.readMemory.Spare = func() int64 { return readingBytes }
 		end, err := q.beginReading(t.Context())
 		if err != nil {
 			t.Fatal(err)

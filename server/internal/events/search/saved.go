@@ -16,7 +16,7 @@ const (
 	SettingSeverity = "severity"
 	SettingSource   = "source"
 	SettingLog      = "log"
-	settingCalled   = "name"
+	settingName     = "name"
 	SettingText     = "text"
 	SettingWhere    = "where"
 	SettingSince    = "since"
@@ -32,7 +32,7 @@ var SearchSchema = model.Schema{
 		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events of contexts at and below this path."},
 		{Name: SettingSeverity, Type: model.TypeString, Right: model.RightConfigure, Description: "Minimum severity: debug, info, notice, warning, error or critical."},
 		{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events from this source, such as a host name or an address."},
-		{Name: settingCalled, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events with this name, such as message, trap or link."},
+		{Name: settingName, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events with this name, such as message, trap or link."},
 		{Name: SettingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Terms that must all occur in the message. link* is a prefix; a term with punctuation and a quoted phrase match as written."},
 		{Name: SettingWhere, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events that meet this CEL condition, such as fields.level < 0.2."},
 		{Name: SettingSince, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "How far back to search, such as 24h. 0s means no limit."},
@@ -46,7 +46,7 @@ func SearchOf(setting func(string) model.Value) *apiv1.SearchRequest {
 	text := func(name string) string { return setting(name).Text() }
 	return &apiv1.SearchRequest{
 		Filter: &apiv1.EventFilter{
-			Path: text(controller.SettingPath), Severity: text(SettingSeverity), Source: text(SettingSource), Name: text(settingCalled), Text: text(SettingText), Where: text(SettingWhere),
+			Path: text(controller.SettingPath), Severity: text(SettingSeverity), Source: text(SettingSource), Name: text(settingName), Text: text(SettingText), Where: text(SettingWhere),
 			Anywhere: setting(settingAnywhere).Bool(),
 		},
 		Log: text(SettingLog),

@@ -16,8 +16,8 @@ import (
 
 // Limits of a search.
 const (
-	UsualSearch   = 5 * time.Second
-	LongestSearch = time.Minute
+	UsualSearch   = 5 * time.Second // default timeout
+	LongestSearch = time.Minute     // maximum timeout
 	// MostSearches is how many searches of local users read the logs at once; others wait. Waiting
 	// for other nodes does not count.
 	MostSearches   = 16
@@ -83,18 +83,18 @@ type searchAnswer struct {
 // Run searches, and returns by the timeout.
 func (s *Query) Run(ctx context.Context, timeout time.Duration) searchAnswer {
 	began := time.Now()
-	gathering, cancel := context.WithTimeout(ctx, timeout*9/10)
+	gatherCtx, cancel := context.WithTimeout(ctx, timeout*9/10)
 	defer cancel()
 	budget := &memoryBudget{all: &s.Node.gathered, consumer: s.Gathered}
-	defer budget.leave()
-	here, mounts := &branch{ask: s.here(), budget: budget}, s.Node.remote.Search(s)
-	branches := []*branch{here}
+	defer budget.release()
+	local, mounts := &branch{ask: s.localBranch(), budget: budget}, s.Node.remote.Search(s)
+	branches := []*branch{local}
 	for _, m := range mounts {
 		branches = append(branches, &branch{ask: m.Ask, budget: budget})
 	}
 	s.share = budget.share(len(mounts))
 	a := searchAnswer{}
-	a.Events, a.Through = s.gather(gathering, branches)
+	a.Events, a.Through = s.gather(gatherCtx, branches)
 	a.Through = s.cursor(a.Events, a.Through)
 	for i, b := range branches {
 		a.Damaged += b.damaged
@@ -104,15 +104,15 @@ func (s *Query) Run(ctx context.Context, timeout time.Duration) searchAnswer {
 			mounts[i-1].Outcome = b.outcome
 		}
 	}
-	a.Responses = Responses{s.withLosses(here.outcome), mounts}
-	looking, cancel := context.WithTimeout(ctx, max(timeout*19/20-time.Since(began), timeout/20))
+	a.Responses = Responses{s.withLosses(local.outcome), mounts}
+	missingCtx, cancel := context.WithTimeout(ctx, max(timeout*19/20-time.Since(began), timeout/20))
 	defer cancel()
-	a.Missing, a.More = s.Missing(looking, &a.Responses, a.Events)
+	a.Missing, a.More = s.Missing(missingCtx, &a.Responses, a.Events)
 	return a
 }
 
-// here queries this node's own log, which includes copies of other nodes' events.
-func (s *Query) here() askBranch {
+// localBranch queries this node's own log, which includes copies of other nodes' events.
+func (s *Query) localBranch() askBranch {
 	sight := s.Sight(s.Below)
 	return func(ctx context.Context, after model.EventPlace, limit int) branchAnswer {
 		q := s.EventSearch
@@ -151,6 +151,7 @@ func (t Turns) Enter(ctx context.Context) error {
 	return nil
 }
 
+// Leave releases all the semaphores.
 func (t Turns) Leave() {
 	for _, reading := range t {
 		<-reading
@@ -160,6 +161,7 @@ func (t Turns) Leave() {
 // askBranch fetches the next events after a place.
 type askBranch func(ctx context.Context, after model.EventPlace, limit int) branchAnswer
 
+// branchAnswer is one answer of a branch.
 type branchAnswer struct {
 	Events  []model.KeptEvent
 	through model.EventPlace // complete up to here, and more may follow; zero at the end
@@ -189,7 +191,7 @@ func (b *branch) next(ctx context.Context, after model.EventPlace, limit int) {
 	}
 	a := b.ask(ctx, after, limit)
 	b.damaged += a.damaged
-	if !first && a.Err == nil && b.fellSilent(a.nodes) {
+	if !first && a.Err == nil && b.hasNewlyMissing(a.nodes) {
 		b.stuck = true
 		return
 	}
@@ -200,17 +202,17 @@ func (b *branch) next(ctx context.Context, after model.EventPlace, limit int) {
 		}
 		return
 	}
-	b.stuck = b.budget.cut(&a)
+	b.stuck = b.budget.truncate(&a)
 	b.Events, b.through = append(b.Events, a.Events...), a.through
 	if first {
 		b.outcome, b.nodes, b.more = SearchAnswered, a.nodes, a.more
 	}
 }
 
-// fellSilent reports whether a node is missing now that was not when the page began.
-func (b *branch) fellSilent(now map[model.NodeID]linkv1.SearchOutcome) bool {
+// hasNewlyMissing reports whether a node is missing now that was not when the page began.
+func (b *branch) hasNewlyMissing(now map[model.NodeID]linkv1.SearchOutcome) bool {
 	for id, outcome := range now {
-		if before, told := b.nodes[id]; outcome != SearchAnswered && (!told || before == SearchAnswered) {
+		if before, known := b.nodes[id]; outcome != SearchAnswered && (!known || before == SearchAnswered) {
 			return true
 		}
 	}
@@ -224,18 +226,18 @@ func (s *Query) gather(ctx context.Context, branches []*branch) (found []model.K
 	for limit := max(minAsked, 4*s.Limit/len(branches)); ; limit = min(8*limit, eventlog.MostRead) {
 		var asking sync.WaitGroup
 		for _, b := range pending {
-			most := min(limit, eventlog.MostRead)
-			if b.through.IsZero() && (b == branches[0] || most > s.Limit) {
-				most = s.Limit // the local log is queried only once
+			count := min(limit, eventlog.MostRead)
+			if b.through.IsZero() && (b == branches[0] || count > s.Limit) {
+				count = s.Limit // the local log is queried only once
 			}
-			asking.Go(func() { b.next(ctx, s.After, most) })
+			asking.Go(func() { b.next(ctx, s.After, count) })
 		}
 		asking.Wait()
 		all := s.merge(branches)
-		enough := s.enough(all)
+		pageSize := s.pageSize(all)
 		pending, through = nil, model.EventPlace{}
 		for _, b := range branches {
-			if b.through.IsZero() || len(all) >= enough && !s.Before(b.through, all[enough-1].Place()) {
+			if b.through.IsZero() || len(all) >= pageSize && !s.Before(b.through, all[pageSize-1].Place()) {
 				continue
 			}
 			if through.IsZero() || s.Before(b.through, through) {
@@ -248,6 +250,6 @@ func (s *Query) gather(ctx context.Context, branches []*branch) (found []model.K
 		if len(pending) > 0 && ctx.Err() == nil {
 			continue
 		}
-		return s.page(all, enough, through, branches)
+		return s.page(all, pageSize, through, branches)
 	}
 }

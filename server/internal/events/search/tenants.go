@@ -8,13 +8,13 @@ import (
 	"banyan/server/internal/core/isolation"
 )
 
-// A tenant's probe is run by the tenant, who can read what it is asked. The terms of a search that
-// reaches beyond the tenant may name others, so the probe is asked without them, and its events are
-// filtered here.
+// A tenant's probe is run by the tenant, who can read the requests that it gets. The terms of a search
+// that reaches beyond the tenant may name other tenants, so the probe is asked without them, and its
+// events are filtered here.
 
-// neutral matches the terms with which the node itself looks for the transitions of alerts. They
-// have only names of transitions and random IDs.
-var neutral = regexp.MustCompile(`^(name|source|startsWith|in|alert_[a-z]*|[a-z2-7]{8}[0-7][0-9a-v]{6}|[\s".,()\[\]|&=])*$`)
+// neutralTerms matches the terms with which the node itself looks for alert transitions. They are
+// safe to send, because they contain only names of transitions and random IDs.
+var neutralTerms = regexp.MustCompile(`^(name|source|startsWith|in|alert_[a-z]*|[a-z2-7]{8}[0-7][0-9a-v]{6}|[\s".,()\[\]|&=])*$`)
 
 // isForeignTo reports whether a mount is a tenant's probe, and the search is not that tenant's alone.
 func (s *Query) isForeignTo(point model.Path) bool {
@@ -29,7 +29,7 @@ func (m *Mount) withholdTerms(q *linkv1.SearchRequest) (wider bool) {
 	wider = q.GetText() != ""
 	q.Text, q.Anywhere, q.Called = "", false, model.Root.String()
 	for _, term := range []*string{&q.Where, &q.Source, &q.Name} {
-		if !neutral.MatchString(*term) {
+		if !neutralTerms.MatchString(*term) {
 			*term, wider = "", true
 		}
 	}

@@ -19,7 +19,7 @@ const MostTried = 1000
 var tryFunction = model.Function{
 	Name: FunctionTry, Right: model.RightAdminister, Idempotent: true,
 	Description: "Dry run of a rule on stored events, which shows what it would have found. Nothing is stored. It returns partial results if the caller's deadline is near.",
-	Parameters:  tryParameters(KindRule, ruleSettings),
+	Parameters:  dryRunParameters(KindRule, ruleSettings),
 	Results: []model.Field{
 		{Name: "findings", Type: model.TypeTable, Description: "The first 1000 findings, with time, severity, message, number of events and time range."},
 		{Name: "found", Type: model.TypeInt64, Description: "Total number of findings."},
@@ -34,8 +34,9 @@ var triedTable = []model.Column{
 	{Name: "first", Type: model.TypeTime}, {Name: "last", Type: model.TypeTime},
 }
 
-func (n *Correlation) tryRule(ctx context.Context, given controller.Arguments) ([]model.Argument, error) {
-	id, setting, err := n.triedSettings(given, &ruleSchema)
+// dryRunRule implements FunctionTry.
+func (n *Correlation) dryRunRule(ctx context.Context, args controller.Arguments) ([]model.Argument, error) {
+	id, setting, err := n.dryRunSettings(args, &ruleSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -58,15 +59,15 @@ func (n *Correlation) tryRule(ctx context.Context, given controller.Arguments) (
 			}
 		}
 	}
-	q := n.TriedOn(given)
-	looked, err := n.TryOn(ctx, q, func(s *condition.Subject) {
+	q := n.TriedOn(args)
+	progress, err := n.TryOn(ctx, q, func(s *condition.Subject) {
 		engine.Observe(s)
 		take()
 	})
 	if err != nil {
 		return nil, err
 	}
-	if looked.until == 0 {
+	if progress.until == 0 {
 		for done := false; !done; take() { // Advance stops early after many findings
 			done = engine.Advance(q.Until + model.Time(rules.Slack))
 		}
@@ -77,6 +78,6 @@ func (n *Correlation) tryRule(ctx context.Context, given controller.Arguments) (
 	counts, _ := engine.Counts(rule.ID)
 	return []model.Argument{
 		{Name: "findings", Value: model.TableValue(table)}, {Name: "found", Value: model.Int64(int64(found))}, {Name: "matched", Value: model.Int64(int64(counts.Matched))},
-		{Name: "events", Value: model.Int64(int64(looked.count))}, {Name: "until", Value: controller.InstantOrNone(looked.until)},
+		{Name: "events", Value: model.Int64(int64(progress.count))}, {Name: "until", Value: controller.InstantOrNone(progress.until)},
 	}, nil
 }

@@ -19,7 +19,7 @@ const maxProcessed = 100
 var tryProcessorFunction = model.Function{
 	Name: FunctionTryProcessor, Right: model.RightAdminister, Idempotent: true,
 	Description: "Dry run of a processor on this node's stored events, newest first. Nothing is changed. It returns partial results if the caller's deadline is near.",
-	Parameters:  tryParameters(KindProcessor, processorSchema.Settings),
+	Parameters:  dryRunParameters(KindProcessor, processorSchema.Settings),
 	Results: []model.Field{
 		{Name: "changes", Type: model.TypeTable,
 			Description: "The newest 100 matches, each with its result (changed, unchanged, dropped, or unread if it failed to parse), its old and new values, and the extracted fields as JSON."},
@@ -35,27 +35,28 @@ var processedTable = []model.Column{
 	{Name: "source", Type: model.TypeString}, {Name: "new_source", Type: model.TypeString}, {Name: "message", Type: model.TypeString}, {Name: "found", Type: model.TypeString},
 }
 
-func (n *Correlation) tryProcessor(ctx context.Context, given controller.Arguments) ([]model.Argument, error) {
-	_, setting, err := n.triedSettings(given, &processorSchema)
+// dryRunProcessor implements FunctionTryProcessor.
+func (n *Correlation) dryRunProcessor(ctx context.Context, args controller.Arguments) ([]model.Argument, error) {
+	_, setting, err := n.dryRunSettings(args, &processorSchema)
 	if err != nil {
 		return nil, err
 	}
-	made, err := processorOf(n.Tree, setting)
+	spec, err := processorOf(n.Tree, setting)
 	if err != nil {
 		return nil, err
 	}
-	processor, err := processing.New(made, n.processors.names.of)
+	processor, err := processing.New(spec, n.processors.names.nameOf)
 	if err != nil {
 		return nil, err
 	}
 	table := &model.Table{Columns: processedTable}
 	applied := int64(0)
 	unread := int64(0)
-	room := model.MaxValueBytes / 2 // leaves room for the table's overhead
-	q := n.TriedOn(given)
+	bytesLeft := model.MaxValueBytes / 2 // leaves space for the table's overhead
+	q := n.TriedOn(args)
 	q.Newest = true
 	q.Wanted = func(e *model.KeptEvent) bool { return e.Origin == n.ID } // replicated events are never processed
-	looked, err := n.TryOn(ctx, q, func(s *condition.Subject) {
+	progress, err := n.TryOn(ctx, q, func(s *condition.Subject) {
 		trial, applies := processor.Try(s)
 		if !applies || strings.HasPrefix(s.Path, controller.RulesPath.String()+"/") { // findings of rules are never processed
 			return
@@ -67,8 +68,8 @@ func (n *Correlation) tryProcessor(ctx context.Context, given controller.Argumen
 		if applied > maxProcessed {
 			return
 		}
-		row := processedRow(s, &trial, made.Drop)
-		if room -= model.TableValue(&model.Table{Rows: [][]model.Value{row}}).Size(); room > 0 {
+		row := processedRow(s, &trial, spec.Drop)
+		if bytesLeft -= model.TableValue(&model.Table{Rows: [][]model.Value{row}}).Size(); bytesLeft > 0 {
 			table.Rows = append(table.Rows, row)
 		}
 	})
@@ -77,7 +78,7 @@ func (n *Correlation) tryProcessor(ctx context.Context, given controller.Argumen
 	}
 	return []model.Argument{
 		{Name: "changes", Value: model.TableValue(table)}, {Name: "applied", Value: model.Int64(applied)}, {Name: "unread", Value: model.Int64(unread)},
-		{Name: "events", Value: model.Int64(int64(looked.count))}, {Name: "until", Value: controller.InstantOrNone(looked.until)},
+		{Name: "events", Value: model.Int64(int64(progress.count))}, {Name: "until", Value: controller.InstantOrNone(progress.until)},
 	}, nil
 }
 

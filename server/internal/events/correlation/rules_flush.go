@@ -13,21 +13,22 @@ import (
 
 const (
 	// The maximum number and size in bytes of the findings in one write.
-	rulesFindings     = 1000
-	rulesFindingBytes = 1 << 20
+	maxFindingsPerWrite     = 1000
+	maxFindingBytesPerWrite = 1 << 20
 	// maxPendingFindings is how many findings may wait for a full log before the rules pause.
-	maxPendingFindings = 10 * rulesFindings
+	maxPendingFindings = 10 * maxFindingsPerWrite
 )
 
-// take collects the engine's findings, skipping those that were stored before the node started.
-func (r *RuleRunner) take() {
+// collectFindings collects the engine's findings, skipping those that were stored before the node
+// started.
+func (r *RuleRunner) collectFindings() {
 	for _, f := range r.Engine.Findings() {
 		rule := r.Rules[f.Context]
-		if rule == nil || r.told.has(&f) {
+		if rule == nil || r.stored.has(&f) {
 			continue
 		}
-		if r.told.number(&f) {
-			r.Engine.Continue(r.told.last)
+		if r.stored.renumber(&f) {
+			r.Engine.Continue(r.stored.last)
 		}
 		if rule.rule.Unless != "" && f.Name == rules.EventIncident {
 			r.markProvisional(&f)
@@ -37,7 +38,7 @@ func (r *RuleRunner) take() {
 			continue
 		}
 		rule.newest = f.Time
-		r.found[rule.to] = append(r.found[rule.to], f)
+		r.pending[rule.to] = append(r.pending[rule.to], f)
 	}
 }
 
@@ -54,19 +55,19 @@ func NumberOf(f *model.Event) uint64 {
 // isFull reports whether too many findings are waiting for either log. The alert log accepts them
 // long after the event log is full.
 func (r *RuleRunner) isFull() bool {
-	return len(r.found[model.LogEvent]) >= maxPendingFindings || len(r.found[model.LogAlert]) >= maxPendingFindings
+	return len(r.pending[model.LogEvent]) >= maxPendingFindings || len(r.pending[model.LogAlert]) >= maxPendingFindings
 }
 
 // flush stores the pending findings in batches. A failure in one log does not block the other.
 func (r *RuleRunner) flush(ctx context.Context) error {
-	if err := r.makeSure(ctx); err != nil {
+	if err := r.dropAlreadyStored(ctx); err != nil {
 		return err
 	}
 	var problems []error
-	for of := range r.found {
-		left, err := recordAll(ctx, r.logs[of], r.found[of])
-		if r.found[of] = left; err != nil {
-			r.unsure = true
+	for of := range r.pending {
+		left, err := recordAll(ctx, r.logs[of], r.pending[of])
+		if r.pending[of] = left; err != nil {
+			r.outcomeUnknown = true
 			problems = append(problems, err)
 		}
 	}
@@ -77,31 +78,31 @@ func (r *RuleRunner) flush(ctx context.Context) error {
 // that were not stored.
 func recordAll(ctx context.Context, e *eventlog.Log, found []model.Event) (left []model.Event, err error) {
 	for len(found) > 0 {
-		piece, size := 0, 0
-		for piece < len(found) && piece < rulesFindings && size < rulesFindingBytes {
-			size += found[piece].Size()
-			piece++
+		count, size := 0, 0
+		for count < len(found) && count < maxFindingsPerWrite && size < maxFindingBytesPerWrite {
+			size += found[count].Size()
+			count++
 		}
-		if _, err := e.Store(ctx, store.Recording{Events: found[:piece]}); err != nil {
+		if _, err := e.Store(ctx, store.Recording{Events: found[:count]}); err != nil {
 			return found, err
 		}
-		found = found[piece:]
+		found = found[count:]
 	}
 	return nil, nil
 }
 
-// makeSure removes the pending findings that a write with an unknown outcome did store.
-func (r *RuleRunner) makeSure(ctx context.Context) error {
-	if !r.unsure {
+// dropAlreadyStored removes the pending findings that a write with an unknown outcome did store.
+func (r *RuleRunner) dropAlreadyStored(ctx context.Context) error {
+	if !r.outcomeUnknown {
 		return ctx.Err()
 	}
-	told, err := r.findingsSince(ctx, r.savedAt)
+	stored, err := r.findingsSince(ctx, r.savedCursor)
 	if err != nil {
 		return err
 	}
-	for of := range r.found {
-		r.found[of] = slices.DeleteFunc(r.found[of], func(f model.Event) bool { return told.has(&f) })
+	for of := range r.pending {
+		r.pending[of] = slices.DeleteFunc(r.pending[of], func(f model.Event) bool { return stored.has(&f) })
 	}
-	r.unsure = false
+	r.outcomeUnknown = false
 	return nil
 }

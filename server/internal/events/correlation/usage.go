@@ -17,15 +17,15 @@ const (
 	slowChecksToStop = 3
 )
 
-// pace tracks the time that a rule or processor takes per event between checks.
-type pace struct {
-	events uint64 // total at the last check
-	took   time.Duration
-	slow   int // consecutive checks at which it was too slow
+// cpuUsage tracks the time that a rule or processor takes per event between checks.
+type cpuUsage struct {
+	events uint64        // total at the last check
+	took   time.Duration // total at the last check
+	slow   int           // consecutive checks at which it was too slow
 }
 
-// look takes the running totals of events and time, and returns the reason to stop, or "".
-func (p *pace) look(events uint64, took time.Duration) (why string) {
+// check takes the running totals of events and time, and returns the reason to stop, or "".
+func (p *cpuUsage) check(events uint64, took time.Duration) (why string) {
 	count, spent := events-p.events, took-p.took
 	if count == 0 {
 		return "" // no event finished; its time counts at a later check
@@ -42,9 +42,9 @@ func (p *pace) look(events uint64, took time.Duration) (why string) {
 	return fmt.Sprintf("it takes %s for each event, which is too long: simplify `when` or `pattern`", (spent / time.Duration(count)).Round(time.Microsecond))
 }
 
-// figures holds a context's last published statistics. They are published on change, and
+// publishedStats holds a context's last published statistics. They are published on change, and
 // periodically.
-type figures struct {
+type publishedStats struct {
 	Values []model.Value
 	at     model.Time
 }
@@ -52,7 +52,8 @@ type figures struct {
 // republishAfter is how often unchanged statistics are published again.
 const republishAfter = 30 * time.Second
 
-func (f *figures) publish(t *tree.Tree, of model.ContextID, schema *model.Schema, now model.Time, values []model.Value) {
+// publish publishes values as the variables of a context, unless they are unchanged and recent.
+func (f *publishedStats) publish(t *tree.Tree, id model.ContextID, schema *model.Schema, now model.Time, values []model.Value) {
 	same := len(f.Values) == len(values)
 	for i := range f.Values {
 		same = same && f.Values[i] == values[i]
@@ -60,9 +61,9 @@ func (f *figures) publish(t *tree.Tree, of model.ContextID, schema *model.Schema
 	if same && now < f.at+model.Time(republishAfter) {
 		return
 	}
-	for _, path := range t.ByID(of) {
-		c, there := t.Lookup(path)
-		if !there || !controller.Own(&c) || len(c.Schema.Variables) != len(schema.Variables) {
+	for _, path := range t.ByID(id) {
+		c, exists := t.Lookup(path)
+		if !exists || !controller.Own(&c) || len(c.Schema.Variables) != len(schema.Variables) {
 			continue
 		}
 		var batch tree.Batch
