@@ -51,12 +51,12 @@ A request that arrived over a link names the user and the node that vouched for 
 			if _, err := f.texts(time.Now()); err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return showAudit(ctx, c, at, &f)
+			return showAudit(ctx, c, client, &f)
 		},
 	}
 	flags := cmd.Flags()
@@ -102,12 +102,12 @@ func (f *auditFlags) texts(now time.Time) (map[string]string, error) {
 	return given, nil
 }
 
-func showAudit(ctx context.Context, c *cli.Invocation, at *cli.Client, f *auditFlags) error {
+func showAudit(ctx context.Context, c *cli.Invocation, client *cli.Client, f *auditFlags) error {
 	given, err := f.texts(time.Now())
 	if err != nil {
 		return err
 	}
-	answer, err := at.System(ctx, "audit", given)
+	answer, err := client.System(ctx, "audit", given)
 	if err != nil {
 		return err
 	}
@@ -155,12 +155,12 @@ verification fails.`,
 		Example: "  banyan audit verify\n  banyan audit verify --head 4711:9f2c...",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.System(ctx, "verify_audit", cli.Texts("head", head))
+			answer, err := client.System(ctx, "verify_audit", cli.Texts("head", head))
 			if err != nil {
 				return err
 			}

@@ -50,12 +50,12 @@ if access is denied.`,
 				}
 				right = args[2]
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			explained, err := explainRight(ctx, at, args[0], args[1], right)
+			explained, err := explainRight(ctx, client, args[0], args[1], right)
 			if err != nil {
 				return err
 			}
@@ -66,16 +66,16 @@ if access is denied.`,
 
 // explainRight explains an access decision: through Who, which needs no right, for the caller, and through
 // /system:explain_right for other users.
-func explainRight(ctx context.Context, at *cli.Client, user, address, right string) (*apiv1.Explanation, error) {
-	who, err := askWho(ctx, at, &apiv1.WhoRequest{})
+func explainRight(ctx context.Context, client *cli.Client, user, address, right string) (*apiv1.Explanation, error) {
+	who, err := askWho(ctx, client, &apiv1.WhoRequest{})
 	if err != nil {
 		return nil, err
 	}
 	if user == who.GetName() {
-		who, err = askWho(ctx, at, &apiv1.WhoRequest{Address: address, Right: right})
+		who, err = askWho(ctx, client, &apiv1.WhoRequest{Address: address, Right: right})
 		return who.GetExplanation(), err
 	}
-	answer, err := at.System(ctx, "explain_right", cli.Texts("user", user, "address", address, "right", right))
+	answer, err := client.System(ctx, "explain_right", cli.Texts("user", user, "address", address, "right", right))
 	if err != nil {
 		return nil, err
 	}

@@ -95,41 +95,41 @@ func login(c *cli.Invocation, cmd *cobra.Command, p *cli.Profile, asToken bool, 
 	if !asToken && !p.SSO && !cmd.Flags().Changed("timeout") {
 		c.Timeout = passwordTimeout
 	}
-	at, err := c.Dial(p.Target(name))
+	client, err := c.Dial(p.Target(name))
 	if err != nil {
 		return err
 	}
-	at.Target.What = "the node"
-	session, err := openSession(cmd.Context(), c, at, p, asToken, code)
+	client.Target.What = "the node"
+	session, err := openSession(cmd.Context(), c, client, p, asToken, code)
 	if err != nil {
 		return err
 	}
 	p.Token, p.Expires = session.GetToken(), session.GetExpires()
-	ctx, stop := c.RestartTimeout(cmd.Context(), at)
+	ctx, stop := c.RestartTimeout(cmd.Context(), client)
 	defer stop()
-	at.Target.Logins = &cli.ProfileLogins{Profile: p, Name: name}
-	at.Bearer = ""
-	who, err := cli.Ask(ctx, at, "login", model.Address{}, at.Session.Who, &apiv1.WhoRequest{})
+	client.Target.Logins = &cli.ProfileLogins{Profile: p, Name: name}
+	client.Bearer = ""
+	who, err := cli.Ask(ctx, client, "login", model.Address{}, client.Session.Who, &apiv1.WhoRequest{})
 	if err != nil {
 		return err
 	}
 	p.User, p.Node = who.GetName(), who.GetNode()
-	p.Members = at.MemberAddresses(ctx)
+	p.Members = client.MemberAddresses(ctx)
 	if err := p.Write(name); err != nil {
 		return model.Errorf(model.KindInternal, "the profile cannot be saved: %w", err)
 	}
 	return printLogin(c, name, p)
 }
 
-func openSession(ctx context.Context, c *cli.Invocation, at *cli.Client, p *cli.Profile, asToken bool, code string) (*apiv1.LoginResponse, error) {
+func openSession(ctx context.Context, c *cli.Invocation, client *cli.Client, p *cli.Profile, asToken bool, code string) (*apiv1.LoginResponse, error) {
 	if p.SSO {
-		return loginWithProvider(ctx, c, at, p.Provider)
+		return loginWithProvider(ctx, c, client, p.Provider)
 	}
 	secret, err := c.AskSecret(p.User, asToken)
 	if err != nil || asToken {
 		return &apiv1.LoginResponse{Token: secret}, err
 	}
-	return loginWithCode(ctx, c, at, &apiv1.LoginRequest{Name: p.User, Password: secret, Code: code})
+	return loginWithCode(ctx, c, client, &apiv1.LoginRequest{Name: p.User, Password: secret, Code: code})
 }
 
 func printLogin(c *cli.Invocation, name string, p *cli.Profile) error {
@@ -168,13 +168,13 @@ func newLogout(c *cli.Invocation) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			at, err := c.Dial(p.Target(name))
+			client, err := c.Dial(p.Target(name))
 			if err != nil {
 				return err
 			}
-			ctx, stop := at.Bound(cmd.Context())
+			ctx, stop := client.Bound(cmd.Context())
 			defer stop()
-			_, err = cli.Ask(ctx, at, "logout", model.Address{}, at.Session.Logout, &apiv1.LogoutRequest{})
+			_, err = cli.Ask(ctx, client, "logout", model.Address{}, client.Session.Logout, &apiv1.LogoutRequest{})
 			if err != nil && model.KindOf(err) != model.KindUnauthenticated {
 				return err // an expired session counts as logged out
 			}

@@ -12,9 +12,9 @@ import (
 
 // loginWithProvider has the user sign in with any browser, and paste the response that the console
 // shows. That also works over SSH, and needs no second redirect URI at the provider.
-func loginWithProvider(ctx context.Context, c *cli.Invocation, at *cli.Client, provider string) (*apiv1.LoginResponse, error) {
-	service := apiv1connect.NewSsoServiceClient(at.HTTP, at.Target.URL)
-	begun, err := beginSSO(ctx, c, at, service, provider)
+func loginWithProvider(ctx context.Context, c *cli.Invocation, client *cli.Client, provider string) (*apiv1.LoginResponse, error) {
+	service := apiv1connect.NewSsoServiceClient(client.HTTP, client.Target.URL)
+	begun, err := beginSSO(ctx, c, client, service, provider)
 	if err != nil {
 		return nil, err
 	}
@@ -26,22 +26,22 @@ func loginWithProvider(ctx context.Context, c *cli.Invocation, at *cli.Client, p
 	if _, query, isURL := strings.Cut(response, "?"); isURL {
 		response, _, _ = strings.Cut(query, "#")
 	}
-	ctx, stop := c.RestartTimeout(ctx, at)
+	ctx, stop := c.RestartTimeout(ctx, client)
 	defer stop()
 	session, err := service.FinishSso(ctx, &apiv1.FinishSsoRequest{Flow: begun.GetFlow(), Response: response})
 	if err != nil {
-		return nil, at.Failure(ctx, "login", model.Address{}, err)
+		return nil, client.Failure(ctx, "login", model.Address{}, err)
 	}
 	return session, nil
 }
 
-func beginSSO(ctx context.Context, c *cli.Invocation, at *cli.Client, service apiv1connect.SsoServiceClient, provider string) (*apiv1.BeginSsoResponse, error) {
-	ctx, stop := c.RestartTimeout(ctx, at)
+func beginSSO(ctx context.Context, c *cli.Invocation, client *cli.Client, service apiv1connect.SsoServiceClient, provider string) (*apiv1.BeginSsoResponse, error) {
+	ctx, stop := c.RestartTimeout(ctx, client)
 	defer stop()
 	if provider == "" {
 		offered, err := service.ListSsoProviders(ctx, &apiv1.ListSsoProvidersRequest{})
 		if err != nil {
-			return nil, at.Failure(ctx, "login", model.Address{}, err)
+			return nil, client.Failure(ctx, "login", model.Address{}, err)
 		}
 		var names []string
 		for _, p := range offered.GetProviders() {
@@ -58,7 +58,7 @@ func beginSSO(ctx context.Context, c *cli.Invocation, at *cli.Client, service ap
 	}
 	begun, err := service.BeginSso(ctx, &apiv1.BeginSsoRequest{Provider: provider, Terminal: true})
 	if err != nil {
-		return nil, at.Failure(ctx, "login", model.Address{}, err)
+		return nil, client.Failure(ctx, "login", model.Address{}, err)
 	}
 	return begun, nil
 }

@@ -26,20 +26,20 @@ first line and the new one on the second.`,
 				return err
 			}
 			c.Began = time.Now() // typing does not count towards --timeout
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			who, err := cli.Ask(ctx, at, "change password", model.Address{}, at.Session.Who, &apiv1.WhoRequest{})
+			who, err := cli.Ask(ctx, client, "change password", model.Address{}, client.Session.Who, &apiv1.WhoRequest{})
 			if err != nil {
 				return err
 			}
-			done, err := cli.Ask(ctx, at, "change password", model.Address{}, at.Account.ChangePassword, request)
+			done, err := cli.Ask(ctx, client, "change password", model.Address{}, client.Account.ChangePassword, request)
 			if err != nil {
 				return err
 			}
-			if stored, is := at.Target.Logins.(*cli.NetworkLogins); is {
+			if stored, is := client.Target.Logins.(*cli.NetworkLogins); is {
 				if err := stored.Replace(who.GetName(), request.GetPassword()); err != nil {
 					c.Note("The network in %s still stores the old password: %v", cli.Clean(c.Net), err)
 				}

@@ -34,15 +34,15 @@ remove its context.`,
 }
 
 func listSessions(c *cli.Invocation, cmd *cobra.Command, user string) error {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 	if user != "" {
-		return showSessions(ctx, c, at, user)
+		return showSessions(ctx, c, client, user)
 	}
-	who, err := askWho(ctx, at, &apiv1.WhoRequest{})
+	who, err := askWho(ctx, client, &apiv1.WhoRequest{})
 	if err != nil {
 		return err
 	}
@@ -50,8 +50,8 @@ func listSessions(c *cli.Invocation, cmd *cobra.Command, user string) error {
 }
 
 // showSessions lists the sessions of a user, or of everyone if user is empty.
-func showSessions(ctx context.Context, c *cli.Invocation, at *cli.Client, user string) error {
-	answer, err := at.System(ctx, "sessions", cli.Texts("user", user))
+func showSessions(ctx context.Context, c *cli.Invocation, client *cli.Client, user string) error {
+	answer, err := client.System(ctx, "sessions", cli.Texts("user", user))
 	if err != nil {
 		return err
 	}
@@ -95,12 +95,12 @@ Ending another user's sessions requires the administer right on the node.`,
 			if byID == byUser || all && user != "" {
 				return cli.Usagef(cmd, "give the ID of a session, or --all, or --user")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			ended, err := endSessions(ctx, at, args, user)
+			ended, err := endSessions(ctx, client, args, user)
 			if err != nil {
 				return err
 			}
@@ -118,28 +118,28 @@ Ending another user's sessions requires the administer right on the node.`,
 }
 
 // endSessions ends one session, all of a user's, or all of the caller's.
-func endSessions(ctx context.Context, at *cli.Client, ids []string, user string) (int64, error) {
+func endSessions(ctx context.Context, client *cli.Client, ids []string, user string) (int64, error) {
 	if user != "" {
-		answer, err := at.System(ctx, "end_sessions", cli.Texts("user", user))
+		answer, err := client.System(ctx, "end_sessions", cli.Texts("user", user))
 		if err != nil {
 			return 0, err
 		}
 		return strconv.ParseInt(cli.Result(answer, "ended"), 10, 64)
 	}
 	if len(ids) == 0 {
-		answer, err := cli.Ask(ctx, at, "sessions end", model.Address{}, at.Session.Logout, &apiv1.LogoutRequest{All: true})
+		answer, err := cli.Ask(ctx, client, "sessions end", model.Address{}, client.Session.Logout, &apiv1.LogoutRequest{All: true})
 		return answer.GetEnded(), err
 	}
-	who, err := askWho(ctx, at, &apiv1.WhoRequest{})
+	who, err := askWho(ctx, client, &apiv1.WhoRequest{})
 	if err != nil {
 		return 0, err
 	}
 	for _, s := range who.GetSessions() {
 		if s.GetId() == ids[0] {
-			answer, err := cli.Ask(ctx, at, "sessions end", model.Address{}, at.Session.Logout, &apiv1.LogoutRequest{Session: ids[0]})
+			answer, err := cli.Ask(ctx, client, "sessions end", model.Address{}, client.Session.Logout, &apiv1.LogoutRequest{Session: ids[0]})
 			return answer.GetEnded(), err
 		}
 	}
-	_, err = at.System(ctx, "end_session", cli.Texts("id", ids[0]))
+	_, err = client.System(ctx, "end_session", cli.Texts("id", ids[0]))
 	return 1, err
 }

@@ -24,20 +24,20 @@ token's secret is shown only when it is created.`,
 		Example: "  banyan tokens\n  banyan tokens add backup --of alice --expires 720h\n  banyan remove /users/alice/tokens/4f1c2a9e0b7d",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return showTokens(ctx, c, at)
+			return showTokens(ctx, c, client)
 		},
 	}
 	cmd.AddCommand(newTokenAdd(c))
 	return cmd
 }
 
-func showTokens(ctx context.Context, c *cli.Invocation, at *cli.Client) error {
-	users, _, err := at.List(ctx, usersPath, "", cli.MaxListed)
+func showTokens(ctx context.Context, c *cli.Invocation, client *cli.Client) error {
+	users, _, err := client.List(ctx, usersPath, "", cli.MaxListed)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func showTokens(ctx context.Context, c *cli.Invocation, at *cli.Client) error {
 			continue
 		}
 		list := cli.Listing{Path: path, Kinds: []string{server.KindToken}}
-		infos, err := list.Read(ctx, at)
+		infos, err := list.Read(ctx, client)
 		if err != nil && model.KindOf(err) != model.KindNotFound {
 			return err
 		}
@@ -130,13 +130,13 @@ standard input. A login lasts ten years, and has operate below the broker, unles
 					return err
 				}
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if user == "" {
-				who, err := cli.Ask(ctx, at, "tokens add", model.Address{}, at.Session.Who, &apiv1.WhoRequest{})
+				who, err := cli.Ask(ctx, client, "tokens add", model.Address{}, client.Session.Who, &apiv1.WhoRequest{})
 				if err != nil {
 					return err
 				}
@@ -146,7 +146,7 @@ standard input. A login lasts ten years, and has operate below the broker, unles
 			if err != nil {
 				return cli.Usagef(cmd, "--of: %v", err)
 			}
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: function}, given)
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: function}, given)
 			if err != nil {
 				return err
 			}

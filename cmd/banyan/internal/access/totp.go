@@ -41,14 +41,14 @@ func (d *dialogue) ask(what string) (string, error) {
 }
 
 // loginWithCode logs in with a password, and asks for a one-time code if the node needs one.
-func loginWithCode(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
-	bounded, stop := c.RestartTimeout(ctx, at)
+func loginWithCode(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
+	bounded, stop := c.RestartTimeout(ctx, client)
 	defer stop()
-	session, err := at.Session.Login(at.Prove(bounded), q)
+	session, err := client.Session.Login(client.Prove(bounded), q)
 	if err == nil {
 		return session, nil
 	}
-	err = at.Failure(bounded, "login", model.Address{}, err)
+	err = client.Failure(bounded, "login", model.Address{}, err)
 	var refusal *model.Error
 	if !errors.As(err, &refusal) || refusal.Name != "code" || q.GetCode() != "" {
 		return nil, err
@@ -64,7 +64,7 @@ func loginWithCode(ctx context.Context, c *cli.Invocation, at *cli.Client, q *ap
 	if q.Code == "" {
 		return nil, refusal
 	}
-	return loginWithCode(ctx, c, at, q)
+	return loginWithCode(ctx, c, client, q)
 }
 
 const askCode = "One-time code or recovery code"
@@ -74,13 +74,13 @@ func askTotp[Q, S any](
 	c *cli.Invocation, cmd *cobra.Command, method func(apiv1connect.TotpServiceClient, context.Context, *Q) (*S, error), q *Q,
 ) (*S, error) {
 	c.Began = time.Now() // typing does not count towards --timeout
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	service := apiv1connect.NewTotpServiceClient(at.HTTP, at.Target.URL)
-	return cli.Ask(ctx, at, "totp", model.Address{}, func(ctx context.Context, q *Q) (*S, error) { return method(service, ctx, q) }, q)
+	service := apiv1connect.NewTotpServiceClient(client.HTTP, client.Target.URL)
+	return cli.Ask(ctx, client, "totp", model.Address{}, func(ctx context.Context, q *Q) (*S, error) { return method(service, ctx, q) }, q)
 }
 
 func newTotp(c *cli.Invocation) *cobra.Command {
@@ -247,11 +247,11 @@ func resetTotp(c *cli.Invocation, cmd *cobra.Command, dir, user string) error {
 		return err
 	}
 
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	_, err = at.System(ctx, "reset_totp", cli.Texts("user", user))
+	_, err = client.System(ctx, "reset_totp", cli.Texts("user", user))
 	return err
 }

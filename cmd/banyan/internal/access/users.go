@@ -87,13 +87,13 @@ maintenance windows of what the pattern matches.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			password := server.DrawPassword()
-			taken, err := cli.AskWithSecret(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
+			taken, err := cli.AskWithSecret(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, &apiv1.CreateRequest{
 				Path: path.String(), Kind: server.KindUser, Label: label,
 				Texts:    cli.Texts("roles", strings.Join(roles, ",")),
 				Settings: map[string]*structpb.Value{"rules": value, "password": structpb.NewStringValue(password)},
@@ -138,13 +138,13 @@ windows of what the pattern matches.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			address := model.Address{Path: path, Name: "rules"}
-			done, err := cli.Ask(ctx, at, "set", address, at.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: value})
+			done, err := cli.Ask(ctx, client, "set", address, client.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: value})
 			if err != nil {
 				return err
 			}
@@ -179,17 +179,17 @@ cluster, stop and use any one member: if the others have a leader, it takes effe
 			case cmd.Flags().Changed("dir"), reset.Admin, reset.KeepTOTP:
 				return cli.Usagef(cmd, "give --dir DIR, the data directory of a stopped node")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			password, address := server.DrawPassword(), model.Address{Path: path, Name: "password"}
-			taken, err := cli.AskWithSecret(ctx, at, "set", address, at.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
+			taken, err := cli.AskWithSecret(ctx, client, "set", address, client.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
 			if !taken {
 				return err
 			}
-			if kept, is := at.Target.Logins.(*cli.NetworkLogins); is && err == nil {
+			if kept, is := client.Target.Logins.(*cli.NetworkLogins); is && err == nil {
 				if err := kept.Replace(args[0], password); err != nil {
 					c.Note("The network in %s still stores the old password: %v", cli.Clean(c.Net), err)
 				}
@@ -213,12 +213,12 @@ name or 50 per address within 15 minutes. API tokens and open sessions are not a
 		Example: "  banyan users locks",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.System(ctx, "locks", nil)
+			answer, err := client.System(ctx, "locks", nil)
 			if err != nil {
 				return err
 			}
@@ -244,12 +244,12 @@ func newUserUnlock(c *cli.Invocation) *cobra.Command {
 		Example: "  banyan users unlock alice",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.System(ctx, "unlock", cli.Texts("what", args[0]))
+			answer, err := client.System(ctx, "unlock", cli.Texts("what", args[0]))
 			if err != nil {
 				return err
 			}

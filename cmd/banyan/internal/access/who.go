@@ -23,15 +23,15 @@ logged in.`,
 		Example: "  banyan who\n  banyan who --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if all {
-				return showSessions(ctx, c, at, "")
+				return showSessions(ctx, c, client, "")
 			}
-			who, err := askWho(ctx, at, &apiv1.WhoRequest{})
+			who, err := askWho(ctx, client, &apiv1.WhoRequest{})
 			if err != nil {
 				return err
 			}
@@ -42,8 +42,8 @@ logged in.`,
 	return cmd
 }
 
-func askWho(ctx context.Context, at *cli.Client, q *apiv1.WhoRequest) (*apiv1.WhoResponse, error) {
-	return cli.Ask(ctx, at, "who", model.Address{}, at.Session.Who, q)
+func askWho(ctx context.Context, client *cli.Client, q *apiv1.WhoRequest) (*apiv1.WhoResponse, error) {
+	return cli.Ask(ctx, client, "who", model.Address{}, client.Session.Who, q)
 }
 
 func printWho(c *cli.Invocation, who *apiv1.WhoResponse) error {

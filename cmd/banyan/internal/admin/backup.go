@@ -96,7 +96,7 @@ func takeTime(c *cli.Invocation, cmd *cobra.Command) {
 }
 
 func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, history bool) error {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 	taking := make(chan struct{})
 	go func() { // show the node's progress until the first byte of the backup arrives
 		defer close(done)
-		followBackup(watched, at, taking, shown)
+		followBackup(watched, client, taking, shown)
 	}()
 	began := false
 	route := "/backup"
@@ -117,7 +117,7 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 	if history {
 		route += map[bool]string{true: "&", false: "?"}[events] + "history"
 	}
-	err = at.Download(ctx, "backup", route, out, func(n, total int64) {
+	err = client.Download(ctx, "backup", route, out, func(n, total int64) {
 		if !began {
 			began = true
 			close(taking)
@@ -139,11 +139,11 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 }
 
 // followBackup shows the progress of the node's backup, until ctx ends or taking is closed.
-func followBackup(ctx context.Context, at *cli.Client, taking <-chan struct{}, shown *cli.Progress) {
+func followBackup(ctx context.Context, client *cli.Client, taking <-chan struct{}, shown *cli.Progress) {
 	if shown.To == nil {
 		return
 	}
-	follower := *at // copy the client, so that the progress requests have their own login state
+	follower := *client // copy the client, so that the progress requests have their own login state
 	ticker := time.NewTicker(500 * time.Millisecond)
 	defer ticker.Stop()
 	for {
@@ -207,13 +207,13 @@ scheduled backup does.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			takeTime(c, cmd)
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			address := model.Address{Path: cli.SystemPath, Name: "backup"}
-			answer, err := at.Call(ctx, address, cli.Named{})
+			answer, err := client.Call(ctx, address, cli.Named{})
 			if err != nil {
 				return err
 			}

@@ -52,12 +52,12 @@ func (b *Bootstrap) InviteSelf(ctx context.Context) (token string, err error) {
 			return "", model.Errorf(model.KindUnavailable, "--cluster-ca: %w", err)
 		}
 	}
-	at, err := b.Dial(to)
+	client, err := b.Dial(to)
 	if err != nil {
 		return "", err
 	}
-	defer at.HTTP.CloseIdleConnections()
-	status, err := at.ClusterStatus(ctx)
+	defer client.HTTP.CloseIdleConnections()
+	status, err := client.ClusterStatus(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -69,12 +69,12 @@ func (b *Bootstrap) InviteSelf(ctx context.Context) (token string, err error) {
 			return "", model.Errorf(model.KindConflict, "a member named %s is running", m.Member)
 		}
 		// The removal that an earlier attempt began may have ended since the status was read.
-		if _, err := at.System(ctx, "cluster_remove", cli.Texts("member", m.Member)); err != nil && model.KindOf(err) != model.KindNotFound {
+		if _, err := client.System(ctx, "cluster_remove", cli.Texts("member", m.Member)); err != nil && model.KindOf(err) != model.KindNotFound {
 			return "", err
 		}
 		return "", model.Errorf(model.KindConflict, "the earlier member %s, whose data is lost, is being removed", m.Member)
 	}
-	answer, err := at.System(ctx, "cluster_invite", nil)
+	answer, err := client.System(ctx, "cluster_invite", nil)
 	return cli.Result(answer, "token"), err
 }
 
@@ -83,8 +83,8 @@ type adminPassword string
 
 func (adminPassword) Token() string { return "" }
 
-func (p adminPassword) Renew(ctx context.Context, at *cli.Client) (string, error) {
-	session, err := at.Login(ctx, server.AdminName, string(p))
+func (p adminPassword) Renew(ctx context.Context, client *cli.Client) (string, error) {
+	session, err := client.Login(ctx, server.AdminName, string(p))
 	if model.KindOf(err) == model.KindUnauthenticated {
 		return "", &model.Error{Kind: model.KindUnauthenticated, Err: err, Remedy: "a new member needs the current password of admin"}
 	}

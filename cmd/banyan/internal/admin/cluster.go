@@ -37,21 +37,21 @@ this shows the status.`,
 
 // changeCluster calls a function of /system, and waits until the status shows its effect.
 func changeCluster(ctx context.Context, c *cli.Invocation, function string, given map[string]string, done func(before, now *cli.ClusterStatus) bool) (*cli.ClusterStatus, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	before, err := at.ClusterStatus(ctx)
+	before, err := client.ClusterStatus(ctx)
 	if err != nil {
 		return nil, err
 	}
 	// The change itself may end the leadership, and with it the request.
-	if _, err := at.System(ctx, function, given); err != nil && !slices.Contains(interrupted, model.KindOf(err)) {
+	if _, err := client.System(ctx, function, given); err != nil && !slices.Contains(interrupted, model.KindOf(err)) {
 		return nil, err
 	}
 	for {
-		now, err := at.ClusterStatus(ctx)
+		now, err := client.ClusterStatus(ctx)
 		switch {
 		case err == nil && done(before, now):
 			return now, nil
@@ -121,12 +121,12 @@ gets all of the node's data and keys, so treat it like the administrator's passw
 }
 
 func inviteMember(ctx context.Context, c *cli.Invocation, standby bool) error {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.System(ctx, "cluster_invite", cli.Texts("standby", strconv.FormatBool(standby)))
+	answer, err := client.System(ctx, "cluster_invite", cli.Texts("standby", strconv.FormatBool(standby)))
 	if err != nil {
 		return err
 	}

@@ -48,12 +48,12 @@ reports and exits with 1.`,
 }
 
 func rebuildMember(ctx context.Context, c *cli.Invocation, name string, yes bool) error {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.System(ctx, "cluster_difference", cli.Texts("member", name))
+	answer, err := client.System(ctx, "cluster_difference", cli.Texts("member", name))
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func rebuildMember(ctx context.Context, c *cli.Invocation, name string, yes bool
 		found.Differences = append(found.Differences, differenceJSON{rows.Cell(i, "kind"), rows.Cell(i, "name"), rows.Cell(i, "member"), rows.Cell(i, "leader")})
 	}
 	if yes {
-		if answer, err = at.System(ctx, "cluster_rebuild", cli.Texts("member", name)); err != nil {
+		if answer, err = client.System(ctx, "cluster_rebuild", cli.Texts("member", name)); err != nil {
 			return err
 		}
 		found.Folder = cli.Result(answer, "folder")

@@ -68,15 +68,15 @@ func showCluster(ctx context.Context, c *cli.Invocation) error {
 }
 
 func fetchCluster(ctx context.Context, c *cli.Invocation) (*cli.ClusterStatus, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	status, err := at.ClusterStatus(ctx)
+	status, err := client.ClusterStatus(ctx)
 	var e *model.Error
 	if errors.As(err, &e) {
-		unreachable := e.Kind == model.KindUnavailable && e.Remedy == at.Target.Hint
+		unreachable := e.Kind == model.KindUnavailable && e.Remedy == client.Target.Hint
 		if e.Kind == model.KindTimeout || unreachable {
 			e.Remedy = "on a member's server, `banyan cluster status --dir DIR` works without the API"
 		}
@@ -84,7 +84,7 @@ func fetchCluster(ctx context.Context, c *cli.Invocation) (*cli.ClusterStatus, e
 	if err != nil {
 		return nil, err
 	}
-	if l, is := at.Target.Logins.(*cli.ProfileLogins); is && !slices.Equal(l.Profile.Members, status.Addresses()) {
+	if l, is := client.Target.Logins.(*cli.ProfileLogins); is && !slices.Equal(l.Profile.Members, status.Addresses()) {
 		l.Profile.Members = status.Addresses()
 		if err := l.Profile.Write(l.Name); err != nil {
 			c.Note("The members' addresses were not saved in the profile: %s", cli.Clean(err.Error()))

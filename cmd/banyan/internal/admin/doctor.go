@@ -76,12 +76,12 @@ func checkRemote(ctx context.Context, c *cli.Invocation, root model.Path) ([]doc
 	if err != nil {
 		return nil, err
 	}
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	answer, err := at.Call(ctx, model.Address{Path: system, Name: "doctor"}, cli.Named{})
+	answer, err := client.Call(ctx, model.Address{Path: system, Name: "doctor"}, cli.Named{})
 	if err != nil {
 		return nil, err
 	}

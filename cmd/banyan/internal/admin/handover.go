@@ -74,12 +74,12 @@ No node can read secrets from another, so the command asks for them. In a script
 }
 
 func handOver(ctx context.Context, c *cli.Invocation, path model.Path, q *apiv1.HandOverRequest) (*apiv1.HandOverResponse, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	return cli.Ask(ctx, at, "handover", model.Address{Path: path}, at.Sites.HandOver, q)
+	return cli.Ask(ctx, client, "handover", model.Address{Path: path}, client.Sites.HandOver, q)
 }
 
 // readSecrets reads the values of --secret. Errors quote none, since it may be the secret itself.

@@ -22,12 +22,12 @@ root they know is still valid.`,
   banyan identity --json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "identity"}, cli.Named{})
+			answer, err := client.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "identity"}, cli.Named{})
 			if err != nil {
 				return err
 			}
@@ -81,12 +81,12 @@ that case, rotate and then renew each link: run "banyan invite --again LINK" on 
 		Example: "  banyan identity rotate",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "rotate_root"}, cli.Named{})
+			answer, err := client.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "rotate_root"}, cli.Named{})
 			if err != nil {
 				return err
 			}

@@ -57,14 +57,14 @@ In a cluster, the profile is the leader's.`,
 				return err
 			}
 			takeTime(c, cmd)
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			var size int64
 			route := "/debug/pprof/" + strings.Replace(name, "cpu", "profile", 1) + "?" + query.Encode()
-			if err := at.Download(ctx, "pprof", route, file, func(done, _ int64) { size = done }); err != nil {
+			if err := client.Download(ctx, "pprof", route, file, func(done, _ int64) { size = done }); err != nil {
 				return err
 			}
 			if c.JSON {

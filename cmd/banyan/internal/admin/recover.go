@@ -28,13 +28,13 @@ reconnects automatically. The token is printed on standard output.`,
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			given := cli.Named{Texts: cli.Texts("addresses", strings.Join(addresses, ","))}
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "recover"}, given)
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "recover"}, given)
 			if err != nil {
 				return err
 			}

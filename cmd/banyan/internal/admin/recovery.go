@@ -66,13 +66,13 @@ func renewRecovery(ctx context.Context, c *cli.Invocation, out string) error {
 			}
 		}()
 	}
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	address := model.Address{Path: cli.SystemPath, Name: "set_recovery"}
-	taken, err = cli.AskWithSecret(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{
+	taken, err = cli.AskWithSecret(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{
 		Path: address.Path.String(), Function: address.Name, Texts: cli.Texts("recipient", key.Recipient()),
 	})
 	if !taken {

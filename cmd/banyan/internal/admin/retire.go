@@ -34,14 +34,14 @@ it at the node that mounts the site. It changes nothing on the site's own machin
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
 			q.Path, q.DryRun = path.String(), dryRun || !yes
-			done, err := cli.Ask(ctx, at, "retire", model.Address{Path: path}, at.Sites.Retire, &q)
+			done, err := cli.Ask(ctx, client, "retire", model.Address{Path: path}, client.Sites.Retire, &q)
 			if err != nil {
 				return err
 			}

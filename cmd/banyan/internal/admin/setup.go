@@ -100,14 +100,14 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	s.Began = time.Now() // restart the clock: --timeout applies only to the node's responses
-	at, err := s.logIn(ctx, file, password)
+	client, err := s.logIn(ctx, file, password)
 	if err != nil {
 		return err
 	}
-	if err := s.editSystem(ctx, at); err != nil || token == "" {
+	if err := s.editSystem(ctx, client); err != nil || token == "" {
 		return err
 	}
-	return s.joinInviter(ctx, at, join, cmd.Flags().Changed("timeout"))
+	return s.joinInviter(ctx, client, join, cmd.Flags().Changed("timeout"))
 }
 
 // systemEdit returns what the flags change in /system, or nil.
@@ -126,15 +126,15 @@ func (s *setupRun) systemEdit() *apiv1.ChangeEdit {
 }
 
 // editSystem runs before the node joins, so that the tier above never sees it unnamed.
-func (s *setupRun) editSystem(ctx context.Context, at *cli.Client) error {
+func (s *setupRun) editSystem(ctx context.Context, client *cli.Client) error {
 	change := s.systemEdit()
 	if change == nil {
 		return nil
 	}
-	ctx, stop := at.Bound(ctx)
+	ctx, stop := client.Bound(ctx)
 	defer stop()
 	edit := &apiv1.Edit{Path: cli.SystemPath.String(), Operation: &apiv1.Edit_Change{Change: change}}
-	_, err := cli.Ask(ctx, at, "set", model.Address{Path: cli.SystemPath}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+	_, err := cli.Ask(ctx, client, "set", model.Address{Path: cli.SystemPath}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 	return err
 }
 
@@ -207,43 +207,43 @@ func (s *setupRun) logIn(ctx context.Context, file server.File, password string)
 	if err == nil && saved.URL == p.URL && password == "" {
 		p = saved
 	}
-	at, err := s.Dial(p.Target(name))
+	client, err := s.Dial(p.Target(name))
 	if err != nil || password == "" {
-		return at, err
+		return client, err
 	}
-	ctx, stop := at.Bound(ctx)
+	ctx, stop := client.Bound(ctx)
 	defer stop()
-	session, err := at.Login(ctx, p.User, password)
+	session, err := client.Login(ctx, p.User, password)
 	if err != nil {
 		return nil, err
 	}
 	p.Token, p.Expires = session.GetToken(), session.GetExpires()
 	if err := p.Write(name); err != nil {
 		s.Note("The session was not saved in a profile: %s", cli.Clean(err.Error()))
-		return at, nil
+		return client, nil
 	}
 	s.Note("Logged in as %s at %s, profile %s.", p.User, p.URL, cli.Clean(name))
-	return at, nil
+	return client, nil
 }
 
 // joinInviter redeems the invitation and waits until the link is up.
-func (s *setupRun) joinInviter(ctx context.Context, at *cli.Client, given cli.Named, hasTimeout bool) error {
+func (s *setupRun) joinInviter(ctx context.Context, client *cli.Client, given cli.Named, hasTimeout bool) error {
 	if !hasTimeout {
-		at.Limit, at.Until = peering.JoinTimeout, time.Now().Add(peering.JoinTimeout)
+		client.Limit, client.Until = peering.JoinTimeout, time.Now().Add(peering.JoinTimeout)
 	}
-	ctx, stop := at.Bound(ctx)
+	ctx, stop := client.Bound(ctx)
 	defer stop()
-	answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)
+	answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)
 	if err != nil {
 		s.Note("The node is not linked yet. Fix the cause below, then run this command again.")
 		return err
 	}
 	link, peer := cli.Result(answer, "link"), cli.Result(answer, "peer")
 	for state := (&apiv1.GetRequest{Address: cli.LinksPath.String() + "/" + link + ":state"}); ; {
-		if got, _ := at.Trees.Get(at.Prove(ctx), state); got.GetValue().GetStringValue() == "up" {
+		if got, _ := client.Trees.Get(client.Prove(ctx), state); got.GetValue().GetStringValue() == "up" {
 			break
 		}
-		detail, _ := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: cli.LinksPath.String() + "/" + link + ":detail"})
+		detail, _ := client.Trees.Get(client.Prove(ctx), &apiv1.GetRequest{Address: cli.LinksPath.String() + "/" + link + ":detail"})
 		if strings.Contains(detail.GetValue().GetStringValue(), pki.AwaitsApproval) {
 			return s.printWaiting(link, peer)
 		}

@@ -61,19 +61,19 @@ func usedOf(variable, quota string, text func(cli.Reading, time.Time) string) fu
 }
 
 // onTenant makes a command whose first argument is a tenant.
-func onTenant(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, at *cli.Client, tenant model.Path, args []string) error) *cobra.Command {
+func onTenant(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error) *cobra.Command {
 	cmd.ValidArgsFunction = c.CompleteChild(tenantsPath)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		tenant, err := tenantsPath.Child(args[0])
 		if err != nil {
 			return cli.Usagef(cmd, "%v", err)
 		}
-		ctx, at, stop, err := c.Connect(cmd.Context())
+		ctx, client, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer stop()
-		return run(ctx, at, tenant, args)
+		return run(ctx, client, tenant, args)
 	}
 	return cmd
 }
@@ -102,7 +102,7 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 	flags.Int64Var(&devices, "max-devices", 100, "quota of devices")
 	flags.Int64Var(&events, "max-events", 6000, "quota of events a minute")
 	flags.Int64Var(&storage, "max-storage", 100, "quota of history, in MiB")
-	onTenant(c, cmd, func(ctx context.Context, at *cli.Client, tenant model.Path, args []string) error {
+	onTenant(c, cmd, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
 		if storage < 1 || storage > 1<<40 {
 			return cli.Usagef(cmd, "--max-storage is a number of MiB, at least 1")
 		}
@@ -120,17 +120,17 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 		if reserve { // only if set: earlier versions do not know the setting
 			settings["reserve_worker"] = "true"
 		}
-		if _, err := cli.Ask(ctx, at, "create", model.Address{Path: tenant}, at.Trees.Create, &apiv1.CreateRequest{
+		if _, err := cli.Ask(ctx, client, "create", model.Address{Path: tenant}, client.Trees.Create, &apiv1.CreateRequest{
 			Path: tenant.String(), Kind: "tenant", Label: label, Texts: settings,
 		}); err != nil {
 			return err
 		}
-		answer, err := callTenantUsers(ctx, at, tenant, "add", "name", admin, "right", "administer")
+		answer, err := callTenantUsers(ctx, client, tenant, "add", "name", admin, "right", "administer")
 		if err != nil {
 			c.Note("Tenant %s was added without a user: `banyan tenants users add %[1]s admin --right administer` adds one.", args[0])
 			return err
 		}
-		if info, err := at.Describe(ctx, tenant); err == nil && !c.JSON { // ignore an error: printing the password matters more than this note
+		if info, err := client.Describe(ctx, tenant); err == nil && !c.JSON { // ignore an error: printing the password matters more than this note
 			placed, _ := cli.ReadingOf(info, "worker")
 			c.Note("Added tenant %s on %s.", args[0], cli.Clean(cmp.Or(cli.ValueText(placed.GetType(), placed.GetValue()), "this node")))
 		}
@@ -148,20 +148,20 @@ func newTenantRemove(c *cli.Invocation) *cobra.Command {
 worker must be reachable. This cannot be undone.`,
 		Example: "  banyan tenants remove acme",
 		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, at *cli.Client, tenant model.Path, args []string) error {
-		if _, err := at.Call(ctx, model.Address{Path: tenant, Name: "delete"}, cli.Named{Texts: cli.Texts("name", args[0])}); err != nil {
+	}, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
+		if _, err := client.Call(ctx, model.Address{Path: tenant, Name: "delete"}, cli.Named{Texts: cli.Texts("name", args[0])}); err != nil {
 			return err
 		}
 		return c.PrintDone("removed "+tenant.String(), cli.DoneJSON{Mirrored: true})
 	})
 }
 
-func callTenantUsers(ctx context.Context, at *cli.Client, tenant model.Path, function string, pairs ...string) (*apiv1.CallResponse, error) {
+func callTenantUsers(ctx context.Context, client *cli.Client, tenant model.Path, function string, pairs ...string) (*apiv1.CallResponse, error) {
 	users, err := tenant.Child("users")
 	if err != nil {
 		return nil, err
 	}
-	return at.Call(ctx, model.Address{Path: users, Name: function}, cli.Named{Texts: cli.Texts(pairs...)})
+	return client.Call(ctx, model.Address{Path: users, Name: function}, cli.Named{Texts: cli.Texts(pairs...)})
 }
 
 func newTenantUsers(c *cli.Invocation) *cobra.Command {
@@ -171,8 +171,8 @@ func newTenantUsers(c *cli.Invocation) *cobra.Command {
 		Long:    `List a tenant's users. They log in as TENANT.NAME. The tenant's own administrators can manage them.`,
 		Example: "  banyan tenants users acme\n  banyan tenants users add acme bob --right operate",
 		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, at *cli.Client, tenant model.Path, _ []string) error {
-		answer, err := callTenantUsers(ctx, at, tenant, "list")
+	}, func(ctx context.Context, client *cli.Client, tenant model.Path, _ []string) error {
+		answer, err := callTenantUsers(ctx, client, tenant, "list")
 		if err != nil {
 			return err
 		}
@@ -182,12 +182,12 @@ func newTenantUsers(c *cli.Invocation) *cobra.Command {
 	sub := func(name, function, short, long string) *cobra.Command {
 		sub := onTenant(c, &cobra.Command{
 			Use: name + " TENANT NAME", Short: short, Long: long, Example: fmt.Sprintf("  banyan tenants users %s acme bob", name), Args: cobra.ExactArgs(2),
-		}, func(ctx context.Context, at *cli.Client, tenant model.Path, args []string) error {
+		}, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
 			pairs := []string{"name", args[1]}
 			if function == "add" {
 				pairs = append(pairs, "right", right)
 			}
-			answer, err := callTenantUsers(ctx, at, tenant, function, pairs...)
+			answer, err := callTenantUsers(ctx, client, tenant, function, pairs...)
 			switch {
 			case err != nil:
 				return err

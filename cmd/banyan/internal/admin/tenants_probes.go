@@ -15,8 +15,8 @@ import (
 const kindTenantProbe = "tenant-probe"
 
 // probesOf returns the folder of a tenant's probes, which is on its worker if it has one.
-func probesOf(ctx context.Context, at *cli.Client, tenant model.Path) (model.Path, error) {
-	info, err := at.Describe(ctx, tenant)
+func probesOf(ctx context.Context, client *cli.Client, tenant model.Path) (model.Path, error) {
+	info, err := client.Describe(ctx, tenant)
 	if err != nil {
 		return model.Root, err
 	}
@@ -28,10 +28,10 @@ func probesOf(ctx context.Context, at *cli.Client, tenant model.Path) (model.Pat
 }
 
 // onProbe makes a command whose arguments are a tenant and the name of a probe.
-func onProbe(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, at *cli.Client, probe model.Path) error) *cobra.Command {
+func onProbe(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, client *cli.Client, probe model.Path) error) *cobra.Command {
 	cmd.Args = cobra.ExactArgs(2)
-	return onTenant(c, cmd, func(ctx context.Context, at *cli.Client, tenant model.Path, args []string) error {
-		folder, err := probesOf(ctx, at, tenant)
+	return onTenant(c, cmd, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
+		folder, err := probesOf(ctx, client, tenant)
 		if err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func onProbe(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context
 		if err != nil {
 			return cli.Usagef(cmd, "%v", err)
 		}
-		return run(ctx, at, probe)
+		return run(ctx, client, probe)
 	})
 }
 
@@ -50,14 +50,14 @@ func newTenantProbes(c *cli.Invocation) *cobra.Command {
 		Long:    `List a tenant's probes. SITE is where a probe's tree is mounted. The tenant's own administrators can manage them.`,
 		Example: "  banyan tenants probes acme\n  banyan tenants probes invite acme plant",
 		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, at *cli.Client, tenant model.Path, args []string) error {
-		folder, err := probesOf(ctx, at, tenant)
+	}, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
+		folder, err := probesOf(ctx, client, tenant)
 		if err != nil {
 			return err
 		}
 		err = cli.Listing{Path: folder, Kinds: []string{kindTenantProbe}, Head: "PROBE", Columns: []cli.Column{
 			{Head: "STATE", Name: "state"}, {Head: "SINCE", Name: "since", Text: cli.Since}, {Head: "SITE", Name: "site"}, {Head: "DETAIL", Name: "detail"},
-		}}.Show(ctx, c, at)
+		}}.Show(ctx, c, client)
 		if model.KindOf(err) == model.KindNotFound { // the folder comes with the first probe
 			c.Note("There are no probes: `banyan tenants probes invite %s NAME` invites one.", args[0])
 			return nil
@@ -84,20 +84,20 @@ A new token replaces an unused one. For a probe that has joined, it renews the c
 	flags.StringVar(&label, "label", "", "display name of a new probe (any Unicode text)")
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the probe reaches the node that runs the tenant (default that node's own addresses)")
-	return onProbe(c, cmd, func(ctx context.Context, at *cli.Client, probe model.Path) error {
+	return onProbe(c, cmd, func(ctx context.Context, client *cli.Client, probe model.Path) error {
 		if expires <= 0 {
 			return cli.Usagef(cmd, "--expires is a positive duration, such as 15m")
 		}
-		_, err := at.Describe(ctx, probe)
+		_, err := client.Describe(ctx, probe)
 		if model.KindOf(err) == model.KindNotFound {
-			_, err = cli.Ask(ctx, at, "create", model.Address{Path: probe}, at.Trees.Create, &apiv1.CreateRequest{Path: probe.String(), Kind: kindTenantProbe, Label: label})
+			_, err = cli.Ask(ctx, client, "create", model.Address{Path: probe}, client.Trees.Create, &apiv1.CreateRequest{Path: probe.String(), Kind: kindTenantProbe, Label: label})
 		}
 		if err != nil {
 			return err
 		}
 
 		given := cli.Named{Texts: cli.Texts("expires", expires.String(), "addresses", strings.Join(addresses, ","))}
-		answer, err := at.Call(ctx, model.Address{Path: probe, Name: "invite"}, given)
+		answer, err := client.Call(ctx, model.Address{Path: probe, Name: "invite"}, given)
 		if err != nil {
 			return err
 		}
@@ -111,8 +111,8 @@ func newProbeRemove(c *cli.Invocation) *cobra.Command {
 		Short:   "Remove a probe from a tenant",
 		Long:    "Remove a probe's link and its mounted tree, or withdraw its invitation. The probe itself keeps its devices and history.",
 		Example: "  banyan tenants probes remove acme plant",
-	}, func(ctx context.Context, at *cli.Client, probe model.Path) error {
-		if _, err := at.Call(ctx, model.Address{Path: probe, Name: "delete"}, cli.Named{}); err != nil {
+	}, func(ctx context.Context, client *cli.Client, probe model.Path) error {
+		if _, err := client.Call(ctx, model.Address{Path: probe, Name: "delete"}, cli.Named{}); err != nil {
 			return err
 		}
 		return c.PrintDone("removed "+probe.String(), cli.DoneJSON{Mirrored: true})

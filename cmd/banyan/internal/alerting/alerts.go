@@ -43,7 +43,7 @@ four characters are enough if they are unique.`,
 }
 
 func listAlerts(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListAlertsRequest) error {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func listAlerts(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListAlertsReques
 	var all []*apiv1.Alert
 	var leftOut []string
 	for more := true; more; more = q.GetAfter() != "" {
-		page, err := cli.Ask(ctx, at, "alerts", model.Address{}, at.Alerts.ListAlerts, q)
+		page, err := cli.Ask(ctx, client, "alerts", model.Address{}, client.Alerts.ListAlerts, q)
 		if err != nil {
 			return err
 		}
@@ -129,12 +129,12 @@ func newAlertsShow(c *cli.Invocation) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteAlert,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := cli.Ask(ctx, at, "alerts show", model.Address{}, at.Alerts.GetAlert, &apiv1.GetAlertRequest{Id: args[0]})
+			found, err := cli.Ask(ctx, client, "alerts show", model.Address{}, client.Alerts.GetAlert, &apiv1.GetAlertRequest{Id: args[0]})
 			switch {
 			case err != nil:
 				return err
@@ -186,12 +186,12 @@ than 24 hours.`,
 		Example: "  banyan alerts stats\n  banyan alerts stats --since 168h --path /sites/berlin",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			stats, err := cli.Ask(ctx, at, "alerts stats", model.Address{}, at.Alerts.GetAlertStats, q)
+			stats, err := cli.Ask(ctx, client, "alerts stats", model.Address{}, client.Alerts.GetAlertStats, q)
 			switch {
 			case err != nil:
 				return err

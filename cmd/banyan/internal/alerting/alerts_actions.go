@@ -97,14 +97,14 @@ func newAlertAction(c *cli.Invocation, a alertAction) *cobra.Command {
 
 // actOnAlerts applies an action to each alert. One that fails does not stop the others.
 func actOnAlerts(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ActOnAlertRequest, ids []string, done string) error {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 	code := cli.ExitOK
 	for _, q.Id = range ids {
-		outcome, err := cli.Ask(ctx, at, "alerts "+cmd.Name(), model.Address{}, at.Alerts.ActOnAlert, q)
+		outcome, err := cli.Ask(ctx, client, "alerts "+cmd.Name(), model.Address{}, client.Alerts.ActOnAlert, q)
 		a := outcome.GetAlert()
 		switch {
 		case err != nil:

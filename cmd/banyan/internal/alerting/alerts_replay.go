@@ -61,16 +61,16 @@ override, such as warning and delay.`,
 					return err
 				}
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if isPattern {
-				return testMatches(cmd.Context(), c, at, pattern, given)
+				return testMatches(cmd.Context(), c, client, pattern, given)
 			}
 
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "test"}, cli.Named{Texts: given})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "test"}, cli.Named{Texts: given})
 			if err != nil {
 				return err
 			}
@@ -110,10 +110,10 @@ func noteReplayed(c *cli.Invocation, prefix string, answer *apiv1.CallResponse) 
 }
 
 // matchingDefinitions lists the paths of the definitions that a pattern matches.
-func matchingDefinitions(ctx context.Context, at *cli.Client, pattern model.Pattern) (paths []string, err error) {
-	ctx, stop := at.Bound(ctx)
+func matchingDefinitions(ctx context.Context, client *cli.Client, pattern model.Pattern) (paths []string, err error) {
+	ctx, stop := client.Bound(ctx)
 	defer stop()
-	found, err := at.Find(ctx, pattern.Prefix(), &apiv1.FindRequest{Path: pattern.Prefix().String(), Kinds: []string{"alert"}}, maxSearched)
+	found, err := client.Find(ctx, pattern.Prefix(), &apiv1.FindRequest{Path: pattern.Prefix().String(), Kinds: []string{"alert"}}, maxSearched)
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +133,8 @@ func matchingDefinitions(ctx context.Context, at *cli.Client, pattern model.Patt
 }
 
 // testMatches replays the definitions that a pattern matches, one at a time.
-func testMatches(ctx context.Context, c *cli.Invocation, at *cli.Client, pattern model.Pattern, given map[string]string) error {
-	paths, err := matchingDefinitions(ctx, at, pattern)
+func testMatches(ctx context.Context, c *cli.Invocation, client *cli.Client, pattern model.Pattern, given map[string]string) error {
+	paths, err := matchingDefinitions(ctx, client, pattern)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func testMatches(ctx context.Context, c *cli.Invocation, at *cli.Client, pattern
 	states := map[string]int{}
 	for _, path := range paths {
 		address := model.Address{Path: model.MustPath(path), Name: "test"}
-		answer, err := cli.AskPage(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{Path: path, Function: address.Name, Texts: given})
+		answer, err := cli.AskPage(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{Path: path, Function: address.Name, Texts: given})
 		if ctx.Err() != nil {
 			return err
 		}

@@ -103,19 +103,19 @@ withdrawn, shelved or closed in a period, and those that were raised before its 
 
 // alertSummary fetches all pages of a summary, and reports what they lack.
 func alertSummary(ctx context.Context, c *cli.Invocation, what string, q *apiv1.GetAlertStatsRequest) (*apiv1.AlertStats, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
 	q.Limit = 10_000
-	all, err := cli.Ask(ctx, at, what, model.Address{}, at.Alerts.GetAlertStats, q)
+	all, err := cli.Ask(ctx, client, what, model.Address{}, client.Alerts.GetAlertStats, q)
 	if err != nil {
 		return nil, err
 	}
 	for summary := all.GetSummary(); summary.GetNext() != ""; {
 		q.Since, q.Until, q.After = all.GetFrom(), all.GetUntil(), summary.GetNext()
-		page, err := cli.Ask(ctx, at, what, model.Address{}, at.Alerts.GetAlertStats, q)
+		page, err := cli.Ask(ctx, client, what, model.Address{}, client.Alerts.GetAlertStats, q)
 		if err != nil {
 			return nil, err
 		}

@@ -34,10 +34,10 @@ For a device, a note names the classes of parts that nothing watches.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			t, listed, unwatched := &cli.Table{}, 0, ""
 			t.Add("PATH", "CHECK", "STATE", "VALUE", "WARNING", "CRITICAL", "SOURCE", "NOTES")
-			err := atCheckNodes(c, cmd, args, func(ctx context.Context, at *cli.Client, node checkNode) error {
-				noteQuiet(ctx, c, at, node)
+			err := atCheckNodes(c, cmd, args, func(ctx context.Context, client *cli.Client, node checkNode) error {
+				noteQuiet(ctx, c, client, node)
 				for offset := "0"; ; {
-					answer, err := node.call(ctx, at, "list", cli.Texts("offset", offset, "problems", map[bool]string{true: "true"}[problems]))
+					answer, err := node.call(ctx, client, "list", cli.Texts("offset", offset, "problems", map[bool]string{true: "true"}[problems]))
 					if err != nil {
 						return err
 					}
@@ -126,17 +126,17 @@ type checkNode struct {
 	path   string     // what the command selects there; empty for all its devices
 }
 
-func (n checkNode) call(ctx context.Context, at *cli.Client, function string, given map[string]string) (*apiv1.CallResponse, error) {
+func (n checkNode) call(ctx context.Context, client *cli.Client, function string, given map[string]string) (*apiv1.CallResponse, error) {
 	if n.path != "" {
 		given["path"] = n.path
 	}
-	return at.Call(ctx, model.Address{Path: n.checks, Name: function}, cli.Named{Texts: given})
+	return client.Call(ctx, model.Address{Path: n.checks, Name: function}, cli.Named{Texts: given})
 }
 
 // checkNodes returns the node that owns a path, and the nodes below the path. It notes those that
 // have to be left out.
-func checkNodes(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) ([]checkNode, error) {
-	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"checks", "node"}}, maxCheckNodes)
+func checkNodes(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) ([]checkNode, error) {
+	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"checks", "node"}}, maxCheckNodes)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +158,7 @@ func checkNodes(ctx context.Context, c *cli.Invocation, at *cli.Client, path mod
 	for _, n := range nodes {
 		has[n.checks.Parent()] = true
 	}
-	roots = append(roots, rootsWithDevices(ctx, at, path)...)
+	roots = append(roots, rootsWithDevices(ctx, client, path)...)
 	slices.SortFunc(roots, model.Path.Compare)
 	for _, root := range slices.Compact(roots) {
 		if path.Contains(root) && !has[root] {
@@ -179,8 +179,8 @@ func checkNodes(ctx context.Context, c *cli.Invocation, at *cli.Client, path mod
 
 // rootsWithDevices returns the roots of the nodes that have devices at or below a path. An export of
 // chosen devices has no other trace of its node. Tenants have checks of their own.
-func rootsWithDevices(ctx context.Context, at *cli.Client, path model.Path) (roots []model.Path) {
-	status, _ := cli.AskPage(ctx, at, "checks", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: 1}) // the calls that follow report errors
+func rootsWithDevices(ctx context.Context, client *cli.Client, path model.Path) (roots []model.Path) {
+	status, _ := cli.AskPage(ctx, client, "checks", model.Address{}, client.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: 1}) // the calls that follow report errors
 	for _, site := range status.GetSites() {
 		root, _ := model.ParsePath(rootOfSite(site)) // the node wrote it
 		ofTenant := strings.Contains(site.GetPath(), "/tenants") && !cli.ProbeRoot.MatchString(site.GetPath())
@@ -197,17 +197,17 @@ func atCheckNodes(c *cli.Invocation, cmd *cobra.Command, args []string, do func(
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	nodes, err := checkNodes(ctx, c, at, path)
+	nodes, err := checkNodes(ctx, c, client, path)
 	if changes := cmd.Name() == "set" || cmd.Name() == "unset"; changes && len(nodes) > 1 {
-		at.BeginBatch()
+		client.BeginBatch()
 	}
 	for _, node := range nodes {
-		failure := do(ctx, at, node)
+		failure := do(ctx, client, node)
 		if errors.Is(failure, context.Canceled) {
 			return failure
 		} else if failure != nil && err != nil {
@@ -218,8 +218,8 @@ func atCheckNodes(c *cli.Invocation, cmd *cobra.Command, args []string, do func(
 	return err
 }
 
-func noteQuiet(ctx context.Context, c *cli.Invocation, at *cli.Client, node checkNode) {
-	info, err := at.Describe(ctx, node.checks)
+func noteQuiet(ctx context.Context, c *cli.Invocation, client *cli.Client, node checkNode) {
+	info, err := client.Describe(ctx, node.checks)
 	for _, which := range [][2]string{{"notify", "These checks"}, {"notify_new", "The checks that came with the upgrade"}} {
 		if notify, has := cli.ReadingOf(info, which[0]); err == nil && has && !notify.GetValue().GetBoolValue() {
 			c.Note("%s notify nobody. To switch that on, run `banyan set %s:%s true`.", which[1], node.checks, which[0])

@@ -94,8 +94,8 @@ several nodes or tenants, each of them gets it.`,
 			if len(pairs) == 0 {
 				return cli.Usagef(cmd, "give NAME=VALUE for any of %s", strings.Join(checkParameters, ", "))
 			}
-			return atCheckNodes(c, cmd, path, func(ctx context.Context, at *cli.Client, node checkNode) error {
-				answer, err := node.call(ctx, at, "set", maps.Clone(given))
+			return atCheckNodes(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
+				answer, err := node.call(ctx, client, "set", maps.Clone(given))
 				if err != nil {
 					return err
 				}
@@ -126,10 +126,10 @@ func newChecksUnset(c *cli.Invocation) *cobra.Command {
 			}
 			var absent error // at a node that has no such override; it counts only if none has
 			removed := false
-			err = atCheckNodes(c, cmd, path, func(ctx context.Context, at *cli.Client, node checkNode) error {
+			err = atCheckNodes(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
 				given := selection.given()
 				given["check"] = check
-				answer, err := node.call(ctx, at, "unset", given)
+				answer, err := node.call(ctx, client, "unset", given)
 				if model.KindOf(err) == model.KindConflict {
 					absent = err
 					return nil
@@ -163,8 +163,8 @@ they are back.`,
 		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			counts, answered := map[string]int{"accepted": 0, "unknown": 0}, false
-			err := atCheckNodes(c, cmd, args, func(ctx context.Context, at *cli.Client, node checkNode) error {
-				answer, err := node.call(ctx, at, "accept", cli.Texts("dry_run", map[bool]string{true: "true"}[dryRun]))
+			err := atCheckNodes(c, cmd, args, func(ctx context.Context, client *cli.Client, node checkNode) error {
+				answer, err := node.call(ctx, client, "accept", cli.Texts("dry_run", map[bool]string{true: "true"}[dryRun]))
 				parts := cli.TableOf(answer, "parts")
 				for i := range parts.Rows {
 					c.Note("%s %s", map[bool]string{false: "Accepted", true: "Would accept"}[dryRun], cli.Clean(parts.Cell(i, "path")))
@@ -203,12 +203,12 @@ func newChecksOverrides(c *cli.Invocation) *cobra.Command {
 		Example: "  banyan checks overrides",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"check-override"}}, maxCheckNodes)
+			found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"check-override"}}, maxCheckNodes)
 			if err != nil {
 				return err
 			}
@@ -216,18 +216,18 @@ func newChecksOverrides(c *cli.Invocation) *cobra.Command {
 				c.Note(`There are no overrides. Make one with "banyan checks set".`)
 				return nil
 			}
-			return printOverrides(ctx, c, at, found.GetEntries())
+			return printOverrides(ctx, c, client, found.GetEntries())
 		},
 	}
 }
 
-func printOverrides(ctx context.Context, c *cli.Invocation, at *cli.Client, entries []*apiv1.Entry) error {
+func printOverrides(ctx context.Context, c *cli.Invocation, client *cli.Client, entries []*apiv1.Entry) error {
 	names := slices.Concat([]string{"check", "target", "tags"}, checkParameters, []string{"name", "alias", "neighbour"})
 	t := &cli.Table{}
 	t.Add(strings.Fields(strings.ToUpper("override " + strings.Join(names, " ")))...)
 	for _, e := range entries {
 		path, _ := model.ParsePath(e.GetPath()) // the node wrote it
-		info, err := at.Describe(ctx, path)
+		info, err := client.Describe(ctx, path)
 		if err != nil {
 			return err
 		}

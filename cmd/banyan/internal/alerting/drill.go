@@ -38,18 +38,18 @@ or a node did not answer. You need the right operate on the device.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			id, err := startDrill(ctx, c, at, path, length, cutOff)
+			id, err := startDrill(ctx, c, client, path, length, cutOff)
 			if err != nil {
 				return err
 			}
 			c.Note("Started %s, which ends in %s. Waiting for its deliveries.", cli.Clean(id), length)
-			explained, err := awaitDrill(cmd.Context(), at, id)
+			explained, err := awaitDrill(cmd.Context(), client, id)
 			if err != nil {
 				return err
 			}
@@ -61,11 +61,11 @@ or a node did not answer. You need the right operate on the device.`,
 	return cmd
 }
 
-func startDrill(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path, length time.Duration, cutOff bool) (string, error) {
-	if _, err := at.Describe(ctx, path); err != nil {
+func startDrill(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path, length time.Duration, cutOff bool) (string, error) {
+	if _, err := client.Describe(ctx, path); err != nil {
 		return "", err
 	}
-	nodes, err := checkNodes(ctx, c, at, path)
+	nodes, err := checkNodes(ctx, c, client, path)
 	if err != nil {
 		return "", err
 	}
@@ -77,7 +77,7 @@ func startDrill(ctx context.Context, c *cli.Invocation, at *cli.Client, path mod
 	if cutOff { // older nodes do not know it
 		given["cut_off"] = "true"
 	}
-	answer, err := nodes[0].call(ctx, at, "drill", given)
+	answer, err := nodes[0].call(ctx, client, "drill", given)
 	if model.KindOf(err) == model.KindNotFound {
 		return "", &model.Error{Kind: model.KindUnsupported, Detail: "the device's node offers no drills", Remedy: "upgrade it, and let it export the functions of its /checks"}
 	}
@@ -88,11 +88,11 @@ func startDrill(ctx context.Context, c *cli.Invocation, at *cli.Client, path mod
 }
 
 // awaitDrill returns a drill's explanation once nothing more is due before its end.
-func awaitDrill(ctx context.Context, at *cli.Client, id string) (*apiv1.ExplainAlertResponse, error) {
+func awaitDrill(ctx context.Context, client *cli.Client, id string) (*apiv1.ExplainAlertResponse, error) {
 	wasSettled := false // the routes of a tier take it a moment after it has arrived there
 	for began := time.Now(); ; {
-		attempt, stop := at.Bound(ctx)
-		e, err := cli.Ask(attempt, at, "drill", model.Address{}, at.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: id})
+		attempt, stop := client.Bound(ctx)
+		e, err := cli.Ask(attempt, client, "drill", model.Address{}, client.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: id})
 		stop()
 
 		switch missing := model.KindOf(err) == model.KindNotFound; {

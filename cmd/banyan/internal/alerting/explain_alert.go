@@ -28,12 +28,12 @@ exit code is 5.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteAlert,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			explained, err := cli.Ask(ctx, at, "explain alert", model.Address{}, at.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: args[0]})
+			explained, err := cli.Ask(ctx, client, "explain alert", model.Address{}, client.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: args[0]})
 			if err != nil {
 				return err
 			}

@@ -27,12 +27,12 @@ it. During a window, alerts stay listed, but nobody is notified and no correctiv
   banyan maintenance end 20260131-180000-3fa2c1`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			windows, err := fetchWindows(ctx, at, "")
+			windows, err := fetchWindows(ctx, client, "")
 			if err != nil {
 				return err
 			}
@@ -62,8 +62,8 @@ type window struct {
 }
 
 // fetchWindows returns the windows of all tiers that are not over: all, or those with a name or a path.
-func fetchWindows(ctx context.Context, at *cli.Client, name string) ([]window, error) {
-	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Text: name, Kinds: []string{"maintenance"}}, 1<<30)
+func fetchWindows(ctx context.Context, client *cli.Client, name string) ([]window, error) {
+	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Text: name, Kinds: []string{"maintenance"}}, 1<<30)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func fetchWindows(ctx context.Context, at *cli.Client, name string) ([]window, e
 		if name != "" && !isWindow(e.GetPath(), name) {
 			continue
 		}
-		info, err := cli.AskPage(ctx, at, "maintenance", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: e.GetPath()})
+		info, err := cli.AskPage(ctx, client, "maintenance", model.Address{}, client.Trees.Describe, &apiv1.DescribeRequest{Path: e.GetPath()})
 		if model.KindOf(err) == model.KindNotFound {
 			continue // removed in the meantime
 		} else if err != nil {

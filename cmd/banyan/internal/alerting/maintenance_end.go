@@ -31,20 +31,20 @@ A recurring window ends for good, unless --this-time is given.`,
 			if args[0] == "" {
 				return cli.Usagef(cmd, "name a window")
 			}
-			_, at, stop, err := c.Connect(cmd.Context())
+			_, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			ctx, o := cmd.Context(), &windowOutcomes{Invocation: c} // --timeout applies to each request
 			if thisTime {
-				return endThisTime(ctx, at, args[0], o)
+				return endThisTime(ctx, client, args[0], o)
 			}
-			cancelled, err := cancelWindows(ctx, at, args[0], o)
+			cancelled, err := cancelWindows(ctx, client, args[0], o)
 			if err != nil {
 				return err
 			}
-			windows, err := fetchWindows(ctx, at, args[0])
+			windows, err := fetchWindows(ctx, client, args[0])
 			if err != nil {
 				return err
 			}
@@ -52,7 +52,7 @@ A recurring window ends for good, unless --this-time is given.`,
 				return noSuchWindow(args[0])
 			}
 			for _, w := range windows {
-				endWindow(ctx, at, &w, o)
+				endWindow(ctx, client, &w, o)
 			}
 			if o.failed == nil && slices.ContainsFunc(windows, func(w window) bool { return w.recurs }) {
 				o.Note("the window has ended for good, and will not recur; --this-time ends only the present occurrence")
@@ -69,8 +69,8 @@ func noSuchWindow(name string) error {
 }
 
 // endThisTime ends the present occurrence of the windows with a name. One that does not recur has no other.
-func endThisTime(ctx context.Context, at *cli.Client, name string, o *windowOutcomes) error {
-	windows, err := fetchWindows(ctx, at, name)
+func endThisTime(ctx context.Context, client *cli.Client, name string, o *windowOutcomes) error {
+	windows, err := fetchWindows(ctx, client, name)
 	if err != nil {
 		return err
 	}
@@ -91,9 +91,9 @@ func endThisTime(ctx context.Context, at *cli.Client, name string, o *windowOutc
 	now := model.TimeOf(time.Now()).String()
 	for _, w := range windows {
 		if w.recurs {
-			w.set(ctx, at, "ended_early", strings.TrimPrefix(w.endedEarly+","+now, ","), o)
+			w.set(ctx, client, "ended_early", strings.TrimPrefix(w.endedEarly+","+now, ","), o)
 		} else {
-			w.set(ctx, at, "until", now, o)
+			w.set(ctx, client, "until", now, o)
 		}
 	}
 	if o.failed == nil && slices.ContainsFunc(windows, func(w window) bool { return w.recurs }) {
@@ -103,15 +103,15 @@ func endThisTime(ctx context.Context, at *cli.Client, name string, o *windowOutc
 }
 
 // cancelWindows cancels the queued requests that would create a window, and counts them.
-func cancelWindows(ctx context.Context, at *cli.Client, name string, o *windowOutcomes) (count int, err error) {
+func cancelWindows(ctx context.Context, client *cli.Client, name string, o *windowOutcomes) (count int, err error) {
 	for q := (&apiv1.RequestsRequest{Limit: 1000}); ; {
-		page, err := cli.AskPage(ctx, at, "requests", model.Address{}, at.Trees.Requests, q)
+		page, err := cli.AskPage(ctx, client, "requests", model.Address{}, client.Trees.Requests, q)
 		if err != nil {
 			return 0, err
 		}
 		for _, r := range page.GetRequests() {
 			if q.After = r.GetId(); r.GetOperation() == "create" && isWindow(r.GetPath(), name) && strings.HasSuffix(path.Dir(r.GetPath()), "/maintenance") {
-				_, err := cli.AskPage(ctx, at, "cancel", model.Address{}, at.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
+				_, err := cli.AskPage(ctx, client, "cancel", model.Address{}, client.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
 				o.add("cancelled", r.GetPath(), nil, cli.DoneJSON{Mirrored: true}, err)
 				count++
 			}
@@ -122,18 +122,18 @@ func cancelWindows(ctx context.Context, at *cli.Client, name string, o *windowOu
 	}
 }
 
-func endWindow(ctx context.Context, at *cli.Client, w *window, o *windowOutcomes) {
+func endWindow(ctx context.Context, client *cli.Client, w *window, o *windowOutcomes) {
 	if !w.notBegun {
-		w.set(ctx, at, "until", model.TimeOf(time.Now()).String(), o)
+		w.set(ctx, client, "until", model.TimeOf(time.Now()).String(), o)
 		return
 	}
-	done, err := cli.AskPage(ctx, at, "remove", model.Address{}, at.Trees.Remove, &apiv1.RemoveRequest{Path: w.Path, Until: w.deadline()})
+	done, err := cli.AskPage(ctx, client, "remove", model.Address{}, client.Trees.Remove, &apiv1.RemoveRequest{Path: w.Path, Until: w.deadline()})
 	o.add("cancelled", w.Path, done.GetRequest(), cli.DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
 }
 
 // set ends a window through one of its settings.
-func (w *window) set(ctx context.Context, at *cli.Client, setting, text string, o *windowOutcomes) {
-	done, err := cli.AskPage(ctx, at, "set", model.Address{}, at.Trees.Set, &apiv1.SetRequest{Address: w.Path + ":" + setting, Text: text, Until: w.deadline()})
+func (w *window) set(ctx context.Context, client *cli.Client, setting, text string, o *windowOutcomes) {
+	done, err := cli.AskPage(ctx, client, "set", model.Address{}, client.Trees.Set, &apiv1.SetRequest{Address: w.Path + ":" + setting, Text: text, Until: w.deadline()})
 	o.add("ended", w.Path, done.GetRequest(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
 }
 

@@ -47,12 +47,12 @@ only if every node has it.`,
 			if length <= 0 || time.Until(until) <= 0 {
 				return cli.Usagef(cmd, "give --for, like --for 2h, so that the window ends in the future")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			targets, err := windowTargets(ctx, at, cmd, args)
+			targets, err := windowTargets(ctx, client, cmd, args)
 			if err != nil {
 				return err
 			}
@@ -65,18 +65,18 @@ only if every node has it.`,
 				label = []rune(fmt.Sprint(len(args), " items"))
 			}
 			if len(targets) > 1 {
-				at.BeginBatch()
+				client.BeginBatch()
 			}
 			for _, t := range targets {
 				q := &apiv1.CreateRequest{
-					Id:   at.NextID(),
+					Id:   client.NextID(),
 					Path: path.Join(t.root, "maintenance", name), Kind: "maintenance", Label: string(label[:min(len(label), 60)]),
 					Texts: cli.Texts("paths", strings.Join(t.paths, ", "), "from", from, "until", model.TimeOf(until).String(), "comment", comment),
 				}
 				if len(t.via) > 0 {
 					q.Until = min(max(time.Until(until), time.Second), maxQueued).String()
 				}
-				createWindow(cmd.Context(), at, q, t.via, o) // --timeout applies to each request
+				createWindow(cmd.Context(), client, q, t.via, o) // --timeout applies to each request
 			}
 			return o.result()
 		},
@@ -87,8 +87,8 @@ only if every node has it.`,
 	return cmd
 }
 
-func createWindow(ctx context.Context, at *cli.Client, q *apiv1.CreateRequest, via []string, o *windowOutcomes) {
-	done, err := cli.AskPage(ctx, at, "create", model.Address{}, at.Trees.Create, q)
+func createWindow(ctx context.Context, client *cli.Client, q *apiv1.CreateRequest, via []string, o *windowOutcomes) {
+	done, err := cli.AskPage(ctx, client, "create", model.Address{}, client.Trees.Create, q)
 	if model.KindOf(err) == model.KindNotFound {
 		err = &model.Error{
 			Kind: model.KindNotFound, Detail: "you may not create windows on this node",
@@ -96,7 +96,7 @@ func createWindow(ctx context.Context, at *cli.Client, q *apiv1.CreateRequest, v
 		}
 	}
 	if err == nil && done.GetRevision() != "" && !slices.Equal(done.GetVia(), via) { // its patterns mean something else there
-		_, err = cli.AskPage(ctx, at, "remove", model.Address{}, at.Trees.Remove, &apiv1.RemoveRequest{Path: q.GetPath()})
+		_, err = cli.AskPage(ctx, client, "remove", model.Address{}, client.Trees.Remove, &apiv1.RemoveRequest{Path: q.GetPath()})
 		err = cmp.Or[error](err, model.Errorf(model.KindUnsupported, "the export of its node does not include it"))
 	}
 	o.add("created", q.GetPath(), done.GetRequest(), cli.DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
@@ -140,7 +140,7 @@ func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
 	return targets
 }
 
-func windowTargets(ctx context.Context, at *cli.Client, cmd *cobra.Command, args []string) ([]windowTarget, error) {
+func windowTargets(ctx context.Context, client *cli.Client, cmd *cobra.Command, args []string) ([]windowTarget, error) {
 	var paths []model.Path
 	for i := range args {
 		p, err := cli.ParsePath(cmd, args[i:])
@@ -148,12 +148,12 @@ func windowTargets(ctx context.Context, at *cli.Client, cmd *cobra.Command, args
 			return nil, err
 		}
 		// A mistyped path must not look as if it were in maintenance.
-		if _, err := cli.AskPage(ctx, at, "maintenance", model.Address{Path: p}, at.Status.Status, &apiv1.StatusRequest{Path: p.String(), Limit: 1}); err != nil {
+		if _, err := cli.AskPage(ctx, client, "maintenance", model.Address{Path: p}, client.Status.Status, &apiv1.StatusRequest{Path: p.String(), Limit: 1}); err != nil {
 			return nil, err
 		}
 		paths = append(paths, p)
 	}
-	status, err := cli.AskPage(ctx, at, "maintenance", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Limit: 1})
+	status, err := cli.AskPage(ctx, client, "maintenance", model.Address{}, client.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {
 		return nil, err
 	}

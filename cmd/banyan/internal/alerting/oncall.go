@@ -29,13 +29,13 @@ covered, nobody, or unknown while the rota's node is unreachable; the exit code 
 Create a rota with "banyan create /rotas/NAME rota users=A,B".`,
 		Example: "  banyan oncall\n  banyan oncall --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			list, err := fetchOnCall(ctx, at)
+			list, err := fetchOnCall(ctx, client)
 			if err != nil {
 				return err
 			}
@@ -61,8 +61,8 @@ type onCall struct {
 }
 
 // fetchOnCall lists each rota once, also that of a site which reports to two regions.
-func fetchOnCall(ctx context.Context, at *cli.Client) (list []onCall, err error) {
-	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"rota"}}, math.MaxInt32)
+func fetchOnCall(ctx context.Context, client *cli.Client) (list []onCall, err error) {
+	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"rota"}}, math.MaxInt32)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func fetchOnCall(ctx context.Context, at *cli.Client) (list []onCall, err error)
 	places := map[string]int{} // in list, by the rota's ID
 	for _, entry := range found.GetEntries() {
 		path, _ := model.ParsePath(entry.GetPath()) // cannot fail: the path comes from the node
-		info, err := at.Describe(ctx, path)
+		info, err := client.Describe(ctx, path)
 		if model.KindOf(err) == model.KindNotFound {
 			continue // removed in the meantime
 		} else if err != nil {

@@ -15,19 +15,19 @@ import (
 
 // askAccount sends a request about a user's account, and decodes the answer. It returns the node's URL.
 func askAccount(ctx context.Context, c *cli.Invocation, method, route string, body []byte, into any) (string, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer stop()
 
-	ctx, cancel := at.Bound(ctx)
+	ctx, cancel := client.Bound(ctx)
 	defer cancel()
-	content, _, err := at.Exchange(ctx, "oncall", method, route, body)
+	content, _, err := client.Exchange(ctx, "oncall", method, route, body)
 	if err != nil {
 		return "", err
 	}
-	return strings.TrimSuffix(at.Target.URL, "/"), json.Unmarshal(content, into)
+	return strings.TrimSuffix(client.Target.URL, "/"), json.Unmarshal(content, into)
 }
 
 func newOnCallFeed(c *cli.Invocation) *cobra.Command {

@@ -39,12 +39,12 @@ func callRota(c *cli.Invocation, cmd *cobra.Command, rota, function string, pair
 		}
 	}
 
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	return at.Call(ctx, model.Address{Path: path, Name: function}, cli.Named{Texts: given})
+	return client.Call(ctx, model.Address{Path: path, Name: function}, cli.Named{Texts: given})
 }
 
 // printSchedule prints one table of the function schedule, with the times in the rota's zone.

@@ -59,12 +59,12 @@ cannot be asked, the result is incomplete and the exit code is 5.`,
 					given[name] = text
 				}
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			list, missing, err := testRoutes(ctx, c, at, given)
+			list, missing, err := testRoutes(ctx, c, client, given)
 			if err != nil {
 				return err
 			}
@@ -80,8 +80,8 @@ cannot be asked, the result is incomplete and the exit code is 5.`,
 }
 
 // testRoutes asks each route that could see the alert. missing names those that did not answer.
-func testRoutes(ctx context.Context, c *cli.Invocation, at *cli.Client, given map[string]string) (list []notified, missing []string, err error) {
-	routes, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"route"}}, math.MaxInt32)
+func testRoutes(ctx context.Context, c *cli.Invocation, client *cli.Client, given map[string]string) (list []notified, missing []string, err error) {
+	routes, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"route"}}, math.MaxInt32)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,7 +93,7 @@ func testRoutes(ctx context.Context, c *cli.Invocation, at *cli.Client, given ma
 		if folder := path.Parent(); len(via) > 0 && folder.Base() == "routes" && !folder.Parent().Contains(subject) {
 			continue
 		}
-		answer, err := at.Call(ctx, model.Address{Path: path, Name: "test"}, cli.Named{Texts: given})
+		answer, err := client.Call(ctx, model.Address{Path: path, Name: "test"}, cli.Named{Texts: given})
 		if err != nil && len(via) == 0 {
 			return nil, nil, err
 		} else if err != nil {

@@ -36,24 +36,24 @@ whatever the status is.`,
 			if limit < 1 || limit > 10_000 {
 				return cli.Usagef(cmd, "--limit is 1 to 10000")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			about := model.Address{Path: path}
-			status, err := cli.Ask(ctx, at, "status", about, at.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: int32(limit)})
+			status, err := cli.Ask(ctx, client, "status", about, client.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: int32(limit)})
 			if err != nil {
 				return err
 			}
-			open, err := cli.Ask(ctx, at, "status", about, at.Alerts.ListAlerts, &apiv1.ListAlertsRequest{Path: path.String(), Limit: uint32(limit)})
+			open, err := cli.Ask(ctx, client, "status", about, client.Alerts.ListAlerts, &apiv1.ListAlertsRequest{Path: path.String(), Limit: uint32(limit)})
 			if err != nil {
 				return err
 			}
 			defer c.NoteLeftOut(open.GetLeftOut())
 
-			own := ownState{CannotWrite: failsHealthCheck(ctx, at), WaitingProbes: countWaitingProbes(ctx, at), diskWrites: fetchDiskWrites(ctx, at)}
-			defer noteHealth(ctx, c, at, own.CannotWrite)
+			own := ownState{CannotWrite: failsHealthCheck(ctx, client), WaitingProbes: countWaitingProbes(ctx, client), diskWrites: fetchDiskWrites(ctx, client)}
+			defer noteHealth(ctx, c, client, own.CannotWrite)
 			return printOverview(c, status, open, limit, own)
 		},
 	}

@@ -10,11 +10,11 @@ import (
 
 // noteHealth warns of what open alerts cannot show: a node that cannot write cannot raise one. It
 // says nothing about what the user may not read.
-func noteHealth(ctx context.Context, c *cli.Invocation, at *cli.Client, cannotWrite bool) {
+func noteHealth(ctx context.Context, c *cli.Invocation, client *cli.Client, cannotWrite bool) {
 	if cannotWrite {
 		c.NoteProblem("the node cannot write, so new alerts are missing here", "run `banyan doctor`")
 	}
-	if reading, err := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err == nil {
+	if reading, err := client.Trees.Get(client.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err == nil {
 		if problem := reading.GetValue().GetStringValue(); problem != "" {
 			c.NoteProblem("the cluster is degraded ("+problem+")", "run `banyan cluster status`")
 		}
@@ -22,12 +22,12 @@ func noteHealth(ctx context.Context, c *cli.Invocation, at *cli.Client, cannotWr
 }
 
 // failsHealthCheck reports whether the node fails its health check.
-func failsHealthCheck(ctx context.Context, at *cli.Client) bool {
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, at.Target.URL+"/healthz", nil)
+func failsHealthCheck(ctx context.Context, client *cli.Client) bool {
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, client.Target.URL+"/healthz", nil)
 	if err != nil {
 		return false
 	}
-	answer, err := at.HTTP.Do(q)
+	answer, err := client.HTTP.Do(q)
 	if err != nil {
 		return false
 	}

@@ -12,13 +12,13 @@ import (
 
 // countWaitingProbes returns 0 for an older node, or for a user who may not approve probes. It asks
 // for that right first, because a refused call would be audited.
-func countWaitingProbes(ctx context.Context, at *cli.Client) int {
-	who, err := at.Session.Who(at.Prove(ctx), &apiv1.WhoRequest{Address: "/links:approve"})
+func countWaitingProbes(ctx context.Context, client *cli.Client) int {
+	who, err := client.Session.Who(client.Prove(ctx), &apiv1.WhoRequest{Address: "/links:approve"})
 	if err != nil || !who.GetExplanation().GetAllowed() {
 		return 0
 	}
 
-	answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "probes"}, cli.Named{})
+	answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "probes"}, cli.Named{})
 	if err != nil {
 		return 0
 	}

@@ -15,9 +15,9 @@ type diskWrites struct {
 }
 
 // fetchDiskWrites returns nothing for an older node, or for a user who may not read /system.
-func fetchDiskWrites(ctx context.Context, at *cli.Client) diskWrites {
+func fetchDiskWrites(ctx context.Context, client *cli.Client) diskWrites {
 	read := func(address string) *int64 {
-		reading, err := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: address})
+		reading, err := client.Trees.Get(client.Prove(ctx), &apiv1.GetRequest{Address: address})
 		if err != nil || reading.GetQuality() != "good" {
 			return nil
 		}

@@ -12,32 +12,32 @@ import (
 )
 
 // BeginBatch makes the following calls, and the requests that take NextID, one batch that one undo takes back.
-func (at *Client) BeginBatch() { at.batch = new(batchid.New(batchid.Bulk)) }
+func (client *Client) BeginBatch() { client.batch = new(batchid.New(batchid.Bulk)) }
 
 // NextID returns the ID for a request. It is empty outside a batch.
-func (at *Client) NextID() string {
-	if at.batch == nil {
+func (client *Client) NextID() string {
+	if client.batch == nil {
 		return ""
 	}
-	id := at.batch.Next()
+	id := client.batch.Next()
 	return hex.EncodeToString(id[:])
 }
 
 // Call calls a function of a context.
-func (at *Client) Call(ctx context.Context, address model.Address, given Named) (*apiv1.CallResponse, error) {
-	return at.CallUntil(ctx, address, given, "")
+func (client *Client) Call(ctx context.Context, address model.Address, given Named) (*apiv1.CallResponse, error) {
+	return client.CallUntil(ctx, address, given, "")
 }
 
 // CallUntil is Call, but has the request queued until a deadline unless until is empty.
-func (at *Client) CallUntil(ctx context.Context, address model.Address, given Named, until string) (*apiv1.CallResponse, error) {
-	return Ask(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{
-		Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: until, Id: at.NextID(),
+func (client *Client) CallUntil(ctx context.Context, address model.Address, given Named, until string) (*apiv1.CallResponse, error) {
+	return Ask(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{
+		Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: until, Id: client.NextID(),
 	})
 }
 
 // System calls a function of /system.
-func (at *Client) System(ctx context.Context, function string, texts map[string]string) (*apiv1.CallResponse, error) {
-	return at.Call(ctx, model.Address{Path: SystemPath, Name: function}, Named{Texts: texts})
+func (client *Client) System(ctx context.Context, function string, texts map[string]string) (*apiv1.CallResponse, error) {
+	return client.Call(ctx, model.Address{Path: SystemPath, Name: function}, Named{Texts: texts})
 }
 
 // Result returns a function's result as text, or "" if there is none of that name.

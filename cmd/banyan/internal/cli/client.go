@@ -48,7 +48,7 @@ type Logins interface {
 	// Token returns the stored token, or "" if there is none.
 	Token() string
 	// Renew logs in again, or returns an error that tells the user how to.
-	Renew(ctx context.Context, at *Client) (string, error)
+	Renew(ctx context.Context, client *Client) (string, error)
 }
 
 // Client calls the API of one node.
@@ -82,12 +82,12 @@ func (c *Invocation) Connect(ctx context.Context) (context.Context, *Client, fun
 	if err != nil {
 		return ctx, nil, nil, err
 	}
-	at, err := c.Dial(to)
+	client, err := c.Dial(to)
 	if err != nil {
 		return ctx, nil, nil, err
 	}
-	ctx, stop := at.Bound(ctx)
-	return ctx, at, stop, nil
+	ctx, stop := client.Bound(ctx)
+	return ctx, client, stop, nil
 }
 
 // Dial makes a client; it connects with the first request.
@@ -110,7 +110,7 @@ func (c *Invocation) Dial(to *Target) (*Client, error) {
 	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 10 * time.Second}
 	over := &http.Client{Transport: transport}
 	limit := connect.WithClientOptions(connect.WithReadMaxBytes(MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
-	at := &Client{
+	client := &Client{
 		Target: to, HTTP: over, Trees: apiv1connect.NewTreeServiceClient(over, to.URL, limit),
 		Catalog: apiv1connect.NewCatalogServiceClient(over, to.URL, limit), Account: apiv1connect.NewAccountServiceClient(over, to.URL, limit),
 		Incidents: apiv1connect.NewIncidentServiceClient(over, to.URL, limit),
@@ -121,26 +121,26 @@ func (c *Invocation) Dial(to *Target) (*Client, error) {
 		Session:   apiv1connect.NewSessionServiceClient(over, to.URL, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.URL, limit),
 	}
 	if c.Timeout > 0 {
-		at.Limit, at.Until = c.Timeout, c.Began.Add(c.Timeout)
+		client.Limit, client.Until = c.Timeout, c.Began.Add(c.Timeout)
 	}
-	return at, nil
+	return client, nil
 }
 
 // Bound returns a context that ends just after the client's deadline.
-func (at *Client) Bound(ctx context.Context) (context.Context, func()) {
+func (client *Client) Bound(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	if at.Until.IsZero() {
+	if client.Until.IsZero() {
 		return ctx, func() { cancel(nil) }
 	}
-	timer := time.AfterFunc(time.Until(at.Until)+grace, func() { cancel(ErrOverdue) })
-	return earlyDeadline{ctx, at.Until}, func() { timer.Stop(); cancel(nil) }
+	timer := time.AfterFunc(time.Until(client.Until)+grace, func() { cancel(ErrOverdue) })
+	return earlyDeadline{ctx, client.Until}, func() { timer.Stop(); cancel(nil) }
 }
 
 // Within gives one of several requests its own timeout; together they may exceed --timeout.
-func (at *Client) Within(ctx context.Context, answer time.Duration) (context.Context, func()) {
-	at.Limit = answer + transitAllowance
-	at.Until = time.Now().Add(at.Limit)
-	return at.Bound(ctx)
+func (client *Client) Within(ctx context.Context, answer time.Duration) (context.Context, func()) {
+	client.Limit = answer + transitAllowance
+	client.Until = time.Now().Add(client.Limit)
+	return client.Bound(ctx)
 }
 
 // transitAllowance is the allowance for network transit and a preceding login.
@@ -159,22 +159,22 @@ func (p earlyDeadline) Deadline() (time.Time, bool) { return p.until, true }
 // Ask makes an authenticated request, and logs in again if the session has expired. Errors name op
 // and address.
 func Ask[Q, S any](
-	ctx context.Context, at *Client, op string, address model.Address,
+	ctx context.Context, client *Client, op string, address model.Address,
 	method func(context.Context, *Q) (*S, error), q *Q,
 ) (*S, error) {
-	if err := at.Authenticate(ctx, false); err != nil {
+	if err := client.Authenticate(ctx, false); err != nil {
 		return nil, LoginError(op, address, err)
 	}
-	response, err := method(at.Prove(ctx), q)
+	response, err := method(client.Prove(ctx), q)
 	if connect.CodeOf(err) == connect.CodeUnauthenticated && err != nil {
 		// Authentication fails before anything is executed, so the retry is safe.
-		if err := at.Authenticate(ctx, true); err != nil {
+		if err := client.Authenticate(ctx, true); err != nil {
 			return nil, LoginError(op, address, err)
 		}
-		response, err = method(at.Prove(ctx), q)
+		response, err = method(client.Prove(ctx), q)
 	}
 	if err != nil {
-		return nil, at.Failure(ctx, op, address, err)
+		return nil, client.Failure(ctx, op, address, err)
 	}
 	return response, nil
 }
@@ -190,40 +190,40 @@ func LoginError(op string, address model.Address, err error) error {
 }
 
 // Prove adds the bearer token to the request's context.
-func (at *Client) Prove(ctx context.Context) context.Context {
+func (client *Client) Prove(ctx context.Context) context.Context {
 	ctx, call := connect.NewClientContext(ctx)
-	if at.Bearer != "" {
-		call.RequestHeader().Set("Authorization", "Bearer "+at.Bearer)
+	if client.Bearer != "" {
+		call.RequestHeader().Set("Authorization", "Bearer "+client.Bearer)
 	}
 	return ctx
 }
 
 // Authenticate uses the stored token, or logs in if there is none or renew is set.
-func (at *Client) Authenticate(ctx context.Context, renew bool) error {
-	if at.Bearer != "" && !renew {
+func (client *Client) Authenticate(ctx context.Context, renew bool) error {
+	if client.Bearer != "" && !renew {
 		return nil
 	}
-	if at.Bearer = at.Target.Logins.Token(); at.Bearer != "" && !renew {
+	if client.Bearer = client.Target.Logins.Token(); client.Bearer != "" && !renew {
 		return nil
 	}
-	at.Bearer = ""
-	token, err := at.Target.Logins.Renew(ctx, at)
-	at.Bearer = token
+	client.Bearer = ""
+	token, err := client.Target.Logins.Renew(ctx, client)
+	client.Bearer = token
 	return err
 }
 
 // Login opens a session.
-func (at *Client) Login(ctx context.Context, name, password string) (*apiv1.LoginResponse, error) {
-	response, err := at.Session.Login(at.Prove(ctx), &apiv1.LoginRequest{Name: name, Password: password})
+func (client *Client) Login(ctx context.Context, name, password string) (*apiv1.LoginResponse, error) {
+	response, err := client.Session.Login(client.Prove(ctx), &apiv1.LoginRequest{Name: name, Password: password})
 	if err != nil {
-		return nil, at.Failure(ctx, "login", model.Address{}, err)
+		return nil, client.Failure(ctx, "login", model.Address{}, err)
 	}
 	return response, nil
 }
 
 // Failure converts the error of a request: the node's own if it responded, otherwise the reason why
 // it did not.
-func (at *Client) Failure(ctx context.Context, op string, address model.Address, err error) error {
+func (client *Client) Failure(ctx context.Context, op string, address model.Address, err error) error {
 	var e *model.Error
 	var sent *connect.Error
 	switch {
@@ -231,16 +231,16 @@ func (at *Client) Failure(ctx context.Context, op string, address model.Address,
 		e = told(sent)
 	case errors.Is(context.Cause(ctx), ErrOverdue):
 		e = &model.Error{
-			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", at.Target.What, at.Limit), Remedy: "it may still have been done",
+			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", client.Target.What, client.Limit), Remedy: "it may still have been done",
 		}
 		switch op {
 		case "get", "ls", "watch", "login": // these change nothing
-			e.Remedy = at.Target.Hint
+			e.Remedy = client.Target.Hint
 		}
 	case ctx.Err() != nil:
 		e = &model.Error{Kind: model.KindCanceled, Detail: "interrupted"}
 	default:
-		e = at.unreachable(err)
+		e = client.unreachable(err)
 	}
 	if e.Op == "" {
 		e.Op = op
@@ -279,21 +279,21 @@ var kindOf = map[connect.Code]model.ErrorKind{
 }
 
 // unreachable explains why a request got no response, with a hint.
-func (at *Client) unreachable(err error) *model.Error {
-	e := &model.Error{Kind: model.KindUnavailable, Detail: at.Target.What + " does not answer at " + at.Target.URL, Remedy: at.Target.Hint}
+func (client *Client) unreachable(err error) *model.Error {
+	e := &model.Error{Kind: model.KindUnavailable, Detail: client.Target.What + " does not answer at " + client.Target.URL, Remedy: client.Target.Hint}
 	var authority x509.UnknownAuthorityError
 	var host x509.HostnameError
 	var certificate x509.CertificateInvalidError
 	var name *net.DNSError
 	switch {
 	case errors.As(err, &authority):
-		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", at.Target.URL, at.trusted())
+		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", client.Target.URL, client.trusted())
 		e.Remedy = "give the ca.pem from the node's data directory with `banyan login URL --ca FILE`; that file changes some weeks after the node's root CA is rotated"
 	case errors.As(err, &host):
-		e.Detail = fmt.Sprintf("the certificate of %s is for other names: %v", at.Target.URL, host)
+		e.Detail = fmt.Sprintf("the certificate of %s is for other names: %v", client.Target.URL, host)
 		e.Remedy = "add the host to /system:api_hosts, and restart the node"
 	case errors.As(err, &certificate):
-		e.Detail = fmt.Sprintf("the certificate of %s is not valid: %v", at.Target.URL, certificate)
+		e.Detail = fmt.Sprintf("the certificate of %s is not valid: %v", client.Target.URL, certificate)
 		e.Remedy = "compare the clocks of this machine and the node's"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		e.Detail += ": nothing listens there"
@@ -315,11 +315,11 @@ func (at *Client) unreachable(err error) *model.Error {
 	return e
 }
 
-func (at *Client) trusted() string {
-	if at.Target.CA == nil {
+func (client *Client) trusted() string {
+	if client.Target.CA == nil {
 		return "a CA that this machine trusts"
 	}
-	return at.Target.CAFrom
+	return client.Target.CAFrom
 }
 
 // hasExtras reports whether a URL has credentials, a query or a fragment.

@@ -68,8 +68,8 @@ func (s *ClusterStatus) Addresses() (all []string) {
 }
 
 // ClusterStatus fetches the state of the cluster.
-func (at *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
-	answer, err := at.System(ctx, "cluster_status", nil)
+func (client *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
+	answer, err := client.System(ctx, "cluster_status", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -90,11 +90,11 @@ func (at *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
 
 // MemberAddresses returns none for a single node, an older one, or a user who may not see /system.
 // It reads a variable first, because a refused call would be audited.
-func (at *Client) MemberAddresses(ctx context.Context) []string {
-	if _, err := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err != nil {
+func (client *Client) MemberAddresses(ctx context.Context) []string {
+	if _, err := client.Trees.Get(client.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err != nil {
 		return nil
 	}
-	status, err := at.ClusterStatus(ctx)
+	status, err := client.ClusterStatus(ctx)
 	if err != nil {
 		return nil
 	}

@@ -72,8 +72,8 @@ func (c *Invocation) Completing(ctx context.Context) (context.Context, *Client, 
 	if ctx == nil {
 		ctx = context.Background()
 	}
-	ctx, at, stop, err := c.Connect(ctx)
-	return ctx, at, stop, err == nil
+	ctx, client, stop, err := c.Connect(ctx)
+	return ctx, client, stop, err == nil
 }
 
 // CompletePath completes the first argument as a path.
@@ -82,16 +82,16 @@ func (c *Invocation) CompletePath(cmd *cobra.Command, args []string, typed strin
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	ctx, at, stop, ok := c.Completing(cmd.Context())
+	ctx, client, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil, without
 	}
 	defer stop()
-	return at.PathsFor(ctx, typed), without
+	return client.PathsFor(ctx, typed), without
 }
 
 // PathsFor returns the paths that start with the typed text, one level deep.
-func (at *Client) PathsFor(ctx context.Context, typed string) []cobra.Completion {
+func (client *Client) PathsFor(ctx context.Context, typed string) []cobra.Completion {
 	above := model.Root
 	if last := strings.LastIndexByte(typed, '/'); last > 0 {
 		var err error
@@ -99,7 +99,7 @@ func (at *Client) PathsFor(ctx context.Context, typed string) []cobra.Completion
 			return nil
 		}
 	}
-	entries, _, err := at.List(ctx, above, "", PageSize)
+	entries, _, err := client.List(ctx, above, "", PageSize)
 	if err != nil {
 		return nil
 	}
@@ -130,33 +130,33 @@ func (c *Invocation) CompleteAddress(kind NameKind) Complete {
 		if len(args) > 0 && kind != NameReadable {
 			return c.CompleteParameters(cmd, args, kind)
 		}
-		ctx, at, stop, ok := c.Completing(cmd.Context())
+		ctx, client, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer stop()
 		context, name, named := strings.Cut(typed, ":")
 		if !named {
-			found := at.PathsFor(ctx, typed)
+			found := client.PathsFor(ctx, typed)
 			// If the typed path is complete, also offer the names of its entries.
 			for _, one := range found {
 				if text, _, _ := strings.Cut(one, "\t"); text == typed {
-					found = append(found, at.namesFor(ctx, typed, "", kind)...)
+					found = append(found, client.namesFor(ctx, typed, "", kind)...)
 				}
 			}
 			return found, cobra.ShellCompDirectiveNoSpace | cobra.ShellCompDirectiveNoFileComp
 		}
-		return at.namesFor(ctx, context, name, kind), cobra.ShellCompDirectiveNoFileComp
+		return client.namesFor(ctx, context, name, kind), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // namesFor returns the completions PATH:NAME for a context's names that begin with typed.
-func (at *Client) namesFor(ctx context.Context, context, typed string, kind NameKind) []cobra.Completion {
+func (client *Client) namesFor(ctx context.Context, context, typed string, kind NameKind) []cobra.Completion {
 	path, err := model.ParsePath(context)
 	if err != nil {
 		return nil
 	}
-	info, err := at.Describe(ctx, path)
+	info, err := client.Describe(ctx, path)
 	if err != nil {
 		return nil
 	}
@@ -189,12 +189,12 @@ func (c *Invocation) CompleteParameters(cmd *cobra.Command, args []string, kind 
 	if kind != NameCallable || err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	ctx, at, stop, ok := c.Completing(cmd.Context())
+	ctx, client, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	defer stop()
-	info, err := at.Describe(ctx, address.Path)
+	info, err := client.Describe(ctx, address.Path)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -221,12 +221,12 @@ func (c *Invocation) CompleteChild(above model.Path) Complete {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		ctx, at, stop, ok := c.Completing(cmd.Context())
+		ctx, client, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer stop()
-		entries, _, err := at.List(ctx, above, "", PageSize)
+		entries, _, err := client.List(ctx, above, "", PageSize)
 		var found []cobra.Completion
 		for _, e := range entries {
 			name := strings.TrimPrefix(e.GetPath(), above.String()+"/")
@@ -241,12 +241,12 @@ func (c *Invocation) CompleteChild(above model.Path) Complete {
 // CompleteAlert completes the ID of an open alert.
 func (c *Invocation) CompleteAlert(cmd *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	const no = cobra.ShellCompDirectiveNoFileComp
-	ctx, at, stop, ok := c.Completing(cmd.Context())
+	ctx, client, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil, no
 	}
 	defer stop()
-	page, err := Ask(ctx, at, "alerts", model.Address{}, at.Alerts.ListAlerts, &apiv1.ListAlertsRequest{})
+	page, err := Ask(ctx, client, "alerts", model.Address{}, client.Alerts.ListAlerts, &apiv1.ListAlertsRequest{})
 	if err != nil {
 		return nil, no
 	}

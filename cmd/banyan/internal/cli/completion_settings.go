@@ -16,7 +16,7 @@ func (c *Invocation) CompleteCreation(cmd *cobra.Command, args []string, typed s
 	if len(args) == 0 {
 		return c.CompletePath(cmd, args, typed)
 	}
-	ctx, at, stop, ok := c.Completing(cmd.Context())
+	ctx, client, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -25,14 +25,14 @@ func (c *Invocation) CompleteCreation(cmd *cobra.Command, args []string, typed s
 	var found []cobra.Completion
 	directive := cobra.ShellCompDirectiveNoFileComp
 	name, _, hasValue := strings.Cut(typed, "=")
-	for _, kind := range at.kindsAt(ctx, args[0]) {
+	for _, kind := range client.kindsAt(ctx, args[0]) {
 		switch {
 		case !kind.GetCreatable():
 		case len(args) == 1:
 			found = append(found, cobra.CompletionWithDesc(kind.GetName(), Clean(kind.GetDescription())))
 		case kind.GetName() != args[1]:
 		case hasValue:
-			for _, value := range at.valuesFor(ctx, kind, name) {
+			for _, value := range client.valuesFor(ctx, kind, name) {
 				found = append(found, name+"="+value)
 			}
 		default:
@@ -49,23 +49,23 @@ func (c *Invocation) completeValue(cmd *cobra.Command, text, typed string) (foun
 	if err != nil {
 		return nil
 	}
-	ctx, at, stop, ok := c.Completing(cmd.Context())
+	ctx, client, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil
 	}
 	defer stop()
 
-	info, _ := at.Describe(ctx, address.Path) // without it, no kind matches
-	for _, kind := range at.kindsAt(ctx, address.Path.String()) {
+	info, _ := client.Describe(ctx, address.Path) // without it, no kind matches
+	for _, kind := range client.kindsAt(ctx, address.Path.String()) {
 		if kind.GetName() == info.GetKind() {
-			found = at.valuesFor(ctx, kind, address.Name)
+			found = client.valuesFor(ctx, kind, address.Name)
 		}
 	}
 	return beginningWith(typed, found)
 }
 
-func (at *Client) kindsAt(ctx context.Context, path string) []*apiv1.KindInfo {
-	answer, _ := Ask(ctx, at, "list kinds", model.Address{}, at.Catalog.Kinds, &apiv1.KindsRequest{Path: path}) // a completion shows no error
+func (client *Client) kindsAt(ctx context.Context, path string) []*apiv1.KindInfo {
+	answer, _ := Ask(ctx, client, "list kinds", model.Address{}, client.Catalog.Kinds, &apiv1.KindsRequest{Path: path}) // a completion shows no error
 	return answer.GetKinds()
 }
 
@@ -79,7 +79,7 @@ func settingNames(kind *apiv1.KindInfo) (found []cobra.Completion) {
 }
 
 // valuesFor returns the choices of a setting, or the contexts that it may refer to.
-func (at *Client) valuesFor(ctx context.Context, kind *apiv1.KindInfo, name string) (found []cobra.Completion) {
+func (client *Client) valuesFor(ctx context.Context, kind *apiv1.KindInfo, name string) (found []cobra.Completion) {
 	isFlag := func(s *apiv1.ExportSetting) bool {
 		return s.GetName() == name && s.GetType() == model.TypeBool.String()
 	}
@@ -92,7 +92,7 @@ func (at *Client) valuesFor(ctx context.Context, kind *apiv1.KindInfo, name stri
 	if len(control.GetKinds()) == 0 || control.GetSyntax() != "" && !byName {
 		return control.GetChoices()
 	}
-	page, _ := Ask(ctx, at, "find", model.Address{}, at.Catalog.Find, &apiv1.FindRequest{Kinds: control.GetKinds()}) // a completion shows no error
+	page, _ := Ask(ctx, client, "find", model.Address{}, client.Catalog.Find, &apiv1.FindRequest{Kinds: control.GetKinds()}) // a completion shows no error
 	for _, e := range page.GetEntries() {
 		path := e.GetPath()
 		if byName {

@@ -21,20 +21,20 @@ import (
 
 // Download saves the response of a route in a file. The file gets its name only after its length and
 // digest have been verified.
-func (at *Client) Download(ctx context.Context, op, route, name string, tell func(done, total int64)) error {
-	if err := at.Authenticate(ctx, false); err != nil {
+func (client *Client) Download(ctx context.Context, op, route, name string, tell func(done, total int64)) error {
+	if err := client.Authenticate(ctx, false); err != nil {
 		return LoginError(op, model.Address{}, err)
 	}
-	answer, err := at.fetch(ctx, route)
+	answer, err := client.fetch(ctx, route)
 	if err == nil && answer.StatusCode == http.StatusUnauthorized {
 		_ = answer.Body.Close()
-		if err := at.Authenticate(ctx, true); err != nil {
+		if err := client.Authenticate(ctx, true); err != nil {
 			return LoginError(op, model.Address{}, err)
 		}
-		answer, err = at.fetch(ctx, route)
+		answer, err = client.fetch(ctx, route)
 	}
 	if err != nil {
-		return at.Failure(ctx, op, model.Address{}, err)
+		return client.Failure(ctx, op, model.Address{}, err)
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
@@ -54,22 +54,22 @@ func (at *Client) Download(ctx context.Context, op, route, name string, tell fun
 		return nil
 	})
 	if body.failed != nil {
-		return at.downloadError(ctx, op, body.failed)
+		return client.downloadError(ctx, op, body.failed)
 	}
 	return ExplainFile(op, name, err)
 }
 
 // downloadError explains a download that ended early because of the connection, not the file.
-func (at *Client) downloadError(ctx context.Context, op string, err error) error {
+func (client *Client) downloadError(ctx context.Context, op string, err error) error {
 	switch {
 	case errors.Is(context.Cause(ctx), ErrOverdue):
 		return &model.Error{
-			Kind: model.KindTimeout, Op: op, Detail: fmt.Sprintf("the download from %s did not finish within %s: nothing was saved", at.Target.What, at.Limit), Remedy: "give it more time with --timeout",
+			Kind: model.KindTimeout, Op: op, Detail: fmt.Sprintf("the download from %s did not finish within %s: nothing was saved", client.Target.What, client.Limit), Remedy: "give it more time with --timeout",
 		}
 	case ctx.Err() != nil:
 		return &model.Error{Kind: model.KindCanceled, Op: op, Detail: "interrupted"}
 	}
-	return &model.Error{Kind: model.KindUnavailable, Op: op, Detail: "the connection to " + at.Target.What + " was lost: nothing was saved", Err: err, Remedy: "try again"}
+	return &model.Error{Kind: model.KindUnavailable, Op: op, Detail: "the connection to " + client.Target.What + " was lost: nothing was saved", Err: err, Remedy: "try again"}
 }
 
 // ExplainFile explains a failed download or file write.
@@ -86,20 +86,20 @@ func ExplainFile(op, name string, err error) error {
 	return backup.RoomError(&model.Error{Kind: model.KindOf(err), Op: op, Detail: "writing " + name + " failed", Err: err}, op, err)
 }
 
-func (at *Client) fetch(ctx context.Context, route string) (*http.Response, error) {
-	return at.sendHTTP(ctx, http.MethodGet, route, nil)
+func (client *Client) fetch(ctx context.Context, route string) (*http.Response, error) {
+	return client.sendHTTP(ctx, http.MethodGet, route, nil)
 }
 
-func (at *Client) sendHTTP(ctx context.Context, method, route string, body []byte) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, method, at.Target.URL+route, bytes.NewReader(body))
+func (client *Client) sendHTTP(ctx context.Context, method, route string, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, client.Target.URL+route, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set("Authorization", "Bearer "+at.Bearer)
+	request.Header.Set("Authorization", "Bearer "+client.Bearer)
 	if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
-	return at.HTTP.Do(request)
+	return client.HTTP.Do(request)
 }
 
 // refusedBy decodes the error response of a route.
@@ -152,29 +152,29 @@ func (t *progressReader) Read(b []byte) (int, error) {
 
 // FetchRoute returns the response to a GET request.
 func (c *Invocation) FetchRoute(ctx context.Context, op, route string, query url.Values) ([]byte, http.Header, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer stop()
-	return at.Exchange(ctx, op, http.MethodGet, route+"?"+query.Encode(), nil)
+	return client.Exchange(ctx, op, http.MethodGet, route+"?"+query.Encode(), nil)
 }
 
 // Exchange makes a request to a plain HTTP route, and logs in again if the session has ended.
-func (at *Client) Exchange(ctx context.Context, op, method, route string, body []byte) ([]byte, http.Header, error) {
+func (client *Client) Exchange(ctx context.Context, op, method, route string, body []byte) ([]byte, http.Header, error) {
 	for renew := false; ; renew = true {
-		if err := at.Authenticate(ctx, renew); err != nil {
+		if err := client.Authenticate(ctx, renew); err != nil {
 			return nil, nil, LoginError(op, model.Address{}, err)
 		}
-		answer, err := at.sendHTTP(ctx, method, route, body)
+		answer, err := client.sendHTTP(ctx, method, route, body)
 		if err != nil {
-			return nil, nil, at.Failure(ctx, op, model.Address{}, err)
+			return nil, nil, client.Failure(ctx, op, model.Address{}, err)
 		}
 		var content []byte
 		if answer.StatusCode != http.StatusOK {
 			err = refusedBy(op, answer)
 		} else if content, err = io.ReadAll(answer.Body); err != nil {
-			err = at.downloadError(ctx, op, err)
+			err = client.downloadError(ctx, op, err)
 		}
 		if _ = answer.Body.Close(); renew || answer.StatusCode != http.StatusUnauthorized {
 			return content, answer.Header, err

@@ -11,7 +11,7 @@ import (
 
 // WarnOfLosses says what would be lost or would stop through some edits, before they are made. It asks
 // nothing, so that scripts keep working. It is silent if the edits are refused, since they soon will be.
-func (c *Invocation) WarnOfLosses(ctx context.Context, at *Client, edits ...*apiv1.Edit) {
+func (c *Invocation) WarnOfLosses(ctx context.Context, client *Client, edits ...*apiv1.Edit) {
 	edits = slices.DeleteFunc(slices.Clone(edits), func(e *apiv1.Edit) bool {
 		path, _ := model.ParsePath(e.GetPath())
 		return !MayWarn(path)
@@ -19,15 +19,15 @@ func (c *Invocation) WarnOfLosses(ctx context.Context, at *Client, edits ...*api
 	if len(edits) == 0 {
 		return
 	}
-	answer, _ := Ask(ctx, at, "apply", model.Address{}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true})
+	answer, _ := Ask(ctx, client, "apply", model.Address{}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true})
 	for _, warning := range answer.GetWarnings() {
 		c.Note("warning: %s", Clean(warning))
 	}
 }
 
 // TryEdit has the owner check an edit without making it, and prints what would happen.
-func (c *Invocation) TryEdit(ctx context.Context, at *Client, verb string, path model.Path, edit *apiv1.Edit) error {
-	done, err := Ask(ctx, at, verb, model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, DryRun: true})
+func (c *Invocation) TryEdit(ctx context.Context, client *Client, verb string, path model.Path, edit *apiv1.Edit) error {
+	done, err := Ask(ctx, client, verb, model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, DryRun: true})
 	if err != nil {
 		if refused := (*model.Error)(nil); errors.As(err, &refused) {
 			refused.Edit = 0 // there is only one edit

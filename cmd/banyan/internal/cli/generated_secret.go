@@ -19,14 +19,14 @@ import (
 // node may have stored it, as it may when the response is lost. The secret must then be shown too,
 // since nobody else knows it.
 func AskWithSecret[Q, S any](
-	ctx context.Context, at *Client, op string, address model.Address,
+	ctx context.Context, client *Client, op string, address model.Address,
 	method func(context.Context, *Q) (*S, error), q *Q,
 ) (taken bool, err error) {
 	var left atomic.Bool // the request itself was sent, not just a login before it
 	traced := func(ctx context.Context, q *Q) (*S, error) {
 		return method(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { left.Store(true) }}), q)
 	}
-	if _, err = Ask(ctx, at, op, address, traced, q); err == nil {
+	if _, err = Ask(ctx, client, op, address, traced, q); err == nil {
 		return true, nil
 	}
 	switch model.KindOf(err) {

@@ -85,9 +85,9 @@ func (c *Invocation) Execute(ctx context.Context, root *cobra.Command) int {
 }
 
 // RestartTimeout restarts --timeout after the user has typed something.
-func (c *Invocation) RestartTimeout(ctx context.Context, at *Client) (context.Context, func()) {
+func (c *Invocation) RestartTimeout(ctx context.Context, client *Client) (context.Context, func()) {
 	if c.Timeout > 0 {
-		at.Until = time.Now().Add(c.Timeout)
+		client.Until = time.Now().Add(c.Timeout)
 	}
-	return at.Bound(ctx)
+	return client.Bound(ctx)
 }

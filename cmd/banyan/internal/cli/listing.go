@@ -75,19 +75,19 @@ func (l Listing) Command(c *Invocation, use, short, long, example string) *cobra
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return l.Show(ctx, c, at)
+			return l.Show(ctx, c, client)
 		},
 	}
 }
 
 // Show fetches the listing and prints it.
-func (l Listing) Show(ctx context.Context, c *Invocation, at *Client) error {
-	infos, err := l.Read(ctx, at)
+func (l Listing) Show(ctx context.Context, c *Invocation, client *Client) error {
+	infos, err := l.Read(ctx, client)
 	if err != nil {
 		return err
 	}
@@ -112,8 +112,8 @@ func (l Listing) Show(ctx context.Context, c *Invocation, at *Client) error {
 }
 
 // Read fetches all contexts of the listing.
-func (l Listing) Read(ctx context.Context, at *Client) ([]*apiv1.ContextInfo, error) {
-	entries, _, err := at.List(ctx, l.Path, "", MaxListed)
+func (l Listing) Read(ctx context.Context, client *Client) ([]*apiv1.ContextInfo, error) {
+	entries, _, err := client.List(ctx, l.Path, "", MaxListed)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (l Listing) Read(ctx context.Context, at *Client) ([]*apiv1.ContextInfo, er
 		if err != nil {
 			return nil, err
 		}
-		info, err := at.Describe(ctx, path)
+		info, err := client.Describe(ctx, path)
 		if model.KindOf(err) == model.KindNotFound {
 			continue // removed in the meantime
 		}

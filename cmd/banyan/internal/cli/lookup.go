@@ -9,11 +9,11 @@ import (
 )
 
 // Find collects up to limit matches, page by page.
-func (at *Client) Find(ctx context.Context, path model.Path, request *apiv1.FindRequest, limit int) (*apiv1.FindResponse, error) {
+func (client *Client) Find(ctx context.Context, path model.Path, request *apiv1.FindRequest, limit int) (*apiv1.FindResponse, error) {
 	all := &apiv1.FindResponse{}
 	for {
 		request.Limit = int32(min(limit-len(all.GetEntries()), PageSize))
-		page, err := Ask(ctx, at, "find", model.Address{Path: path}, at.Catalog.Find, request)
+		page, err := Ask(ctx, client, "find", model.Address{Path: path}, client.Catalog.Find, request)
 		if err != nil {
 			return nil, err
 		}
@@ -28,15 +28,15 @@ func (at *Client) Find(ctx context.Context, path model.Path, request *apiv1.Find
 }
 
 // Describe fetches a context with its settings, variables and functions.
-func (at *Client) Describe(ctx context.Context, path model.Path) (*apiv1.ContextInfo, error) {
-	return Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+func (client *Client) Describe(ctx context.Context, path model.Path) (*apiv1.ContextInfo, error) {
+	return Ask(ctx, client, "get", model.Address{Path: path}, client.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 }
 
 // List fetches up to limit children of a path, page by page, and reports whether there are more.
-func (at *Client) List(ctx context.Context, path model.Path, after string, limit int) ([]*apiv1.Entry, bool, error) {
+func (client *Client) List(ctx context.Context, path model.Path, after string, limit int) ([]*apiv1.Entry, bool, error) {
 	var entries []*apiv1.Entry
 	for {
-		page, err := Ask(ctx, at, "ls", model.Address{Path: path}, at.Trees.List, &apiv1.ListRequest{
+		page, err := Ask(ctx, client, "ls", model.Address{Path: path}, client.Trees.List, &apiv1.ListRequest{
 			Path: path.String(), After: after, Limit: int32(min(limit-len(entries), PageSize)),
 		})
 		if err != nil {
@@ -58,11 +58,11 @@ func (at *Client) List(ctx context.Context, path model.Path, after string, limit
 const PageSize = 1000
 
 // AskPage makes one request of several. --timeout applies to each.
-func AskPage[Q, S any](ctx context.Context, at *Client, op string, address model.Address, method func(context.Context, *Q) (*S, error), q *Q) (*S, error) {
-	if at.Limit > 0 {
-		at.Until = time.Now().Add(at.Limit)
+func AskPage[Q, S any](ctx context.Context, client *Client, op string, address model.Address, method func(context.Context, *Q) (*S, error), q *Q) (*S, error) {
+	if client.Limit > 0 {
+		client.Until = time.Now().Add(client.Limit)
 	}
-	ctx, stop := at.Bound(ctx)
+	ctx, stop := client.Bound(ctx)
 	defer stop()
-	return Ask(ctx, at, op, address, method, q)
+	return Ask(ctx, client, op, address, method, q)
 }

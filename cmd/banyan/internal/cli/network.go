@@ -111,12 +111,12 @@ func (l *NetworkLogins) Token() string {
 	return strings.TrimSpace(string(raw))
 }
 
-func (l *NetworkLogins) Renew(ctx context.Context, at *Client) (string, error) {
+func (l *NetworkLogins) Renew(ctx context.Context, client *Client) (string, error) {
 	password, err := l.password()
 	if err != nil {
 		return "", err
 	}
-	session, err := at.Login(ctx, l.user, password)
+	session, err := client.Login(ctx, l.user, password)
 	if err != nil {
 		return "", err
 	}

@@ -36,12 +36,12 @@ func (k *QueueFlags) Check(cmd *cobra.Command) error {
 // Settled reports whether a request is done, in which case the caller prints the result. Otherwise it
 // prints the state of the queued request, after waiting for it with --wait. An unfinished request has
 // its own exit code.
-func (c *Invocation) Settled(ctx context.Context, at *Client, k *QueueFlags, info *apiv1.RequestInfo) (done bool, err error) {
+func (c *Invocation) Settled(ctx context.Context, client *Client, k *QueueFlags, info *apiv1.RequestInfo) (done bool, err error) {
 	if info == nil || info.GetFate() == model.FateDone.String() {
 		return true, nil
 	}
 	if k.Wait {
-		if info, err = c.Await(ctx, at, info); err != nil {
+		if info, err = c.Await(ctx, client, info); err != nil {
 			return false, err
 		}
 	}
@@ -56,7 +56,7 @@ const askAgain = 2 * time.Second
 
 // Await polls a request until it finishes or the user interrupts. An unresponsive node says nothing
 // about the request, so polling continues until the request's deadline.
-func (c *Invocation) Await(ctx context.Context, at *Client, info *apiv1.RequestInfo) (_ *apiv1.RequestInfo, err error) {
+func (c *Invocation) Await(ctx context.Context, client *Client, info *apiv1.RequestInfo) (_ *apiv1.RequestInfo, err error) {
 	id := info.GetId()
 	defer func() {
 		if err != nil {
@@ -64,8 +64,8 @@ func (c *Invocation) Await(ctx context.Context, at *Client, info *apiv1.RequestI
 		}
 	}()
 	for !ended(info) {
-		asked, stop := at.Within(ctx, 20*time.Second)
-		answer, err := Ask(asked, at, "requests", model.Address{}, at.Trees.Requests, &apiv1.RequestsRequest{Id: id, Wait: true})
+		asked, stop := client.Within(ctx, 20*time.Second)
+		answer, err := Ask(asked, client, "requests", model.Address{}, client.Trees.Requests, &apiv1.RequestsRequest{Id: id, Wait: true})
 		stop()
 		if err == nil {
 			info = answer.GetRequests()[0]

@@ -99,12 +99,12 @@ func (c *Invocation) PrintRows(rows *ResultTable) error {
 // ListAt calls a function of a context and prints some columns of one of its results, or none if
 // that table is empty.
 func (c *Invocation) ListAt(cmd *cobra.Command, path model.Path, function, result, none string, columns ...string) error {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.Call(ctx, model.Address{Path: path, Name: function}, Named{})
+	answer, err := client.Call(ctx, model.Address{Path: path, Name: function}, Named{})
 	if err != nil {
 		return err
 	}

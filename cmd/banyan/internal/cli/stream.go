@@ -14,20 +14,20 @@ var ErrStreamDone = errors.New("watched for long enough")
 
 // Stream reads a stream until the user interrupts, period elapses, or read returns ErrStreamDone.
 // --timeout limits the time until read calls begun.
-func (c *Invocation) Stream(ctx context.Context, op string, period time.Duration, read func(ctx context.Context, at *Client, begun func()) error) error {
+func (c *Invocation) Stream(ctx context.Context, op string, period time.Duration, read func(ctx context.Context, client *Client, begun func()) error) error {
 	to, err := c.Resolve()
 	if err != nil {
 		return err
 	}
-	at, err := c.Dial(to)
+	client, err := c.Dial(to)
 	if err != nil {
 		return err
 	}
 	interrupted := ctx.Done()
-	opening, opened := at.Bound(ctx)
+	opening, opened := client.Bound(ctx)
 	defer opened()
 	// A stream cannot be retried after a login, so a unary request checks the session first.
-	if _, err := Ask(opening, at, op, model.Address{}, at.Session.Who, &apiv1.WhoRequest{}); err != nil {
+	if _, err := Ask(opening, client, op, model.Address{}, client.Session.Who, &apiv1.WhoRequest{}); err != nil {
 		return err
 	}
 	ctx, end := context.WithCancelCause(ctx)
@@ -37,7 +37,7 @@ func (c *Invocation) Stream(ctx context.Context, op string, period time.Duration
 		defer timer.Stop()
 	}
 	waiting := context.AfterFunc(opening, func() { end(context.Cause(opening)) })
-	err = read(ctx, at, func() { waiting() })
+	err = read(ctx, client, func() { waiting() })
 	select {
 	case <-interrupted:
 		return nil
@@ -49,5 +49,5 @@ func (c *Invocation) Stream(ctx context.Context, op string, period time.Duration
 	if err == nil {
 		return &model.Error{Kind: model.KindUnavailable, Op: op, Detail: "the node ended the stream", Remedy: "try again"}
 	}
-	return at.Failure(ctx, op, model.Address{}, err)
+	return client.Failure(ctx, op, model.Address{}, err)
 }

@@ -39,12 +39,12 @@ has run. The URL can do nothing else, and does not expire. The previous one stop
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return j.run(ctx, at, path)
+			return j.run(ctx, client, path)
 		},
 	}
 	cmd.Flags().StringVar(&j.address, "address", "", "HOST:PORT at which the job reaches the API of the device's own node")
@@ -52,8 +52,8 @@ has run. The URL can do nothing else, and does not expire. The previous one stop
 	return cmd
 }
 
-func (j *jobURL) run(ctx context.Context, at *cli.Client, path model.Path) error {
-	device, err := at.Describe(ctx, path)
+func (j *jobURL) run(ctx context.Context, client *cli.Client, path model.Path) error {
+	device, err := client.Describe(ctx, path)
 	if err != nil {
 		return err
 	}
@@ -64,20 +64,20 @@ func (j *jobURL) run(ctx context.Context, at *cli.Client, path model.Path) error
 	setting := model.Address{Path: path, Name: push.SettingKeyHash}
 	request := &apiv1.SetRequest{Address: setting.String()}
 	if j.revoke {
-		done, err := cli.Ask(ctx, at, "set", setting, at.Trees.Set, request)
+		done, err := cli.Ask(ctx, client, "set", setting, client.Trees.Set, request)
 		if err != nil {
 			return err
 		}
 		return j.PrintDone("revoked the job URL of "+path.String(), cli.DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()})
 	}
 
-	endpoint, err := j.endpoint(at, device)
+	endpoint, err := j.endpoint(client, device)
 	if err != nil {
 		return err
 	}
 	key := rand.Text()
 	request.Text = push.HashKey(key)
-	if _, err := cli.Ask(ctx, at, "set", setting, at.Trees.Set, request); err != nil {
+	if _, err := cli.Ask(ctx, client, "set", setting, client.Trees.Set, request); err != nil {
 		return err
 	}
 
@@ -91,7 +91,7 @@ func (j *jobURL) run(ctx context.Context, at *cli.Client, path model.Path) error
 }
 
 // endpoint is the URL without its key. It leads to the device's own node.
-func (j *jobURL) endpoint(at *cli.Client, device *apiv1.ContextInfo) (string, error) {
+func (j *jobURL) endpoint(client *cli.Client, device *apiv1.ContextInfo) (string, error) {
 	path := device.GetPath()
 	if hops := device.GetFreshness().GetHops(); len(hops) > 0 {
 		if j.address == "" {
@@ -100,6 +100,6 @@ func (j *jobURL) endpoint(at *cli.Client, device *apiv1.ContextInfo) (string, er
 		path = strings.TrimPrefix(path, hops[len(hops)-1].GetPath())
 	}
 
-	node, err := cli.APIURL(cmp.Or(j.address, at.Target.URL))
+	node, err := cli.APIURL(cmp.Or(j.address, client.Target.URL))
 	return strings.TrimSuffix(node, "/") + push.JobRoute + path, err
 }

@@ -96,12 +96,12 @@ applied and the command reports the conflict.
 			if err := f.keep.Check(cmd); err != nil {
 				return err
 			}
-			ctx, at, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
+			ctx, client, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return Apply(cmd.Context(), ctx, c, at, plan, f)
+			return Apply(cmd.Context(), ctx, c, client, plan, f)
 		},
 	}
 	f.register(cmd)
@@ -134,36 +134,36 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	if err != nil {
 		return refuse(err)
 	}
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return refuse(err)
 	}
-	state, err := fetchState(ctx, at, file.Scope)
+	state, err := fetchState(ctx, client, file.Scope)
 	if model.KindOf(err) == model.KindNotFound { // the path does not exist yet; its ancestors show who will own it
-		state, err = fetchState(ctx, at, model.Root)
+		state, err = fetchState(ctx, client, model.Root)
 	}
 	var plan *settings.Plan
 	if err == nil {
-		plan, err = compareFile(ctx, c, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, RequireRows: f.requireRows})
+		plan, err = compareFile(ctx, c, client, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, RequireRows: f.requireRows})
 	}
 	if err != nil {
 		stop()
 		return refuse(err)
 	}
 	noteUnusedSecrets(c, secrets, plan)
-	warnOfPlan(ctx, c, at, plan)
-	return ctx, at, plan, stop, nil
+	warnOfPlan(ctx, c, client, plan)
+	return ctx, client, plan, stop, nil
 }
 
 // Apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until
 // queues them, since an owner may be offline. forever has no deadline and is used for --wait.
-func Apply(forever, ctx context.Context, c *cli.Invocation, at *cli.Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
+func Apply(forever, ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
 	dryRun := f.dryRun
 	for i := range plan.Batches { // if one node would refuse, change none
 		if !dryRun && (len(plan.Batches) == 1 || f.keep.Until != "") {
 			break
 		}
-		if _, err := applyRenewing(ctx, at, plan.Scope, &plan.Batches[i], sending{dryRun: true}); err != nil {
+		if _, err := applyRenewing(ctx, client, plan.Scope, &plan.Batches[i], sending{dryRun: true}); err != nil {
 			return err
 		}
 	}
@@ -177,7 +177,7 @@ func Apply(forever, ctx context.Context, c *cli.Invocation, at *cli.Client, plan
 	var kept error
 	for i := range plan.Batches {
 		b := &plan.Batches[i]
-		done, err := applyRenewing(ctx, at, plan.Scope, b, how)
+		done, err := applyRenewing(ctx, client, plan.Scope, b, how)
 		if err != nil {
 			if i > 0 {
 				c.Note("The changes for earlier nodes were applied. Fix this error, then apply the file again.")
@@ -192,7 +192,7 @@ func Apply(forever, ctx context.Context, c *cli.Invocation, at *cli.Client, plan
 		if err := printBatch(c, b); err != nil {
 			return err
 		}
-		finished, err := c.Settled(forever, at, &f.keep, done.GetRequest())
+		finished, err := c.Settled(forever, client, &f.keep, done.GetRequest())
 		var left cli.EndedWith
 		switch {
 		case errors.As(err, &left) && left.Code == cli.ExitQueued:
@@ -233,13 +233,13 @@ func (s sending) request() *apiv1.ApplyRequest {
 }
 
 // applyRenewing sends a batch again if it was refused only because drivers have changed revisions.
-func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
+func applyRenewing(ctx context.Context, client *cli.Client, scope model.Path, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
 	for attempt := 1; ; attempt++ {
-		done, err := applyBatch(ctx, at, b, how)
+		done, err := applyBatch(ctx, client, b, how)
 		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
 			return done, err
 		}
-		later, unread := fetchState(ctx, at, scope)
+		later, unread := fetchState(ctx, client, scope)
 		if unread != nil {
 			return done, err
 		}
@@ -249,7 +249,7 @@ func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *set
 				paths = append(paths, e.Path)
 			}
 		}
-		askSecrets(ctx, at, later, paths)
+		askSecrets(ctx, client, later, paths)
 		if !b.Renew(later) {
 			return done, err
 		}
@@ -257,7 +257,7 @@ func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *set
 }
 
 // applyBatch sends the edits of one node. Errors name their positions in the file.
-func applyBatch(ctx context.Context, at *cli.Client, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
+func applyBatch(ctx context.Context, client *cli.Client, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
 	request := how.request()
 	for _, e := range b.Edits {
 		wire, err := editOf(e)
@@ -272,7 +272,7 @@ func applyBatch(ctx context.Context, at *cli.Client, b *settings.Batch, how send
 			Remedy: "split the file, and give each part a path of its own",
 		}
 	}
-	done, err := cli.Ask(ctx, at, "apply", model.Address{}, at.Trees.Apply, request)
+	done, err := cli.Ask(ctx, client, "apply", model.Address{}, client.Trees.Apply, request)
 	var refused *model.Error
 	if errors.As(err, &refused) && refused.Edit > 0 {
 		return nil, refusedEdits(b, refused)
@@ -330,7 +330,7 @@ func refusedEdits(b *settings.Batch, refused *model.Error) error {
 }
 
 // warnOfPlan is WarnOfLosses for a settings file.
-func warnOfPlan(ctx context.Context, c *cli.Invocation, at *cli.Client, plan *settings.Plan) {
+func warnOfPlan(ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settings.Plan) {
 	var edits []*apiv1.Edit
 	for i := range plan.Batches {
 		for _, e := range plan.Batches[i].Edits {
@@ -342,5 +342,5 @@ func warnOfPlan(ctx context.Context, c *cli.Invocation, at *cli.Client, plan *se
 			}
 		}
 	}
-	c.WarnOfLosses(ctx, at, edits...)
+	c.WarnOfLosses(ctx, client, edits...)
 }

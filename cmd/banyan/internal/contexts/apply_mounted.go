@@ -25,8 +25,8 @@ const (
 )
 
 // compareFile plans a file, and says what the plan could not find out about mounted contexts.
-func compareFile(ctx context.Context, c *cli.Invocation, at *cli.Client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
-	reasons := askSecrets(ctx, at, state, file.MountedSecrets(state))
+func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
+	reasons := askSecrets(ctx, client, state, file.MountedSecrets(state))
 	plan, err := file.Plan(state, options)
 	if err != nil {
 		return nil, err
@@ -50,13 +50,13 @@ func compareFile(ctx context.Context, c *cli.Invocation, at *cli.Client, file *s
 			owners = append(owners, present.Owner)
 		}
 	}
-	noteUnreachable(ctx, c, at, owners)
+	noteUnreachable(ctx, c, client, owners)
 	return plan, nil
 }
 
 // askSecrets asks the owners of mounted contexts which secrets are set, and adds the answers to the
 // state. It returns the errors by owner.
-func askSecrets(ctx context.Context, at *cli.Client, state *settings.State, paths []model.Path) map[string]error {
+func askSecrets(ctx context.Context, client *cli.Client, state *settings.State, paths []model.Path) map[string]error {
 	owned := map[string][]*apiv1.Edit{}
 	for _, path := range paths {
 		if c := state.Contexts[path]; c != nil && c.Owner != "" {
@@ -66,10 +66,10 @@ func askSecrets(ctx context.Context, at *cli.Client, state *settings.State, path
 
 	var mu sync.Mutex // guards reasons and the state
 	reasons := map[string]error{}
-	eachOwner(at, slices.Collect(maps.Keys(owned)), func(at *cli.Client, owner string) {
+	eachOwner(client, slices.Collect(maps.Keys(owned)), func(client *cli.Client, owner string) {
 		for edits := range slices.Chunk(owned[owner], editsPerRequest) {
-			ctx, stop := withTimeout(ctx, at, secretsTimeout)
-			answer, err := cli.Ask(ctx, at, "export", model.Address{}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true, ListSecrets: true})
+			ctx, stop := withTimeout(ctx, client, secretsTimeout)
+			answer, err := cli.Ask(ctx, client, "export", model.Address{}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true, ListSecrets: true})
 			stop()
 
 			mu.Lock()
@@ -90,11 +90,11 @@ func askSecrets(ctx context.Context, at *cli.Client, state *settings.State, path
 
 // eachOwner calls do for several owners at once, so that one that does not answer holds back no
 // other. Each call has its own copy of the client.
-func eachOwner(at *cli.Client, owners []string, do func(at *cli.Client, owner string)) {
+func eachOwner(client *cli.Client, owners []string, do func(client *cli.Client, owner string)) {
 	var running sync.WaitGroup
 	slots := make(chan struct{}, ownersAtOnce)
 	for _, owner := range owners {
-		own := *at
+		own := *client
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()
@@ -105,12 +105,12 @@ func eachOwner(at *cli.Client, owners []string, do func(at *cli.Client, owner st
 }
 
 // withTimeout starts a new timeout for one request; 0 waits indefinitely.
-func withTimeout(ctx context.Context, at *cli.Client, timeout time.Duration) (context.Context, func()) {
-	at.Limit, at.Until = timeout, time.Time{}
+func withTimeout(ctx context.Context, client *cli.Client, timeout time.Duration) (context.Context, func()) {
+	client.Limit, client.Until = timeout, time.Time{}
 	if timeout > 0 {
-		at.Until = time.Now().Add(timeout)
+		client.Until = time.Now().Add(timeout)
 	}
-	return at.Bound(ctx)
+	return client.Bound(ctx)
 }
 
 // noteUnknownSecrets names the owners that have not said whether the secrets of some contexts are set.
@@ -149,16 +149,16 @@ func causeText(err error) string {
 }
 
 // noteUnreachable names the owners whose settings are only the last known.
-func noteUnreachable(ctx context.Context, c *cli.Invocation, at *cli.Client, owners []string) {
+func noteUnreachable(ctx context.Context, c *cli.Invocation, client *cli.Client, owners []string) {
 	if !slices.ContainsFunc(owners, func(owner string) bool { return owner != "" }) {
 		return
 	}
-	noteStaleSites(ctx, c, at, "its settings are the last known", func(site *apiv1.SiteStatus) bool { return slices.Contains(owners, cli.Route(site.GetVia())) })
+	noteStaleSites(ctx, c, client, "its settings are the last known", func(site *apiv1.SiteStatus) bool { return slices.Contains(owners, cli.Route(site.GetVia())) })
 }
 
 // noteStaleSites names the unreachable sites that matter, with what follows from that.
-func noteStaleSites(ctx context.Context, c *cli.Invocation, at *cli.Client, consequence string, matters func(*apiv1.SiteStatus) bool) {
-	status, err := cli.Ask(ctx, at, "status", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Limit: 1})
+func noteStaleSites(ctx context.Context, c *cli.Invocation, client *cli.Client, consequence string, matters func(*apiv1.SiteStatus) bool) {
+	status, err := cli.Ask(ctx, client, "status", model.Address{}, client.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {
 		c.Note("It is not known whether all sites are reachable: %s", cli.Clean(causeText(err)))
 	}

@@ -35,18 +35,18 @@ A function that commands equipment also prints whether the device has followed, 
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := cli.Ask(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{
+			answer, err := cli.Ask(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{
 				Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: keep.Until, Confirm: keep.Confirm,
 			})
 			if err != nil {
 				return err
 			}
-			if ended, err := c.Settled(cmd.Context(), at, &keep, answer.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &keep, answer.GetRequest()); !ended || err != nil {
 				return err
 			}
 			if err := c.PrintResults(address, answer); err != nil {

@@ -45,13 +45,13 @@ of all of it. The exit code is 5 if a node did not answer.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			list, err := fetchChanges(ctx, at, query, f.limit)
+			list, err := fetchChanges(ctx, client, query, f.limit)
 			if err != nil {
 				return err
 			}
@@ -110,8 +110,8 @@ func (f *changesFlags) query(cmd *cobra.Command, args []string) (url.Values, err
 }
 
 // askRoute makes a request to the REST API, and decodes its answer.
-func askRoute(ctx context.Context, at *cli.Client, op, method, route string, body []byte, into any) error {
-	content, _, err := at.Exchange(ctx, op, method, rest.Prefix+route, body)
+func askRoute(ctx context.Context, client *cli.Client, op, method, route string, body []byte, into any) error {
+	content, _, err := client.Exchange(ctx, op, method, rest.Prefix+route, body)
 	if err != nil {
 		return err
 	}
@@ -122,12 +122,12 @@ func askRoute(ctx context.Context, at *cli.Client, op, method, route string, bod
 }
 
 // fetchChanges reads pages until it has a number of changes, or there are no more.
-func fetchChanges(ctx context.Context, at *cli.Client, query url.Values, limit int) (*rest.ChangeList, error) {
+func fetchChanges(ctx context.Context, client *cli.Client, query url.Values, limit int) (*rest.ChangeList, error) {
 	all := &rest.ChangeList{}
 	for {
 		query.Set("limit", strconv.Itoa(min(limit-len(all.Changes), changesPerPage)))
 		var page rest.ChangeList
-		if err := askRoute(ctx, at, "changes", http.MethodGet, "/changes?"+query.Encode(), nil, &page); err != nil {
+		if err := askRoute(ctx, client, "changes", http.MethodGet, "/changes?"+query.Encode(), nil, &page); err != nil {
 			return nil, err
 		}
 		all.Changes = append(all.Changes, page.Changes...)
@@ -175,7 +175,7 @@ from any tier, for a user who may set those secrets.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -183,7 +183,7 @@ from any tier, for a user who may set those secrets.`,
 
 			query.Set("secrets_only", strconv.FormatBool(secretsOnly))
 			var erased rest.Erased
-			if err := askRoute(ctx, at, "erase", http.MethodDelete, "/changes?"+query.Encode(), nil, &erased); err != nil {
+			if err := askRoute(ctx, client, "erase", http.MethodDelete, "/changes?"+query.Encode(), nil, &erased); err != nil {
 				return err
 			}
 			switch {

@@ -36,21 +36,21 @@ one setting from standard input, such as a table in CSV. Other settings take the
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			done, err := cli.Ask(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
+			done, err := cli.Ask(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, &apiv1.CreateRequest{
 				Path: path.String(), Kind: args[1], Label: label, Texts: given.Texts, Settings: given.Values, Until: keep.Until,
 			})
 			if err != nil {
 				return err
 			}
-			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
-			warnOfRoute(ctx, c, at, path)
+			warnOfRoute(ctx, c, client, path)
 			return c.PrintDone("created "+path.String(), cli.DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}

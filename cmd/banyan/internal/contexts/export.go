@@ -30,18 +30,18 @@ file's header.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			state, err := fetchState(ctx, at, path)
+			state, err := fetchState(ctx, client, path)
 			if err != nil {
 				return err
 			}
-			reasons := askSecrets(ctx, at, state, state.UnknownSecrets(path))
+			reasons := askSecrets(ctx, client, state, state.UnknownSecrets(path))
 			noteUnknownSecrets(c, state, state.UnknownSecrets(path), reasons, "the file lists them as optional")
-			noteUnreachable(ctx, c, at, []string{state.OwnerOf(path)})
+			noteUnreachable(ctx, c, client, []string{state.OwnerOf(path)})
 			_, err = c.Out.Write(settings.Write(state, path))
 			return err
 		},
@@ -49,14 +49,14 @@ file's header.`,
 }
 
 // fetchState fetches the settings at and below a path.
-func fetchState(ctx context.Context, at *cli.Client, path model.Path) (*settings.State, error) {
+func fetchState(ctx context.Context, client *cli.Client, path model.Path) (*settings.State, error) {
 	// A stream cannot be retried after a login, so a unary request checks the session first.
-	if _, err := cli.Ask(ctx, at, "export", model.Address{Path: path}, at.Session.Who, &apiv1.WhoRequest{}); err != nil {
+	if _, err := cli.Ask(ctx, client, "export", model.Address{Path: path}, client.Session.Who, &apiv1.WhoRequest{}); err != nil {
 		return nil, err
 	}
-	stream, err := at.Trees.Export(at.Prove(ctx), &apiv1.ExportRequest{Path: path.String()})
+	stream, err := client.Trees.Export(client.Prove(ctx), &apiv1.ExportRequest{Path: path.String()})
 	if err != nil {
-		return nil, at.Failure(ctx, "export", model.Address{Path: path}, err)
+		return nil, client.Failure(ctx, "export", model.Address{Path: path}, err)
 	}
 	defer func() { _ = stream.Close() }()
 	r := stateReader{state: &settings.State{Kinds: map[string]*settings.Kind{}, Contexts: map[model.Path]*settings.Context{}}, kinds: map[uint32]*settings.Kind{}}
@@ -69,7 +69,7 @@ func fetchState(ctx context.Context, at *cli.Client, path model.Path) (*settings
 		complete = part.GetComplete()
 	}
 	if err := stream.Err(); err != nil {
-		return nil, at.Failure(ctx, "export", model.Address{Path: path}, err)
+		return nil, client.Failure(ctx, "export", model.Address{Path: path}, err)
 	}
 	if !complete {
 		return nil, &model.Error{Kind: model.KindUnavailable, Op: "export", Path: path, Detail: "the node ended the answer before it was complete", Remedy: "try again"}

@@ -48,17 +48,17 @@ also be an IP address, a subnet, a MAC address, a serial number, a model, a vers
 				limit = math.MaxInt32
 			}
 			request.Text = strings.Join(args, " ")
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := at.Find(ctx, path, request, limit)
+			found, err := client.Find(ctx, path, request, limit)
 			if err != nil {
 				return err
 			}
 			if request.GetDevices() {
-				return printDevices(ctx, c, cmd, at, found, path, asCSV)
+				return printDevices(ctx, c, cmd, client, found, path, asCSV)
 			}
 			return printMatches(c, cmd, found)
 		},

@@ -39,8 +39,8 @@ a model or a version. "banyan add" adds a device.`
 
 // printDevices prints the result of find --devices, and names the sites that did not answer: what
 // was added or changed there since is not in the result.
-func printDevices(ctx context.Context, c *cli.Invocation, cmd *cobra.Command, at *cli.Client, found *apiv1.FindResponse, path model.Path, asCSV bool) error {
-	status, err := cli.Ask(ctx, at, "status", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Limit: 1})
+func printDevices(ctx context.Context, c *cli.Invocation, cmd *cobra.Command, client *cli.Client, found *apiv1.FindResponse, path model.Path, asCSV bool) error {
+	status, err := cli.Ask(ctx, client, "status", model.Address{}, client.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {
 		return err
 	}

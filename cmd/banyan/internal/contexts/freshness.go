@@ -29,12 +29,12 @@ Contexts that this node owns are always current.`,
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			info, err := at.Describe(ctx, path)
+			info, err := client.Describe(ctx, path)
 			if err != nil {
 				return err
 			}

@@ -34,13 +34,13 @@ result is one line.`,
 				}
 				asked = append(asked, address)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			for _, address := range asked {
-				if err := get(ctx, c, at, address, len(asked) > 1); err != nil {
+				if err := get(ctx, c, client, address, len(asked) > 1); err != nil {
 					return err
 				}
 			}
@@ -49,15 +49,15 @@ result is one line.`,
 	}
 }
 
-func get(ctx context.Context, c *cli.Invocation, at *cli.Client, address model.Address, named bool) error {
+func get(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, named bool) error {
 	if address.Name == "" {
-		info, err := at.Describe(ctx, address.Path)
+		info, err := client.Describe(ctx, address.Path)
 		if err != nil {
 			return err
 		}
 		return printContext(c, info)
 	}
-	got, err := cli.Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
+	got, err := cli.Ask(ctx, client, "get", address, client.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 	if err != nil {
 		return err
 	}

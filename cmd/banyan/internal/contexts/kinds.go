@@ -30,12 +30,12 @@ that "banyan create" takes for it. With --json, each kind is one line.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := cli.Ask(ctx, at, "list kinds", model.Address{Path: path}, at.Catalog.Kinds, &apiv1.KindsRequest{Path: path.String()})
+			answer, err := cli.Ask(ctx, client, "list kinds", model.Address{Path: path}, client.Catalog.Kinds, &apiv1.KindsRequest{Path: path.String()})
 			if err != nil {
 				return err
 			}

@@ -71,12 +71,12 @@ is one line.`,
 			if limit < 1 {
 				return cli.Usagef(cmd, "--limit is at least 1")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			entries, more, err := at.List(ctx, path, after, limit)
+			entries, more, err := client.List(ctx, path, after, limit)
 			if err != nil {
 				return err
 			}

@@ -51,7 +51,7 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 			if err := relink.check(cmd); err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -59,9 +59,9 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 
 			q.Path, q.To = path.String(), to.String()
 			if relink.chosen {
-				return relink.run(ctx, c, at, &q, dryRun)
+				return relink.run(ctx, c, client, &q, dryRun)
 			}
-			done, err := askMove(ctx, at, path, &q, dryRun)
+			done, err := askMove(ctx, client, path, &q, dryRun)
 			if err != nil {
 				return err
 			}
@@ -75,15 +75,15 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 	return cmd
 }
 
-func askMove(ctx context.Context, at *cli.Client, path model.Path, q *apiv1.MoveRequest, dryRun bool) (moveJSON, error) {
+func askMove(ctx context.Context, client *cli.Client, path model.Path, q *apiv1.MoveRequest, dryRun bool) (moveJSON, error) {
 	if dryRun {
-		preview, err := cli.Ask(ctx, at, "move", model.Address{Path: path}, at.Catalog.PreviewMove, &apiv1.PreviewMoveRequest{
+		preview, err := cli.Ask(ctx, client, "move", model.Address{Path: path}, client.Catalog.PreviewMove, &apiv1.PreviewMoveRequest{
 			Path: q.GetPath(), To: q.GetTo(), Expected: q.GetExpected(), Rights: q.GetRights(),
 		})
 		return moveJSON{cli.DoneJSON{Via: preview.GetVia()}, true, rest.MoveReferencesOf(preview.GetReferences())}, err
 	}
 
-	done, err := cli.Ask(ctx, at, "move", model.Address{Path: path}, at.Catalog.Move, q)
+	done, err := cli.Ask(ctx, client, "move", model.Address{Path: path}, client.Catalog.Move, q)
 	return moveJSON{cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, false, rest.MoveReferencesOf(done.GetReferences())}, err
 }
 

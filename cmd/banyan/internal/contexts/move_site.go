@@ -49,14 +49,14 @@ func (r *relinking) check(cmd *cobra.Command) error {
 	return nil
 }
 
-func (r *relinking) run(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1.MoveRequest, dryRun bool) error {
+func (r *relinking) run(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.MoveRequest, dryRun bool) error {
 	function := "preview_move"
 	texts := []string{"path", q.GetPath(), "to", q.GetTo(), "rights", strconv.FormatBool(q.GetRights())}
 	if !dryRun {
 		function = "move_site"
 		texts = append(texts, "force", strconv.FormatBool(r.force), "expires", r.expires.String(), "addresses", strings.Join(r.addresses, ","))
 	}
-	answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{Texts: cli.Texts(texts...)})
+	answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{Texts: cli.Texts(texts...)})
 	if err != nil {
 		return err
 	}
@@ -129,13 +129,13 @@ func cancelMove(c *cli.Invocation, cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 
-	answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "cancel_move"}, cli.Named{Texts: cli.Texts("path", path.String())})
+	answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "cancel_move"}, cli.Named{Texts: cli.Texts("path", path.String())})
 	if err != nil {
 		return err
 	}

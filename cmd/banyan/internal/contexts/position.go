@@ -55,16 +55,16 @@ applies to everything the node owns.`,
 			case unset:
 				change = &apiv1.PositionChange{}
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if change == nil {
-				return printPosition(ctx, c, at, path)
+				return printPosition(ctx, c, client, path)
 			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Position: change}}}
-			done, err := cli.Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			done, err := cli.Ask(ctx, client, "set", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 			if err != nil {
 				return err
 			}
@@ -76,8 +76,8 @@ applies to everything the node owns.`,
 	return cmd
 }
 
-func printPosition(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) error {
-	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+func printPosition(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) error {
+	info, err := cli.Ask(ctx, client, "get", model.Address{Path: path}, client.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 	if err != nil {
 		return err
 	}

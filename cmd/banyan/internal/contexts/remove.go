@@ -30,18 +30,18 @@ func newRemove(c *cli.Invocation) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			edit := &apiv1.Edit{Path: path.String(), Expected: expected, Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: below}}}
 			if dryRun {
-				return c.TryEdit(ctx, at, "remove", path, edit)
+				return c.TryEdit(ctx, client, "remove", path, edit)
 			}
-			c.WarnOfLosses(ctx, at, edit)
-			inUse := channelsInUse(ctx, at, path, below)
-			done, err := cli.Ask(ctx, at, "remove", model.Address{Path: path}, at.Trees.Remove, &apiv1.RemoveRequest{
+			c.WarnOfLosses(ctx, client, edit)
+			inUse := channelsInUse(ctx, client, path, below)
+			done, err := cli.Ask(ctx, client, "remove", model.Address{Path: path}, client.Trees.Remove, &apiv1.RemoveRequest{
 				Path: path.String(), Expected: expected, Below: below, Until: keep.Until,
 			})
 			if err != nil {
@@ -54,7 +54,7 @@ func newRemove(c *cli.Invocation) *cobra.Command {
 			for _, warning := range inUse {
 				c.Note("warning: %s", cli.Clean(warning))
 			}
-			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
 			return c.PrintDone("removed "+path.String(), cli.DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()})

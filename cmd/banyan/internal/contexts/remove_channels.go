@@ -12,24 +12,24 @@ import (
 
 // channelsInUse says which routes and heartbeats would lose a channel if path were removed. It only
 // warns, so what cannot be read is left out: the node raises an alert for such a route anyway.
-func channelsInUse(ctx context.Context, at *cli.Client, path model.Path, below bool) (warnings []string) {
+func channelsInUse(ctx context.Context, client *cli.Client, path model.Path, below bool) (warnings []string) {
 	if !strings.Contains(path.String()+"/", "/channels/") {
 		return nil
 	}
 	address := model.Address{Path: path, Name: "used_by"}
-	got, err := cli.Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
+	got, err := cli.Ask(ctx, client, "get", address, client.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 	if users := got.GetValue().GetStringValue(); err == nil && users != "" {
 		warnings = append(warnings, fmt.Sprintf("%s is still named by %s; nothing is delivered there until you change that or create the channel again", path, users))
 	}
 	for after, more := "", below; more; {
-		page, _ := cli.Ask(ctx, at, "list", model.Address{Path: path}, at.Trees.List, &apiv1.ListRequest{Path: path.String(), After: after})
+		page, _ := cli.Ask(ctx, client, "list", model.Address{Path: path}, client.Trees.List, &apiv1.ListRequest{Path: path.String(), After: after})
 		more = page.GetMore() && len(page.GetEntries()) > 0
 		for _, entry := range page.GetEntries() {
 			child, err := model.ParsePath(entry.GetPath())
 			if err != nil {
 				return warnings
 			}
-			after, warnings = child.Base(), append(warnings, channelsInUse(ctx, at, child, entry.GetParent())...)
+			after, warnings = child.Base(), append(warnings, channelsInUse(ctx, client, child, entry.GetParent())...)
 		}
 	}
 	return warnings

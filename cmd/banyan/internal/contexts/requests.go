@@ -33,7 +33,7 @@ declared idempotent. Finished requests are kept for a day.`,
 		Example: "  banyan set /sites/berlin/devices/plc:limit 40 --until 2h\n  banyan requests\n  banyan requests show ID --wait\n  banyan requests cancel ID",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -41,7 +41,7 @@ declared idempotent. Finished requests are kept for a day.`,
 			t := &cli.Table{}
 			t.Add("REQUEST", "FATE", "SINCE", "UNTIL", "ROLE", "WHO", "DOES", "TRIES", "WHY")
 			for after, more := "", true; more; {
-				answer, err := cli.Ask(ctx, at, "requests", model.Address{}, at.Trees.Requests, &apiv1.RequestsRequest{Ended: all, After: after})
+				answer, err := cli.Ask(ctx, client, "requests", model.Address{}, client.Trees.Requests, &apiv1.RequestsRequest{Ended: all, After: after})
 				if err != nil {
 					return err
 				}
@@ -84,18 +84,18 @@ prefix of at least four digits.`,
 			if args[0] == "" { // an empty ID would list all
 				return cli.Usagef(cmd, "the ID of the request is missing")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := cli.Ask(ctx, at, "requests show", model.Address{}, at.Trees.Requests, &apiv1.RequestsRequest{Id: args[0]})
+			answer, err := cli.Ask(ctx, client, "requests show", model.Address{}, client.Trees.Requests, &apiv1.RequestsRequest{Id: args[0]})
 			if err != nil {
 				return err
 			}
 			info := answer.GetRequests()[0]
 			if wait {
-				if info, err = c.Await(cmd.Context(), at, info); err != nil {
+				if info, err = c.Await(cmd.Context(), client, info); err != nil {
 					return err
 				}
 			}
@@ -117,12 +117,12 @@ prefix of at least four digits.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeRequest(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			info, err := cli.Ask(ctx, at, "requests cancel", model.Address{}, at.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: args[0]})
+			info, err := cli.Ask(ctx, client, "requests cancel", model.Address{}, client.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: args[0]})
 			switch {
 			case err != nil:
 				return err
@@ -141,12 +141,12 @@ func completeRequest(c *cli.Invocation) cobra.CompletionFunc {
 		if len(args) > 0 {
 			return nil, no
 		}
-		ctx, at, stop, ok := c.Completing(cmd.Context())
+		ctx, client, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, no
 		}
 		defer stop()
-		answer, err := cli.Ask(ctx, at, "requests", model.Address{}, at.Trees.Requests, &apiv1.RequestsRequest{Ended: cmd.Name() != "cancel"})
+		answer, err := cli.Ask(ctx, client, "requests", model.Address{}, client.Trees.Requests, &apiv1.RequestsRequest{Ended: cmd.Name() != "cancel"})
 		if err != nil {
 			return nil, no
 		}

@@ -11,17 +11,17 @@ import (
 
 // warnOfRoute says what is wrong with a route that has just been saved. It only warns, so it is silent
 // if the path is no route, or if the owner is too old to tell.
-func warnOfRoute(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) {
+func warnOfRoute(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
 	if !strings.Contains(path.String(), "/routes/") {
 		return
 	}
-	got, err := at.Describe(ctx, path)
+	got, err := client.Describe(ctx, path)
 	if err != nil || got.GetKind() != "route" {
 		return
 	}
 
 	address := model.Address{Path: path, Name: "check"}
-	answer, err := cli.Ask(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{Path: path.String(), Function: address.Name})
+	answer, err := cli.Ask(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{Path: path.String(), Function: address.Name})
 	if err != nil {
 		return
 	}

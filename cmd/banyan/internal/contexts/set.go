@@ -101,20 +101,20 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 			default:
 				request.Text, request.Value = typed(args[1])
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			c.WarnOfLosses(ctx, at, cli.ChangeOf(address.Path, settingIn(request, address.Name)))
-			done, err := cli.Ask(ctx, at, "set", address, at.Trees.Set, request)
+			c.WarnOfLosses(ctx, client, cli.ChangeOf(address.Path, settingIn(request, address.Name)))
+			done, err := cli.Ask(ctx, client, "set", address, client.Trees.Set, request)
 			if err != nil {
 				return err
 			}
-			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
-			warnOfRoute(ctx, c, at, address.Path)
+			warnOfRoute(ctx, c, client, address.Path)
 			return printSet(c, address, done, keep.Confirm)
 		},
 	}
@@ -158,25 +158,25 @@ func setSeveral(c *cli.Invocation, cmd *cobra.Command, args []string, flags *cli
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 	edit := cli.ChangeOf(path, given)
 	edit.Expected = expected
-	c.WarnOfLosses(ctx, at, edit)
-	done, err := cli.Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.Until})
+	c.WarnOfLosses(ctx, client, edit)
+	done, err := cli.Ask(ctx, client, "set", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.Until})
 	if err != nil {
 		if refused := (*model.Error)(nil); errors.As(err, &refused) {
 			refused.Edit = 0 // omit the edit number, since there is only one edit
 		}
 		return err
 	}
-	if ended, err := c.Settled(cmd.Context(), at, keep, done.GetRequest()); !ended || err != nil {
+	if ended, err := c.Settled(cmd.Context(), client, keep, done.GetRequest()); !ended || err != nil {
 		return err
 	}
-	warnOfRoute(ctx, c, at, path)
+	warnOfRoute(ctx, c, client, path)
 	return c.PrintDone("set "+path.String(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 }
 

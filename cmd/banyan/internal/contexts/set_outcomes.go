@@ -156,7 +156,7 @@ func (b *bulkChange) difference(c *settings.Context, s *settings.Setting) string
 
 // send has each owner make its part of the change. It also sends what seems unchanged, because
 // this node's copy may be out of date.
-func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, at *cli.Client) {
+func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, client *cli.Client) {
 	owned := map[string][]*outcome{}
 	for _, o := range b.outcomes {
 		if o.Outcome == "" {
@@ -169,10 +169,10 @@ func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, at *cli.Client
 		b.batch = new(batchid.New(batchid.Bulk))
 	}
 
-	eachOwner(at, slices.Sorted(maps.Keys(owned)), func(at *cli.Client, owner string) {
+	eachOwner(client, slices.Sorted(maps.Keys(owned)), func(client *cli.Client, owner string) {
 		for batch := range slices.Chunk(owned[owner], fitting) {
 			for len(batch) > 0 { // a batch is atomic, so it is sent again without what was refused
-				b.sendBatch(ctx, c, at, change, batch)
+				b.sendBatch(ctx, c, client, change, batch)
 				batch = slices.DeleteFunc(batch, func(o *outcome) bool { return o.Outcome != "" })
 			}
 		}
@@ -180,17 +180,17 @@ func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, at *cli.Client
 }
 
 // sendBatch gives at least one of the contexts its outcome.
-func (b *bulkChange) sendBatch(ctx context.Context, c *cli.Invocation, at *cli.Client, change *apiv1.ChangeEdit, batch []*outcome) {
+func (b *bulkChange) sendBatch(ctx context.Context, c *cli.Invocation, client *cli.Client, change *apiv1.ChangeEdit, batch []*outcome) {
 	request := sending{b.dryRun, b.keep.Until, b.batch}.request()
 	for _, o := range batch {
 		request.Edits = append(request.Edits, &apiv1.Edit{Path: o.Path, Operation: &apiv1.Edit_Change{Change: change}})
 	}
-	limited, stop := withTimeout(ctx, at, b.timeout)
+	limited, stop := withTimeout(ctx, client, b.timeout)
 	defer stop()
-	done, err := cli.Ask(limited, at, "set", model.Address{}, at.Trees.Apply, request)
+	done, err := cli.Ask(limited, client, "set", model.Address{}, client.Trees.Apply, request)
 	queued := done.GetRequest()
 	if err == nil && queued != nil && b.keep.Wait {
-		if finished, err := c.Await(ctx, at, queued); err == nil {
+		if finished, err := c.Await(ctx, client, queued); err == nil {
 			queued = finished
 		}
 	}

@@ -51,13 +51,13 @@ func setSelection(c *cli.Invocation, cmd *cobra.Command, args []string, f *selec
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 
-	state, selected, err := selectContexts(ctx, c, at, patterns, f)
+	state, selected, err := selectContexts(ctx, c, client, patterns, f)
 	if err != nil {
 		return err
 	}
@@ -73,10 +73,10 @@ func setSelection(c *cli.Invocation, cmd *cobra.Command, args []string, f *selec
 		change.add(state, one, listed)
 		edits = append(edits, cli.ChangeOf(one.Path, given))
 	}
-	c.WarnOfLosses(ctx, at, edits...)
-	noteUnreachableSites(ctx, c, at, patterns)
+	c.WarnOfLosses(ctx, client, edits...)
+	noteUnreachableSites(ctx, c, client, patterns)
 
-	change.send(cmd.Context(), c, at)
+	change.send(cmd.Context(), c, client)
 	if err := printOutcomes(c, change.outcomes); err != nil {
 		return err
 	}
@@ -169,10 +169,10 @@ func readSecret(c *cli.Invocation, name string) (string, error) {
 }
 
 // selectContexts returns the selected contexts in path order, and the state that holds them.
-func selectContexts(ctx context.Context, c *cli.Invocation, at *cli.Client, patterns []model.Pattern, f *selectionFlags) (*settings.State, []*settings.Context, error) {
+func selectContexts(ctx context.Context, c *cli.Invocation, client *cli.Client, patterns []model.Pattern, f *selectionFlags) (*settings.State, []*settings.Context, error) {
 	var paths []model.Path
 	for _, pattern := range patterns {
-		found, err := matchingPaths(ctx, at, pattern, f)
+		found, err := matchingPaths(ctx, client, pattern, f)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -193,7 +193,7 @@ func selectContexts(ctx context.Context, c *cli.Invocation, at *cli.Client, patt
 			scope = scope.Parent()
 		}
 	}
-	state, err := fetchState(ctx, at, scope)
+	state, err := fetchState(ctx, client, scope)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -208,7 +208,7 @@ func selectContexts(ctx context.Context, c *cli.Invocation, at *cli.Client, patt
 
 // matchingPaths returns the paths that a pattern and the flags select. A plain path stands for its
 // context, whatever the kind.
-func matchingPaths(ctx context.Context, at *cli.Client, pattern model.Pattern, f *selectionFlags) ([]model.Path, error) {
+func matchingPaths(ctx context.Context, client *cli.Client, pattern model.Pattern, f *selectionFlags) ([]model.Path, error) {
 	if isPath(pattern) && !f.filters() {
 		return []model.Path{pattern.Prefix()}, nil
 	}
@@ -216,7 +216,7 @@ func matchingPaths(ctx context.Context, at *cli.Client, pattern model.Pattern, f
 	if len(f.kinds) == 0 {
 		request.Kinds = []string{"device"}
 	}
-	found, err := at.Find(ctx, pattern.Prefix(), request, math.MaxInt32)
+	found, err := client.Find(ctx, pattern.Prefix(), request, math.MaxInt32)
 	if err != nil {
 		return nil, err
 	}
@@ -231,8 +231,8 @@ func matchingPaths(ctx context.Context, at *cli.Client, pattern model.Pattern, f
 }
 
 // noteUnreachableSites names the sites where the patterns may match devices that are not known here.
-func noteUnreachableSites(ctx context.Context, c *cli.Invocation, at *cli.Client, patterns []model.Pattern) {
-	noteStaleSites(ctx, c, at, "its devices are selected as last known", func(site *apiv1.SiteStatus) bool {
+func noteUnreachableSites(ctx context.Context, c *cli.Invocation, client *cli.Client, patterns []model.Pattern) {
+	noteStaleSites(ctx, c, client, "its devices are selected as last known", func(site *apiv1.SiteStatus) bool {
 		root, _ := model.ParsePath(site.GetPath())
 		return slices.ContainsFunc(patterns, func(p model.Pattern) bool { return !isPath(p) && p.MayMatchBelow(root) })
 	})

@@ -52,21 +52,21 @@ The tags of a mount point are stored at this node, and override those of the sit
 			if err := change.Check(); err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if len(change) == 0 {
-				return printTags(ctx, c, at, path)
+				return printTags(ctx, c, client, path)
 			}
-			if err := checkOwnTags(ctx, at, path, remove); err != nil {
+			if err := checkOwnTags(ctx, client, path, remove); err != nil {
 				return err
 			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Tags: change}}}
-			done, err := cli.Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
-			if err != nil && isSite(ctx, at, path) {
-				return tagSite(ctx, c, at, path, change)
+			done, err := cli.Ask(ctx, client, "set", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			if err != nil && isSite(ctx, client, path) {
+				return tagSite(ctx, c, client, path, change)
 			}
 			if err != nil {
 				return err
@@ -85,36 +85,36 @@ type tagged interface {
 }
 
 // tagsAt describes a context. For a site it describes its /system, which has the same tags.
-func tagsAt(ctx context.Context, at *cli.Client, path model.Path) (tagged, error) {
-	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
-	if model.KindOf(err) == model.KindNotFound && isSite(ctx, at, path) {
+func tagsAt(ctx context.Context, client *cli.Client, path model.Path) (tagged, error) {
+	info, err := cli.Ask(ctx, client, "get", model.Address{Path: path}, client.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	if model.KindOf(err) == model.KindNotFound && isSite(ctx, client, path) {
 		system, _ := path.Join(cli.SystemPath) // it exists
-		return tagsAt(ctx, at, system)
+		return tagsAt(ctx, client, system)
 	}
 	return info, err
 }
 
 // isSite reports whether a path is where a node is mounted, which is not a context.
-func isSite(ctx context.Context, at *cli.Client, path model.Path) bool {
-	info, err := at.Trees.Describe(at.Prove(ctx), &apiv1.DescribeRequest{Path: path.String() + cli.SystemPath.String()})
+func isSite(ctx context.Context, client *cli.Client, path model.Path) bool {
+	info, err := client.Trees.Describe(client.Prove(ctx), &apiv1.DescribeRequest{Path: path.String() + cli.SystemPath.String()})
 	return err == nil && info.GetKind() == "node"
 }
 
 // tagSite stores tags in the site's mount, where the site cannot change them.
-func tagSite(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path, change model.Tags) error {
+func tagSite(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path, change model.Tags) error {
 	given := cli.Named{Texts: cli.Texts("site", path.String(), "tags", change.Encode())}
-	if _, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "tag_site"}, given); err != nil {
+	if _, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "tag_site"}, given); err != nil {
 		return err
 	}
 	return c.PrintDone("changed the tags of "+path.String(), cli.DoneJSON{Mirrored: true})
 }
 
 // checkOwnTags refuses to remove a tag that a context only inherits, since it would keep it.
-func checkOwnTags(ctx context.Context, at *cli.Client, path model.Path, keys []string) error {
+func checkOwnTags(ctx context.Context, client *cli.Client, path model.Path, keys []string) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	info, err := tagsAt(ctx, at, path)
+	info, err := tagsAt(ctx, client, path)
 	if err != nil {
 		return err
 	}
@@ -126,8 +126,8 @@ func checkOwnTags(ctx context.Context, at *cli.Client, path model.Path, keys []s
 	return nil
 }
 
-func printTags(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) error {
-	info, err := tagsAt(ctx, at, path)
+func printTags(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) error {
+	info, err := tagsAt(ctx, client, path)
 	if err != nil {
 		return err
 	}

@@ -33,12 +33,12 @@ each context is one line.`,
 			if w.limit < 1 || w.depth < 0 {
 				return cli.Usagef(cmd, "--limit is at least 1, and --depth at least 0")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return w.show(ctx, at, path)
+			return w.show(ctx, client, path)
 		},
 	}
 	cmd.Flags().IntVar(&w.depth, "depth", 0, "number of levels to show; 0 shows all")
@@ -54,15 +54,15 @@ type treeWalk struct {
 	limit  int
 	values bool
 
-	at    *cli.Client
-	now   time.Time
-	table cli.Table
-	shown int
-	cut   bool // the output was truncated at the limit
+	client *cli.Client
+	now    time.Time
+	table  cli.Table
+	shown  int
+	cut    bool // the output was truncated at the limit
 }
 
-func (w *treeWalk) show(ctx context.Context, at *cli.Client, path model.Path) error {
-	w.at, w.now = at, time.Now()
+func (w *treeWalk) show(ctx context.Context, client *cli.Client, path model.Path) error {
+	w.client, w.now = client, time.Now()
 	w.table.Add(freshHeads("PATH", false)...)
 	w.table.Add(path.String())
 	if err := w.below(ctx, path, "", 1); err != nil {
@@ -85,7 +85,7 @@ func (w *treeWalk) below(ctx context.Context, path model.Path, indent string, de
 		w.cut = true
 		return nil
 	}
-	entries, more, err := w.at.List(ctx, path, "", w.limit-w.shown)
+	entries, more, err := w.client.List(ctx, path, "", w.limit-w.shown)
 	if err != nil {
 		if depth > 1 && model.KindOf(err) == model.KindNotFound {
 			return nil // removed while the tree was being read
@@ -134,7 +134,7 @@ func (w *treeWalk) entry(ctx context.Context, e *apiv1.Entry, path model.Path, b
 	if !w.values || e.GetNewest() == "" && e.GetQuality() == "" {
 		return nil
 	}
-	info, err := w.at.Describe(ctx, path)
+	info, err := w.client.Describe(ctx, path)
 	if err != nil {
 		if model.KindOf(err) == model.KindNotFound {
 			return nil // removed while the tree was being read

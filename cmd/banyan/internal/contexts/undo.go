@@ -30,7 +30,7 @@ so does a definition that can command equipment.`,
 		Example: "  banyan undo 3f9a1c02b7de --dry-run\n  banyan undo 3f9a1c02b7de --with-secrets",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -39,7 +39,7 @@ so does a definition that can command equipment.`,
 			request.ID = args[0]
 			body, _ := json.Marshal(request) // texts and booleans always encode
 			var done rest.Undone
-			if err := askRoute(ctx, at, "undo", http.MethodPost, "/undos", body, &done); err != nil {
+			if err := askRoute(ctx, client, "undo", http.MethodPost, "/undos", body, &done); err != nil {
 				return err
 			}
 			if err := printUndone(c, &done); err != nil {

@@ -45,8 +45,8 @@ value instead of every change, and is notified of that.`,
 }
 
 func watch(ctx context.Context, c *cli.Invocation, addresses []string, count int, period time.Duration) error {
-	return c.Stream(ctx, "watch", period, func(ctx context.Context, at *cli.Client, begun func()) error {
-		stream, err := at.Trees.Watch(at.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
+	return c.Stream(ctx, "watch", period, func(ctx context.Context, client *cli.Client, begun func()) error {
+		stream, err := client.Trees.Watch(client.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
 		if err != nil {
 			return err
 		}

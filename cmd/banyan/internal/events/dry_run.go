@@ -61,13 +61,13 @@ func completeDryRun(c *cli.Invocation, function model.Address) cobra.CompletionF
 		if len(args) > 0 {
 			return c.CompleteParameters(cmd, []string{function.String()}, cli.NameCallable)
 		}
-		ctx, at, stop, ok := c.Completing(cmd.Context())
+		ctx, client, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer stop()
 		var found []cobra.Completion
-		for _, path := range at.PathsFor(ctx, rulesPath.String()+"/"+typed) {
+		for _, path := range client.PathsFor(ctx, rulesPath.String()+"/"+typed) {
 			found = append(found, strings.TrimPrefix(path, rulesPath.String()+"/"))
 		}
 		return found, cobra.ShellCompDirectiveNoFileComp

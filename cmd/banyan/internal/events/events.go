@@ -55,12 +55,12 @@ Retention is configured at /events: "banyan get /events:keep_for".`,
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return showEvents(ctx, c, at, q, f.limit)
+			return showEvents(ctx, c, client, q, f.limit)
 		},
 	}
 	f.add(cmd)
@@ -159,7 +159,7 @@ func (f *eventFlags) request(now time.Time) (*apiv1.ReadRequest, error) {
 }
 
 // showEvents prints the newest matching events, newest last.
-func showEvents(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1.ReadRequest, limit int) error {
+func showEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.ReadRequest, limit int) error {
 	const page = 1000
 	var found []*apiv1.Event
 	damaged := uint32(0)
@@ -168,7 +168,7 @@ func showEvents(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1
 		if limit > 0 {
 			q.Limit = uint32(min(page, limit-len(found)))
 		}
-		answer, err := cli.Ask(ctx, at, "events", model.Address{}, at.Events.Read, q)
+		answer, err := cli.Ask(ctx, client, "events", model.Address{}, client.Events.Read, q)
 		if err != nil {
 			return err
 		}
@@ -267,12 +267,12 @@ func newEventsShow(c *cli.Invocation) *cobra.Command {
 		Example: "  banyan events show 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := fetchEvent(ctx, at, log, args[0])
+			found, err := fetchEvent(ctx, client, log, args[0])
 			if err != nil {
 				return err
 			}
@@ -284,13 +284,13 @@ func newEventsShow(c *cli.Invocation) *cobra.Command {
 }
 
 // fetchEvent fetches the event with a key.
-func fetchEvent(ctx context.Context, at *cli.Client, log, key string) (*apiv1.Event, error) {
+func fetchEvent(ctx context.Context, client *cli.Client, log, key string) (*apiv1.Event, error) {
 	number, err := strconv.ParseInt(key, 10, 64)
 	if err != nil || number < 2 {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("%.40q is not an event key", key), Remedy: "use the first column of `banyan events`"}
 	}
 	q := &apiv1.ReadRequest{After: strconv.FormatInt(number-1, 10), Limit: 1, Log: log}
-	answer, err := cli.Ask(ctx, at, "events show", model.Address{}, at.Events.Read, q)
+	answer, err := cli.Ask(ctx, client, "events show", model.Address{}, client.Events.Read, q)
 	if err != nil {
 		return nil, err
 	}
@@ -338,12 +338,12 @@ of /events and, for the alert log, /events/alerts.`,
 			if err != nil {
 				return cli.Usagef(cmd, "--log: %v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := cli.Ask(ctx, at, "events stats", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+			answer, err := cli.Ask(ctx, client, "events stats", model.Address{}, client.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 			if err != nil {
 				return err
 			}

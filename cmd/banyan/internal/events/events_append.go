@@ -53,12 +53,12 @@ Use --log alert for urgent events: the alert log is replicated ahead of the even
 				return appendLines(cmd.Context(), c, to, pattern, c.In)
 			}
 			pattern.Message = args[1]
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := appendEvents(ctx, at, to, []*apiv1.Event{pattern})
+			answer, err := appendEvents(ctx, client, to, []*apiv1.Event{pattern})
 			if err != nil {
 				return err
 			}
@@ -83,12 +83,12 @@ Use --log alert for urgent events: the alert log is replicated ahead of the even
 	return cmd
 }
 
-func appendEvents(ctx context.Context, at *cli.Client, to *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
+func appendEvents(ctx context.Context, client *cli.Client, to *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
 	parsed, err := model.ParsePath(to.GetPath())
 	if err != nil {
 		return nil, err
 	}
-	return cli.Ask(ctx, at, "events append", model.Address{Path: parsed}, at.Events.Append, &apiv1.AppendRequest{Path: to.GetPath(), Log: to.GetLog(), Events: events})
+	return cli.Ask(ctx, client, "events append", model.Address{Path: parsed}, client.Events.Append, &apiv1.AppendRequest{Path: to.GetPath(), Log: to.GetLog(), Events: events})
 }
 
 // keptOf is how many of the sent events were stored. An older node reports only whether any was.
@@ -109,7 +109,7 @@ func appendLines(ctx context.Context, c *cli.Invocation, in *apiv1.AppendRequest
 	if err != nil {
 		return err
 	}
-	at, err := c.Dial(to)
+	client, err := c.Dial(to)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func appendLines(ctx context.Context, c *cli.Invocation, in *apiv1.AppendRequest
 			if c.Timeout > 0 {
 				within, stop = context.WithTimeoutCause(ctx, c.Timeout, cli.ErrOverdue)
 			}
-			answer, problem := appendEvents(within, at, in, events)
+			answer, problem := appendEvents(within, client, in, events)
 			stop()
 			if problem != nil {
 				c.Note("%d lines were stored before the error.", kept)

@@ -23,12 +23,12 @@ correlated event's key, the first column of "banyan events".`,
 		Example: "  banyan events --name incident\n  banyan events behind 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			correlated, err := fetchEvent(ctx, at, log, args[0])
+			correlated, err := fetchEvent(ctx, client, log, args[0])
 			if err != nil {
 				return err
 			}
@@ -36,7 +36,7 @@ correlated event's key, the first column of "banyan events".`,
 			if err != nil {
 				return err
 			}
-			answer, err := at.Call(ctx, model.Address{Path: rule, Name: "behind"}, cli.Named{Texts: cli.Texts("position", correlated.GetPosition(), "limit", strconv.Itoa(limit), "after", strconv.FormatInt(after, 10))})
+			answer, err := client.Call(ctx, model.Address{Path: rule, Name: "behind"}, cli.Named{Texts: cli.Texts("position", correlated.GetPosition(), "limit", strconv.Itoa(limit), "after", strconv.FormatInt(after, 10))})
 			if err != nil {
 				return err
 			}

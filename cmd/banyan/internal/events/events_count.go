@@ -56,14 +56,14 @@ events are counted.`,
 			if every != 0 {
 				q.Every = every.String()
 			}
-			_, at, stop, err := c.Connect(cmd.Context())
+			_, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			ctx, stop := at.Within(cmd.Context(), f.timeout)
+			ctx, stop := client.Within(cmd.Context(), f.timeout)
 			defer stop()
-			return countEvents(ctx, c, at, q, f.format)
+			return countEvents(ctx, c, client, q, f.format)
 		},
 	}
 	f.searching(c, cmd)
@@ -102,8 +102,8 @@ type sizesJSON struct {
 	Most          float64 `json:"most"`
 }
 
-func countEvents(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1.CountRequest, format string) error {
-	answer, err := cli.Ask(ctx, at, "events count", model.Address{}, at.Events.Count, q)
+func countEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.CountRequest, format string) error {
+	answer, err := cli.Ask(ctx, client, "events count", model.Address{}, client.Events.Count, q)
 	if err != nil {
 		return err
 	}

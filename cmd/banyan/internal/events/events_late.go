@@ -16,10 +16,10 @@ const askAgainEvery = 5 * time.Second
 
 // lateSearch retries a search on nodes that did not respond, and passes on the events that are new.
 type lateSearch struct {
-	at    *cli.Client
-	q     *apiv1.SearchRequest
-	flags *eventFlags
-	found map[[2]string]bool // events, by node and position
+	client *cli.Client
+	q      *apiv1.SearchRequest
+	flags  *eventFlags
+	found  map[[2]string]bool // events, by node and position
 }
 
 // note records events as seen, and returns those that are new.
@@ -75,7 +75,7 @@ func (l *lateSearch) ask(ctx context.Context, node *apiv1.MissingNode, take func
 		From: l.q.GetFrom(), Until: l.q.GetUntil(), Newest: l.q.GetNewest(), Log: l.q.GetLog(), Timeout: l.q.GetTimeout(), Saved: l.q.GetSaved(),
 	}
 	var all []*apiv1.Event
-	lacks, err := searchAll(ctx, l.at, q, l.flags, func(page []*apiv1.Event) error {
+	lacks, err := searchAll(ctx, l.client, q, l.flags, func(page []*apiv1.Event) error {
 		all = append(all, page...)
 		return nil
 	})
@@ -110,13 +110,13 @@ func committedAt(e *apiv1.Event) model.Time {
 
 // savedFrom resolves the start of a saved search's time range, so that retries use the same one. It
 // is empty if the search has no start.
-func savedFrom(ctx context.Context, at *cli.Client, name string) (string, error) {
+func savedFrom(ctx context.Context, client *cli.Client, name string) (string, error) {
 	path, err := searchesPath.Child(name)
 	if err != nil {
 		return "", err
 	}
 	address := model.Address{Path: path, Name: "since"}
-	got, err := cli.Ask(ctx, at, "events search", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
+	got, err := cli.Ask(ctx, client, "events search", address, client.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 	if err != nil {
 		return "", err
 	}

@@ -45,17 +45,17 @@ Create one with "banyan create /searches/NAME search severity=error", change it 
 			if f.late > 0 && (c.JSON || f.format == formatCSV) {
 				return cli.Usagef(cmd, "--late appends results, so it works only with tables and --format %s", formatLines)
 			}
-			_, at, stop, err := c.Connect(cmd.Context())
+			_, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if f.late > 0 && f.saved != "" && q.GetFrom() == "" {
-				if q.From, err = savedFrom(cmd.Context(), at, f.saved); err != nil {
+				if q.From, err = savedFrom(cmd.Context(), client, f.saved); err != nil {
 					return err
 				}
 			}
-			return searchEvents(cmd.Context(), c, at, &apiv1.SearchRequest{
+			return searchEvents(cmd.Context(), c, client, &apiv1.SearchRequest{
 				Filter: q.GetFilter(), From: q.GetFrom(), Until: q.GetUntil(), Newest: !oldest, Log: q.GetLog(), Timeout: f.timeout.String(), Saved: f.saved,
 			}, &f)
 		},
@@ -68,9 +68,9 @@ Create one with "banyan create /searches/NAME search severity=error", change it 
 }
 
 // searchEvents prints the matching events, newest last, and the nodes that did not respond.
-func searchEvents(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1.SearchRequest, f *eventFlags) error {
+func searchEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.SearchRequest, f *eventFlags) error {
 	found := []*apiv1.Event{}
-	late := lateSearch{at, q, f, map[[2]string]bool{}}
+	late := lateSearch{client, q, f, map[[2]string]bool{}}
 	take := func(page []*apiv1.Event) error {
 		found = append(found, page...)
 		return nil
@@ -78,7 +78,7 @@ func searchEvents(ctx context.Context, c *cli.Invocation, at *cli.Client, q *api
 	if f.format == formatLines && !q.GetNewest() { // stream them: no line depends on a later one
 		take = func(page []*apiv1.Event) error { return saveEvents(c, page, f.format) }
 	}
-	lacks, err := searchAll(ctx, at, q, f, func(page []*apiv1.Event) error {
+	lacks, err := searchAll(ctx, client, q, f, func(page []*apiv1.Event) error {
 		if f.late > 0 {
 			late.note(page)
 		}
@@ -117,15 +117,15 @@ func searchEvents(ctx context.Context, c *cli.Invocation, at *cli.Client, q *api
 }
 
 // searchAll fetches pages until the limit or the end. Each page has its own timeout.
-func searchAll(ctx context.Context, at *cli.Client, q *apiv1.SearchRequest, f *eventFlags, take func([]*apiv1.Event) error) (lacks lacking, err error) {
+func searchAll(ctx context.Context, client *cli.Client, q *apiv1.SearchRequest, f *eventFlags, take func([]*apiv1.Event) error) (lacks lacking, err error) {
 	const page = 1000
 	for found := 0; ; {
 		q.Limit = page
 		if f.limit > 0 {
 			q.Limit = uint32(min(page, f.limit-found))
 		}
-		asking, stop := at.Within(ctx, f.timeout)
-		answer, err := cli.Ask(asking, at, "events search", model.Address{}, at.Events.Search, q)
+		asking, stop := client.Within(ctx, f.timeout)
+		answer, err := cli.Ask(asking, client, "events search", model.Address{}, client.Events.Search, q)
 		stop()
 		if err != nil {
 			return lacks, err

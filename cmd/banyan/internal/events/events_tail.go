@@ -41,8 +41,8 @@ func newEventsTail(c *cli.Invocation) *cobra.Command {
 }
 
 func tailEvents(ctx context.Context, c *cli.Invocation, q *apiv1.TailRequest, count int, period time.Duration) error {
-	return c.Stream(ctx, "events tail", period, func(ctx context.Context, at *cli.Client, begun func()) error {
-		stream, err := at.Events.Tail(at.Prove(ctx), q)
+	return c.Stream(ctx, "events tail", period, func(ctx context.Context, client *cli.Client, begun func()) error {
+		stream, err := client.Events.Tail(client.Prove(ctx), q)
 		if err != nil {
 			return err
 		}

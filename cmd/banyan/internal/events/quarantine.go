@@ -75,12 +75,12 @@ func newSettle(c *cli.Invocation, log *string, does, short, long string) *cobra.
 			if _, err := strconv.ParseInt(args[0], 10, 64); err != nil {
 				return cli.Usagef(cmd, "%.40q is not an event key", args[0])
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: does + "_quarantined"}, cli.Named{Texts: cli.Texts("key", args[0])})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: does + "_quarantined"}, cli.Named{Texts: cli.Texts("key", args[0])})
 			if err != nil {
 				return err
 			}

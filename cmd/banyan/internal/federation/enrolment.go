@@ -39,12 +39,12 @@ stays listed, with how many of its uses are gone.`,
 // linksTable makes a command that prints the table that a function of /links returns.
 func linksTable(c *cli.Invocation, use, function, short, long, example string, columns ...string) *cobra.Command {
 	show := func(cmd *cobra.Command, _ []string) error {
-		ctx, at, stop, err := c.Connect(cmd.Context())
+		ctx, client, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer stop()
-		answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{})
+		answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{})
 		if err != nil {
 			return err
 		}
@@ -84,12 +84,12 @@ func linksDo(c *cli.Invocation, use, past, function, parameter, lists, column, s
 		Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1),
 		ValidArgsFunction: completeListed(c, lists, column, state),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{Texts: cli.Texts(parameter, args[0])})
+			answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{Texts: cli.Texts(parameter, args[0])})
 			if err != nil {
 				return err
 			}
@@ -106,12 +106,12 @@ func completeListed(c *cli.Invocation, function, column, state string) cli.Compl
 		if len(args) > 0 {
 			return nil, no
 		}
-		ctx, at, stop, ok := c.Completing(cmd.Context())
+		ctx, client, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, no
 		}
 		defer stop()
-		answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{})
+		answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{})
 		if err != nil {
 			return nil, no
 		}

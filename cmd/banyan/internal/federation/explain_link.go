@@ -26,12 +26,12 @@ Run this on the node that dials. The exit code is 1 if there is a problem.`,
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "explain"}, cli.Named{})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "explain"}, cli.Named{})
 			if err != nil {
 				return err
 			}

@@ -129,12 +129,12 @@ func createBelow(c *cli.Invocation, cmd *cobra.Command, folder model.Path, name,
 	if err != nil {
 		return cli.Usagef(cmd, "%v", err)
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	done, err := cli.Ask(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
+	done, err := cli.Ask(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, &apiv1.CreateRequest{
 		Path: path.String(), Kind: kind, Label: label, Texts: given,
 	})
 	if err != nil {

@@ -28,12 +28,12 @@ node are the last known. MANAGED says whether a site has opted in to assignments
   banyan fleet status base --diff`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			rows, err := allPages(ctx, at, model.Address{Path: model.MustPath("/system"), Name: "inventory"}, "nodes")
+			rows, err := allPages(ctx, client, model.Address{Path: model.MustPath("/system"), Name: "inventory"}, "nodes")
 			if err != nil {
 				return err
 			}
@@ -72,9 +72,9 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 }
 
 // allPages calls a function that returns a table in pages.
-func allPages(ctx context.Context, at *cli.Client, function model.Address, name string) (all cli.ResultTable, err error) {
+func allPages(ctx context.Context, client *cli.Client, function model.Address, name string) (all cli.ResultTable, err error) {
 	for offset := ""; offset != "0"; {
-		answer, err := at.Call(ctx, function, cli.Named{Texts: cli.Texts("offset", offset)})
+		answer, err := client.Call(ctx, function, cli.Named{Texts: cli.Texts("offset", offset)})
 		if err != nil {
 			return all, err
 		}
@@ -118,13 +118,13 @@ A staged assignment also shows each site's ring, and how its roll-out stands.`,
 		Example: "  banyan fleet status\n  banyan fleet status base --diff",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if len(args) == 0 {
-				found, err := at.Find(ctx, fleetFolder, &apiv1.FindRequest{Path: fleetFolder.String(), Kinds: []string{"fleet-assignment"}}, 1000)
+				found, err := client.Find(ctx, fleetFolder, &apiv1.FindRequest{Path: fleetFolder.String(), Kinds: []string{"fleet-assignment"}}, 1000)
 				if err != nil {
 					return err
 				}
@@ -143,7 +143,7 @@ A staged assignment also shows each site's ring, and how its roll-out stands.`,
 				}
 				paths = append(paths, path)
 			}
-			return printFleetStatus(ctx, c, at, paths, diff)
+			return printFleetStatus(ctx, c, client, paths, diff)
 		},
 	}
 	cmd.Flags().BoolVar(&diff, "diff", false, "also show what differs at each site")
@@ -151,9 +151,9 @@ A staged assignment also shows each site's ring, and how its roll-out stands.`,
 }
 
 // noteNoSites says what can keep an assignment from matching any site.
-func noteNoSites(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) {
+func noteNoSites(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
 	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
-	info, err := at.Describe(ctx, path)
+	info, err := client.Describe(ctx, path)
 	if err != nil {
 		return // the first note is useful without the second
 	}
@@ -162,19 +162,19 @@ func noteNoSites(ctx context.Context, c *cli.Invocation, at *cli.Client, path mo
 	}
 }
 
-func printFleetStatus(ctx context.Context, c *cli.Invocation, at *cli.Client, assignments []model.Path, diff bool) error {
+func printFleetStatus(ctx context.Context, c *cli.Invocation, client *cli.Client, assignments []model.Path, diff bool) error {
 	t := &cli.Table{}
 	t.Add("ASSIGNMENT", "SITE", "RING", "STATE", "DETAIL")
 	var rollouts, differences []string
 	for _, path := range assignments {
-		rows, err := allPages(ctx, at, model.Address{Path: path, Name: "status"}, "sites")
+		rows, err := allPages(ctx, client, model.Address{Path: path, Name: "status"}, "sites")
 		if err != nil {
 			return err
 		}
 		if len(rows.Rows) == 0 {
-			noteNoSites(ctx, c, at, path)
+			noteNoSites(ctx, c, client, path)
 		}
-		phase, reason, err := rolloutOf(ctx, at, path)
+		phase, reason, err := rolloutOf(ctx, client, path)
 		if err != nil {
 			return err
 		}
@@ -237,12 +237,12 @@ with the path SITE. It returns at once; a site that is offline gets it when it i
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "sync"}, cli.Named{Texts: cli.Texts("site", strings.Join(args[1:], ""))})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "sync"}, cli.Named{Texts: cli.Texts("site", strings.Join(args[1:], ""))})
 			if err != nil {
 				return err
 			}

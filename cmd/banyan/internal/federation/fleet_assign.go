@@ -41,16 +41,16 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			edits, err := f.edits(ctx, cmd, at, path)
+			edits, err := f.edits(ctx, cmd, client, path)
 			if err != nil {
 				return err
 			}
-			done, err := cli.Ask(ctx, at, "assign", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: edits})
+			done, err := cli.Ask(ctx, client, "assign", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: edits})
 			if err != nil {
 				return err
 			}
@@ -70,10 +70,10 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 }
 
 // edits stores the profiles and the assignment in one commit.
-func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *cli.Client, path model.Path) ([]*apiv1.Edit, error) {
+func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, client *cli.Client, path model.Path) ([]*apiv1.Edit, error) {
 	var edits []*apiv1.Edit
 	put := func(path model.Path, kind string, given map[string]string) error {
-		edit, err := putEdit(ctx, at, path, kind, given)
+		edit, err := putEdit(ctx, client, path, kind, given)
 		edits = append(edits, edit)
 		return err
 	}
@@ -117,9 +117,9 @@ func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *cli.Cli
 }
 
 // putEdit changes a context, or creates it if it is missing.
-func putEdit(ctx context.Context, at *cli.Client, path model.Path, kind string, given map[string]string) (*apiv1.Edit, error) {
+func putEdit(ctx context.Context, client *cli.Client, path model.Path, kind string, given map[string]string) (*apiv1.Edit, error) {
 	edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Texts: given}}}
-	_, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	_, err := cli.Ask(ctx, client, "get", model.Address{Path: path}, client.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 	if err != nil && model.KindOf(err) == model.KindNotFound {
 		edit.Operation = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: kind, Texts: given}}
 		err = nil

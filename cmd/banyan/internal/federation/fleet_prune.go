@@ -25,16 +25,16 @@ Nothing is removed that the assignment did not create, or that another assignmen
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
 			site := strings.Join(args[1:], "")
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "leftovers"}, cli.Named{Texts: cli.Texts("site", site)})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "leftovers"}, cli.Named{Texts: cli.Texts("site", site)})
 			if err == nil && yes {
-				answer, err = at.Call(ctx, model.Address{Path: path, Name: "prune"}, cli.Named{Texts: cli.Texts("site", site, "digest", cli.Result(answer, "digest"))})
+				answer, err = client.Call(ctx, model.Address{Path: path, Name: "prune"}, cli.Named{Texts: cli.Texts("site", site, "digest", cli.Result(answer, "digest"))})
 			}
 			if err != nil {
 				return err

@@ -23,13 +23,13 @@ version instead, assign it again.`,
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			_, err = at.Call(ctx, model.Address{Path: path, Name: "resume"}, cli.Named{})
+			_, err = client.Call(ctx, model.Address{Path: path, Name: "resume"}, cli.Named{})
 			if err != nil {
 				return err
 			}
@@ -42,8 +42,8 @@ version instead, assign it again.`,
 }
 
 // rolloutOf returns the phase of an assignment's roll-out and its reason. They are empty unless it is staged.
-func rolloutOf(ctx context.Context, at *cli.Client, path model.Path) (phase, reason string, err error) {
-	info, err := at.Describe(ctx, path)
+func rolloutOf(ctx context.Context, client *cli.Client, path model.Path) (phase, reason string, err error) {
+	info, err := client.Describe(ctx, path)
 	if err != nil {
 		return "", "", err
 	}

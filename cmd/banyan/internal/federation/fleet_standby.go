@@ -61,12 +61,12 @@ The administrator of a site can obtain a secret that is sent there. Use an accou
 				return err
 			}
 
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return f.assign(ctx, c, at, path, args[1], given)
+			return f.assign(ctx, c, client, path, args[1], given)
 		},
 	}
 	f.named.Register(cmd)
@@ -78,8 +78,8 @@ The administrator of a site can obtain a secret that is sent there. Use an accou
 	return cmd
 }
 
-func (f *standbyFlags) assign(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path, kind string, given cli.Named) error {
-	kinds, err := cli.Ask(ctx, at, "list kinds", model.Address{}, at.Catalog.Kinds, &apiv1.KindsRequest{})
+func (f *standbyFlags) assign(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path, kind string, given cli.Named) error {
+	kinds, err := cli.Ask(ctx, client, "list kinds", model.Address{}, client.Catalog.Kinds, &apiv1.KindsRequest{})
 	if err != nil {
 		return err
 	}
@@ -91,13 +91,13 @@ func (f *standbyFlags) assign(ctx context.Context, c *cli.Invocation, at *cli.Cl
 	}
 
 	file, secrets := f.files(path.Base(), kind, given, declared)
-	edit, err := putEdit(ctx, at, path, "fleet-assignment", map[string]string{
+	edit, err := putEdit(ctx, client, path, "fleet-assignment", map[string]string{
 		"sites": strings.Join(f.sites, ", "), "site_tags": f.tags, "file": file, "secrets": secrets,
 	})
 	if err != nil {
 		return err
 	}
-	done, err := cli.Ask(ctx, at, "assign", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+	done, err := cli.Ask(ctx, client, "assign", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 	if err != nil {
 		return err
 	}

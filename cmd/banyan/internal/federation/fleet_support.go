@@ -24,7 +24,7 @@ the site, and each export on the way needs allow_support and the right configure
 
 // site is a connection for the support of one node.
 type site struct {
-	at      *cli.Client
+	client  *cli.Client
 	root    model.Path
 	timeout time.Duration // of one request
 }
@@ -41,20 +41,20 @@ func onSite(c *cli.Invocation, run func(cmd *cobra.Command, s *site, args []stri
 		if err != nil {
 			return err
 		}
-		_, at, stop, err := c.Connect(cmd.Context())
+		_, client, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer stop()
-		return run(cmd, &site{at, root, c.Timeout}, args[1:])
+		return run(cmd, &site{client, root, c.Timeout}, args[1:])
 	}
 }
 
 // call gives one request the usual timeout, and extra on top.
 func (s *site) call(ctx context.Context, extra time.Duration, function string, pairs ...string) (*apiv1.CallResponse, error) {
-	bounded, stop := s.at.Within(ctx, s.timeout+extra)
+	bounded, stop := s.client.Within(ctx, s.timeout+extra)
 	defer stop()
-	answer, err := s.at.Call(bounded, s.address(function), cli.Named{Texts: cli.Texts(pairs...)})
+	answer, err := s.client.Call(bounded, s.address(function), cli.Named{Texts: cli.Texts(pairs...)})
 	if model.KindOf(err) != model.KindNotFound {
 		return answer, err
 	}
@@ -71,10 +71,10 @@ func (s *site) call(ctx context.Context, extra time.Duration, function string, p
 
 // variable returns a text of the site's /system, which is empty if it cannot be read.
 func (s *site) variable(ctx context.Context, name string) (text string, good bool) {
-	ctx, stop := s.at.Within(ctx, s.timeout)
+	ctx, stop := s.client.Within(ctx, s.timeout)
 	defer stop()
 	at := s.address(name)
-	got, _ := cli.Ask(ctx, s.at, "get", at, s.at.Trees.Get, &apiv1.GetRequest{Address: at.String()}) // an error has no quality
+	got, _ := cli.Ask(ctx, s.client, "get", at, s.client.Trees.Get, &apiv1.GetRequest{Address: at.String()}) // an error has no quality
 	return got.GetValue().GetStringValue(), got.GetQuality() == "good"
 }
 

@@ -53,19 +53,19 @@ The exit code is 5 if a site is partial or unknown. It waits up to two minutes, 
 			if !cmd.Flags().Changed("timeout") {
 				c.Timeout += tryWithin
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "try"}, cli.Named{Texts: given})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "try"}, cli.Named{Texts: given})
 			isNew := err != nil && model.KindOf(err) == model.KindNotFound && path.Parent() == fleetFolder
 			if isNew && (given["sites"] == "" || given["file"] == "") {
 				return &model.Error{Kind: model.KindNotFound, Detail: path.String() + " does not exist, or cannot be tried", Remedy: "to try a new assignment, give --sites and --file"}
 			}
 			if isNew {
-				answer, err = at.System(ctx, "try_assignment", given)
+				answer, err = client.System(ctx, "try_assignment", given)
 			}
 			if err != nil {
 				return err

@@ -22,11 +22,11 @@ const uploadChunk = 256 << 10
 // fleetUpgrade is one run of `banyan fleet upgrade`.
 type fleetUpgrade struct {
 	*cli.Invocation
-	at    *cli.Client
-	sites []string
-	tags  string
-	first int
-	stop  bool
+	client *cli.Client
+	sites  []string
+	tags   string
+	first  int
+	stop   bool
 }
 
 func newFleetUpgrade(c *cli.Invocation) *cobra.Command {
@@ -73,12 +73,12 @@ func (u *fleetUpgrade) run(cmd *cobra.Command, args []string) error {
 		return cli.Usagef(cmd, "--sites or --tags is empty: leave it out to upgrade all sites")
 	}
 
-	ctx, at, stop, err := u.Connect(cmd.Context())
+	ctx, client, stop, err := u.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	u.at = at
+	u.client = client
 
 	if len(args) > 0 {
 		return u.start(cmd.Context(), args[0])
@@ -97,9 +97,9 @@ func atSystem(function string) model.Address {
 
 // call applies the timeout to one request, because an upload has many.
 func (u *fleetUpgrade) call(ctx context.Context, function string, pairs ...string) (result func(name string) string, err error) {
-	ctx, stop := u.at.Bound(ctx)
+	ctx, stop := u.client.Bound(ctx)
 	defer stop()
-	answer, err := u.at.Call(ctx, atSystem(function), cli.Named{Texts: cli.Texts(pairs...)})
+	answer, err := u.client.Call(ctx, atSystem(function), cli.Named{Texts: cli.Texts(pairs...)})
 	return func(name string) string { return cli.Result(answer, name) }, err
 }
 
@@ -159,7 +159,7 @@ func (u *fleetUpgrade) upload(ctx context.Context, path string, d release.Digest
 }
 
 func (u *fleetUpgrade) show(ctx context.Context) error {
-	rows, err := allPages(ctx, u.at, atSystem("upgrade_status"), "sites")
+	rows, err := allPages(ctx, u.client, atSystem("upgrade_status"), "sites")
 	if err != nil {
 		return err
 	}

@@ -89,12 +89,12 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			if err := proxy.Give(c, cmd, &given); err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "invite"}, given)
+			answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "invite"}, given)
 			if err != nil && cli.ProbeRoot.MatchString(mount) {
 				c.Note("`banyan tenants probes invite TENANT NAME` invites a tenant's probe, also as its administrator or through a front node.")
 			}
@@ -158,12 +158,12 @@ func inviteAgain(c *cli.Invocation, cmd *cobra.Command, link, addresses string, 
 	if cmd.Flags().Changed("expires") {
 		given.Texts["expires"] = expires.String()
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.Call(ctx, model.Address{Path: path, Name: "invite_again"}, given)
+	answer, err := client.Call(ctx, model.Address{Path: path, Name: "invite_again"}, given)
 	if err != nil {
 		return err
 	}
@@ -242,12 +242,12 @@ The command waits a few seconds for the link to come up, and says why if it does
 			if err := proxy.Give(c, cmd, &given); err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)
+			answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)
 			if model.KindOf(err) == model.KindUnavailable && !cmd.Flags().Changed("proxy") && shellHasProxy() {
 				c.Note("The node does not see this shell's HTTPS_PROXY. If it needs that proxy, give --proxy.")
 			}
@@ -259,7 +259,7 @@ The command waits a few seconds for the link to come up, and says why if it does
 			if parsed.Again {
 				within = renewedLinkWithin
 			}
-			noteLinkDown(cmd.Context(), c, at, link, within)
+			noteLinkDown(cmd.Context(), c, client, link, within)
 			if c.JSON {
 				return c.PrintJSON(struct {
 					Link string `json:"link"`

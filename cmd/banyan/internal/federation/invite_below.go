@@ -65,13 +65,13 @@ func callLinksOf(ctx context.Context, c *cli.Invocation, root model.Path, functi
 	if err != nil {
 		return nil, err
 	}
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
 
-	answer, err := at.Call(ctx, model.Address{Path: path, Name: function}, given)
+	answer, err := client.Call(ctx, model.Address{Path: path, Name: function}, given)
 	switch kind := model.KindOf(err); {
 	case err == nil:
 	case kind == model.KindNotFound:

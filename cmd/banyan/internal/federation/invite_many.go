@@ -61,12 +61,12 @@ func (m *manyFlags) invite(c *cli.Invocation, cmd *cobra.Command, args []string,
 	texts["auto_approve"] = strconv.FormatBool(m.autoApprove)
 	texts["tags"] = strings.Join(m.tags, "\n")
 
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "invite_many"}, cli.Named{Texts: texts})
+	answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "invite_many"}, cli.Named{Texts: texts})
 	if err != nil {
 		return err
 	}

@@ -22,16 +22,16 @@ const (
 
 // noteLinkDown waits for a link to connect, and says why if it does not. The join has succeeded
 // either way, so it returns no error.
-func noteLinkDown(ctx context.Context, c *cli.Invocation, at *cli.Client, link string, within time.Duration) {
+func noteLinkDown(ctx context.Context, c *cli.Invocation, client *cli.Client, link string, within time.Duration) {
 	path, err := cli.LinksPath.Child(link)
 	if err != nil {
 		return
 	}
-	ctx, stop := at.Within(ctx, within)
+	ctx, stop := client.Within(ctx, within)
 	defer stop()
 	read := func(name string) (string, error) {
 		address := model.Address{Path: path, Name: name}
-		r, err := cli.Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
+		r, err := cli.Ask(ctx, client, "get", address, client.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 		return r.GetValue().GetStringValue(), err
 	}
 

@@ -51,18 +51,18 @@ on. A consumer hides the history that it has copied; "banyan links purge" has it
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			edit := cli.ChangeOf(path, cli.Named{Texts: cli.Texts("revoked", "true")})
 			if dryRun {
-				return c.TryEdit(ctx, at, "revoke", path, edit)
+				return c.TryEdit(ctx, client, "revoke", path, edit)
 			}
-			c.WarnOfLosses(ctx, at, edit)
+			c.WarnOfLosses(ctx, client, edit)
 			address := model.Address{Path: path, Name: "revoke"}
-			answer, err := at.Call(ctx, address, cli.Named{})
+			answer, err := client.Call(ctx, address, cli.Named{})
 			if err != nil {
 				return err
 			}

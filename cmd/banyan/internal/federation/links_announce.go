@@ -34,14 +34,14 @@ Without addresses, only show the state of each peer. Keep the old address until 
 			if none && len(args) > 0 {
 				return cli.Usagef(cmd, "give addresses or --none, not both")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
 			if none || len(args) > 0 {
-				if err := announce(ctx, at, args); err != nil {
+				if err := announce(ctx, client, args); err != nil {
 					return err
 				}
 			}
@@ -49,9 +49,9 @@ Without addresses, only show the state of each peer. Keep the old address until 
 			if check {
 				given.Texts = cli.Texts("check", "true")
 			}
-			ctx, end := c.RestartTimeout(cmd.Context(), at)
+			ctx, end := c.RestartTimeout(cmd.Context(), client)
 			defer end()
-			answer, err := at.Call(ctx, announcedFunction, given)
+			answer, err := client.Call(ctx, announcedFunction, given)
 			if err != nil {
 				return err
 			}
@@ -66,15 +66,15 @@ Without addresses, only show the state of each peer. Keep the old address until 
 var announcedFunction = model.Address{Path: cli.LinksPath, Name: "announced"}
 
 // announce sets the addresses, and gives the peers that were connected a moment to store them.
-func announce(ctx context.Context, at *cli.Client, addresses []string) error {
+func announce(ctx context.Context, client *cli.Client, addresses []string) error {
 	setting := model.Address{Path: cli.LinksPath, Name: "announce"}
 	request := &apiv1.SetRequest{Address: setting.String(), Value: structpb.NewStringValue(strings.Join(addresses, ","))}
-	if _, err := cli.Ask(ctx, at, "set", setting, at.Trees.Set, request); err != nil {
+	if _, err := cli.Ask(ctx, client, "set", setting, client.Trees.Set, request); err != nil {
 		return err
 	}
 
 	for end := time.Now().Add(learnWithin); time.Now().Before(end); backoff.Sleep(ctx, 200*time.Millisecond) {
-		answer, err := at.Call(ctx, announcedFunction, cli.Named{})
+		answer, err := client.Call(ctx, announcedFunction, cli.Named{})
 		if err != nil || waitingPeers(cli.TableOf(answer, "peers")) == 0 {
 			return err
 		}

@@ -25,12 +25,12 @@ or compare EPOCH with "banyan get /system:epoch" on each. PATH names the link of
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			link, err := at.Describe(ctx, path)
+			link, err := client.Describe(ctx, path)
 			if err != nil {
 				return err
 			}
@@ -94,12 +94,12 @@ has the link.`,
 			if _, err := strconv.Atoi(args[1]); err != nil {
 				return cli.Usagef(cmd, "MACHINE must be a number from `banyan links clones %s`", path.Base())
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "choose"}, cli.Named{Texts: cli.Texts("machine", args[1])})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "choose"}, cli.Named{Texts: cli.Texts("machine", args[1])})
 			if err != nil {
 				return err
 			}

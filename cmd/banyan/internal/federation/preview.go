@@ -34,14 +34,14 @@ choose one with --link.`,
 			if limit < 0 {
 				return cli.Usagef(cmd, "--limit is at least 0")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			values := cli.Texts("link", link, "below", below)
 			values["limit"] = strconv.Itoa(limit)
-			answer, err := at.Call(ctx, model.Address{Path: path, Name: "preview"}, cli.Named{Texts: values})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: "preview"}, cli.Named{Texts: values})
 			if err != nil {
 				return err
 			}

@@ -39,12 +39,12 @@ func newDecision(c *cli.Invocation, function, past, short, long string) *cobra.C
 				return cli.Usagef(cmd, "either name the probes, or give --all")
 			}
 			given := cli.Named{Texts: cli.Texts("probes", strings.Join(args, ","), "all", strconv.FormatBool(all), "invitation", invitation)}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, given)
+			answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, given)
 			if err != nil {
 				return err
 			}

@@ -79,12 +79,12 @@ requested over a link.`,
 }
 
 func endRehearsal(ctx context.Context, c *cli.Invocation, path model.Path) error {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	if _, err := at.Call(ctx, model.Address{Path: path, Name: "end_rehearsal"}, cli.Named{}); err != nil {
+	if _, err := client.Call(ctx, model.Address{Path: path, Name: "end_rehearsal"}, cli.Named{}); err != nil {
 		return err
 	}
 	return c.PrintDone("stopped the fault injection on "+path.String(), cli.DoneJSON{Mirrored: true})
@@ -96,15 +96,15 @@ func rehearse(ctx context.Context, c *cli.Invocation, path model.Path, given map
 	if err != nil {
 		return err
 	}
-	at, err := c.Dial(to)
+	client, err := c.Dial(to)
 	if err != nil {
 		return err
 	}
 	ask := func(ctx context.Context, function string, given map[string]string) (*apiv1.CallResponse, error) {
-		at.Until = time.Now().Add(faultRequestTimeout)
-		ctx, stop := at.Bound(ctx)
+		client.Until = time.Now().Add(faultRequestTimeout)
+		ctx, stop := client.Bound(ctx)
 		defer stop()
-		return at.Call(ctx, model.Address{Path: path, Name: function}, cli.Named{Texts: given})
+		return client.Call(ctx, model.Address{Path: path, Name: function}, cli.Named{Texts: given})
 	}
 	began, err := ask(ctx, "rehearse", given)
 	if err != nil {
@@ -115,10 +115,10 @@ func rehearse(ctx context.Context, c *cli.Invocation, path model.Path, given map
 	err = keepRehearsing(ctx, c, func(ctx context.Context) (*apiv1.CallResponse, error) {
 		return ask(ctx, "extend_rehearsal", cli.Texts("id", id))
 	}, func(ctx context.Context) (*apiv1.ContextInfo, error) {
-		at.Until = time.Now().Add(faultRequestTimeout)
-		ctx, stop := at.Bound(ctx)
+		client.Until = time.Now().Add(faultRequestTimeout)
+		ctx, stop := client.Bound(ctx)
 		defer stop()
-		return at.Describe(ctx, path)
+		return client.Describe(ctx, path)
 	})
 	if ctx.Err() == nil {
 		return err

@@ -62,12 +62,12 @@ func (f *tunnelFlags) run(c *cli.Invocation, cmd *cobra.Command, args []string) 
 		defer listener.Close()
 	}
 
-	bounded, at, stop, err := c.Connect(cmd.Context())
+	bounded, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	s, err := openSession(bounded, at, device, cli.Texts("port", args[1], "for", f.length.String(), "reason", f.reason))
+	s, err := openSession(bounded, client, device, cli.Texts("port", args[1], "for", f.length.String(), "reason", f.reason))
 	if err != nil {
 		return err
 	}

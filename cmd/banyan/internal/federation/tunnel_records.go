@@ -54,13 +54,13 @@ site or a tenant. Refusals are in "banyan audit --operation tunnel".`,
 }
 
 func readTunnelRecords(c *cli.Invocation, cmd *cobra.Command, given map[string]string) (all cli.ResultTable, err error) {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return all, err
 	}
 	defer stop()
 	for {
-		answer, err := at.System(ctx, "tunnel_records", given)
+		answer, err := client.System(ctx, "tunnel_records", given)
 		page := cli.TableOf(answer, "tunnels")
 		all.Names = page.Names
 		all.Types = page.Types

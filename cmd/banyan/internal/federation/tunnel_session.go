@@ -17,7 +17,7 @@ import (
 
 // session is an open tunnel.
 type session struct {
-	at     *cli.Client
+	client *cli.Client
 	device model.Path
 	id     string
 	ends   time.Time
@@ -25,9 +25,9 @@ type session struct {
 
 var _ tunnel.Calls = (*session)(nil)
 
-func openSession(ctx context.Context, at *cli.Client, device model.Path, texts map[string]string) (*session, error) {
+func openSession(ctx context.Context, client *cli.Client, device model.Path, texts map[string]string) (*session, error) {
 	request := &apiv1.CallRequest{Path: device.String(), Function: tunnel.FunctionOpen, Texts: texts}
-	answer, err := cli.Ask(ctx, at, "tunnel", model.Address{Path: device}, at.Trees.Call, request)
+	answer, err := cli.Ask(ctx, client, "tunnel", model.Address{Path: device}, client.Trees.Call, request)
 	if model.KindOf(err) == model.KindNotFound {
 		return nil, &model.Error{
 			Kind: model.KindNotFound, Detail: device.String() + " is no device that you may see",
@@ -38,7 +38,7 @@ func openSession(ctx context.Context, at *cli.Client, device model.Path, texts m
 		return nil, ofTunnel(err)
 	}
 	lasts, err := time.ParseDuration(cli.Result(answer, "lasts"))
-	return &session{at: at, device: device, id: cli.Result(answer, "session"), ends: time.Now().Add(lasts)}, err
+	return &session{client: client, device: device, id: cli.Result(answer, "session"), ends: time.Now().Add(lasts)}, err
 }
 
 // ofTunnel keeps the names of the functions out of an error.
@@ -78,14 +78,14 @@ func (s *session) call(ctx context.Context, function string, texts map[string]st
 	if data != nil {
 		values["data"] = structpb.NewStringValue(base64.StdEncoding.EncodeToString(data))
 	}
-	answer, err := s.at.Trees.Call(s.at.Prove(ctx), &apiv1.CallRequest{Path: s.device.String(), Function: function, Texts: texts, Arguments: values})
+	answer, err := s.client.Trees.Call(s.client.Prove(ctx), &apiv1.CallRequest{Path: s.device.String(), Function: function, Texts: texts, Arguments: values})
 	switch {
 	case err == nil:
 		return answer, nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return nil, model.Errorf(model.KindTimeout, "the tunnel has ended, because a call got no answer in time: a link has stalled, or this command was suspended")
 	}
-	return nil, ofTunnel(s.at.Failure(ctx, "tunnel", model.Address{Path: s.device}, err))
+	return nil, ofTunnel(s.client.Failure(ctx, "tunnel", model.Address{Path: s.device}, err))
 }
 
 // Write implements tunnel.Calls.

@@ -39,12 +39,12 @@ func newTunnelsEnd(c *cli.Invocation) *cobra.Command {
 		Example: "  banyan tunnels end 7k2mqf4xw3ab",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			if _, err := at.System(ctx, "end_tunnel", cli.Texts("id", args[0])); err != nil {
+			if _, err := client.System(ctx, "end_tunnel", cli.Texts("id", args[0])); err != nil {
 				return forAdministrators(err)
 			}
 			return c.PrintDone("ended tunnel "+cli.Clean(args[0]), cli.DoneJSON{Mirrored: true})

@@ -29,7 +29,7 @@ Without --yes, the command only says what would be deleted, and exits with 1.`,
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -40,7 +40,7 @@ Without --yes, the command only says what would be deleted, and exits with 1.`,
 				given, outcome = cli.Named{Texts: cli.Texts("confirm", "true")}, "purged"
 			}
 			address := model.Address{Path: path, Name: "purge"}
-			answer, err := at.Call(ctx, address, given)
+			answer, err := client.Call(ctx, address, given)
 			if err != nil {
 				return err
 			}

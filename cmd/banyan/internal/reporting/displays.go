@@ -37,15 +37,15 @@ with "banyan set", and remove it with "banyan remove".`,
 		Use: "link NAME", Short: "Print a new link for a display",
 		Long:    "Generate a new credential for a display, and print its link once. The previous link stops working.",
 		Example: "  banyan displays link lobby",
-	}, func(ctx context.Context, at *cli.Client, display model.Path) error {
-		return printDisplayLink(ctx, c, at, display)
+	}, func(ctx context.Context, client *cli.Client, display model.Path) error {
+		return printDisplayLink(ctx, c, client, display)
 	})
 	revoke := onDisplay(c, &cobra.Command{
 		Use: "revoke NAME", Short: "Revoke a display's link",
 		Long:    "Revoke a display's credential. Its screen goes blank within a second. Its settings are kept.",
 		Example: "  banyan displays revoke lobby",
-	}, func(ctx context.Context, at *cli.Client, display model.Path) error {
-		if _, err := at.Call(ctx, model.Address{Path: display, Name: "revoke"}, cli.Named{}); err != nil {
+	}, func(ctx context.Context, client *cli.Client, display model.Path) error {
+		if _, err := client.Call(ctx, model.Address{Path: display, Name: "revoke"}, cli.Named{}); err != nil {
 			return err
 		}
 		return c.PrintDone("revoked the link of "+display.String(), cli.DoneJSON{Mirrored: true})
@@ -55,19 +55,19 @@ with "banyan set", and remove it with "banyan remove".`,
 }
 
 // onDisplay makes a command whose argument is a display.
-func onDisplay(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, at *cli.Client, display model.Path) error) *cobra.Command {
+func onDisplay(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, client *cli.Client, display model.Path) error) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), c.CompleteChild(displaysPath)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		display, err := displaysPath.Child(args[0])
 		if err != nil {
 			return cli.Usagef(cmd, "%v", err)
 		}
-		ctx, at, stop, err := c.Connect(cmd.Context())
+		ctx, client, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer stop()
-		return run(ctx, at, display)
+		return run(ctx, client, display)
 	}
 	return cmd
 }
@@ -80,11 +80,11 @@ func newDisplayAdd(c *cli.Invocation) *cobra.Command {
 		Long: `Add a display and print its link once, on standard output. Open the link in the display's
 browser. The display sees what is below its paths, and never more than you may see.`,
 		Example: "  banyan displays add lobby --path /\n  banyan displays add hall --path /sites/berlin --show 'situation 1m' --show /dashboards/plant",
-	}, func(ctx context.Context, at *cli.Client, display model.Path) error {
+	}, func(ctx context.Context, client *cli.Client, display model.Path) error {
 		for _, entry := range show {
 			if end := strings.IndexAny(entry+" ", "? "); strings.HasPrefix(entry, "/") && end > 1 {
 				paths = append(paths, entry[:end])
-				paths = append(paths, picturesOutside(ctx, at, entry[:end])...)
+				paths = append(paths, picturesOutside(ctx, client, entry[:end])...)
 			}
 		}
 		settings := map[string]string{"paths": strings.Join(paths, ", "), "dwell": dwell}
@@ -92,10 +92,10 @@ browser. The display sees what is below its paths, and never more than you may s
 			settings["playlist"] = strings.Join(show, ", ")
 		}
 		request := &apiv1.CreateRequest{Path: display.String(), Kind: "display", Label: label, Texts: settings}
-		if _, err := cli.Ask(ctx, at, "create", model.Address{Path: display}, at.Trees.Create, request); err != nil {
+		if _, err := cli.Ask(ctx, client, "create", model.Address{Path: display}, client.Trees.Create, request); err != nil {
 			return err
 		}
-		err := printDisplayLink(ctx, c, at, display)
+		err := printDisplayLink(ctx, c, client, display)
 		if err != nil {
 			c.Note("The display was added without a link: `banyan displays link %s` prints one.", display.Base())
 		}
@@ -113,9 +113,9 @@ browser. The display sees what is below its paths, and never more than you may s
 // picturesOutside returns the paths of the pictures that a dashboard shows, but that are not stored
 // below it. Only site plans count, so that a dashboard's author cannot open more to a display. A
 // dashboard that cannot be read has none: it need not exist yet.
-func picturesOutside(ctx context.Context, at *cli.Client, dashboard string) (paths []string) {
+func picturesOutside(ctx context.Context, client *cli.Client, dashboard string) (paths []string) {
 	own, _ := model.ParsePath(dashboard)
-	info, err := at.Describe(ctx, own)
+	info, err := client.Describe(ctx, own)
 	if err != nil {
 		return nil
 	}
@@ -137,20 +137,20 @@ func picturesOutside(ctx context.Context, at *cli.Client, dashboard string) (pat
 		if covered := own.Contains(path) || slices.Contains(paths, path.String()); covered {
 			continue
 		}
-		if found, err := at.Describe(ctx, path); err == nil && found.GetKind() == "site-plan" {
+		if found, err := client.Describe(ctx, path); err == nil && found.GetKind() == "site-plan" {
 			paths = append(paths, path.String())
 		}
 	}
 	return paths
 }
 
-func printDisplayLink(ctx context.Context, c *cli.Invocation, at *cli.Client, display model.Path) error {
-	answer, err := at.Call(ctx, model.Address{Path: display, Name: "issue"}, cli.Named{})
+func printDisplayLink(ctx context.Context, c *cli.Invocation, client *cli.Client, display model.Path) error {
+	answer, err := client.Call(ctx, model.Address{Path: display, Name: "issue"}, cli.Named{})
 	if err != nil {
 		return err
 	}
 	token := cli.Result(answer, "token")
-	link := strings.TrimSuffix(at.Target.URL, "/") + "/#display=" + token
+	link := strings.TrimSuffix(client.Target.URL, "/") + "/#display=" + token
 	if c.JSON {
 		return c.PrintJSON(map[string]string{"path": display.String(), "token": token, "link": link})
 	}

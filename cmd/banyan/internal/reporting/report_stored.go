@@ -61,14 +61,14 @@ func withStored(c *cli.Invocation, cmd *cobra.Command) *cobra.Command {
 }
 
 func storedReports(ctx context.Context, c *cli.Invocation, path model.Path) ([]storedReport, error) {
-	ctx, at, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
 	runs := []storedReport{}
 	for before := ""; ; {
-		answer, err := at.Call(ctx, model.Address{Path: path, Name: "stored"}, cli.Named{Texts: map[string]string{"before": before}})
+		answer, err := client.Call(ctx, model.Address{Path: path, Name: "stored"}, cli.Named{Texts: map[string]string{"before": before}})
 		if err != nil {
 			return nil, err
 		}

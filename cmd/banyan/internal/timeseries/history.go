@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func historyClient(at *cli.Client) apiv1connect.HistoryServiceClient {
-	return apiv1connect.NewHistoryServiceClient(at.HTTP, at.Target.URL, connect.WithReadMaxBytes(cli.MaxAnswerBytes), connect.WithInterceptors(cli.RateLimitRetry{}))
+func historyClient(client *cli.Client) apiv1connect.HistoryServiceClient {
+	return apiv1connect.NewHistoryServiceClient(client.HTTP, client.Target.URL, connect.WithReadMaxBytes(cli.MaxAnswerBytes), connect.WithInterceptors(cli.RateLimitRetry{}))
 }
 
 func newHistory(c *cli.Invocation) *cobra.Command {
@@ -54,12 +54,12 @@ has of the variable is still shown.`,
 			if q.Until, err = cli.PastTime(cmd, "until", until); err != nil {
 				return err
 			}
-			_, at, stop, err := c.Connect(cmd.Context())
+			_, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return showHistory(cmd.Context(), c, at, address, q)
+			return showHistory(cmd.Context(), c, client, address, q)
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "start of the range: a duration ago such as 1h or 7d, or an RFC 3339 `TIME` (default an hour before the end)")
@@ -70,10 +70,10 @@ has of the variable is still shown.`,
 	return cmd
 }
 
-func showHistory(ctx context.Context, c *cli.Invocation, at *cli.Client, address model.Address, q *apiv1.HistoryRequest) error {
+func showHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, q *apiv1.HistoryRequest) error {
 	var missing error // reported only after printing the copy of a missing node's history
 	for first := true; ; first = false {
-		page, err := cli.AskPage(ctx, at, "history", address, historyClient(at).History, q)
+		page, err := cli.AskPage(ctx, client, "history", address, historyClient(client).History, q)
 		if err != nil {
 			return err
 		}

@@ -35,12 +35,12 @@ It is recorded in the audit log.`,
 			if q.Until, err = cli.PastTime(cmd, "until", until); err != nil {
 				return err
 			}
-			_, at, stop, err := c.Connect(cmd.Context())
+			_, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			done, err := cli.AskPage(cmd.Context(), at, "history delete", address, historyClient(at).DeleteHistory, q)
+			done, err := cli.AskPage(cmd.Context(), client, "history delete", address, historyClient(client).DeleteHistory, q)
 			if err != nil {
 				return err
 			}

@@ -106,12 +106,12 @@ func importFile(ctx context.Context, c *cli.Invocation, address model.Address, n
 	if err != nil {
 		return err
 	}
-	_, at, stop, err := c.Connect(ctx)
+	_, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	about, err := cli.AskPage(ctx, at, "history import", address, historyClient(at).History, &apiv1.HistoryRequest{Address: address.String(), Limit: 1})
+	about, err := cli.AskPage(ctx, client, "history import", address, historyClient(client).History, &apiv1.HistoryRequest{Address: address.String(), Limit: 1})
 	if err != nil {
 		return err
 	}
@@ -124,16 +124,16 @@ func importFile(ctx context.Context, c *cli.Invocation, address model.Address, n
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if how.hold = cmp.Or(how.hold, historyfile.DefaultHold(file.Samples).String()); how.dryRun {
-		return dryImport(ctx, c, at, address, file, how)
+		return dryImport(ctx, c, client, address, file, how)
 	}
 	for _, note := range file.Notes {
 		c.Note("%s", cli.Clean(note))
 	}
-	return importHistory(ctx, c, at, address, file.Samples, how)
+	return importHistory(ctx, c, client, address, file.Samples, how)
 }
 
 // dryImport shows how a file was read, with its first and last samples, and what the node would do.
-func dryImport(ctx context.Context, c *cli.Invocation, at *cli.Client, address model.Address, file *historyfile.File, how importManner) error {
+func dryImport(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, file *historyfile.File, how importManner) error {
 	const ends = 5
 	type sample struct {
 		Time    string          `json:"time"`
@@ -164,7 +164,7 @@ func dryImport(ctx context.Context, c *cli.Invocation, at *cli.Client, address m
 			t.Add("...", "", "")
 		}
 	}
-	total, refusal := sendImport(ctx, at, address, file.Samples, how)
+	total, refusal := sendImport(ctx, client, address, file.Samples, how)
 	if refusal == nil && total.checked {
 		form.importTotal = &total
 	} else if refusal == nil {
@@ -208,7 +208,7 @@ func (t importTotal) rest() string {
 	return fmt.Sprintf("%d skipped", t.Skipped)
 }
 
-func sendImport(ctx context.Context, at *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
+func sendImport(ctx context.Context, client *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
 	for len(samples) > 0 {
 		var batch []*apiv1.HistorySample
 		for _, s := range samples[:historyfile.FirstBatch(samples)] {
@@ -219,7 +219,7 @@ func sendImport(ctx context.Context, at *cli.Client, address model.Address, samp
 		if how.dryRun {
 			q.Samples, q.DryRunSamples = nil, batch
 		}
-		done, err := cli.AskPage(ctx, at, "history import", address, historyClient(at).ImportHistory, q)
+		done, err := cli.AskPage(ctx, client, "history import", address, historyClient(client).ImportHistory, q)
 		if err != nil {
 			return total, err
 		}
@@ -235,8 +235,8 @@ func sendImport(ctx context.Context, at *cli.Client, address model.Address, samp
 	return total, nil
 }
 
-func importHistory(ctx context.Context, c *cli.Invocation, at *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) error {
-	total, err := sendImport(ctx, at, address, samples, how)
+func importHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) error {
+	total, err := sendImport(ctx, client, address, samples, how)
 	if err != nil {
 		if total.Added > 0 {
 			c.Note("%d samples were added before the error. The import can be repeated.", total.Added)

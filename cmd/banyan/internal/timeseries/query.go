@@ -46,14 +46,14 @@ line is one sample.`,
 			} else if cmd.Flags().Changed("step") {
 				return cli.Usagef(cmd, "--step needs --since")
 			}
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			// Allow a larger response: a query can return five million samples of 16 bytes each.
-			service := apiv1connect.NewQueryServiceClient(at.HTTP, at.Target.URL, connect.WithReadMaxBytes(2*cli.MaxAnswerBytes), connect.WithInterceptors(cli.RateLimitRetry{}))
-			answer, err := cli.Ask(ctx, at, "query", model.Address{}, service.Query, q)
+			service := apiv1connect.NewQueryServiceClient(client.HTTP, client.Target.URL, connect.WithReadMaxBytes(2*cli.MaxAnswerBytes), connect.WithInterceptors(cli.RateLimitRetry{}))
+			answer, err := cli.Ask(ctx, client, "query", model.Address{}, service.Query, q)
 			if err != nil {
 				return err
 			}

@@ -42,7 +42,7 @@ characters are enough if they are unique.`,
 }
 
 func listIncidents(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListIncidentsRequest) error {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func listIncidents(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListIncidents
 	var all []*apiv1.Incident
 	var unreachable []string
 	for more := true; more; more = q.GetAfter() != "" {
-		page, err := cli.Ask(ctx, at, "incidents", model.Address{}, at.Incidents.ListIncidents, q)
+		page, err := cli.Ask(ctx, client, "incidents", model.Address{}, client.Incidents.ListIncidents, q)
 		if err != nil {
 			return err
 		}
@@ -111,13 +111,13 @@ func completeIncident(c *cli.Invocation) cobra.CompletionFunc {
 		if len(args) > 0 {
 			return nil, no
 		}
-		ctx, at, stop, ok := c.Completing(cmd.Context())
+		ctx, client, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, no
 		}
 		defer stop()
 
-		page, _ := cli.Ask(ctx, at, "incidents", model.Address{}, at.Incidents.ListIncidents, &apiv1.ListIncidentsRequest{}) // an error completes nothing
+		page, _ := cli.Ask(ctx, client, "incidents", model.Address{}, client.Incidents.ListIncidents, &apiv1.ListIncidentsRequest{}) // an error completes nothing
 		for _, in := range page.GetIncidents() {
 			if strings.HasPrefix(in.GetId(), typed) {
 				found = append(found, cobra.CompletionWithDesc(cli.Clean(in.GetId()), cli.Clean(in.GetTitle())))

@@ -25,7 +25,7 @@ so that routes page for it.`,
   banyan incidents open "Smell of gas" --at /sites/berlin --procedure gas`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -35,7 +35,7 @@ so that routes page for it.`,
 				return err
 			}
 			q.Title, q.Nonce = args[0], rand.Text()
-			opened, err := cli.Ask(ctx, at, "incidents open", model.Address{}, at.Incidents.OpenIncident, q)
+			opened, err := cli.Ask(ctx, client, "incidents open", model.Address{}, client.Incidents.OpenIncident, q)
 			switch in := opened.GetIncident(); {
 			case err != nil:
 				return err
@@ -118,7 +118,7 @@ func actOnIncident(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ActOnIncident
 	if err := checkUTF8(append(values, q.GetText())...); err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func actOnIncident(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ActOnIncident
 
 	for _, value := range values {
 		q.Value, q.Nonce = value, rand.Text()
-		outcome, err := cli.Ask(ctx, at, "incidents "+cmd.Name(), model.Address{}, at.Incidents.ActOnIncident, q)
+		outcome, err := cli.Ask(ctx, client, "incidents "+cmd.Name(), model.Address{}, client.Incidents.ActOnIncident, q)
 		if err != nil {
 			return err
 		}

@@ -39,7 +39,7 @@ func newIncidentsShow(c *cli.Invocation) *cobra.Command {
 
 // wholeIncident returns an incident with its whole timeline.
 func wholeIncident(c *cli.Invocation, cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func wholeIncident(c *cli.Invocation, cmd *cobra.Command, id string) (*apiv1.Get
 	var earlier []*apiv1.IncidentEntry
 	for {
 		q := &apiv1.GetIncidentRequest{Id: id, SkipEntries: uint32(len(earlier))}
-		part, err := cli.Ask(ctx, at, "incidents show", model.Address{}, at.Incidents.GetIncident, q)
+		part, err := cli.Ask(ctx, client, "incidents show", model.Address{}, client.Incidents.GetIncident, q)
 		if err != nil {
 			return nil, err
 		}

@@ -39,7 +39,7 @@ and lets you hand the incident to another desk.`,
 
 func handOverIncident(c *cli.Invocation, cmd *cobra.Command, id, desk string) error {
 	const op = "incidents ticket"
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -47,21 +47,21 @@ func handOverIncident(c *cli.Invocation, cmd *cobra.Command, id, desk string) er
 
 	// The desk may be at another node, where a prefix could stand for another incident.
 	get := &apiv1.GetIncidentRequest{Id: id, SkipNotified: true}
-	found, err := cli.Ask(ctx, at, op, model.Address{}, at.Incidents.GetIncident, get)
+	found, err := cli.Ask(ctx, client, op, model.Address{}, client.Incidents.GetIncident, get)
 	if err != nil {
 		return err
 	}
 	get.Id = found.GetIncident().GetId()
 
 	take := &apiv1.CallRequest{Path: desk, Function: "take", Texts: map[string]string{"incident": get.Id}}
-	if _, err := cli.Ask(ctx, at, op, model.Address{}, at.Trees.Call, take); err != nil {
+	if _, err := cli.Ask(ctx, client, op, model.Address{}, client.Trees.Call, take); err != nil {
 		return err
 	}
 	if !c.JSON {
 		return c.Printf("handed %s to %s; `banyan incidents show %[1]s` has the ticket once it is created\n", cli.Clean(get.Id), desk)
 	}
 
-	if found, err = cli.Ask(ctx, at, op, model.Address{}, at.Incidents.GetIncident, get); err != nil {
+	if found, err = cli.Ask(ctx, client, op, model.Address{}, client.Incidents.GetIncident, get); err != nil {
 		return err
 	}
 	return c.PrintJSON(rest.IncidentOf(found.GetIncident()))

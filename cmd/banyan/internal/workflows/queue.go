@@ -41,8 +41,8 @@ to each request.`,
 // queueClient calls the functions of one queue.
 type queueClient struct {
 	*cli.Invocation
-	at   *cli.Client
-	path model.Path
+	client *cli.Client
+	path   model.Path
 }
 
 // onQueue completes a command whose first argument is a queue.
@@ -57,11 +57,11 @@ func onQueue(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context
 		if err != nil {
 			return err
 		}
-		at, err := c.Dial(to)
+		client, err := c.Dial(to)
 		if err != nil {
 			return err
 		}
-		return run(cmd.Context(), &queueClient{c, at, path}, args[1:])
+		return run(cmd.Context(), &queueClient{c, client, path}, args[1:])
 	}
 	return cmd
 }
@@ -69,11 +69,11 @@ func onQueue(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context
 // call gives each request its own --timeout, on top of the time that it is meant to wait.
 func (q *queueClient) call(ctx context.Context, function string, given cli.Named, wait time.Duration, until string) (*apiv1.CallResponse, error) {
 	if q.Timeout > 0 {
-		q.at.Limit, q.at.Until = q.Timeout+wait, time.Now().Add(q.Timeout+wait)
+		q.client.Limit, q.client.Until = q.Timeout+wait, time.Now().Add(q.Timeout+wait)
 	}
-	ctx, stop := q.at.Bound(ctx)
+	ctx, stop := q.client.Bound(ctx)
 	defer stop()
-	return q.at.CallUntil(ctx, model.Address{Path: q.path, Name: function}, given, until)
+	return q.client.CallUntil(ctx, model.Address{Path: q.path, Name: function}, given, until)
 }
 
 // count calls a function that reports how many messages it affected.

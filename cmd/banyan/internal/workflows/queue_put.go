@@ -95,7 +95,7 @@ func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string
 	if err != nil {
 		return err
 	}
-	if ended, err := q.Settled(ctx, q.at, keep, answer.GetRequest()); !ended || err != nil {
+	if ended, err := q.Settled(ctx, q.client, keep, answer.GetRequest()); !ended || err != nil {
 		return err
 	}
 	duplicate := cli.Result(answer, "duplicates") == "1"

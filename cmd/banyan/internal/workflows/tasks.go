@@ -38,19 +38,19 @@ In the commands below, TASK is a path, or a name below /tasks.`,
 }
 
 func listTasks(c *cli.Invocation, cmd *cobra.Command) error {
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"task"}}, cli.PageSize)
+	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"task"}}, cli.PageSize)
 	if err != nil {
 		return err
 	}
 	t := &cli.Table{}
 	t.Add("TASK", "STATE", "RUNNING", "WAITING", "LAST RUN", "NEXT RUN", "PROBLEM")
 	for _, entry := range found.GetEntries() {
-		info, err := cli.Ask(ctx, at, "describe", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: entry.GetPath()})
+		info, err := cli.Ask(ctx, client, "describe", model.Address{}, client.Trees.Describe, &apiv1.DescribeRequest{Path: entry.GetPath()})
 		if model.KindOf(err) == model.KindNotFound {
 			continue
 		} else if err != nil {
@@ -97,12 +97,12 @@ func callTask(c *cli.Invocation, cmd *cobra.Command, task, function string, text
 	if err != nil {
 		return nil, err
 	}
-	ctx, at, stop, err := c.Connect(cmd.Context())
+	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	answer, err := at.Call(ctx, model.Address{Path: path, Name: function}, cli.Named{Texts: texts})
+	answer, err := client.Call(ctx, model.Address{Path: path, Name: function}, cli.Named{Texts: texts})
 	results := map[string]any{}
 	for _, r := range answer.GetResults() {
 		results[r.GetName()] = r.GetValue().AsInterface()
