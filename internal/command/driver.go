@@ -7,10 +7,10 @@ import (
 	"banyan/model"
 )
 
-// State is what one look at a device says about a command.
+// State is the result of reading a device back after a command.
 type State int
 
-// The states. Shown and Blocked end the wait.
+// The states. Shown and Blocked are final, and end the wait.
 const (
 	Unseen  State = iota // there is no good reading from after the command
 	Shown                // the device shows the value, within its resolution
@@ -19,14 +19,14 @@ const (
 	Moving               // it is on its way to the value, which extends the wait up to Check.Travel
 )
 
-// Observation is the result of one look at a device.
+// Observation is the result of one read-back.
 type Observation struct {
 	State  State
 	Found  string // the value, as users write it
 	Reason string // in lower case, without a full stop
 }
 
-// Check says how to find out whether a device has followed.
+// Check says how to verify by read-back that a device has carried out a command.
 type Check struct {
 	// Seen is what the driver has read since it wrote, if anything.
 	Seen Observation
@@ -37,7 +37,8 @@ type Check struct {
 	Within time.Duration
 	// Travel is how long it may take instead, as long as Look finds it Moving.
 	Travel time.Duration
-	// Settle is how long after the write a reading may only echo it. A later one decides.
+	// Settle is the time after the write during which a reading may be only an echo of the written
+	// value. The outcome is decided by a later reading.
 	Settle time.Duration
 }
 

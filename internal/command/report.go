@@ -1,15 +1,16 @@
-// Package command decides whether equipment did what it was told. A driver writes once, and says
-// how to look at the result; this package does the waiting and names the outcome. It never writes.
+// Package command verifies that equipment has carried out a command. A driver writes once, and says
+// how to read the result back. This package polls that read-back and names the outcome. It never
+// writes.
 //
-// The driver's side travels in a context, because the published driver interface returns only an
-// error. A command that fails has that error, and no outcome here.
+// The driver's report is passed through the context, because the published driver interface returns
+// only an error. A command that fails has that error, and no outcome here.
 package command
 
 import (
 	"strings"
 )
 
-// Outcome is what became of a command that was sent without an error.
+// Outcome is the result of a command that was sent without an error.
 type Outcome string
 
 // The outcomes. Their names are part of the API.

@@ -12,16 +12,16 @@ import (
 // DefaultWait is how long a device may take to show a command's value.
 const DefaultWait = 5 * time.Second
 
-// The pause between two looks doubles from firstPause to maxPause. While nobody waits it is
-// backgroundPause, which spares a slow bus.
+// The pause between two read-backs doubles from firstPause to maxPause. While no caller is waiting,
+// it is backgroundPause, which reduces the load on a slow bus.
 const (
 	firstPause      = 50 * time.Millisecond
 	maxPause        = time.Second
 	backgroundPause = 2 * time.Second
 )
 
-// lookTimeout is the time that the last look may take beyond the wait.
-const lookTimeout = 3 * time.Second
+// readBackTimeout is how long the last read-back may run past the end of the wait.
+const readBackTimeout = 3 * time.Second
 
 // answerMargin is reserved before the caller's deadline, so that the outcome still reaches it.
 const answerMargin = time.Second
@@ -104,8 +104,8 @@ func (t *Tracker) observe(seen Observation) {
 	}
 }
 
-// Await looks at the device until the outcome is final, and returns it. If ctx does not leave the
-// device its whole time, the outcome is unknown.
+// Await polls the device until the outcome is final, and returns it. If ctx ends before the device
+// has had its full time to respond, the outcome is unknown.
 func (t *Tracker) Await(ctx context.Context) Report {
 	if !t.Report().Provisional {
 		return t.Report()
@@ -115,7 +115,7 @@ func (t *Tracker) Await(ctx context.Context) Report {
 
 	end := time.Now().Add(cmp.Or(check.Within, DefaultWait))
 	latestEnd := time.Now().Add(max(time.Until(end), check.Travel))
-	limit := latestEnd.Add(lookTimeout)
+	limit := latestEnd.Add(readBackTimeout)
 	if deadline, set := ctx.Deadline(); set {
 		margin := min(answerMargin, time.Until(deadline)/4)
 		if early := deadline.Add(-margin); early.Before(limit) {

@@ -6,12 +6,12 @@ import (
 	"sync"
 )
 
-// maxOvertakes is how many requests of commands pass a waiting poll, so that a flood of commands
-// cannot make values stale.
+// maxOvertakes is how many command requests may go ahead of a waiting poll, so that a flood of
+// commands cannot make values stale.
 const maxOvertakes = 8
 
-// Turn is a lock for a bus that carries one request at a time. Requests get it in the order in
-// which they ask, except that those of commands go first. The zero value is free.
+// Turn is a mutex for a bus that carries one request at a time. It is granted in FIFO order, except
+// that the requests of commands have priority. The zero value is unlocked.
 type Turn struct {
 	mu               sync.Mutex // guards the rest
 	taken            bool
@@ -19,7 +19,7 @@ type Turn struct {
 	overtakes        int
 }
 
-// Take waits for the turn, or for the end of ctx.
+// Take acquires the lock, or returns an error when ctx ends.
 func (t *Turn) Take(ctx context.Context) error {
 	queue := &t.ordinary
 	if From(ctx) != nil {
@@ -47,19 +47,20 @@ func (t *Turn) Take(ctx context.Context) error {
 	if at := slices.Index(*queue, granted); at >= 0 {
 		*queue = slices.Delete(*queue, at, at+1)
 	} else {
-		t.pass() // it was granted meanwhile
+		t.grantNext() // it was granted meanwhile
 	}
 	return ctx.Err()
 }
 
-// Free ends the turn.
+// Free releases the lock.
 func (t *Turn) Free() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pass()
+	t.grantNext()
 }
 
-func (t *Turn) pass() {
+// grantNext hands the lock to the next waiter, if there is one. The caller holds mu.
+func (t *Turn) grantNext() {
 	queue := &t.ordinary
 	switch {
 	case len(t.ordinary) == 0:
