@@ -1,7 +1,7 @@
-// Package cuttest stands between a client and a real server, and breaks the server's answers at each
-// byte in turn. It owns that proxy, and checks that the client returns and allocates no more than is
-// sensible. A panic in a goroutine of the client ends the test program, as it would end a node. It
-// does not judge what the client makes of the answers.
+// Package cuttest is a fault-injecting proxy between a client and a real server. It cuts or corrupts
+// the server's responses at each byte offset in turn, and checks that the client returns and does not
+// allocate too much memory. A panic in a goroutine of the client ends the test program, as it would
+// end a node. It does not check how the client interprets the responses.
 package cuttest
 
 import (
@@ -16,21 +16,21 @@ import (
 )
 
 const (
-	// maxOffsets limits the bytes of an exchange at which it is broken, unless TRIALS is full. Of a
-	// longer one, they are the first half of that number, and others that the seed chooses.
+	// maxOffsets limits the offsets at which a fault is injected, unless TRIALS is full. In a longer
+	// exchange, half of them are its first bytes, and the seed chooses the others.
 	maxOffsets = 1200
-	// together is how many exchanges run at once. They mostly wait for a client's timeouts.
-	together = 24
-	// settle is how long a client gets to read up to the break, before its context ends.
-	settle = 40 * time.Millisecond
-	// quiet is how long a server is silent before an exchange counts as complete.
-	quiet = 1500 * time.Millisecond
-	// maxTalk is how long the answers of a server that is never silent count, from the first one on.
-	maxTalk = 3 * time.Second
+	// concurrency is how many exchanges run at once. They mostly wait for a client's timeouts.
+	concurrency = 24
+	// settleTime is how long a client gets to read up to the fault, before its context ends.
+	settleTime = 40 * time.Millisecond
+	// idleTime is how long a server must be silent before an exchange counts as complete.
+	idleTime = 1500 * time.Millisecond
+	// maxStreamTime ends an exchange with a server that is never silent. It counts from the first response.
+	maxStreamTime = 3 * time.Second
 	// returnWithin is how long a client may take to return after its context has ended.
 	returnWithin = time.Minute
-	// maxGrowth is the memory that all clients together may take. A damaged length that a client
-	// believes takes more, which ends a 32-bit node at once.
+	// maxGrowth is the memory that all clients together may take. A client that trusts a corrupted
+	// length field takes more, which would crash a 32-bit node at once.
 	maxGrowth = 1 << 30
 )
 
@@ -47,7 +47,8 @@ type Server struct {
 // Exchange talks to the server at an address, until it is done or ctx ends. It must be safe for concurrent use.
 type Exchange func(ctx context.Context, address string) error
 
-// AtEachByte runs an exchange whole, which must succeed, and then once for each byte of the answers and each fault.
+// AtEachByte runs an exchange without faults, which must succeed. It then runs it once for each
+// combination of a fault and a byte offset in the responses.
 func AtEachByte(t *testing.T, server Server, exchange Exchange) {
 	t.Helper()
 	length, err := run(t, server, exchange, none, 0)
@@ -65,7 +66,7 @@ func AtEachByte(t *testing.T, server Server, exchange Exchange) {
 		faults = faults[:2]
 	}
 	var running sync.WaitGroup
-	turns := make(chan struct{}, together)
+	turns := make(chan struct{}, concurrency)
 	for _, offset := range offsets {
 		for _, f := range faults {
 			turns <- struct{}{}

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// fault is what the peer does at a byte. A datagram is cut short by the first two.
+// fault is what the proxy does at the chosen offset. The first two faults truncate a datagram.
 type fault string
 
 const (
@@ -22,12 +22,12 @@ const (
 
 // proxy serves one exchange, and counts the bytes of the answers over all its connections.
 type proxy struct {
-	server  Server
-	address string
-	fault   fault
-	offset  int
-	over    *time.Timer // ends the exchange's context
-	work    sync.WaitGroup
+	server   Server
+	address  string
+	fault    fault
+	offset   int
+	endTimer *time.Timer // ends the exchange's context
+	work     sync.WaitGroup
 
 	mu     sync.Mutex // guards the rest
 	sent   int
@@ -37,14 +37,14 @@ type proxy struct {
 }
 
 func listen(t *testing.T, server Server, f fault, offset int, end func()) (*proxy, error) {
-	p := &proxy{server: server, fault: f, offset: offset, address: "127.0.0.1:0", over: time.AfterFunc(returnWithin, end)}
+	p := &proxy{server: server, fault: f, offset: offset, address: "127.0.0.1:0", endTimer: time.AfterFunc(returnWithin, end)}
 	if server.Network == "udp" {
 		socket, err := net.ListenPacket("udp", p.address)
 		if err != nil {
 			return nil, err
 		}
 		p.address = socket.LocalAddr().String()
-		p.keep(socket)
+		p.track(socket)
 		p.work.Go(func() { p.relayDatagrams(socket) })
 		return p, nil
 	}
@@ -62,7 +62,7 @@ func listen(t *testing.T, server Server, f fault, offset int, end func()) (*prox
 		return nil, err
 	}
 	p.address = listener.Addr().String()
-	p.keep(listener)
+	p.track(listener)
 	p.work.Go(func() { p.relayStreams(listener) })
 	return p, nil
 }
@@ -73,7 +73,7 @@ func (p *proxy) relayStreams(listener net.Listener) {
 		if err != nil {
 			return
 		}
-		p.keep(client)
+		p.track(client)
 		if server := p.dial(client); server != nil {
 			p.work.Go(func() {
 				_, _ = io.Copy(server, client) // it ends with either connection
@@ -115,7 +115,7 @@ func (p *proxy) dial(client io.WriteCloser) net.Conn {
 		_ = client.Close()
 		return nil
 	}
-	p.keep(server)
+	p.track(server)
 
 	p.work.Go(func() {
 		for buffer := make([]byte, 64<<10); ; {
@@ -151,12 +151,12 @@ func (p *proxy) pass(answer []byte) (_ []byte, broken bool) {
 
 	switch {
 	case p.fault == none, at >= len(answer):
-		if time.Since(p.began) < maxTalk {
-			p.over.Reset(quiet)
+		if time.Since(p.began) < maxStreamTime {
+			p.endTimer.Reset(idleTime)
 		}
 		return answer, false
 	case at >= 0:
-		p.over.Reset(settle)
+		p.endTimer.Reset(settleTime)
 	}
 
 	if p.fault != damage {
@@ -174,8 +174,8 @@ func (p *proxy) count() int {
 	return p.sent
 }
 
-// keep closes something with the proxy.
-func (p *proxy) keep(c io.Closer) {
+// track registers c to be closed with the proxy.
+func (p *proxy) track(c io.Closer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.open = append(p.open, c)
@@ -193,5 +193,5 @@ func (p *proxy) close() {
 	p.mu.Unlock()
 
 	p.work.Wait()
-	p.over.Stop()
+	p.endTimer.Stop()
 }
