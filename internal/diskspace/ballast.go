@@ -13,9 +13,10 @@ import (
 
 const (
 	ballastFile = "disk.ballast"
-	// maxBallast and a quarter of the reserve bound the ballast.
+	// The ballast is a file that holds disk space, so that a node can free some to start on a full
+	// disk. Its size is a quarter of the reserve, and at most maxBallast.
 	maxBallast = 8 << 20
-	// ballastParts is how many starts it lasts for if another program takes all that is freed.
+	// ballastParts is how many starts the ballast lasts for if another program takes all that is freed.
 	ballastParts = 8
 	ballastEvery = time.Minute
 )

@@ -8,8 +8,8 @@ import (
 // consumeStep is how much is freed at a time.
 const consumeStep = 1 << 20
 
-// Consume opens a temporary file for reading it once, and frees its space on the way. So a file that
-// is made from it needs no room of its own, unless the file system has no holes.
+// Consume opens a temporary file to be read once, and punches holes in the parts that have been
+// read. A file that is converted from it then needs no extra space, if the file system supports holes.
 func Consume(name string) (io.ReadCloser, error) {
 	file, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {

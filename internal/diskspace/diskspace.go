@@ -18,13 +18,13 @@ import (
 const (
 	reserveShare = 16      // the reserve is 1/16 of the disk
 	maxReserve   = 1 << 30 // but at most this many bytes
-	// maxLast and a quarter of the reserve bound what no large file may take.
+	// maxLast limits the last quarter of the reserve, which no large file may use.
 	maxLast = 32 << 20
 
-	// A write is watched as often as if it took a byte each nanosecond, within these bounds.
+	// Free space is polled during a write, at an interval that assumes 1 GB/s, within these bounds.
 	minInterval, maxInterval = time.Millisecond, time.Second
-	// maxOvershoot and an eighth of the reserve bound how early a write is stopped, since it does
-	// not end at once.
+	// A write is cancelled a little before the floor, since it does not stop at once. That margin is
+	// at most maxOvershoot, and at most an eighth of the reserve.
 	maxOvershoot = 8 << 20
 )
 
@@ -78,7 +78,7 @@ func (d Disk) check(dir string, size int64, floor Floor) error {
 	if d.Size == 0 || d.Free-floor(d) >= size {
 		return nil
 	}
-	return noRoom(dir, fmt.Sprintf("%.1f MB are free, and at least %.1f MB are needed", megabytes(d.Free), megabytes(size)), floor(d))
+	return noSpaceError(dir, fmt.Sprintf("%.1f MB are free, and at least %.1f MB are needed", megabytes(d.Free), megabytes(size)), floor(d))
 }
 
 // Write calls write for a file of unknown size. It first checks for minSize bytes, and cancels the
@@ -95,7 +95,7 @@ func watchedWrite(ctx context.Context, of func(dir string) Disk, dir string, min
 
 	left := floor(before)
 	stopAt := left + min(before.Reserve()/8, maxOvershoot, (before.Free-left)/2)
-	stopped := noRoom(dir, fmt.Sprintf("%.1f MB were free, which was not enough", megabytes(before.Free)), left)
+	stopped := noSpaceError(dir, fmt.Sprintf("%.1f MB were free, which was not enough", megabytes(before.Free)), left)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
@@ -116,7 +116,7 @@ func watchedWrite(ctx context.Context, of func(dir string) Disk, dir string, min
 	return err
 }
 
-func noRoom(dir, why string, floor int64) error {
+func noSpaceError(dir, why string, floor int64) error {
 	if floor > 0 {
 		why += fmt.Sprintf("; the last %.1f MB are left for alerts and events", megabytes(floor))
 	}
