@@ -1,5 +1,6 @@
-// Package formats keeps a version that is on trial to the storage formats of the version before it,
-// which may have to open the data again. It does not know what a format means.
+// Package formats restricts a newly installed version, during its trial period, to the storage
+// formats of the previous version, which must be able to open the data after a rollback. It does not
+// know what a format means.
 package formats
 
 import "sync/atomic"
@@ -22,7 +23,8 @@ func Hold(s *Set) { held.Store(s) }
 // Held returns the formats of the version before, or nil outside a trial.
 func Held() *Set { return held.Load() }
 
-// Newest returns the layout to write for a type of file, of which this version knows those up to own.
+// Newest returns the layout number to write for a type of file. own is the newest layout that this
+// version supports.
 func Newest(file string, own int) int {
 	if s := Held(); s != nil && s.Layouts[file] > 0 {
 		return min(own, s.Layouts[file])
