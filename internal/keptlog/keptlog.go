@@ -1,8 +1,8 @@
-// Package keptlog keeps the latest lines of a node's log in two small files, so that they can be read
-// from afar and after a restart. It does not decide who may read which.
+// Package keptlog stores the latest lines of a node's log in two small rotating files, so that they
+// can be read remotely and after a restart. It does not decide who may read which lines.
 //
-// Logging never waits for the disk. Lines that the disk or the budget for writes has no room for are
-// counted, and a line in their place says how many they were.
+// Logging never waits for the disk. Lines are dropped if the disk is full or the hourly write budget
+// is spent, and a line in their place says how many were dropped.
 package keptlog
 
 import (
@@ -44,7 +44,7 @@ type Entry struct {
 	logging.Line
 }
 
-// Log is the kept log of one process.
+// Log is the stored log of one process.
 type Log struct {
 	dir     string
 	waiting chan logging.Line
@@ -66,7 +66,7 @@ func New(data string) *Log {
 	return l
 }
 
-// RenewBudget makes room for the lines that a user is about to ask for.
+// RenewBudget refills the write budget, for the lines that a user is about to ask for.
 func (l *Log) RenewBudget() {
 	l.budget.Store(rate.NewLimiter(bytesPerHour/rate.Limit(time.Hour.Seconds()), bytesPerHour))
 }
@@ -82,7 +82,7 @@ func (l *Log) Add(line logging.Line) {
 
 // Run writes lines until ctx ends, and then those that are waiting. A failure shows in Read.
 func (l *Log) Run(ctx context.Context) {
-	release, err := l.begin()
+	release, err := l.lockFolder()
 	if err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -98,7 +98,7 @@ func (l *Log) Run(ctx context.Context) {
 		}
 		select {
 		case line := <-l.waiting:
-			l.keep(line)
+			l.store(line)
 		case <-gapDue:
 			l.noteGap()
 		case <-ctx.Done():
@@ -107,8 +107,8 @@ func (l *Log) Run(ctx context.Context) {
 	l.noteGap()
 }
 
-// begin locks the folder, since a second process on the same node must not write there.
-func (l *Log) begin() (release func(), err error) {
+// lockFolder locks the folder, since a second process on the same node must not write there.
+func (l *Log) lockFolder() (release func(), err error) {
 	if err := os.Mkdir(l.dir, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, err
 	}
@@ -135,14 +135,14 @@ func (l *Log) begin() (release func(), err error) {
 	}, nil
 }
 
-func (l *Log) keep(line logging.Line) {
+func (l *Log) store(line logging.Line) {
 	line.Message = shorten(line.Message)
 	for i := range line.Fields {
 		line.Fields[i][1] = shorten(line.Fields[i][1])
 	}
 	encoded, _ := json.Marshal(line) // texts and a time always encode
 
-	// After a flood, lines are kept again once there is room for a run of them.
+	// After a flood, writing resumes only once the budget allows several lines in a row.
 	budget := l.budget.Load()
 	isRecovering := l.missed.Load() > 0 && budget.Tokens() < 4*maxTextBytes
 	if isRecovering || !budget.AllowN(time.Now(), len(encoded)) {

@@ -85,7 +85,7 @@ func TestFloodIsBoundedAndCounted(t *testing.T) {
 
 func TestCrashIsLoggedAtTheNextStart(t *testing.T) {
 	if dir := os.Getenv("CRASH_IN"); dir != "" {
-		_, _ = New(dir).begin()
+		_, _ = New(dir).lockFolder()
 		go panic("out of tea")
 		select {}
 	}

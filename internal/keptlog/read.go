@@ -9,8 +9,8 @@ import (
 	"strconv"
 )
 
-// Read visits the lines after a number, oldest first, until visit returns false. It returns why lines
-// cannot be written at present, if that is so.
+// Read visits the lines with a number above after, oldest first, until visit returns false. If
+// lines cannot be written at present, it returns the reason.
 func (l *Log) Read(after uint64, visit func(Entry) bool) (problem error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -52,7 +52,8 @@ func (l *Log) eachStored(after uint64, visit func(Entry) bool) {
 	}
 }
 
-// parseEntry skips a line that a crash has torn, and does not decode one up to a number.
+// parseEntry decodes a stored line. It skips a line that a crash has left incomplete, and one whose
+// number is not above after.
 func parseEntry(line []byte, after uint64) (e Entry, wanted bool) {
 	number, encoded, _ := bytes.Cut(line, []byte(" "))
 	e.Number, _ = strconv.ParseUint(string(number), 10, 63) // 0 if it is torn
