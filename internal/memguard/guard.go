@@ -1,5 +1,6 @@
-// Package memguard keeps requests and scrapes within the memory limit of the process. A Room makes
-// large ones take turns, by an estimate. A Guard refuses those that do not fit, by what is really used.
+// Package memguard keeps requests and scrapes within the memory limit of the process. A Room is a
+// weighted semaphore that queues large requests by their estimated size. A Guard cancels work when
+// the measured memory use reaches the limit.
 //
 // It does not find the limit, which memlimit does, and must not be used for alerts and rules.
 package memguard
@@ -15,7 +16,7 @@ import (
 )
 
 const (
-	// Memory is measured as often as if eight bytes were taken each nanosecond, within these bounds.
+	// Memory use is polled at an interval that assumes an allocation rate of 8 GB/s, within these bounds.
 	minInterval, maxInterval = 2 * time.Millisecond, 250 * time.Millisecond
 	// negligible allocations are never refused.
 	negligible = 2 << 20
@@ -65,7 +66,7 @@ func (g *Guard) Run(ctx context.Context, work func(context.Context) error) error
 	case <-ctx.Done():
 		return new(g.refusal)
 	}
-	g.memory.Collect() // what the caller before has left
+	g.memory.Collect() // the garbage of the previous caller
 	err = g.Once(ctx, work)
 	if err != nil && ctx.Err() != nil { // with more memory, it would not have begun twice
 		return new(g.refusal)
@@ -100,8 +101,8 @@ func (g *Guard) attempt(ctx context.Context, work func(context.Context) error) (
 	return true, err
 }
 
-// awaitLimit reports whether the process reaches its limit before ctx ends. All callers return
-// together: work that went on would take the memory of the second attempts.
+// awaitLimit reports whether the process reaches its limit before ctx ends. All callers are woken
+// together, because work that continued would take the memory that the retries need.
 func (g *Guard) awaitLimit(ctx context.Context) bool {
 	reached := g.reached.Load()
 	for left := g.memory.Headroom(); left >= 0; left = g.memory.Headroom() {

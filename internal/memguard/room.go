@@ -11,14 +11,15 @@ import (
 // maxSending is how long a slow client can hold up other requests.
 const maxSending = 10 * time.Second
 
-// Room makes requests wait for each other where together they would take more memory than the
-// process has left, as the panels of a dashboard can on a small node. One always runs.
+// Room is a weighted semaphore for memory. It queues requests that together would take more than the
+// process has left, as the panels of a dashboard can on a small node. A request is always admitted
+// if no other is running.
 type Room struct {
 	// Spare returns how many more bytes the process can take. If it is nil, nothing waits.
 	Spare func() int64
 
 	mu          sync.Mutex    // guards the rest
-	size, taken int64         // size is what was spare when none was taken
+	size, taken int64         // size is the result of Spare when nothing was reserved
 	freed       chan struct{} // closed by the next release
 }
 
@@ -54,7 +55,7 @@ func (r *Room) tryReserve(bytes int64) <-chan struct{} {
 	return r.freed
 }
 
-// Grow takes more bytes without waiting, since two requests that hold some could wait for each other.
+// Grow reserves more bytes without waiting, since two requests that hold some could deadlock.
 func (r *Room) Grow(bytes int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
