@@ -15,8 +15,8 @@ const (
 	minGrowth = 4 << 20
 )
 
-// Status compares the process with the limit that leaves it least, in bytes. It is zero if no limit
-// is known.
+// Status compares the memory use of the process with its tightest limit, in bytes. It is zero if no
+// limit is known.
 type Status struct {
 	Source  string
 	Limit   int64

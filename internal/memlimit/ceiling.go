@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// idleWindow is how long the lowest need is remembered at least. A query takes no longer.
+// idleWindow is the minimum time for which the lowest Status.Needed is remembered. No query takes longer.
 const idleWindow = 30 * time.Second
 
 // ceiling works out how much of its own memory the process may have before users' work is stopped.
@@ -19,7 +19,7 @@ type ceiling struct {
 
 // next returns the ceiling for a status. hard is the memory beyond which the process is killed.
 //
-// A process that is at its limit by itself gets a little more, so that small queries still work.
+// A process that is at its limit even when idle gets a little more, so that small queries still work.
 func (c *ceiling) next(now time.Time, s Status, u usage, hard int64) int64 {
 	need := s.Needed + minGrowth + u.live/10
 	if now.Sub(c.began) >= idleWindow {
@@ -30,7 +30,7 @@ func (c *ceiling) next(now time.Time, s Status, u usage, hard int64) int64 {
 	return max(hard-s.margin()/4, c.idle()+s.margin()/2) - s.programPages()
 }
 
-// idle returns the lowest need that is remembered.
+// idle returns the lowest recent Status.Needed, as an estimate of the memory use without queries.
 func (c *ceiling) idle() int64 { return lowest(c.current, c.previous) }
 
 // Headroom returns how many more bytes the process can take at this moment, or math.MaxInt64 if no

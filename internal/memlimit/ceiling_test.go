@@ -18,7 +18,7 @@ func TestCeilingIncludesSwapSpaceThatTheProcessMayUse(t *testing.T) {
 		"the cgroup has some":   {swap, "10485760", 0, 229},
 		"the setting is strict": {swap, "max", 256, 219},
 	} {
-		k := &keeper{settings: Settings{Process: c.setting * mib}, detector: newDetector(system(map[string]string{
+		k := &limiter{settings: Settings{Process: c.setting * mib}, detector: newDetector(system(map[string]string{
 			"proc/self/mountinfo": mountV2, "proc/self/cgroup": "0::/\n", "proc/meminfo": c.meminfo,
 			"sys/fs/cgroup/memory.max": "268435456", "sys/fs/cgroup/memory.swap.max": c.swapMax,
 		}))}
@@ -39,7 +39,7 @@ func TestCeilingIncludesSwapSpaceThatTheProcessMayUse(t *testing.T) {
 
 func TestCeilingRisesOnlyWithALastingNeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := &keeper{settings: Settings{Process: 256 * mib}, detector: newDetector(system(nil))}
+		k := &limiter{settings: Settings{Process: 256 * mib}, detector: newDetector(system(nil))}
 		after := func(seconds int, u usage) int64 {
 			for range seconds {
 				time.Sleep(time.Second)

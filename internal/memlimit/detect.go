@@ -28,8 +28,8 @@ const (
 type limit struct {
 	source string
 	bytes  int64
-	// used is what all who share the limit have and the kernel cannot drop, or 0 if that is unknown.
-	// It excludes the page cache, which grows up to any limit and causes no kill.
+	// used is the unreclaimable memory of all processes under the limit, or 0 if that is unknown.
+	// It excludes the page cache, which grows up to any limit and causes no OOM kill.
 	used int64
 }
 

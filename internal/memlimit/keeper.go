@@ -21,8 +21,8 @@ type Settings struct {
 	Process int64
 }
 
-// keeper holds the limits of the process.
-type keeper struct {
+// limiter holds the memory limits of the process.
+type limiter struct {
 	size, declared atomic.Int64
 	maxOwn, idle   atomic.Int64 // from ceiling; 0 without a limit
 
@@ -36,7 +36,7 @@ type keeper struct {
 	watchers map[*func(Status)]bool
 }
 
-var process keeper
+var process limiter
 
 // Keep limits the process to the settings, or to what the system allows if that is less. Without
 // Settings.Runtime, GOMEMLIMIT remains the runtime's soft limit. Until Keep is called, the package
@@ -64,7 +64,7 @@ func Update() {
 	}
 }
 
-func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
+func (k *limiter) update(read func(own int64) usage) (Status, []*func(Status)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.detector == nil {
@@ -83,7 +83,7 @@ func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
 	u := read(own)
 	k.status, soft = budget(limits, u)
 	if k.status.Limit > 0 {
-		// A query that swaps is slow, but ends nothing.
+		// Swap space counts here: a query that swaps is slow, but causes no OOM kill.
 		hard := lowest(k.status.Allowed+k.detector.swap(swapped), k.settings.Process)
 		maxOwn = k.ceiling.next(time.Now(), k.status, u, hard)
 	}
@@ -122,8 +122,8 @@ func Spare() int64 {
 	return max(s.Allowed-s.margin()-s.Needed, 0)
 }
 
-// SteadySpare is Size less the lowest need of the last minute. Unlike Spare it does not fall for a
-// query or a plugin, so stored data may be given up by it.
+// SteadySpare is Size less the lowest need of the last minute. Unlike Spare it does not fall during
+// a query or a plugin run, so it is safe for deciding whether to evict stored data.
 func SteadySpare() int64 { return Size() - process.idle.Load() }
 
 // Watch has a function called by each Update. One call may still arrive after stop.
@@ -147,8 +147,8 @@ func Watch(watch func(Status)) (stop func()) {
 func Size() int64 { return cmp.Or(process.size.Load(), math.MaxInt64) }
 
 // Declared returns Settings.Runtime, or else GOMEMLIMIT, or else 90% of Settings.Process or memory.max,
-// or else math.MaxInt64. Work may be refused by it. It leaves out the detected limits that released
-// versions did not know, so that an upgrade refuses nothing that they accepted.
+// or else math.MaxInt64. Callers may refuse work that exceeds it. It leaves out the detected limits
+// that released versions did not know, so that an upgrade refuses nothing that they accepted.
 func Declared() int64 { return cmp.Or(process.declared.Load(), debug.SetMemoryLimit(-1)) }
 
 // Cgroup returns the lowest limit of the process's control groups and that group's usage, in bytes,

@@ -37,7 +37,7 @@ func TestKeeperFollowsChanges(t *testing.T) {
 		"proc/self/mountinfo": mountV2, "proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "", "proc/self/status": "",
 	})
 	var soft int64
-	k := &keeper{detector: newDetector(root), setSoft: func(to int64) int64 { soft = to; return 0 }}
+	k := &limiter{detector: newDetector(root), setSoft: func(to int64) int64 { soft = to; return 0 }}
 
 	for _, step := range []struct {
 		what, most, status   string
@@ -63,7 +63,7 @@ func TestKeeperFollowsChanges(t *testing.T) {
 
 func TestOnlyLimitsThatReleasesKnewAreDeclared(t *testing.T) {
 	root := system(map[string]string{"proc/self/mountinfo": mountV2, "proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.high": "268435456"})
-	k := &keeper{detector: newDetector(root), setSoft: func(int64) int64 { return 0 }}
+	k := &limiter{detector: newDetector(root), setSoft: func(int64) int64 { return 0 }}
 	k.update(func(int64) usage { return probe })
 	if k.size.Load() != 256*mib || k.declared.Load() != math.MaxInt64 {
 		t.Errorf("under memory.high, the size is %d and %d is declared", k.size.Load(), k.declared.Load())
@@ -82,7 +82,7 @@ func TestSoftLimitIsNoHardLimit(t *testing.T) {
 		"only a hard limit":        {Settings{Process: 256 * mib}, 194 * mib, 256 * mib, 256 * mib / 10 * 9, SourceSetting},
 	} {
 		var soft int64
-		k := &keeper{detector: newDetector(system(nil)), settings: c.settings, setSoft: func(to int64) int64 { soft = to; return 0 }}
+		k := &limiter{detector: newDetector(system(nil)), settings: c.settings, setSoft: func(to int64) int64 { soft = to; return 0 }}
 		s, _ := k.update(func(int64) usage { return probe })
 		if soft != c.soft || k.size.Load() != c.size || k.declared.Load() != c.declared {
 			t.Errorf("%s: soft limit %d, size %d, declared %d", name, soft, k.size.Load(), k.declared.Load())
