@@ -96,8 +96,8 @@ func (f Folder) Runs(version string) int {
 	return int(info.Size())
 }
 
-// SetRuns stores that number as the length of an empty file, which needs no space on a full disk. It
-// need not outlive the machine, because the supervisor counts power cuts.
+// SetRuns stores that number as the length of a sparse file, which needs no space on a full disk. It
+// need not survive a power cut, because the supervisor counts those itself.
 func (f Folder) SetRuns(version string, runs int) {
 	file, err := os.OpenFile(f.Path(programsFolder, version, runsFile), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {

@@ -33,7 +33,7 @@ type State struct {
 	Failed  *Failure `json:"failed,omitempty"`
 }
 
-// Trial is a version that has yet to prove itself.
+// Trial is the probation period of a newly installed version, which is rolled back if it fails.
 type Trial struct {
 	Version string      `json:"version"`
 	Rollout string      `json:"rollout"`
@@ -88,7 +88,7 @@ func (f Folder) Prune(s State) {
 	}
 }
 
-// Host is what the program around a node does for upgrades and for support.
+// Host is the interface from a node to the program that runs it, for upgrades and remote support.
 type Host struct {
 	// Refusal says why the node cannot be upgraded here, and Problem why it does not run its downloaded version.
 	Refusal, Problem string
