@@ -36,7 +36,7 @@ type Client struct {
 	calls    Calls
 	pipe     *Pipe
 	conn     *http.ClientConn
-	up, down *pace
+	up, down *pacer
 	flowing  chan struct{} // wakes the lanes that have stopped reading
 }
 
@@ -51,7 +51,7 @@ func NewClient(ctx context.Context, calls Calls) (*Client, error) {
 		pipe.Close()
 		return nil, err
 	}
-	return &Client{calls: calls, pipe: pipe, conn: conn, up: newPace(), down: newPace(), flowing: make(chan struct{}, 1)}, nil
+	return &Client{calls: calls, pipe: pipe, conn: conn, up: newPacer(), down: newPacer(), flowing: make(chan struct{}, 1)}, nil
 }
 
 // Run moves the session's bytes until a call fails or ctx ends. Its first call of ended says why, before
@@ -134,7 +134,7 @@ func (c *Client) carry(ctx context.Context, local Conn) error {
 	// Closing a body waits for a read of it, and a pipe ends that read whatever local is.
 	body, feed := io.Pipe()
 	go func() {
-		_, err := io.Copy(feed, paced{local, c.pipe})
+		_, err := io.Copy(feed, pacedReader{local, c.pipe})
 		feed.CloseWithError(err)
 	}()
 	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Scheme: "http", Host: "device:1"}, Header: http.Header{}, Body: body, ContentLength: -1}

@@ -36,8 +36,8 @@ const (
 	IdleTime = 8 * time.Second
 )
 
-// connectionWindow is what either end holds for a slow receiver. A session has room for that of each
-// connection, or a few stalled ones would stop all.
+// connectionWindow is how much either end buffers for a slow receiver. The session's window is the
+// sum for all connections, because otherwise a few stalled ones would block the rest.
 const connectionWindow = 256 << 10
 
 func settings() (*http.Protocols, *http.HTTP2Config) {
@@ -55,7 +55,7 @@ type Conn interface {
 	CloseWrite() error
 }
 
-// abort resets a connection, so that its peer does not take a part for the whole.
+// abort resets a connection, so that its peer does not mistake truncated data for a complete stream.
 func abort(c Conn) {
 	if tcp, is := c.(*net.TCPConn); is {
 		_ = tcp.SetLinger(0) // it may be closed already

@@ -18,9 +18,11 @@ const (
 	gain = 0.5
 )
 
-// pace sizes the window of one direction, which is the bytes in flight. As in LEDBAT (RFC 6817), a call
-// that takes longer than the quickest one has waited in a queue, so other traffic takes precedence.
-type pace struct {
+// pacer is the congestion control of one direction. It sizes the window, which is the bytes in
+// flight. As in LEDBAT (RFC 6817), a call that takes longer than the fastest one is taken to have
+// waited in a queue, and the window shrinks so that other traffic takes precedence.
+// A lane is one of the calls that can be in flight at once.
+type pacer struct {
 	mu       sync.Mutex // guards the fields below
 	window   float64
 	widened  chan struct{} // closed and replaced when a lane is added
@@ -28,12 +30,12 @@ type pace struct {
 	recent   []time.Duration // their minimum has less jitter
 }
 
-func newPace() *pace { return &pace{window: minLanes * minChunk, widened: make(chan struct{})} }
+func newPacer() *pacer { return &pacer{window: minLanes * minChunk, widened: make(chan struct{})} }
 
-func (p *pace) lanes() int { return min(Lanes, max(minLanes, int(p.window/fairChunk))) }
+func (p *pacer) lanes() int { return min(Lanes, max(minLanes, int(p.window/fairChunk))) }
 
 // chunk waits until the window has room for a lane or ctx ends, and returns the size of its next chunk.
-func (p *pace) chunk(ctx context.Context, lane int) int {
+func (p *pacer) chunk(ctx context.Context, lane int) int {
 	for {
 		p.mu.Lock()
 		lanes := p.lanes()
@@ -51,7 +53,7 @@ func (p *pace) chunk(ctx context.Context, lane int) int {
 }
 
 // observe adapts to the time that a call took. Only a full chunk shows that a larger window is needed.
-func (p *pace) observe(took time.Duration, full bool) {
+func (p *pacer) observe(took time.Duration, full bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.recent) == 0 || took < p.quickest {

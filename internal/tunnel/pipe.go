@@ -14,24 +14,24 @@ import (
 type Pipe struct {
 	near net.Conn // HTTP/2 has the other end
 
-	mu       sync.Mutex // guards the fields below
-	changed  *sync.Cond
-	closed   bool
-	put      int64  // the offset of the next chunk that comes in
-	taken    int64  // the offset of outgoing
-	outgoing []byte // not yet taken
-	ahead    int    // connections are not read while it has this many bytes
+	mu        sync.Mutex // guards the fields below
+	changed   *sync.Cond
+	closed    bool
+	put       int64  // the offset of the next chunk that comes in
+	taken     int64  // the offset of outgoing
+	outgoing  []byte // not yet taken
+	readAhead int    // connections are not read while it has this many bytes
 }
 
-// maxHeld bounds outgoing against a peer that causes answers, and reads none.
-const maxHeld = 3 << 20
+// maxOutgoing bounds outgoing against a peer that causes responses, and reads none.
+const maxOutgoing = 3 << 20
 
 var errClosed = model.Errorf(model.KindUnavailable, "the tunnel has ended")
 
 // newPipe returns a pipe, and the connection whose bytes it carries.
 func newPipe() (*Pipe, net.Conn) {
 	near, far := net.Pipe()
-	p := &Pipe{near: near, ahead: minChunk}
+	p := &Pipe{near: near, readAhead: minChunk}
 	p.changed = sync.NewCond(&p.mu)
 	go p.fill()
 	return p, far
@@ -70,22 +70,23 @@ func (p *Pipe) fill() {
 		p.change(func() { p.outgoing = append(p.outgoing, buffer[:n]...) })
 
 		p.mu.Lock()
-		_ = p.await(context.Background(), func() bool { return len(p.outgoing) < maxHeld }) // the next Read fails too
+		_ = p.await(context.Background(), func() bool { return len(p.outgoing) < maxOutgoing }) // the next Read fails too
 		p.mu.Unlock()
 	}
 }
 
-// paced reads a connection only while the pipe has room, so that a copy does not queue before the others.
-type paced struct {
+// pacedReader reads a connection only while the pipe's buffer has space, so that a bulk transfer
+// does not delay the other connections.
+type pacedReader struct {
 	from io.Reader
 	pipe *Pipe
 }
 
-func (r paced) Read(data []byte) (int, error) {
+func (r pacedReader) Read(data []byte) (int, error) {
 	p := r.pipe
 	p.mu.Lock()
-	err := p.await(context.Background(), func() bool { return len(p.outgoing) < p.ahead })
-	most := min(len(data), p.ahead)
+	err := p.await(context.Background(), func() bool { return len(p.outgoing) < p.readAhead })
+	most := min(len(data), p.readAhead)
 	p.mu.Unlock()
 	if err != nil {
 		return 0, err
@@ -93,19 +94,19 @@ func (r paced) Read(data []byte) (int, error) {
 	return r.from.Read(data[:most])
 }
 
-// Take waits for outgoing bytes, and returns up to most of them with their offset.
-func (p *Pipe) Take(ctx context.Context, most int) (offset int64, data []byte, err error) {
+// Take waits for outgoing bytes, and returns up to maxBytes of them with their offset.
+func (p *Pipe) Take(ctx context.Context, maxBytes int) (offset int64, data []byte, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := p.await(ctx, func() bool { return len(p.outgoing) > 0 }); err != nil {
 		return 0, nil, err
 	}
 
-	n := min(most, len(p.outgoing))
+	n := min(maxBytes, len(p.outgoing))
 	offset, data = p.taken, p.outgoing[:n:n]
 	p.outgoing = p.outgoing[n:]
 	p.taken += int64(n)
-	p.ahead = 2 * most
+	p.readAhead = 2 * maxBytes
 	p.changed.Broadcast()
 	return offset, data, nil
 }

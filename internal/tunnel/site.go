@@ -68,10 +68,10 @@ func (c connector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		sent <- err
 	}()
 
-	answer := flushing{httputil.NewChunkedWriter(w), http.NewResponseController(w)}
+	answer := flushWriter{httputil.NewChunkedWriter(w), http.NewResponseController(w)}
 	_, err = answer.Write(nil) // for the status
 	if err == nil {
-		_, err = io.Copy(answer, paced{device, c.pipe})
+		_, err = io.Copy(answer, pacedReader{device, c.pipe})
 	}
 	if err == nil {
 		_ = answer.chunks.Close() // if these fail, the request's context ends
@@ -84,13 +84,13 @@ func (c connector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// flushing sends each chunk at once.
-type flushing struct {
+// flushWriter sends each chunk at once.
+type flushWriter struct {
 	chunks io.WriteCloser
 	to     *http.ResponseController
 }
 
-func (f flushing) Write(data []byte) (int, error) {
+func (f flushWriter) Write(data []byte) (int, error) {
 	n, err := f.chunks.Write(data)
 	if err != nil {
 		return n, err
