@@ -14,8 +14,8 @@ const failuresFolder = "bin/failures"
 
 var unfitForFileNames = regexp.MustCompile(`[^\w.]+`)
 
-// keepOutput stores the output of what failed in a new file, and prints a line that names it.
-func keepOutput(out io.Writer, what, seed string, output []byte) {
+// saveOutput stores the output of what failed in a new file, and prints a line that names it.
+func saveOutput(out io.Writer, what, seed string, output []byte) {
 	file, err := writeOutput(what, fmt.Appendf(nil, "%s, with BANYAN_SEED=%s\n\n%s", what, seed, output))
 	if err != nil {
 		fmt.Fprintf(out, "WARNING the output of %s was not kept: %v\n", what, err)

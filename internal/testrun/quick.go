@@ -14,8 +14,8 @@ import (
 const quick = "quick"
 
 // packagesPerTest decides which test programs the quick run links. Linking takes time in proportion
-// to the number of packages outside the standard library, and most tests take less. So a program
-// must have a test for each so many of those packages, or else one of the plan's trials.
+// to the number of packages outside the standard library, and usually longer than the tests. So a
+// program is linked only if it has one test per this many packages, or one of the plan's trials.
 const packagesPerTest = 10
 
 // dropCostly takes the packages out of a selection that have too few tests for their size. Tests

@@ -31,8 +31,8 @@ type failure struct {
 
 func (f failure) String() string { return strings.TrimSpace(f.pkg + " " + f.test) }
 
-// final reports whether a second run could not excuse the failure.
-func (f failure) final() bool { return f.test == "" || crash.MatchString(f.output) }
+// fatal reports whether the failure stands even if a second run passes.
+func (f failure) fatal() bool { return f.test == "" || crash.MatchString(f.output) }
 
 // report collects the events of concurrent `go test -json` commands. It prints a line for each
 // package, skipped test and warning, and the output of what failed.
@@ -45,15 +45,15 @@ type report struct {
 	quick    bool // skipped tests are expected; they and warnings are not printed
 	verbose  bool // the output of every test is printed
 
-	// whole has all that unfinished top-level tests have printed, also in subtests that passed. A
-	// package's own output has no test, and that of builds no package.
-	whole map[failure][]byte
-	// keep stores the whole output of a failure. It may be nil.
-	keep func(f failure, output []byte)
+	// fullOutput has all that unfinished top-level tests have printed, also in subtests that passed. In
+	// the key, a package's own output has no test, and that of builds no package.
+	fullOutput map[failure][]byte
+	// save stores the full output of a failure. It may be nil.
+	save func(f failure, output []byte)
 }
 
 func newReport(out io.Writer) *report {
-	return &report{out: out, output: map[string]map[string][]byte{}, whole: map[failure][]byte{}}
+	return &report{out: out, output: map[string]map[string][]byte{}, fullOutput: map[failure][]byte{}}
 }
 
 // read consumes the output of one command, and returns whether it named a failure.
@@ -84,7 +84,7 @@ func (r *report) add(e event) {
 	if e.Output != "" {
 		top, _, _ := strings.Cut(e.Test, "/")
 		source := failure{pkg: e.Package, test: top}
-		r.whole[source] = append(r.whole[source], e.Output...)
+		r.fullOutput[source] = append(r.fullOutput[source], e.Output...)
 	}
 
 	tests := r.output[e.Package]
@@ -124,32 +124,32 @@ func (r *report) finishTest(e event) {
 	case e.Action == "fail":
 		fmt.Fprint(r.out, output)
 		r.failures = append(r.failures, failure{e.Package, e.Test, output})
-		r.keepWhole(failure{pkg: e.Package, test: e.Test})
+		r.saveFullOutput(failure{pkg: e.Package, test: e.Test})
 	}
 
 	if !isSubtest && !crash.MatchString(output) { // the package's failure needs a crash's stack traces
-		delete(r.whole, failure{pkg: e.Package, test: e.Test})
+		delete(r.fullOutput, failure{pkg: e.Package, test: e.Test})
 	}
 }
 
-// keepWhole hands over the output of a test, or else all that is left of a package and of builds.
-func (r *report) keepWhole(f failure) {
-	if r.keep == nil {
+// saveFullOutput saves the output of a test, or else the remaining output of a package and of builds.
+func (r *report) saveFullOutput(f failure) {
+	if r.save == nil {
 		return
 	}
 	if f.test != "" {
-		r.keep(f, r.whole[f])
+		r.save(f, r.fullOutput[f])
 		return
 	}
 
 	var output []byte
 	byName := func(a, b failure) int { return strings.Compare(a.String(), b.String()) }
-	for _, source := range slices.SortedFunc(maps.Keys(r.whole), byName) {
+	for _, source := range slices.SortedFunc(maps.Keys(r.fullOutput), byName) {
 		if source.pkg == f.pkg || source.pkg == "" {
-			output = append(output, r.whole[source]...)
+			output = append(output, r.fullOutput[source]...)
 		}
 	}
-	r.keep(f, output)
+	r.save(f, output)
 }
 
 // failPackage counts a package's failure, unless its failed tests explain it. A test that never
@@ -166,7 +166,7 @@ func (r *report) failPackage(pkg string) {
 	hasFailedTest := slices.ContainsFunc(r.failures, func(f failure) bool { return f.pkg == pkg })
 	if !hasFailedTest || len(tests) > 0 || crash.MatchString(own) {
 		r.failures = append(r.failures, failure{pkg: pkg})
-		r.keepWhole(failure{pkg: pkg})
+		r.saveFullOutput(failure{pkg: pkg})
 	}
 }
 

@@ -19,7 +19,7 @@ func (g goTest) retry(first *report, chosen selection) (flaky int, err error) {
 	var errs []error
 	for _, f := range first.failures {
 		switch {
-		case f.final():
+		case f.fatal():
 			errs = append(errs, fmt.Errorf("FAILED %s: a crash, a race or a build error gets no second run", f))
 		case len(first.failures) > maxFlaky:
 			errs = append(errs, fmt.Errorf("FAILED %s: one of more than %d failures", f, maxFlaky))

@@ -130,7 +130,7 @@ func (s selection) checkAllRan(r *report) error {
 		ran[folderOf(e.Package)+" "+e.Test] = true
 	}
 	for _, f := range r.failures {
-		if f.final() {
+		if f.fatal() {
 			crashed[folderOf(f.pkg)] = true
 		}
 	}

@@ -65,15 +65,16 @@ func runSuite(suite testplan.Suite, out io.Writer) record {
 	err := command.Run()
 
 	r.Seconds = int(time.Since(r.Started).Seconds())
-	r.Result, r.Notes = judge(output.String(), err)
+	r.Result, r.Notes = classifyOutput(output.String(), err)
 	if r.Result == failed { // a suite may fail outside Go tests
-		keepOutput(out, "suite "+suite.Name, r.Seed, []byte(output.String()))
+		saveOutput(out, "suite "+suite.Name, r.Seed, []byte(output.String()))
 	}
 	return r
 }
 
-// judge returns a suite's result, and the lines of its output that name a failed, flaky or skipped check.
-func judge(output string, exit error) (outcome result, notes []string) {
+// classifyOutput returns a suite's result, and the lines of its output that name a failed, flaky or
+// skipped check.
+func classifyOutput(output string, exit error) (outcome result, notes []string) {
 	outcome = passed
 	for line := range strings.Lines(output) {
 		word, _, _ := strings.Cut(line, " ")

@@ -130,7 +130,7 @@ func (g goTest) newReport() *report {
 	r := newReport(g.out)
 	r.quick = !g.full
 	r.verbose = slices.Contains(g.flags, "-v")
-	r.keep = func(f failure, output []byte) { keepOutput(g.out, f.String(), g.seed, output) }
+	r.save = func(f failure, output []byte) { saveOutput(g.out, f.String(), g.seed, output) }
 	return r
 }
 
