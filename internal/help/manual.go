@@ -20,7 +20,7 @@ type manual struct {
 	// frontNavigation is that of the front page, for the results of searches.
 	frontNavigation func() template.HTML
 
-	// searching keeps all searches together to one CPU, from however many addresses they come.
+	// searching serializes searches, so that together they use at most one CPU.
 	searching sync.Mutex
 	index     func() *index
 }

@@ -84,8 +84,8 @@ func (x *index) search(query string, limit int) []result {
 	return results
 }
 
-// variantsOf returns the terms that stand for one of a query, with the share that each counts. A
-// word that the manual lacks is taken as the beginning of one, since the console searches on each key.
+// variantsOf returns the index terms that match a query term, each with its weight. A word that is
+// not in the manual is treated as a prefix, since the console searches on each keystroke.
 func (x *index) variantsOf(term string) map[string]float64 {
 	variants := map[string]float64{term: 1}
 	for _, synonym := range synonyms()[term] {
@@ -102,15 +102,15 @@ func (x *index) variantsOf(term string) map[string]float64 {
 		}
 	}
 	if len(variants) == 1 && len(term) >= minCorrected {
-		if meant, found := yamlfile.Nearest(term, x.beginningLike(term), 1); found {
+		if meant, found := yamlfile.Nearest(term, x.termsWithSameInitial(term), 1); found {
 			variants[meant] = completionShare
 		}
 	}
 	return variants
 }
 
-// beginningLike returns the terms that have the same first byte as a term.
-func (x *index) beginningLike(term string) []string {
+// termsWithSameInitial returns the terms that have the same first byte as a term.
+func (x *index) termsWithSameInitial(term string) []string {
 	first, _ := slices.BinarySearch(x.terms, term[:1])
 	end, _ := slices.BinarySearch(x.terms, term[:1]+"\xff")
 	return x.terms[first:end]
