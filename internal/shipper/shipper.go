@@ -22,8 +22,8 @@ type Parts struct {
 	MessageKey string
 }
 
-// Definite returns the parts that count before the common keys. In the journal and in syslog-ng,
-// SOURCE or TIMESTAMP mean something else. line is the JSON that has the fields.
+// Definite returns the parts that take precedence over the common keys, because in the journal and in
+// syslog-ng, SOURCE or TIMESTAMP mean something else. line is the JSON that has the fields.
 func Definite(fields []model.Argument, line string) (p Parts) {
 	for i := range fields {
 		switch f := &fields[i]; f.Name {
@@ -46,7 +46,7 @@ func Definite(fields []model.Argument, line string) (p Parts) {
 	return p
 }
 
-// Fallback returns the parts that count if no common key gives them.
+// Fallback returns the parts to use if no common key gives them.
 func Fallback(fields []model.Argument) (p Parts) {
 	for i := range fields {
 		switch f := &fields[i]; f.Name {
@@ -71,8 +71,8 @@ func Fallback(fields []model.Argument) (p Parts) {
 	return p
 }
 
-// severityOf returns the severity that one of a line's fields gives, or 0. A number under an everyday
-// name counts only beside a key that shows its scale.
+// severityOf returns the severity that one of a line's fields gives, or 0. A number in a field with a
+// generic name is used only if another key identifies the shipper, and so the scale.
 func severityOf(f *model.Argument, fields []model.Argument) model.Severity {
 	has := func(name string) bool {
 		return slices.ContainsFunc(fields, func(other model.Argument) bool { return other.Name == name })
