@@ -52,7 +52,7 @@ func (b *bacnetTrial) putsBackAfterAKill() {
 		b.Errorf("the preview is %v, %v", preview, err)
 	}
 
-	done, err := ask(b.Context(), b.operator, b.operator.Tree.Call, &apiv1.CallRequest{Path: pumpAtHQ, Function: "write", Texts: start, Confirm: true})
+	done, err := callAPI(b.Context(), b.operator, b.operator.Tree.Call, &apiv1.CallRequest{Path: pumpAtHQ, Function: "write", Texts: start, Confirm: true})
 	if report := done.GetCommand(); report.GetOutcome() != "confirmed" || report.GetReplaced() != preview["replaces"] {
 		b.Errorf("the report is %v, %v", report, err)
 	}

@@ -81,7 +81,7 @@ func (b *bacnetTrial) discovers() {
 		Rows:    [][]model.Value{{model.String("address"), model.String(":" + b.port)}, {model.String("poll_interval"), model.String("1h")}},
 	}))
 	b.shows("hq", "/north/site/devices:discovery_state", "idle good")
-	found, err := ask(b.Context(), b.admin, b.admin.Tree.Call, &apiv1.CallRequest{
+	found, err := callAPI(b.Context(), b.admin, b.admin.Tree.Call, &apiv1.CallRequest{
 		Path: "/north/site/devices", Function: "discover", Arguments: map[string]*structpb.Value{"hints": hints},
 		Texts: map[string]string{"subnet": "127.0.0.1", "kinds": "bacnet", "create": "true"},
 	})
@@ -253,7 +253,7 @@ func (c *clusterTrial) command(as *Client, path, function string, arguments ...s
 func (c *clusterTrial) shows(node, address, want string) {
 	c.Helper()
 	c.at(node, address+" is "+want, func(client *Client) error {
-		r, err := ask(c.Context(), client, client.Tree.Get, &apiv1.GetRequest{Address: address})
+		r, err := callAPI(c.Context(), client, client.Tree.Get, &apiv1.GetRequest{Address: address})
 		got := strings.TrimRight(fmt.Sprintf(" %s %s %s", valueOf(r), r.GetQuality(), r.GetReason()), " ")
 		if err == nil && !strings.HasSuffix(got, " "+want) {
 			return fmt.Errorf("it is%s", got)

@@ -215,7 +215,7 @@ func TestHeavyDemoHasNoBlindLimit(t *testing.T) {
 		defer stop()
 		running.Go(func() { d.run(ctx) })
 		running.Go(func() {
-			if err := disturbOffice(ctx, q.site); err != nil {
+			if err := injectOfficeFaults(ctx, q.site); err != nil {
 				q.Error(err)
 			}
 		})

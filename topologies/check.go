@@ -23,7 +23,7 @@ func (p *parser) check() {
 	}
 	p.checkParts()
 	p.checkMounts()
-	for _, e := range p.peopled {
+	for _, e := range p.userEntries {
 		if !slices.Contains(names, e.Name) {
 			p.Add(yamlfile.MarkOf(e.Key), yamlfile.DidYouMean(e.Name, names), "users: there is no node %q", e.Name)
 		}
@@ -36,8 +36,8 @@ func (p *parser) check() {
 var (
 	devicesPath = model.MustPath("/devices")
 
-	// ownPlaces are the paths at which every node has built-in contexts.
-	ownPlaces = []model.Path{
+	// builtinPaths are the paths at which every node has built-in contexts.
+	builtinPaths = []model.Path{
 		model.MustPath("/system"), model.MustPath("/users"), model.MustPath("/roles"), devicesPath, model.MustPath("/events"), model.MustPath("/rules"),
 		model.MustPath("/searches"), model.MustPath("/links"), model.MustPath("/exports"), model.MustPath("/mounts"),
 	}
@@ -129,34 +129,34 @@ func (p *parser) checkParts() {
 	}
 }
 
-// hung is a mount at a consumer, with its link.
-type hung struct {
+// linkMount is a mount at a consumer, with its link.
+type linkMount struct {
 	link *Link
 	Part
 }
 
 func (p *parser) checkMounts() {
-	var all []hung
+	var all []linkMount
 	for i := range p.topology.Links {
 		l := &p.topology.Links[i]
 		for _, part := range l.Parts() {
 			if part.mount == (yamlfile.Mark{}) {
 				continue
 			}
-			h := hung{l, part}
+			h := linkMount{l, part}
 			if clash, what, ok := p.ownContext(&h); ok {
 				p.Add(h.mount, "mount it at a place of its own, like /sites/"+l.Provider, "the mount %s of %s lies over %s, %s", h.Mount, l.Consumer, clash, what)
 			}
 			for j := range all {
-				p.checkApart(&h, &all[j])
+				p.checkNoOverlap(&h, &all[j])
 			}
 			all = append(all, h)
 		}
 	}
 }
 
-// checkApart reports a mount that overlaps one declared earlier in the file.
-func (p *parser) checkApart(h, other *hung) {
+// checkNoOverlap reports a mount that overlaps one declared earlier in the file.
+func (p *parser) checkNoOverlap(h, other *linkMount) {
 	if other.link.Consumer != h.link.Consumer || other.Mount.IsRoot() || h.Mount.IsRoot() {
 		return
 	}
@@ -171,7 +171,7 @@ func (p *parser) checkApart(h, other *hung) {
 }
 
 // ownContext finds a local context of the consumer that the mount would hide or lie inside.
-func (p *parser) ownContext(h *hung) (model.Path, string, bool) {
+func (p *parser) ownContext(h *linkMount) (model.Path, string, bool) {
 	if h.Mount.IsRoot() {
 		return h.Mount, "the root of its own tree", true
 	}
@@ -182,7 +182,7 @@ func (p *parser) ownContext(h *hung) (model.Path, string, bool) {
 			}
 		}
 	}
-	for _, own := range ownPlaces {
+	for _, own := range builtinPaths {
 		if own.Contains(h.Mount) || h.Mount.Contains(own) {
 			return own, "which is its own", true
 		}

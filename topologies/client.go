@@ -22,9 +22,9 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// answerWithin is the timeout of one request. It is short because the node answers these requests
+// requestTimeout is the timeout of one request. It is short because the node answers these requests
 // itself, without forwarding them.
-const answerWithin = 10 * time.Second
+const requestTimeout = 10 * time.Second
 
 // Client calls the API of one node as one of its users.
 type Client struct {
@@ -91,7 +91,7 @@ func (c *Client) Close() { c.http.Transport.(bearer).next.CloseIdleConnections()
 
 // healthy calls the node's health check.
 func (c *Client) healthy(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+"/healthz", nil)
 	if err != nil {
@@ -110,7 +110,7 @@ func (c *Client) healthy(ctx context.Context) error {
 
 // Metrics returns the node's metrics in the Prometheus text format.
 func (c *Client) Metrics(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+"/metrics", nil)
 	if err != nil {
@@ -132,7 +132,7 @@ func (c *Client) Metrics(ctx context.Context) (string, error) {
 // login opens a session.
 func (c *Client) login(ctx context.Context, user, password string) (string, error) {
 	c.token.Store(nil)
-	response, err := ask(ctx, c, c.Session.Login, &apiv1.LoginRequest{Name: user, Password: password})
+	response, err := callAPI(ctx, c, c.Session.Login, &apiv1.LoginRequest{Name: user, Password: password})
 	if err != nil {
 		return "", err
 	}
@@ -144,23 +144,23 @@ func (c *Client) login(ctx context.Context, user, password string) (string, erro
 // resume switches to an earlier session and reports whether it is still valid.
 func (c *Client) resume(ctx context.Context, token string) bool {
 	c.token.Store(&token)
-	_, err := ask(ctx, c, c.Session.Who, &apiv1.WhoRequest{})
+	_, err := callAPI(ctx, c, c.Session.Who, &apiv1.WhoRequest{})
 	return err == nil
 }
 
-// ask sends one request with a timeout, and converts a failure to a model error.
-func ask[Q, S any](ctx context.Context, c *Client, method func(context.Context, *Q) (*S, error), q *Q) (*S, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+// callAPI sends one request with a timeout, and converts a failure to a model error.
+func callAPI[Q, S any](ctx context.Context, c *Client, method func(context.Context, *Q) (*S, error), q *Q) (*S, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	s, err := method(ctx, q)
 	if err != nil {
-		return nil, told(c.name, err)
+		return nil, decodeError(c.name, err)
 	}
 	return s, nil
 }
 
-// told converts a Connect error to the model error that the node sent.
-func told(node string, err error) error {
+// decodeError converts a Connect error to the model error that the node sent.
+func decodeError(node string, err error) error {
 	var sent *connect.Error
 	if !errors.As(err, &sent) {
 		return err
@@ -188,11 +188,11 @@ func told(node string, err error) error {
 
 // describe returns a context with its settings and variables, or a not-found error.
 func (c *Client) describe(ctx context.Context, path model.Path) (*apiv1.ContextInfo, error) {
-	return ask(ctx, c, c.Tree.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	return callAPI(ctx, c, c.Tree.Describe, &apiv1.DescribeRequest{Path: path.String()})
 }
 
-// there returns a context and reports whether it exists.
-func (c *Client) there(ctx context.Context, path model.Path) (*apiv1.ContextInfo, bool, error) {
+// lookup returns a context and reports whether it exists.
+func (c *Client) lookup(ctx context.Context, path model.Path) (*apiv1.ContextInfo, bool, error) {
 	info, err := c.describe(ctx, path)
 	if model.KindOf(err) == model.KindNotFound {
 		return nil, false, nil
@@ -205,12 +205,12 @@ func (c *Client) create(ctx context.Context, path model.Path, kind, label string
 	for name, v := range settings {
 		q.Settings[name] = toWire(v)
 	}
-	_, err := ask(ctx, c, c.Tree.Create, q)
+	_, err := callAPI(ctx, c, c.Tree.Create, q)
 	return err
 }
 
 func (c *Client) set(ctx context.Context, path model.Path, name string, v model.Value) error {
-	_, err := ask(ctx, c, c.Tree.Set, &apiv1.SetRequest{Address: model.Address{Path: path, Name: name}.String(), Value: toWire(v)})
+	_, err := callAPI(ctx, c, c.Tree.Set, &apiv1.SetRequest{Address: model.Address{Path: path, Name: name}.String(), Value: toWire(v)})
 	return err
 }
 
@@ -227,10 +227,10 @@ func toWire(v model.Value) *structpb.Value {
 func (c *Client) remove(ctx context.Context, path model.Path) error {
 	// Check first: the node would audit the removal of a missing context as refused, and raise a
 	// warning.
-	if _, there, err := c.there(ctx, path); err != nil || !there {
+	if _, there, err := c.lookup(ctx, path); err != nil || !there {
 		return err
 	}
-	_, err := ask(ctx, c, c.Tree.Remove, &apiv1.RemoveRequest{Path: path.String(), Below: true})
+	_, err := callAPI(ctx, c, c.Tree.Remove, &apiv1.RemoveRequest{Path: path.String(), Below: true})
 	if model.KindOf(err) == model.KindNotFound {
 		return nil
 	}
@@ -239,7 +239,7 @@ func (c *Client) remove(ctx context.Context, path model.Path) error {
 
 // call calls a function and returns its results as text.
 func (c *Client) call(ctx context.Context, path model.Path, function string, arguments map[string]string) (map[string]string, error) {
-	response, err := ask(ctx, c, c.Tree.Call, &apiv1.CallRequest{Path: path.String(), Function: function, Texts: arguments})
+	response, err := callAPI(ctx, c, c.Tree.Call, &apiv1.CallRequest{Path: path.String(), Function: function, Texts: arguments})
 	if err != nil {
 		return nil, err
 	}

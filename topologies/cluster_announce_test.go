@@ -25,7 +25,7 @@ links:
 	name, links := net.JoinHostPort("localhost", port), model.MustPath("/links")
 	listed := func(check, want string) {
 		c.at("hq", "listing the peers", func(client *Client) error {
-			got, err := ask(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{Path: "/links", Function: "announced", Texts: map[string]string{"check": check}})
+			got, err := callAPI(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{Path: "/links", Function: "announced", Texts: map[string]string{"check": check}})
 			if err == nil && !strings.Contains(got.String(), `"`+want+`"`) {
 				err = fmt.Errorf("got %v, want %s", got, want)
 			}

@@ -136,7 +136,7 @@ func (c *clusterTrial) foldersOf(index int, all []model.Path) (found []model.Pat
 	c.at("hq", "reading folders", func(client *Client) error {
 		found = nil
 		for _, path := range all {
-			if _, there, err := client.there(c.Context(), path); err != nil {
+			if _, there, err := client.lookup(c.Context(), path); err != nil {
 				return err
 			} else if there {
 				found = append(found, path)
@@ -306,7 +306,7 @@ func TestHeavyClusterWithoutALeaderSaysSo(t *testing.T) {
 	c.answers(client, "/healthz", http.StatusServiceUnavailable, "not ok")
 	c.answers(client, "/api/v1/alerts", http.StatusServiceUnavailable, `"kind":"unavailable"`)
 	c.until("a call", func() error {
-		_, err := ask(t.Context(), client, client.Session.Who, &apiv1.WhoRequest{})
+		_, err := callAPI(t.Context(), client, client.Session.Who, &apiv1.WhoRequest{})
 		if model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), why) || !strings.Contains(err.Error(), "cluster status --dir") {
 			return fmt.Errorf("got %w", err)
 		}

@@ -83,7 +83,7 @@ func (c *clusterTrial) sendsSyslog(address, text string) {
 			return err
 		}
 		time.Sleep(100 * time.Millisecond)
-		page, err := ask(c.Context(), client, client.Events.Read, &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Source: sender}, Limit: 1000})
+		page, err := callAPI(c.Context(), client, client.Events.Read, &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Source: sender}, Limit: 1000})
 		if !slices.ContainsFunc(page.GetEvents(), func(e *apiv1.Event) bool { return e.GetMessage() == text }) {
 			return errors.Join(err, fmt.Errorf("it is not among %d events", len(page.GetEvents())))
 		}
@@ -95,7 +95,7 @@ func TestHeavyClusterRunsLocalDevices(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: local\nnodes:\n  hq: {members: 3, devices: {/devices/machine: {kind: host, poll_interval: 1s, member: m2}}}\n")
-	drawn, err := drawAddresses(2)
+	drawn, err := allocateAddresses(2)
 	c.must(err)
 	_, port, _ := net.SplitHostPort(drawn[0])
 	at := func(host string) string { return net.JoinHostPort(host, port) }
@@ -152,7 +152,7 @@ links:
 		})
 	}
 	c.polled("top", "/hq/berlin/devices/sim", time.Now())
-	drawn, err := drawAddresses(1)
+	drawn, err := allocateAddresses(1)
 	c.must(err)
 	members[2].Links = drawn[0]
 	c.replace("hq", 2)
@@ -194,7 +194,7 @@ func TestHeavyClusterDeliversPendingNotifications(t *testing.T) {
 	c.create("hq", "/channels/hook", "webhook", map[string]model.Value{"url": model.String(receiver.URL)})
 	c.at("hq", "creating the route", func(client *Client) error {
 		texts := map[string]string{"channel": "/channels/hook", "definitions": "/alerts/always"}
-		_, err := ask(t.Context(), client, client.Tree.Create, &apiv1.CreateRequest{Path: "/routes/all", Kind: "route", Texts: texts})
+		_, err := callAPI(t.Context(), client, client.Tree.Create, &apiv1.CreateRequest{Path: "/routes/all", Kind: "route", Texts: texts})
 		if model.KindOf(err) == model.KindExists {
 			return nil
 		}

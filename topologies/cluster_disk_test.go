@@ -150,7 +150,7 @@ func TestHeavyClusterMemberCatchesUp(t *testing.T) {
 			q.Events = append(q.Events, e)
 		}
 		c.at("hq", "filling", func(client *Client) error {
-			_, err := ask(t.Context(), client, client.Events.Append, q)
+			_, err := callAPI(t.Context(), client, client.Events.Append, q)
 			return err
 		})
 	}
@@ -225,7 +225,7 @@ links:
 		if failover.IsMember(c.dir("hq", 0)) {
 			return nil
 		}
-		return errors.Join(c.n.found(t.Context(), client, first), errors.New("not yet"))
+		return errors.Join(c.n.foundCluster(t.Context(), client, first), errors.New("not yet"))
 	})
 	c.replace("hq", 1)
 	c.replace("hq", 2)

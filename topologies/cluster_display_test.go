@@ -14,11 +14,11 @@ func TestHeavyClusterKeepsDisplays(t *testing.T) {
 	leader, tokens := c.whole("hq"), map[string]string{}
 	for _, path := range []string{"/displays/kept", "/displays/revoked"} {
 		c.at("hq", "adding a display", func(client *Client) error {
-			_, err := ask(t.Context(), client, client.Tree.Create, &apiv1.CreateRequest{Path: path, Kind: "display", Texts: map[string]string{"paths": "/"}})
+			_, err := callAPI(t.Context(), client, client.Tree.Create, &apiv1.CreateRequest{Path: path, Kind: "display", Texts: map[string]string{"paths": "/"}})
 			if err != nil && model.KindOf(err) != model.KindExists {
 				return err
 			}
-			issued, err := ask(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{Path: path, Function: "issue"})
+			issued, err := callAPI(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{Path: path, Function: "issue"})
 			if err == nil {
 				tokens[path] = issued.GetResults()[0].GetValue().GetStringValue()
 			}
@@ -26,7 +26,7 @@ func TestHeavyClusterKeepsDisplays(t *testing.T) {
 		})
 	}
 	c.at("hq", "revoking", func(client *Client) error {
-		_, err := ask(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{Path: "/displays/revoked", Function: "revoke"})
+		_, err := callAPI(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{Path: "/displays/revoked", Function: "revoke"})
 		return err
 	})
 	c.kill("hq", leader)
@@ -34,7 +34,7 @@ func TestHeavyClusterKeepsDisplays(t *testing.T) {
 		client := c.clientAt("hq", -1)
 		client.token.Store(&token)
 		c.until("asking the new leader", func() error {
-			_, err := ask(t.Context(), client, client.Session.Who, &apiv1.WhoRequest{})
+			_, err := callAPI(t.Context(), client, client.Session.Who, &apiv1.WhoRequest{})
 			if err != nil && model.KindOf(err) != model.KindUnauthenticated {
 				return err
 			}

@@ -225,7 +225,7 @@ func (c *clusterTrial) at(node, what string, try func(*Client) error) {
 }
 
 func (c *clusterTrial) login(node string) (token string) {
-	password, err := os.ReadFile(c.n.secret(node, server.AdminName))
+	password, err := os.ReadFile(c.n.passwordFile(node, server.AdminName))
 	c.must(err)
 	c.at(node, "logging in", func(client *Client) (err error) {
 		token, err = client.login(c.Context(), server.AdminName, strings.TrimSpace(string(password)))
@@ -235,7 +235,7 @@ func (c *clusterTrial) login(node string) (token string) {
 }
 
 func (c *clusterTrial) signal(node string, index int, signal syscall.Signal) {
-	if process, there := c.state.Nodes[node].processes()[index].hold(); there {
+	if process, there := c.state.Nodes[node].processes()[index].handle(); there {
 		_ = errors.Join(process.Signal(signal), process.Release()) // it may have just ended
 	}
 }
@@ -246,7 +246,7 @@ func (c *clusterTrial) kill(node string, indexes ...int) {
 	}
 	for _, i := range indexes {
 		p := c.state.Nodes[node].processes()[i]
-		p.gone(time.Minute)
+		p.awaitExit(time.Minute)
 		c.keepPorts(p.API, p.Links, p.Cluster)
 	}
 }
@@ -264,7 +264,7 @@ func (c *clusterTrial) keepPorts(addresses ...string) {
 			c.Cleanup(func() { _ = syscall.Close(fd) })
 			err = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
 		}
-		for end := time.Now().Add(closing); err == nil; time.Sleep(closing / 500) {
+		for end := time.Now().Add(portReleaseTime); err == nil; time.Sleep(portReleaseTime / 500) {
 			err = syscall.Bind(fd, &syscall.SockaddrInet4{Addr: at.Addr().As4(), Port: int(at.Port())})
 			if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(end) {
 				break
@@ -282,7 +282,7 @@ func (c *clusterTrial) revive(node string) {
 	for i, p := range c.state.Nodes[node].processes() {
 		name := processName(node, i)
 		if config := filepath.Join(c.n.nodeDir(name), "node.yaml"); !p.alive() && fileSize(config) > 0 {
-			child, err := c.n.nursery.start(c.n.cfg.Command(config), c.n.Dir(), filepath.Join(c.n.Dir(), name+".log"))
+			child, err := c.n.launcher.start(c.n.cfg.Command(config), c.n.Dir(), filepath.Join(c.n.Dir(), name+".log"))
 			c.must(err)
 			p.processID = child.processID
 		}

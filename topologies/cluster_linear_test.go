@@ -63,7 +63,7 @@ func (c *clusterTrial) registerClient(ctx context.Context, began time.Time, valu
 			err = client.set(request, path, "poll_interval", model.Duration(op.value))
 		} else {
 			var reading *apiv1.Reading
-			reading, err = ask(request, client, client.Tree.Get, &apiv1.GetRequest{Address: path.String() + ":poll_interval"})
+			reading, err = callAPI(request, client, client.Tree.Get, &apiv1.GetRequest{Address: path.String() + ":poll_interval"})
 			op.value = valueOf(reading).Duration()
 		}
 		cancel()

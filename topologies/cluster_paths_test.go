@@ -115,7 +115,7 @@ func (c *clusterTrial) pollsThrough(index int, after time.Time) {
 	client := c.clientAt("hq", index)
 	defer client.Close()
 	c.until("a new value through "+memberName(index), func() error {
-		r, err := ask(c.Context(), client, client.Tree.Get, &apiv1.GetRequest{Address: "/berlin/devices/sim:polls"})
+		r, err := callAPI(c.Context(), client, client.Tree.Get, &apiv1.GetRequest{Address: "/berlin/devices/sim:polls"})
 		if at, _ := model.ParseTime(r.GetTime()); err != nil || r.GetQuality() != "good" || at.Std().Before(after) {
 			return errors.Join(err, fmt.Errorf("%v", r))
 		}

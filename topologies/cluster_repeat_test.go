@@ -27,7 +27,7 @@ func TestHeavyClusterRepeatsAnInterruptedPut(t *testing.T) {
 		write(t, crash, "yes")
 		var answer *apiv1.CallResponse
 		c.at("hq", "the put", func(client *Client) (err error) {
-			answer, err = ask(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{
+			answer, err = callAPI(t.Context(), client, client.Tree.Call, &apiv1.CallRequest{
 				Id: fmt.Sprintf("%032x", i+1), Path: "/queues/jobs", Function: "put", Texts: map[string]string{"body": step},
 			})
 			return err
@@ -44,14 +44,14 @@ func TestHeavyClusterMarksLostDatagrams(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: datagrams\nnodes:\n  hq: {members: 3}\n")
-	drawn, err := drawAddresses(1)
+	drawn, err := allocateAddresses(1)
 	c.must(err)
 	leader := c.whole("hq")
 	c.create("hq", "/devices/syslog", "syslog", map[string]model.Value{"udp": model.String(drawn[0])})
 	c.create("hq", "/devices/off", "syslog", map[string]model.Value{"udp": model.String(drawn[0]), "enabled": model.Bool(false)})
 	read := func(name string) (events []*apiv1.Event) {
 		c.at("hq", "reading events", func(client *Client) error {
-			page, err := ask(t.Context(), client, client.Events.Read, &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Name: name}, Limit: 1000})
+			page, err := callAPI(t.Context(), client, client.Events.Read, &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Name: name}, Limit: 1000})
 			events = page.GetEvents()
 			return err
 		})

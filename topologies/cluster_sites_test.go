@@ -34,7 +34,7 @@ func (c *clusterTrial) charts(meter, want string) {
 func (c *clusterTrial) has(node, path string) (there bool) {
 	c.Helper()
 	c.at(node, "looking for "+path, func(client *Client) error {
-		_, err := ask(c.Context(), client, client.Tree.Describe, &apiv1.DescribeRequest{Path: path})
+		_, err := callAPI(c.Context(), client, client.Tree.Describe, &apiv1.DescribeRequest{Path: path})
 		if there = err == nil; model.KindOf(err) == model.KindNotFound {
 			return nil
 		}

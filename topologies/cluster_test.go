@@ -45,7 +45,7 @@ func (c *clusterTrial) keepWriting(node string, batch int, pause time.Duration) 
 			for j := range batch {
 				q.Events = append(q.Events, &apiv1.Event{Name: "trial", Severity: "info", Message: fmt.Sprint(i, ".", j)})
 			}
-			if kept, err := ask(ctx, client, client.Events.Append, q); err == nil {
+			if kept, err := callAPI(ctx, client, client.Events.Append, q); err == nil {
 				done.events[q.Events[0].GetMessage()] = kept.GetPosition()
 				done.count.Add(int64(batch))
 			}
@@ -61,7 +61,7 @@ func (c *clusterTrial) eventsAt(node string) map[string]string {
 	for q := (&apiv1.ReadRequest{Filter: &apiv1.EventFilter{Name: "trial"}, Limit: 1000}); ; {
 		var page *apiv1.ReadResponse
 		c.at(node, "reading events", func(client *Client) (err error) {
-			page, err = ask(c.Context(), client, client.Events.Read, q)
+			page, err = callAPI(c.Context(), client, client.Events.Read, q)
 			return err
 		})
 		for _, e := range page.GetEvents() {
@@ -95,7 +95,7 @@ func (c *clusterTrial) hasAll(node string, done *confirmations) map[string]strin
 func (c *clusterTrial) hasFolders(node string, done *confirmations) {
 	c.at(node, "reading folders", func(client *Client) error {
 		for _, path := range done.folders {
-			if _, there, err := client.there(c.Context(), path); err != nil {
+			if _, there, err := client.lookup(c.Context(), path); err != nil {
 				return err
 			} else if !there {
 				c.Fatalf("%s was confirmed, and is gone", path)
@@ -108,7 +108,7 @@ func (c *clusterTrial) hasFolders(node string, done *confirmations) {
 func (c *clusterTrial) get(node, address string) (reading *apiv1.Reading) {
 	c.Helper()
 	c.at(node, "reading "+address, func(client *Client) (err error) {
-		if reading, err = ask(c.Context(), client, client.Tree.Get, &apiv1.GetRequest{Address: address}); model.KindOf(err) == model.KindNotFound {
+		if reading, err = callAPI(c.Context(), client, client.Tree.Get, &apiv1.GetRequest{Address: address}); model.KindOf(err) == model.KindNotFound {
 			c.Fatalf("%s is gone from %s", address, node)
 		}
 		return err
@@ -216,7 +216,7 @@ links:
 		t.Errorf("the acknowledged alert %s is now %+v", alert.ID, now)
 	}
 	c.until("the ended session", func() error {
-		if _, err := ask(t.Context(), ended, ended.Session.Who, &apiv1.WhoRequest{}); model.KindOf(err) != model.KindUnauthenticated {
+		if _, err := callAPI(t.Context(), ended, ended.Session.Who, &apiv1.WhoRequest{}); model.KindOf(err) != model.KindUnauthenticated {
 			return fmt.Errorf("it gets %w", err)
 		}
 		return nil
@@ -256,7 +256,7 @@ func (c *clusterTrial) checkMemberRows() {
 }
 
 func (c *clusterTrial) rest(client *Client, method, path, body string, into any) error {
-	ctx, cancel := context.WithTimeout(c.Context(), answerWithin)
+	ctx, cancel := context.WithTimeout(c.Context(), requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, client.url+"/api/v1"+path, strings.NewReader(body))
 	c.must(err)
@@ -298,7 +298,7 @@ func (c *clusterTrial) endedSession() *Client {
 	c.Cleanup(client.Close)
 	c.until("logging out", func() error {
 		client.token.Store(new(c.login("hq")))
-		_, err := ask(c.Context(), client, client.Session.Logout, &apiv1.LogoutRequest{})
+		_, err := callAPI(c.Context(), client, client.Session.Logout, &apiv1.LogoutRequest{})
 		return err
 	})
 	return client

@@ -16,27 +16,27 @@ import (
 
 func TestHeavyClusterKeepsTOTP(t *testing.T) {
 	c := upClusters(t, "network: totp\nnodes:\n  hq: {members: 3}\n")
-	raw, err := os.ReadFile(c.n.secret("hq", server.AdminName))
+	raw, err := os.ReadFile(c.n.passwordFile("hq", server.AdminName))
 	c.must(err)
 	password, leader := strings.TrimSpace(string(raw)), c.whole("hq")
 	var secret string
 	var recovery []string
 	c.at("hq", "turning TOTP on", func(client *Client) error {
 		service := apiv1connect.NewTotpServiceClient(client.http, client.url)
-		begun, err := ask(t.Context(), client, service.BeginTotp, &apiv1.BeginTotpRequest{Password: password})
+		begun, err := callAPI(t.Context(), client, service.BeginTotp, &apiv1.BeginTotpRequest{Password: password})
 		if err != nil {
 			return err
 		}
 		secret = begun.GetSecret()
 		code, _ := totp.GenerateCode(secret, time.Now())
-		done, err := ask(t.Context(), client, service.ConfirmTotp, &apiv1.ConfirmTotpRequest{Code: code})
+		done, err := callAPI(t.Context(), client, service.ConfirmTotp, &apiv1.ConfirmTotpRequest{Code: code})
 		recovery = done.GetRecoveryCodes()
 		return err
 	})
 	expect := func(code string, accepted bool) {
 		t.Helper()
 		c.at("hq", "logging in", func(client *Client) error {
-			_, err := ask(t.Context(), client, client.Session.Login, &apiv1.LoginRequest{Name: server.AdminName, Password: password, Code: code})
+			_, err := callAPI(t.Context(), client, client.Session.Login, &apiv1.LoginRequest{Name: server.AdminName, Password: password, Code: code})
 			if err != nil && model.KindOf(err) != model.KindUnauthenticated {
 				return err
 			}

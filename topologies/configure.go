@@ -17,51 +17,51 @@ import (
 // administrator. It leaves alone what already matches, and what users created themselves.
 type configurer struct {
 	topology *Topology
-	nodes    map[string]*configured
+	nodes    map[string]*configTarget
 	// password returns a user's password at a node. fresh reports that it was just generated.
 	password func(node, user string) (text string, fresh bool, err error)
 	say      func(format string, args ...any)
 }
 
-// configured is the configurer's state for one node.
-type configured struct {
+// configTarget is the configurer's state for one node.
+type configTarget struct {
 	client *Client
 	links  string // the addresses that peers dial
-	// made holds the paths created for the topology, so that they can be removed once the file no
+	// created holds the paths created for the topology, so that they can be removed once the file no
 	// longer declares them.
-	made map[string]bool
-	id   string // the node's ID, fetched on first use
+	created map[string]bool
+	id      string // the node's ID, fetched on first use
 }
 
 // run applies the topology.
 func (c *configurer) run(ctx context.Context) error {
 	for _, n := range c.topology.Nodes {
-		if err := c.node(ctx, &n); err != nil {
+		if err := c.applyNode(ctx, &n); err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
 		}
 	}
 	for i := range c.topology.Links {
 		l := &c.topology.Links[i]
-		if err := c.link(ctx, l); err != nil {
+		if err := c.applyLink(ctx, l); err != nil {
 			return fmt.Errorf("link from %s to %s: %w", l.Provider, l.Consumer, err)
 		}
 	}
 	// After the links, so that a context can name an export or a mount.
 	for i := range c.topology.Nodes {
-		if err := c.contexts(ctx, &c.topology.Nodes[i]); err != nil {
+		if err := c.applyContexts(ctx, &c.topology.Nodes[i]); err != nil {
 			return err
 		}
 	}
-	return c.sweep(ctx)
+	return c.removeUndeclared(ctx)
 }
 
-// node applies a node's devices, rules, searches and users.
-func (c *configurer) node(ctx context.Context, n *Node) error {
-	at := c.nodes[n.Name]
+// applyNode applies a node's devices, rules, searches and users.
+func (c *configurer) applyNode(ctx context.Context, n *Node) error {
+	target := c.nodes[n.Name]
 	for _, d := range slices.Concat(n.Devices, n.Rules) {
-		err := c.device(ctx, at, n, &d)
+		err := c.applyDevice(ctx, target, n, &d)
 		if err == nil {
-			err = c.position(ctx, at, &d)
+			err = c.applyPosition(ctx, target, &d)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", d.Path, err)
@@ -72,38 +72,38 @@ func (c *configurer) node(ctx context.Context, n *Node) error {
 		if u.Node != n.Name {
 			continue
 		}
-		if err := c.user(ctx, at, u); err != nil {
+		if err := c.applyUser(ctx, target, u); err != nil {
 			return fmt.Errorf("user %s: %w", u, err)
 		}
 	}
 	return nil
 }
 
-func (c *configurer) device(ctx context.Context, at *configured, n *Node, d *Device) error {
+func (c *configurer) applyDevice(ctx context.Context, target *configTarget, n *Node, d *Device) error {
 	settings := map[string]model.Value{}
 	for _, s := range d.Settings {
 		settings[s.Name] = s.Value
 	}
-	info, there, err := at.client.there(ctx, d.Path)
+	info, there, err := target.client.lookup(ctx, d.Path)
 	if err != nil {
 		return err
 	}
 	if there && info.GetKind() != d.Kind {
 		c.say("%s: %s was a %s and becomes a %s", n.Name, d.Path, info.GetKind(), d.Kind)
-		if err := at.client.remove(ctx, d.Path); err != nil {
+		if err := target.client.remove(ctx, d.Path); err != nil {
 			return err
 		}
 		there = false
 	}
-	at.made[d.Path.String()] = true
+	target.created[d.Path.String()] = true
 	if !there {
-		return at.client.create(ctx, d.Path, d.Kind, d.Label, settings)
+		return target.client.create(ctx, d.Path, d.Kind, d.Label, settings)
 	}
-	return c.settle(ctx, at, info, settings)
+	return c.updateSettings(ctx, target, info, settings)
 }
 
-// settle writes the settings that differ. An unset value equals the empty string.
-func (c *configurer) settle(ctx context.Context, at *configured, info *apiv1.ContextInfo, wanted map[string]model.Value) error {
+// updateSettings writes the settings that differ. An unset value equals the empty string.
+func (c *configurer) updateSettings(ctx context.Context, target *configTarget, info *apiv1.ContextInfo, wanted map[string]model.Value) error {
 	path, err := model.ParsePath(info.GetPath())
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (c *configurer) settle(ctx context.Context, at *configured, info *apiv1.Con
 		if now := valueOf(r); now.Equal(v) || now.IsNone() && v.Equal(model.String("")) {
 			continue
 		}
-		if err := at.client.set(ctx, path, name, v); err != nil {
+		if err := target.client.set(ctx, path, name, v); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func (c *configurer) settle(ctx context.Context, at *configured, info *apiv1.Con
 
 var usersPath = model.MustPath("/users")
 
-func (c *configurer) user(ctx context.Context, at *configured, u *User) error {
+func (c *configurer) applyUser(ctx context.Context, target *configTarget, u *User) error {
 	path, err := usersPath.Child(u.Context())
 	if err != nil {
 		return err
@@ -140,26 +140,26 @@ func (c *configurer) user(ctx context.Context, at *configured, u *User) error {
 		}
 		settings["password"] = model.String(password)
 	}
-	info, there, err := at.client.there(ctx, path)
+	info, there, err := target.client.lookup(ctx, path)
 	if err != nil {
 		return err
 	}
-	at.made[path.String()] = true
+	target.created[path.String()] = true
 	if !there {
-		return at.client.create(ctx, path, kind, "", settings)
+		return target.client.create(ctx, path, kind, "", settings)
 	}
 	if !fresh {
 		delete(settings, "password") // passwords are write-only, so it cannot be compared
 	}
-	return c.settle(ctx, at, info, settings)
+	return c.updateSettings(ctx, target, info, settings)
 }
 
-// sweep removes contexts that were created for the topology and are no longer declared.
-func (c *configurer) sweep(ctx context.Context) error {
-	wanted := c.wanted()
-	for name, at := range c.nodes {
+// removeUndeclared removes contexts that were created for the topology and are no longer declared.
+func (c *configurer) removeUndeclared(ctx context.Context) error {
+	wanted := c.declaredPaths()
+	for name, target := range c.nodes {
 		// Backwards: children go before their parents, and routes before their channels.
-		for _, path := range slices.Backward(slices.Sorted(maps.Keys(at.made))) {
+		for _, path := range slices.Backward(slices.Sorted(maps.Keys(target.created))) {
 			if wanted[name][path] {
 				continue
 			}
@@ -168,22 +168,22 @@ func (c *configurer) sweep(ctx context.Context) error {
 				return err
 			}
 			if linksPath.Contains(p) {
-				err = c.removeLink(ctx, at, p.Base())
+				err = c.removeLink(ctx, target, p.Base())
 			} else {
-				err = at.client.remove(ctx, p)
+				err = target.client.remove(ctx, p)
 			}
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
 			c.say("%s: %s is not in the file any more, removed", name, path)
-			delete(at.made, path)
+			delete(target.created, path)
 		}
 	}
 	return nil
 }
 
-// wanted returns the contexts that the topology declares, by node and path.
-func (c *configurer) wanted() map[string]map[string]bool {
+// declaredPaths returns the contexts that the topology declares, by node and path.
+func (c *configurer) declaredPaths() map[string]map[string]bool {
 	wanted := map[string]map[string]bool{}
 	for _, n := range c.topology.Nodes {
 		wanted[n.Name] = map[string]bool{}

@@ -20,13 +20,15 @@ var (
 	mountsPath  = model.MustPath("/mounts")
 )
 
-func child(of model.Path, name string) model.Path { return model.MustPath(of.String() + "/" + name) }
+func child(parent model.Path, name string) model.Path {
+	return model.MustPath(parent.String() + "/" + name)
+}
 
-// link creates a link, or updates an existing one. The listening node invites and the dialling node
+// applyLink creates a link, or updates an existing one. The listening node invites and the dialling node
 // joins, because only the dialling node needs to reach the other.
-func (c *configurer) link(ctx context.Context, l *Link) error {
+func (c *configurer) applyLink(ctx context.Context, l *Link) error {
 	inviter, joiner := c.inviteAndJoin(l)
-	agreed, err := c.agreed(ctx, l)
+	agreed, err := c.linkMatches(ctx, l)
 	if err != nil {
 		return err
 	}
@@ -36,7 +38,7 @@ func (c *configurer) link(ctx context.Context, l *Link) error {
 				return err
 			}
 			for i := range l.Also {
-				if err := c.removeSides(ctx, c.nodes[end.Node], l.Also[i].Context(end)); err != nil {
+				if err := c.removeExportAndMount(ctx, c.nodes[end.Node], l.Also[i].Context(end)); err != nil {
 					return err
 				}
 			}
@@ -47,15 +49,15 @@ func (c *configurer) link(ctx context.Context, l *Link) error {
 		c.say("%s shows itself to %s, at %s there", l.Provider, l.Consumer, l.Mount)
 	}
 	for _, end := range []End{inviter, joiner} {
-		c.nodes[end.Node].made[child(linksPath, end.Link).String()] = true
+		c.nodes[end.Node].created[child(linksPath, end.Link).String()] = true
 	}
-	if err := c.address(ctx, l); err != nil {
+	if err := c.updatePeerAddress(ctx, l); err != nil {
 		return err
 	}
-	if err := c.beat(ctx, l); err != nil {
+	if err := c.applyHeartbeat(ctx, l); err != nil {
 		return err
 	}
-	return c.sides(ctx, l)
+	return c.applyExportsAndMounts(ctx, l)
 }
 
 // inviteAndJoin returns the end that invites and the end that joins.
@@ -67,16 +69,16 @@ func (c *configurer) inviteAndJoin(l *Link) (inviter, joiner End) {
 	return consumer, provider
 }
 
-// agreed reports whether the link already exists at both ends, with the declared peers, roles and
+// linkMatches reports whether the link already exists at both ends, with the declared peers, roles and
 // direction.
-func (c *configurer) agreed(ctx context.Context, l *Link) (bool, error) {
+func (c *configurer) linkMatches(ctx context.Context, l *Link) (bool, error) {
 	provider, consumer := c.topology.Ends(l)
 	for _, end := range []struct {
 		End
 		peer, role string
 		dials      bool
 	}{{provider, l.Consumer, "provider", !l.ConsumerDials}, {consumer, l.Provider, "consumer", l.ConsumerDials}} {
-		info, there, err := c.nodes[end.Node].client.there(ctx, child(linksPath, end.Link))
+		info, there, err := c.nodes[end.Node].client.lookup(ctx, child(linksPath, end.Link))
 		if err != nil || !there {
 			return false, err
 		}
@@ -84,27 +86,27 @@ func (c *configurer) agreed(ctx context.Context, l *Link) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		asPlanned := text(info, "peer") == id && text(info, "role") == end.role && truth(info, "dials") == end.dials
-		if !asPlanned || truth(info, "revoked") {
+		asPlanned := textSetting(info, "peer") == id && textSetting(info, "role") == end.role && boolSetting(info, "dials") == end.dials
+		if !asPlanned || boolSetting(info, "revoked") {
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-func text(info *apiv1.ContextInfo, setting string) string {
+func textSetting(info *apiv1.ContextInfo, setting string) string {
 	r, _ := settingOf(info, setting)
 	return valueOf(r).Text()
 }
 
-func truth(info *apiv1.ContextInfo, setting string) bool {
+func boolSetting(info *apiv1.ContextInfo, setting string) bool {
 	r, _ := settingOf(info, setting)
 	return valueOf(r).Bool()
 }
 
-func (n *configured) nodeID(ctx context.Context) (string, error) {
+func (n *configTarget) nodeID(ctx context.Context) (string, error) {
 	if n.id == "" {
-		info, err := ask(ctx, n.client, n.client.Node.Info, &apiv1.InfoRequest{})
+		info, err := callAPI(ctx, n.client, n.client.Node.Info, &apiv1.InfoRequest{})
 		if err != nil {
 			return "", err
 		}
@@ -124,7 +126,7 @@ func (c *configurer) join(ctx context.Context, l *Link, inviter, joiner End) err
 	}
 	consumer["mount"] = l.Mount.String()
 	provider["right"], provider["paths"] = l.Export.Right.String(), patterns(&l.Export)
-	if l.Export.narrowed() {
+	if l.Export.hasFilters() {
 		provider["paths"] = "/" // export nothing more until the filters are set
 	}
 	if err := c.withoutRelated(ctx, l, provider); err != nil {
@@ -139,73 +141,73 @@ func (c *configurer) join(ctx context.Context, l *Link, inviter, joiner End) err
 	return err
 }
 
-func (e *Export) narrowed() bool {
+func (e *Export) hasFilters() bool {
 	return !e.Root.IsRoot() || len(e.Kinds) > 0 || len(e.ExceptKinds) > 0
 }
 
 // removeLink revokes and removes a link, with its export and mount.
-func (c *configurer) removeLink(ctx context.Context, at *configured, name string) error {
-	if err := c.removeSides(ctx, at, name); err != nil {
+func (c *configurer) removeLink(ctx context.Context, target *configTarget, name string) error {
+	if err := c.removeExportAndMount(ctx, target, name); err != nil {
 		return err
 	}
 	link := child(linksPath, name)
-	if _, there, err := at.client.there(ctx, link); err != nil || !there {
+	if _, there, err := target.client.lookup(ctx, link); err != nil || !there {
 		return err
 	}
-	if _, err := at.client.call(ctx, link, "revoke", nil); err != nil && model.KindOf(err) != model.KindNotFound {
+	if _, err := target.client.call(ctx, link, "revoke", nil); err != nil && model.KindOf(err) != model.KindNotFound {
 		return err // a peer that is offline or already removed does not cause this
 	}
-	return at.client.remove(ctx, link)
+	return target.client.remove(ctx, link)
 }
 
-func (c *configurer) removeSides(ctx context.Context, at *configured, name string) error {
+func (c *configurer) removeExportAndMount(ctx context.Context, target *configTarget, name string) error {
 	for _, folder := range []model.Path{exportsPath, mountsPath} {
-		if err := at.client.remove(ctx, child(folder, name)); err != nil {
+		if err := target.client.remove(ctx, child(folder, name)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// address gives the dialling node the current address of its peer.
-func (c *configurer) address(ctx context.Context, l *Link) error {
+// updatePeerAddress gives the dialling node the current address of its peer.
+func (c *configurer) updatePeerAddress(ctx context.Context, l *Link) error {
 	inviter, joiner := c.inviteAndJoin(l)
-	at := c.nodes[joiner.Node]
-	info, err := at.client.describe(ctx, child(linksPath, joiner.Link))
+	target := c.nodes[joiner.Node]
+	info, err := target.client.describe(ctx, child(linksPath, joiner.Link))
 	if err != nil {
 		return err
 	}
-	return c.settle(ctx, at, info, map[string]model.Value{"addresses": model.String(c.nodes[inviter.Node].links)})
+	return c.updateSettings(ctx, target, info, map[string]model.Value{"addresses": model.String(c.nodes[inviter.Node].links)})
 }
 
-// beat sets the heartbeat interval at both ends, because a link uses the longer of the two.
-func (c *configurer) beat(ctx context.Context, l *Link) error {
+// applyHeartbeat sets the heartbeat interval at both ends, because a link uses the longer of the two.
+func (c *configurer) applyHeartbeat(ctx context.Context, l *Link) error {
 	wanted := map[string]model.Value{"beat": {}}
 	if l.Beat != 0 {
 		wanted["beat"] = model.Duration(l.Beat)
 	}
 	provider, consumer := c.topology.Ends(l)
 	for _, end := range []End{provider, consumer} {
-		at := c.nodes[end.Node]
-		info, err := at.client.describe(ctx, child(linksPath, end.Link))
+		target := c.nodes[end.Node]
+		info, err := target.client.describe(ctx, child(linksPath, end.Link))
 		if err != nil {
 			return err
 		}
-		if err := c.settle(ctx, at, info, wanted); err != nil {
+		if err := c.updateSettings(ctx, target, info, wanted); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// sides applies a link's exports and mounts. An export's paths are set after its filters, so that
+// applyExportsAndMounts applies a link's exports and mounts. An export's paths are set after its filters, so that
 // it never exposes too much.
-func (c *configurer) sides(ctx context.Context, l *Link) error {
+func (c *configurer) applyExportsAndMounts(ctx context.Context, l *Link) error {
 	for _, part := range l.Parts() {
-		if err := c.export(ctx, l, &part); err != nil {
+		if err := c.applyExport(ctx, l, &part); err != nil {
 			return err
 		}
-		if err := c.mount(ctx, l, &part); err != nil {
+		if err := c.applyMount(ctx, l, &part); err != nil {
 			return err
 		}
 	}
@@ -216,7 +218,7 @@ func (c *configurer) sides(ctx context.Context, l *Link) error {
 // have no such parameter.
 func (c *configurer) withoutRelated(ctx context.Context, l *Link, arguments map[string]string) error {
 	provider, _ := c.topology.Ends(l)
-	info, _, err := c.nodes[provider.Node].client.there(ctx, linksPath)
+	info, _, err := c.nodes[provider.Node].client.lookup(ctx, linksPath)
 	for _, f := range info.GetFunctions() {
 		for _, p := range f.GetParameters() {
 			if p.GetName() == "related" {
@@ -227,10 +229,10 @@ func (c *configurer) withoutRelated(ctx context.Context, l *Link, arguments map[
 	return err
 }
 
-func (c *configurer) export(ctx context.Context, l *Link, part *Part) error {
+func (c *configurer) applyExport(ctx context.Context, l *Link, part *Part) error {
 	provider, _ := c.topology.Ends(l)
-	at, path := c.nodes[provider.Node], child(exportsPath, part.Context(provider))
-	info, there, err := at.client.there(ctx, path)
+	target, path := c.nodes[provider.Node], child(exportsPath, part.Context(provider))
+	info, there, err := target.client.lookup(ctx, path)
 	if err != nil {
 		return err
 	}
@@ -244,21 +246,21 @@ func (c *configurer) export(ctx context.Context, l *Link, part *Part) error {
 	}
 	paths := map[string]model.Value{"paths": model.String(patterns(e))}
 	if part.Name != "" {
-		at.made[path.String()] = true
+		target.created[path.String()] = true
 	}
 	if !there {
 		maps.Copy(settings, paths)
-		return at.client.create(ctx, path, server.KindExport, "", settings)
+		return target.client.create(ctx, path, server.KindExport, "", settings)
 	}
-	if err := c.settle(ctx, at, info, settings); err != nil {
+	if err := c.updateSettings(ctx, target, info, settings); err != nil {
 		return err
 	}
-	return c.settle(ctx, at, info, paths)
+	return c.updateSettings(ctx, target, info, paths)
 }
 
-func (c *configurer) mount(ctx context.Context, l *Link, part *Part) error {
+func (c *configurer) applyMount(ctx context.Context, l *Link, part *Part) error {
 	provider, consumer := c.topology.Ends(l)
-	at, path := c.nodes[consumer.Node], child(mountsPath, part.Context(consumer))
+	target, path := c.nodes[consumer.Node], child(mountsPath, part.Context(consumer))
 	settings := map[string]model.Value{
 		"link": model.String(consumer.Link), "path": model.String(part.Mount.String()),
 		"interval": model.String(part.Pace.Interval), "deadband": model.Float64(part.Pace.Deadband),
@@ -268,35 +270,35 @@ func (c *configurer) mount(ctx context.Context, l *Link, part *Part) error {
 	}
 	if part.Name != "" {
 		settings["export"] = model.String(part.Context(provider))
-		at.made[path.String()] = true
+		target.created[path.String()] = true
 	}
-	info, there, err := at.client.there(ctx, path)
+	info, there, err := target.client.lookup(ctx, path)
 	if err != nil {
 		return err
 	}
 	if !there {
-		return at.client.create(ctx, path, server.KindMount, "", settings)
+		return target.client.create(ctx, path, server.KindMount, "", settings)
 	}
-	return c.settle(ctx, at, info, settings)
+	return c.updateSettings(ctx, target, info, settings)
 }
 
-// linkLooking is the interval at which a link's state is polled.
-const linkLooking = 50 * time.Millisecond
+// linkPollInterval is the interval at which a link's state is polled.
+const linkPollInterval = 50 * time.Millisecond
 
-// linked waits until every link is up at both ends and every mount is good.
-func (c *configurer) linked(ctx context.Context, within time.Duration) error {
+// awaitLinks waits until every link is up at both ends and every mount is good.
+func (c *configurer) awaitLinks(ctx context.Context, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	for i := range c.topology.Links {
 		l := &c.topology.Links[i]
 		provider, consumer := c.topology.Ends(l)
 		for _, end := range []End{provider, consumer} {
-			if err := c.up(ctx, end, otherEnd(l, end.Node)); err != nil {
+			if err := c.awaitLinkUp(ctx, end, otherEnd(l, end.Node)); err != nil {
 				return err
 			}
 		}
 		for _, part := range l.Parts() {
-			if err := c.reaches(ctx, consumer, child(mountsPath, part.Context(consumer)), l.Provider, "good", "loop"); err != nil {
+			if err := c.awaitState(ctx, consumer, child(mountsPath, part.Context(consumer)), l.Provider, "good", "loop"); err != nil {
 				return err
 			}
 		}
@@ -304,13 +306,13 @@ func (c *configurer) linked(ctx context.Context, within time.Duration) error {
 	return nil
 }
 
-// up waits until one end of a link is up.
-func (c *configurer) up(ctx context.Context, end End, peer string) error {
-	return c.reaches(ctx, end, child(linksPath, end.Link), peer, "up")
+// awaitLinkUp waits until one end of a link is up.
+func (c *configurer) awaitLinkUp(ctx context.Context, end End, peer string) error {
+	return c.awaitState(ctx, end, child(linksPath, end.Link), peer, "up")
 }
 
-// reaches waits until a link or mount is in one of the given states.
-func (c *configurer) reaches(ctx context.Context, end End, path model.Path, peer string, states ...string) error {
+// awaitState waits until a link or mount is in one of the given states.
+func (c *configurer) awaitState(ctx context.Context, end End, path model.Path, peer string, states ...string) error {
 	last := "nothing is known of it"
 	for {
 		info, err := c.nodes[end.Node].client.describe(ctx, path)
@@ -322,7 +324,7 @@ func (c *configurer) reaches(ctx context.Context, end End, path model.Path, peer
 		case ctx.Err() == nil:
 			return fmt.Errorf("%s: %w", end.Node, err)
 		}
-		sleep(ctx, linkLooking)
+		sleep(ctx, linkPollInterval)
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return &model.Error{
 				Kind: model.KindTimeout, Detail: fmt.Sprintf("%s: the link to %s does not come up: %s", end.Node, peer, last),

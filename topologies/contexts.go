@@ -63,14 +63,14 @@ func (p *parser) checkContexts(n *Node) {
 	}
 }
 
-// contexts applies a node's contexts in the order of the file. An error carries the position of
+// applyContexts applies a node's contexts in the order of the file. An error carries the position of
 // the context that the node refused.
-func (c *configurer) contexts(ctx context.Context, n *Node) error {
+func (c *configurer) applyContexts(ctx context.Context, n *Node) error {
 	for i := range n.Contexts {
 		declared := &n.Contexts[i]
-		err := c.context(ctx, c.nodes[n.Name], declared)
+		err := c.applyContext(ctx, c.nodes[n.Name], declared)
 		if err == nil {
-			err = c.position(ctx, c.nodes[n.Name], declared)
+			err = c.applyPosition(ctx, c.nodes[n.Name], declared)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %s (%s): %w", n.Name, declared.Path, declared.at, err)
@@ -79,19 +79,19 @@ func (c *configurer) contexts(ctx context.Context, n *Node) error {
 	return nil
 }
 
-// context creates a context, or changes the settings that differ. One that existed before, such
-// as /system, is not recorded as made, so it stays when the file no longer names it.
-func (c *configurer) context(ctx context.Context, at *configured, d *Device) error {
+// applyContext creates a context, or changes the settings that differ. One that existed before, such
+// as /system, is not recorded as created, so it stays when the file no longer names it.
+func (c *configurer) applyContext(ctx context.Context, target *configTarget, d *Device) error {
 	path := d.Path.String()
-	info, there, err := at.client.there(ctx, d.Path)
+	info, there, err := target.client.lookup(ctx, d.Path)
 	if err != nil {
 		return err
 	}
 	if there && d.Kind != "" && d.Kind != info.GetKind() {
-		if !at.made[path] {
+		if !target.created[path] {
 			return &model.Error{Kind: model.KindExists, Detail: "a context of kind " + info.GetKind() + " is already there", Remedy: "choose another path, or leave out kind"}
 		}
-		if err := at.client.remove(ctx, d.Path); err != nil {
+		if err := target.client.remove(ctx, d.Path); err != nil {
 			return err
 		}
 		there = false
@@ -115,12 +115,12 @@ func (c *configurer) context(ctx context.Context, at *configured, d *Device) err
 		}
 		edit.Operation = &apiv1.Edit_Change{Change: change}
 	}
-	_, err = ask(ctx, at.client, at.client.Tree.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+	_, err = callAPI(ctx, target.client, target.client.Tree.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 	if refusal := (*model.Error)(nil); errors.As(err, &refusal) {
 		refusal.Edit, refusal.Op, refusal.Path = 0, "", model.Root // the caller names the context
 	}
 	if err == nil && !there {
-		at.made[path] = true
+		target.created[path] = true
 	}
 	return err
 }

@@ -19,17 +19,17 @@ func TestContexts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	hq := &configured{client: client, made: map[string]bool{}}
+	hq := &configTarget{client: client, created: map[string]bool{}}
 	apply := func(contexts string) error {
 		topology, err := Check("test.yaml", []byte("network: n\nnodes:\n  hq:\n    contexts:\n"+contexts), drivers)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &configurer{topology: topology, nodes: map[string]*configured{"hq": hq}, say: t.Logf}
+		c := &configurer{topology: topology, nodes: map[string]*configTarget{"hq": hq}, say: t.Logf}
 		return c.run(t.Context())
 	}
 	revision := func(path string) string {
-		info, _, err := client.there(t.Context(), model.MustPath(path))
+		info, _, err := client.lookup(t.Context(), model.MustPath(path))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -77,7 +77,7 @@ func Demo(ctx context.Context, cfg DemoConfig) (err error) {
 	signal.Notify(pipes, syscall.SIGPIPE)
 	defer signal.Stop(pipes)
 
-	file, tidy, err := cfg.place()
+	file, tidy, err := cfg.prepareDir()
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func Demo(ctx context.Context, cfg DemoConfig) (err error) {
 		if ctx.Err() != nil {
 			err = nil
 		}
-		return errors.Join(err, cfg.clear())
+		return errors.Join(err, cfg.cleanUpFailedStart())
 	}
 	defer n.Close()
 	err = cfg.show(ctx, n)
@@ -97,29 +97,29 @@ func Demo(ctx context.Context, cfg DemoConfig) (err error) {
 	return errors.Join(err, n.Down(context.WithoutCancel(ctx), cfg.keep))
 }
 
-// place chooses the directory and the topology file. tidy removes the temporary ones.
-func (c *DemoConfig) place() (file string, tidy func() error, err error) {
+// prepareDir chooses the directory and the topology file. tidy removes the temporary ones.
+func (c *DemoConfig) prepareDir() (file string, cleanUp func() error, err error) {
 	base, err := os.MkdirTemp("", "banyan-demo-")
 	if err != nil {
 		return "", nil, err
 	}
-	tidy = func() error { return os.RemoveAll(base) }
+	cleanUp = func() error { return os.RemoveAll(base) }
 	c.keep = c.Dir != ""
 	if !c.keep {
 		c.Dir = filepath.Join(base, "network")
 	}
 	if c.File != "" {
-		return c.File, tidy, nil
+		return c.File, cleanUp, nil
 	}
 	file = filepath.Join(base, "demo-city.yaml")
 	if err := os.WriteFile(file, demoCity, 0o600); err != nil {
-		return "", nil, errors.Join(err, tidy())
+		return "", nil, errors.Join(err, cleanUp())
 	}
-	return file, tidy, nil
+	return file, cleanUp, nil
 }
 
-// clear cleans up after a failed Up.
-func (c *DemoConfig) clear() error {
+// cleanUpFailedStart cleans up after a failed Up.
+func (c *DemoConfig) cleanUpFailedStart() error {
 	n, err := Open(c.Config)
 	if model.KindOf(err) == model.KindNotFound {
 		return nil // nothing was created
@@ -142,7 +142,7 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		return err
 	}
 	defer client.Close()
-	if err := c.firstPolls(ctx, client); err != nil {
+	if err := c.awaitFirstPolls(ctx, client); err != nil {
 		return err
 	}
 	console, err := n.consoleLink(ctx, node)
@@ -152,26 +152,26 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 	screen := newScreen(c.Out)
 	defer screen.close()
 	draw := func(ctx context.Context, head string) error {
-		tree, err := grow(ctx, client, model.Root, &apiv1.Entry{Parent: true})
+		tree, err := readBranch(ctx, client, model.Root, &apiv1.Entry{Parent: true})
 		if err != nil {
 			return err
 		}
 		return screen.draw(head, tree)
 	}
 	if c.File == "" {
-		if err := furnish(ctx, n); err != nil {
+		if err := seedDemo(ctx, n); err != nil {
 			return err
 		}
 		if err := shareRecoveryKey(ctx, n); err != nil {
 			return err
 		}
-		dismiss, err := staffControlRoom(ctx, n)
+		dismiss, err := setUpOnCall(ctx, n)
 		if err != nil {
 			return err
 		}
 		defer dismiss()
 		draw = overview{client: client, screen: screen}.draw
-		stop, err := direct(ctx, n)
+		stop, err := startIncidents(ctx, n)
 		if err != nil {
 			return err
 		}
@@ -187,7 +187,7 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 	for shown := 1; ; shown++ {
 		head := fmt.Sprintf("%s, seen at %s  %s", n.topology.Name, node, time.Now().UTC().Format(time.RFC3339))
 		if screen.terminal {
-			// On a line of its own: a window of 80 columns would cut it off.
+			// The hint gets its own line, because a window of 80 columns would cut it off.
 			head += "  (Ctrl-C ends it)\nmeanwhile: " + c.Program + " --net " + n.cfg.Dir + " --node " + node + " tree"
 		} else {
 			head += fmt.Sprintf("  (%d of %d)", shown, c.Refreshes)
@@ -197,7 +197,7 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		}
 		err := draw(ctx, head)
 		if screen.terminal && errors.Is(err, syscall.EIO) {
-			return nil // it was closed, and SIGHUP has not come yet
+			return nil // the terminal was closed, and SIGHUP has not arrived yet
 		}
 		if err != nil || !screen.terminal && shown >= c.Refreshes {
 			return err
@@ -210,13 +210,13 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 	}
 }
 
-// pollsWithin is how long the first frame waits for the devices' first polls.
-const pollsWithin = 3 * time.Second
+// firstPollTimeout is how long the first frame waits for the devices' first polls.
+const firstPollTimeout = 3 * time.Second
 
-func (c *DemoConfig) firstPolls(ctx context.Context, client *Client) error {
-	for until := time.Now().Add(pollsWithin); ctx.Err() == nil && time.Now().Before(until); sleep(ctx, linkLooking) {
-		tree, err := grow(ctx, client, model.Root, &apiv1.Entry{Parent: true})
-		if err != nil || !tree.unread() {
+func (c *DemoConfig) awaitFirstPolls(ctx context.Context, client *Client) error {
+	for until := time.Now().Add(firstPollTimeout); ctx.Err() == nil && time.Now().Before(until); sleep(ctx, linkPollInterval) {
+		tree, err := readBranch(ctx, client, model.Root, &apiv1.Entry{Parent: true})
+		if err != nil || !tree.hasUnpolledDevice() {
 			return err
 		}
 	}
@@ -228,9 +228,9 @@ func (s *screen) draw(head string, tree *branch) error {
 	now := time.Now()
 	width, height := s.size()
 	heads := append(strings.Split(head, "\n"), "")
-	rows := fold(onPaper.prune(tree), 0, onPaper.variables, now)
+	rows := flatten(nonTerminalDetail.prune(tree), 0, nonTerminalDetail.variables, now)
 	for at := 0; s.terminal && at < len(details); at++ {
-		rows = fold(details[at].prune(tree), 0, details[at].variables, now)
+		rows = flatten(details[at].prune(tree), 0, details[at].variables, now)
 		if len(rows)+len(heads) <= height {
 			break
 		}

@@ -35,7 +35,7 @@ type overview struct {
 
 // lines renders the overview. Without details each site takes one line.
 func (o overview) lines(ctx context.Context, details bool) ([]string, error) {
-	status, err := ask(ctx, o.client, apiv1connect.NewStatusServiceClient(o.client.http, o.client.url).Status, &apiv1.StatusRequest{})
+	status, err := callAPI(ctx, o.client, apiv1connect.NewStatusServiceClient(o.client.http, o.client.url).Status, &apiv1.StatusRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (o overview) lines(ctx context.Context, details bool) ([]string, error) {
 }
 
 func (o overview) alerts(ctx context.Context) ([]string, error) {
-	list, err := ask(ctx, o.client, apiv1connect.NewAlertServiceClient(o.client.http, o.client.url).ListAlerts, &apiv1.ListAlertsRequest{})
+	list, err := callAPI(ctx, o.client, apiv1connect.NewAlertServiceClient(o.client.http, o.client.url).ListAlerts, &apiv1.ListAlertsRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (o overview) site(ctx context.Context, site *apiv1.SiteStatus, details bool
 		path, _ := root.Child(name) // the names are valid
 		return path
 	}
-	system, _, err := o.client.there(ctx, below("system"))
+	system, _, err := o.client.lookup(ctx, below("system"))
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (o overview) site(ctx context.Context, site *apiv1.SiteStatus, details bool
 
 // devices describes what is directly in a folder; one that is gone has nothing.
 func (o overview) devices(ctx context.Context, folder model.Path) ([]*apiv1.ContextInfo, error) {
-	list, err := ask(ctx, o.client, o.client.Tree.List, &apiv1.ListRequest{Path: folder.String()})
+	list, err := callAPI(ctx, o.client, o.client.Tree.List, &apiv1.ListRequest{Path: folder.String()})
 	if err != nil && model.KindOf(err) != model.KindNotFound {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (o overview) devices(ctx context.Context, folder model.Path) ([]*apiv1.Cont
 		if err != nil {
 			return nil, err
 		}
-		info, there, err := o.client.there(ctx, path)
+		info, there, err := o.client.lookup(ctx, path)
 		if err != nil {
 			return nil, err
 		}
@@ -181,7 +181,7 @@ func ageOf(since string) string {
 	if err != nil {
 		return ""
 	}
-	return short(max(time.Since(at.Std()), 0))
+	return shortDuration(max(time.Since(at.Std()), 0))
 }
 
 // draw shows the overview below head, with as much detail as the terminal has room for.
@@ -209,11 +209,11 @@ func (n *Network) consoleLink(ctx context.Context, node string) (string, error) 
 	if err != nil || s.Nodes[node] == nil || s.Nodes[node].HTTP == "" {
 		return "", err
 	}
-	password, err := os.ReadFile(n.secret(node, server.AdminName))
+	password, err := os.ReadFile(n.passwordFile(node, server.AdminName))
 	if err != nil {
 		return "", err
 	}
-	client, err := n.stranger(node, s.Nodes[node])
+	client, err := n.anonymousClient(node, s.Nodes[node])
 	if err != nil {
 		return "", err
 	}
@@ -227,7 +227,7 @@ func (n *Network) consoleLink(ctx context.Context, node string) (string, error) 
 }
 
 func (c *Client) ticket(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url+"/console/tickets", nil)
 	if err != nil {

@@ -34,8 +34,8 @@ var incidents = []incident{
 	{"hamburg", "/devices/feeder-a", "fault", 50 * time.Second, "<131>%s relay-a protection: overcurrent stage 1 picked up"},
 }
 
-// routine is the syslog of a quiet building. Each line takes a time and a number.
-var routine = []string{
+// routineSyslog is the syslog of a quiet building. Each line takes a time and a number.
+var routineSyslog = []string{
 	"<30>%s router dhcpd: DHCPACK on 10.20.0.%d via eth1",
 	"<38>%s server sshd: Accepted publickey for maintenance from 10.20.0.%d port 50122",
 	"<30>%s server chronyd: selected source 10.0.0.1, offset %d us",
@@ -53,15 +53,15 @@ type building struct {
 	syslog net.Conn
 }
 
-// director makes things happen in the demo city, through the API and syslog as anything else would.
+// director runs the scripted incidents of the demo city, through the API and syslog like any client.
 type director struct {
 	buildings map[string]building
 	report    func(format string, args ...any)
 }
 
-// direct gives each building a syslog receiver on a free port, and starts the incidents.
-func direct(ctx context.Context, n *Network) (stop func(), err error) {
-	d := &director{buildings: map[string]building{}, report: n.say}
+// startIncidents gives each building a syslog receiver on a free port, and starts the incidents.
+func startIncidents(ctx context.Context, n *Network) (stop func(), err error) {
+	d := &director{buildings: map[string]building{}, report: n.progressf}
 	for _, i := range incidents {
 		if _, known := d.buildings[i.node]; known {
 			continue
@@ -89,7 +89,7 @@ func direct(ctx context.Context, n *Network) (stop func(), err error) {
 }
 
 func syslogAt(ctx context.Context, client *Client) (net.Conn, error) {
-	free, err := drawAddresses(1)
+	free, err := allocateAddresses(1)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (d *director) run(ctx context.Context) {
 		case <-chatter.C:
 			for _, b := range d.buildings {
 				if rand.IntN(2) == 0 {
-					b.log(routine[rand.IntN(len(routine))], 2+rand.IntN(46))
+					b.log(routineSyslog[rand.IntN(len(routineSyslog))], 2+rand.IntN(46))
 				}
 			}
 		case <-next.C:

@@ -65,8 +65,8 @@ func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 		return nil, err
 	}
 	running.Go(func() {
-		if err := disturbOffice(ctx, site); err != nil {
-			n.say("the faults at %s have stopped: %v", officeNode, err)
+		if err := injectOfficeFaults(ctx, site); err != nil {
+			n.progressf("the faults at %s have stopped: %v", officeNode, err)
 		}
 	})
 	return stop, nil
@@ -96,7 +96,7 @@ func addOffice(ctx context.Context, client *Client, devices []demoContext) error
 	return nil
 }
 
-func disturbOffice(ctx context.Context, site *refsite.Site) (err error) {
+func injectOfficeFaults(ctx context.Context, site *refsite.Site) (err error) {
 	for i := 0; err == nil && ctx.Err() == nil; i++ {
 		f := officeFaults[i%len(officeFaults)]
 		sleep(ctx, officeQuiet)

@@ -15,9 +15,9 @@ var (
 	demoRoute = model.MustPath("/routes/on-call")
 )
 
-// staffControlRoom puts the users of hq on call. Their pager is a local server that accepts every
+// setUpOnCall puts the users of hq on call. Their pager is a local server that accepts every
 // message, so that alerts show who was notified, and nothing leaves the machine.
-func staffControlRoom(ctx context.Context, n *Network) (stop func(), err error) {
+func setUpOnCall(ctx context.Context, n *Network) (stop func(), err error) {
 	client, err := n.Client(ctx, "hq", server.AdminName)
 	if err != nil {
 		return nil, err
@@ -28,11 +28,12 @@ func staffControlRoom(ctx context.Context, n *Network) (stop func(), err error) 
 		return nil, err
 	}
 
-	pager := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ReadHeaderTimeout: answerWithin}
+	pager := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ReadHeaderTimeout: requestTimeout}
 	var running sync.WaitGroup
 	running.Go(func() { _ = pager.Serve(listener) }) // ends with Close
 	stop = func() {
-		// A network that is kept must not page a port that is closed. The node may have stopped already.
+		// If the network's directory is reused, it must not page a closed port. The error is ignored,
+		// because the node may have stopped already.
 		_ = client.remove(context.WithoutCancel(ctx), demoRoute)
 		client.Close()
 		_ = pager.Close()

@@ -69,8 +69,8 @@ var (
 	pastOutages = map[string]episode{"berlin/devices/pump-1": {9 * time.Hour, 50 * time.Minute}}
 )
 
-// furnish gives the demo city its dashboards and a day of history, all nodes at once.
-func furnish(ctx context.Context, n *Network) error {
+// seedDemo gives the demo city its dashboards and a day of history, all nodes at once.
+func seedDemo(ctx context.Context, n *Network) error {
 	now := time.Now()
 	failures := make([]error, len(n.topology.Nodes))
 	var running sync.WaitGroup
@@ -94,7 +94,7 @@ func furnish(ctx context.Context, n *Network) error {
 			}
 			for j := range node.Devices {
 				if device := &node.Devices[j]; failures[i] == nil && device.Kind == plant.Kind {
-					failures[i] = addPast(ctx, client, node.Name, device, now)
+					failures[i] = backfillHistory(ctx, client, node.Name, device, now)
 					if failures[i] == nil && node.Name+device.Path.String() == demoStandby {
 						failures[i] = client.set(ctx, device.Path, "speed", model.Float64(0))
 					}
@@ -112,7 +112,7 @@ func addDashboard(ctx context.Context, client *Client, d demoDashboard) error {
 	if err != nil {
 		return err
 	}
-	if _, there, err := client.there(ctx, contexts[0].path); there || err != nil {
+	if _, there, err := client.lookup(ctx, contexts[0].path); there || err != nil {
 		return err
 	}
 
@@ -143,8 +143,8 @@ func (d demoDashboard) contexts() ([]demoContext, error) {
 	return append(contexts, demoContext{child(path, name), "site-plan", "", map[string]model.Value{"image": model.Bytes(image)}}), err
 }
 
-// pastTimes is a day in steps of two minutes, and of ten seconds in its last hour.
-func pastTimes(now time.Time) (times []time.Time) {
+// historyTimes is a day in steps of two minutes, and of ten seconds in its last hour.
+func historyTimes(now time.Time) (times []time.Time) {
 	for at := now.Add(-25 * time.Hour).Truncate(time.Hour); at.Before(now); {
 		times = append(times, at)
 		if now.Sub(at) > 65*time.Minute {
@@ -156,8 +156,8 @@ func pastTimes(now time.Time) (times []time.Time) {
 	return times
 }
 
-// addPast imports what a simulated device would have measured, unless it has a past already.
-func addPast(ctx context.Context, client *Client, node string, device *Device, now time.Time) error {
+// backfillHistory imports what a simulated device would have measured, unless it has history already.
+func backfillHistory(ctx context.Context, client *Client, node string, device *Device, now time.Time) error {
 	settings := devices.Settings{}
 	for _, s := range device.Settings {
 		settings[s.Name] = model.String(s.Text)
@@ -165,7 +165,7 @@ func addPast(ctx context.Context, client *Client, node string, device *Device, n
 			settings[s.Name] = model.Int64(number)
 		}
 	}
-	key, times := node+device.Path.String(), pastTimes(now)
+	key, times := node+device.Path.String(), historyTimes(now)
 	past, err := plant.Past(settings, times, func(at time.Time) bool { return pastFaults[key].covers(now.Sub(at)) })
 	if err != nil {
 		return err
@@ -175,7 +175,7 @@ func addPast(ctx context.Context, client *Client, node string, device *Device, n
 			return err
 		}
 		request := &apiv1.ImportHistoryRequest{Address: model.Address{Path: device.Path, Name: name}.String(), Hold: "3m"}
-		before, err := ask(ctx, client, client.History.History, &apiv1.HistoryRequest{
+		before, err := callAPI(ctx, client, client.History.History, &apiv1.HistoryRequest{
 			Address: request.GetAddress(), Until: model.TimeOf(now.Add(-time.Hour)).String(), Limit: 1,
 		})
 		if err != nil || before.GetPrevious() != nil {
@@ -186,7 +186,7 @@ func addPast(ctx context.Context, client *Client, node string, device *Device, n
 				request.Samples = append(request.Samples, &apiv1.HistorySample{Time: model.TimeOf(at).String(), Value: toWire(values[i])})
 			}
 		}
-		if _, err := ask(ctx, client, client.History.ImportHistory, request); err != nil {
+		if _, err := callAPI(ctx, client, client.History.ImportHistory, request); err != nil {
 			return fmt.Errorf("the past of %s: %w", key, err)
 		}
 	}
@@ -195,7 +195,7 @@ func addPast(ctx context.Context, client *Client, node string, device *Device, n
 
 // awaitValue waits for the first poll of a device: its variables exist only once it runs.
 func awaitValue(ctx context.Context, client *Client, path model.Path, name string) error {
-	for until := time.Now().Add(time.Minute); time.Now().Before(until); sleep(ctx, linkLooking) {
+	for until := time.Now().Add(time.Minute); time.Now().Before(until); sleep(ctx, linkPollInterval) {
 		if info, err := client.describe(ctx, path); err != nil || !variableOf(info, name).IsNone() {
 			return err
 		}

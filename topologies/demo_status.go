@@ -20,7 +20,7 @@ var demoServices = [][2]string{
 
 // addStatusPage publishes the demo's status page, unless an earlier run in this directory has made it.
 func addStatusPage(ctx context.Context, client *Client) error {
-	if _, there, err := client.there(ctx, demoStatusPage); there || err != nil {
+	if _, there, err := client.lookup(ctx, demoStatusPage); there || err != nil {
 		return err
 	}
 
@@ -41,8 +41,8 @@ func addStatusPage(ctx context.Context, client *Client) error {
 
 // awaitMounted waits until a context has come up through the links.
 func awaitMounted(ctx context.Context, client *Client, path model.Path) error {
-	for until := time.Now().Add(time.Minute); time.Now().Before(until); sleep(ctx, linkLooking) {
-		if _, there, err := client.there(ctx, path); there || err != nil {
+	for until := time.Now().Add(time.Minute); time.Now().Before(until); sleep(ctx, linkPollInterval) {
+		if _, there, err := client.lookup(ctx, path); there || err != nil {
 			return err
 		}
 	}

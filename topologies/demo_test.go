@@ -73,7 +73,7 @@ func checkFurnished(t *testing.T, temporary string) error {
 			return err
 		}
 	}
-	past, err := ask(t.Context(), client, client.History.History, &apiv1.HistoryRequest{
+	past, err := callAPI(t.Context(), client, client.History.History, &apiv1.HistoryRequest{
 		Address: berlin + "/devices/meter:power", Until: model.TimeOf(time.Now().Add(-23 * time.Hour)).String(),
 	})
 	if err == nil && len(past.GetSamples()) != 30 {
@@ -201,7 +201,7 @@ func TestDemoTerminal(t *testing.T) {
 			}
 			checkGone(t, temporary)
 			text := shown.String()
-			if !strings.Contains(text, otherPage+home) || !strings.Contains(text, green) {
+			if !strings.Contains(text, enterAltScreen+home) || !strings.Contains(text, green) {
 				t.Errorf("it does not look like a terminal's page: %.200q", text)
 			}
 			if !strings.Contains(text, "\nmeanwhile: banyan --net ") {

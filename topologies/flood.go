@@ -14,7 +14,7 @@ import (
 
 const (
 	floodRate  = 1_200_000 // datagrams per second, if the CPU keeps up
-	floodPiece = 64        // datagrams per system call
+	floodBatch = 64        // datagrams per system call
 )
 
 // floodLine is a typical firewall log line. All lines have the same length, because the kernel
@@ -26,7 +26,7 @@ const floodLine = `<14>1 2026-01-10T12:00:00.%[1]dZ gate.example.org filter %[1]
 // sent. Run it as a separate process: it stands in for other machines, and must not share a
 // scheduler with the code that measures. UDP segmentation offload keeps it below one CPU.
 func SendFlood(address string) error {
-	if err := onLastProcessor(); err != nil {
+	if err := pinToLastCPU(); err != nil {
 		return err
 	}
 	conn, err := net.Dial("udp", address)
@@ -39,12 +39,12 @@ func SendFlood(address string) error {
 		return err
 	}
 	var lines []byte
-	for i := range floodPiece {
+	for i := range floodBatch {
 		lines = fmt.Appendf(lines, floodLine, 100+i)
 	}
 	cut := errors.New("not tried")
 	if err := raw.Control(func(fd uintptr) {
-		cut = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_SEGMENT, len(lines)/floodPiece)
+		cut = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_SEGMENT, len(lines)/floodBatch)
 	}); err != nil || cut != nil {
 		return errors.Join(err, cut)
 	}
@@ -60,16 +60,16 @@ func SendFlood(address string) error {
 			continue
 		}
 		if _, err := conn.Write(lines); err == nil {
-			sent += floodPiece
+			sent += floodBatch
 		}
 	}
 	_, err = fmt.Println(sent)
 	return err
 }
 
-// onLastProcessor pins this process to one CPU, like the interrupts of a network card. Over
+// pinToLastCPU pins this process to one CPU, like the interrupts of a network card. Over
 // loopback the sender also does the kernel's work of receiving.
-func onLastProcessor() error {
+func pinToLastCPU() error {
 	var all, last unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil {
 		return err

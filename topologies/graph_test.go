@@ -99,7 +99,7 @@ func TestGraph(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = ask(context.Background(), client, client.Tree.Set, &apiv1.SetRequest{Address: address, Text: "2s"})
+			_, err = callAPI(context.Background(), client, client.Tree.Set, &apiv1.SetRequest{Address: address, Text: "2s"})
 			client.Close()
 			if model.KindOf(err) != want || want == 0 && err != nil {
 				t.Errorf("setting %s: %v", address, err)
@@ -133,7 +133,7 @@ func TestWithdrawalReachesEveryTier(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer client.Close()
-			if _, err := ask(context.Background(), client, client.Tree.Set, &apiv1.SetRequest{Address: address, Text: text}); err != nil {
+			if _, err := callAPI(context.Background(), client, client.Tree.Set, &apiv1.SetRequest{Address: address, Text: text}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -29,7 +29,7 @@ func TestHeavyIoTCloud(t *testing.T) {
 	shows := func(c *Client, address, want string) {
 		t.Helper()
 		for deadline := time.Now().Add(time.Minute); ; sleep(ctx, 20*time.Millisecond) {
-			r, err := ask(ctx, c, c.Tree.Get, &apiv1.GetRequest{Address: address})
+			r, err := callAPI(ctx, c, c.Tree.Get, &apiv1.GetRequest{Address: address})
 			if strings.Contains(r.GetValue().GetStringValue(), want) {
 				return
 			}
@@ -40,7 +40,7 @@ func TestHeavyIoTCloud(t *testing.T) {
 	}
 	signIn := func(tenant string) *Client {
 		shows(provider, "/tenants/"+tenant+":state", "ok")
-		added, err := ask(ctx, provider, provider.Tree.Call, &apiv1.CallRequest{
+		added, err := callAPI(ctx, provider, provider.Tree.Call, &apiv1.CallRequest{
 			Path: "/tenants/" + tenant + "/users", Function: "add", Texts: map[string]string{"name": "admin", "right": "administer"},
 		})
 		if err != nil {
@@ -53,7 +53,7 @@ func TestHeavyIoTCloud(t *testing.T) {
 		return c
 	}
 	create := func(c *Client, path, kind string, texts map[string]string) error {
-		_, err := ask(ctx, c, c.Tree.Create, &apiv1.CreateRequest{Path: path, Kind: kind, Texts: texts})
+		_, err := callAPI(ctx, c, c.Tree.Create, &apiv1.CreateRequest{Path: path, Kind: kind, Texts: texts})
 		return err
 	}
 	acme, globex, initech := signIn("acme"), signIn("globex"), signIn("initech")
@@ -77,7 +77,7 @@ func TestHeavyIoTCloud(t *testing.T) {
 	if err := create(acme, ofAcme+"c", "simulator", nil); model.KindOf(err) != model.KindExhausted {
 		t.Errorf("a fourth device with a quota of three: %v", err)
 	}
-	if _, err := ask(ctx, globex, globex.Tree.Get, &apiv1.GetRequest{Address: ofAcme + "a:state"}); model.KindOf(err) != model.KindNotFound {
+	if _, err := callAPI(ctx, globex, globex.Tree.Get, &apiv1.GetRequest{Address: ofAcme + "a:state"}); model.KindOf(err) != model.KindNotFound {
 		t.Errorf("a neighbour on the same worker reads a device: %v", err)
 	}
 	if list, err := globex.Tree.List(ctx, &apiv1.ListRequest{Path: "/workers/w1/tenants"}); err != nil || len(list.GetEntries()) != 1 {
@@ -95,7 +95,7 @@ func TestHeavyIoTCloud(t *testing.T) {
 		t.Fatal(err)
 	}
 	shows(acme, "/tenants/acme:state", "ok")
-	if _, err := ask(ctx, acme, acme.Tree.Call, &apiv1.CallRequest{Path: ofAcme + "port", Function: "poll_now"}); err == nil || !strings.Contains(err.Error(), "allow-list") {
+	if _, err := callAPI(ctx, acme, acme.Tree.Call, &apiv1.CallRequest{Path: ofAcme + "port", Function: "poll_now"}); err == nil || !strings.Contains(err.Error(), "allow-list") {
 		t.Errorf("the allow-list after a restart of the worker: %v", err)
 	}
 }

@@ -23,11 +23,11 @@ type branch struct {
 	below     []*branch
 }
 
-// grow reads the subtree at path, leaving out contexts without values.
-func grow(ctx context.Context, c *Client, path model.Path, entry *apiv1.Entry) (*branch, error) {
+// readBranch reads the subtree at path, leaving out contexts without values.
+func readBranch(ctx context.Context, c *Client, path model.Path, entry *apiv1.Entry) (*branch, error) {
 	b := &branch{segment: path.Base(), kind: entry.GetKind()}
 	if b.kind != "" {
-		info, there, err := c.there(ctx, path)
+		info, there, err := c.lookup(ctx, path)
 		if err != nil {
 			return nil, err
 		}
@@ -42,7 +42,7 @@ func grow(ctx context.Context, c *Client, path model.Path, entry *apiv1.Entry) (
 	}
 	const most = 1000
 	for after := ""; entry.GetParent(); {
-		list, err := ask(ctx, c, c.Tree.List, &apiv1.ListRequest{Path: path.String(), After: after, Limit: most})
+		list, err := callAPI(ctx, c, c.Tree.List, &apiv1.ListRequest{Path: path.String(), After: after, Limit: most})
 		if model.KindOf(err) == model.KindNotFound {
 			return b, nil
 		}
@@ -54,7 +54,7 @@ func grow(ctx context.Context, c *Client, path model.Path, entry *apiv1.Entry) (
 			if err != nil {
 				return nil, err
 			}
-			inside, err := grow(ctx, c, at, e)
+			inside, err := readBranch(ctx, c, at, e)
 			if err != nil {
 				return nil, err
 			}
@@ -77,8 +77,8 @@ type detail struct {
 	inside    bool // include the contexts inside devices
 }
 
-// onPaper is the level of detail when the output is not a terminal.
-var onPaper = detail{variables: 6, inside: true}
+// nonTerminalDetail is the level of detail when the output is not a terminal.
+var nonTerminalDetail = detail{variables: 6, inside: true}
 
 // details are tried in order until the tree fits the window.
 var details = []detail{{8, true, true}, {6, true, true}, {4, true, true}, {4, false, true}, {4, false, false}, {3, false, false}, {2, false, false}, {1, false, false}}
@@ -106,14 +106,14 @@ func (d detail) prune(b *branch) *branch {
 	return &pruned
 }
 
-// unread reports whether any device has yet to be polled.
-func (b *branch) unread() bool {
+// hasUnpolledDevice reports whether any device has yet to be polled.
+func (b *branch) hasUnpolledDevice() bool {
 	for _, r := range b.variables {
 		if r.GetReason() == model.ReasonNotRead.String() {
 			return true
 		}
 	}
-	return slices.ContainsFunc(b.below, (*branch).unread)
+	return slices.ContainsFunc(b.below, (*branch).hasUnpolledDevice)
 }
 
 // row is a line of the live tree view.
@@ -126,14 +126,14 @@ type row struct {
 	source  string
 }
 
-// fold flattens a tree into rows. It limits the variables shown per context, and counts the rest.
-func fold(b *branch, indent, most int, now time.Time) []row {
+// flatten flattens a tree into rows. It limits the variables shown per context, and counts the rest.
+func flatten(b *branch, indent, maxVariables int, now time.Time) []row {
 	var rows []row
 	variables := slices.Clone(b.variables)
 	slices.SortStableFunc(variables, func(x, y *apiv1.Reading) int { return cmp.Compare(rank(x), rank(y)) })
 	for i, r := range variables {
-		if i == most && len(variables) > most+1 {
-			rows = append(rows, row{indent: indent, name: fmt.Sprintf("and %d more", len(variables)-most)})
+		if i == maxVariables && len(variables) > maxVariables+1 {
+			rows = append(rows, row{indent: indent, name: fmt.Sprintf("and %d more", len(variables)-maxVariables)})
 			break
 		}
 		rows = append(rows, rowOfReading(r, indent, now))
@@ -148,7 +148,7 @@ func fold(b *branch, indent, most int, now time.Time) []row {
 		if inside.kind != "" {
 			heading.value = "(" + strings.Map(printable, inside.kind) + ")"
 		}
-		rows = append(append(rows, heading), fold(inside, indent+1, most, now)...)
+		rows = append(append(rows, heading), flatten(inside, indent+1, maxVariables, now)...)
 	}
 	return rows
 }
@@ -177,7 +177,7 @@ func rowOfReading(r *apiv1.Reading, indent int, now time.Time) row {
 	if v.Type() == model.TypeFloat64 {
 		value = strconv.FormatFloat(v.Float64(), 'g', 6, 64) // rounded for display; the API has the exact value
 	}
-	value = cut(value, most)
+	value = truncate(value, most)
 	if r.GetUnit() != "" {
 		value += " " + strings.Map(printable, r.GetUnit())
 	}
@@ -195,5 +195,5 @@ func seconds(d time.Duration) string {
 	if d < 10*time.Second {
 		return fmt.Sprintf("%.1fs", d.Seconds())
 	}
-	return short(d)
+	return shortDuration(d)
 }

@@ -19,7 +19,7 @@ func TestSmallWindowShowsDevices(t *testing.T) {
 	}}}
 	for _, d := range details {
 		var names []string
-		for _, r := range fold(d.prune(tree), 0, d.variables, time.Unix(0, 0)) {
+		for _, r := range flatten(d.prune(tree), 0, d.variables, time.Unix(0, 0)) {
 			names = append(names, r.name)
 		}
 		if last := names[len(names)-1]; last != "cpu_percent" || !d.outside && len(names) != 2 {

@@ -71,7 +71,7 @@ func (s *nodeState) linkAddresses() string {
 // dialAPI connects to the first member that listens.
 func (s *nodeState) dialAPI(ctx context.Context, network, _ string) (conn net.Conn, err error) {
 	for _, p := range s.processes() {
-		if conn, err = (&net.Dialer{Timeout: answerWithin}).DialContext(ctx, network, p.API); err == nil {
+		if conn, err = (&net.Dialer{Timeout: requestTimeout}).DialContext(ctx, network, p.API); err == nil {
 			break
 		}
 	}
@@ -79,10 +79,10 @@ func (s *nodeState) dialAPI(ctx context.Context, network, _ string) (conn net.Co
 }
 
 // startMembers starts the stopped members together, because none serves without a majority.
-func (n *Network) startMembers(ctx context.Context, node string, at *nodeState) error {
+func (n *Network) startMembers(ctx context.Context, node string, entry *nodeState) error {
 	var work sync.WaitGroup
-	problems := make([]error, len(at.processes()))
-	for i, p := range at.processes() {
+	problems := make([]error, len(entry.processes()))
+	for i, p := range entry.processes() {
 		if !p.alive() {
 			work.Go(func() {
 				alone := nodeState{API: p.API, Links: p.Links, HTTP: p.HTTP} // check this member's health, not another's
@@ -98,8 +98,8 @@ func (n *Network) startMembers(ctx context.Context, node string, at *nodeState) 
 // formClusters adds the members that running nodes lack.
 func (n *Network) formClusters(ctx context.Context, s *state) error {
 	for _, node := range n.topology.Nodes {
-		at := s.Nodes[node.Name]
-		if have := len(at.processes()); have > max(node.Members, 1) {
+		entry := s.Nodes[node.Name]
+		if have := len(entry.processes()); have > max(node.Members, 1) {
 			return &model.Error{
 				Kind: model.KindUnsupported, Detail: fmt.Sprintf("%s has %d members, and a topology cannot remove any", node.Name, have),
 				Remedy: "make the network anew after `banyan topology down`",
@@ -115,8 +115,8 @@ func (n *Network) formClusters(ctx context.Context, s *state) error {
 }
 
 func (n *Network) formCluster(ctx context.Context, s *state, node string, members int) error {
-	at := s.Nodes[node]
-	client, err := n.client(ctx, node, at, server.AdminName)
+	entry := s.Nodes[node]
+	client, err := n.client(ctx, node, entry, server.AdminName)
 	if err != nil {
 		return err
 	}
@@ -124,19 +124,19 @@ func (n *Network) formCluster(ctx context.Context, s *state, node string, member
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.HealthyWithin+n.cfg.LinkedWithin)
 	defer cancel()
 	// Each step is repeated until it has worked, because the leader may change at any time.
-	for ; ctx.Err() == nil; sleep(ctx, 10*looking) {
+	for ; ctx.Err() == nil; sleep(ctx, 10*exitPollInterval) {
 		switch {
 		case !failover.IsMember(n.nodeDir(node)):
-			err = n.found(ctx, client, at)
-		case len(at.processes()) < members:
-			if err = n.addMember(ctx, client, node, at); err == nil {
+			err = n.foundCluster(ctx, client, entry)
+		case len(entry.processes()) < members:
+			if err = n.addMember(ctx, client, node, entry); err == nil {
 				err = s.write(n.cfg.Dir)
 			}
 		default:
-			if err = n.startMembers(ctx, node, at); err != nil {
+			if err = n.startMembers(ctx, node, entry); err != nil {
 				return err
 			}
-			if err = n.formed(ctx, node); err == nil {
+			if err = n.checkFormed(ctx, node); err == nil {
 				return nil
 			}
 		}
@@ -144,30 +144,30 @@ func (n *Network) formCluster(ctx context.Context, s *state, node string, member
 	return model.Errorf(model.KindTimeout, "the cluster has not formed: %w", errors.Join(err, ctx.Err()))
 }
 
-func (n *Network) found(ctx context.Context, client *Client, at *nodeState) error {
-	if at.Cluster == "" {
-		drawn, err := drawAddresses(1)
+func (n *Network) foundCluster(ctx context.Context, client *Client, entry *nodeState) error {
+	if entry.Cluster == "" {
+		drawn, err := allocateAddresses(1)
 		if err != nil {
 			return err
 		}
-		at.Cluster = drawn[0]
+		entry.Cluster = drawn[0]
 	}
-	_, err := client.call(ctx, model.MustPath("/system"), "cluster_init", map[string]string{"member": memberName(0), "address": at.Cluster})
+	_, err := client.call(ctx, model.MustPath("/system"), "cluster_init", map[string]string{"member": memberName(0), "address": entry.Cluster})
 	return err
 }
 
-func (n *Network) addMember(ctx context.Context, client *Client, node string, at *nodeState) error {
+func (n *Network) addMember(ctx context.Context, client *Client, node string, entry *nodeState) error {
 	invited, err := client.call(ctx, model.MustPath("/system"), "cluster_invite", nil)
 	if err != nil {
 		return err
 	}
-	drawn, err := drawAddresses(4)
+	drawn, err := allocateAddresses(4)
 	if err != nil {
 		return err
 	}
-	index := len(at.processes())
+	index := len(entry.processes())
 	m := &nodeState{API: drawn[0], Links: drawn[1], Cluster: drawn[2], Ready: true}
-	if at.HTTP != "" {
+	if entry.HTTP != "" {
 		m.HTTP = drawn[3]
 	}
 	dir := n.nodeDir(processName(node, index))
@@ -180,12 +180,12 @@ func (n *Network) addMember(ctx context.Context, client *Client, node string, at
 	if err != nil {
 		return err
 	}
-	at.Members = append(at.Members, m)
-	return n.startMembers(ctx, node, at)
+	entry.Members = append(entry.Members, m)
+	return n.startMembers(ctx, node, entry)
 }
 
-// formed fails until all members have caught up, and those that are to vote do.
-func (n *Network) formed(ctx context.Context, node string) error {
+// checkFormed returns an error until all members have caught up, and all intended voters are voting.
+func (n *Network) checkFormed(ctx context.Context, node string) error {
 	members, err := failover.Survey(ctx, n.nodeDir(node))
 	voters := 0
 	for _, m := range members {
@@ -203,12 +203,12 @@ func (n *Network) formed(ctx context.Context, node string) error {
 }
 
 // memberRows has a row for each member of a cluster, and none for a single node.
-func (n *Network) memberRows(ctx context.Context, base Row, at *nodeState) (rows []Row) {
-	if at.Cluster == "" {
+func (n *Network) memberRows(ctx context.Context, base Row, entry *nodeState) (rows []Row) {
+	if entry.Cluster == "" {
 		return nil
 	}
 	members, _ := failover.Survey(ctx, n.nodeDir(base.Node)) // without it, no member is answering
-	for i, p := range at.processes() {
+	for i, p := range entry.processes() {
 		row := Row{Node: base.Node, Member: memberName(i), Leader: new(false), API: "https://" + p.API, Links: p.Links, Password: base.Password, State: StateStopped}
 		if p.HTTP != "" {
 			row.HTTP = "http://" + p.HTTP

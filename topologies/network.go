@@ -83,10 +83,10 @@ func (c *Config) validate() error {
 type Network struct {
 	cfg      Config
 	topology *Topology
-	nursery  *nursery
+	launcher *launcher
 
 	mu       sync.Mutex // guards children, and is held during calls of Progress
-	children map[string]*offspring
+	children map[string]*childProcess
 }
 
 // Open opens the existing network in cfg.Dir. The caller must call Close.
@@ -105,12 +105,12 @@ func Open(cfg Config) (*Network, error) {
 }
 
 func newNetwork(cfg Config, topology *Topology) *Network {
-	return &Network{cfg: cfg, topology: topology, nursery: newNursery(cfg.Detach), children: map[string]*offspring{}}
+	return &Network{cfg: cfg, topology: topology, launcher: newLauncher(cfg.Detach), children: map[string]*childProcess{}}
 }
 
 // Close releases the network. It kills the nodes that this program started, unless they are
 // detached. Call Stop first for a graceful shutdown.
-func (n *Network) Close() { n.nursery.close() }
+func (n *Network) Close() { n.launcher.close() }
 
 // Dir is the network's directory.
 func (n *Network) Dir() string { return n.cfg.Dir }
@@ -118,7 +118,7 @@ func (n *Network) Dir() string { return n.cfg.Dir }
 // Topology returns the network's parsed file.
 func (n *Network) Topology() *Topology { return n.topology }
 
-func (n *Network) say(format string, args ...any) {
+func (n *Network) progressf(format string, args ...any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cfg.Progress(fmt.Sprintf(format, args...))
@@ -126,8 +126,8 @@ func (n *Network) say(format string, args ...any) {
 
 func (n *Network) nodeDir(name string) string { return filepath.Join(n.cfg.Dir, nodesDir, name) }
 
-// change runs f under the directory lock. It saves f's changes to the state even if f fails.
-func (n *Network) change(f func(s *state) error) error {
+// withState runs f under the directory lock. It saves f's changes to the state even if f fails.
+func (n *Network) withState(f func(s *state) error) error {
 	unlock, err := lock(n.cfg.Dir, n.cfg.LockWithin)
 	if err != nil {
 		return err
@@ -144,8 +144,8 @@ func (n *Network) change(f func(s *state) error) error {
 	return errors.Join(err, s.write(n.cfg.Dir))
 }
 
-// choose validates node names. An empty list selects all nodes.
-func (n *Network) choose(names []string) ([]string, error) {
+// selectNodes validates node names. An empty list selects all nodes.
+func (n *Network) selectNodes(names []string) ([]string, error) {
 	if len(names) == 0 {
 		return n.topology.Names(), nil
 	}
@@ -159,11 +159,11 @@ func (n *Network) choose(names []string) ([]string, error) {
 
 // Start starts the named nodes, or all, and waits until they are healthy. It skips running nodes.
 func (n *Network) Start(ctx context.Context, names ...string) error {
-	names, err := n.choose(names)
+	names, err := n.selectNodes(names)
 	if err != nil {
 		return err
 	}
-	return n.change(func(s *state) error {
+	return n.withState(func(s *state) error {
 		started, err := n.startNodes(ctx, s, names)
 		if err != nil {
 			return err
@@ -174,11 +174,11 @@ func (n *Network) Start(ctx context.Context, names ...string) error {
 
 // Stop stops the named nodes, or all, within StopWithin. It kills them if necessary.
 func (n *Network) Stop(_ context.Context, names ...string) error {
-	names, err := n.choose(names)
+	names, err := n.selectNodes(names)
 	if err != nil {
 		return err
 	}
-	return n.change(func(s *state) error { return n.stopNodes(s, names) })
+	return n.withState(func(s *state) error { return n.stopNodes(s, names) })
 }
 
 // Restart stops and starts the named nodes, or all.
@@ -193,15 +193,15 @@ func (n *Network) stopNodes(s *state, names []string) error {
 	var running []processID
 	processes := map[string]*nodeState{}
 	for _, name := range names {
-		for i, at := range s.Nodes[name].processes() {
-			processes[processName(name, i)] = at
+		for i, entry := range s.Nodes[name].processes() {
+			processes[processName(name, i)] = entry
 		}
 	}
 	names = slices.Sorted(maps.Keys(processes))
 	for _, name := range names {
-		if at := processes[name]; at.alive() {
-			running = append(running, at.processID)
-			n.say("%s: stopping (pid %d)", name, at.PID)
+		if entry := processes[name]; entry.alive() {
+			running = append(running, entry.processID)
+			n.progressf("%s: stopping (pid %d)", name, entry.PID)
 		}
 	}
 	n.mu.Lock()
@@ -210,10 +210,10 @@ func (n *Network) stopNodes(s *state, names []string) error {
 	}
 	n.mu.Unlock()
 	const killing = time.Second
-	err := end(running, max(n.cfg.StopWithin-killing, killing))
+	err := terminateAll(running, max(n.cfg.StopWithin-killing, killing))
 	for _, name := range names {
-		if at := processes[name]; !at.alive() {
-			at.processID, at.Since = processID{}, time.Time{}
+		if entry := processes[name]; !entry.alive() {
+			entry.processID, entry.Since = processID{}, time.Time{}
 		}
 	}
 	return err
@@ -222,7 +222,7 @@ func (n *Network) stopNodes(s *state, names []string) error {
 // Down stops all nodes. Unless keep is set, it removes the files created for the network, and no
 // others.
 func (n *Network) Down(_ context.Context, keep bool) error {
-	return n.change(func(s *state) error {
+	return n.withState(func(s *state) error {
 		if err := n.stopNodes(s, s.names()); err != nil {
 			return err
 		}
@@ -271,8 +271,8 @@ func (n *Network) removeNode(name string) error {
 	return err
 }
 
-// secret returns the path of a user's password file.
-func (n *Network) secret(node, user string) string {
+// passwordFile returns the path of a user's password file.
+func (n *Network) passwordFile(node, user string) string {
 	if user == server.AdminName {
 		return filepath.Join(n.cfg.Dir, secretsDir, node)
 	}
@@ -286,11 +286,11 @@ func (n *Network) Client(ctx context.Context, node, user string) (*Client, error
 	if err != nil {
 		return nil, err
 	}
-	at := s.Nodes[node]
-	if at == nil {
+	entry := s.Nodes[node]
+	if entry == nil {
 		return nil, &model.Error{Kind: model.KindNotFound, Detail: "the network has no node " + node, Remedy: yamlfile.DidYouMean(node, s.names())}
 	}
-	return n.client(ctx, node, at, user)
+	return n.client(ctx, node, entry, user)
 }
 
 // Listening returns a node's listener addresses, whether fixed or allocated.
@@ -299,16 +299,16 @@ func (n *Network) Listening(node string) (Listeners, error) {
 	if err != nil {
 		return Listeners{}, err
 	}
-	at := s.Nodes[node]
-	if at == nil {
+	entry := s.Nodes[node]
+	if entry == nil {
 		return Listeners{}, &model.Error{Kind: model.KindNotFound, Detail: "the network has no node " + node, Remedy: yamlfile.DidYouMean(node, s.names())}
 	}
-	return Listeners{Links: at.Links, API: at.API, HTTP: at.HTTP}, nil
+	return Listeners{Links: entry.Links, API: entry.API, HTTP: entry.HTTP}, nil
 }
 
 // client logs in, or reuses the stored session if it is still valid.
-func (n *Network) client(ctx context.Context, node string, at *nodeState, user string) (*Client, error) {
-	c, err := n.stranger(node, at)
+func (n *Network) client(ctx context.Context, node string, entry *nodeState, user string) (*Client, error) {
+	c, err := n.anonymousClient(node, entry)
 	if err != nil {
 		return nil, err
 	}
@@ -316,7 +316,7 @@ func (n *Network) client(ctx context.Context, node string, at *nodeState, user s
 	if kept, err := os.ReadFile(session); err == nil && c.resume(ctx, strings.TrimSpace(string(kept))) {
 		return c, nil
 	}
-	password, err := os.ReadFile(n.secret(node, user))
+	password, err := os.ReadFile(n.passwordFile(node, user))
 	if err != nil {
 		return nil, &model.Error{Kind: model.KindUnauthenticated, Detail: "the network keeps no password of " + user + " at " + node, Err: err}
 	}
@@ -331,17 +331,17 @@ func (n *Network) client(ctx context.Context, node string, at *nodeState, user s
 	return c, nil
 }
 
-// stranger returns an unauthenticated client.
-func (n *Network) stranger(node string, at *nodeState) (*Client, error) {
+// anonymousClient returns an unauthenticated client.
+func (n *Network) anonymousClient(node string, entry *nodeState) (*Client, error) {
 	ca, err := os.ReadFile(filepath.Join(n.nodeDir(node), "ca.pem"))
 	if err != nil {
 		return nil, err
 	}
-	return newClient(node, at.API, ca, at.dialAPI)
+	return newClient(node, entry.API, ca, entry.dialAPI)
 }
 
-// keep watches a child process, and reports its exit unless this program stopped it.
-func (n *Network) keep(name string, c *offspring) {
+// watchChild watches a child process, and reports its exit unless this program stopped it.
+func (n *Network) watchChild(name string, c *childProcess) {
 	n.mu.Lock()
 	n.children[name] = c
 	n.mu.Unlock()
@@ -353,14 +353,14 @@ func (n *Network) keep(name string, c *offspring) {
 		switch {
 		case expected:
 		case c.err == nil: // somebody else stopped it
-			n.say("%s: has stopped", name)
+			n.progressf("%s: has stopped", name)
 		default:
-			n.say("%s: has ended (%s); %s says why, and `banyan topology start %s --dir %s` starts it again", name, c.err, n.logFile(name), name, n.cfg.Dir)
+			n.progressf("%s: has ended (%s); %s says why, and `banyan topology start %s --dir %s` starts it again", name, c.err, n.logFile(name), name, n.cfg.Dir)
 		}
 	}()
 }
 
-func ending(c *offspring) string {
+func exitText(c *childProcess) string {
 	if c.err != nil {
 		return c.err.Error()
 	}
@@ -369,8 +369,8 @@ func ending(c *offspring) string {
 
 func (n *Network) logFile(name string) string { return filepath.Join(n.nodeDir(name), "node.log") }
 
-// stray lists nodes that are in the directory but no longer in the file.
-func (n *Network) stray(s *state) []string {
+// undeclaredNodes lists nodes that are in the directory but no longer in the file.
+func (n *Network) undeclaredNodes(s *state) []string {
 	return slices.DeleteFunc(s.names(), func(name string) bool {
 		_, known := n.topology.Node(name)
 		return known

@@ -171,7 +171,7 @@ func seen(t *testing.T, n *Network, node, user, address string) *apiv1.Reading {
 	defer c.Close()
 	var last any
 	for until := time.Now().Add(20 * time.Second); time.Now().Before(until); sleep(t.Context(), 20*time.Millisecond) {
-		r, err := ask(t.Context(), c, c.Tree.Get, &apiv1.GetRequest{Address: address})
+		r, err := callAPI(t.Context(), c, c.Tree.Get, &apiv1.GetRequest{Address: address})
 		if err == nil && r.GetQuality() == "good" {
 			return r
 		}
@@ -240,7 +240,7 @@ func changeFile(t *testing.T, n *Network, cfg Config, file string) {
 	for path, want := range map[model.Path]bool{
 		byHand: true, model.MustPath("/devices/more"): true, model.MustPath("/users/alice-at-hq"): false, model.MustPath("/links/hq"): true,
 	} {
-		if _, there, err := c.there(t.Context(), path); err != nil || there != want {
+		if _, there, err := c.lookup(t.Context(), path); err != nil || there != want {
 			t.Errorf("%s is there: %v, %v, want %v", path, there, err, want)
 		}
 	}
@@ -253,7 +253,7 @@ func changeFile(t *testing.T, n *Network, cfg Config, file string) {
 		t.Errorf("running: %v", now)
 	}
 	for path, want := range map[model.Path]bool{byHand: true, model.MustPath("/devices/sim"): false, model.MustPath("/links/hq"): false, model.MustPath("/exports/hq"): false} {
-		if _, there, err := c.there(t.Context(), path); err != nil || there != want {
+		if _, there, err := c.lookup(t.Context(), path); err != nil || there != want {
 			t.Errorf("%s is there: %v, %v, want %v", path, there, err, want)
 		}
 	}
@@ -294,7 +294,7 @@ func TestDiesWithParent(t *testing.T) {
 	}
 	_ = cmd.Wait() // killed
 	for _, name := range s.names() {
-		if !s.Nodes[name].gone(5 * time.Second) {
+		if !s.Nodes[name].awaitExit(5 * time.Second) {
 			t.Errorf("%s outlives who started it", name)
 		}
 	}
@@ -504,7 +504,7 @@ func TestSilent(t *testing.T) {
 	if row := rowOf(t, n, "berlin"); row.State != StateSilent || row.PID != pid {
 		t.Errorf("who stands still is shown as %+v", row)
 	}
-	if took := time.Since(before); took > 2*statusWithin {
+	if took := time.Since(before); took > 2*statusTimeout {
 		t.Errorf("it took %s", took)
 	}
 	if row := rowOf(t, n, "hq"); row.PID == 0 || row.State == StateSilent || row.State == StateStopped {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Noise is an order for a load generator: send a malicious message from a linked node, or run a
+// Noise is an instruction for a load generator: send a malicious message from a linked node, or run a
 // denial-of-service test. The generators are child processes of the benchmark that measures the
 // effect on other clients.
 type Noise struct {
@@ -25,7 +25,7 @@ type Noise struct {
 	Session    string // session token, for an attack by a signed-in user
 }
 
-// NoiseMade is the result of an order.
+// NoiseMade is the result of one instruction.
 type NoiseMade struct {
 	Times int    // number of repetitions
 	Last  string // the last error from the node under test
@@ -59,9 +59,9 @@ func eachThread(do func(id int) error) error {
 	return nil
 }
 
-// MakeNoise reads one order per line and repeats it until the next line comes. It answers each line
-// with the result of the previous order. An empty line stops the load. once returns the function
-// that carries out an order one time.
+// MakeNoise is the main loop of a load generator. It reads one instruction per line and repeats it
+// until the next line comes. It answers each line with the result of the previous instruction. An
+// empty line stops the load. once returns the function that carries out an instruction one time.
 func MakeNoise(in io.Reader, out io.Writer, once func(Noise) (func(context.Context) error, error)) error {
 	if err := StandAside(); err != nil {
 		return err
@@ -83,7 +83,7 @@ func MakeNoise(in io.Reader, out io.Writer, once func(Noise) (func(context.Conte
 			if err != nil {
 				return err
 			}
-			stop = over(do)
+			stop = repeatUntilStopped(do)
 		}
 		if err := say.Encode(made); err != nil {
 			return err
@@ -92,8 +92,8 @@ func MakeNoise(in io.Reader, out io.Writer, once func(Noise) (func(context.Conte
 	return orders.Err()
 }
 
-// over calls do repeatedly until it is stopped.
-func over(do func(context.Context) error) (stop func() NoiseMade) {
+// repeatUntilStopped calls do repeatedly until it is stopped.
+func repeatUntilStopped(do func(context.Context) error) (stop func() NoiseMade) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan NoiseMade, 1)
 	go func() {

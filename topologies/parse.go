@@ -28,7 +28,7 @@ func ReadFile(path string, drivers []devices.Driver) (*Topology, error) {
 func Check(file string, source []byte, drivers []devices.Driver) (*Topology, error) {
 	p := &parser{
 		Reader: yamlfile.Reader{
-			File: file, What: "network", Begin: "begin with `network: NAME` and `nodes:`; topologies/three-tier.yaml is an example", KeyRemedy: keyRemedy,
+			File: file, What: "network", Begin: "begin with `network: NAME` and `nodes:`; topologies/three-tier.yaml is an example", KeyRemedy: keyHint,
 		},
 		topology: &Topology{Source: source}, drivers: map[string]devices.Driver{},
 	}
@@ -49,14 +49,14 @@ func Check(file string, source []byte, drivers []devices.Driver) (*Topology, err
 // parser turns YAML into a Topology.
 type parser struct {
 	yamlfile.Reader
-	topology *Topology
-	drivers  map[string]devices.Driver
-	kinds    []string
-	peopled  []yamlfile.Entry // the node entries under users
+	topology    *Topology
+	drivers     map[string]devices.Driver
+	kinds       []string
+	userEntries []yamlfile.Entry // the node entries under users
 }
 
-// keyRemedy gives a hint for an unknown key that looks like a password, which is a common mistake.
-func keyRemedy(name string) string {
+// keyHint gives a hint for an unknown key that looks like a password, which is a common mistake.
+func keyHint(name string) string {
 	if strings.Contains(strings.ToLower(name), "password") {
 		return "passwords are drawn by `up` and kept in DIR/secrets; remove it"
 	}
@@ -132,10 +132,10 @@ func (p *parser) node(e yamlfile.Entry) Node {
 				}
 			}
 		case "rules", "searches":
-			as := map[string]ruled{"rules": eventRules, "searches": searches}[e.Name]
+			as := map[string]ruleSection{"rules": eventRules, "searches": searches}[e.Name]
 			all, _ := p.Mapping(e.Value, e.Name)
 			for _, r := range all {
-				if rule, ok := p.ruled(r, as); ok {
+				if rule, ok := p.ruleContext(r, as); ok {
 					node.Rules = append(node.Rules, rule)
 				}
 			}
@@ -231,7 +231,7 @@ func (p *parser) checkDevice(kind yamlfile.Mark, d *Device) {
 		return
 	}
 	schema := devices.Complete(driver.Schema())
-	given, marks, ok := p.typed(d, schema)
+	given, marks, ok := p.parseSettings(d, schema)
 	if !ok {
 		return
 	}
@@ -245,8 +245,8 @@ func (p *parser) checkDevice(kind yamlfile.Mark, d *Device) {
 	}
 }
 
-// typed parses the settings by their declared types, and returns their positions in the file.
-func (p *parser) typed(d *Device, schema *model.Schema) (devices.Settings, map[string]yamlfile.Mark, bool) {
+// parseSettings parses the settings by their declared types, and returns their positions in the file.
+func (p *parser) parseSettings(d *Device, schema *model.Schema) (devices.Settings, map[string]yamlfile.Mark, bool) {
 	names := make([]string, len(schema.Settings))
 	for i, s := range schema.Settings {
 		names[i] = s.Name
@@ -262,7 +262,7 @@ func (p *parser) typed(d *Device, schema *model.Schema) (devices.Settings, map[s
 		var err error
 		s.Value, err = model.ParseText(schema.Settings[at].Type, s.Text)
 		if err != nil {
-			p.Fault(s.value, typeRemedy(schema.Settings[at].Type), &model.Error{Detail: s.Name, Err: err})
+			p.Fault(s.value, typeHint(schema.Settings[at].Type), &model.Error{Detail: s.Name, Err: err})
 			return nil, nil, false
 		}
 		given[s.Name], marks[s.Name] = s.Value, s.value
@@ -303,7 +303,7 @@ func (p *parser) users(n *yaml.Node) {
 		for _, person := range people {
 			p.user(node, person)
 		}
-		p.peopled = append(p.peopled, node)
+		p.userEntries = append(p.userEntries, node)
 	}
 }
 

@@ -41,7 +41,7 @@ func (p *parser) link(n *yaml.Node) {
 				p.part(part, &l)
 			}
 		case "beat":
-			l.Beat = p.beat(e.Value)
+			l.Beat = p.heartbeat(e.Value)
 		case "self":
 			l.Self = p.Truth(e.Value, "self")
 		}
@@ -78,7 +78,7 @@ func (p *parser) events(n *yaml.Node) string {
 		return ""
 	}
 	if err := server.CheckCopied(text); err != nil {
-		p.refused(n, "write debug, info, notice, warning, error, critical, or none", err)
+		p.reportRefused(n, "write debug, info, notice, warning, error, critical, or none", err)
 		return ""
 	}
 	return text
@@ -240,7 +240,7 @@ func settingHelp(schema *model.Schema, name string) string {
 	return schema.Description
 }
 
-func typeRemedy(t model.Type) string {
+func typeHint(t model.Type) string {
 	switch t {
 	case model.TypeDuration:
 		return "write it like 500ms, 2s or 1h30m"

@@ -26,20 +26,20 @@ func (p *parser) pace(e yamlfile.Entry, to *Pace) {
 	} else {
 		number, err := strconv.ParseFloat(text, 64)
 		if err != nil {
-			p.Add(yamlfile.MarkOf(e.Value), typeRemedy(model.TypeFloat64)+", like 0.5", "the deadband is %.80q", text)
+			p.Add(yamlfile.MarkOf(e.Value), typeHint(model.TypeFloat64)+", like 0.5", "the deadband is %.80q", text)
 			return
 		}
 		read.Deadband = number
 	}
 	if err := server.CheckPace(read.Interval, read.Deadband); err != nil {
-		p.refused(e.Value, "write live, never or a time like 10m as the interval, and 0 or more as the deadband", err)
+		p.reportRefused(e.Value, "write live, never or a time like 10m as the interval, and 0 or more as the deadband", err)
 		return
 	}
 	*to = read
 }
 
-// beat reads the heartbeat interval.
-func (p *parser) beat(n *yaml.Node) time.Duration {
+// heartbeat reads the heartbeat interval.
+func (p *parser) heartbeat(n *yaml.Node) time.Duration {
 	text, ok := p.Text(n, "the beat")
 	if !ok {
 		return 0
@@ -50,14 +50,14 @@ func (p *parser) beat(n *yaml.Node) time.Duration {
 		return 0
 	}
 	if err := server.CheckBeat(beat); err != nil {
-		p.refused(n, "write it like 10s or 1m: a cut is noticed after two", err)
+		p.reportRefused(n, "write it like 10s or 1m: a cut is noticed after two", err)
 		return 0
 	}
 	return beat
 }
 
-// refused reports a setting that a node would refuse.
-func (p *parser) refused(n *yaml.Node, remedy string, err error) {
+// reportRefused reports a setting that a node would refuse.
+func (p *parser) reportRefused(n *yaml.Node, hint string, err error) {
 	_, text := refusedSetting(err)
-	p.Add(yamlfile.MarkOf(n), remedy, "%s", text)
+	p.Add(yamlfile.MarkOf(n), hint, "%s", text)
 }

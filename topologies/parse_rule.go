@@ -10,21 +10,21 @@ import (
 	"banyan/yamlfile"
 )
 
-// ruled describes a section whose contexts are declared by name. They are created in a fixed
+// ruleSection describes a section whose contexts are declared by name. They are created in a fixed
 // folder, and validated before any node runs.
-type ruled struct {
+type ruleSection struct {
 	what  string
 	below model.Path
 	kinds []string // the allowed kinds; the first is the default
 }
 
 var (
-	eventRules = ruled{"rule", model.MustPath("/rules"), []string{server.KindRule, server.KindProcessor}}
-	searches   = ruled{"search", model.MustPath("/searches"), []string{server.KindSearch}}
+	eventRules = ruleSection{"rule", model.MustPath("/rules"), []string{server.KindRule, server.KindProcessor}}
+	searches   = ruleSection{"search", model.MustPath("/searches"), []string{server.KindSearch}}
 )
 
-// ruled reads an event rule, a processor or a saved search.
-func (p *parser) ruled(e yamlfile.Entry, as ruled) (Device, bool) {
+// ruleContext reads an event rule, a processor or a saved search.
+func (p *parser) ruleContext(e yamlfile.Entry, as ruleSection) (Device, bool) {
 	rule := Device{Kind: as.kinds[0], at: yamlfile.MarkOf(e.Key)}
 	if !p.checkName(rule.at, e.Name, "a "+as.what+"'s name") {
 		return rule, false
@@ -47,7 +47,7 @@ func (p *parser) ruled(e yamlfile.Entry, as ruled) (Device, bool) {
 			rule.Settings = append(rule.Settings, Setting{Name: e.Name, Text: text, at: yamlfile.MarkOf(e.Key), value: yamlfile.MarkOf(e.Value)})
 		}
 	}
-	given, _, ok := p.typed(&rule, server.RuleSchema(rule.Kind))
+	given, _, ok := p.parseSettings(&rule, server.RuleSchema(rule.Kind))
 	if !ok {
 		return rule, false
 	}

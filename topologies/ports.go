@@ -11,17 +11,17 @@ import (
 	"banyan/model"
 )
 
-// recentlyDrawn holds the latest addresses that drawAddresses has returned. Their nodes may not be
+// recentlyAllocated holds the latest addresses that drawAddresses has returned. Their nodes may not be
 // listening yet, so the kernel can offer the same ports again.
-var recentlyDrawn struct {
+var recentlyAllocated struct {
 	sync.Mutex
 	addresses [1024]string
 	next      int
 }
 
-// drawAddresses allocates free loopback ports, none of which it has returned recently.
-func drawAddresses(count int) ([]string, error) {
-	r := &recentlyDrawn
+// allocateAddresses allocates free loopback ports, none of which it has returned recently.
+func allocateAddresses(count int) ([]string, error) {
+	r := &recentlyAllocated
 	r.Lock()
 	defer r.Unlock()
 	var addresses []string
@@ -39,12 +39,12 @@ func drawAddresses(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// closing is how long the sockets of a killed process may keep its port busy.
-const closing = time.Second
+// portReleaseTime is how long the sockets of a killed process may keep its port busy.
+const portReleaseTime = time.Second
 
-// taken reports whether another program keeps listening on an address.
-func taken(address string) bool {
-	for end := time.Now().Add(closing); ; time.Sleep(closing / 50) {
+// portInUse reports whether another program keeps listening on an address.
+func portInUse(address string) bool {
+	for end := time.Now().Add(portReleaseTime); ; time.Sleep(portReleaseTime / 50) {
 		l, err := net.Listen("tcp", address)
 		if err == nil {
 			_ = l.Close() // no connection was accepted
@@ -58,9 +58,9 @@ func taken(address string) bool {
 	}
 }
 
-// settleAddresses chooses the addresses of a stopped node: the fixed ones, otherwise its previous
+// assignAddresses chooses the addresses of a stopped node: the fixed ones, otherwise its previous
 // ones if they are free, otherwise new ones. It reports each address that had to change.
-func settleAddresses(n *Node, s *nodeState, say func(format string, args ...any)) error {
+func assignAddresses(n *Node, s *nodeState, progressf func(format string, args ...any)) error {
 	for _, listener := range []struct {
 		what, fixed string
 		to          *string
@@ -71,7 +71,7 @@ func settleAddresses(n *Node, s *nodeState, say func(format string, args ...any)
 			s.HTTP = ""
 			continue
 		case listener.fixed != "" && listener.fixed != AutoPort:
-			if taken(listener.fixed) {
+			if portInUse(listener.fixed) {
 				return &model.Error{
 					Kind: model.KindUnavailable, Detail: n.Name + ": the port of " + listener.fixed + ", for " + listener.what + ", is taken by another program",
 					Remedy: "end that program, or leave the listener out of the file: then a free port is drawn",
@@ -79,16 +79,16 @@ func settleAddresses(n *Node, s *nodeState, say func(format string, args ...any)
 			}
 			*listener.to = listener.fixed
 			continue
-		case had != "" && !taken(had):
+		case had != "" && !portInUse(had):
 			continue
 		}
-		drawn, err := drawAddresses(1)
+		drawn, err := allocateAddresses(1)
 		if err != nil {
 			return err
 		}
 		*listener.to = drawn[0]
 		if had != "" {
-			say("%s: %s, for %s, is taken by another program; it is now %s", n.Name, had, listener.what, drawn[0])
+			progressf("%s: %s, for %s, is taken by another program; it is now %s", n.Name, had, listener.what, drawn[0])
 		}
 	}
 	return nil

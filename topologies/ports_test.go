@@ -6,7 +6,7 @@ import "testing"
 func TestDrawnPortsDoNotRepeat(t *testing.T) {
 	seen := map[string]bool{}
 	for range 600 {
-		drawn, err := drawAddresses(1)
+		drawn, err := allocateAddresses(1)
 		if err != nil {
 			t.Fatal(err)
 		}

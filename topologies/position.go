@@ -32,13 +32,13 @@ func (p *parser) position(e yamlfile.Entry) model.Location {
 	return location
 }
 
-// position gives a context the position that the file declares. Without one in the file, the
+// applyPosition gives a context the position that the file declares. Without one in the file, the
 // context keeps what it has.
-func (c *configurer) position(ctx context.Context, at *configured, d *Device) error {
+func (c *configurer) applyPosition(ctx context.Context, target *configTarget, d *Device) error {
 	if !d.Position.Known {
 		return nil
 	}
-	info, err := at.client.describe(ctx, d.Path)
+	info, err := target.client.describe(ctx, d.Path)
 	if err != nil {
 		return err
 	}
@@ -48,6 +48,6 @@ func (c *configurer) position(ctx context.Context, at *configured, d *Device) er
 	}
 	change := &apiv1.ChangeEdit{Position: &apiv1.PositionChange{Latitude: &wanted.Latitude, Longitude: &wanted.Longitude}}
 	edit := &apiv1.Edit{Path: d.Path.String(), Operation: &apiv1.Edit_Change{Change: change}}
-	_, err = ask(ctx, at.client, at.client.Tree.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+	_, err = callAPI(ctx, target.client, target.client.Tree.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 	return err
 }

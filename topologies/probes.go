@@ -27,7 +27,7 @@ import (
 type Probes struct {
 	cfg   ProbesConfig
 	all   []*probe
-	dials cuttable
+	dials cuttableDialer
 	work  sync.WaitGroup
 	end   context.CancelFunc
 }
@@ -99,14 +99,14 @@ func (p *Probes) Cut() { p.dials.cut() }
 // Dialled counts the connections established so far.
 func (p *Probes) Dialled() uint64 { return p.dials.count.Load() }
 
-// cuttable is a dialer that can reset all of its connections.
-type cuttable struct {
+// cuttableDialer is a dialer that can reset all of its connections.
+type cuttableDialer struct {
 	count atomic.Uint64
 	mu    sync.Mutex // guards open
 	open  map[net.Conn]bool
 }
 
-func (c *cuttable) dial(ctx context.Context, address string) (net.Conn, error) {
+func (c *cuttableDialer) dial(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err == nil {
 		c.count.Add(1)
@@ -117,7 +117,7 @@ func (c *cuttable) dial(ctx context.Context, address string) (net.Conn, error) {
 	return conn, err
 }
 
-func (c *cuttable) cut() {
+func (c *cuttableDialer) cut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for conn := range c.open {

@@ -49,8 +49,8 @@ func (p processID) alive() bool {
 	return there && now == p
 }
 
-// hold returns a handle that keeps referring to this process even if its PID is reused.
-func (p processID) hold() (*os.Process, bool) {
+// handle returns a handle that keeps referring to this process even if its PID is reused.
+func (p processID) handle() (*os.Process, bool) {
 	if p.PID <= 0 {
 		return nil, false
 	}
@@ -65,23 +65,23 @@ func (p processID) hold() (*os.Process, bool) {
 	return process, true
 }
 
-// looking is the interval at which a process is polled for its exit. The kernel only notifies a
+// exitPollInterval is the interval at which a process is polled for its exit. The kernel only notifies a
 // parent.
-const looking = 10 * time.Millisecond
+const exitPollInterval = 10 * time.Millisecond
 
-// end sends SIGTERM to all processes at once, and kills those that still run after the timeout.
-func end(processes []processID, patience time.Duration) error {
+// terminateAll sends SIGTERM to all processes at once, and kills those that still run after the timeout.
+func terminateAll(processes []processID, timeout time.Duration) error {
 	var work sync.WaitGroup
 	problems := make([]error, len(processes))
 	for i, p := range processes {
-		work.Go(func() { problems[i] = p.end(patience) })
+		work.Go(func() { problems[i] = p.terminate(timeout) })
 	}
 	work.Wait()
 	return errors.Join(problems...)
 }
 
-func (p processID) end(patience time.Duration) error {
-	process, there := p.hold()
+func (p processID) terminate(timeout time.Duration) error {
+	process, there := p.handle()
 	if !there {
 		return nil
 	}
@@ -96,22 +96,22 @@ func (p processID) end(patience time.Duration) error {
 	if err := errors.Join(send(syscall.SIGTERM), send(syscall.SIGCONT)); err != nil {
 		return err
 	}
-	if p.gone(patience) {
+	if p.awaitExit(timeout) {
 		return nil
 	}
 	if err := send(syscall.SIGKILL); err != nil {
 		return err
 	}
 	const killing = 2 * time.Second
-	if !p.gone(killing) {
+	if !p.awaitExit(killing) {
 		return errors.New("process " + strconv.Itoa(p.PID) + " does not end")
 	}
 	return nil
 }
 
-// gone waits for the process to exit, and reports whether it did in time.
-func (p processID) gone(within time.Duration) bool {
-	for until := time.Now().Add(within); p.alive(); time.Sleep(looking) {
+// awaitExit waits for the process to exit, and reports whether it did in time.
+func (p processID) awaitExit(within time.Duration) bool {
+	for until := time.Now().Add(within); p.alive(); time.Sleep(exitPollInterval) {
 		if time.Now().After(until) {
 			return false
 		}
@@ -119,24 +119,24 @@ func (p processID) gone(within time.Duration) bool {
 	return true
 }
 
-// offspring is a child process of this program.
-type offspring struct {
+// childProcess is a child process of this program.
+type childProcess struct {
 	processID
 	done chan struct{} // closed when it has ended
 	err  error         // the exit status; set before done is closed
 }
 
-// nursery starts child processes. Unless it is detached, they die when it is closed or this process
+// launcher starts child processes. Unless it is detached, they die when it is closed or this process
 // ends.
-type nursery struct {
+type launcher struct {
 	detached bool
 	orders   chan func()
 }
 
-// newNursery returns a nursery, which must be closed. The kernel sends Pdeathsig when the thread
+// newLauncher returns a nursery, which must be closed. The kernel sends Pdeathsig when the thread
 // that started a child exits, so one dedicated thread starts them all.
-func newNursery(detached bool) *nursery {
-	n := &nursery{detached: detached, orders: make(chan func())}
+func newLauncher(detached bool) *launcher {
+	n := &launcher{detached: detached, orders: make(chan func())}
 	go func() {
 		runtime.LockOSThread() // and never unlocked: the thread ends with this goroutine
 		for order := range n.orders {
@@ -147,11 +147,11 @@ func newNursery(detached bool) *nursery {
 }
 
 // close ends the nursery, which kills the remaining children unless it is detached.
-func (n *nursery) close() { close(n.orders) }
+func (n *launcher) close() { close(n.orders) }
 
 // start runs a command in a new session, out of reach of the terminal, and appends its output to a
 // file.
-func (n *nursery) start(command []string, dir, output string) (*offspring, error) {
+func (n *launcher) start(command []string, dir, output string) (*childProcess, error) {
 	log, err := os.OpenFile(output, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
@@ -168,7 +168,7 @@ func (n *nursery) start(command []string, dir, output string) (*offspring, error
 	if err := <-started; err != nil {
 		return nil, err
 	}
-	c := &offspring{done: make(chan struct{})}
+	c := &childProcess{done: make(chan struct{})}
 	c.processID, _ = identify(cmd.Process.Pid) // not reaped yet, so the PID is still the child's
 	go func() {
 		c.err = cmd.Wait()

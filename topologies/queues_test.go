@@ -20,7 +20,7 @@ func queueCall(c *Client, path, function string, arguments ...string) (*apiv1.Ca
 		name, text, _ := strings.Cut(a, "=")
 		q.Texts[name] = text
 	}
-	return ask(context.Background(), c, c.Tree.Call, q)
+	return callAPI(context.Background(), c, c.Tree.Call, q)
 }
 
 // queueColumn is a column of the table that is the first result.
@@ -165,7 +165,7 @@ func TestQueueLimits(t *testing.T) {
 		for _, bad := range []string{"max_messages=0", "reserve_timeout=13h", "push_url=example.com", "push_url=http://a:b@127.0.0.1", "push_headers=no header", "push_ca=x"} {
 			name, text, _ := strings.Cut(bad, "=")
 			c := n.at("berlin")
-			if _, err := ask(n.Context(), c, c.Tree.Set, &apiv1.SetRequest{Address: "/queues/jobs:" + name, Text: text}); model.KindOf(err) != model.KindInvalid {
+			if _, err := callAPI(n.Context(), c, c.Tree.Set, &apiv1.SetRequest{Address: "/queues/jobs:" + name, Text: text}); model.KindOf(err) != model.KindInvalid {
 				t.Errorf("%s: %v", bad, err)
 			}
 		}

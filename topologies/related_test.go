@@ -37,7 +37,7 @@ func (n *alertNetwork) closedAt(place string) []*apiv1.AlertOccurrence {
 func (n *alertNetwork) sitesAt(place string) []*apiv1.SiteStatus {
 	n.Helper()
 	c := n.at(place)
-	status, err := ask(n.Context(), c, apiv1connect.NewStatusServiceClient(c.http, c.url).Status, &apiv1.StatusRequest{})
+	status, err := callAPI(n.Context(), c, apiv1connect.NewStatusServiceClient(c.http, c.url).Status, &apiv1.StatusRequest{})
 	n.must(err)
 	return status.GetSites()
 }

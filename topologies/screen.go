@@ -42,12 +42,12 @@ func (s *screen) size() (width, height int) {
 
 // Control sequences, see ECMA-48 and xterm's list.
 const (
-	otherPage = "\x1b[?1049h\x1b[?25l" // also hides the cursor
-	firstPage = "\x1b[?25h\x1b[?1049l"
-	home      = "\x1b[H"
-	restLine  = "\x1b[K"
-	restPage  = "\x1b[J"
-	plain     = "\x1b[0m"
+	enterAltScreen = "\x1b[?1049h\x1b[?25l" // also hides the cursor
+	firstPage      = "\x1b[?25h\x1b[?1049l"
+	home           = "\x1b[H"
+	restLine       = "\x1b[K"
+	restPage       = "\x1b[J"
+	plain          = "\x1b[0m"
 
 	bold   = "\x1b[1m"
 	dim    = "\x1b[2m"
@@ -70,7 +70,7 @@ func (s *screen) frame(lines []string, width int) error {
 	if s.terminal {
 		if !s.open {
 			s.open = true
-			text.WriteString(otherPage)
+			text.WriteString(enterAltScreen)
 		}
 		text.WriteString(home)
 	}

@@ -89,7 +89,7 @@ func (s *senderTrial) start(program *exec.Cmd) (stop func()) {
 func (s *senderTrial) eventsAtHQ(filter *apiv1.EventFilter, want uint64) {
 	s.Helper()
 	s.at("hq", "counting "+filter.String(), func(c *Client) error {
-		counted, err := ask(s.Context(), c, c.Events.Count, &apiv1.CountRequest{Filter: filter})
+		counted, err := callAPI(s.Context(), c, c.Events.Count, &apiv1.CountRequest{Filter: filter})
 		if err == nil && counted.GetTotal() != want {
 			err = fmt.Errorf("got %d, want %d", counted.GetTotal(), want)
 		}

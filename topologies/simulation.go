@@ -45,12 +45,12 @@ type Simulation struct {
 	cancel    context.CancelFunc
 
 	mu        sync.Mutex // guards nodes and passwords
-	nodes     map[string]*simulated
+	nodes     map[string]*simulatedNode
 	passwords map[string]string // by NODE for administrators, by NODE.USER for users
 }
 
-// simulated is one running node.
-type simulated struct {
+// simulatedNode is one running node.
+type simulatedNode struct {
 	node   *server.Node
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -60,7 +60,7 @@ type simulated struct {
 // Start creates and runs a topology's nodes, and waits until they are linked. The caller must call
 // Close.
 func Start(ctx context.Context, topology *Topology, options Options) (*Simulation, error) {
-	s := &Simulation{topology: topology, options: options, wires: newWires(), nodes: map[string]*simulated{}, passwords: map[string]string{}}
+	s := &Simulation{topology: topology, options: options, wires: newWires(), nodes: map[string]*simulatedNode{}, passwords: map[string]string{}}
 	if s.options.Logger == nil {
 		s.options.Logger = hclog.NewNullLogger()
 	}
@@ -97,19 +97,19 @@ func (s *Simulation) start(ctx context.Context) error {
 
 // configure applies the topology and waits until the nodes are linked.
 func (s *Simulation) configure(ctx context.Context) error {
-	c := &configurer{topology: s.topology, nodes: map[string]*configured{}, password: s.password, say: func(string, ...any) {}}
+	c := &configurer{topology: s.topology, nodes: map[string]*configTarget{}, password: s.password, say: func(string, ...any) {}}
 	for _, name := range s.topology.Names() {
 		client, err := s.Client(ctx, name, server.AdminName)
 		if err != nil {
 			return err
 		}
 		defer client.Close()
-		c.nodes[name] = &configured{client: client, links: linksAddress(name), made: map[string]bool{}}
+		c.nodes[name] = &configTarget{client: client, links: linksAddress(name), created: map[string]bool{}}
 	}
 	if err := c.run(ctx); err != nil {
 		return err
 	}
-	return c.linked(ctx, s.options.LinkedWithin)
+	return c.awaitLinks(ctx, s.options.LinkedWithin)
 }
 
 func (s *Simulation) dir(name string) string { return filepath.Join(s.options.Dir, name) }
@@ -130,7 +130,7 @@ func (s *Simulation) run(name string) error {
 		cancel()
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	r := &simulated{node: node, cancel: cancel, done: make(chan struct{})}
+	r := &simulatedNode{node: node, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(r.done)
 		r.err = node.Run(ctx)
@@ -232,12 +232,12 @@ func (s *Simulation) Cut(a, b string) {
 }
 
 // CutOneWay blocks traffic in one direction only.
-func (s *Simulation) CutOneWay(from, to string) { s.wires.set(way{from, to}, true) }
+func (s *Simulation) CutOneWay(from, to string) { s.wires.setCut(direction{from, to}, true) }
 
 // Heal ends all cuts between two nodes.
 func (s *Simulation) Heal(a, b string) {
-	s.wires.set(way{a, b}, false)
-	s.wires.set(way{b, a}, false)
+	s.wires.setCut(direction{a, b}, false)
+	s.wires.setCut(direction{b, a}, false)
 }
 
 // Kill simulates a crash: the node's connections break first, so that peers see no shutdown. Its

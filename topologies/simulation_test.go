@@ -40,7 +40,7 @@ func read(t *testing.T, s *Simulation, node, address string) *apiv1.Reading {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	r, err := ask(context.Background(), c, c.Tree.Get, &apiv1.GetRequest{Address: address})
+	r, err := callAPI(context.Background(), c, c.Tree.Get, &apiv1.GetRequest{Address: address})
 	if err != nil {
 		t.Fatalf("%s at %s: %v", address, node, err)
 	}
@@ -162,7 +162,7 @@ func TestWireCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWires()
 		a, b := pair(t, w)
-		w.set(way{"a", "b"}, true)
+		w.setCut(direction{"a", "b"}, true)
 		if _, err := a.Write([]byte("one")); err != nil {
 			t.Errorf("a cut is told to the writer: %v", err)
 		}
@@ -188,7 +188,7 @@ func TestWireCut(t *testing.T) {
 		if err := <-dialled; !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("dialling through a cut: %v", err)
 		}
-		w.set(way{"a", "b"}, false)
+		w.setCut(direction{"a", "b"}, false)
 		if n, err := b.Read(buffer); string(buffer[:n]) != "one" {
 			t.Errorf("after the cut: %q, %v", buffer[:n], err)
 		}
@@ -201,7 +201,7 @@ func TestWireSever(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWires()
 		a, b := pair(t, w)
-		w.set(way{"a", "b"}, true)
+		w.setCut(direction{"a", "b"}, true)
 		w.sever("a")
 		if _, err := a.Write([]byte("goodbye")); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("the dead speak: %v", err)
@@ -211,7 +211,7 @@ func TestWireSever(t *testing.T) {
 			t.Errorf("behind a cut: %v", err)
 		}
 		_ = b.SetReadDeadline(time.Time{})
-		w.set(way{"a", "b"}, false)
+		w.setCut(direction{"a", "b"}, false)
 		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("from the dead: %v", err)
 		}

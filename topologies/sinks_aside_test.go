@@ -36,7 +36,7 @@ nodes:
 		for _, message := range []string{"a", "a", "b", "overlong", "no", "c"} {
 			q.Events = append(q.Events, &apiv1.Event{Name: "note", Message: message})
 		}
-		_, err := ask(t.Context(), client, client.Events.Append, q)
+		_, err := callAPI(t.Context(), client, client.Events.Append, q)
 		return err
 	})
 

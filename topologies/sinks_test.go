@@ -221,7 +221,7 @@ nodes:
 	}
 	p.at("hq", "appending odd text", func(client *Client) error {
 		odd := &apiv1.Event{Name: "odd", Message: "a\x00 \\u0000 ü'); --", Raw: []byte{0, 0xff}, Fields: []*apiv1.EventField{{Name: "k\x00", Value: structpb.NewStringValue("v\x00")}}}
-		_, err := ask(t.Context(), client, client.Events.Append, &apiv1.AppendRequest{Path: "/devices/sim", Events: []*apiv1.Event{odd}})
+		_, err := callAPI(t.Context(), client, client.Events.Append, &apiv1.AppendRequest{Path: "/devices/sim", Events: []*apiv1.Event{odd}})
 		return err
 	})
 	p.answers("SELECT DISTINCT node, path, message, raw, fields FROM banyan_events WHERE name = 'odd'", "hq|/devices/sim|a\ufffd \\u0000 ü'); --|\\x00ff|{\"k\ufffd\": \"v\ufffd\"}")

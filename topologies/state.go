@@ -93,12 +93,12 @@ func (s *state) write(dir string) error {
 
 // lock keeps other programs from changing the network, and waits up to the timeout for one that is.
 // It locks the directory itself, so that no lock file is left behind.
-func lock(dir string, patience time.Duration) (unlock func(), err error) {
+func lock(dir string, timeout time.Duration) (unlock func(), err error) {
 	file, err := os.Open(dir)
 	if err != nil {
 		return nil, err
 	}
-	for until := time.Now().Add(patience); syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil; time.Sleep(looking) {
+	for until := time.Now().Add(timeout); syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil; time.Sleep(exitPollInterval) {
 		if time.Now().Before(until) {
 			continue
 		}

@@ -52,8 +52,8 @@ const (
 	StateUnlinked = "not linked"
 )
 
-// statusWithin is the timeout for the nodes to report their state.
-const statusWithin = 3 * time.Second
+// statusTimeout is the timeout for the nodes to report their state.
+const statusTimeout = 3 * time.Second
 
 // Status queries all nodes for their state.
 func (n *Network) Status(ctx context.Context) (Status, error) {
@@ -61,17 +61,17 @@ func (n *Network) Status(ctx context.Context) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, statusWithin)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	rows := make([][]Row, len(n.topology.Nodes))
 	var work sync.WaitGroup
 	for i := range n.topology.Nodes {
 		name := n.topology.Nodes[i].Name
-		at := s.Nodes[name]
-		if at == nil {
-			at = &nodeState{}
+		entry := s.Nodes[name]
+		if entry == nil {
+			entry = &nodeState{}
 		}
-		work.Go(func() { rows[i] = n.rows(ctx, name, at) })
+		work.Go(func() { rows[i] = n.rows(ctx, name, entry) })
 	}
 	work.Wait()
 	status := Status{Network: n.topology.Name, Dir: n.cfg.Dir}
@@ -82,25 +82,25 @@ func (n *Network) Status(ctx context.Context) (Status, error) {
 }
 
 // rows returns a node's rows: one per cluster member and one per link.
-func (n *Network) rows(ctx context.Context, name string, at *nodeState) []Row {
-	base := Row{Node: name, API: "https://" + at.API, Links: at.Links, Password: n.secret(name, server.AdminName), State: StateStopped}
-	if at.HTTP != "" {
-		base.HTTP = "http://" + at.HTTP
+func (n *Network) rows(ctx context.Context, name string, entry *nodeState) []Row {
+	base := Row{Node: name, API: "https://" + entry.API, Links: entry.Links, Password: n.passwordFile(name, server.AdminName), State: StateStopped}
+	if entry.HTTP != "" {
+		base.HTTP = "http://" + entry.HTTP
 	}
 	var client *Client
-	if at.alive() {
-		base.PID, base.Since = at.PID, at.Since
+	if entry.alive() {
+		base.PID, base.Since = entry.PID, entry.Since
 	}
-	if at.anyAlive() {
+	if entry.anyAlive() {
 		base.State = StateRunning
 		var err error
-		if client, err = n.client(ctx, name, at, server.AdminName); err != nil {
-			base.silent(err)
+		if client, err = n.client(ctx, name, entry, server.AdminName); err != nil {
+			base.markNotAnswering(err)
 		} else {
 			defer client.Close()
 		}
 	}
-	rows := n.memberRows(ctx, base, at)
+	rows := n.memberRows(ctx, base, entry)
 	for i := range n.topology.Links {
 		l := &n.topology.Links[i]
 		provider, consumer := n.topology.Ends(l)
@@ -114,7 +114,7 @@ func (n *Network) rows(ctx context.Context, name string, at *nodeState) []Row {
 			row := base
 			row.Link, row.Peer = end.arrow+end.peer, end.peer
 			if client != nil {
-				row.ask(ctx, client, end.Link)
+				row.fillLinkState(ctx, client, end.Link)
 			}
 			rows = append(rows, row)
 		}
@@ -125,23 +125,23 @@ func (n *Network) rows(ctx context.Context, name string, at *nodeState) []Row {
 	return rows
 }
 
-// silent marks the node as not answering. A timeout needs no further detail.
-func (r *Row) silent(err error) {
+// markNotAnswering marks the node as not answering. A timeout needs no further detail.
+func (r *Row) markNotAnswering(err error) {
 	r.State, r.Since = StateSilent, time.Time{}
 	if model.KindOf(err) != model.KindTimeout {
 		r.Detail = err.Error()
 	}
 }
 
-// ask fills in the state of a link.
-func (r *Row) ask(ctx context.Context, client *Client, link string) {
+// fillLinkState fills in the state of a link.
+func (r *Row) fillLinkState(ctx context.Context, client *Client, link string) {
 	info, err := client.describe(ctx, child(linksPath, link))
 	switch {
 	case model.KindOf(err) == model.KindNotFound: // somebody removed it
 		r.State, r.Since = StateUnlinked, time.Time{}
 		return
 	case err != nil:
-		r.silent(err)
+		r.markNotAnswering(err)
 		return
 	}
 	r.State = variableOf(info, "state").Text()
@@ -163,12 +163,12 @@ func (s Status) String() string {
 		}
 		switch {
 		case r.State == "up":
-			state = fmt.Sprintf("up (lag %s)", short(r.Lag))
+			state = fmt.Sprintf("up (lag %s)", shortDuration(r.Lag))
 		case r.Detail != "":
-			state = cut(state+": "+strings.Map(printable, r.Detail), widestState)
+			state = truncate(state+": "+strings.Map(printable, r.Detail), maxStateWidth)
 		}
 		if !r.Since.IsZero() {
-			since = short(time.Since(r.Since))
+			since = shortDuration(time.Since(r.Since))
 		}
 		link := r.Link
 		switch {
@@ -184,18 +184,18 @@ func (s Status) String() string {
 	return table(rows)
 }
 
-// widestState limits the state and its detail in the table. JSON output has the full text.
-const widestState = 60
+// maxStateWidth limits the state and its detail in the table. JSON output has the full text.
+const maxStateWidth = 60
 
-func cut(text string, most int) string {
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most-3]) + "..."
+func truncate(text string, maxWidth int) string {
+	if runes := []rune(text); len(runes) > maxWidth {
+		return string(runes[:maxWidth-3]) + "..."
 	}
 	return text
 }
 
-// short formats a duration compactly.
-func short(d time.Duration) string {
+// shortDuration formats a duration compactly.
+func shortDuration(d time.Duration) string {
 	switch {
 	case d < time.Millisecond:
 		return "0 ms"

@@ -30,19 +30,19 @@ func Up(ctx context.Context, cfg Config, file string) (*Network, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := claim(&cfg, topology); err != nil {
+	if err := claimDir(&cfg, topology); err != nil {
 		return nil, err
 	}
 	n := newNetwork(cfg, topology)
-	if err := n.change(func(s *state) error { return n.up(ctx, s) }); err != nil {
+	if err := n.withState(func(s *state) error { return n.up(ctx, s) }); err != nil {
 		n.Close()
 		return nil, err
 	}
 	return n, nil
 }
 
-// claim prepares the directory for this network. It refuses one that belongs to another.
-func claim(cfg *Config, topology *Topology) error {
+// claimDir prepares the directory for this network. It refuses one that belongs to another.
+func claimDir(cfg *Config, topology *Topology) error {
 	dir := cfg.Dir
 	_, err := os.Stat(dir)
 	made := errors.Is(err, fs.ErrNotExist)
@@ -84,15 +84,15 @@ func claim(cfg *Config, topology *Topology) error {
 
 // up does the work of Up under the directory lock.
 func (n *Network) up(ctx context.Context, s *state) error {
-	for _, name := range n.stray(s) {
-		n.say("%s: is not in the file any more", name)
+	for _, name := range n.undeclaredNodes(s) {
+		n.progressf("%s: is not in the file any more", name)
 		if err := errors.Join(n.stopNodes(s, []string{name}), n.removeNode(name)); err != nil {
 			return err
 		}
 		delete(s.Nodes, name)
 	}
 	for i := range n.topology.Nodes {
-		if err := n.ready(ctx, s, &n.topology.Nodes[i]); err != nil {
+		if err := n.initNode(ctx, s, &n.topology.Nodes[i]); err != nil {
 			return fmt.Errorf("%s: %w", n.topology.Nodes[i].Name, err)
 		}
 	}
@@ -112,21 +112,21 @@ func (n *Network) up(ctx context.Context, s *state) error {
 	return nil
 }
 
-// ready initializes a node's directory and administrator, once. It recreates a half-initialized
+// initNode initializes a node's directory and administrator, once. It recreates a half-initialized
 // node, which has never been used.
-func (n *Network) ready(ctx context.Context, s *state, node *Node) error {
-	at := s.Nodes[node.Name]
-	if at == nil {
-		at = &nodeState{}
-		s.Nodes[node.Name] = at
+func (n *Network) initNode(ctx context.Context, s *state, node *Node) error {
+	entry := s.Nodes[node.Name]
+	if entry == nil {
+		entry = &nodeState{}
+		s.Nodes[node.Name] = entry
 	}
-	if at.Ready {
+	if entry.Ready {
 		return nil
 	}
 	if err := s.write(n.cfg.Dir); err != nil { // record the node first, so that Down can clean up after a crash
 		return err
 	}
-	n.say("%s: making it", node.Name)
+	n.progressf("%s: making it", node.Name)
 	dir := n.nodeDir(node.Name)
 	if err := n.removeNode(node.Name); err != nil {
 		return err
@@ -142,10 +142,10 @@ func (n *Network) ready(ctx context.Context, s *state, node *Node) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Replace(n.secret(node.Name, made.AdminName), []byte(made.Password+"\n"), 0o600); err != nil {
+	if err := durable.Replace(n.passwordFile(node.Name, made.AdminName), []byte(made.Password+"\n"), 0o600); err != nil {
 		return err
 	}
-	at.Ready = true
+	entry.Ready = true
 	return s.write(n.cfg.Dir)
 }
 
@@ -154,14 +154,14 @@ func (n *Network) stopMoved(s *state) error {
 	var moved []string
 	for i := range n.topology.Nodes {
 		node := &n.topology.Nodes[i]
-		at := s.Nodes[node.Name]
+		entry := s.Nodes[node.Name]
 		l := node.Listeners
-		if !at.alive() {
+		if !entry.alive() {
 			continue
 		}
-		linksMoved := l.Links != "" && l.Links != at.Links
-		apiMoved := l.API != "" && l.API != at.API
-		if linksMoved || apiMoved || httpMoved(l.HTTP, at.HTTP) {
+		linksMoved := l.Links != "" && l.Links != entry.Links
+		apiMoved := l.API != "" && l.API != entry.API
+		if linksMoved || apiMoved || httpMoved(l.HTTP, entry.HTTP) {
 			moved = append(moved, node.Name)
 		}
 	}
@@ -175,23 +175,23 @@ func (n *Network) startNodes(ctx context.Context, s *state, names []string) ([]s
 	var started []string
 	problems := make([]error, len(names))
 	for i, name := range names {
-		at := s.Nodes[name]
+		entry := s.Nodes[name]
 		node, known := n.topology.Node(name)
-		if !known || at == nil || !at.Ready {
+		if !known || entry == nil || !entry.Ready {
 			return nil, &model.Error{Kind: model.KindNotFound, Detail: name + " was not made yet", Remedy: "use `banyan topology up`"}
 		}
-		if at.Cluster != "" {
-			if !at.anyAlive() {
+		if entry.Cluster != "" {
+			if !entry.anyAlive() {
 				started = append(started, name)
 			}
-			work.Go(func() { problems[i] = n.startMembers(ctx, name, at) })
+			work.Go(func() { problems[i] = n.startMembers(ctx, name, entry) })
 			continue
 		}
-		if at.alive() {
+		if entry.alive() {
 			continue
 		}
 		started = append(started, name)
-		work.Go(func() { problems[i] = n.startNode(ctx, node, at) })
+		work.Go(func() { problems[i] = n.startNode(ctx, node, entry) })
 	}
 	work.Wait()
 	if err := errors.Join(append(problems, s.write(n.cfg.Dir))...); err != nil {
@@ -206,59 +206,59 @@ const startTries = 3
 // errPortTaken says that a node found its port taken.
 var errPortTaken = errors.New("a port was taken in the moment of the start")
 
-func (n *Network) startNode(ctx context.Context, node *Node, at *nodeState) error {
+func (n *Network) startNode(ctx context.Context, node *Node, entry *nodeState) error {
 	var err error
 	for range startTries {
-		if err = settleAddresses(node, at, n.say); err != nil {
+		if err = assignAddresses(node, entry, n.progressf); err != nil {
 			return err
 		}
-		if err = n.startOnce(ctx, node.Name, at); !errors.Is(err, errPortTaken) {
+		if err = n.startOnce(ctx, node.Name, entry); !errors.Is(err, errPortTaken) {
 			break
 		}
-		n.say("%s: %s", node.Name, err)
+		n.progressf("%s: %s", node.Name, err)
 	}
 	return err
 }
 
-func (n *Network) startOnce(ctx context.Context, name string, at *nodeState) error {
+func (n *Network) startOnce(ctx context.Context, name string, entry *nodeState) error {
 	dir := n.nodeDir(name)
 	config := filepath.Join(dir, "node.yaml")
-	if err := durable.Replace(config, nodeConfig(name, at), 0o600); err != nil {
+	if err := durable.Replace(config, nodeConfig(name, entry), 0o600); err != nil {
 		return err
 	}
 	before := fileSize(n.logFile(name))
-	c, err := n.nursery.start(n.cfg.Command(config), dir, n.logFile(name))
+	c, err := n.launcher.start(n.cfg.Command(config), dir, n.logFile(name))
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	at.processID, at.Since = c.processID, time.Now()
-	if err := n.serving(ctx, name, at, c, before); err != nil {
+	entry.processID, entry.Since = c.processID, time.Now()
+	if err := n.awaitHealthy(ctx, name, entry, c, before); err != nil {
 		select {
 		case <-c.done:
 		default:
-			err = errors.Join(err, end([]processID{c.processID}, time.Second))
+			err = errors.Join(err, terminateAll([]processID{c.processID}, time.Second))
 		}
-		at.processID, at.Since = processID{}, time.Time{}
+		entry.processID, entry.Since = processID{}, time.Time{}
 		return err
 	}
-	n.say("%s: serves at https://%s (pid %d)", name, at.API, at.PID)
-	n.keep(name, c)
+	n.progressf("%s: serves at https://%s (pid %d)", name, entry.API, entry.PID)
+	n.watchChild(name, c)
 	return nil
 }
 
 // nodeConfig is the configuration file of a node.
-func nodeConfig(name string, at *nodeState) []byte {
+func nodeConfig(name string, entry *nodeState) []byte {
 	name, _, _ = strings.Cut(name, ".") // of a member's process
-	config := fmt.Appendf(nil, "# Written by `banyan topology`; it is written anew at each start.\nname: %q\ndata: .\nlisteners:\n  links: %q\n  api: %q\n", name, at.Links, at.API)
-	if at.HTTP != "" {
-		config = fmt.Appendf(config, "  http: %q\n", at.HTTP)
+	config := fmt.Appendf(nil, "# Written by `banyan topology`; it is written anew at each start.\nname: %q\ndata: .\nlisteners:\n  links: %q\n  api: %q\n", name, entry.Links, entry.API)
+	if entry.HTTP != "" {
+		config = fmt.Appendf(config, "  http: %q\n", entry.HTTP)
 	}
 	return config
 }
 
-// serving waits until a newly started node passes its health check.
-func (n *Network) serving(ctx context.Context, name string, at *nodeState, c *offspring, logged int64) error {
-	client, err := n.stranger(name, at)
+// awaitHealthy waits until a newly started node passes its health check.
+func (n *Network) awaitHealthy(ctx context.Context, name string, entry *nodeState, c *childProcess, logged int64) error {
+	client, err := n.anonymousClient(name, entry)
 	if err != nil {
 		return err
 	}
@@ -273,7 +273,7 @@ func (n *Network) serving(ctx context.Context, name string, at *nodeState, c *of
 			if strings.Contains(tail, "address already in use") {
 				return fmt.Errorf("%s: %w", name, errPortTaken)
 			}
-			return &model.Error{Kind: model.KindUnavailable, Detail: fmt.Sprintf("%s: ended as it started (%s): %s", name, ending(c), tail), Remedy: "see " + n.logFile(name)}
+			return &model.Error{Kind: model.KindUnavailable, Detail: fmt.Sprintf("%s: ended as it started (%s): %s", name, exitText(c), tail), Remedy: "see " + n.logFile(name)}
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
 				return ctx.Err()
@@ -288,7 +288,7 @@ func (n *Network) serving(ctx context.Context, name string, at *nodeState, c *of
 		} else if ctx.Err() == nil {
 			last = err
 		}
-		sleep(ctx, 2*looking)
+		sleep(ctx, 2*exitPollInterval)
 	}
 }
 
@@ -319,9 +319,9 @@ func (n *Network) configure(ctx context.Context, s *state) error {
 	}
 	defer closeAll()
 	err = c.run(ctx)
-	for name, at := range c.nodes {
+	for name, entry := range c.nodes {
 		s.Nodes[name].Contexts = nil
-		for path := range at.made {
+		for path := range entry.created {
 			s.Nodes[name].Contexts = append(s.Nodes[name].Contexts, path)
 		}
 		slices.Sort(s.Nodes[name].Contexts)
@@ -330,17 +330,17 @@ func (n *Network) configure(ctx context.Context, s *state) error {
 		return err
 	}
 	if len(n.topology.Links) > 0 {
-		n.say("waiting for %d links", len(n.topology.Links))
+		n.progressf("waiting for %d links", len(n.topology.Links))
 	}
-	return c.linked(ctx, n.cfg.LinkedWithin)
+	return c.awaitLinks(ctx, n.cfg.LinkedWithin)
 }
 
 // configurer returns a configurer that is logged in at the named nodes.
 func (n *Network) configurer(ctx context.Context, s *state, names []string) (*configurer, func(), error) {
-	c := &configurer{topology: n.topology, nodes: map[string]*configured{}, password: n.password, say: n.say}
+	c := &configurer{topology: n.topology, nodes: map[string]*configTarget{}, password: n.password, say: n.progressf}
 	closeAll := func() {
-		for _, at := range c.nodes {
-			at.client.Close()
+		for _, entry := range c.nodes {
+			entry.client.Close()
 		}
 	}
 	for _, name := range names {
@@ -349,18 +349,18 @@ func (n *Network) configurer(ctx context.Context, s *state, names []string) (*co
 			closeAll()
 			return nil, nil, err
 		}
-		at := &configured{client: client, links: s.Nodes[name].linkAddresses(), made: map[string]bool{}}
+		entry := &configTarget{client: client, links: s.Nodes[name].linkAddresses(), created: map[string]bool{}}
 		for _, path := range s.Nodes[name].Contexts {
-			at.made[path] = true
+			entry.created[path] = true
 		}
-		c.nodes[name] = at
+		c.nodes[name] = entry
 	}
 	return c, closeAll, nil
 }
 
 // password returns a user's stored password. If there is none, it generates and stores one first.
 func (n *Network) password(node, user string) (string, bool, error) {
-	kept, err := os.ReadFile(n.secret(node, user))
+	kept, err := os.ReadFile(n.passwordFile(node, user))
 	if err == nil {
 		return strings.TrimSpace(string(kept)), false, nil
 	}
@@ -368,7 +368,7 @@ func (n *Network) password(node, user string) (string, bool, error) {
 		return "", false, err
 	}
 	drawn := rand.Text()
-	return drawn, true, durable.Replace(n.secret(node, user), []byte(drawn+"\n"), 0o600)
+	return drawn, true, durable.Replace(n.passwordFile(node, user), []byte(drawn+"\n"), 0o600)
 }
 
 // readdress gives dialling nodes the current addresses of peers that were started. A stopped node
@@ -383,8 +383,8 @@ func (n *Network) readdress(ctx context.Context, s *state, started []string) err
 		if err != nil {
 			return err
 		}
-		c.nodes[l.Listener()] = &configured{client: c.nodes[l.Dialer()].client, links: s.Nodes[l.Listener()].linkAddresses()}
-		err = c.address(ctx, l)
+		c.nodes[l.Listener()] = &configTarget{client: c.nodes[l.Dialer()].client, links: s.Nodes[l.Listener()].linkAddresses()}
+		err = c.updatePeerAddress(ctx, l)
 		closeAll()
 		if err != nil && model.KindOf(err) != model.KindNotFound { // a link that somebody removed
 			return err

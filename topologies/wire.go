@@ -17,27 +17,27 @@ import (
 type wires struct {
 	mu        sync.Mutex // guards all below
 	listeners map[string]*wireListener
-	cut       map[way]bool
-	lanes     map[*lane]way
+	cut       map[direction]bool
+	lanes     map[*lane]direction
 	changed   chan struct{} // closed and replaced when a cut or a listener changes
 	port      int
 }
 
-// way is a direction between two nodes. A client outside the network has an empty name and is never
+// direction is a direction between two nodes. A client outside the network has an empty name and is never
 // cut off.
-type way struct{ from, to string }
+type direction struct{ from, to string }
 
 func newWires() *wires {
-	return &wires{listeners: map[string]*wireListener{}, cut: map[way]bool{}, lanes: map[*lane]way{}, changed: make(chan struct{}), port: 50_000}
+	return &wires{listeners: map[string]*wireListener{}, cut: map[direction]bool{}, lanes: map[*lane]direction{}, changed: make(chan struct{}), port: 50_000}
 }
 
-func (w *wires) tell() {
+func (w *wires) notifyChanged() {
 	close(w.changed)
 	w.changed = make(chan struct{})
 }
 
-// set cuts or heals one way.
-func (w *wires) set(on way, cut bool) {
+// setCut cuts or heals one way.
+func (w *wires) setCut(on direction, cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.cut[on] = cut; !cut {
@@ -45,10 +45,10 @@ func (w *wires) set(on way, cut bool) {
 	}
 	for l, of := range w.lanes {
 		if of == on {
-			l.hold(cut)
+			l.setBlocked(cut)
 		}
 	}
-	w.tell()
+	w.notifyChanged()
 }
 
 // sever breaks all connections and listeners of a node, as if its process had died.
@@ -66,7 +66,7 @@ func (w *wires) sever(node string) {
 			l.sever(of.from == node)
 		}
 	}
-	w.tell()
+	w.notifyChanged()
 }
 
 // listen implements a node's Listen.
@@ -78,7 +78,7 @@ func (w *wires) listen(node, address string) (net.Listener, error) {
 	}
 	l := &wireListener{wires: w, node: node, address: address, closed: make(chan struct{}), waiting: make(chan *wireConn, 128)}
 	w.listeners[address] = l
-	w.tell()
+	w.notifyChanged()
 	return l, nil
 }
 
@@ -93,7 +93,7 @@ func (w *wires) dial(ctx context.Context, node, address string) (net.Conn, error
 	}
 	for {
 		w.mu.Lock()
-		if !w.cut[way{node, host}] && !w.cut[way{host, node}] {
+		if !w.cut[direction{node, host}] && !w.cut[direction{host, node}] {
 			break
 		}
 		changed := w.changed
@@ -110,7 +110,7 @@ func (w *wires) dial(ctx context.Context, node, address string) (net.Conn, error
 		return nil, fail(syscall.ECONNREFUSED)
 	}
 	w.port++
-	there, back := w.lane(way{node, l.node}), w.lane(way{l.node, node})
+	there, back := w.lane(direction{node, l.node}), w.lane(direction{l.node, node})
 	here := wireAddr(fmt.Sprintf("%s:%d", node, w.port))
 	select {
 	case l.waiting <- &wireConn{wires: w, in: there, out: back, local: wireAddr(address), remote: here}:
@@ -122,7 +122,7 @@ func (w *wires) dial(ctx context.Context, node, address string) (net.Conn, error
 	}
 }
 
-func (w *wires) lane(on way) *lane {
+func (w *wires) lane(on direction) *lane {
 	l := &lane{}
 	l.changed = sync.NewCond(&l.mu)
 	w.lanes[l] = on
@@ -134,7 +134,7 @@ func (w *wires) forget(c *wireConn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, l := range []*lane{c.in, c.out} {
-		if l.over() {
+		if l.finished() {
 			delete(w.lanes, l)
 		}
 	}
@@ -189,23 +189,23 @@ const laneBytes = 256 << 10
 
 // lane carries bytes one way.
 type lane struct {
-	mu      sync.Mutex // guards all below
-	changed *sync.Cond
-	data    []byte
-	held    bool // cut: nothing arrives
-	ended   bool // the writer has closed
-	left    bool // the reader has closed
-	severed bool // the process at one end is gone
+	mu           sync.Mutex // guards all below
+	changed      *sync.Cond
+	data         []byte
+	blocked      bool // cut: nothing arrives
+	writerClosed bool // the writer has closed
+	readerClosed bool // the reader has closed
+	severed      bool // the process at one end is gone
 	// Which end's process is gone. That end fails at once, even during a cut.
 	writerGone, readerGone bool
 
 	read, write deadline
 }
 
-func (l *lane) hold(held bool) {
+func (l *lane) setBlocked(held bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.held = held
+	l.blocked = held
 	l.changed.Broadcast()
 }
 
@@ -218,10 +218,10 @@ func (l *lane) sever(writer bool) {
 	l.changed.Broadcast()
 }
 
-func (l *lane) over() bool {
+func (l *lane) finished() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.ended && l.left
+	return l.writerClosed && l.readerClosed
 }
 
 // take reads. Data sent before the other end closed is still delivered, unless the lane was
@@ -231,11 +231,11 @@ func (l *lane) take(p []byte) (int, error) {
 	defer l.mu.Unlock()
 	for {
 		switch {
-		case l.left || l.readerGone:
+		case l.readerClosed || l.readerGone:
 			return 0, net.ErrClosed
 		case l.read.passed():
 			return 0, os.ErrDeadlineExceeded
-		case l.held:
+		case l.blocked:
 		case l.severed:
 			return 0, syscall.ECONNRESET
 		case len(l.data) > 0:
@@ -243,7 +243,7 @@ func (l *lane) take(p []byte) (int, error) {
 			l.data = l.data[n:]
 			l.changed.Broadcast()
 			return n, nil
-		case l.ended:
+		case l.writerClosed:
 			return 0, io.EOF
 		case len(p) == 0:
 			return 0, nil
@@ -259,11 +259,11 @@ func (l *lane) give(p []byte) (int, error) {
 	written := 0
 	for {
 		switch {
-		case l.ended || l.writerGone:
+		case l.writerClosed || l.writerGone:
 			return written, net.ErrClosed
 		case l.write.passed():
 			return written, os.ErrDeadlineExceeded
-		case !l.held && (l.severed || l.left):
+		case !l.blocked && (l.severed || l.readerClosed):
 			return written, syscall.EPIPE
 		case written == len(p):
 			return written, nil
@@ -323,7 +323,7 @@ func (c *wireConn) Close() error {
 		lane   *lane
 		closed *bool
 		limit  *deadline
-	}{{c.in, &c.in.left, &c.in.read}, {c.out, &c.out.ended, &c.out.write}} {
+	}{{c.in, &c.in.readerClosed, &c.in.read}, {c.out, &c.out.writerClosed, &c.out.write}} {
 		end.lane.mu.Lock()
 		*end.closed = true
 		if end.limit.timer != nil {

@@ -85,7 +85,7 @@ func (n *alertNetwork) expectStored(want bool, pattern string, words ...string) 
 func (n *alertNetwork) purge(provider, link string) {
 	n.Helper()
 	c := n.at(provider)
-	_, err := ask(n.Context(), c, c.Tree.Call, &apiv1.CallRequest{Path: "/links/" + link, Function: "purge", Texts: map[string]string{"confirm": "true"}})
+	_, err := callAPI(n.Context(), c, c.Tree.Call, &apiv1.CallRequest{Path: "/links/" + link, Function: "purge", Texts: map[string]string{"confirm": "true"}})
 	n.must(err)
 	time.Sleep(time.Minute)
 }
@@ -103,7 +103,7 @@ func (n *alertNetwork) expectErased(words ...string) {
 func (n *alertNetwork) invoke(place, path, function string) *apiv1.CallResponse {
 	n.Helper()
 	c := n.at(place)
-	answer, err := ask(n.Context(), c, c.Tree.Call, &apiv1.CallRequest{Path: path, Function: function})
+	answer, err := callAPI(n.Context(), c, c.Tree.Call, &apiv1.CallRequest{Path: path, Function: function})
 	n.must(err)
 	return answer
 }
@@ -116,7 +116,7 @@ func (n *alertNetwork) hasRun(place, report string) bool {
 func (n *alertNetwork) hasEvent(source string) bool {
 	n.Helper()
 	c := n.at("hq")
-	found, err := ask(n.Context(), c, c.Events.Search, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Source: source}})
+	found, err := callAPI(n.Context(), c, c.Events.Search, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Source: source}})
 	n.must(err)
 	return len(found.GetEvents()) > 0
 }
