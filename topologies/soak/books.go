@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// books is the test's own record, outside the nodes, of confirmed writes, actions and violated
-// guarantees.
-type books struct {
+// oracle is the test's own record, outside the nodes, of confirmed writes, actions and violated
+// guarantees. The nodes' state is checked against it.
+type oracle struct {
 	world *world
 
-	mu       sync.Mutex // guards the fields below
-	happened map[string]int
-	wrong    []string
-	same     map[string]int // violations by guarantee
-	written  []*writeLog    // by owner
-	calls    []*asked
-	judged   map[string]int
+	mu              sync.Mutex // guards the fields below
+	happened        map[string]int
+	wrong           []string
+	violationCounts map[string]int // violations by guarantee
+	written         []*writeLog    // by owner
+	calls           []*trackedCall
+	judged          map[string]int
 }
 
 // writeLog records the outcomes of writes to one setting of one node. The values are increasing
@@ -37,8 +37,8 @@ type confirmation struct {
 	at    time.Time
 }
 
-// asked is one call of a function that must not run twice.
-type asked struct {
+// trackedCall is one call of a function that must not run twice.
+type trackedCall struct {
 	word    string
 	id      string // for a queued call
 	from    *member
@@ -59,10 +59,10 @@ const (
 	kept
 )
 
-func (b *books) init(w *world) {
+func (b *oracle) init(w *world) {
 	b.world = w
 	b.happened = map[string]int{}
-	b.same = map[string]int{}
+	b.violationCounts = map[string]int{}
 	b.judged = map[string]int{}
 	for range w.plan.names {
 		b.written = append(b.written, &writeLog{unknown: map[int64]bool{}})
@@ -70,14 +70,14 @@ func (b *books) init(w *world) {
 }
 
 // print writes a line of progress.
-func (b *books) print(line string) {
+func (b *oracle) print(line string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	fmt.Fprintln(b.world.cfg.out, line)
 }
 
-// note counts an occurrence.
-func (b *books) note(what string) {
+// count counts an occurrence.
+func (b *oracle) count(what string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.happened[what]++
@@ -88,34 +88,34 @@ func (b *books) note(what string) {
 const maxReported = 50
 
 // fail records a violation. Only the first few of each guarantee are reported in detail.
-func (b *books) fail(promise, format string, args ...any) {
+func (b *oracle) fail(guarantee, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	b.mu.Lock()
-	first, known := false, b.same[promise] > 0
-	b.same[promise]++
-	if len(b.wrong) < maxReported && (!known || b.same[promise] <= 5) {
+	first, known := false, b.violationCounts[guarantee] > 0
+	b.violationCounts[guarantee]++
+	if len(b.wrong) < maxReported && (!known || b.violationCounts[guarantee] <= 5) {
 		first = true
-		b.wrong = append(b.wrong, fmt.Sprintf("%s (after %s): %s", promise, time.Since(b.world.began).Round(time.Second), text))
+		b.wrong = append(b.wrong, fmt.Sprintf("%s (after %s): %s", guarantee, time.Since(b.world.began).Round(time.Second), text))
 	}
 	b.mu.Unlock()
-	b.world.log("WRONG: %s: %s", promise, text)
+	b.world.log("WRONG: %s: %s", guarantee, text)
 	if first {
-		b.world.say("WRONG: %s: %s", promise, text)
+		b.world.progressf("WRONG: %s: %s", guarantee, text)
 	}
 }
 
-func (b *books) failed() int {
+func (b *oracle) failed() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	total := 0
-	for _, n := range b.same {
+	for _, n := range b.violationCounts {
 		total += n
 	}
 	return total
 }
 
 // counts returns the occurrence counts, on one line.
-func (b *books) counts() string {
+func (b *oracle) counts() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var parts []string
@@ -133,8 +133,8 @@ func (l *writeLog) next() int64 {
 	return l.tried
 }
 
-// tell records the outcome of a write.
-func (l *writeLog) tell(value int64, v verdict) {
+// record records the outcome of a write.
+func (l *writeLog) record(value int64, v verdict) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch v {
@@ -164,8 +164,8 @@ func (l *writeLog) possible(value int64) bool {
 	return value == last || l.unknown[value]
 }
 
-// passed returns when a number was confirmed to be replaced, if it was.
-func (l *writeLog) passed(value int64) (time.Time, bool) {
+// replacedAt returns when a number was confirmed to be replaced, if it was.
+func (l *writeLog) replacedAt(value int64) (time.Time, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unknown[value] {

@@ -21,12 +21,12 @@ import (
 // recoveryTimeout is the time allowed for recovery after all faults have ended.
 const recoveryTimeout = 60 * time.Second
 
-// calm waits for the network to converge without load, and checks its state against the books.
-func (w *world) calm(ctx context.Context) {
+// checkRecovery waits for the network to converge without load, and checks its state against the oracle.
+func (w *world) checkRecovery(ctx context.Context) {
 	began := time.Now()
 	problem := "nothing was looked at"
 	for problem != "" && time.Since(began) < recoveryTimeout && ctx.Err() == nil {
-		if problem = w.unsettled(ctx); problem != "" {
+		if problem = w.firstUnconverged(ctx); problem != "" {
 			wait(ctx, 500*time.Millisecond)
 		}
 	}
@@ -34,24 +34,24 @@ func (w *world) calm(ctx context.Context) {
 		return
 	}
 	if problem != "" {
-		w.books.fail("E7 everything comes back by itself within 60 s", "%s", problem)
+		w.oracle.fail("E7 everything comes back by itself within 60 s", "%s", problem)
 	}
-	w.writtenAreThere(ctx)
-	w.callsAreTrue(ctx)
-	w.everyViewWorks(ctx)
+	w.checkWrites(ctx)
+	w.checkCalls(ctx)
+	w.checkViews(ctx)
 	for _, m := range w.members {
-		m.auditHolds(ctx)
-		m.usersAreThere(ctx)
+		m.checkAudit(ctx)
+		m.checkUsers(ctx)
 	}
-	w.say("calm after %s; %s", time.Since(began).Round(100*time.Millisecond), w.brief())
+	w.progressf("calm after %s; %s", time.Since(began).Round(100*time.Millisecond), w.statusLine())
 }
 
-// unsettled returns the first thing that has not converged, or "".
-func (w *world) unsettled(ctx context.Context) string {
+// firstUnconverged returns the first thing that has not converged, or "".
+func (w *world) firstUnconverged(ctx context.Context) string {
 	for _, l := range w.links {
 		for m, path := range l.ends() {
-			if state := m.says(ctx, path+":state"); state != "up" {
-				return fmt.Sprintf("link %s is %s at %s: %s", l, state, m.name, m.says(ctx, path+":detail"))
+			if state := m.readText(ctx, path+":state"); state != "up" {
+				return fmt.Sprintf("link %s is %s at %s: %s", l, state, m.name, m.readText(ctx, path+":detail"))
 			}
 		}
 	}
@@ -61,7 +61,7 @@ func (w *world) unsettled(ctx context.Context) string {
 		}
 	}
 	for _, v := range w.views {
-		if !w.shown(v, setDevice) {
+		if !w.isExported(v, setDevice) {
 			continue
 		}
 		if r, err := w.members[v.at].get(ctx, v.prefix+setDevice+":seed"); err != nil || r.GetQuality() != "good" {
@@ -71,11 +71,11 @@ func (w *world) unsettled(ctx context.Context) string {
 	return ""
 }
 
-// shown reports whether every export on the route includes the owner's path.
-func (w *world) shown(v view, path string) bool { _, is := w.granted(v, path); return is }
+// isExported reports whether every export on the route includes the owner's path.
+func (w *world) isExported(v view, path string) bool { _, is := w.granted(v, path); return is }
 
-func (w *world) granted(v view, path string) (least model.Right, is bool) {
-	least = model.RightAdminister
+func (w *world) granted(v view, path string) (minRight model.Right, is bool) {
+	minRight = model.RightAdminister
 	for _, index := range v.route {
 		l := w.links[index]
 		l.mu.Lock()
@@ -85,9 +85,9 @@ func (w *world) granted(v view, path string) (least model.Right, is bool) {
 		if err != nil || !selects(paths, path) {
 			return 0, false
 		}
-		least, path = min(least, right), "/from/"+l.provider.name+path
+		minRight, path = min(minRight, right), "/from/"+l.provider.name+path
 	}
-	return least, true
+	return minRight, true
 }
 
 // selects reports whether one of the patterns of an export selects a path.
@@ -142,7 +142,7 @@ func (w *world) mirrorDiffers(ctx context.Context, l *link) string {
 func (m *member) export(ctx context.Context, path string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	c, err := m.at(ctx)
+	c, err := m.adminClient(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -171,78 +171,78 @@ func (m *member) export(ctx context.Context, path string) (map[string]string, er
 	return found, stream.Err()
 }
 
-// writtenAreThere checks that the owners have the confirmed writes.
-func (w *world) writtenAreThere(ctx context.Context) {
+// checkWrites checks that the owners have the confirmed writes.
+func (w *world) checkWrites(ctx context.Context) {
 	for i, m := range w.members {
-		text := m.says(ctx, setDevice+":seed")
+		text := m.readText(ctx, setDevice+":seed")
 		got, err := strconv.ParseInt(text, 10, 64)
-		book := w.books.written[i]
+		book := w.oracle.written[i]
 		if err == nil && book.last() == 0 && got == 1 {
 			continue // a simulator's initial value
 		}
 		if err != nil || !book.possible(got) {
-			w.books.fail("D1 what was confirmed is at its owner", "%s has %s, confirmed last was %d", m.name, text, book.last())
+			w.oracle.fail("D1 what was confirmed is at its owner", "%s has %s, confirmed last was %d", m.name, text, book.last())
 		}
 	}
 }
 
-// callsAreTrue compares the reported outcomes of calls with how often they ran.
-func (w *world) callsAreTrue(ctx context.Context) {
+// checkCalls compares the reported outcomes of calls with how often they ran.
+func (w *world) checkCalls(ctx context.Context) {
 	counted := make([]map[string]int, len(w.members))
 	for i, m := range w.members {
 		counted[i] = map[string]int{}
 		raw, err := os.ReadFile(filepath.Join(w.network.Dir(), "nodes", m.name, "counted"))
 		if err != nil && !os.IsNotExist(err) {
-			w.say("%s: %s", m.name, err)
+			w.progressf("%s: %s", m.name, err)
 		}
 		for _, word := range strings.Fields(string(raw)) {
 			counted[i][word]++
 		}
 	}
-	w.books.mu.Lock()
-	calls := w.books.calls
-	w.books.calls = nil
-	w.books.mu.Unlock()
+	w.oracle.mu.Lock()
+	calls := w.oracle.calls
+	w.oracle.calls = nil
+	w.oracle.mu.Unlock()
 	for _, a := range calls {
 		if !a.until.IsZero() && time.Now().Before(a.until.Add(10*time.Second)) {
-			w.books.mu.Lock()
-			w.books.calls = append(w.books.calls, a) // check it in the next calm
-			w.books.mu.Unlock()
+			w.oracle.mu.Lock()
+			w.oracle.calls = append(w.oracle.calls, a) // check it after the next fault period
+			w.oracle.mu.Unlock()
 			continue
 		}
-		w.judgeCall(ctx, a, counted[a.owner.index][a.word])
+		w.checkCall(ctx, a, counted[a.owner.index][a.word])
 	}
 }
 
-func (w *world) judgeCall(ctx context.Context, a *asked, times int) {
+func (w *world) checkCall(ctx context.Context, a *trackedCall, times int) {
 	said := [...]string{unknown: "unknown", done: "done", refused: "refused", kept: "kept"}[a.answer]
 	if a.answer == kept {
-		said = a.from.fate(ctx, a.id)
-		owner := a.owner.fate(ctx, a.id)
+		said = a.from.requestState(ctx, a.id)
+		owner := a.owner.requestState(ctx, a.id)
 		contradicts := func(one, other string) bool { return one == "failed" && other == "done" }
 		if contradicts(said, owner) || contradicts(owner, said) {
-			w.books.fail("a request has one fate", "%s says that %s is %s, its owner %s that it is %s", a.from.name, a.id, said, a.owner.name, owner)
+			w.oracle.fail("a request has one fate", "%s says that %s is %s, its owner %s that it is %s", a.from.name, a.id, said, a.owner.name, owner)
 		}
 	}
-	w.books.mu.Lock()
-	w.books.judged[said]++
-	w.books.mu.Unlock()
+	w.oracle.mu.Lock()
+	w.oracle.judged[said]++
+	w.oracle.mu.Unlock()
 	saidNotDone := said == "refused" || said == "failed" || said == "expired"
 	switch {
 	case times > 1:
-		w.books.fail("nothing is done twice", "call %s at %s was done %d times; it was said to be %s", a.word, a.owner.name, times, said)
+		w.oracle.fail("nothing is done twice", "call %s at %s was done %d times; it was said to be %s", a.word, a.owner.name, times, said)
 	case said == "done" && times != 1, saidNotDone && times != 0:
-		w.books.fail("what is said of a request is true", "call %s (request %s) made at %s at %s was said to be %s, and %s has done it %d times: %v", a.word, a.id, a.from.name,
+		w.oracle.fail("what is said of a request is true", "call %s (request %s) made at %s at %s was said to be %s, and %s has done it %d times: %v", a.word, a.id, a.from.name,
 			a.made.UTC().Format(time.RFC3339Nano), said, a.owner.name, times, a.problem)
 	case said == "pending" || said == "sent" || said == "started":
-		w.books.fail("a request ends in time", "request %s, made at %s for %s, is %s %s after it had to end", a.id, a.from.name, a.owner.name, said, time.Since(a.until).Round(time.Second))
+		w.oracle.fail("a request ends in time", "request %s, made at %s for %s, is %s %s after it had to end", a.id, a.from.name, a.owner.name, said, time.Since(a.until).Round(time.Second))
 	case strings.HasPrefix(said, "error"):
-		w.books.fail("a request's fate is kept", "request %s, made at %s: %s", a.id, a.from.name, said)
+		w.oracle.fail("a request's fate is kept", "request %s, made at %s: %s", a.id, a.from.name, said)
 	}
 }
 
-// fate returns a request's state as the node reports it, or an error text.
-func (m *member) fate(ctx context.Context, id string) string {
+// requestState returns a request's state as the node reports it, or an error text.
+func (m *member) requestState(ctx context.Context, id string) string {
 	answer, err := ask(ctx, m, func(c *topologies.Client) func(context.Context, *apiv1.RequestsRequest) (*apiv1.RequestsResponse, error) {
 		return c.Tree.Requests
 	}, &apiv1.RequestsRequest{Id: id})
@@ -255,25 +255,25 @@ func (m *member) fate(ctx context.Context, id string) string {
 	return answer.GetRequests()[0].GetFate()
 }
 
-// everyViewWorks writes a setting through every view that allows it.
-func (w *world) everyViewWorks(ctx context.Context) {
+// checkViews writes a setting through every view that allows it.
+func (w *world) checkViews(ctx context.Context) {
 	for _, v := range w.views {
 		right, is := w.granted(v, setDevice)
 		if !is || right < model.RightConfigure {
 			continue
 		}
-		book := w.books.written[v.owner]
+		book := w.oracle.written[v.owner]
 		value := book.next()
 		err := w.members[v.at].set(ctx, v.prefix+setDevice+":seed", strconv.FormatInt(value, 10))
-		book.tell(value, judge(err))
+		book.record(value, verdictOf(err))
 		if err != nil && ctx.Err() == nil {
-			w.books.fail("what is granted works", "set %s%s at %s: %s", v.prefix, setDevice, w.members[v.at].name, err)
+			w.oracle.fail("what is granted works", "set %s%s at %s: %s", v.prefix, setDevice, w.members[v.at].name, err)
 		}
 	}
 }
 
-// auditHolds verifies the node's audit log against the last head recorded here.
-func (m *member) auditHolds(ctx context.Context) {
+// checkAudit verifies the node's audit log against the last head recorded here.
+func (m *member) checkAudit(ctx context.Context) {
 	m.mu.Lock()
 	texts := map[string]string{}
 	if len(m.heads) > 0 {
@@ -282,7 +282,7 @@ func (m *member) auditHolds(ctx context.Context) {
 	m.mu.Unlock()
 	answer, err := m.request(ctx, &apiv1.CallRequest{Path: "/system", Function: "verify_audit", Texts: texts})
 	if err != nil {
-		m.world.say("%s does not walk its audit log: %s", m.name, err)
+		m.world.progressf("%s does not walk its audit log: %s", m.name, err)
 		return
 	}
 	whole := false
@@ -297,11 +297,11 @@ func (m *member) auditHolds(ctx context.Context) {
 		}
 	}
 	if !whole {
-		m.world.books.fail("U5 the audit log holds", "%s, from %q: %s", m.name, texts["head"], answer)
+		m.world.oracle.fail("U5 the audit log holds", "%s, from %q: %s", m.name, texts["head"], answer)
 	}
 }
 
-func (m *member) usersAreThere(ctx context.Context) {
+func (m *member) checkUsers(ctx context.Context) {
 	m.mu.Lock()
 	users := maps.Clone(m.users)
 	m.mu.Unlock()
@@ -311,7 +311,7 @@ func (m *member) usersAreThere(ctx context.Context) {
 			continue
 		}
 		if (err == nil) != wanted {
-			m.world.books.fail("D1 what was confirmed is at its owner", "%s at %s: it is there: %v, it was confirmed to be: %v", path, m.name, err == nil, wanted)
+			m.world.oracle.fail("D1 what was confirmed is at its owner", "%s at %s: it is there: %v, it was confirmed to be: %v", path, m.name, err == nil, wanted)
 		}
 	}
 }

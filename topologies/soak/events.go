@@ -32,20 +32,20 @@ var disturbances = []disturbance{
 	{name: "rotated roots", weight: 1, member: rotate},
 	{name: "users edited", weight: 2, member: editUsers},
 	{name: "devices come and gone", weight: 2, member: editDevices},
-	{name: "cuts", weight: 4, link: cutLine},
-	{name: "lines reset", weight: 2, link: resetLine},
-	{name: "rehearsals", weight: 2, link: rehearse},
+	{name: "cuts", weight: 4, link: cutConnection},
+	{name: "lines reset", weight: 2, link: resetConnection},
+	{name: "rehearsals", weight: 2, link: injectNetworkFault},
 	{name: "exports edited", weight: 4, link: editExport},
-	{name: "links renewed", weight: 1, link: renew},
+	{name: "links renewed", weight: 1, link: relink},
 }
 
-// storm applies concurrent disturbances until its time is over, and waits for them to end.
-func (w *world) storm(ctx context.Context, lasts time.Duration) {
+// runFaults applies concurrent disturbances until its time is over, and waits for them to end.
+func (w *world) runFaults(ctx context.Context, lasts time.Duration) {
 	var work sync.WaitGroup
 	until := time.Now().Add(lasts)
 	for time.Now().Before(until) && ctx.Err() == nil {
 		most := max(min(15*time.Second, lasts/2), 2*time.Second)
-		d, length := w.draw(), time.Second+time.Duration(w.random.Int64N(int64(most)))
+		d, length := w.pickDisturbance(), time.Second+time.Duration(w.random.Int64N(int64(most)))
 		if w.cfg.each > 0 {
 			length = w.cfg.each
 		}
@@ -60,8 +60,8 @@ func (w *world) storm(ctx context.Context, lasts time.Duration) {
 	work.Wait()
 }
 
-// draw picks the next disturbance at random, by weight.
-func (w *world) draw() disturbance {
+// pickDisturbance picks the next disturbance at random, by weight.
+func (w *world) pickDisturbance() disturbance {
 	some := slices.Clone(disturbances)
 	if len(w.cfg.only) > 0 {
 		some = slices.DeleteFunc(some, func(d disturbance) bool { return !slices.Contains(w.cfg.only, d.name) })
@@ -81,7 +81,7 @@ func (w *world) draw() disturbance {
 
 func (w *world) disturbMember(ctx context.Context, work *sync.WaitGroup, d disturbance, m *member, random *rand.Rand, lasts time.Duration) {
 	m.mu.Lock()
-	free := !m.busy && !(d.dies && m.stays)
+	free := !m.busy && !(d.dies && m.neverRestarted)
 	m.busy = m.busy || free
 	m.mu.Unlock()
 	if !free {
@@ -93,7 +93,7 @@ func (w *world) disturbMember(ctx context.Context, work *sync.WaitGroup, d distu
 		m.mu.Lock()
 		m.busy, m.changed = false, time.Now()
 		m.mu.Unlock()
-		w.happened(d.name, m.name, err)
+		w.recordDisturbance(d.name, m.name, err)
 	})
 }
 
@@ -111,21 +111,21 @@ func (w *world) disturbLink(ctx context.Context, work *sync.WaitGroup, d disturb
 		l.mu.Lock()
 		l.busy, l.changed = false, time.Now()
 		l.mu.Unlock()
-		w.happened(d.name, l.String(), err)
+		w.recordDisturbance(d.name, l.String(), err)
 	})
 }
 
-// happened counts a finished disturbance. One that could not be applied is not a violation, because
+// recordDisturbance counts a finished disturbance. One that could not be applied is not a violation, because
 // a paused node accepts no edits.
-func (w *world) happened(what, where string, err error) {
+func (w *world) recordDisturbance(what, where string, err error) {
 	w.log("%s at %s: over (%v)", what, where, err)
-	if err != nil && judge(err) == refused {
-		w.say("%s at %s: %s", what, where, err)
+	if err != nil && verdictOf(err) == refused {
+		w.progressf("%s at %s: %s", what, where, err)
 	}
 	if err != nil {
 		what += " (given up)"
 	}
-	w.books.note(what)
+	w.oracle.count(what)
 }
 
 // process is the node's process.
@@ -157,7 +157,7 @@ func restart(_ context.Context, m *member, _ *rand.Rand, _ time.Duration) error 
 		return err
 	}
 	if took := time.Since(began); took > 10*time.Second {
-		m.world.books.fail("R7 a stop takes 10 s at most", "%s took %s", m.name, took.Round(time.Millisecond))
+		m.world.oracle.fail("R7 a stop takes 10 s at most", "%s took %s", m.name, took.Round(time.Millisecond))
 	}
 	return m.start()
 }
@@ -167,10 +167,10 @@ func (m *member) start() error {
 	m.mu.Lock()
 	m.life++
 	m.mu.Unlock()
-	m.forget()
+	m.dropClient()
 	err := m.world.network.Start(context.Background(), m.name)
 	if err != nil {
-		m.world.books.fail("D1 a node that was killed comes back", "%s: %s", m.name, err)
+		m.world.oracle.fail("D1 a node that was killed comes back", "%s: %s", m.name, err)
 	}
 	return err
 }
@@ -206,7 +206,7 @@ func editUsers(ctx context.Context, m *member, random *rand.Rand, _ time.Duratio
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	switch judge(err) {
+	switch verdictOf(err) {
 	case done:
 		m.users[path] = !there
 	case unknown:
@@ -225,9 +225,9 @@ func editDevices(ctx context.Context, m *member, random *rand.Rand, _ time.Durat
 	return m.create(ctx, path, "simulator", map[string]string{"poll_interval": "1h", "points": fmt.Sprint(random.IntN(50))})
 }
 
-// cutLine silently drops a link's traffic in one or both directions. Both ends must detect that in
+// cutConnection silently drops a link's traffic in one or both directions. Both ends must detect that in
 // time.
-func cutLine(ctx context.Context, l *link, random *rand.Rand, lasts time.Duration) error {
+func cutConnection(ctx context.Context, l *link, random *rand.Rand, lasts time.Duration) error {
 	c := []cut{silent, silentIn, silentOut}[random.IntN(3)]
 	before := l.upAtBothEnds(ctx)
 	l.consumer.world.log("the line of %s falls %s", l, c)
@@ -236,7 +236,7 @@ func cutLine(ctx context.Context, l *link, random *rand.Rand, lasts time.Duratio
 	wait(ctx, lasts)
 	if lasts > detectionTimeout && before && ctx.Err() == nil {
 		for m, path := range l.ends() {
-			if state := m.says(ctx, path+":state"); state == "up" && m.undisturbed(began) {
+			if state := m.readText(ctx, path+":state"); state == "up" && m.undisturbed(began) {
 				l.fail(m, "E6 a dead link shows in time", fmt.Sprintf("%s says up %s after the line fell %s", m.name, time.Since(began).Round(time.Millisecond), c))
 			}
 		}
@@ -255,10 +255,10 @@ func cutLine(ctx context.Context, l *link, random *rand.Rand, lasts time.Duratio
 const detectionTimeout = 8 * time.Second
 
 // fail records a violation at one end of a link, with that end's detail.
-func (l *link) fail(m *member, promise, text string) {
+func (l *link) fail(m *member, guarantee, text string) {
 	path := l.ends()[m]
-	detail := m.says(context.Background(), path+":detail")
-	m.world.books.fail(promise, "link %s: %s (%s)", l, text, detail)
+	detail := m.readText(context.Background(), path+":detail")
+	m.world.oracle.fail(guarantee, "link %s: %s (%s)", l, text, detail)
 }
 
 // undisturbed reports whether the node has had no disturbance since a time, so that its state can
@@ -271,21 +271,21 @@ func (m *member) undisturbed(since time.Time) bool {
 
 func (l *link) upAtBothEnds(ctx context.Context) bool {
 	for m, path := range l.ends() {
-		if m.says(ctx, path+":state") != "up" {
+		if m.readText(ctx, path+":state") != "up" {
 			return false
 		}
 	}
 	return true
 }
 
-func resetLine(ctx context.Context, l *link, _ *rand.Rand, lasts time.Duration) error {
+func resetConnection(ctx context.Context, l *link, _ *rand.Rand, lasts time.Duration) error {
 	l.line.set(refusing)
 	wait(ctx, lasts/3)
 	l.line.set(through)
 	return nil
 }
 
-func rehearse(ctx context.Context, l *link, random *rand.Rand, lasts time.Duration) error {
+func injectNetworkFault(ctx context.Context, l *link, random *rand.Rand, lasts time.Duration) error {
 	what := []string{"delay=200ms jitter=100ms", "loss=5%", "rate=20k", "block=in", "block=out", "cut", "refuse"}[random.IntN(7)]
 	l.consumer.world.log("%s is rehearsed at %s", what, l)
 	m := []*member{l.provider, l.consumer}[random.IntN(2)]
@@ -305,11 +305,11 @@ func editExport(ctx context.Context, l *link, random *rand.Rand, _ time.Duration
 	if random.IntN(3) == 0 {
 		name, text = "right", rights[random.IntN(len(rights))]
 	}
-	return l.export(ctx, name, text)
+	return l.setExport(ctx, name, text)
 }
 
-// export changes a setting of the export, retrying until that is confirmed.
-func (l *link) export(ctx context.Context, name, text string) error {
+// setExport changes a setting of the export, retrying until that is confirmed.
+func (l *link) setExport(ctx context.Context, name, text string) error {
 	address := "/exports/" + l.consumer.name + ":" + name
 	for {
 		err := l.provider.set(ctx, address, text)
@@ -323,23 +323,23 @@ func (l *link) export(ctx context.Context, name, text string) error {
 			}
 			return nil
 		}
-		if ctx.Err() != nil || judge(err) == refused {
+		if ctx.Err() != nil || verdictOf(err) == refused {
 			return err
 		}
 		wait(ctx, time.Second) // the outcome is unknown, so repeat it
 	}
 }
 
-// renew revokes a link and recreates it. If the provider revoked it, the mounted contexts must
+// relink revokes a link and recreates it. If the provider revoked it, the mounted contexts must
 // disappear first.
-func renew(ctx context.Context, l *link, random *rand.Rand, _ time.Duration) error {
+func relink(ctx context.Context, l *link, random *rand.Rand, _ time.Duration) error {
 	ends := []*member{l.provider, l.consumer}
 	if random.IntN(2) == 0 {
 		slices.Reverse(ends)
 	}
 	withdrawn := ends[0] == l.provider && l.upAtBothEnds(ctx)
 	began := time.Now()
-	if _, err := ends[0].call(ctx, l.ends()[ends[0]], "revoke", nil); err != nil && judge(err) == refused {
+	if _, err := ends[0].call(ctx, l.ends()[ends[0]], "revoke", nil); err != nil && verdictOf(err) == refused {
 		return err
 	}
 	for withdrawn {
@@ -356,18 +356,18 @@ func renew(ctx context.Context, l *link, random *rand.Rand, _ time.Duration) err
 		}
 		wait(ctx, 200*time.Millisecond)
 	}
-	return l.anew(ctx, ends)
+	return l.recreate(ctx, ends)
 }
 
-// anew removes a link at both ends and joins again, retrying until that works. Each end revokes it
+// recreate removes a link at both ends and joins again, retrying until that works. Each end revokes it
 // first, because removal requires that; revoking twice is harmless.
-func (l *link) anew(ctx context.Context, ends []*member) error {
+func (l *link) recreate(ctx context.Context, ends []*member) error {
 	began := time.Now()
 	for told := false; ; {
 		err := error(nil)
 		for _, m := range ends {
 			name := strings.TrimPrefix(l.ends()[m], "/links/")
-			if _, bad := m.call(ctx, l.ends()[m], "revoke", nil); judge(bad) == unknown {
+			if _, bad := m.call(ctx, l.ends()[m], "revoke", nil); verdictOf(bad) == unknown {
 				err = bad
 			}
 			for _, folder := range []string{"/exports/", "/mounts/", "/links/"} {
@@ -386,7 +386,7 @@ func (l *link) anew(ctx context.Context, ends []*member) error {
 		}
 		if time.Since(began) > time.Minute && !told {
 			told = true
-			l.consumer.world.books.fail("a link can be made anew", "link %s: a minute after it was revoked: %s", l, err)
+			l.consumer.world.oracle.fail("a link can be made anew", "link %s: a minute after it was revoked: %s", l, err)
 		}
 		wait(ctx, time.Second)
 	}

@@ -16,18 +16,18 @@ const (
 	// round trip. drifting is added for each further hop: an age may drift for two heartbeats
 	// before it is reported again.
 	skewTolerance = time.Second
-	drifting      = 4 * time.Second
-	// goodFor is the maximum age of a value with good quality: two heartbeats and a second, plus a
+	driftPerHop   = 4 * time.Second
+	// maxGoodAge is the maximum age of a value with good quality: two heartbeats and a second, plus a
 	// second for each further hop. busyTakes is the margin for a busy machine.
-	goodFor   = 5 * time.Second
-	busyTakes = 3 * time.Second
+	maxGoodAge = 5 * time.Second
+	busyMargin = 3 * time.Second
 )
 
 // freshnessLag is how long reported freshness may lag behind quality: as_of travels with heartbeats,
 // while a recovered value is sent at once.
 const freshnessLag = 4 * time.Second
 
-// watchFreshness continuously checks the reported age of values in each view against the books. A
+// watchFreshness continuously checks the reported age of values in each view against the oracle. A
 // value that is known to have been replaced must not be reported as confirmed after that time.
 func (w *world) watchFreshness(ctx context.Context) {
 	for at := 0; ctx.Err() == nil; at = (at + 1) % len(w.views) {
@@ -36,9 +36,9 @@ func (w *world) watchFreshness(ctx context.Context) {
 			continue
 		}
 		most := freshnessLag + time.Duration(2*len(v.route))*time.Second
-		for since := time.Now(); w.lies(ctx, v) && ctx.Err() == nil; wait(ctx, 500*time.Millisecond) {
+		for since := time.Now(); w.showsStaleAsGood(ctx, v) && ctx.Err() == nil; wait(ctx, 500*time.Millisecond) {
 			if time.Since(since) > most {
-				w.books.fail(oldIsGood, "%s%s was good at %s for %s, though it is not known how it is now: %s", v.prefix, setDevice, w.members[v.at].name,
+				w.oracle.fail(oldIsGood, "%s%s was good at %s for %s, though it is not known how it is now: %s", v.prefix, setDevice, w.members[v.at].name,
 					time.Since(since).Round(time.Millisecond), w.members[v.at].hops(ctx, v.prefix+setDevice))
 				break
 			}
@@ -49,9 +49,9 @@ func (w *world) watchFreshness(ctx context.Context) {
 
 const oldIsGood = "E6 old values are not called good"
 
-// lies reports whether a view shows a value as good that is too old, and records false ages as
+// showsStaleAsGood reports whether a view shows a value as good that is too old, and records false ages as
 // violations.
-func (w *world) lies(ctx context.Context, v view) bool {
+func (w *world) showsStaleAsGood(ctx context.Context, v view) bool {
 	began := time.Now()
 	asked, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -59,7 +59,7 @@ func (w *world) lies(ctx context.Context, v view) bool {
 	if err != nil {
 		return false
 	}
-	w.books.note("ages looked at")
+	w.oracle.count("ages looked at")
 	asOf, err := model.ParseTime(r.GetAsOf())
 	if err != nil {
 		return false
@@ -68,11 +68,11 @@ func (w *world) lies(ctx context.Context, v view) bool {
 	if err != nil {
 		return false
 	}
-	if replaced, is := w.books.written[v.owner].passed(value); is && asOf.Std().Sub(replaced) > skewTolerance+time.Duration(len(v.route)-1)*drifting {
-		w.books.fail("an age is never understated", "%s%s:seed is %d at %s, true as of %s, though the owner confirmed a newer one at %s", v.prefix, setDevice, value,
+	if replaced, is := w.oracle.written[v.owner].replacedAt(value); is && asOf.Std().Sub(replaced) > skewTolerance+time.Duration(len(v.route)-1)*driftPerHop {
+		w.oracle.fail("an age is never understated", "%s%s:seed is %d at %s, true as of %s, though the owner confirmed a newer one at %s", v.prefix, setDevice, value,
 			w.members[v.at].name, r.GetAsOf(), replaced.UTC().Format(time.RFC3339Nano))
 	}
-	old := goodFor + busyTakes + time.Duration(len(v.route)-1)*time.Second
+	old := maxGoodAge + busyMargin + time.Duration(len(v.route)-1)*time.Second
 	return r.GetQuality() == "good" && began.Sub(asOf.Std()) > old
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // kindOf returns the kind of a node's error. told is false if the error did not come from a node.
-func kindOf(err error) (kind model.ErrorKind, told bool) {
+func kindOf(err error) (kind model.ErrorKind, fromNode bool) {
 	var sent *connect.Error
 	if errors.As(err, &sent) {
 		for _, detail := range sent.Details() {
@@ -33,8 +33,8 @@ func kindOf(err error) (kind model.ErrorKind, told bool) {
 	return 0, false
 }
 
-// judge returns the outcome that a request's error implies.
-func judge(err error) verdict {
+// verdictOf returns the outcome that a request's error implies.
+func verdictOf(err error) verdict {
 	if err == nil {
 		return done
 	}
@@ -60,8 +60,8 @@ func (w *world) load(ctx context.Context, seed uint64) (stop func()) {
 	return func() { cancel(); work.Wait() }
 }
 
-// of returns the views of a node.
-func (w *world) of(owner int) []view {
+// viewsOf returns the views of a node.
+func (w *world) viewsOf(owner int) []view {
 	var all []view
 	for _, v := range w.views {
 		if v.owner == owner {
@@ -71,52 +71,52 @@ func (w *world) of(owner int) []view {
 	return all
 }
 
-// pace is the interval between requests of one type to one node.
-const pace = 300 * time.Millisecond
+// requestInterval is the interval between requests of one type to one node.
+const requestInterval = 300 * time.Millisecond
 
 func (w *world) write(ctx context.Context, owner int, random *rand.Rand) {
-	views, book := w.of(owner), w.books.written[owner]
+	views, book := w.viewsOf(owner), w.oracle.written[owner]
 	for ctx.Err() == nil {
 		v := views[random.IntN(len(views))]
 		value := book.next()
 		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		err := w.members[v.at].set(asked, v.prefix+setDevice+":seed", strconv.FormatInt(value, 10))
 		cancel()
-		told := judge(err)
-		book.tell(value, told)
-		w.books.note([...]string{unknown: "sets of unknown fate", done: "sets", refused: "sets refused"}[told])
-		wait(ctx, time.Duration(float64(pace)*(0.5+random.Float64())))
+		told := verdictOf(err)
+		book.record(value, told)
+		w.oracle.count([...]string{unknown: "sets of unknown fate", done: "sets", refused: "sets refused"}[told])
+		wait(ctx, time.Duration(float64(requestInterval)*(0.5+random.Float64())))
 	}
 }
 
-// keptFor is the deadline of queued requests.
-const keptFor = 20 * time.Second
+// queueDeadline is the deadline of queued requests.
+const queueDeadline = 20 * time.Second
 
 func (w *world) callOn(ctx context.Context, owner int, random *rand.Rand) {
-	views := w.of(owner)
+	views := w.viewsOf(owner)
 	for ctx.Err() == nil {
 		v := views[random.IntN(len(views))]
-		a := &asked{word: fmt.Sprintf("%x", random.Uint64()), from: w.members[v.at], owner: w.members[owner], made: time.Now()}
+		a := &trackedCall{word: fmt.Sprintf("%x", random.Uint64()), from: w.members[v.at], owner: w.members[owner], made: time.Now()}
 		q := &apiv1.CallRequest{Path: v.prefix + counterDevice, Function: "count", Texts: map[string]string{"word": a.word}}
 		if random.IntN(4) == 0 {
 			id := [16]byte{}
 			for i := range id {
 				id[i] = byte(random.Uint32())
 			}
-			a.id, a.until = hex.EncodeToString(id[:]), time.Now().Add(keptFor)
-			q.Id, q.Until, q.Async = a.id, keptFor.String(), true
+			a.id, a.until = hex.EncodeToString(id[:]), time.Now().Add(queueDeadline)
+			q.Id, q.Until, q.Async = a.id, queueDeadline.String(), true
 		}
 		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		_, err := a.from.request(asked, q)
 		cancel()
-		a.answer, a.problem = judge(err), err
+		a.answer, a.problem = verdictOf(err), err
 		if a.answer == done && a.id != "" {
 			a.answer = kept
 		}
-		w.books.note([...]string{unknown: "calls of unknown fate", done: "calls", refused: "calls refused", kept: "requests kept"}[a.answer])
-		w.books.mu.Lock()
-		w.books.calls = append(w.books.calls, a)
-		w.books.mu.Unlock()
-		wait(ctx, time.Duration(float64(pace)*(1+2*random.Float64())))
+		w.oracle.count([...]string{unknown: "calls of unknown fate", done: "calls", refused: "calls refused", kept: "requests kept"}[a.answer])
+		w.oracle.mu.Lock()
+		w.oracle.calls = append(w.oracle.calls, a)
+		w.oracle.mu.Unlock()
+		wait(ctx, time.Duration(float64(requestInterval)*(1+2*random.Float64())))
 	}
 }

@@ -41,7 +41,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "soak:", err)
 		os.Exit(1)
 	}
-	if !o.sound() {
+	if !o.passed() {
 		os.Exit(1)
 	}
 }
@@ -102,8 +102,8 @@ func soak(ctx context.Context, cfg config) (*outcome, error) {
 	}
 	w.run(ctx)
 	o := w.report()
-	return o, w.end(!o.sound())
+	return o, w.shutDown(!o.passed())
 }
 
-// sound reports whether there were no violations and no growing metrics.
-func (o *outcome) sound() bool { return len(o.wrong) == 0 && len(o.grows) == 0 }
+// passed reports whether there were no violations and no growing metrics.
+func (o *outcome) passed() bool { return len(o.violations) == 0 && len(o.grows) == 0 }

@@ -67,7 +67,7 @@ func (m *member) measure(ctx context.Context, g *gauges) {
 	m.mu.Unlock()
 	asked, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	c, err := m.at(asked)
+	c, err := m.adminClient(asked)
 	if err != nil {
 		return
 	}
@@ -79,7 +79,7 @@ func (m *member) measure(ctx context.Context, g *gauges) {
 		return
 	}
 	at, read := time.Since(m.world.began), metrics(text)
-	disk := occupied(filepath.Join(m.world.network.Dir(), "nodes", m.name))
+	disk := diskUsage(filepath.Join(m.world.network.Dir(), "nodes", m.name))
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i, f := range figures {
@@ -111,9 +111,9 @@ func metrics(text string) map[string]float64 {
 	return found
 }
 
-// occupied returns a directory's disk use in bytes. It omits the node's log, which systemd would
+// diskUsage returns a directory's disk use in bytes. It omits the node's log, which systemd would
 // rotate, and this program's counter file.
-func occupied(dir string) float64 {
+func diskUsage(dir string) float64 {
 	total := int64(0)
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

@@ -23,8 +23,8 @@ type edge struct {
 const (
 	leastNodes = 4
 	mostNodes  = 8
-	// secondWay is the probability that a node has two consumers, which can form a diamond.
-	secondWay = 0.4
+	// twoConsumersChance is the probability that a node has two consumers, which can form a diamond.
+	twoConsumersChance = 0.4
 )
 
 func newPlan(random *rand.Rand) *plan {
@@ -38,7 +38,7 @@ func newPlan(random *rand.Rand) *plan {
 		}
 		first := random.IntN(i)
 		p.edges = append(p.edges, edge{i, first, random.IntN(2) == 0})
-		if second := random.IntN(i); second != first && random.Float64() < secondWay {
+		if second := random.IntN(i); second != first && random.Float64() < twoConsumersChance {
 			p.edges = append(p.edges, edge{i, second, random.IntN(2) == 0})
 		}
 	}

@@ -81,12 +81,12 @@ func (r *relay) accept() {
 		if err != nil {
 			return
 		}
-		r.work.Go(func() { r.pass(from) })
+		r.work.Go(func() { r.serve(from) })
 	}
 }
 
-// keep registers a connection, or closes it if the relay is refusing.
-func (r *relay) keep(conn net.Conn) bool {
+// track registers a connection, or closes it if the relay is refusing.
+func (r *relay) track(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.now == refusing {
@@ -106,23 +106,23 @@ func (r *relay) forget(conns ...net.Conn) {
 	}
 }
 
-func (r *relay) pass(from net.Conn) {
-	if !r.keep(from) || !r.wait(silentIn) {
+func (r *relay) serve(from net.Conn) {
+	if !r.track(from) || !r.wait(silentIn) {
 		return
 	}
 	to, err := net.DialTimeout("tcp", r.target(), 5*time.Second)
-	if err != nil || !r.keep(to) {
+	if err != nil || !r.track(to) {
 		r.forget(from)
 		return
 	}
 	var both sync.WaitGroup
-	both.Go(func() { r.pour(to, from, silentIn); r.forget(from, to) })
-	both.Go(func() { r.pour(from, to, silentOut); r.forget(from, to) })
+	both.Go(func() { r.copyData(to, from, silentIn); r.forget(from, to) })
+	both.Go(func() { r.copyData(from, to, silentOut); r.forget(from, to) })
 	both.Wait()
 }
 
-// pour copies in one direction.
-func (r *relay) pour(to, from net.Conn, stopped cut) {
+// copyData copies in one direction.
+func (r *relay) copyData(to, from net.Conn, stopped cut) {
 	chunk := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(chunk)

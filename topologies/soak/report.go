@@ -8,31 +8,31 @@ import (
 	"time"
 )
 
-// run alternates fault periods (storms) and recovery checks (calms) until the time is over, ending
-// with a calm.
+// run alternates fault periods and recovery checks until the time is over. It ends with a recovery
+// check.
 func (w *world) run(ctx context.Context) {
 	looking, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { w.measure(looking) })
 	work.Go(func() { w.watchFreshness(looking) })
-	w.calm(ctx)
+	w.checkRecovery(ctx)
 	for round := uint64(1); time.Since(w.began) < w.cfg.lasts && ctx.Err() == nil; round++ {
 		asking := w.load(ctx, w.cfg.seed^round<<32)
 		storm := min(w.cfg.storm, max(w.cfg.lasts-time.Since(w.began), time.Second))
 		if w.cfg.still {
 			wait(ctx, storm)
 		} else {
-			w.storm(ctx, storm)
+			w.runFaults(ctx, storm)
 		}
 		asking()
-		w.calm(ctx)
+		w.checkRecovery(ctx)
 	}
 	stop()
 	work.Wait()
 }
 
-// brief returns a one-line status.
-func (w *world) brief() string {
+// statusLine returns a one-line status.
+func (w *world) statusLine() string {
 	g := &w.gauges
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -48,13 +48,13 @@ func (w *world) brief() string {
 		}
 		greatest = max(greatest, now)
 	}
-	return fmt.Sprintf("%s; resident %.0f to %.0f MiB; %d wrong", w.books.counts(), least, greatest, w.books.failed())
+	return fmt.Sprintf("%s; resident %.0f to %.0f MiB; %d wrong", w.oracle.counts(), least, greatest, w.oracle.failed())
 }
 
 // outcome is the result of a soak test.
 type outcome struct {
-	wrong map[string]int // violations by guarantee
-	grows []string       // growing metrics, with their nodes
+	violations map[string]int // violations by guarantee
+	grows      []string       // growing metrics, with their nodes
 }
 
 // report prints and returns the result.
@@ -62,15 +62,15 @@ func (w *world) report() *outcome {
 	var b strings.Builder
 	lasted := time.Since(w.began).Round(time.Second)
 	fmt.Fprintf(&b, "\nSOAK of %s, seed %d, %d nodes, %d links\n  %s\n", lasted, w.cfg.seed, len(w.members), len(w.links), w.plan)
-	fmt.Fprintf(&b, "  happened: %s\n  calls were said to be: %v\n\n", w.books.counts(), w.books.judged)
-	o := &outcome{wrong: w.books.same, grows: w.trends(&b, lasted)}
+	fmt.Fprintf(&b, "  happened: %s\n  calls were said to be: %v\n\n", w.oracle.counts(), w.oracle.judged)
+	o := &outcome{violations: w.oracle.violationCounts, grows: w.trends(&b, lasted)}
 	fmt.Fprintf(&b, "\n  A figure GROWS when its slope (the median of the slopes of all pairs of samples within lives, after the first quarter) makes more over the time measured than\n"+
-		"  both a least amount (%s) and a share of its median, and at least %.0f %% of the pairs grow.\n", leasts(), risingShare*100)
-	for _, text := range w.books.wrong {
+		"  both a least amount (%s) and a share of its median, and at least %.0f %% of the pairs grow.\n", growthThresholds(), risingShare*100)
+	for _, text := range w.oracle.wrong {
 		fmt.Fprintf(&b, "  WRONG: %s\n", text)
 	}
-	fmt.Fprintf(&b, "\n  %d things did not hold, %d figures grow. Again: make soak ONLY=network DURATION=%s SEED=%d\n", w.books.failed(), len(o.grows), w.cfg.lasts, w.cfg.seed)
-	w.books.print(b.String())
+	fmt.Fprintf(&b, "\n  %d things did not hold, %d figures grow. Again: make soak ONLY=network DURATION=%s SEED=%d\n", w.oracle.failed(), len(o.grows), w.cfg.lasts, w.cfg.seed)
+	w.oracle.print(b.String())
 	return o
 }
 
@@ -78,7 +78,7 @@ func (w *world) report() *outcome {
 func (w *world) trends(b *strings.Builder, lasted time.Duration) (grows []string) {
 	// Skip the warm-up: the first quarter of the run, and the same time after each restart, up to
 	// ten minutes. A new process always grows, and a short-lived one does nothing else.
-	from, youth := lasted/4, min(10*time.Minute, lasted/4)
+	from, warmUp := lasted/4, min(10*time.Minute, lasted/4)
 	fmt.Fprintf(b, "  %-22s %-14s %8s %10s %10s %10s %12s %7s  %s\n", "FIGURE", "NODE", "SAMPLES", "FIRST", "MEDIAN", "LAST", "PER HOUR", "RISING", "VERDICT")
 	line := func(what, node string, t *trend, scale float64, verdict string) {
 		fmt.Fprintf(b, "  %-22s %-14s %8d %10.1f %10.1f %10.1f %+12.2f %6.0f%%  %s\n", strings.TrimSpace(what), node, t.samples, t.first*scale, t.median*scale, t.last*scale, t.perHour*scale, t.rising*100, verdict)
@@ -88,10 +88,10 @@ func (w *world) trends(b *strings.Builder, lasted time.Duration) (grows []string
 	defer g.mu.Unlock()
 	for i, f := range figures {
 		for _, m := range w.members {
-			t := trendOf(warm(g.samples[[2]int{m.index, i}], from, youth), f.rule)
+			t := trendOf(dropWarmUp(g.samples[[2]int{m.index, i}], from, warmUp), f.rule)
 			verdict := "flat"
 			switch {
-			case t.samples < minSamples, t.longest < youth:
+			case t.samples < minSamples, t.longest < warmUp:
 				verdict = "lives too short"
 			case t.grows:
 				verdict = "GROWS"
@@ -101,7 +101,7 @@ func (w *world) trends(b *strings.Builder, lasted time.Duration) (grows []string
 		}
 	}
 	for _, m := range w.members {
-		t := trendOf(warm(g.disk[m.index], from, 0), rule{})
+		t := trendOf(dropWarmUp(g.disk[m.index], from, 0), rule{})
 		line("disk MiB", m.name, &t, 1.0/(1<<20), fmt.Sprintf("for %.0f commits", g.commits[m.index]))
 	}
 	return grows
@@ -110,10 +110,10 @@ func (w *world) trends(b *strings.Builder, lasted time.Duration) (grows []string
 // minSamples is the minimum number of samples for a verdict.
 const minSamples = 10
 
-func leasts() string {
+func growthThresholds() string {
 	var parts []string
 	for _, f := range figures {
-		parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s %g %s", f.name, f.rule.least, f.unit)))
+		parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s %g %s", f.name, f.rule.minGrowth, f.unit)))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -18,8 +18,8 @@ type sample struct {
 // rule defines when a metric counts as growing. Its growth after the warm-up must exceed both least
 // and share times its median, and most pairs of samples must rise.
 type rule struct {
-	least float64
-	share float64
+	minGrowth float64
+	share     float64
 }
 
 // risingShare is the fraction of sample pairs that must rise: noise gives 1/2, and a straight line 1.
@@ -38,44 +38,44 @@ type trend struct {
 	grows         bool
 }
 
-// warm drops the samples before from, and those in the first youth after each restart.
-func warm(of []sample, from, youth time.Duration) []sample {
+// dropWarmUp drops the samples before from, and those in the first youth after each restart.
+func dropWarmUp(samples []sample, from, warmUp time.Duration) []sample {
 	born := map[int]time.Duration{}
 	var left []sample
-	for _, s := range of {
+	for _, s := range samples {
 		if _, known := born[s.life]; !known {
 			born[s.life] = s.at
 		}
-		if s.at >= from && (s.at-born[s.life] >= youth || s.life == 0) {
+		if s.at >= from && (s.at-born[s.life] >= warmUp || s.life == 0) {
 			left = append(left, s)
 		}
 	}
 	return left
 }
 
-// most is the maximum number of samples in a trend, because the number of pairs is quadratic.
-const most = 1500
+// maxTrendSamples is the maximum number of samples in a trend, because the number of pairs is quadratic.
+const maxTrendSamples = 1500
 
-func trendOf(of []sample, r rule) trend {
-	if skip := (len(of) + most - 1) / most; skip > 1 {
+func trendOf(samples []sample, r rule) trend {
+	if skip := (len(samples) + maxTrendSamples - 1) / maxTrendSamples; skip > 1 {
 		var thinned []sample
-		for i := 0; i < len(of); i += skip {
-			thinned = append(thinned, of[i])
+		for i := 0; i < len(samples); i += skip {
+			thinned = append(thinned, samples[i])
 		}
-		of = thinned
+		samples = thinned
 	}
-	t := trend{samples: len(of)}
-	if len(of) < 2 {
+	t := trend{samples: len(samples)}
+	if len(samples) < 2 {
 		return t
 	}
-	t.first = of[0].of
-	t.last = of[len(of)-1].of
-	t.span = of[len(of)-1].at - of[0].at
+	t.first = samples[0].of
+	t.last = samples[len(samples)-1].of
+	t.span = samples[len(samples)-1].at - samples[0].at
 	var slopes, values []float64
 	rising := 0.0
-	for i, a := range of {
+	for i, a := range samples {
 		values = append(values, a.of)
-		for _, b := range of[i+1:] {
+		for _, b := range samples[i+1:] {
 			if b.life != a.life || b.at == a.at {
 				continue
 			}
@@ -84,17 +84,17 @@ func trendOf(of []sample, r rule) trend {
 			rising += (1 + float64(cmp.Compare(b.of, a.of))) / 2
 		}
 	}
-	t.median = middle(values)
+	t.median = median(values)
 	if len(slopes) == 0 {
 		return t
 	}
-	t.perHour, t.rising = middle(slopes), rising/float64(len(slopes))
+	t.perHour, t.rising = median(slopes), rising/float64(len(slopes))
 	grown := t.perHour * t.span.Hours()
-	t.grows = grown > math.Max(r.least, r.share*t.median) && t.rising > risingShare
+	t.grows = grown > math.Max(r.minGrowth, r.share*t.median) && t.rising > risingShare
 	return t
 }
 
-func middle(of []float64) float64 {
-	slices.Sort(of)
-	return of[len(of)/2]
+func median(samples []float64) float64 {
+	slices.Sort(samples)
+	return samples[len(samples)/2]
 }

@@ -44,8 +44,8 @@ func TestShortSoak(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(o.wrong) > 0 {
-		t.Errorf("did not hold: %v", o.wrong)
+	if len(o.violations) > 0 {
+		t.Errorf("did not hold: %v", o.violations)
 	}
 	for _, wanted := range []string{"seed 7", "sets ", "calls ", "requests kept", "ages looked at", "resident memory", "SEED=7"} {
 		if !strings.Contains(out.String(), wanted) {
@@ -96,8 +96,8 @@ func TestPlantedFaultIsFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.wrong[oldIsGood] == 0 {
-		t.Errorf("it was not found, but: %v", o.wrong)
+	if o.violations[oldIsGood] == 0 {
+		t.Errorf("it was not found, but: %v", o.violations)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestTrend(t *testing.T) {
 		{"a leak in each of eight lives", lives(func(age int) float64 { return 100 + float64(age)/8 }), true},
 		{"lives that warm up", lives(func(age int) float64 { return 100 + min(float64(age), 6) }), false},
 	} {
-		got := trendOf(warm(c.samples, 1000*time.Second, time.Minute), rule{least: 16, share: 0.2})
+		got := trendOf(dropWarmUp(c.samples, 1000*time.Second, time.Minute), rule{minGrowth: 16, share: 0.2})
 		if got.grows != c.grows {
 			t.Errorf("%s: grows is %v: %+v", c.name, got.grows, got)
 		}

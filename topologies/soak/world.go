@@ -29,7 +29,7 @@ type world struct {
 	links   []*link
 	views   []view
 	random  *rand.Rand // used only by the planning goroutine
-	books   books
+	oracle  oracle
 	began   time.Time
 	gauges  gauges
 	events  *os.File // the log of actions, one per line
@@ -37,10 +37,10 @@ type world struct {
 
 // member is a node.
 type member struct {
-	index int
-	name  string
-	stays bool // it is never restarted, so that leaks show
-	world *world
+	index          int
+	name           string
+	neverRestarted bool // it is never restarted, so that leaks show
+	world          *world
 
 	mu      sync.Mutex // guards the fields below
 	client  *topologies.Client
@@ -73,7 +73,7 @@ func build(ctx context.Context, cfg config) (w *world, err error) {
 	w = &world{cfg: cfg, random: rand.New(rand.NewPCG(cfg.seed, 1)), dir: cfg.dir}
 	w.plan = newPlan(w.random)
 	w.views = w.plan.views()
-	w.books.init(w)
+	w.oracle.init(w)
 	if w.dir == "" {
 		if w.dir, err = os.MkdirTemp("", "banyan-soak-"); err != nil {
 			return nil, err
@@ -83,14 +83,14 @@ func build(ctx context.Context, cfg config) (w *world, err error) {
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, w.end(true))
+			err = errors.Join(err, w.shutDown(true))
 			w = nil
 		}
 	}()
 	if w.events, err = os.Create(filepath.Join(w.dir, "events")); err != nil {
 		return w, err
 	}
-	w.say("seed %d: %s", cfg.seed, w.plan)
+	w.progressf("seed %d: %s", cfg.seed, w.plan)
 	file := filepath.Join(w.dir, "topology.yaml")
 	if err := os.WriteFile(file, []byte(w.plan.topology()), 0o600); err != nil {
 		return w, err
@@ -105,7 +105,7 @@ func build(ctx context.Context, cfg config) (w *world, err error) {
 	}
 	for i, name := range w.plan.names {
 		// The top node, the last one (a leaf) and every third are never restarted.
-		w.members = append(w.members, &member{index: i, name: name, world: w, stays: i%3 == 0 || i == len(w.plan.names)-1, users: map[string]bool{}})
+		w.members = append(w.members, &member{index: i, name: name, world: w, neverRestarted: i%3 == 0 || i == len(w.plan.names)-1, users: map[string]bool{}})
 		if err := w.members[i].create(ctx, counterDevice, "counter", map[string]string{"poll_interval": "1h"}); err != nil {
 			return w, err
 		}
@@ -174,10 +174,10 @@ func (l *link) ends() map[*member]string {
 	return map[*member]string{l.provider: "/links/" + l.consumer.name, l.consumer: "/links/" + l.provider.name}
 }
 
-// end stops the network, and removes it unless keep is true.
-func (w *world) end(keep bool) error {
+// shutDown stops the network, and removes it unless keep is true.
+func (w *world) shutDown(keep bool) error {
 	for _, m := range w.members {
-		m.forget()
+		m.dropClient()
 	}
 	var err error
 	if w.network != nil {
@@ -191,7 +191,7 @@ func (w *world) end(keep bool) error {
 		err = errors.Join(err, w.events.Close())
 	}
 	if keep {
-		w.say("the network lies in %s", w.dir)
+		w.progressf("the network lies in %s", w.dir)
 		return err
 	}
 	if w.cfg.dir == "" {
@@ -200,18 +200,18 @@ func (w *world) end(keep bool) error {
 	return err
 }
 
-func (w *world) say(format string, args ...any) {
+func (w *world) progressf(format string, args ...any) {
 	elapsed := time.Duration(0)
 	if !w.began.IsZero() {
 		elapsed = time.Since(w.began).Round(time.Second)
 	}
-	w.books.print(fmt.Sprintf("%8s  ", elapsed) + fmt.Sprintf(format, args...))
+	w.oracle.print(fmt.Sprintf("%8s  ", elapsed) + fmt.Sprintf(format, args...))
 }
 
 // log writes a line to the file events, for investigating failures.
 func (w *world) log(format string, args ...any) {
-	w.books.mu.Lock()
-	defer w.books.mu.Unlock()
+	w.oracle.mu.Lock()
+	defer w.oracle.mu.Unlock()
 	fmt.Fprintf(w.events, "%s %8s  %s\n", time.Now().UTC().Format("15:04:05.000"), time.Since(w.began).Round(100*time.Millisecond), fmt.Sprintf(format, args...))
 }
 
@@ -228,8 +228,8 @@ func wait(ctx context.Context, d time.Duration) {
 // requestTimeout is the timeout of one request to a node.
 const requestTimeout = 10 * time.Second
 
-// at returns a client for the node's administrator.
-func (m *member) at(ctx context.Context) (*topologies.Client, error) {
+// adminClient returns a client for the node's administrator.
+func (m *member) adminClient(ctx context.Context) (*topologies.Client, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.client != nil {
@@ -242,8 +242,8 @@ func (m *member) at(ctx context.Context) (*topologies.Client, error) {
 	return c, err
 }
 
-// forget drops the client: sessions end with the process.
-func (m *member) forget() {
+// dropClient drops the client: sessions end with the process.
+func (m *member) dropClient() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.client != nil {
@@ -257,7 +257,7 @@ func ask[Q, S any](ctx context.Context, m *member, method func(*topologies.Clien
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for try := 0; ; try++ {
-		c, err := m.at(ctx)
+		c, err := m.adminClient(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -265,7 +265,7 @@ func ask[Q, S any](ctx context.Context, m *member, method func(*topologies.Clien
 		if connect.CodeOf(err) != connect.CodeUnauthenticated || try > 0 {
 			return s, err
 		}
-		m.forget()
+		m.dropClient()
 	}
 }
 
@@ -275,8 +275,8 @@ func (m *member) get(ctx context.Context, address string) (*apiv1.Reading, error
 	}, &apiv1.GetRequest{Address: address})
 }
 
-// says returns the text of a variable or setting, or the error in reading it.
-func (m *member) says(ctx context.Context, address string) string {
+// readText returns the text of a variable or setting, or the error in reading it.
+func (m *member) readText(ctx context.Context, address string) string {
 	r, err := m.get(ctx, address)
 	if err != nil {
 		return "error: " + err.Error()
