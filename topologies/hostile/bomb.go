@@ -95,7 +95,7 @@ var Within = time.Second / 2
 // Bombs returns all bombs.
 func Bombs() []*Bomb {
 	var all []*Bomb
-	for _, some := range [][]*Bomb{welcomeBombs(), schemaBombs(), deltaBombs(), sampleBombs(), toldBombs(), answerBombs(), churnBombs(), helloBombs(), requestBombs(), crowdBombs(), inviterBombs(),
+	for _, some := range [][]*Bomb{welcomeBombs(), schemaBombs(), deltaBombs(), sampleBombs(), reportBombs(), answerBombs(), churnBombs(), helloBombs(), requestBombs(), floodBombs(), inviterBombs(),
 		eventBombs(), eventRequestBombs(), searchBombs(), searchRequestBombs(), historyBombs(), authorBombs()} {
 		all = append(all, some...)
 	}

@@ -57,7 +57,7 @@ func helloBombs() []*Bomb {
 	return []*Bomb{
 		lie("history without end", "a hello with a history of 150,000 epochs", "more than 100000 begins", []string{"Chain"}, func(h *linkv1.Hello) { h.Chain = longChain(150_000) }),
 		lie("samples that nobody told", "a hello that has all samples there can be", "was never sent", nil, func(h *linkv1.Hello) { h.Version, h.Samples = math.MaxUint32, math.MaxUint64 }),
-		lie("export of nobody", "a hello for an export with a name of 1 MiB that rings", "no export of this name", nil, func(h *linkv1.Hello) { h.Export = ring(1 << 20) }),
+		lie("export of nobody", "a hello for an export with a name of 1 MiB that rings", "no export of this name", nil, func(h *linkv1.Hello) { h.Export = terminalEscapes(1 << 20) }),
 		lie("deadband that is none", "a hello with a deadband that is no number", "deadband", []string{"Interest", "InterestRule"}, func(h *linkv1.Hello) {
 			h.Interest = &linkv1.Interest{Rules: []*linkv1.InterestRule{{Pattern: "/**", Deadband: math.NaN()}}}
 		}),
@@ -75,7 +75,7 @@ func helloBombs() []*Bomb {
 			return []*linkv1.ConsumerFrame{rules(1, &linkv1.InterestRule{Pattern: strings.Repeat("/**", 2000), IntervalNanoseconds: math.MinInt64})}
 		}),
 		after("permit without end", "a permit that revokes 60,000 nodes", "more than 10000 revoked", []string{"ConsumerFrame.permit", "Permit"}, func() []*linkv1.ConsumerFrame {
-			p := &linkv1.Permit{Nodes: math.MaxUint32, By: ring(100)}
+			p := &linkv1.Permit{Nodes: math.MaxUint32, By: terminalEscapes(100)}
 			for range 60_000 {
 				p.Revoked = append(p.Revoked, make([]byte, 32))
 			}
@@ -95,7 +95,7 @@ func helloBombs() []*Bomb {
 			_ = t.Send(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Known{Known: &linkv1.Known{}}})
 			return t.End()
 		}},
-		{Name: "comparison without end", Sends: "that it has contexts, as many as go through", Aims: []string{"Known", "KnownContext", "Origin"}, call: knownWithoutEnd},
+		{Name: "comparison without end", Sends: "that it has contexts, as many as go through", Aims: []string{"Known", "KnownContext", "Origin"}, call: sendEndlessKnown},
 		{Name: "crooked comparison", Sends: "a comparison with an origin that was not told", Reason: "unknown origin index", Aims: []string{"KnownContext"}, call: func(c *Calling) error {
 			hello := c.hello()
 			hello.Changes = 99
@@ -149,7 +149,7 @@ func helloBombs() []*Bomb {
 	}
 }
 
-func knownWithoutEnd(c *Calling) error {
+func sendEndlessKnown(c *Calling) error {
 	hello := c.hello()
 	hello.Changes, hello.Chain = 99, longChain(3)
 	t, err := c.Talk(hello)
@@ -237,7 +237,7 @@ func requestBombs() []*Bomb {
 			return &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Call{Call: &linkv1.CallOperation{Function: "x", Arguments: arguments(80_000)}}}
 		}),
 		execute("created with everything", "a context with 80,000 settings and a label of 1 MiB", "more than 1024 settings", []string{"ExecuteRequest.create", "CreateOperation"}, func() *linkv1.ExecuteRequest {
-			return &linkv1.ExecuteRequest{Path: "/devices/x", Operation: &linkv1.ExecuteRequest_Create{Create: &linkv1.CreateOperation{Kind: "simulator", Label: ring(1 << 20), Settings: arguments(80_000)}}}
+			return &linkv1.ExecuteRequest{Path: "/devices/x", Operation: &linkv1.ExecuteRequest_Create{Create: &linkv1.CreateOperation{Kind: "simulator", Label: terminalEscapes(1 << 20), Settings: arguments(80_000)}}}
 		}),
 		execute("edits without end", "a batch of 80,000 edits", "more than 10000 edits", []string{"ExecuteRequest.apply", "ApplyOperation", "Edit", "Edit.create", "Edit.change", "Edit.remove", "ChangeOperation"}, func() *linkv1.ExecuteRequest {
 			a := &linkv1.ApplyOperation{DryRun: true, Edits: []*linkv1.Edit{
@@ -290,13 +290,13 @@ func requestBombs() []*Bomb {
 			return proto.FromStatus(err)
 		}},
 		{Name: "question as a book", Sends: "a question about a name of 2 MiB, for a right that there is not", Reason: "name", Aims: []string{"ExplainRequest"}, call: func(c *Calling) error {
-			q := &linkv1.ExplainRequest{Path: "/system", Name: ring(2 << 20), Right: math.MaxInt32}
+			q := &linkv1.ExplainRequest{Path: "/system", Name: terminalEscapes(2 << 20), Right: math.MaxInt32}
 			c.note(q)
 			response, err := c.Link.Explain(c.ctx, q)
 			return errors.Join(proto.FromStatus(err), proto.ToError(response.GetError()))
 		}},
 		{Name: "told of itself without end", Sends: "200,000 exports and 1 MiB of words about itself", Reason: "more than 1024 exports", Aims: []string{"InspectRequest", "InspectResponse", "InspectedExport"}, call: func(c *Calling) error {
-			told := &linkv1.InspectResponse{Name: ring(1 << 20), Clock: math.MinInt64, State: "\a"}
+			told := &linkv1.InspectResponse{Name: terminalEscapes(1 << 20), Clock: math.MinInt64, State: "\a"}
 			for range 80_000 {
 				told.Exports = append(told.Exports, &linkv1.InspectedExport{Name: "\a", Problem: "\x1b[2J"})
 			}
@@ -306,7 +306,7 @@ func requestBombs() []*Bomb {
 			return proto.FromStatus(err)
 		}},
 		{Name: "addresses without end", Sends: "that it has learned 200,000 addresses, and reached 1 MiB of control characters", Aims: []string{"LearnedAddresses"}, call: func(c *Calling) error {
-			learned := &linkv1.LearnedAddresses{Follows: true, Known: strings.Repeat("a:1,", 200_000), Checked: true, Reached: ring(1 << 20)}
+			learned := &linkv1.LearnedAddresses{Follows: true, Known: strings.Repeat("a:1,", 200_000), Checked: true, Reached: terminalEscapes(1 << 20)}
 			q := &linkv1.InspectRequest{Consumer: &linkv1.InspectResponse{Learned: learned}}
 			c.note(q)
 			_, err := c.Link.Inspect(c.ctx, q)
@@ -314,7 +314,7 @@ func requestBombs() []*Bomb {
 		}},
 		meet("endless life of a consumer", "a life of 150,000 epochs", "more than 100000 begins", []string{"Chain"}, &linkv1.MeetRequest{Version: 2, Chain: longChain(150_000)}),
 		meet("restores of a consumer", "a life with 200,000 restores", "restores", nil, &linkv1.MeetRequest{Version: math.MaxUint32, Chain: longChain(1), Restores: many}),
-		meet("refused with a book", "that it refuses the provider, with 3 MiB of words", "", []string{"Error"}, &linkv1.MeetRequest{Version: 2, Refused: &modelv1.Error{Kind: 4, Detail: ring(3 << 20)}}),
+		meet("refused with a book", "that it refuses the provider, with 3 MiB of words", "", []string{"Error"}, &linkv1.MeetRequest{Version: 2, Refused: &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}}),
 		{Name: "bulk of nobody", Sends: "a bulk stream of a session that there is not", Reason: "no such session", Aims: []string{"JoinBulk", "ConsumerFrame.join_bulk"}, call: func(c *Calling) error {
 			stream, err := c.Link.Bulk(c.ctx)
 			if err != nil {
@@ -327,10 +327,10 @@ func requestBombs() []*Bomb {
 			return proto.FromStatus(err)
 		}},
 		{Name: "keeps without saying what", Sends: "the answer to an offer that nobody made", Reason: "did not say which backup it stores", Aims: []string{"KeepRequest.answer", "KeepAnswer"}, call: func(c *Calling) error {
-			return c.keep(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Answer{Answer: &linkv1.KeepAnswer{Sum: make([]byte, 1<<20), Kept: true, From: math.MaxUint64}}})
+			return c.sendBackupRequests(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Answer{Answer: &linkv1.KeepAnswer{Sum: make([]byte, 1<<20), Kept: true, From: math.MaxUint64}}})
 		}},
 		{Name: "keeps everything", Sends: "that it keeps 2^64 bytes, has them all already, and the newest has a sum of 1 MiB", Reason: "", Aims: []string{"KeepRequest", "KeepRequest.keeping", "Keeping", "KeepRequest.received"}, call: func(c *Calling) error {
-			return c.keep(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Keeping{Keeping: &linkv1.Keeping{Most: math.MaxUint64, Newest: make([]byte, 1<<20)}}},
+			return c.sendBackupRequests(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Keeping{Keeping: &linkv1.Keeping{Most: math.MaxUint64, Newest: make([]byte, 1<<20)}}},
 				&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Received{Received: math.MaxUint64}})
 		}},
 		{Name: "joins over a link", Sends: "an invitation over the connection of a link", Reason: "not from a joining node", Aims: []string{"RedeemRequest"}, call: func(c *Calling) error {
@@ -347,7 +347,7 @@ func requestBombs() []*Bomb {
 			return t.End()
 		}},
 		{Name: "joins with a book", Sends: "an invitation of nobody with 100,000 roots, addresses and patterns, more than a stranger may send", Reason: "", Aims: []string{"RedeemRequest", "ExportTerms"}, Stranger: true, call: func(c *Calling) error {
-			q := &linkv1.RedeemRequest{Name: "evil", Secret: make([]byte, 1<<20), Attempt: make([]byte, 32), Mount: ring(1 << 16), Terms: &linkv1.ExportTerms{Root: "/../x", Right: math.MaxInt32}}
+			q := &linkv1.RedeemRequest{Name: "evil", Secret: make([]byte, 1<<20), Attempt: make([]byte, 32), Mount: terminalEscapes(1 << 16), Terms: &linkv1.ExportTerms{Root: "/../x", Right: math.MaxInt32}}
 			for range 60_000 {
 				q.Roots = append(q.Roots, []byte{1})
 				q.Addresses = append(q.Addresses, "x")
@@ -378,8 +378,8 @@ func requestBombs() []*Bomb {
 	}
 }
 
-// keep sends requests on a backup stream, and returns the stream's error.
-func (c *Calling) keep(requests ...*linkv1.KeepRequest) error {
+// sendBackupRequests sends requests on a backup stream, and returns the stream's error.
+func (c *Calling) sendBackupRequests(requests ...*linkv1.KeepRequest) error {
 	ctx, cancel := context.WithTimeout(c.ctx, Within)
 	defer cancel()
 	stream, err := c.Link.Keep(ctx)

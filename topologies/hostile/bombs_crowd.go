@@ -16,8 +16,8 @@ import (
 	"banyan/proto/modelv1"
 )
 
-// crowdBombs returns floods of messages that are each valid.
-func crowdBombs() []*Bomb {
+// floodBombs returns floods of messages that are each valid.
+func floodBombs() []*Bomb {
 	return []*Bomb{
 		{Name: "sessions without end", Sends: "300 sessions on one connection", Reason: "exports at most", Aims: []string{"ConsumerFrame.hello"}, call: func(c *Calling) error {
 			ends := make(chan error, 300)
@@ -42,7 +42,7 @@ func crowdBombs() []*Bomb {
 					return err
 				}
 			}
-			return c.rest()
+			return c.holdStreams()
 		}},
 		{Name: "connections without end", Sends: "500 connections at once, each with a session", Aims: []string{"ConsumerFrame.hello"}, call: func(c *Calling) error {
 			var work sync.WaitGroup
@@ -72,31 +72,31 @@ func crowdBombs() []*Bomb {
 					return err
 				}
 			}
-			return c.rest()
+			return c.holdStreams()
 		}},
 		{Name: "requests at once", Sends: "1,000 requests, 64 at once, each with as large a table as there may be", Aims: []string{"ExecuteRequest.set", "Table"}, call: func(c *Calling) error {
-			return c.sets(wideTable(2, 64_000))
+			return c.floodSets(wideTable(2, 64_000))
 		}},
 		{Name: "large requests at once", Sends: "1,000 requests, 64 at once, each with a table of 3 MiB", Aims: []string{"ExecuteRequest.set", "Table"}, call: func(c *Calling) error {
 			value := wideTable(2, 60_000)
 			value.GetTable().Columns[0].Name = strings.Repeat("x", 2<<20)
-			return c.sets(value)
+			return c.floodSets(value)
 		}},
 		{Name: "questions at once", Sends: "20,000 questions as fast as they go", Aims: []string{"ExplainRequest"}, call: func(c *Calling) error {
 			q := &linkv1.ExplainRequest{Path: "/system", Principal: &linkv1.Principal{Person: "x"}}
 			c.note(q)
-			return c.crowd(20_000, func(int) error {
+			return c.concurrently(20_000, func(int) error {
 				_, err := c.Link.Explain(c.ctx, q)
 				return err
 			})
 		}},
 		{Name: "half a request", Sends: "500 requests of 3 MiB of which the end never comes", Aims: []string{"ExecuteRequest"}, Rude: true, call: func(c *Calling) error {
-			return c.halves(linkv1.LinkService_Execute_FullMethodName, &linkv1.ExecuteRequest{})
+			return c.sendIncomplete(linkv1.LinkService_Execute_FullMethodName, &linkv1.ExecuteRequest{})
 		}},
 		{Name: "half a frame in each stream", Sends: "500 streams with a frame of 3 MiB of which the end never comes", Aims: []string{"ConsumerFrame"}, Rude: true, call: func(c *Calling) error {
-			return c.halves(linkv1.LinkService_Follow_FullMethodName, &linkv1.ConsumerFrame{})
+			return c.sendIncomplete(linkv1.LinkService_Follow_FullMethodName, &linkv1.ConsumerFrame{})
 		}},
-		{Name: "packed request", Sends: "a request of 100 MiB of zeros, compressed", Reason: "Decompressor is not installed", Aims: []string{"ExecuteRequest"}, Rude: true, call: packed},
+		{Name: "packed request", Sends: "a request of 100 MiB of zeros, compressed", Reason: "Decompressor is not installed", Aims: []string{"ExecuteRequest"}, Rude: true, call: sendCompressionBomb},
 		{Name: "header as a book", Sends: "a request whose header has 1 MiB", Reason: "", Aims: []string{"ExecuteRequest"}, Rude: true, call: func(c *Calling) error {
 			response, err := c.raw(http.Header{"Banyan-Book": []string{strings.Repeat("x", 1<<20)}}, strings.NewReader(""))
 			if err == nil {
@@ -111,8 +111,8 @@ func crowdBombs() []*Bomb {
 	}
 }
 
-// rest keeps the open streams open for a while.
-func (c *Calling) rest() error {
+// holdStreams keeps the open streams open for a while.
+func (c *Calling) holdStreams() error {
 	select {
 	case <-time.After(Within / 2):
 	case <-c.ctx.Done():
@@ -120,8 +120,8 @@ func (c *Calling) rest() error {
 	return nil
 }
 
-// crowd calls do concurrently, count times or until the time limit.
-func (c *Calling) crowd(count int, do func(i int) error) error {
+// concurrently calls do concurrently, count times or until the time limit.
+func (c *Calling) concurrently(count int, do func(i int) error) error {
 	var work sync.WaitGroup
 	began, room := time.Now(), make(chan struct{}, 64)
 	for i := range count {
@@ -148,9 +148,9 @@ func (c *Calling) crowd(count int, do func(i int) error) error {
 	return nil
 }
 
-// sets sends a thousand requests to set a setting to value.
-func (c *Calling) sets(value *modelv1.Value) error {
-	return c.crowd(1000, func(i int) error {
+// floodSets sends a thousand requests to set a setting to value.
+func (c *Calling) floodSets(value *modelv1.Value) error {
+	return c.concurrently(1000, func(i int) error {
 		q := &linkv1.ExecuteRequest{Id: []byte(fmt.Sprintf("%016d", i)), Path: "/system", Operation: &linkv1.ExecuteRequest_Set{Set: &linkv1.SetOperation{Name: "label", Value: value}}}
 		if i == 0 {
 			c.note(q)

@@ -28,8 +28,8 @@ func (v *Provider) OfferEvents(ctx context.Context, q *linkv1.OfferEventsRequest
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	if v.bomb.offer != nil && v.asked.Add(1) > 1 {
-		tell(v.peer.gone)
+	if v.bomb.offer != nil && v.eventRequests.Add(1) > 1 {
+		tell(v.peer.eventsProcessed)
 	}
 	if len(q.GetLogs()) > 0 && q.GetLogs()[0].GetAt() > 0 {
 		<-ctx.Done()
@@ -47,8 +47,8 @@ func (v *Provider) OfferEvents(ctx context.Context, q *linkv1.OfferEventsRequest
 
 // FetchEvents returns the bomb's events. A second request shows that the victim has carried on.
 func (v *Provider) FetchEvents(_ context.Context, q *linkv1.FetchEventsRequest) (*linkv1.FetchEventsResponse, error) {
-	if v.asked.Add(1) > 1 {
-		tell(v.peer.gone)
+	if v.eventRequests.Add(1) > 1 {
+		tell(v.peer.eventsProcessed)
 	}
 	answer := &linkv1.FetchEventsResponse{Words: []string{"", "message"}, Contexts: []*modelv1.ContextId{{Node: v.peer.events(1, 1).GetSource().GetNode(), Number: 1}}}
 	for _, r := range q.GetRanges() {
@@ -61,18 +61,18 @@ func (v *Provider) FetchEvents(_ context.Context, q *linkv1.FetchEventsRequest) 
 	return answer, nil
 }
 
-// untilGone exports a small tree, and returns once the victim has processed the events and asked
+// awaitEventsProcessed exports a small tree, and returns once the victim has processed the events and asked
 // for more.
-func untilGone(f *Following) error {
+func awaitEventsProcessed(f *Following) error {
 	select {
-	case <-f.gone:
+	case <-f.eventsProcessed:
 	default:
 	}
 	if err := honest(f); err != nil {
 		return err
 	}
 	select {
-	case <-f.gone:
+	case <-f.eventsProcessed:
 	case <-f.stream.Context().Done():
 	}
 	return nil
@@ -86,10 +86,10 @@ func event(number uint64) *linkv1.CopiedEvent {
 // eventBombs returns a provider's malicious event responses.
 func eventBombs() []*Bomb {
 	offer := func(name, sends string, lie func(*Peer, *linkv1.OfferEventsResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Aims: []string{"OfferEventsResponse", "LogOffer", "EventRange"}, follow: untilGone, offer: lie}
+		return &Bomb{Name: name, Sends: sends, Aims: []string{"OfferEventsResponse", "LogOffer", "EventRange"}, follow: awaitEventsProcessed, offer: lie}
 	}
 	events := func(name, sends, reason string, aims []string, lie func(*linkv1.FetchEventsResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "FetchEventsResponse", "EventPiece"), follow: untilGone, events: lie}
+		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "FetchEventsResponse", "EventPiece"), follow: awaitEventsProcessed, events: lie}
 	}
 	return []*Bomb{
 		offer("events of everybody", "an offer of events of 90,000 nodes", func(p *Peer, a *linkv1.OfferEventsResponse) {
@@ -132,7 +132,7 @@ func eventBombs() []*Bomb {
 		}),
 		events("event as a book", "an event with a message of 1.5 MiB that rings, and as many raw bytes", "", []string{"CopiedEvent"}, func(a *linkv1.FetchEventsResponse) {
 			e := event(a.Pieces[0].GetRange().GetLast())
-			e.Message, e.Raw = ring(3<<19), make([]byte, 3<<19)
+			e.Message, e.Raw = terminalEscapes(3<<19), make([]byte, 3<<19)
 			a.Pieces[0].Events = []*linkv1.CopiedEvent{e}
 		}),
 		events("fields without end", "events with 50,000 fields each", "more than 256 fields", []string{"CopiedField"}, func(a *linkv1.FetchEventsResponse) {
@@ -206,7 +206,7 @@ func eventRequestBombs() []*Bomb {
 		}),
 		{Name: "fetches at once", Sends: "500 questions at once, each for all events of the victim 60 times, and again when it is answered", Aims: []string{"FetchEventsRequest"}, call: fetchesAtOnce},
 		{Name: "answers that nobody reads", Sends: "500 questions for all events of the victim, and no room for the answers", Aims: []string{"FetchEventsRequest"}, Rude: true, call: func(c *Calling) error {
-			return c.deaf(linkv1.LinkService_FetchEvents_FullMethodName, c.allEvents())
+			return c.sendWithoutReading(linkv1.LinkService_FetchEvents_FullMethodName, c.allEvents())
 		}},
 		{Name: "waits without end", Sends: "that it waits for events, 1,000 times at once", Aims: []string{"OfferEventsRequest"}, call: func(c *Calling) error {
 			ctx, cancel := context.WithTimeout(c.ctx, Within)

@@ -109,7 +109,7 @@ func searchRequestBombs() []*Bomb {
 		search("search that came by everybody", "a search that says to have passed 50,000 nodes", "more than 64 asked", asked),
 		search("search before all time", "a search for what comes behind an event of 292 years before 1970", "before there was time", early, "EventPlace"),
 		{Name: "count by nothing", Sends: "a count by what events do not have, every nanosecond", Reason: "cannot group events by", Aims: []string{"CountRequest"}, call: func(c *Calling) error {
-			q := &linkv1.CountRequest{Search: whole(), By: ring(1 << 20), EveryNanoseconds: 1, Of: "fields."}
+			q := &linkv1.CountRequest{Search: whole(), By: terminalEscapes(1 << 20), EveryNanoseconds: 1, Of: "fields."}
 			c.note(q)
 			_, err := c.Link.Count(c.ctx, q)
 			return proto.FromStatus(err)

@@ -47,7 +47,7 @@ func welcomeBombs() []*Bomb {
 		}),
 		meet("crooked restore", "a restore of 3 bytes, and version 4294967295", "restore ID", func(m *linkv1.MeetResponse) { m.Version, m.Restores = math.MaxUint32, [][]byte{{1, 2, 3}} }),
 		meet("refusal as a book", "a refusal of 3 MiB with control characters", "[2Jno", func(m *linkv1.MeetResponse) {
-			m.Refusal, m.Error = "cloned", &modelv1.Error{Kind: 4, Detail: ring(3 << 20)}
+			m.Refusal, m.Error = "cloned", &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}
 		}),
 	}
 }
@@ -60,11 +60,11 @@ func longChain(epochs int) *modelv1.Chain {
 	return c
 }
 
-// ring returns text with terminal control sequences.
-func ring(bytes int) string { return strings.Repeat("\a\x1b[2Jno ", bytes/8) }
+// terminalEscapes returns text with terminal control sequences.
+func terminalEscapes(bytes int) string { return strings.Repeat("\a\x1b[2Jno ", bytes/8) }
 
-// toldBombs returns a provider's malicious reports about itself and the nodes behind it.
-func toldBombs() []*Bomb {
+// reportBombs returns a provider's malicious reports about itself and the nodes behind it.
+func reportBombs() []*Bomb {
 	return []*Bomb{
 		{Name: "stale everywhere", Sends: "130,000 paths that are stale", Reason: "more than 10000 stale", Aims: []string{"ProviderFrame.overlays", "Overlays", "Stale"}, follow: func(f *Following) error {
 			o := &linkv1.Overlays{}
@@ -87,7 +87,7 @@ func toldBombs() []*Bomb {
 		}},
 		{Name: "lanes of a hop", Sends: "freshness of a hop with 130,000 lanes", Reason: "lanes", Aims: []string{"HopFreshness", "LaneLag"}, follow: func(f *Following) error {
 			id := f.ID()
-			hop := &linkv1.HopFreshness{Path: "/a", From: &linkv1.Hop{Node: id[:], Name: "a"}, To: &linkv1.Hop{Node: id[:], Name: "b"}, State: ring(1 << 16)}
+			hop := &linkv1.HopFreshness{Path: "/a", From: &linkv1.Hop{Node: id[:], Name: "a"}, To: &linkv1.Hop{Node: id[:], Name: "b"}, State: terminalEscapes(1 << 16)}
 			for i := range 130_000 {
 				hop.Lanes = append(hop.Lanes, &linkv1.LaneLag{Kind: linkv1.LaneKind(i), BehindNanoseconds: math.MinInt64})
 			}
@@ -135,7 +135,7 @@ func toldBombs() []*Bomb {
 			}},
 		{Name: "farewell as a book", Sends: "a farewell with 3 MiB of words and control characters", Reason: "[2Jno", Aims: []string{"ProviderFrame.farewell", "Farewell", "Error"}, follow: func(f *Following) error {
 			return f.Send(&linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Farewell{Farewell: &linkv1.Farewell{
-				Error: &modelv1.Error{Kind: 3, Detail: ring(1 << 20), Remedy: ring(1 << 20), Node: ring(1 << 20)}, Refusal: strings.Repeat("x", 1<<16),
+				Error: &modelv1.Error{Kind: 3, Detail: terminalEscapes(1 << 20), Remedy: terminalEscapes(1 << 20), Node: terminalEscapes(1 << 20)}, Refusal: strings.Repeat("x", 1<<16),
 			}}})
 		}},
 		{Name: "errors in errors", Sends: "a farewell with 80 errors in each other and 50,000 beside", Reason: "received a", Aims: []string{"Error"}, follow: func(f *Following) error {
@@ -157,10 +157,10 @@ func toldBombs() []*Bomb {
 }
 
 // flood sends frames until the count or the time limit is reached.
-func (f *Following) flood(most uint64, frame func(uint64) *linkv1.ProviderFrame) error {
+func (f *Following) flood(limit uint64, frame func(uint64) *linkv1.ProviderFrame) error {
 	f.note(frame(1))
 	defer time.AfterFunc(Within, func() { tell(f.thrown) }).Stop() // the last send may block if the victim reads slowly
-	for began, n := time.Now(), uint64(1); n <= most && time.Since(began) < Within; n++ {
+	for began, n := time.Now(), uint64(1); n <= limit && time.Since(began) < Within; n++ {
 		if err := f.send(frame(n)); err != nil {
 			return err
 		}
@@ -170,9 +170,9 @@ func (f *Following) flood(most uint64, frame func(uint64) *linkv1.ProviderFrame)
 
 // overrun is like flood, but has no time limit, so that it reaches the victim's limit even on a
 // slow machine.
-func (f *Following) overrun(most uint64, frame func(uint64) *linkv1.ProviderFrame) error {
+func (f *Following) overrun(limit uint64, frame func(uint64) *linkv1.ProviderFrame) error {
 	f.note(frame(1))
-	for n := range most {
+	for n := range limit {
 		if err := f.send(frame(n + 1)); err != nil {
 			return err
 		}
@@ -209,7 +209,7 @@ func answerBombs() []*Bomb {
 			}},
 		{Name: "error as a book", Sends: "an answer whose error has 3 MiB of words", Reason: "[2Jno", Asks: AskSet, Aims: []string{"ExecuteResponse", "Error"},
 			execute: func(_ *linkv1.ExecuteRequest, r *linkv1.ExecuteResponse) {
-				r.Error = &modelv1.Error{Kind: 255, Detail: ring(3 << 20), Operation: "\a"}
+				r.Error = &modelv1.Error{Kind: 255, Detail: terminalEscapes(3 << 20), Operation: "\a"}
 			}},
 		{Name: "fate that there is not", Sends: "a fate of 9999 for a request that is kept", Asks: AskKept, Aims: []string{"ExecuteResponse", "Position"},
 			execute: func(_ *linkv1.ExecuteRequest, r *linkv1.ExecuteResponse) {
@@ -228,7 +228,7 @@ func answerBombs() []*Bomb {
 			}},
 		{Name: "exports without end", Sends: "100,000 exports, with 1 MiB of words, where it is asked what it knows of the link", Asks: AskInspect, Aims: []string{"InspectResponse", "InspectedExport"},
 			inspect: func(r *linkv1.InspectResponse) {
-				r.Name = ring(1 << 20)
+				r.Name = terminalEscapes(1 << 20)
 				r.Version = math.MaxUint32
 				r.Clock = math.MinInt64
 				for range 100_000 {

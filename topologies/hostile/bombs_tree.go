@@ -156,7 +156,7 @@ func deltaBombs() []*Bomb {
 		spoilt("kind that was not told", "a context of a kind that was not told", "an unknown schema", nil, func(_ *Following, d *linkv1.Delta) { d.Schemas[0] = make([]byte, 32) }),
 		spoilt("index beyond the table", "the index of a route that was not told", "unknown schema or route index", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Route = math.MaxUint32 }),
 		spoilt("one path twice", "two contexts for one path", "two contexts for one path", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[1].Path = "/a" }),
-		spoilt("label as a book", "a label of 2 MiB with control characters", "", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Label = ring(2 << 20) }),
+		spoilt("label as a book", "a label of 2 MiB with control characters", "", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Label = terminalEscapes(2 << 20) }),
 		spoilt("unknown without end", "a context with 1 MiB that no version knows", "bytes of unknown fields", nil, func(_ *Following, d *linkv1.Delta) {
 			d.Definitions[0].ProtoReflect().SetUnknown(append([]byte("\xfa\x3f\x80\x80\x40"), make([]byte, 1<<20)...))
 		}),
@@ -381,8 +381,8 @@ func sampleBombs() []*Bomb {
 }
 
 // pairs is like flood, with two frames at a time.
-func (f *Following) pairs(most uint64, frames func(uint64) (*linkv1.ProviderFrame, *linkv1.ProviderFrame)) error {
-	for began, n := time.Now(), uint64(1); n <= most && time.Since(began) < Within; n++ {
+func (f *Following) pairs(limit uint64, frames func(uint64) (*linkv1.ProviderFrame, *linkv1.ProviderFrame)) error {
+	for began, n := time.Now(), uint64(1); n <= limit && time.Since(began) < Within; n++ {
 		a, b := frames(n)
 		if err := errors.Join(f.Send(a), f.Send(b)); err != nil {
 			return err

@@ -25,7 +25,7 @@ type Calling struct {
 
 // call opens a connection as a consumer, without calling Meet.
 func (p *Peer) call(ctx context.Context, protocol string) (*Calling, error) {
-	conn, err := p.heard(ctx, protocol)
+	conn, err := p.dialUntilAccepted(ctx, protocol)
 	if err != nil {
 		return nil, err
 	}
@@ -51,19 +51,19 @@ func (c *Calling) Meet() error {
 // Said records that a message was sent.
 func (c *Calling) Said(m pb.Message) { c.note(m) }
 
-// talking is a consumer's Follow stream.
-type talking struct {
+// followStream is a consumer's Follow stream.
+type followStream struct {
 	*Calling
 	stream linkv1.LinkService_FollowClient
 }
 
 // Talk opens a Follow stream, and sends hello unless it is nil.
-func (c *Calling) Talk(hello *linkv1.Hello) (*talking, error) {
+func (c *Calling) Talk(hello *linkv1.Hello) (*followStream, error) {
 	stream, err := c.Link.Follow(c.ctx)
 	if err != nil {
 		return nil, proto.FromStatus(err)
 	}
-	t := &talking{c, stream}
+	t := &followStream{c, stream}
 	if hello != nil {
 		err = t.Send(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Hello{Hello: hello}})
 	}
@@ -71,13 +71,13 @@ func (c *Calling) Talk(hello *linkv1.Hello) (*talking, error) {
 }
 
 // Send records and sends a frame.
-func (t *talking) Send(frame *linkv1.ConsumerFrame) error {
+func (t *followStream) Send(frame *linkv1.ConsumerFrame) error {
 	t.note(frame)
 	return t.stream.Send(frame)
 }
 
 // End echoes heartbeats until the victim ends the stream, and returns its reason.
-func (t *talking) End() error {
+func (t *followStream) End() error {
 	for {
 		frame, err := t.stream.Recv()
 		if err != nil {

@@ -38,18 +38,18 @@ func (p *Peer) Invite(ctx context.Context, b *Bomb) (token string, err error) {
 		_ = listener.Close()
 		server.Stop()
 	})
-	go func() { _ = server.Serve(proving{listener, p}) }() // it ends with ctx
+	go func() { _ = server.Serve(authListener{listener, p}) }() // it ends with ctx
 	return t.Reveal(), nil
 }
 
-// proving is a listener that authenticates its connections.
-type proving struct {
+// authListener is a listener that authenticates its connections.
+type authListener struct {
 	net.Listener
 	peer *Peer
 }
 
 // Accept returns the next authenticated connection.
-func (l proving) Accept() (net.Conn, error) {
+func (l authListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := l.Listener.Accept()
 		if err != nil {
@@ -59,7 +59,7 @@ func (l proving) Accept() (net.Conn, error) {
 			Certificate: l.peer.leaf.Current, Protocols: []string{pki.ProtocolJoin}, Pins: l.peer, Admit: func(pki.Peer) error { return nil },
 		})
 		if err == nil {
-			return hidden{secured}, nil
+			return plainConn{secured}, nil
 		}
 	}
 }
@@ -107,9 +107,9 @@ func inviterBombs() []*Bomb {
 				r.Roots, r.Terms.Patterns = append(r.Roots, []byte{1}), append(r.Terms.Patterns, "/**")
 			}
 		}),
-		joined("inviter whose name rings", "an answer to who joins with a name of 1 MiB that rings", "segment", func(r *linkv1.RedeemResponse) { r.Name = ring(1 << 20) }),
+		joined("inviter whose name rings", "an answer to who joins with a name of 1 MiB that rings", "segment", func(r *linkv1.RedeemResponse) { r.Name = terminalEscapes(1 << 20) }),
 		joined("inviter with a book", "an answer to who joins that is an error of 3 MiB", "segment", func(r *linkv1.RedeemResponse) {
-			r.Name, r.Error = "", &modelv1.Error{Kind: 4, Detail: ring(3 << 20)}
+			r.Name, r.Error = "", &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}
 		}),
 		handed("challenge that is none", "a challenge of 3 MiB that nobody can open", "challenge", []string{"RecoverResponse.challenge"}, func(h *Handing) error {
 			return h.Send(&linkv1.RecoverResponse{Body: &linkv1.RecoverResponse_Challenge{Challenge: make([]byte, 3<<20)}})
@@ -117,7 +117,7 @@ func inviterBombs() []*Bomb {
 		handed("backup before the challenge", "a backup of 2^63 bytes, pieces of it and an error before the challenge", "recovery key",
 			[]string{"RecoverResponse.backup", "RecoverResponse.chunk", "RecoverResponse.error"}, func(h *Handing) error {
 				for _, r := range []*linkv1.RecoverResponse{
-					{Body: &linkv1.RecoverResponse_Backup{Backup: &linkv1.KeepOffer{Size: 1 << 63}}}, {Body: &linkv1.RecoverResponse_Error{Error: &modelv1.Error{Detail: ring(1 << 20)}}},
+					{Body: &linkv1.RecoverResponse_Backup{Backup: &linkv1.KeepOffer{Size: 1 << 63}}}, {Body: &linkv1.RecoverResponse_Error{Error: &modelv1.Error{Detail: terminalEscapes(1 << 20)}}},
 					{Body: &linkv1.RecoverResponse_Chunk{Chunk: make([]byte, 3<<20)}},
 				} {
 					_ = h.Send(r) // the victim may have disconnected

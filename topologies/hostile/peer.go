@@ -27,14 +27,14 @@ type Peer struct {
 	Victim model.NodeID
 	Role   pki.Role // its own
 
-	authority *pki.Authority
-	leaf      *pki.Leaf
-	root      *x509.Certificate // the victim's
-	address   string
-	epoch     model.Epoch
-	thrown    chan struct{} // capacity 1: the provider has sent its unsolicited frames
-	wants     chan struct{} // capacity 1: the bulk connection was asked for
-	gone      chan struct{} // capacity 1: the victim has processed the events and asked for more
+	authority       *pki.Authority
+	leaf            *pki.Leaf
+	root            *x509.Certificate // the victim's
+	address         string
+	epoch           model.Epoch
+	thrown          chan struct{} // capacity 1: the provider has sent its unsolicited frames
+	bulkRequested   chan struct{} // capacity 1: the bulk connection was asked for
+	eventsProcessed chan struct{} // capacity 1: the victim has processed the events and asked for more
 
 	mu   sync.Mutex
 	said Said // guarded by mu: what was sent, by type of message
@@ -44,7 +44,7 @@ type Peer struct {
 // New creates an unlinked node in dir.
 func New(dir, name string) (p *Peer, err error) {
 	p = &Peer{
-		Name: name, said: Said{}, thrown: make(chan struct{}, 1), wants: make(chan struct{}, 1), gone: make(chan struct{}, 1),
+		Name: name, said: Said{}, thrown: make(chan struct{}, 1), bulkRequested: make(chan struct{}, 1), eventsProcessed: make(chan struct{}, 1),
 		epoch: model.Epoch{Ordinal: 1, Random: uint64(time.Now().UnixNano())},
 	}
 	if p.authority, err = pki.Create(dir, name, time.Now()); err != nil {
@@ -118,12 +118,12 @@ func (p *Peer) dial(ctx context.Context, protocol string) (net.Conn, error) {
 	if p.root == nil {
 		p.root = who.Root
 	}
-	return hidden{conn}, nil
+	return plainConn{conn}, nil
 }
 
-// heard dials until the victim accepts, because it bans a peer for a while after a protocol
+// dialUntilAccepted dials until the victim accepts, because it bans a peer for a while after a protocol
 // violation.
-func (p *Peer) heard(ctx context.Context, protocol string) (net.Conn, error) {
+func (p *Peer) dialUntilAccepted(ctx context.Context, protocol string) (net.Conn, error) {
 	for {
 		conn, err := p.dial(ctx, protocol)
 		if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), Shunned) {
@@ -139,12 +139,11 @@ func (p *Peer) heard(ctx context.Context, protocol string) (net.Conn, error) {
 // Shunned is a substring of the victim's refusal of a banned peer.
 const Shunned = "is heard again in"
 
-// hidden hides from gRPC that a connection is TLS, because it is already authenticated. It closes
-// at once, without waiting for a peer that does not read.
-type hidden struct{ net.Conn }
+// plainConn hides from gRPC that a connection is TLS, because it is already authenticated. It closes
+type plainConn struct{ net.Conn }
 
 // Close closes it.
-func (h hidden) Close() error { return h.Conn.(*tls.Conn).NetConn().Close() }
+func (h plainConn) Close() error { return h.Conn.(*tls.Conn).NetConn().Close() }
 
 // clientOver returns a gRPC client that uses one connection.
 func clientOver(conn net.Conn) (*grpc.ClientConn, error) {
@@ -161,21 +160,21 @@ func clientOver(conn net.Conn) (*grpc.ClientConn, error) {
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(proto.Codec{}), grpc.MaxCallSendMsgSize(256<<20), grpc.MaxCallRecvMsgSize(8<<20)))
 }
 
-// inlet is a listener for a single connection, and closes with it.
-type inlet struct {
+// singleConnListener is a listener for a single connection, and closes with it.
+type singleConnListener struct {
 	conns chan net.Conn
 	done  chan struct{}
 	once  sync.Once
 }
 
-func newInlet(conn net.Conn) *inlet {
-	in := &inlet{conns: make(chan net.Conn, 1), done: make(chan struct{})}
-	in.conns <- noted{conn, in}
+func newSingleConnListener(conn net.Conn) *singleConnListener {
+	in := &singleConnListener{conns: make(chan net.Conn, 1), done: make(chan struct{})}
+	in.conns <- notifyingConn{conn, in}
 	return in
 }
 
 // Accept returns the connection once, and then blocks until it has ended.
-func (in *inlet) Accept() (net.Conn, error) {
+func (in *singleConnListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-in.conns:
 		return conn, nil
@@ -185,22 +184,22 @@ func (in *inlet) Accept() (net.Conn, error) {
 }
 
 // Close unblocks Accept.
-func (in *inlet) Close() error {
+func (in *singleConnListener) Close() error {
 	in.once.Do(func() { close(in.done) })
 	return nil
 }
 
 // Addr returns an empty address.
-func (*inlet) Addr() net.Addr { return &net.TCPAddr{} }
+func (*singleConnListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// noted is a connection that closes its inlet when it is closed.
-type noted struct {
+// notifyingConn is a connection that closes its listener when it is closed.
+type notifyingConn struct {
 	net.Conn
-	in *inlet
+	in *singleConnListener
 }
 
 // Close closes both.
-func (n noted) Close() error {
+func (n notifyingConn) Close() error {
 	_ = n.in.Close()
 	return n.Conn.Close()
 }

@@ -20,19 +20,19 @@ import (
 // honest provider with a small tree.
 type Provider struct {
 	linkv1.UnimplementedLinkServiceServer
-	peer  *Peer
-	bomb  *Bomb
-	asked atomic.Int64 // number of event requests
+	peer          *Peer
+	bomb          *Bomb
+	eventRequests atomic.Int64 // number of event requests
 }
 
 // serve dials the victim and serves the provider's RPCs on that connection, until ctx ends or the
 // victim closes it.
 func (p *Peer) serve(ctx context.Context, bomb *Bomb, second bool) error {
-	conn, err := p.heard(ctx, pki.ProtocolProvider)
+	conn, err := p.dialUntilAccepted(ctx, pki.ProtocolProvider)
 	if err != nil {
 		return err
 	}
-	in := newInlet(conn)
+	in := newSingleConnListener(conn)
 	if bomb.Second && !second { // the bulk connection, as soon as it is asked for
 		done := make(chan struct{})
 		defer func() { <-done }()
@@ -41,7 +41,7 @@ func (p *Peer) serve(ctx context.Context, bomb *Bomb, second bool) error {
 		go func() {
 			defer close(done)
 			select {
-			case <-p.wants:
+			case <-p.bulkRequested:
 				_ = p.serve(asked, bomb, true)
 			case <-asked.Done():
 			}
@@ -126,7 +126,7 @@ func (v *Provider) Follow(stream linkv1.LinkService_FollowServer) error {
 	err = throw(f)
 	tell(v.peer.thrown)
 	if v.bomb.Second {
-		tell(v.peer.wants)
+		tell(v.peer.bulkRequested)
 	}
 	if err != nil && !f.Ended() {
 		return err

@@ -18,8 +18,8 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// packed sends a request that decompresses to more than a hundred times its size.
-func packed(c *Calling) error {
+// sendCompressionBomb sends a request that decompresses to more than a hundred times its size.
+func sendCompressionBomb(c *Calling) error {
 	var zipped bytes.Buffer
 	to, _ := gzip.NewWriterLevel(&zipped, gzip.BestCompression)
 	for range 100 {
@@ -41,31 +41,31 @@ func packed(c *Calling) error {
 	return errors.New("status " + response.Trailer.Get("Grpc-Status") + response.Header.Get("Grpc-Status"))
 }
 
-// halves sends many incomplete messages to a method at once, over one connection.
-func (c *Calling) halves(method string, takenFor pb.Message) error {
+// sendIncomplete sends many incomplete messages to a method at once, over one connection.
+func (c *Calling) sendIncomplete(method string, takenFor pb.Message) error {
 	c.note(takenFor)
-	return c.unread(method, func(ctx context.Context) io.Reader {
+	return c.postWithoutReading(method, func(ctx context.Context) io.Reader {
 		head := binary.BigEndian.AppendUint32([]byte{0}, 3<<20+1)
-		return io.MultiReader(bytes.NewReader(head), io.LimitReader(zeros{}, 3<<20), waiting{ctx})
+		return io.MultiReader(bytes.NewReader(head), io.LimitReader(zeros{}, 3<<20), blockingReader{ctx})
 	})
 }
 
-// deaf sends the same request many times, and never reads the responses.
-func (c *Calling) deaf(method string, request pb.Message) error {
+// sendWithoutReading sends the same request many times, and never reads the responses.
+func (c *Calling) sendWithoutReading(method string, request pb.Message) error {
 	c.note(request)
 	raw, err := pb.Marshal(request)
 	if err != nil {
 		return err
 	}
 	message := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(raw))), raw...)
-	return c.unread(method, func(context.Context) io.Reader {
+	return c.postWithoutReading(method, func(context.Context) io.Reader {
 		time.Sleep(rand.N(Within)) // most would be refused if they came at once
 		return bytes.NewReader(message)
 	})
 }
 
-// unread sends 500 bodies to a method over one connection, and reads no response.
-func (c *Calling) unread(method string, body func(context.Context) io.Reader) error {
+// postWithoutReading sends 500 bodies to a method over one connection, and reads no response.
+func (c *Calling) postWithoutReading(method string, body func(context.Context) io.Reader) error {
 	conn, err := c.dial(c.ctx, pki.ProtocolConsumer)
 	if err != nil {
 		return err
@@ -105,10 +105,10 @@ func (zeros) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// waiting is a reader that blocks until its context ends.
-type waiting struct{ ctx context.Context } //nolint:containedctx // it is a reader, which has no other way
+// blockingReader is a reader that blocks until its context ends.
+type blockingReader struct{ ctx context.Context } //nolint:containedctx // it is a reader, which has no other way
 
-func (w waiting) Read([]byte) (int, error) {
+func (w blockingReader) Read([]byte) (int, error) {
 	<-w.ctx.Done()
 	return 0, w.ctx.Err()
 }
