@@ -34,7 +34,7 @@ func Attacks() []Attack {
 		all = append(all, Attack{Name: name, Who: who, Door: door, Run: run})
 	}
 	for door, links := range map[string]bool{"api": false, "links": true} {
-		for name, run := range knocks(links) {
+		for name, run := range connectionAttacks(links) {
 			add(Stranger, door, name, run)
 		}
 	}
@@ -44,7 +44,7 @@ func Attacks() []Attack {
 	asProvider := func(ctx context.Context, t *Target) (*wire, error) { return t.openLink(ctx, true) }
 	for name, send := range frameFloods(true) {
 		add(Stranger, "api", name, flood(asStranger, false, send))
-		add(Person, "api", name, flood(known(asPerson), false, send))
+		add(Person, "api", name, flood(authenticated(asPerson), false, send))
 		add(Peer, "links", name, flood(asConsumer, false, send))
 	}
 	for name, send := range frameFloods(false) {
@@ -54,20 +54,20 @@ func Attacks() []Attack {
 	for _, name := range []string{"ping flood", "settings flood", "rapid reset"} {
 		send := frameFloods(true)[name]
 		add(Stranger, "api", name+", reading nothing", flood(asStranger, true, send))
-		add(Person, "api", name+", reading nothing", flood(known(asPerson), true, send))
+		add(Person, "api", name+", reading nothing", flood(authenticated(asPerson), true, send))
 		add(Peer, "links", name+", reading nothing", flood(asConsumer, true, send))
 	}
-	add(Person, "api", "answers held by no window", held(known(asPerson), 0, false))
-	add(Person, "api", "answers taken byte by byte", held(known(asPerson), 0, true))
-	add(Peer, "links", "streams held by no window", held(asConsumer, 0, false))
-	add(Peer, "links", "streams taken byte by byte", held(asConsumer, 0, true))
+	add(Person, "api", "answers held by no window", stalledStreams(authenticated(asPerson), 0, false))
+	add(Person, "api", "answers taken byte by byte", stalledStreams(authenticated(asPerson), 0, true))
+	add(Peer, "links", "streams held by no window", stalledStreams(asConsumer, 0, false))
+	add(Peer, "links", "streams taken byte by byte", stalledStreams(asConsumer, 0, true))
 	add(Person, "api", "requests of HTTP/1.1 in a row", pipelined)
 	slices.SortFunc(all, func(a, b Attack) int { return strings.Compare(a.String(), b.String()) })
 	return all
 }
 
-// known authenticates the connection before the attack.
-func known(open opener) opener {
+// authenticated authenticates the connection before the attack.
+func authenticated(open opener) opener {
 	return func(ctx context.Context, t *Target) (*wire, error) {
 		w, err := open(ctx, t)
 		if err != nil {

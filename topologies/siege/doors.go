@@ -12,8 +12,8 @@ import (
 	"banyan/pki"
 )
 
-// knock connects repeatedly, as fast as possible, and calls with on each connection.
-func knock(links bool, with func(ctx context.Context, conn net.Conn) error) func(context.Context, *Target) {
+// connectFlood connects repeatedly, as fast as possible, and calls with on each connection.
+func connectFlood(links bool, with func(ctx context.Context, conn net.Conn) error) func(context.Context, *Target) {
 	return func(ctx context.Context, t *Target) {
 		t.each(ctx, func(ctx context.Context) error {
 			conn, err := t.dial(ctx, t.address(links))
@@ -42,35 +42,35 @@ func protocols(links bool) []string {
 	return []string{"h2"}
 }
 
-func stranger(links bool) *tls.Config {
+func anonymousTLS(links bool) *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, NextProtos: protocols(links)} //nolint:gosec // an attacker does not care whom it attacks
 }
 
-// knocks returns the attacks of an unauthenticated client on either listener.
-func knocks(links bool) map[string]func(context.Context, *Target) {
-	hello := helloOf(stranger(links))
+// connectionAttacks returns the attacks of an unauthenticated client on either listener.
+func connectionAttacks(links bool) map[string]func(context.Context, *Target) {
+	hello := helloOf(anonymousTLS(links))
 	return map[string]func(context.Context, *Target){
-		"handshakes": knock(links, func(ctx context.Context, conn net.Conn) error {
-			secured := tls.Client(conn, stranger(links))
+		"handshakes": connectFlood(links, func(ctx context.Context, conn net.Conn) error {
+			secured := tls.Client(conn, anonymousTLS(links))
 			_ = secured.HandshakeContext(ctx)
 			return nil
 		}),
-		"greetings and nothing more": knock(links, func(_ context.Context, conn net.Conn) error {
+		"greetings and nothing more": connectFlood(links, func(_ context.Context, conn net.Conn) error {
 			_, _ = conn.Write(hello)
 			_, _ = conn.Read(make([]byte, 1))
 			return nil
 		}),
-		"connections and nothing more": knock(links, func(context.Context, net.Conn) error { return nil }),
-		"garbage": knock(links, func(_ context.Context, conn net.Conn) error {
+		"connections and nothing more": connectFlood(links, func(context.Context, net.Conn) error { return nil }),
+		"garbage": connectFlood(links, func(_ context.Context, conn net.Conn) error {
 			_, _ = io.CopyN(conn, rand.Reader, 64<<10)
 			return nil
 		}),
-		"plaintext": knock(links, func(_ context.Context, conn net.Conn) error {
+		"plaintext": connectFlood(links, func(_ context.Context, conn net.Conn) error {
 			_, _ = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
 			_, _ = io.Copy(io.Discard, conn)
 			return nil
 		}),
-		"greetings of 64 KiB": knock(links, func(_ context.Context, conn net.Conn) error {
+		"greetings of 64 KiB": connectFlood(links, func(_ context.Context, conn net.Conn) error {
 			big := []byte{1, 0, 0xff, 0xf0} // a ClientHello of 65,520 bytes, in records of 16 KiB
 			big = append(big, make([]byte, 0xfff0)...)
 			for len(big) > 0 {
@@ -110,7 +110,7 @@ type Loris struct {
 // Run holds them until ctx ends.
 func (l *Loris) Run(ctx context.Context) {
 	l.held = map[net.Conn]bool{}
-	hello := helloOf(stranger(l.Links))
+	hello := helloOf(anonymousTLS(l.Links))
 	ways := []func(context.Context, net.Conn) error{
 		func(ctx context.Context, conn net.Conn) error { return wait(conn) },                           // silent
 		func(ctx context.Context, conn net.Conn) error { return drip(ctx, conn, hello) },               // a ClientHello, byte by byte
@@ -121,7 +121,7 @@ func (l *Loris) Run(ctx context.Context) {
 	}
 	var next int
 	var mu sync.Mutex
-	l.Target.beside(ctx, l.Count, func(ctx context.Context) error {
+	l.Target.inParallel(ctx, l.Count, func(ctx context.Context) error {
 		conn, err := l.Target.dial(ctx, l.Target.address(l.Links))
 		if err != nil {
 			pause(ctx, 100*time.Millisecond)
@@ -162,7 +162,7 @@ func (l *Loris) Held() int {
 // insideTLS completes the handshake and then sends text, slowly or at once.
 func (l *Loris) insideTLS(text string, slowly bool) func(context.Context, net.Conn) error {
 	return func(ctx context.Context, conn net.Conn) error {
-		config := stranger(l.Links)
+		config := anonymousTLS(l.Links)
 		if !l.Links {
 			config.NextProtos = []string{"http/1.1"}
 		}

@@ -41,8 +41,8 @@ const (
 	asGRPC = "application/grpc"
 )
 
-// ask returns the headers of a request with a small response, for this listener.
-func (w *wire) ask() []byte {
+// smallRequest returns the headers of a request with a small response, for this listener.
+func (w *wire) smallRequest() []byte {
 	if w.host == "link" {
 		return w.headers("POST", "/banyan.link.v1.LinkService/Execute", asGRPC)
 	}
@@ -71,7 +71,7 @@ func frameFloods(client bool) map[string]func(w *wire) error {
 		return all
 	}
 	all["rapid reset"] = func(w *wire) error {
-		id, err := w.request(w.ask(), true)
+		id, err := w.request(w.smallRequest(), true)
 		if err != nil {
 			return err
 		}
@@ -80,58 +80,58 @@ func frameFloods(client bool) map[string]func(w *wire) error {
 	all["continuation flood"] = func(w *wire) error {
 		if w.held == 0 {
 			w.held, w.stream = w.stream, w.stream+2
-			return w.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: w.held, BlockFragment: w.ask()})
+			return w.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: w.held, BlockFragment: w.smallRequest()})
 		}
 		return w.framer.WriteContinuation(w.held, false, nil)
 	}
 	all["continuation of 16 KiB each"] = func(w *wire) error {
 		if w.held == 0 {
 			w.held, w.stream = w.stream, w.stream+2
-			return w.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: w.held, BlockFragment: w.ask()})
+			return w.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: w.held, BlockFragment: w.smallRequest()})
 		}
 		return w.framer.WriteContinuation(w.held, false, literal(strings.Repeat("x", 16000)))
 	}
 	all["empty data"] = func(w *wire) error {
-		if err := w.hold(); err != nil {
+		if err := w.holdStream(); err != nil {
 			return err
 		}
 		return w.framer.WriteData(w.held, false, nil)
 	}
 	all["window games on a stream"] = func(w *wire) error {
-		if err := w.hold(); err != nil {
+		if err := w.holdStream(); err != nil {
 			return err
 		}
 		return w.framer.WriteWindowUpdate(w.held, 1)
 	}
 	all["huge header lists"] = func(w *wire) error {
 		more := bytes.Repeat(literal(strings.Repeat("y", 500)), 30)
-		_, err := w.request(append(w.ask(), more...), true)
+		_, err := w.request(append(w.smallRequest(), more...), true)
 		return err
 	}
 	all["HPACK bomb"] = func(w *wire) error { // one table entry of 4 KiB, referenced 12,000 times
-		block := append(w.ask(), indexed(strings.Repeat("z", 3900))...)
+		block := append(w.smallRequest(), indexed(strings.Repeat("z", 3900))...)
 		_, err := w.request(append(block, bytes.Repeat([]byte{0x80 | 62}, 12_000)...), true)
 		return err
 	}
 	all["streams that never end"] = func(w *wire) error {
-		_, err := w.request(w.post(), false)
+		_, err := w.request(w.stalledPost(), false)
 		return err
 	}
 	return all
 }
 
-// hold opens one stream, once.
-func (w *wire) hold() (err error) {
+// holdStream opens one stream, once.
+func (w *wire) holdStream() (err error) {
 	if w.held == 0 {
-		w.held, err = w.request(w.post(), false)
+		w.held, err = w.request(w.stalledPost(), false)
 	}
 	return err
 }
 
-// post returns the headers of a request whose body never comes.
-func (w *wire) post() []byte {
+// stalledPost returns the headers of a request whose body never comes.
+func (w *wire) stalledPost() []byte {
 	if w.host == "link" {
-		return w.ask()
+		return w.smallRequest()
 	}
 	return w.headers("POST", "/banyan.api.v1.SessionService/Login", asJSON)
 }
@@ -153,9 +153,9 @@ func hpackLength(n int) []byte {
 	return binary.AppendUvarint([]byte{127}, uint64(n-127))
 }
 
-// held opens streams with large responses and stalls them, with a flow control window that is zero
+// stalledStreams opens streams with large responses and stalls them, with a flow control window that is zero
 // or opens byte by byte.
-func held(open opener, window uint32, drip bool) func(context.Context, *Target) {
+func stalledStreams(open opener, window uint32, drip bool) func(context.Context, *Target) {
 	return func(ctx context.Context, t *Target) {
 		t.each(ctx, func(ctx context.Context) error {
 			w, err := open(ctx, t)
@@ -168,7 +168,7 @@ func held(open opener, window uint32, drip bool) func(context.Context, *Target) 
 				return err
 			}
 			for range 250 {
-				if err := w.large(t); err != nil {
+				if err := w.requestLarge(t); err != nil {
 					return err
 				}
 				t.Sent.Add(1)
@@ -194,8 +194,8 @@ func held(open opener, window uint32, drip bool) func(context.Context, *Target) 
 	}
 }
 
-// large requests a large response.
-func (w *wire) large(t *Target) error {
+// requestLarge requests a large response.
+func (w *wire) requestLarge(t *Target) error {
 	if w.host == "link" {
 		_, err := w.request(w.headers("POST", "/banyan.link.v1.LinkService/Follow", asGRPC), false)
 		return err

@@ -60,10 +60,10 @@ func (t *Target) each(ctx context.Context, do func(ctx context.Context) error) {
 	if n == 0 {
 		n = 4
 	}
-	t.beside(ctx, n, do)
+	t.inParallel(ctx, n, do)
 }
 
-func (t *Target) beside(ctx context.Context, n int, do func(ctx context.Context) error) {
+func (t *Target) inParallel(ctx context.Context, n int, do func(ctx context.Context) error) {
 	var work sync.WaitGroup
 	for range n {
 		work.Go(func() {
@@ -109,7 +109,7 @@ func (t *Target) openAPI(ctx context.Context, token string) (*wire, error) {
 	secured := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}) //nolint:gosec // an attacker does not care whom it attacks
 	w := newWire(ctx, secured, false)
 	w.token, w.host = token, t.API
-	return w, w.greet()
+	return w, w.sendPreface()
 }
 
 // openLink connects as the linked node: as the consumer, which is the HTTP/2 client, or as the
@@ -135,7 +135,7 @@ func (t *Target) openLink(ctx context.Context, provider bool) (*wire, error) {
 	}
 	w := newWire(ctx, secured, provider)
 	w.host = "link"
-	return w, w.greet()
+	return w, w.sendPreface()
 }
 
 // openHTTP1 connects to the API with HTTP/1.1.
@@ -155,8 +155,8 @@ func newWire(ctx context.Context, conn net.Conn, server bool) *wire {
 	return w
 }
 
-// greet sends the preface and the initial settings.
-func (w *wire) greet(settings ...http2.Setting) error {
+// sendPreface sends the preface and the initial settings.
+func (w *wire) sendPreface(settings ...http2.Setting) error {
 	if !w.server {
 		if _, err := w.out.WriteString(http2.ClientPreface); err != nil {
 			return err
