@@ -172,7 +172,7 @@ func (r *response) answer(q request, objects []Object, now time.Time) []byte {
 
 // fill adds the bindings, or returns an error status and the position of its cause.
 func (r *response) fill(q request, objects []Object, now time.Time) (status uint64, index int) {
-	room := maxDatagram - 32 - len(q.community) - len(q.id)
+	maxBytes := maxDatagram - 32 - len(q.community) - len(q.id)
 	next := make([]int, len(q.names)) // for each name, the position of the object to send
 	for i, name := range q.names {
 		at, found := slices.BinarySearchFunc(objects, name, func(o Object, name string) int { return compareOIDs(o.name, name) })
@@ -192,7 +192,7 @@ func (r *response) fill(q request, objects []Object, now time.Time) (status uint
 		}
 	}
 	if q.kind == tagGetBulk {
-		r.fillBulk(q, objects, next, now, room)
+		r.fillBulk(q, objects, next, now, maxBytes)
 		return 0, 0
 	}
 	missing := pick(q.kind == tagGet, noSuchObject, endOfMIB)
@@ -201,7 +201,7 @@ func (r *response) fill(q request, objects []Object, now time.Time) (status uint
 		if at < len(objects) {
 			o = objects[at]
 		}
-		if !r.add(o, now, room) {
+		if !r.add(o, now, maxBytes) {
 			return statusTooBig, 0
 		}
 	}
@@ -210,7 +210,7 @@ func (r *response) fill(q request, objects []Object, now time.Time) (status uint
 
 var noSuchObject, endOfMIB = octets(tagNoSuchObject, ""), octets(tagEndOfMIB, "")
 
-func (r *response) fillBulk(q request, objects []Object, next []int, now time.Time, room int) {
+func (r *response) fillBulk(q request, objects []Object, next []int, now time.Time, maxBytes int) {
 	fixed := min(q.nonRepeaters, len(next))
 	for round, more := 0, true; more && round < max(q.repetitions, 1); round++ {
 		more = false
@@ -225,17 +225,17 @@ func (r *response) fillBulk(q request, objects []Object, next []int, now time.Ti
 				o, more = objects[at], true
 				q.names[i], next[i] = o.name, at+1
 			}
-			if !r.add(o, now, room) {
+			if !r.add(o, now, maxBytes) {
 				return
 			}
 		}
 	}
 }
 
-// add appends a binding if there is room for it.
-func (r *response) add(o Object, now time.Time, room int) bool {
+// add appends a binding if the response stays within maxBytes.
+func (r *response) add(o Object, now time.Time, maxBytes int) bool {
 	r.first = o.append(appendElement(r.first[:0], tagOID, o.name), now)
-	if len(r.bindings)+len(r.first)+4 > room {
+	if len(r.bindings)+len(r.first)+4 > maxBytes {
 		return false
 	}
 	r.bindings = appendElement(r.bindings, tagSequence, r.first)

@@ -51,8 +51,9 @@ func flow(seed uint64, from, to time.Time) (v volume) {
 	return v
 }
 
-// bursts grows as fast as at does on average, and always 0.1 to 3.1 times as fast. A tenth of the
-// growth is steady. The rest comes in bursts of seconds to minutes, one somewhere in each period.
+// bursts is a cumulative, bursty function of time. On average it grows by 1 per unit of at, and
+// always by 0.1 to 3.1. A tenth of the growth is steady. The rest comes in bursts of seconds to
+// minutes, one somewhere in each period.
 func bursts(seed uint64, at float64) float64 {
 	sum := 0.1 * at
 	for _, period := range [...]float64{17, 71, 310} {
