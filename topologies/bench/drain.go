@@ -24,7 +24,7 @@ import (
 
 // runDrain runs consumers that acknowledge and discard what the provider sends.
 func runDrain(dir, address string, consumers int) error {
-	root, err := pki.Look(sharerDir(dir))
+	root, err := pki.Look(providerDir(dir))
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func runDrain(dir, address string, consumers int) error {
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer cancel()
-	var told atomic.Uint64
+	var received atomic.Uint64
 	failed := make(chan error, consumers)
 	for i := range consumers {
 		authority, err := pki.Load(consumerDir(dir, i))
@@ -40,7 +40,7 @@ func runDrain(dir, address string, consumers int) error {
 			return err
 		}
 		work.Go(func() {
-			failed <- drain(ctx, authority, pki.Fingerprint(root), topologies.Known{pki.Fingerprint(root): root}, address, &told)
+			failed <- drain(ctx, authority, pki.Fingerprint(root), topologies.Known{pki.Fingerprint(root): root}, address, &received)
 		})
 	}
 	go func() {
@@ -52,11 +52,11 @@ func runDrain(dir, address string, consumers int) error {
 			return fmt.Errorf("a consumer: %w", err)
 		}
 	}
-	return json.NewEncoder(os.Stdout).Encode(told.Load())
+	return json.NewEncoder(os.Stdout).Encode(received.Load())
 }
 
 // drain runs one consumer until ctx ends, and counts the samples that it receives.
-func drain(ctx context.Context, authority *pki.Authority, sharer model.NodeID, known topologies.Known, address string, told *atomic.Uint64) error {
+func drain(ctx context.Context, authority *pki.Authority, sharer model.NodeID, known topologies.Known, address string, received *atomic.Uint64) error {
 	leaf, err := authority.LinkLeaf(pki.LeafConfig{})
 	if err != nil {
 		return err
@@ -87,31 +87,31 @@ func drain(ctx context.Context, authority *pki.Authority, sharer model.NodeID, k
 	if err := stream.Send(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Hello{Hello: hello}}); err != nil {
 		return err
 	}
-	d := drained{stream: stream, told: told}
+	d := drainState{stream: stream, received: received}
 	for raw := (&proto.RawFrame{}); ; {
 		if err := stream.RecvMsg(raw); err != nil {
 			return err
 		}
-		if err := d.take(raw); err != nil {
+		if err := d.handleFrame(raw); err != nil {
 			return err
 		}
 	}
 }
 
-// drained is a consumer's progress.
-type drained struct {
-	stream linkv1.LinkService_FollowClient
-	ack    linkv1.Ack
-	acked  uint64 // bytes
-	beat   uint64
-	told   *atomic.Uint64 // samples, of all consumers
+// drainState is a consumer's progress.
+type drainState struct {
+	stream   linkv1.LinkService_FollowClient
+	ack      linkv1.Ack
+	acked    uint64 // bytes
+	beat     uint64
+	received *atomic.Uint64 // samples, of all consumers
 }
 
-func (d *drained) take(raw *proto.RawFrame) error {
+func (d *drainState) handleFrame(raw *proto.RawFrame) error {
 	d.ack.Bytes += uint64(len(raw.Bytes))
 	batch, through, _, samples := raw.LiveSamples()
 	if samples {
-		d.told.Add(samplesIn(batch))
+		d.received.Add(samplesIn(batch))
 		d.ack.Samples = through
 		if d.ack.Bytes-d.acked < peering.AckBytes {
 			return nil
@@ -152,11 +152,11 @@ func samplesIn(batch []byte) (count uint64) {
 	return count
 }
 
-func (d *drained) acknowledge() error {
+func (d *drainState) acknowledge() error {
 	d.acked = d.ack.GetBytes()
 	return d.send(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Ack{
 		Ack: &linkv1.Ack{Changes: d.ack.GetChanges(), Samples: d.ack.GetSamples(), Bytes: d.ack.GetBytes()},
 	}})
 }
 
-func (d *drained) send(frame *linkv1.ConsumerFrame) error { return d.stream.Send(frame) }
+func (d *drainState) send(frame *linkv1.ConsumerFrame) error { return d.stream.Send(frame) }

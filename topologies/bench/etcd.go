@@ -18,7 +18,7 @@ import (
 )
 
 // measureEtcd measures puts to the leader of three etcd members with default settings.
-func measureEtcd(ctx context.Context, dir string, lasts time.Duration) (writeLoad, error) {
+func measureEtcd(ctx context.Context, dir string, duration time.Duration) (writeLoad, error) {
 	program, err := exec.LookPath("etcd")
 	if err != nil {
 		return writeLoad{}, fmt.Errorf("install the Debian package etcd-server: %w", err)
@@ -48,7 +48,7 @@ func measureEtcd(ctx context.Context, dir string, lasts time.Duration) (writeLoa
 	// Each member is tried in turn, and the fastest counts: that is the leader.
 	var best writeLoad
 	for _, address := range clients {
-		load, err := etcdLoad(ctx, address, members, lasts)
+		load, err := etcdLoad(ctx, address, members, duration)
 		if err != nil {
 			return writeLoad{}, fmt.Errorf("etcd: %w", err)
 		}
@@ -59,7 +59,7 @@ func measureEtcd(ctx context.Context, dir string, lasts time.Duration) (writeLoa
 	return best, nil
 }
 
-func etcdLoad(ctx context.Context, address string, members []int, lasts time.Duration) (writeLoad, error) {
+func etcdLoad(ctx context.Context, address string, members []int, duration time.Duration) (writeLoad, error) {
 	conns := make([]*grpc.ClientConn, clusterConnections)
 	for i := range conns {
 		var err error
@@ -79,7 +79,7 @@ func etcdLoad(ctx context.Context, address string, members []int, lasts time.Dur
 	if err := retry(ctx, func(ctx context.Context) error { return put(ctx, 0) }); err != nil {
 		return writeLoad{}, err
 	}
-	return measureWrites(ctx, lasts, members, put)
+	return measureWrites(ctx, duration, members, put)
 }
 
 func freeAddresses(count int) (addresses []string, err error) {

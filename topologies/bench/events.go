@@ -58,7 +58,7 @@ func runEventsProducer(o *options) error {
 	if problems != nil {
 		return problems
 	}
-	return json.NewEncoder(os.Stdout).Encode(published{Sent: sent.Load(), Seconds: time.Since(began).Seconds()})
+	return json.NewEncoder(os.Stdout).Encode(publisherReport{Sent: sent.Load(), Seconds: time.Since(began).Seconds()})
 }
 
 // severityOf is an event's severity. For the search benchmark, one in a hundred is a warning and one

@@ -41,20 +41,20 @@ func consumerDir(dir string, number int) string {
 	return filepath.Join(dir, fmt.Sprintf("consumer-%02d", number))
 }
 
-func sharerDir(dir string) string { return filepath.Join(dir, "sharer") }
+func providerDir(dir string) string { return filepath.Join(dir, "sharer") }
 
-// shared is the provider process's final report.
-type shared struct {
+// providerReport is the provider process's final report.
+type providerReport struct {
 	Own     time.Duration // CPU time, excluding transport
 	Carried time.Duration
 	Samples uint64 // published meanwhile
 	All     uint64 // including the warm-up
 }
 
-// runSharer runs a minimal provider that exports everything: a hub, a tree and a publisher, so that
+// runProvider runs a minimal provider that exports everything: a hub, a tree and a publisher, so that
 // nothing else is measured. It profiles itself under a steady load.
-func runSharer(dir string, consumers int, lasts time.Duration, profile string) error {
-	authority, err := pki.Load(sharerDir(dir))
+func runProvider(dir string, consumers int, duration time.Duration, profile string) error {
+	authority, err := pki.Load(providerDir(dir))
 	if err != nil {
 		return err
 	}
@@ -94,16 +94,16 @@ func runSharer(dir string, consumers int, lasts time.Duration, profile string) e
 	go func() { _ = hub.Run(ctx, listener) }()
 	hub.Reconcile(links)
 	fmt.Println(listener.Addr())
-	if err := allUp(hub, links); err != nil {
+	if err := awaitAllUp(hub, links); err != nil {
 		return err
 	}
 	warm := publishShared(t, slots, sharedWarm)
-	result, err := profileShared(t, slots, lasts, profile)
+	result, err := profileShared(t, slots, duration, profile)
 	if err != nil {
 		return err
 	}
 	time.Sleep(sharedWarm / 2) // let samples in flight arrive
-	if err := allUp(hub, links); err != nil {
+	if err := awaitAllUp(hub, links); err != nil {
 		return err
 	}
 	result.All = warm + result.Samples
@@ -115,35 +115,35 @@ func runSharer(dir string, consumers int, lasts time.Duration, profile string) e
 }
 
 // profileShared publishes while a CPU profile is recorded.
-func profileShared(t *tree.Tree, slots []tree.Slot, lasts time.Duration, profile string) (shared, error) {
+func profileShared(t *tree.Tree, slots []tree.Slot, duration time.Duration, profile string) (providerReport, error) {
 	var zipped bytes.Buffer
 	runtime.SetCPUProfileRate(profileRate) // StartCPUProfile warns that it cannot change the rate, and keeps this one
 	if err := pprof.StartCPUProfile(&zipped); err != nil {
-		return shared{}, err
+		return providerReport{}, err
 	}
 	before, err := cpuOf(os.Getpid())
 	if err != nil {
-		return shared{}, err
+		return providerReport{}, err
 	}
-	samples := publishShared(t, slots, lasts)
+	samples := publishShared(t, slots, duration)
 	after, err := cpuOf(os.Getpid())
 	pprof.StopCPUProfile()
 	if err != nil {
-		return shared{}, err
+		return providerReport{}, err
 	}
 	if profile != "" {
 		if err := os.WriteFile(profile, zipped.Bytes(), 0o600); err != nil {
-			return shared{}, err
+			return providerReport{}, err
 		}
 	}
 	s, err := readProfile(zipped.Bytes())
 	if err != nil {
-		return shared{}, err
+		return providerReport{}, err
 	}
-	all, carried := s.sum(func([]string) bool { return true }), s.sum(carries)
+	all, carried := s.sum(func([]string) bool { return true }), s.sum(isTransport)
 	used := after - before // the kernel gives the total, and the profile its distribution
 	own := time.Duration(float64(used) * float64(all-carried) / float64(max(1, all)))
-	return shared{Own: own, Carried: used - own, Samples: samples}, nil
+	return providerReport{Own: own, Carried: used - own, Samples: samples}, nil
 }
 
 // sharedContent makes the variables.
@@ -171,14 +171,14 @@ func sharedContent(t *tree.Tree, node model.NodeID, epoch model.Epoch) ([]tree.S
 }
 
 // publishShared publishes at a steady rate, and returns the number of samples.
-func publishShared(t *tree.Tree, slots []tree.Slot, lasts time.Duration) (samples uint64) {
+func publishShared(t *tree.Tree, slots []tree.Slot, duration time.Duration) (samples uint64) {
 	var batch tree.Batch
 	began, at := time.Now(), 0
 	for due := began; ; {
 		due = due.Add(sharedEvery/2 + rand.N(sharedEvery)) // random, so that the profiler does not sample in step with the load
 		time.Sleep(time.Until(due))
 		now := time.Now()
-		if now.Sub(began) >= lasts {
+		if now.Sub(began) >= duration {
 			return samples
 		}
 		batch.Reset()
@@ -197,8 +197,8 @@ func publishShared(t *tree.Tree, slots []tree.Slot, lasts time.Duration) (sample
 	}
 }
 
-// allUp waits until every consumer is connected.
-func allUp(hub *peering.Hub, links []peering.LinkConfig) error {
+// awaitAllUp waits until every consumer is connected.
+func awaitAllUp(hub *peering.Hub, links []peering.LinkConfig) error {
 	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		up := 0
 		for i := range links {

@@ -16,18 +16,18 @@ import (
 
 // fleet is a central node in one process, and lightweight probes linked to it in another.
 type fleet struct {
-	dir    string
-	centre *node
-	probes *process
-	count  int // of probes
-	each   int // contexts of each
+	dir          string
+	centre       *node
+	probes       *process
+	count        int // of probes
+	contextsEach int // contexts of each
 
 	profiled bool
 }
 
 // startFleet starts the centre and joins count probes, with each contexts each.
 func startFleet(ctx context.Context, dir string, count, each int, profile string) (f *fleet, err error) {
-	f = &fleet{dir: dir, count: count, each: each, profiled: profile != ""}
+	f = &fleet{dir: dir, count: count, contextsEach: each, profiled: profile != ""}
 	if f.centre, err = startNode(ctx, dir, "centre", profile); err != nil {
 		return nil, err
 	}
@@ -57,16 +57,16 @@ func startFleet(ctx context.Context, dir string, count, each int, profile string
 	if err != nil {
 		return nil, err
 	}
-	_, err = f.order(string(line))
+	_, err = f.command(string(line))
 	return f, err
 }
 
-// order sends a command to the probes, and returns their response.
-func (f *fleet) order(line string) (said probesSay, err error) {
-	if err := f.probes.tell(line); err != nil {
-		return said, err
+// command sends a command to the probes, and returns their response.
+func (f *fleet) command(line string) (response probesResponse, err error) {
+	if err := f.probes.writeLine(line); err != nil {
+		return response, err
 	}
-	return said, f.probes.result(&said)
+	return response, f.probes.readJSON(&response)
 }
 
 func (f *fleet) stop() {
@@ -76,9 +76,9 @@ func (f *fleet) stop() {
 	f.centre.stop()
 }
 
-// good waits until every mount is good on a session that began after since, and returns the time
+// awaitGood waits until every mount is good on a session that began after since, and returns the time
 // elapsed.
-func (f *fleet) good(ctx context.Context, since time.Time, most time.Duration) (time.Duration, error) {
+func (f *fleet) awaitGood(ctx context.Context, since time.Time, timeout time.Duration) (time.Duration, error) {
 	for i := 0; i < f.count; {
 		state, began, err := f.mount(ctx, i, since)
 		switch {
@@ -87,8 +87,8 @@ func (f *fleet) good(ctx context.Context, since time.Time, most time.Duration) (
 		case state == "good" && began:
 			i++
 			continue
-		case time.Since(since) > most:
-			return 0, fmt.Errorf("after %s the mount of %s is %q", most, topologies.ProbeName(i), state)
+		case time.Since(since) > timeout:
+			return 0, fmt.Errorf("after %s the mount of %s is %q", timeout, topologies.ProbeName(i), state)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -110,10 +110,10 @@ func (f *fleet) mount(ctx context.Context, number int, after time.Time) (state s
 	return answer.GetValue().GetStringValue(), at.After(after), nil
 }
 
-// whole spot-checks that the centre has the probes' contexts and values.
-func (f *fleet) whole(ctx context.Context) error {
+// spotCheck spot-checks that the centre has the probes' contexts and values.
+func (f *fleet) spotCheck(ctx context.Context) error {
 	for i := range 200 {
-		probe, context := i*7919%f.count, f.each-1-i*7919%f.each
+		probe, context := i*7919%f.count, f.contextsEach-1-i*7919%f.contextsEach
 		address := fmt.Sprintf("/probes/%s%s:v%d", topologies.ProbeName(probe), topologies.ProbeContext(context), i%topologies.ProbeVariables)
 		answer, err := f.centre.trees.Get(ctx, &apiv1.GetRequest{Address: address})
 		if err != nil {

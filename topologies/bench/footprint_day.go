@@ -11,8 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// virtualDay is what no window of minutes shows, in GB a day. History runs for over a week of virtual
-// time on modelled ports, and the result is scaled to the variables that the probe records.
+// virtualDay holds the long-term disk writes, in GB a day, which a run of minutes cannot show. History
+// runs for over a week of virtual time on modelled ports, and the result is scaled to the variables
+// that the probe records.
 type virtualDay struct {
 	rounded bool // the probe records rounded rates
 
@@ -20,7 +21,8 @@ type virtualDay struct {
 	growth float64 // of history
 	hq     float64 // saves of the recent copy, which a probe's policy does not change
 
-	// The GB of history before and after retention is lowered to a day, and the minutes until they are free.
+	// The GB of history before and after retention is lowered to a day, and the minutes until that space
+	// is freed.
 	before, after float64
 	freeing       float64 // negative if they never are
 }

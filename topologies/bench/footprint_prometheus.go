@@ -42,7 +42,7 @@ func startConfigured(dir, program, config string, arguments ...string) (p *proce
 	if p, err = startProgram(io.Discard, program, append(arguments, "--config.file", file, "--web.listen-address", address)...); err != nil {
 		return nil, "", fmt.Errorf("install Debian's package %s, which is the peer: %w", program, err)
 	}
-	if err := reachable(address); err != nil {
+	if err := awaitListening(address); err != nil {
 		p.stop()
 		return nil, "", err
 	}

@@ -19,27 +19,27 @@ func startGauge(c *chain, on place) (gauge, error) {
 	if err != nil {
 		return gauge{}, err
 	}
-	if _, err := p.line(); err != nil { // it has received the initial values
+	if _, err := p.readLine(); err != nil { // it has received the initial values
 		p.stop()
 		return gauge{}, err
 	}
 	return gauge{p}, nil
 }
 
-// listen reports what arrives during the next period.
-func (g gauge) listen(lasts time.Duration) (seen arrived, err error) {
-	for _, wait := range []time.Duration{0, lasts} {
+// measureFor reports what arrives during the next period.
+func (g gauge) measureFor(duration time.Duration) (seen arrivalStats, err error) {
+	for _, wait := range []time.Duration{0, duration} {
 		time.Sleep(wait)
-		if err := g.tell(""); err != nil {
+		if err := g.writeLine(""); err != nil {
 			return seen, err
 		}
-		seen = arrived{}
-		if err := g.result(&seen); err != nil {
+		seen = arrivalStats{}
+		if err := g.readJSON(&seen); err != nil {
 			return seen, err
 		}
 	}
 	if seen.P99 == 0 {
-		return seen, fmt.Errorf("nothing arrived for %s", lasts)
+		return seen, fmt.Errorf("nothing arrived for %s", duration)
 	}
 	return seen, nil
 }

@@ -19,11 +19,11 @@ const (
 )
 
 // trialFunc offers a rate for some time, and returns what arrived and the CPU time of all processes.
-type trialFunc func(rate float64, lasts time.Duration, latency bool) (arrived, time.Duration, error)
+type trialFunc func(rate float64, lasts time.Duration, latency bool) (arrivalStats, time.Duration, error)
 
 // hold offers a rate once. The result is zero if the rate was not held.
-func (trial trialFunc) hold(rate float64, lasts time.Duration) (result, error) {
-	seen, used, err := trial(rate, lasts, false)
+func (trial trialFunc) hold(rate float64, duration time.Duration) (result, error) {
+	seen, used, err := trial(rate, duration, false)
 	if err != nil {
 		return result{}, err
 	}
@@ -38,13 +38,13 @@ func (trial trialFunc) hold(rate float64, lasts time.Duration) (result, error) {
 }
 
 // highestHeld returns the medians of heldRuns runs at the highest rate that is held in all of them.
-func (trial trialFunc) highestHeld(from float64, lasts time.Duration) (result, error) {
-	rate, err := trial.search(from, lasts)
+func (trial trialFunc) highestHeld(from float64, duration time.Duration) (result, error) {
+	rate, err := trial.search(from, duration)
 	for offer := 0; offer < maxOffers && rate > 0 && err == nil; offer++ {
 		var rates, cpus []float64
 		for len(rates) < heldRuns {
 			var r result
-			if r, err = trial.hold(rate, lasts); r.rate == 0 {
+			if r, err = trial.hold(rate, duration); r.rate == 0 {
 				break
 			}
 			rates, cpus = append(rates, r.rate), append(cpus, float64(r.cpu))
@@ -59,10 +59,10 @@ func (trial trialFunc) highestHeld(from float64, lasts time.Duration) (result, e
 }
 
 // search finds the highest rate that is held once: in large steps, then by bisection.
-func (trial trialFunc) search(rate float64, lasts time.Duration) (passed float64, err error) {
+func (trial trialFunc) search(rate float64, duration time.Duration) (passed float64, err error) {
 	failed := 0.0
 	for offer := 0; offer < maxOffers && (failed == 0 || failed > rateStep*passed); offer++ {
-		r, err := trial.hold(rate, lasts)
+		r, err := trial.hold(rate, duration)
 		if err != nil {
 			return 0, err
 		}

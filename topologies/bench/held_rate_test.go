@@ -8,8 +8,8 @@ import (
 func TestReportedRateIsHeldInEveryRun(t *testing.T) {
 	// It holds 1,000/s. In two runs of three it holds 1,500/s, and its bursts look faster still.
 	runs := 0
-	var trial trialFunc = func(rate float64, _ time.Duration, _ bool) (seen arrived, _ time.Duration, _ error) {
-		seen = arrived{Count: uint64(rate), Rate: 1.2 * rate}
+	var trial trialFunc = func(rate float64, _ time.Duration, _ bool) (seen arrivalStats, _ time.Duration, _ error) {
+		seen = arrivalStats{Count: uint64(rate), Rate: 1.2 * rate}
 		runs++
 		if rate > 1500 || rate > 1000 && runs%3 == 0 {
 			seen.Missed = 1

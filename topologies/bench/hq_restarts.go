@@ -59,7 +59,7 @@ func (r *hqResult) measureDrops(ctx context.Context) error {
 	}
 
 	for _, probe := range r.probes {
-		if err := probe.begin(); err != nil {
+		if err := probe.launch(); err != nil {
 			return err
 		}
 	}
@@ -92,11 +92,11 @@ func (r *hqResult) measureRestarts(ctx context.Context) error {
 
 	for _, hq := range r.hqs {
 		began := time.Now()
-		err := hq.node.begin()
+		err := hq.node.launch()
 		if err != nil {
 			return err
 		}
-		if hq.answers, err = hq.node.answers(ctx, "/system:name", hqTimeout); err != nil {
+		if hq.answers, err = hq.node.awaitValue(ctx, "/system:name", hqTimeout); err != nil {
 			return err
 		}
 		if err := hq.node.awaitPorts(ctx, r.sites*r.switches, hqTimeout); err != nil {

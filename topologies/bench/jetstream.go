@@ -17,20 +17,20 @@ const (
 	streamPending = 4000 // unacknowledged events, as many as Banyan's producer has
 )
 
-// keepInJetStream measures a producer that writes events to JetStream, with replication over a number
+// measureJetStreamEvents measures a producer that writes events to JetStream, with replication over a number
 // of hops.
-func keepInJetStream(dir string, hops int, lasts time.Duration) (k kept, err error) {
+func measureJetStreamEvents(dir string, hops int, duration time.Duration) (k eventRates, err error) {
 	if _, _, err := natsTLS(dir); err != nil {
 		return k, err
 	}
-	servers, err := hopsOf(hops, "", "", func(number int, clients, leaves, above string) (*process, error) {
+	servers, err := startPeerChain(hops, "", "", func(number int, clients, leaves, above string) (*process, error) {
 		return start("nats-server", "-dir", dir, "-address", clients, "-leaf", leaves, "-remote", above, "-name", domainOf(number))
 	})
 	if err != nil {
 		return k, err
 	}
 	defer func() { err = errors.Join(err, servers.stop()) }()
-	ctx, cancel := context.WithTimeout(context.Background(), lasts+eventsArrive)
+	ctx, cancel := context.WithTimeout(context.Background(), duration+eventsArrive)
 	defer cancel()
 	if err := makeStream(ctx, servers.first, jetstream.StreamConfig{Name: eventStream, Subjects: []string{"event.>"}}); err != nil {
 		return k, err
@@ -54,7 +54,7 @@ func keepInJetStream(dir string, hops int, lasts time.Duration) (k kept, err err
 	if err != nil {
 		return k, err
 	}
-	return pour(pids, lasts, "jetstream-producer", []string{"-address", servers.first}, func(sent uint64) (found, arrived bool, err error) {
+	return runProducer(pids, duration, "jetstream-producer", []string{"-address", servers.first}, func(sent uint64) (found, arrived bool, err error) {
 		s, err := stream.Stream(ctx, eventStream)
 		if err != nil {
 			return false, false, err
@@ -107,5 +107,5 @@ func runJetStreamProducer(o *options) error {
 	if problem != nil {
 		return problem
 	}
-	return json.NewEncoder(os.Stdout).Encode(published{Sent: sent, Seconds: time.Since(began).Seconds()})
+	return json.NewEncoder(os.Stdout).Encode(publisherReport{Sent: sent, Seconds: time.Since(began).Seconds()})
 }

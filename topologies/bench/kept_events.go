@@ -12,18 +12,18 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// keptStar is a star topology with stored events that is reused across runs, since generating 50
+// savedStar is a star topology with stored events that is reused across runs, since generating 50
 // million takes a quarter of an hour.
-type keptStar struct {
-	filling
-	Nodes []keptNode
+type savedStar struct {
+	fillStats
+	Nodes []savedNode
 }
 
-// keptNode holds the addresses and credentials of one of its nodes. It restarts on the addresses that
+// savedNode holds the addresses and credentials of one of its nodes. It restarts on the addresses that
 // its peers know.
-type keptNode struct {
+type savedNode struct {
 	Name, User, Password string
-	At                   listening
+	At                   listenAddresses
 }
 
 // makeEvents generates a star with events in a directory, for later runs.
@@ -42,12 +42,12 @@ func makeEvents(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
-	var kept keptStar
-	if err := star.fill(ctx, o.events, &kept.filling); err != nil {
+	var kept savedStar
+	if err := star.fill(ctx, o.events, &kept.fillStats); err != nil {
 		return err
 	}
 	for _, n := range star.nodes {
-		kept.Nodes = append(kept.Nodes, keptNode{n.name, n.user, n.password, n.at})
+		kept.Nodes = append(kept.Nodes, savedNode{n.name, n.user, n.password, n.at})
 	}
 	text, err := json.Marshal(kept)
 	if err != nil {
@@ -57,32 +57,32 @@ func makeEvents(ctx context.Context, o *options) error {
 }
 
 // resumeStar starts the nodes of a star again.
-func resumeStar(ctx context.Context, made, profile string, f *filling) (*chain, error) {
+func resumeStar(ctx context.Context, made, profile string, f *fillStats) (*chain, error) {
 	c := &chain{}
 	text, err := os.ReadFile(made)
 	if err != nil {
 		return c, err
 	}
-	var kept keptStar
+	var kept savedStar
 	if err := json.Unmarshal(text, &kept); err != nil {
 		return c, err
 	}
-	*f = kept.filling
+	*f = kept.fillStats
 	for _, k := range kept.Nodes {
 		n := &node{name: k.Name, dir: filepath.Join(filepath.Dir(made), k.Name), user: k.User, password: k.Password, at: k.At}
-		if err := n.begin("-address", k.At.API, "-links", k.At.Links, "-profile", profile); err != nil {
+		if err := n.launch("-address", k.At.API, "-links", k.At.Links, "-profile", profile); err != nil {
 			return c, err
 		}
 		c.nodes = append(c.nodes, n)
-		if err := errors.Join(n.serving(), n.login(ctx)); err != nil {
+		if err := errors.Join(n.awaitServing(), n.login(ctx)); err != nil {
 			return c, err
 		}
 	}
-	return c, c.linked(ctx)
+	return c, c.awaitLinked(ctx)
 }
 
-// linked waits until a search reaches all nodes.
-func (c *chain) linked(ctx context.Context) error {
+// awaitLinked waits until a search reaches all nodes.
+func (c *chain) awaitLinked(ctx context.Context) error {
 	for began := time.Now(); time.Since(began) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
 		answer, err := c.centre().events.Search(ctx, &apiv1.SearchRequest{Limit: 1})
 		if err != nil {

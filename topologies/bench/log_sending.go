@@ -33,7 +33,7 @@ func listenForLogs(ctx context.Context, n *node) (string, error) {
 	if _, err := n.trees.Create(ctx, &apiv1.CreateRequest{Path: "/devices/log", Kind: "syslog", Texts: map[string]string{"tcp": address, "udp": ""}}); err != nil {
 		return "", err
 	}
-	return address, reachable(address)
+	return address, awaitListening(address)
 }
 
 // sendLogs sends a file to a new node, and waits until its lines are stored, and then indexed.

@@ -2,7 +2,10 @@
 // run: absolute figures vary between machines, ratios less so. Every participant is a separate
 // process, whose CPU time is read from outside.
 //
-// It owns the measuring and the table. It does not own what is measured: nodes are banyan/server, the peer is the NATS server as a Go module.
+// It owns the measuring and the table. It does not own what is measured: nodes are banyan/server,
+// and the system for comparison is the NATS server as a Go module.
+//
+// IDs such as P4, R3 and SEARCH name targets. targets.go lists them.
 package main
 
 import (
@@ -67,7 +70,7 @@ var roles = map[string]func(*options) error{
 	"member":             runMember,
 	"watcher":            runWatcher,
 	"reader":             func(o *options) error { return runReader(o.address, o.dir, o.path) },
-	"sharer":             func(o *options) error { return runSharer(o.dir, o.consumers, o.lasts, o.profile) },
+	"sharer":             func(o *options) error { return runProvider(o.dir, o.consumers, o.lasts, o.profile) },
 	"drain":              func(o *options) error { return runDrain(o.dir, o.address, o.consumers) },
 	"prober":             func(o *options) error { return runProber(o.address, o.dir, o.path, o.lasts) },
 	"probes":             runProbes,
@@ -129,11 +132,11 @@ func run() error {
 		listTargets()
 		return nil
 	}
-	if err := (place{*cpu, *real}).take(); err != nil {
+	if err := (place{*cpu, *real}).applyToSelf(); err != nil {
 		return err
 	}
 	if *role == "" {
-		clean, err := tidily()
+		clean, err := useTempRoot()
 		if err != nil {
 			return err
 		}

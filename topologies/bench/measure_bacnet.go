@@ -135,23 +135,23 @@ func (c *campus) mode() string {
 }
 
 // vary changes one analog input of each controller a second.
-func (c *campus) vary(ctx context.Context, lasts time.Duration) error {
+func (c *campus) vary(ctx context.Context, duration time.Duration) error {
 	ticker := time.NewTicker(time.Second / time.Duration(c.size))
 	defer ticker.Stop()
-	for i, end := 0, time.Now().Add(lasts); ctx.Err() == nil && (<-ticker.C).Before(end); i++ {
+	for i, end := 0, time.Now().Add(duration); ctx.Err() == nil && (<-ticker.C).Before(end); i++ {
 		sensor := wire.AnalogInput.Instance(10*rand.Uint32N(controllerObjects/10) + rand.Uint32N(4))
 		c.devices[i%c.size].Set(sensor, wire.PresentValue, wire.Real(float32(150+rand.IntN(100))/10))
 	}
 	return ctx.Err()
 }
 
-func (c *campus) measure(ctx context.Context, n *node, lasts time.Duration) error {
+func (c *campus) measure(ctx context.Context, n *node, duration time.Duration) error {
 	before, err := cpu(n.pid())
 	if err != nil {
 		return err
 	}
 	c.values.Store(0)
-	if err := c.vary(ctx, lasts); err != nil {
+	if err := c.vary(ctx, duration); err != nil {
 		return err
 	}
 
@@ -159,8 +159,8 @@ func (c *campus) measure(ctx context.Context, n *node, lasts time.Duration) erro
 	if err != nil {
 		return err
 	}
-	c.perSecond = float64(c.values.Load()) / lasts.Seconds()
-	c.cpuShare = (after - before).Seconds() / lasts.Seconds()
+	c.perSecond = float64(c.values.Load()) / duration.Seconds()
+	c.cpuShare = (after - before).Seconds() / duration.Seconds()
 	if c.resident, c.peak, err = memory(n.pid()); err != nil {
 		return err
 	}

@@ -88,13 +88,13 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 	err = withBroker(ctx, dir, "rates", o.profile, func(n *node, address, token string) error {
 		for round := range 2*brokerRounds + 1 {
 			qos := round % 2
-			lasts := o.lasts / 2
+			duration := o.lasts / 2
 			ours := &r.ours[round%2]
 			theirs := &r.theirs[round%2]
 			if round == 0 { // it creates the contexts
-				lasts, ours, theirs = 0, &mqttRates{}, &mqttRates{}
+				duration, ours, theirs = 0, &mqttRates{}, &mqttRates{}
 			}
-			last, err := ours.add(n.pid(), address, token, qos, lasts)
+			last, err := ours.add(n.pid(), address, token, qos, duration)
 			if err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 			if err != nil || got.GetValue().GetNumberValue() != float64(last) {
 				return errors.Join(err, fmt.Errorf("the tree has %v, not the last message %d", got.GetValue(), last))
 			}
-			if _, err := theirs.add(peer.servers[0].pid(), peer.first, "", qos, lasts); err != nil {
+			if _, err := theirs.add(peer.servers[0].pid(), peer.first, "", qos, duration); err != nil {
 				return err
 			}
 		}
@@ -131,7 +131,7 @@ func withBroker(ctx context.Context, dir, name, profile string, do func(n *node,
 		return err
 	}
 	made, err := n.call(ctx, "/users/"+n.user, "create_token", map[string]string{"name": "bench"})
-	if err = cmp.Or(err, reachable(address)); err != nil {
+	if err = cmp.Or(err, awaitListening(address)); err != nil {
 		return err
 	}
 	return do(n, address, made["token"])
@@ -148,7 +148,7 @@ func signInMQTT(address, client, token string, buffer int) (*mqttConn, error) {
 	for _, text := range []string{client, "bench/" + client, `{"count":0}`, "bench", token} {
 		body = append(body, mqttText(text)...)
 	}
-	if err := c.ask(mqttConnect, body, mqttConnected); err != nil {
+	if err := c.roundTrip(mqttConnect, body, mqttConnected); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	return c, nil
@@ -156,7 +156,7 @@ func signInMQTT(address, client, token string, buffer int) (*mqttConn, error) {
 
 // add publishes for a time, at least once on each topic, and returns the number of the last message.
 // The last one of each batch always has QoS 1, so that only what the broker has processed counts.
-func (m *mqttRates) add(pid int, address, token string, qos int, lasts time.Duration) (sent int, err error) {
+func (m *mqttRates) add(pid int, address, token string, qos int, duration time.Duration) (sent int, err error) {
 	c, err := signInMQTT(address, "publisher", token, 64<<10)
 	if err != nil {
 		return 0, err
@@ -174,7 +174,7 @@ func (m *mqttRates) add(pid int, address, token string, qos int, lasts time.Dura
 	var body []byte
 	began := time.Now()
 	for inFlight := 0; ; inFlight-- {
-		for ; inFlight < 2 && (sent < mqttTopics || time.Since(began) < lasts); inFlight++ {
+		for ; inFlight < 2 && (sent < mqttTopics || time.Since(began) < duration); inFlight++ {
 			for range brokerBatch {
 				sent++
 				kind := byte(mqttPublish)
@@ -220,11 +220,11 @@ func connectMany(n *node, address, token string, clients int) (resident, peak in
 			if conns[i], err = signInMQTT(address, name, token, 128); err != nil {
 				return err
 			}
-			if err := conns[i].ask(mqttSubscribe, append(append([]byte{0, 1}, mqttText("bench/"+name+"/set")...), 0), mqttSubscribed); err != nil {
+			if err := conns[i].roundTrip(mqttSubscribe, append(append([]byte{0, 1}, mqttText("bench/"+name+"/set")...), 0), mqttSubscribed); err != nil {
 				return err
 			}
-			// The acknowledgement of packet 256 ends with the 0 that ask takes for yes.
-			return conns[i].ask(mqttPublishQoS1, append(append(mqttText("bench/"+name), 1, 0), `{"count":1}`...), mqttPublished)
+			// The acknowledgement of packet 256 ends with a 0 byte, which roundTrip reads as success.
+			return conns[i].roundTrip(mqttPublishQoS1, append(append(mqttText("bench/"+name), 1, 0), `{"count":1}`...), mqttPublished)
 		})
 	}
 	if err := group.Wait(); err != nil {

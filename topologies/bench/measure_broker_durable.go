@@ -36,7 +36,7 @@ func measureDurableBroker(ctx context.Context, o *options) (*durableRates, error
 	return r, nil
 }
 
-func measureDurableAt(ctx context.Context, dir, node string, lasts time.Duration) (float64, error) {
+func measureDurableAt(ctx context.Context, dir, node string, duration time.Duration) (float64, error) {
 	self, err := os.Executable()
 	file := filepath.Join(dir, "broker.yaml")
 	if err = cmp.Or(err, os.WriteFile(file, []byte("network: p13\nnodes: {hq: "+node+"}\n"), 0o600)); err != nil {
@@ -61,13 +61,13 @@ func measureDurableAt(ctx context.Context, dir, node string, lasts time.Duration
 	}
 	settings := map[string]string{"listen": address, "anonymous_user": server.AdminName}
 	_, err = client.Tree.Create(ctx, &apiv1.CreateRequest{Path: brokerPath, Kind: "mqtt-broker", Texts: settings})
-	if err = cmp.Or(err, reachable(address)); err != nil {
+	if err = cmp.Or(err, awaitListening(address)); err != nil {
 		return 0, err
 	}
 
 	var rates []float64
 	for range 1 + brokerRounds {
-		rate, err := durableRound(address, lasts)
+		rate, err := durableRound(address, duration)
 		if err != nil {
 			return 0, err
 		}
@@ -77,7 +77,7 @@ func measureDurableAt(ctx context.Context, dir, node string, lasts time.Duration
 }
 
 // durableRound lasts until the subscriber has the publisher's will, which follows its last message.
-func durableRound(address string, lasts time.Duration) (float64, error) {
+func durableRound(address string, duration time.Duration) (float64, error) {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return 0, err
@@ -85,15 +85,15 @@ func durableRound(address string, lasts time.Duration) (float64, error) {
 	defer func() { _ = conn.Close() }()
 	c := newMQTTConn(conn, 64<<10)
 	persistent := append(append(mqttText("MQTT"), 4, 0, 0, 0), mqttText("subscriber")...)
-	filters := append(append(append([]byte{0, 1}, mqttText("bench/#")...), 1), append(mqttText("last"), 0)...) // ask wants a last code of 0
-	if err := cmp.Or(c.ask(mqttConnect, persistent, mqttConnected), c.ask(mqttSubscribe, filters, mqttSubscribed)); err != nil {
+	filters := append(append(append([]byte{0, 1}, mqttText("bench/#")...), 1), append(mqttText("last"), 0)...) // roundTrip expects a last return code of 0
+	if err := cmp.Or(c.roundTrip(mqttConnect, persistent, mqttConnected), c.roundTrip(mqttSubscribe, filters, mqttSubscribed)); err != nil {
 		return 0, err
 	}
 
 	var received int
 	done, began := make(chan error, 1), time.Now()
 	go func() { done <- c.acknowledgeUntilWill(&received) }()
-	sent, err := new(mqttRates).add(os.Getpid(), address, "", 1, lasts)
+	sent, err := new(mqttRates).add(os.Getpid(), address, "", 1, duration)
 	if err != nil {
 		return 0, err
 	}

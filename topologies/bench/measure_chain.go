@@ -115,15 +115,15 @@ func joinNodes(ctx context.Context, below, above *node, mount string) error {
 }
 
 // trial publishes at a rate at the edge, and counts updates through the centre's API.
-func (c *chain) trial(ctx context.Context, rate int, lasts time.Duration, latency bool) (arrived, time.Duration, error) {
-	var seen arrived
-	watcher, err := start("watcher", "-address", c.centre().at.API, "-dir", c.centre().dir, "-path", c.path+loadDevice, fmt.Sprintf("-latency=%v", latency), "-for", lasts.String(),
+func (c *chain) trial(ctx context.Context, rate int, duration time.Duration, latency bool) (arrivalStats, time.Duration, error) {
+	var seen arrivalStats
+	watcher, err := start("watcher", "-address", c.centre().at.API, "-dir", c.centre().dir, "-path", c.path+loadDevice, fmt.Sprintf("-latency=%v", latency), "-for", duration.String(),
 		"-profile", c.profile)
 	if err != nil {
 		return seen, 0, err
 	}
 	defer watcher.stop()
-	if _, err := watcher.line(); err != nil {
+	if _, err := watcher.readLine(); err != nil {
 		return seen, 0, err
 	}
 	processes := []int{watcher.pid()}
@@ -139,10 +139,10 @@ func (c *chain) trial(ctx context.Context, rate int, lasts time.Duration, latenc
 			return seen, 0, err
 		}
 		if r != 0 {
-			time.Sleep(lasts)
+			time.Sleep(duration)
 		}
 	}
-	if err := watcher.result(&seen); err != nil {
+	if err := watcher.readJSON(&seen); err != nil {
 		return seen, 0, err
 	}
 	after, err := cpuOf(processes...)
@@ -190,12 +190,12 @@ func measureAt(ctx context.Context, o *options) error {
 }
 
 // highest returns the highest rate that the chain holds.
-func (c *chain) highest(ctx context.Context, lasts time.Duration, from float64) (result, error) {
-	return c.trials(ctx).highestHeld(from, lasts)
+func (c *chain) highest(ctx context.Context, duration time.Duration, from float64) (result, error) {
+	return c.trials(ctx).highestHeld(from, duration)
 }
 
 func (c *chain) trials(ctx context.Context) trialFunc {
-	return func(rate float64, lasts time.Duration, latency bool) (arrived, time.Duration, error) {
-		return c.trial(ctx, int(rate), lasts, latency)
+	return func(rate float64, duration time.Duration, latency bool) (arrivalStats, time.Duration, error) {
+		return c.trial(ctx, int(rate), duration, latency)
 	}
 }

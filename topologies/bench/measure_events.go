@@ -21,27 +21,27 @@ const (
 	minEventRatio = 2 // times the rate of JetStream
 )
 
-// kept is the result for one server, or for two with replication.
-type kept struct {
-	stored float64       // acknowledged events per second
-	found  float64       // events per second until the full-text index was complete; 0 without one
-	above  float64       // events per second until all were replicated
-	cpu    time.Duration // per event, over all processes
+// eventRates is the result for one server, or for two with replication.
+type eventRates struct {
+	stored     float64       // acknowledged events per second
+	indexed    float64       // events per second until the full-text index was complete; 0 without one
+	replicated float64       // events per second until all were replicated
+	cpu        time.Duration // per event, over all processes
 }
 
-type eventsResult struct{ one, two, jetStream, jetStreams kept }
+type eventsResult struct{ one, two, jetStream, jetStreams eventRates }
 
-func measureEvents(ctx context.Context, lasts time.Duration, profile string) (r *eventsResult, err error) {
+func measureEvents(ctx context.Context, duration time.Duration, profile string) (r *eventsResult, err error) {
 	r = &eventsResult{}
 	for _, measured := range []struct {
 		what string
-		into *kept
-		how  func(dir string) (kept, error)
+		into *eventRates
+		how  func(dir string) (eventRates, error)
 	}{
-		{"one node", &r.one, func(dir string) (kept, error) { return keepEvents(ctx, dir, false, lasts, profile) }},
-		{"a node and the one above it", &r.two, func(dir string) (kept, error) { return keepEvents(ctx, dir, true, lasts, profile) }},
-		{"JetStream", &r.jetStream, func(dir string) (kept, error) { return keepInJetStream(dir, 0, lasts) }},
-		{"JetStream and the one above it", &r.jetStreams, func(dir string) (kept, error) { return keepInJetStream(dir, 1, lasts) }},
+		{"one node", &r.one, func(dir string) (eventRates, error) { return measureEventStore(ctx, dir, false, duration, profile) }},
+		{"a node and the one above it", &r.two, func(dir string) (eventRates, error) { return measureEventStore(ctx, dir, true, duration, profile) }},
+		{"JetStream", &r.jetStream, func(dir string) (eventRates, error) { return measureJetStreamEvents(dir, 0, duration) }},
+		{"JetStream and the one above it", &r.jetStreams, func(dir string) (eventRates, error) { return measureJetStreamEvents(dir, 1, duration) }},
 	} {
 		err := inDirectory(func(dir string) (err error) {
 			*measured.into, err = measured.how(dir)
@@ -51,20 +51,20 @@ func measureEvents(ctx context.Context, lasts time.Duration, profile string) (r 
 			return nil, fmt.Errorf("%s: %w", measured.what, err)
 		}
 		k := measured.into
-		fmt.Fprintf(os.Stderr, "  %s: %.0f/s stored, %.0f/s with words, %.0f/s above, %.1f us of processor time each\n", measured.what, k.stored, k.found, k.above, micros(k.cpu))
+		fmt.Fprintf(os.Stderr, "  %s: %.0f/s stored, %.0f/s with words, %.0f/s above, %.1f us of processor time each\n", measured.what, k.stored, k.indexed, k.replicated, micros(k.cpu))
 	}
 	return r, nil
 }
 
 func micros(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 
-// keepEvents measures a producer that appends events to a node, with or without a consumer above it.
-func keepEvents(ctx context.Context, dir string, above bool, lasts time.Duration, profile string) (kept, error) {
-	return keepEventsAt(ctx, above, lasts, func(name string) (*node, error) { return startNode(ctx, dir, name, profile) })
+// measureEventStore measures a producer that appends events to a node, with or without a consumer above it.
+func measureEventStore(ctx context.Context, dir string, above bool, duration time.Duration, profile string) (eventRates, error) {
+	return measureEventStoreAt(ctx, above, duration, func(name string) (*node, error) { return startNode(ctx, dir, name, profile) })
 }
 
-// keepEventsAt is keepEvents with the nodes that begin starts.
-func keepEventsAt(ctx context.Context, above bool, lasts time.Duration, begin func(name string) (*node, error)) (k kept, err error) {
+// measureEventStoreAt is keepEvents with the nodes that begin starts.
+func measureEventStoreAt(ctx context.Context, above bool, duration time.Duration, begin func(name string) (*node, error)) (k eventRates, err error) {
 	c := &chain{}
 	defer c.stop()
 	names := []string{"single"} // so that its profile is not overwritten by that of the edge
@@ -94,7 +94,7 @@ func keepEventsAt(ctx context.Context, above bool, lasts time.Duration, begin fu
 		pids = append(pids, n.pid())
 	}
 	edge := c.edge()
-	return pour(pids, lasts, "events-producer", []string{"-address", edge.at.API, "-dir", edge.dir}, func(sent uint64) (found, arrived bool, err error) {
+	return runProducer(pids, duration, "events-producer", []string{"-address", edge.at.API, "-dir", edge.dir}, func(sent uint64) (found, arrived bool, err error) {
 		if !above {
 			late, err := edge.variable(ctx, "/events:unindexed")
 			return late == "0s", false, err
@@ -112,19 +112,19 @@ func (n *node) variable(ctx context.Context, address string) (string, error) {
 	return reading.GetValue().GetStringValue(), err
 }
 
-// pour runs a producer, and polls until its events are indexed or replicated.
-func pour(pids []int, lasts time.Duration, role string, arguments []string, state func(sent uint64) (found, arrived bool, err error)) (k kept, err error) {
+// runProducer runs a producer, and polls until its events are indexed or replicated.
+func runProducer(pids []int, duration time.Duration, role string, arguments []string, state func(sent uint64) (found, arrived bool, err error)) (k eventRates, err error) {
 	before, err := cpuOf(pids...)
 	if err != nil {
 		return k, err
 	}
 	began := time.Now()
-	producer, err := start(role, append(slices.Clone(arguments), "-for", lasts.String())...)
+	producer, err := start(role, append(slices.Clone(arguments), "-for", duration.String())...)
 	if err != nil {
 		return k, err
 	}
-	var sent published
-	err = producer.result(&sent)
+	var sent publisherReport
+	err = producer.readJSON(&sent)
 	producer.stop()
 	if err != nil {
 		return k, err
@@ -140,10 +140,10 @@ func pour(pids []int, lasts time.Duration, role string, arguments []string, stat
 		rate := float64(sent.Sent) / time.Since(began).Seconds()
 		switch {
 		case found:
-			k.found = rate
+			k.indexed = rate
 		case arrived:
-			k.above = rate
-		case time.Since(began) > lasts+eventsArrive:
+			k.replicated = rate
+		case time.Since(began) > duration+eventsArrive:
 			return k, fmt.Errorf("not all of %d events arrived", sent.Sent)
 		}
 	}
@@ -163,6 +163,6 @@ func (r *eventsResult) report() {
 			what, ours, micros(ourCPU), peer, micros(peerCPU), ours/peer, minEventRatio, verdictOf(ours/peer >= minEventRatio))
 	}
 	compare("durable events at one node", r.one.stored, r.jetStream.stored, r.one.cpu, r.jetStream.cpu)
-	compare("durable events over a link", r.two.above, r.jetStreams.above, r.two.cpu, r.jetStreams.cpu)
-	fmt.Printf("P4  at one node, until the full-text index has caught up: %.0f/s\n", r.one.found)
+	compare("durable events over a link", r.two.replicated, r.jetStreams.replicated, r.two.cpu, r.jetStreams.cpu)
+	fmt.Printf("P4  at one node, until the full-text index has caught up: %.0f/s\n", r.one.indexed)
 }

@@ -26,7 +26,7 @@ const (
 
 // fiftyResult is what was measured in each round.
 type fiftyResult struct {
-	one, many []shared
+	one, many []providerReport
 }
 
 // measureFifty runs the rounds.
@@ -36,7 +36,7 @@ func measureFifty(profile string) (*fiftyResult, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if _, err := pki.Create(sharerDir(dir), "sharer", time.Now()); err != nil {
+	if _, err := pki.Create(providerDir(dir), "sharer", time.Now()); err != nil {
 		return nil, err
 	}
 	for i := range fifty {
@@ -48,16 +48,16 @@ func measureFifty(profile string) (*fiftyResult, error) {
 	for round := range fiftyRounds {
 		fmt.Fprintf(os.Stderr, "  round %d of %d\n", round+1, fiftyRounds)
 		for _, phase := range []struct {
-			into      *[]shared
+			into      *[]providerReport
 			consumers int
 		}{{&r.one, 1}, {&r.many, fifty}} {
 			file := ""
 			if profile != "" {
 				file = filepath.Join(profile, fmt.Sprintf("sharer-%d-%d.pprof", phase.consumers, round+1))
 			}
-			took, err := shareWith(dir, phase.consumers, file)
-			for try := 1; errors.Is(err, errSlow) && try < fiftyTries; try++ {
-				took, err = shareWith(dir, phase.consumers, file)
+			took, err := measureProvider(dir, phase.consumers, file)
+			for try := 1; errors.Is(err, errTooSlow) && try < fiftyTries; try++ {
+				took, err = measureProvider(dir, phase.consumers, file)
 			}
 			if err != nil {
 				return nil, err
@@ -68,21 +68,21 @@ func measureFifty(profile string) (*fiftyResult, error) {
 	return r, nil
 }
 
-// errSlow means that consumers fell behind the ring, so the run measured different work.
-var errSlow = errors.New("the machine is too slow for this load")
+// errTooSlow means that consumers fell behind the ring, so the run measured different work.
+var errTooSlow = errors.New("the machine is too slow for this load")
 
-// shareWith measures the provider with a number of consumers.
-func shareWith(dir string, consumers int, profile string) (took shared, err error) {
-	number, lasts := fmt.Sprint(consumers), fiftyLasts
+// measureProvider measures the provider with a number of consumers.
+func measureProvider(dir string, consumers int, profile string) (took providerReport, err error) {
+	number, duration := fmt.Sprint(consumers), fiftyLasts
 	if consumers == 1 {
-		lasts *= sharedOnce
+		duration *= sharedOnce
 	}
-	sharer, err := start("sharer", "-dir", dir, "-consumers", number, "-for", lasts.String(), "-profile", profile)
+	sharer, err := start("sharer", "-dir", dir, "-consumers", number, "-for", duration.String(), "-profile", profile)
 	if err != nil {
 		return took, err
 	}
 	defer sharer.stop()
-	address, err := sharer.line()
+	address, err := sharer.readLine()
 	if err != nil {
 		return took, err
 	}
@@ -91,29 +91,31 @@ func shareWith(dir string, consumers int, profile string) (took shared, err erro
 		return took, err
 	}
 	defer drains.stop()
-	if err := sharer.result(&took); err != nil {
+	if err := sharer.readJSON(&took); err != nil {
 		return took, err
 	}
-	var told uint64
+	var received uint64
 	_ = drains.cmd.Process.Signal(syscall.SIGTERM)
-	if err := drains.result(&told); err != nil {
+	if err := drains.readJSON(&received); err != nil {
 		return took, err
 	}
-	share := float64(told) / float64(consumers) / float64(took.All)
+	share := float64(received) / float64(consumers) / float64(took.All)
 	fmt.Fprintf(os.Stderr, "    %d consumers: %.2f s, and %.2f s of carrying, for %d samples; each was told %.2f %%\n",
 		consumers, took.Own.Seconds(), took.Carried.Seconds(), took.Samples, 100*share)
 	if share < 1-allowedLeft {
-		return took, fmt.Errorf("%d consumers were told %.1f %% of what was published: %w", consumers, 100*share, errSlow)
+		return took, fmt.Errorf("%d consumers were told %.1f %% of what was published: %w", consumers, 100*share, errTooSlow)
 	}
 	return took, nil
 }
 
 // perSample is the CPU time per published sample, in nanoseconds.
-func (s shared) perSample() float64 { return float64(s.Own.Nanoseconds()) / float64(max(1, s.Samples)) }
+func (s providerReport) perSample() float64 {
+	return float64(s.Own.Nanoseconds()) / float64(max(1, s.Samples))
+}
 
 // report prints the ratio over all rounds, and those of single ones.
 func (r *fiftyResult) report() {
-	var one, many shared
+	var one, many providerReport
 	var ratios []float64
 	for i := range r.one {
 		one.Own, one.Samples = one.Own+r.one[i].Own, one.Samples+r.one[i].Samples

@@ -14,9 +14,9 @@ import (
 // E12: the latency of P2 at an edge that receives far more syslog than it can store. No process is
 // pinned to a CPU.
 const (
-	floodRounds = 5
-	floodDevice = "/devices/log"
-	floodRoom   = 256 << 20 // bytes for events, so that old ones are dropped meanwhile
+	floodRounds     = 5
+	floodDevice     = "/devices/log"
+	floodStoreBytes = 256 << 20 // bytes for events, so that old ones are dropped meanwhile
 )
 
 // latencies holds the percentiles of several rounds, in microseconds.
@@ -26,14 +26,14 @@ func (l latencies) String() string {
 	return fmt.Sprintf("p50 %.0f us, p99 %.0f us (%.0f to %.0f)", median(l.p50), median(l.p99), slices.Min(l.p99), slices.Max(l.p99))
 }
 
-// flooded is the result before and during a flood.
-type flooded struct {
-	quiet, loud latencies
-	past        latencies // control: the same flood is sent elsewhere, to show the sender's own effect
-	kept, lost  float64   // datagrams a second
+// floodResult is the result before and during a flood.
+type floodResult struct {
+	quiet, loud  latencies
+	control      latencies // control: the same flood is sent elsewhere, to show the sender's own effect
+	stored, lost float64   // datagrams a second
 }
 
-func measureFlood(ctx context.Context, o *options) (f flooded, err error) {
+func measureFlood(ctx context.Context, o *options) (f floodResult, err error) {
 	err = inDirectory(func(dir string) error {
 		c, err := startChain(ctx, dir, 1, noiseLoad, loadGroup, o.profile)
 		if err != nil {
@@ -53,14 +53,14 @@ func measureFlood(ctx context.Context, o *options) (f flooded, err error) {
 		if f.quiet, err = g.rounds(o.lasts); err != nil {
 			return err
 		}
-		if f.past, err = g.pastFlood(o.lasts); err != nil {
+		if f.control, err = g.controlFlood(o.lasts); err != nil {
 			return err
 		}
 		began := time.Now()
 		if f.loud, err = g.inFlood(address, o.lasts); err != nil {
 			return err
 		}
-		if f.kept, err = rateOf(ctx, c.edge(), "kept", began); err != nil {
+		if f.stored, err = rateOf(ctx, c.edge(), "kept", began); err != nil {
 			return err
 		}
 		f.lost, err = rateOf(ctx, c.edge(), "lost_by_kernel", began)
@@ -77,7 +77,7 @@ func prepareFlood(ctx context.Context, n *node) (address string, err error) {
 	if _, err := n.trees.Create(ctx, &apiv1.CreateRequest{Path: floodDevice, Kind: "syslog", Texts: map[string]string{"udp": address}}); err != nil {
 		return "", err
 	}
-	if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: "/events:max_bytes", Text: fmt.Sprint(floodRoom)}); err != nil {
+	if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: "/events:max_bytes", Text: fmt.Sprint(floodStoreBytes)}); err != nil {
 		return "", err
 	}
 	_, err = n.trees.Set(ctx, &apiv1.SetRequest{Address: loadDevice + ":rate", Text: fmt.Sprint(noiseRate)})
@@ -87,7 +87,7 @@ func prepareFlood(ctx context.Context, n *node) (address string, err error) {
 func (g gauge) rounds(each time.Duration) (l latencies, err error) {
 	time.Sleep(noiseSettle)
 	for range floodRounds {
-		seen, err := g.listen(each)
+		seen, err := g.measureFor(each)
 		if err != nil {
 			return l, err
 		}
@@ -106,8 +106,8 @@ func (g gauge) inFlood(address string, each time.Duration) (latencies, error) {
 	return g.rounds(each)
 }
 
-// pastFlood measures while a flood is sent to a socket that nobody reads.
-func (g gauge) pastFlood(each time.Duration) (latencies, error) {
+// controlFlood measures while a flood is sent to a socket that nobody reads.
+func (g gauge) controlFlood(each time.Duration) (latencies, error) {
 	nobody, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		return latencies{}, err
@@ -127,10 +127,10 @@ func rateOf(ctx context.Context, n *node, counter string, since time.Time) (floa
 	return count / time.Since(since).Seconds(), err
 }
 
-func (f flooded) report() {
+func (f floodResult) report() {
 	p50, p99 := median(f.loud.p50)/median(f.quiet.p50), median(f.loud.p99)/median(f.quiet.p99)
-	fmt.Printf("E12 a flood of %.0f datagrams/s at the edge, %.1f times the %.0f/s that are kept\n", f.kept+f.lost, 1+f.lost/f.kept, f.kept)
-	fmt.Printf("E12 an update over one hop beside the sender alone: %s\n", f.past)
+	fmt.Printf("E12 a flood of %.0f datagrams/s at the edge, %.1f times the %.0f/s that are kept\n", f.stored+f.lost, 1+f.lost/f.stored, f.stored)
+	fmt.Printf("E12 an update over one hop beside the sender alone: %s\n", f.control)
 	fmt.Printf("E12 an update over one hop, %d rounds: before %s, in it %s: %.1f and %.1f times\n",
 		floodRounds, f.quiet, f.loud, p50, p99)
 }

@@ -76,7 +76,7 @@ func (r *flowsResult) measureAt(ctx context.Context, dir string, rate float64, o
 }
 
 // collect fails unless what each collector has stored adds up to the records and bytes that were sent.
-func (r *flowsResult) collect(collectors []*flowCollector, rate float64, lasts time.Duration) (err error) {
+func (r *flowsResult) collect(collectors []*flowCollector, rate float64, duration time.Duration) (err error) {
 	before := make([]time.Duration, len(collectors))
 	for i, c := range collectors {
 		if before[i], err = cpu(c.pid()); err != nil {
@@ -84,7 +84,7 @@ func (r *flowsResult) collect(collectors []*flowCollector, rate float64, lasts t
 		}
 	}
 
-	sent, err := sendFlows(collectors, rate, lasts)
+	sent, err := sendFlows(collectors, rate, duration)
 	if err != nil {
 		return err
 	}
@@ -100,13 +100,13 @@ func (r *flowsResult) collect(collectors []*flowCollector, rate float64, lasts t
 		}
 		used := (got.cpu - before[i]).Seconds()
 		*r = append(*r, fmt.Sprintf("%.0f records/s, %s: %.0f records per CPU second, %.1f %% of a CPU; it counts all %d, and stores %s",
-			rate, c.name, float64(sent.records)/used, 100*used/lasts.Seconds(), sent.records, got.stores))
+			rate, c.name, float64(sent.records)/used, 100*used/duration.Seconds(), sent.records, got.stores))
 	}
 	return nil
 }
 
 // sendFlows sends evenly spaced datagrams, and the template before each thousand.
-func sendFlows(collectors []*flowCollector, rate float64, lasts time.Duration) (sent flowTotals, err error) {
+func sendFlows(collectors []*flowCollector, rate float64, duration time.Duration) (sent flowTotals, err error) {
 	conns := make([]net.Conn, len(collectors))
 	for i, c := range collectors {
 		if conns[i], err = net.Dial("udp", c.address); err != nil {
@@ -116,7 +116,7 @@ func sendFlows(collectors []*flowCollector, rate float64, lasts time.Duration) (
 	}
 
 	e := newFlowExporter()
-	for due := time.Duration(0); due < lasts; due = time.Duration(float64(e.made.records) / rate * float64(time.Second)) {
+	for due := time.Duration(0); due < duration; due = time.Duration(float64(e.made.records) / rate * float64(time.Second)) {
 		time.Sleep(due - time.Since(e.began))
 		next := e.records
 		if e.sequence%1000 == 0 {

@@ -173,9 +173,11 @@ func (r *footprintResult) measurePair(ctx context.Context, program string, site 
 }
 
 // warmUp keeps the compactions of a probe's history out of the window. The first would come after 15
-// minutes. Any new policy, even one that matches nothing, brings it forward, and the next is an hour later.
+// minutes. Any new policy, even one that matches nothing, triggers it early, and the next is an hour
+// later.
 //
-// Likewise, the backup for HQ that follows the set-up would come after ten minutes, and would count as 144 a day.
+// It also keeps out the backup for HQ, which would come ten minutes after the set-up, and would be
+// extrapolated to 144 backups a day.
 func (f *footprint) warmUp(ctx context.Context, probe *node) (err error) {
 	if _, err := probe.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:backup_up_every", Text: "1m"}); err != nil {
 		return err

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// Targets and sizes of P12. A request has one sample of each of a sender's series, as one of Prometheus has.
+// Targets and sizes of P12. As with Prometheus, a request has one sample of each of a sender's series.
 const (
 	wantedSampleBytes = 2.5
 	wantedYearRatio   = 3
@@ -31,15 +31,15 @@ const (
 	historyScrapes = 240
 	scrapeEvery    = 15 * time.Second
 	historyRepeats = 15
-	// The queries are repeated after other series were added, in batches, until there are so many.
+	// The queries are repeated after other series have been added, in batches, up to this total.
 	crowdSeries = 460_000
 	crowdBatch  = 4000
 )
 
 var historyQueries = []string{`temperature{sensor="7"}`, `avg by (room) (temperature{room="3"})`, `sum by (room) (rate(temperature[5m]))`}
 
-// served is what was measured of a node or of Prometheus.
-type served struct {
+// storeResult is what was measured of a node or of Prometheus.
+type storeResult struct {
 	rate    float64
 	cpu     time.Duration // for each sample
 	queries [][]float64   // milliseconds, for each of historyQueries
@@ -47,7 +47,7 @@ type served struct {
 }
 
 type historyResult struct {
-	ours, prometheus served
+	ours, prometheus storeResult
 	sampleBytes      float64
 	hour, year       []float64 // milliseconds
 }
@@ -150,7 +150,7 @@ func (s metricsStore) timed(ctx context.Context, path string) (took []float64, e
 }
 
 // measure writes the requests and queries them. The first of each sender creates its series, and is not timed.
-func (s metricsStore) measure(ctx context.Context, requests [][][]byte, end time.Time, crowd func() error) (r served, err error) {
+func (s metricsStore) measure(ctx context.Context, requests [][][]byte, end time.Time, crowd func() error) (r storeResult, err error) {
 	for _, list := range requests {
 		if _, err := s.do(ctx, "/api/v1/write", list[0]); err != nil {
 			return r, err

@@ -56,10 +56,10 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 		return nil, err
 	}
 	defer f.stop()
-	if _, err := f.order("up"); err != nil {
+	if _, err := f.command("up"); err != nil {
 		return nil, err
 	}
-	if _, err := f.good(ctx, time.Time{}, time.Minute); err != nil {
+	if _, err := f.awaitGood(ctx, time.Time{}, time.Minute); err != nil {
 		return nil, err
 	}
 	r.joined = time.Since(began)
@@ -75,10 +75,10 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 	if r.start, err = f.centre.restart(ctx, profile); err != nil {
 		return nil, err
 	}
-	if r.returned, err = f.good(ctx, began, 2*allowedReturn); err != nil {
+	if r.returned, err = f.awaitGood(ctx, began, 2*allowedReturn); err != nil {
 		return nil, err
 	}
-	if err := f.whole(ctx); err != nil {
+	if err := f.spotCheck(ctx); err != nil {
 		return nil, err
 	}
 	fmt.Fprintf(os.Stderr, "  all are back %.1f s after the centre was started again, which answers after %.1f s\n", r.returned.Seconds(), r.start.Seconds())
@@ -96,7 +96,7 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 func (f *fleet) idle() (is idleLinks, err error) {
 	time.Sleep(linkedSettle)
 	if f.profiled {
-		f.centre.idles()
+		f.centre.signalIdle()
 	}
 	before, err := cpuOf(f.centre.pid())
 	if err != nil {
@@ -111,7 +111,7 @@ func (f *fleet) idle() (is idleLinks, err error) {
 	is.share = (after - before).Seconds() / time.Since(began).Seconds()
 	is.resident, _, err = memory(f.centre.pid())
 	if f.profiled {
-		f.centre.stands()
+		f.centre.signalMemoryProfile()
 	}
 	fmt.Fprintf(os.Stderr, "  idle: %.0f MiB, %.1f %% of a processor\n", mebibytes(is.resident), 100*is.share)
 	return is, err

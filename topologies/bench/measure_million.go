@@ -51,10 +51,10 @@ func measureMillion(ctx context.Context, contexts int, profile string) (*million
 	if err != nil {
 		return nil, err
 	}
-	if r.mount, err = f.good(ctx, began, 3*time.Minute); err != nil {
+	if r.mount, err = f.awaitGood(ctx, began, 3*time.Minute); err != nil {
 		return nil, err
 	}
-	if err := f.whole(ctx); err != nil {
+	if err := f.spotCheck(ctx); err != nil {
 		return nil, err
 	}
 	if r.cpu, err = cpuOf(f.centre.pid()); err != nil {
@@ -90,14 +90,14 @@ func (r *millionResult) restart(ctx context.Context, f *fleet, profile string) (
 	if r.start, err = f.centre.restart(ctx, profile); err != nil {
 		return err
 	}
-	if r.returned, err = f.good(ctx, began, 3*time.Minute); err != nil {
+	if r.returned, err = f.awaitGood(ctx, began, 3*time.Minute); err != nil {
 		return err
 	}
 	if r.cpuStart, err = cpuOf(f.centre.pid()); err != nil {
 		return err
 	}
 	fmt.Fprintf(os.Stderr, "  started again: answers after %.1f s, good after %.1f s, with %.1f s of processor time\n", r.start.Seconds(), r.returned.Seconds(), r.cpuStart.Seconds())
-	if err := f.whole(ctx); err != nil {
+	if err := f.spotCheck(ctx); err != nil {
 		return err
 	}
 	_, r.again, err = memory(f.centre.pid())
@@ -108,12 +108,12 @@ func (r *millionResult) restart(ctx context.Context, f *fleet, profile string) (
 // reconnection delay.
 func (f *fleet) resume(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
-	said, err := f.order("cut")
+	response, err := f.command("cut")
 	if err != nil {
 		return 0, err
 	}
-	took, err := f.good(ctx, began, time.Minute)
-	fmt.Fprintf(os.Stderr, "  cut: linked again after %.3f s, good after %.3f s\n", said.Took.Seconds(), took.Seconds())
+	took, err := f.awaitGood(ctx, began, time.Minute)
+	fmt.Fprintf(os.Stderr, "  cut: linked again after %.3f s, good after %.3f s\n", response.Took.Seconds(), took.Seconds())
 	return took, err
 }
 

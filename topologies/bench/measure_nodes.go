@@ -23,8 +23,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// listening is the addresses that a node's process prints once it serves.
-type listening struct{ API, Links, HTTP string }
+// listenAddresses is the addresses that a node's process prints once it serves.
+type listenAddresses struct{ API, Links, HTTP string }
 
 // runNode runs the node in dir.
 func runNode(o *options) error {
@@ -47,13 +47,13 @@ func runNode(o *options) error {
 	if err != nil {
 		return err
 	}
-	if err := json.NewEncoder(os.Stdout).Encode(listening{node.APIAddress(), node.LinksAddress(), node.HTTPAddress()}); err != nil {
+	if err := json.NewEncoder(os.Stdout).Encode(listenAddresses{node.APIAddress(), node.LinksAddress(), node.HTTPAddress()}); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	if o.profile != "" {
-		go standing(ctx, o.profile, name)
+		go profileOnSignal(ctx, o.profile, name)
 	}
 	thrifty, enough := context.WithCancel(ctx)
 	done := make(chan struct{})
@@ -96,7 +96,7 @@ type node struct {
 	name           string
 	dir            string
 	user, password string
-	at             listening
+	at             listenAddresses
 	trees          apiv1connect.TreeServiceClient
 	events         apiv1connect.EventServiceClient
 	invitesTo      string // the address in its invitations, if not that of its listener for links
@@ -113,10 +113,10 @@ func startNodeAt(ctx context.Context, on place, parent, name, profile string, fl
 	if err != nil {
 		return nil, err
 	}
-	if err := n.begin(slices.Concat(on.arguments(), flags, []string{"-profile", profile})...); err != nil {
+	if err := n.launch(slices.Concat(on.arguments(), flags, []string{"-profile", profile})...); err != nil {
 		return nil, err
 	}
-	if err := n.serving(); err != nil {
+	if err := n.awaitServing(); err != nil {
 		return nil, err
 	}
 	n.user, n.password = made.AdminName, made.Password
@@ -133,11 +133,11 @@ func (n *node) login(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return n.asks(session.GetToken())
+	return n.useToken(session.GetToken())
 }
 
-// asks sets the token for further requests.
-func (n *node) asks(token string) error {
+// useToken sets the token for further requests.
+func (n *node) useToken(token string) error {
 	client, err := httpClient(filepath.Join(n.dir, "ca.pem"))
 	if err != nil {
 		return err
@@ -147,8 +147,8 @@ func (n *node) asks(token string) error {
 	return os.WriteFile(filepath.Join(n.dir, "token"), []byte(token), 0o600)
 }
 
-// begin starts the node's process.
-func (n *node) begin(arguments ...string) (err error) {
+// launch starts the node's process.
+func (n *node) launch(arguments ...string) (err error) {
 	if n.program != "" {
 		n.process, err = startProgram(os.Stderr, n.program, "serve", "--config", filepath.Join(n.dir, "node.yaml"))
 		return err
@@ -160,15 +160,15 @@ func (n *node) begin(arguments ...string) (err error) {
 // stop ends the node's current process. A deferred call of the embedded method would miss a restart.
 func (n *node) stop() { n.process.stop() }
 
-// serving waits until the node answers.
-func (n *node) serving() error {
+// awaitServing waits until the node answers.
+func (n *node) awaitServing() error {
 	if n.program == "" {
-		if err := n.result(&n.at); err != nil {
+		if err := n.readJSON(&n.at); err != nil {
 			n.stop()
 			return err
 		}
 	}
-	if err := reachable(n.at.API); err != nil {
+	if err := awaitListening(n.at.API); err != nil {
 		n.stop()
 		return err
 	}
@@ -187,10 +187,10 @@ func (n *node) restart(ctx context.Context, profile string) (time.Duration, erro
 		n.kill()
 	}
 	began := time.Now()
-	if err := n.begin("-address", n.at.API, "-links", n.at.Links, "-profile", profile); err != nil {
+	if err := n.launch("-address", n.at.API, "-links", n.at.Links, "-profile", profile); err != nil {
 		return 0, err
 	}
-	if err := n.serving(); err != nil {
+	if err := n.awaitServing(); err != nil {
 		return 0, err
 	}
 	took := time.Since(began)

@@ -55,8 +55,8 @@ var controls = []topologies.Noise{
 	{Name: "stranger at api: handshakes"},
 }
 
-// felt is the result for one noise. Without a name, it compares two quiet runs.
-type felt struct {
+// noiseEffect is the result for one noise. Without a name, it compares two quiet runs.
+type noiseEffect struct {
 	noise         *topologies.Noise
 	control       bool      // aimed at the decoy
 	without, with []float64 // p99 of each round, microseconds
@@ -66,7 +66,7 @@ type felt struct {
 	said          string
 }
 
-func (f *felt) name() string {
+func (f *noiseEffect) name() string {
 	name := f.noise.Name
 	if f.noise.Role != "" {
 		name = f.noise.Role + ": " + name
@@ -78,10 +78,10 @@ func (f *felt) name() string {
 }
 
 // loss is the relative increase of the median p99 during the noise.
-func (f *felt) loss() float64 { return median(f.with)/median(f.without) - 1 }
+func (f *noiseEffect) loss() float64 { return median(f.with)/median(f.without) - 1 }
 
 // spread is by how much the medians of two equal halves differ.
-func (f *felt) spread() float64 {
+func (f *noiseEffect) spread() float64 {
 	without, with := median(f.without), median(f.with)
 	return max(without, with)/min(without, with) - 1
 }
@@ -97,20 +97,20 @@ type noiseScene struct {
 	joined            int
 }
 
-func measureNoise(ctx context.Context, o *options) (all allFelt, err error) {
+func measureNoise(ctx context.Context, o *options) (all noiseEffects, err error) {
 	err = inDirectory(func(dir string) error {
 		s, err := startNoise(ctx, dir, o)
 		if err != nil {
 			return err
 		}
 		defer s.stop()
-		silence := &felt{}
+		silence := &noiseEffect{}
 		if err := s.rounds(ctx, silence); err != nil {
 			return err
 		}
 		all = append(all, silence)
 		for i, noise := range slices.Concat(controls, noises) {
-			f := &felt{noise: &noise, control: i < len(controls)}
+			f := &noiseEffect{noise: &noise, control: i < len(controls)}
 			if !strings.Contains(f.name(), o.name) {
 				continue
 			}
@@ -161,20 +161,20 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 	if s.gauge, err = startGauge(s.chain, place{cpu: ownProcessor}); err != nil {
 		return nil, err
 	}
-	if s.thrower, err = startNoisy(dir, "hostile"); err != nil {
+	if s.thrower, err = startGenerator(dir, "hostile"); err != nil {
 		return nil, err
 	}
-	if s.attacker, err = startNoisy(dir, "siege"); err != nil {
+	if s.attacker, err = startGenerator(dir, "siege"); err != nil {
 		return nil, err
 	}
 	_, err = s.chain.edge().trees.Set(ctx, &apiv1.SetRequest{Address: loadDevice + ":rate", Text: fmt.Sprint(noiseRate)})
 	return s, err
 }
 
-// startNoisy builds and starts the program that makes the noise of a package, beside the victim.
-func startNoisy(dir, of string) (*process, error) {
-	program := filepath.Join(dir, of)
-	build := exec.Command("go", "build", "-o", program, "banyan/topologies/"+of+"/noise")
+// startGenerator builds and starts the load generator of a package, on the CPU of the node under test.
+func startGenerator(dir, pkg string) (*process, error) {
+	program := filepath.Join(dir, pkg)
+	build := exec.Command("go", "build", "-o", program, "banyan/topologies/"+pkg+"/noise")
 	build.Stderr = os.Stderr
 	if err := build.Run(); err != nil {
 		return nil, fmt.Errorf("building what makes noise, which needs the sources around: %w", err)
@@ -183,7 +183,7 @@ func startNoisy(dir, of string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, place{cpu: victimsPlace}.give(p.pid())
+	return p, place{cpu: victimsPlace}.applyTo(p.pid())
 }
 
 func (s *noiseScene) stop() {
@@ -199,7 +199,7 @@ func (s *noiseScene) stop() {
 }
 
 // rounds alternates measurements with and without the noise, swapping their order each round.
-func (s *noiseScene) rounds(ctx context.Context, f *felt) error {
+func (s *noiseScene) rounds(ctx context.Context, f *noiseEffect) error {
 	if f.noise != nil {
 		if err := s.invite(ctx, f); err != nil {
 			return err
@@ -208,12 +208,12 @@ func (s *noiseScene) rounds(ctx context.Context, f *felt) error {
 	for round := range noiseRounds {
 		for half := range 2 {
 			if noisily := (round+half)%2 == 1; noisily {
-				if err := s.noisily(f); err != nil {
+				if err := s.measureWithNoise(f); err != nil {
 					return err
 				}
 				continue
 			}
-			seen, err := s.listen()
+			seen, err := s.measureOnce()
 			if err != nil {
 				return err
 			}
@@ -223,14 +223,14 @@ func (s *noiseScene) rounds(ctx context.Context, f *felt) error {
 	return nil
 }
 
-// noisily measures with the noise.
-func (s *noiseScene) noisily(f *felt) error {
+// measureWithNoise measures one round while the noise is running.
+func (s *noiseScene) measureWithNoise(f *noiseEffect) error {
 	if f.noise != nil {
 		line, err := json.Marshal(f.noise)
 		if err != nil {
 			return err
 		}
-		if _, err := s.order(f.noise, string(line)); err != nil {
+		if _, err := s.command(f.noise, string(line)); err != nil {
 			return err
 		}
 		f.noise.Token = "" // it has joined
@@ -240,7 +240,7 @@ func (s *noiseScene) noisily(f *felt) error {
 		return err
 	}
 	began := time.Now()
-	seen, err := s.listen()
+	seen, err := s.measureOnce()
 	if err != nil {
 		return err
 	}
@@ -254,34 +254,34 @@ func (s *noiseScene) noisily(f *felt) error {
 	if f.noise == nil {
 		return nil
 	}
-	said, err := s.order(f.noise, "")
-	f.times += said.Times
-	if said.Last != "" {
-		f.said = said.Last
+	response, err := s.command(f.noise, "")
+	f.times += response.Times
+	if response.Last != "" {
+		f.said = response.Last
 	}
 	return err
 }
 
-// listen lets earlier activity settle, and then measures for a while.
-func (s *noiseScene) listen() (arrived, error) {
+// measureOnce lets earlier activity settle, and then measures for a while.
+func (s *noiseScene) measureOnce() (arrivalStats, error) {
 	time.Sleep(noiseSettle)
-	return s.gauge.listen(s.window)
+	return s.gauge.measureFor(s.window)
 }
 
-// order sends a command to the source of a noise, and returns its results so far.
-func (s *noiseScene) order(n *topologies.Noise, line string) (made topologies.NoiseMade, err error) {
+// command sends a command to the source of a noise, and returns its results so far.
+func (s *noiseScene) command(n *topologies.Noise, line string) (made topologies.NoiseMade, err error) {
 	maker := s.attacker
 	if n.Role != "" {
 		maker = s.thrower
 	}
-	if err := maker.tell(line); err != nil {
+	if err := maker.writeLine(line); err != nil {
 		return made, err
 	}
-	return made, maker.result(&made)
+	return made, maker.readJSON(&made)
 }
 
-// invite lets the victim, or the decoy, invite the one that makes a noise.
-func (s *noiseScene) invite(ctx context.Context, f *felt) error {
+// invite has the node under test, or the decoy, invite the load generator.
+func (s *noiseScene) invite(ctx context.Context, f *noiseEffect) error {
 	victim, n := s.chain.centre(), f.noise
 	if f.control {
 		victim = s.decoy
@@ -306,10 +306,10 @@ func (s *noiseScene) invite(ctx context.Context, f *felt) error {
 }
 
 // holds reports whether the quiet link lost nothing and stayed fast enough during the noise.
-func (f *felt) holds() bool { return f.missed == 0 && median(f.with) <= allowedP99 }
+func (f *noiseEffect) holds() bool { return f.missed == 0 && median(f.with) <= allowedP99 }
 
 // line describes the effect of one noise.
-func (f *felt) line() string {
+func (f *noiseEffect) line() string {
 	text := fmt.Sprintf("%-48s p99 %6.0f us without, %6.0f us with: %+6.1f %%; victim %.2f processors, %d times, %d of %d updates not seen",
 		f.name(), median(f.without), median(f.with), 100*f.loss(), f.cores, f.times, f.missed, noiseRounds*noiseRate)
 	if f.said != "" {
@@ -321,10 +321,10 @@ func (f *felt) line() string {
 	return text + ": " + verdictOf(f.holds())
 }
 
-// allFelt is the quiet control, followed by each noise.
-type allFelt []*felt
+// noiseEffects is the quiet control, followed by each noise.
+type noiseEffects []*noiseEffect
 
-func (all allFelt) report() {
+func (all noiseEffects) report() {
 	silence := all[0]
 	rounds := slices.Concat(silence.without, silence.with)
 	fmt.Printf("R3  silence beside silence: median p99 over %d rounds %.0f and %.0f us, A-A spread %.1f %%; single rounds %.0f to %.0f us\n",

@@ -14,15 +14,15 @@ import (
 // peer is a chain of servers of another product: messages are published at the first and counted at
 // the last.
 type peer struct {
-	servers       []*process // the one at the edge first
-	first, last   string     // where clients connect
-	publish, take string     // roles of the clients
+	servers            []*process // the one at the edge first
+	first, last        string     // where clients connect
+	publish, subscribe string     // roles of the clients
 }
 
-// hopsOf starts a chain of servers. begin starts one, which accepts lower servers at leaves and
+// startPeerChain starts a chain of servers. begin starts one, which accepts lower servers at leaves and
 // connects to above.
-func hopsOf(hops int, publish, take string, begin func(number int, clients, leaves, above string) (*process, error)) (*peer, error) {
-	p := &peer{publish: publish, take: take}
+func startPeerChain(hops int, publish, take string, begin func(number int, clients, leaves, above string) (*process, error)) (*peer, error) {
+	p := &peer{publish: publish, subscribe: take}
 	above := ""
 	for number := hops; number >= 0; number-- {
 		clients, err := freeAddress()
@@ -44,7 +44,7 @@ func hopsOf(hops int, publish, take string, begin func(number int, clients, leav
 			if address == "" {
 				continue
 			}
-			if err := reachable(address); err != nil {
+			if err := awaitListening(address); err != nil {
 				return nil, errors.Join(err, p.stop())
 			}
 		}
@@ -65,14 +65,14 @@ func (p *peer) stop() error {
 }
 
 // trial publishes at a rate at the first server and counts at the last.
-func (p *peer) trial(rate float64, lasts time.Duration, latency bool) (seen arrived, used time.Duration, err error) {
-	var sent published
-	subscriber, err := start(p.take, "-address", p.last, fmt.Sprintf("-latency=%v", latency), "-for", lasts.String())
+func (p *peer) trial(rate float64, duration time.Duration, latency bool) (seen arrivalStats, used time.Duration, err error) {
+	var sent publisherReport
+	subscriber, err := start(p.subscribe, "-address", p.last, fmt.Sprintf("-latency=%v", latency), "-for", duration.String())
 	if err != nil {
 		return seen, 0, err
 	}
 	defer subscriber.stop()
-	if _, err := subscriber.line(); err != nil {
+	if _, err := subscriber.readLine(); err != nil {
 		return seen, 0, err
 	}
 	time.Sleep(300 * time.Millisecond) // let the subscription reach the edge
@@ -84,16 +84,16 @@ func (p *peer) trial(rate float64, lasts time.Duration, latency bool) (seen arri
 	if err != nil {
 		return seen, 0, err
 	}
-	publisher, err := start(p.publish, "-address", p.first, "-rate", fmt.Sprint(rate), "-for", lasts.String())
+	publisher, err := start(p.publish, "-address", p.first, "-rate", fmt.Sprint(rate), "-for", duration.String())
 	if err != nil {
 		return seen, 0, err
 	}
-	err = publisher.result(&sent)
+	err = publisher.readJSON(&sent)
 	publisher.stop()
 	if err != nil {
 		return seen, 0, err
 	}
-	if err := subscriber.result(&seen); err != nil {
+	if err := subscriber.readJSON(&seen); err != nil {
 		return seen, 0, err
 	}
 	after, err := cpuOf(pids...)
@@ -101,14 +101,15 @@ func (p *peer) trial(rate float64, lasts time.Duration, latency bool) (seen arri
 	return seen, after - before + publisher.cmd.ProcessState.UserTime() + publisher.cmd.ProcessState.SystemTime(), err
 }
 
-// measure finds the rate that a peer holds as that of nodes is found, beginning with its full speed.
-func (p *peer) measure(what string, want map[string]bool, lasts time.Duration) (r result, err error) {
+// measure finds the highest rate that a peer holds, with the same search as for nodes. The search
+// begins at the peer's full speed.
+func (p *peer) measure(what string, want map[string]bool, duration time.Duration) (r result, err error) {
 	defer func() { err = errors.Join(err, p.stop()) }()
 	var trial trialFunc = p.trial
 	if want["P1"] || want["P3"] {
-		var seen arrived
-		if seen, _, err = trial(0, lasts, false); err == nil {
-			r, err = trial.highestHeld(max(seen.Rate, 1000), lasts)
+		var seen arrivalStats
+		if seen, _, err = trial(0, duration, false); err == nil {
+			r, err = trial.highestHeld(max(seen.Rate, 1000), duration)
 		}
 	}
 	if err == nil && want["P2"] {
@@ -125,14 +126,15 @@ func startNATS(dir string, hops int) (*peer, error) {
 	if _, _, err := natsTLS(dir); err != nil {
 		return nil, err
 	}
-	return hopsOf(hops, "nats-publisher", "nats-subscriber", func(_ int, clients, leaves, above string) (*process, error) {
+	return startPeerChain(hops, "nats-publisher", "nats-subscriber", func(_ int, clients, leaves, above string) (*process, error) {
 		return start("nats-server", "-dir", dir, "-address", clients, "-leaf", leaves, "-remote", above)
 	})
 }
 
 var errNoMosquitto = errors.New("mosquitto is not installed; `make peers` installs it")
 
-// startMosquitto starts a mosquitto broker with bridges up to it. Bridges are secured as NATS's leaf nodes are, by certificates of both ends.
+// startMosquitto starts a mosquitto broker with bridges up to it. Like NATS's leaf nodes, the bridges
+// use mutual TLS.
 func startMosquitto(dir string, hops int) (*peer, error) {
 	program, err := exec.LookPath("mosquitto")
 	if err != nil {
@@ -144,7 +146,7 @@ func startMosquitto(dir string, hops int) (*peer, error) {
 		return nil, err
 	}
 	pem := filepath.Join(dir, "nats.pem")
-	return hopsOf(hops, "mqtt-publisher", "mqtt-subscriber", func(number int, clients, leaves, above string) (*process, error) {
+	return startPeerChain(hops, "mqtt-publisher", "mqtt-subscriber", func(number int, clients, leaves, above string) (*process, error) {
 		file := filepath.Join(dir, fmt.Sprintf("mosquitto-%d.conf", number))
 		if err := os.WriteFile(file, []byte(mosquittoConfig(pem, number, clients, leaves, above)), 0o600); err != nil {
 			return nil, err

@@ -46,11 +46,11 @@ type queueResult struct {
 }
 
 func measureQueues(ctx context.Context, o *options) (*queueResult, error) {
-	r, lasts := &queueResult{}, min(o.lasts, queueLongest)
-	if err := inDirectory(func(dir string) error { return r.measureJetStream(ctx, dir, lasts) }); err != nil {
+	r, duration := &queueResult{}, min(o.lasts, queueLongest)
+	if err := inDirectory(func(dir string) error { return r.measureJetStream(ctx, dir, duration) }); err != nil {
 		return nil, fmt.Errorf("JetStream: %w", err)
 	}
-	return r, inDirectory(func(dir string) error { return r.measureOurs(ctx, dir, lasts, o.profile) })
+	return r, inDirectory(func(dir string) error { return r.measureOurs(ctx, dir, duration, o.profile) })
 }
 
 func (r *queueResult) report() {
@@ -78,7 +78,7 @@ func runSyncedJetStream(o *options) error {
 	return nil
 }
 
-func (r *queueResult) measureJetStream(ctx context.Context, dir string, lasts time.Duration) error {
+func (r *queueResult) measureJetStream(ctx context.Context, dir string, duration time.Duration) error {
 	address, err := freeAddress()
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (r *queueResult) measureJetStream(ctx context.Context, dir string, lasts ti
 		return err
 	}
 	body := []byte(strings.Repeat("x", queueBodyBytes))
-	_, err = r.jetStream.pipeline(peer.pid(), lasts, func(int) (err error) {
+	_, err = r.jetStream.pipeline(peer.pid(), duration, func(int) (err error) {
 		futures := make([]jetstream.PubAckFuture, queueBatch)
 		for i := range futures {
 			if futures[i], err = js.PublishAsync("jobs", body); err != nil {
@@ -123,7 +123,7 @@ func (r *queueResult) measureJetStream(ctx context.Context, dir string, lasts ti
 	if err != nil {
 		return err
 	}
-	r.jetStream.single, err = writeRate(ctx, lasts, func(ctx context.Context, _ int) error {
+	r.jetStream.single, err = writeRate(ctx, duration, func(ctx context.Context, _ int) error {
 		_, err := js.Publish(ctx, "jobs", body)
 		return err
 	})
@@ -131,7 +131,7 @@ func (r *queueResult) measureJetStream(ctx context.Context, dir string, lasts ti
 }
 
 // pipeline has each producer put one batch after the other, and returns how many messages that were.
-func (r *queueRates) pipeline(pid int, lasts time.Duration, put func(producer int) error) (int, error) {
+func (r *queueRates) pipeline(pid int, duration time.Duration, put func(producer int) error) (int, error) {
 	before, err := cpu(pid)
 	if err != nil {
 		return 0, err
@@ -139,7 +139,7 @@ func (r *queueRates) pipeline(pid int, lasts time.Duration, put func(producer in
 	var begun atomic.Int64
 	began := time.Now()
 	count, err := inBatches(func(producer int) (int, error) {
-		if time.Since(began) >= lasts || begun.Add(queueBatch) > queueCapacity {
+		if time.Since(began) >= duration || begun.Add(queueBatch) > queueCapacity {
 			return 0, nil
 		}
 		return queueBatch, put(producer)
@@ -166,7 +166,7 @@ func inBatches(step func(worker int) (int, error)) (int, error) {
 	return int(total.Load()), cmp.Or(problems...)
 }
 
-func (r *queueResult) measureOurs(ctx context.Context, dir string, lasts time.Duration, profile string) error {
+func (r *queueResult) measureOurs(ctx context.Context, dir string, duration time.Duration, profile string) error {
 	self, err := os.Executable()
 	file := filepath.Join(dir, "queue.yaml")
 	source := fmt.Sprintf("network: p13\nnodes:\n  hq:\n    contexts:\n      %s: {kind: queue, max_messages: %d}\n", queuePath, queueCapacity)
@@ -197,10 +197,10 @@ func (r *queueResult) measureOurs(ctx context.Context, dir string, lasts time.Du
 	if _, err := clients[0].Tree.Set(ctx, &apiv1.SetRequest{Address: "/system:api_rate", Text: "0"}); err != nil {
 		return err
 	}
-	return r.use(ctx, clients, status.Rows[0].PID, lasts)
+	return r.use(ctx, clients, status.Rows[0].PID, duration)
 }
 
-func (r *queueResult) use(ctx context.Context, clients []*topologies.Client, pid int, lasts time.Duration) error {
+func (r *queueResult) use(ctx context.Context, clients []*topologies.Client, pid int, duration time.Duration) error {
 	call := func(client int, function, name string, value *structpb.Value) (*apiv1.CallResponse, error) {
 		return clients[client%len(clients)].Tree.Call(ctx, &apiv1.CallRequest{Path: queuePath, Function: function, Arguments: map[string]*structpb.Value{name: value}})
 	}
@@ -212,7 +212,7 @@ func (r *queueResult) use(ctx context.Context, clients []*topologies.Client, pid
 	if err != nil {
 		return err
 	}
-	put, err := r.ours.pipeline(pid, lasts, func(producer int) error {
+	put, err := r.ours.pipeline(pid, duration, func(producer int) error {
 		_, err := call(producer, "put", "messages", batch)
 		return err
 	})
@@ -238,7 +238,7 @@ func (r *queueResult) use(ctx context.Context, clients []*topologies.Client, pid
 		return cmp.Or(err, fmt.Errorf("%d messages were put, and %d taken", put, taken))
 	}
 	r.drained = float64(taken) / time.Since(began).Seconds()
-	r.ours.single, err = writeRate(ctx, lasts, func(_ context.Context, writer int) error {
+	r.ours.single, err = writeRate(ctx, duration, func(_ context.Context, writer int) error {
 		_, err := call(writer, "put", "body", structpb.NewStringValue(body))
 		return err
 	})

@@ -27,7 +27,7 @@ const (
 type roleResult struct{ without, with, again map[string][]float64 }
 
 // measureRoles runs the rounds.
-func measureRoles(ctx context.Context, lasts time.Duration, profile string) (*roleResult, error) {
+func measureRoles(ctx context.Context, duration time.Duration, profile string) (*roleResult, error) {
 	if runtime.NumCPU() < 2 {
 		return nil, errors.New("R8 needs two processors")
 	}
@@ -58,7 +58,7 @@ func measureRoles(ctx context.Context, lasts time.Duration, profile string) (*ro
 			into    map[string][]float64
 			readers bool
 		}{{r.without, false}, {r.with, true}, {r.again, false}} {
-			if err := c.roleRound(phase.into, phase.readers, lasts); err != nil {
+			if err := c.roleRound(phase.into, phase.readers, duration); err != nil {
 				return nil, err
 			}
 		}
@@ -86,7 +86,7 @@ func (c *chain) prepareRoles(ctx context.Context) error {
 }
 
 // roleRound measures the monitoring server for one round.
-func (c *chain) roleRound(into map[string][]float64, readers bool, lasts time.Duration) error {
+func (c *chain) roleRound(into map[string][]float64, readers bool, duration time.Duration) error {
 	if readers {
 		reader, err := start("reader", append(place{cpu: 1}.arguments(),
 			"-address", c.centre().at.API, "-dir", c.centre().dir, "-path", edgeMount+loadDevice)...)
@@ -94,18 +94,18 @@ func (c *chain) roleRound(into map[string][]float64, readers bool, lasts time.Du
 			return err
 		}
 		defer reader.stop()
-		if _, err := reader.line(); err != nil {
+		if _, err := reader.readLine(); err != nil {
 			return err
 		}
 	}
 	prober, err := start("prober", append(place{cpu: 1, real: true}.arguments(),
-		"-address", c.edge().at.API, "-dir", c.edge().dir, "-path", loadDevice, "-for", lasts.String())...)
+		"-address", c.edge().at.API, "-dir", c.edge().dir, "-path", loadDevice, "-for", duration.String())...)
 	if err != nil {
 		return err
 	}
 	defer prober.stop()
-	var took probed
-	if err := prober.result(&took); err != nil {
+	var took proberReport
+	if err := prober.readJSON(&took); err != nil {
 		return err
 	}
 	for what, p99 := range map[string]float64{"get": took.Get, "set": took.Set, "publish to watch": took.Watch} {

@@ -12,9 +12,9 @@ import (
 
 // The events per second that 1,000 rules evaluate on one CPU, with and without their index. The
 // figure comes from the package's Go benchmark.
-const wantedRuled = 100_000
+const wantedRuleRate = 100_000
 
-type rulesResult struct{ indexed, tried float64 } // events a second
+type rulesResult struct{ indexed, unindexed float64 } // events a second
 
 var ruledLine = regexp.MustCompile(`index=(true|false)\S*\s.*?([0-9.]+) events/s`)
 
@@ -31,16 +31,16 @@ func measureRules(ctx context.Context) (r *rulesResult, err error) {
 		if found[1] == "true" {
 			r.indexed = rate
 		} else {
-			r.tried = rate
+			r.unindexed = rate
 		}
 	}
-	if r.indexed == 0 || r.tried == 0 {
+	if r.indexed == 0 || r.unindexed == 0 {
 		return nil, errors.New("the benchmark of rules says nothing")
 	}
 	return r, nil
 }
 
 func (r *rulesResult) report() {
-	fmt.Printf("RULES  a thousand rules with 100,000 keys, on one processor: %.0f events/s; without their index %.0f/s (bar: %d/s): %s\n", r.indexed, r.tried, wantedRuled,
-		verdictOf(r.indexed >= wantedRuled))
+	fmt.Printf("RULES  a thousand rules with 100,000 keys, on one processor: %.0f events/s; without their index %.0f/s (bar: %d/s): %s\n", r.indexed, r.unindexed, wantedRuleRate,
+		verdictOf(r.indexed >= wantedRuleRate))
 }

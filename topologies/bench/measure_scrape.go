@@ -145,7 +145,7 @@ func (r *scrapeResult) warmUp(ctx context.Context, n *node, targets []*apiv1.Edi
 
 func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, profile bool) error {
 	if profile {
-		n.idles()
+		n.signalIdle()
 	}
 	end := time.Now().Add(r.lasted)
 	theirs := make(chan error)
@@ -154,7 +154,7 @@ func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, 
 		return err
 	}
 	if profile {
-		n.stands()
+		n.signalMemoryProfile()
 	}
 
 	sums := map[string]float64{}
@@ -179,7 +179,7 @@ func (r *scrapeResult) measureStart(ctx context.Context, n *node, profile string
 	time.Sleep(afterRestart)
 	_, r.startPeak, err = memory(n.pid())
 	if profile != "" {
-		n.stands()
+		n.signalMemoryProfile()
 	}
 	return err
 }

@@ -17,10 +17,10 @@ import (
 // SEARCH: the latency at the centre of searches over four nodes, itself included. The other nodes
 // replicate only warnings and above.
 const (
-	usualSearched = 5_000_000  // events, of all nodes
-	barSearched   = 50_000_000 // the targets apply to this many
-	searchTimes   = 300
-	indexedWithin = time.Hour
+	defaultSearchEvents = 5_000_000  // events, of all nodes
+	targetSearchEvents  = 50_000_000 // the targets apply to this many
+	searchTimes         = 300
+	indexedWithin       = time.Hour
 )
 
 // searches are the queries, with their p99 targets.
@@ -39,8 +39,8 @@ const (
 	countBar      = 200 * time.Millisecond
 )
 
-// filling records how the events were generated.
-type filling struct {
+// fillStats records how the events were generated.
+type fillStats struct {
 	Events int
 	Took   time.Duration // to store and index them
 	Index  time.Duration // the part of Took after the last one was stored
@@ -49,7 +49,7 @@ type filling struct {
 }
 
 type searchResult struct {
-	filling
+	fillStats
 	waited  [][]time.Duration
 	missing int // nodes that did not answer in time, of all searches
 	counts  []time.Duration
@@ -60,7 +60,7 @@ type searchResult struct {
 func measureSearch(ctx context.Context, o *options) (*searchResult, error) {
 	r := &searchResult{}
 	if made := filepath.Join(o.data, "made.json"); o.data != "" {
-		star, err := resumeStar(ctx, made, o.profile, &r.filling)
+		star, err := resumeStar(ctx, made, o.profile, &r.fillStats)
 		defer star.stop()
 		if err != nil {
 			return nil, fmt.Errorf("what was made in %s; remove it to make it anew: %w", o.data, err)
@@ -76,7 +76,7 @@ func measureSearch(ctx context.Context, o *options) (*searchResult, error) {
 		if err != nil {
 			return err
 		}
-		if err := star.fill(ctx, cmp.Or(o.events, usualSearched), &r.filling); err != nil {
+		if err := star.fill(ctx, cmp.Or(o.events, defaultSearchEvents), &r.fillStats); err != nil {
 			return err
 		}
 		return star.measure(ctx, r)
@@ -121,7 +121,7 @@ func startStar(ctx context.Context, dir, profile string) (*chain, error) {
 }
 
 // fill stores each node's share of the events, two nodes at a time, and waits until all are indexed.
-func (c *chain) fill(ctx context.Context, events int, f *filling) error {
+func (c *chain) fill(ctx context.Context, events int, f *fillStats) error {
 	f.Events, f.Began = events, time.Now()
 	free, problems := make(chan struct{}, 2), make([]error, len(c.nodes))
 	var work sync.WaitGroup
@@ -131,7 +131,7 @@ func (c *chain) fill(ctx context.Context, events int, f *filling) error {
 			defer func() { <-free }()
 			producer, err := start("events-producer", "-address", n.at.API, "-dir", n.dir, "-events", fmt.Sprint(events/len(c.nodes)))
 			if err == nil {
-				err = producer.result(&published{})
+				err = producer.readJSON(&publisherReport{})
 				producer.stop()
 			}
 			problems[i] = err
@@ -206,7 +206,7 @@ func (c *chain) count(ctx context.Context, r *searchResult) error {
 // verdict says whether a target is met. A run with fewer events than the target specifies proves
 // nothing.
 func (r *searchResult) verdict(inTime bool) string {
-	if r.Events < barSearched {
+	if r.Events < targetSearchEvents {
 		return "no verdict with so few"
 	}
 	return verdictOf(inTime && r.missing == 0)

@@ -9,10 +9,10 @@ func TestSearchVerdict(t *testing.T) {
 		inTime          bool
 		want            string
 	}{
-		{usualSearched, 0, true, "no verdict with so few"}, {usualSearched, 0, false, "no verdict with so few"},
-		{barSearched, 0, true, "met"}, {barSearched, 0, false, "not met"}, {barSearched, 1, true, "not met"},
+		{defaultSearchEvents, 0, true, "no verdict with so few"}, {defaultSearchEvents, 0, false, "no verdict with so few"},
+		{targetSearchEvents, 0, true, "met"}, {targetSearchEvents, 0, false, "not met"}, {targetSearchEvents, 1, true, "not met"},
 	} {
-		if got := (&searchResult{filling: filling{Events: test.events}, missing: test.missing}).verdict(test.inTime); got != test.want {
+		if got := (&searchResult{fillStats: fillStats{Events: test.events}, missing: test.missing}).verdict(test.inTime); got != test.want {
 			t.Errorf("%+v: %s", test, got)
 		}
 	}

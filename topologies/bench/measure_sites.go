@@ -137,8 +137,8 @@ func (r *sitesResult) assign(ctx context.Context) error {
 	})
 }
 
-// countOutages adds the counters of HQ's current process to the result. Each link has come up once
-// by right, and one that is stale now is counted when it returns.
+// countOutages adds the counters of HQ's current process to the result. The first time that a link
+// comes up is not an outage, and a link that is stale now is counted when it returns.
 func (r *sitesResult) countOutages(ctx context.Context) error {
 	if err := r.awaitLinks(ctx); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (r *sitesResult) measureRestart(ctx context.Context) error {
 	}
 
 	began := time.Now()
-	if err := r.hq.begin(); err != nil {
+	if err := r.hq.launch(); err != nil {
 		return err
 	}
 	err := r.profiled(ctx, "restart", r.awaitLinks, func() (err error) {

@@ -108,11 +108,11 @@ func withSmallProbe(ctx context.Context, program string, work func(*smallProbe) 
 
 // startAgain starts the probe after it has ended.
 func (p *smallProbe) startAgain() error {
-	if err := p.edge().begin(); err != nil {
+	if err := p.edge().launch(); err != nil {
 		return err
 	}
 	p.limit = enforce(p.edge().process, smallLimit)
-	return p.edge().serving()
+	return p.edge().awaitServing()
 }
 
 // alertAtHQ returns the message of the probe's active alert of a definition, or "" if HQ has none.
@@ -167,7 +167,7 @@ func (r *smallResult) hold(ctx context.Context, p *smallProbe, every time.Durati
 	}
 	r.load = used.Seconds() / r.lasts.Seconds()
 
-	if err := burden(ctx, probe); err != nil {
+	if err := applyPeakLoad(ctx, probe); err != nil {
 		return err
 	}
 	if err := p.centre().awaitPorts(ctx, r.switches, 3*every); err != nil {
@@ -189,8 +189,8 @@ func (r *smallResult) hold(ctx context.Context, p *smallProbe, every time.Durati
 	return err
 }
 
-// burden has a node make a backup with history, sum the traffic of all ports and take logins, all at once.
-func burden(ctx context.Context, n *node) error {
+// applyPeakLoad has a node make a backup with history, sum the traffic of all ports and take logins, all at once.
+func applyPeakLoad(ctx context.Context, n *node) error {
 	s, err := storeOf(n)
 	if err != nil {
 		return err

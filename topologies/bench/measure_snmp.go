@@ -23,14 +23,14 @@ const (
 	switchesEvery   = 10 * time.Second // the default poll_interval
 )
 
-// polling is a poller's work, as the agents and the kernel count it.
-type polling struct {
+// pollStats is a poller's work, as the agents and the kernel count it.
+type pollStats struct {
 	cpu           time.Duration
 	values, polls float64
 }
 
-func (p polling) perValue() float64 { return float64(p.cpu.Microseconds()) / p.values }
-func (p polling) perPoll() float64  { return float64(p.cpu.Milliseconds()) / p.polls }
+func (p pollStats) perValue() float64 { return float64(p.cpu.Microseconds()) / p.values }
+func (p pollStats) perPoll() float64  { return float64(p.cpu.Milliseconds()) / p.polls }
 
 // poller is a process that polls the switches of its own site.
 type poller struct {
@@ -40,7 +40,7 @@ type poller struct {
 	polls    func() (float64, error)
 }
 
-func (p poller) total() (sum polling, err error) {
+func (p poller) total() (sum pollStats, err error) {
 	for _, d := range p.switches {
 		_, values := d.Served()
 		sum.values += float64(values)
@@ -52,48 +52,48 @@ func (p poller) total() (sum polling, err error) {
 }
 
 // measure waits for the first polls, which detect profiles and create contexts, and then counts.
-func (p poller) measure(ctx context.Context, lasts time.Duration) (polling, error) {
-	after := func(wait time.Duration) (polling, error) {
+func (p poller) measure(ctx context.Context, duration time.Duration) (pollStats, error) {
+	after := func(wait time.Duration) (pollStats, error) {
 		select {
 		case <-ctx.Done():
-			return polling{}, ctx.Err()
+			return pollStats{}, ctx.Err()
 		case <-time.After(wait):
 			return p.total()
 		}
 	}
-	var first polling
+	var first pollStats
 	for tries := 0; first.polls < 2.5*polledSwitches; tries++ {
 		var err error
 		if first, err = after(switchesEvery); err != nil || tries == 20 {
 			return first, cmp.Or(err, fmt.Errorf("%s has made only %.0f polls", p.name, first.polls))
 		}
 	}
-	last, err := after(lasts)
+	last, err := after(duration)
 	if err != nil {
 		return last, err
 	}
-	done := polling{last.cpu - first.cpu, last.values - first.values, last.polls - first.polls}
-	if due := polledSwitches * float64(lasts/switchesEvery); done.polls < due/2 {
+	done := pollStats{last.cpu - first.cpu, last.values - first.values, last.polls - first.polls}
+	if due := polledSwitches * float64(duration/switchesEvery); done.polls < due/2 {
 		return done, fmt.Errorf("%s made only %.0f of %.0f polls; is the machine busy?", p.name, done.polls, due)
 	}
 	return done, nil
 }
 
 type snmpResult struct {
-	ours, exporter polling
+	ours, exporter pollStats
 	recorded       float64 // variables with history
 }
 
 // measureSNMP runs a node and snmp_exporter at the same time, so that both meet the same load.
 func measureSNMP(ctx context.Context, o *options) (*snmpResult, error) {
-	r, lasts := &snmpResult{}, max(40*o.lasts, 2*switchesEvery)
+	r, duration := &snmpResult{}, max(40*o.lasts, 2*switchesEvery)
 	return r, inDirectory(func(dir string) error {
 		both, ctx := errgroup.WithContext(ctx)
 		both.Go(func() error {
-			return withSwitches(func(switches []*refsite.Device) error { return r.measureNode(ctx, dir, o.profile, switches, lasts) })
+			return withSwitches(func(switches []*refsite.Device) error { return r.measureNode(ctx, dir, o.profile, switches, duration) })
 		})
 		both.Go(func() error {
-			return withSwitches(func(switches []*refsite.Device) error { return r.measureExporter(ctx, dir, switches, lasts) })
+			return withSwitches(func(switches []*refsite.Device) error { return r.measureExporter(ctx, dir, switches, duration) })
 		})
 		return both.Wait()
 	})
@@ -108,7 +108,7 @@ func withSwitches(do func([]*refsite.Device) error) error {
 	return do(site.Devices()[:polledSwitches])
 }
 
-func (r *snmpResult) measureNode(ctx context.Context, dir, profile string, switches []*refsite.Device, lasts time.Duration) error {
+func (r *snmpResult) measureNode(ctx context.Context, dir, profile string, switches []*refsite.Device, duration time.Duration) error {
 	n, err := startNode(ctx, dir, "poller", profile)
 	if err != nil {
 		return err
@@ -135,7 +135,7 @@ func (r *snmpResult) measureNode(ctx context.Context, dir, profile string, switc
 		}
 		return sum, nil
 	}
-	if r.ours, err = (poller{"the node", n.pid(), switches, polls}).measure(ctx, lasts); err != nil {
+	if r.ours, err = (poller{"the node", n.pid(), switches, polls}).measure(ctx, duration); err != nil {
 		return err
 	}
 	r.recorded, err = recordedSeries(ctx, n)
@@ -181,7 +181,7 @@ func fetch(ctx context.Context, client *http.Client, url string, header http.Hea
 	return string(text), err
 }
 
-func (r *snmpResult) measureExporter(ctx context.Context, dir string, switches []*refsite.Device, lasts time.Duration) error {
+func (r *snmpResult) measureExporter(ctx context.Context, dir string, switches []*refsite.Device, duration time.Duration) error {
 	p, address, err := startConfigured(dir, "prometheus-snmp-exporter", interfacesModule("ifAlias", "ifDescr", "ifName"))
 	if err != nil {
 		return err
@@ -193,7 +193,7 @@ func (r *snmpResult) measureExporter(ctx context.Context, dir string, switches [
 	var scrapes atomic.Int64
 	work.Go(func() (err error) {
 		defer stop()
-		r.exporter, err = poller{"snmp_exporter", p.pid(), switches, func() (float64, error) { return float64(scrapes.Load()), nil }}.measure(ctx, lasts)
+		r.exporter, err = poller{"snmp_exporter", p.pid(), switches, func() (float64, error) { return float64(scrapes.Load()), nil }}.measure(ctx, duration)
 		return err
 	})
 	work.Go(func() error {

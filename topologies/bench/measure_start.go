@@ -17,15 +17,15 @@ import (
 // are devices at one node, where they are settings, and a mirror with values at the other. Both run
 // the banyan binary, since this program links more code.
 const (
-	startContexts   = 100_000
-	startPoints     = 10    // of each context
-	startDevice     = 2_000 // contexts per device; a single device could not create all within one poll on a busy machine
-	startRounds     = 5
-	madeTime        = 3 * time.Minute  // without one more device
-	saveTime        = 35 * time.Second // until last values are saved
-	answerTime      = time.Minute
-	idleSettle      = 30 * time.Second
-	allowedIdleNode = 80 << 20
+	startContexts      = 100_000
+	startPoints        = 10    // of each context
+	startDevice        = 2_000 // contexts per device; a single device could not create all within one poll on a busy machine
+	startRounds        = 5
+	createStallTimeout = 3 * time.Minute  // without one more device
+	saveTime           = 35 * time.Second // until last values are saved
+	answerTime         = time.Minute
+	idleSettle         = 30 * time.Second
+	allowedIdleNode    = 80 << 20
 )
 
 // startResult is what was measured.
@@ -99,7 +99,7 @@ func (r *startResult) measureStarts(ctx context.Context, dir, program, profile s
 		return err
 	}
 	began := time.Now()
-	last, err := c.furnish(ctx, r.contexts)
+	last, err := c.populate(ctx, r.contexts)
 	if err != nil {
 		return err
 	}
@@ -165,10 +165,10 @@ func startLogging(ctx context.Context, parent, name, program, level string) (*no
 	if err := os.WriteFile(filepath.Join(n.dir, "node.yaml"), []byte(config), 0o600); err != nil {
 		return nil, err
 	}
-	if err := n.begin(); err != nil {
+	if err := n.launch(); err != nil {
 		return nil, err
 	}
-	if err := n.serving(); err != nil {
+	if err := n.awaitServing(); err != nil {
 		return nil, err
 	}
 	if err := n.login(ctx); err != nil {
@@ -179,12 +179,12 @@ func startLogging(ctx context.Context, parent, name, program, level string) (*no
 	if err != nil {
 		return nil, err
 	}
-	return n, n.asks(made["token"])
+	return n, n.useToken(made["token"])
 }
 
-// furnish creates devices at the edge, one by one, until the centre has a number of contexts. It
+// populate creates devices at the edge, one by one, until the centre has a number of contexts. It
 // returns an address at the edge from the last device.
-func (c *chain) furnish(ctx context.Context, contexts int) (last string, err error) {
+func (c *chain) populate(ctx context.Context, contexts int) (last string, err error) {
 	for made := 0; made < contexts; made += startDevice {
 		device := fmt.Sprintf("/devices/load-%03d", made/startDevice)
 		groups := min(startDevice, contexts-made)
@@ -195,15 +195,15 @@ func (c *chain) furnish(ctx context.Context, contexts int) (last string, err err
 			return "", err
 		}
 		last = fmt.Sprintf("%s/group-%03d:p%03d", device, groups-1, startPoints-1)
-		if _, err := c.centre().answers(ctx, c.path+last, madeTime); err != nil {
+		if _, err := c.centre().awaitValue(ctx, c.path+last, createStallTimeout); err != nil {
 			return "", err
 		}
 	}
 	return last, nil
 }
 
-// answers waits until the node serves the value at an address.
-func (n *node) answers(ctx context.Context, address string, most time.Duration) (time.Duration, error) {
+// awaitValue waits until the node serves the value at an address.
+func (n *node) awaitValue(ctx context.Context, address string, timeout time.Duration) (time.Duration, error) {
 	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
 		one, cancel := context.WithTimeout(ctx, 10*time.Second)
 		_, err := n.trees.Get(one, &apiv1.GetRequest{Address: address})
@@ -211,8 +211,8 @@ func (n *node) answers(ctx context.Context, address string, most time.Duration) 
 		switch {
 		case err == nil:
 			return time.Since(began), nil
-		case time.Since(began) > most:
-			return 0, fmt.Errorf("%s does not say after %s what %s is: %w", n.name, most, address, err)
+		case time.Since(began) > timeout:
+			return 0, fmt.Errorf("%s does not say after %s what %s is: %w", n.name, timeout, address, err)
 		}
 	}
 }
@@ -222,10 +222,10 @@ func (n *node) answers(ctx context.Context, address string, most time.Duration) 
 func (n *node) restartUntil(ctx context.Context, address string, arguments ...string) (took, used time.Duration, err error) {
 	n.kill()
 	began := time.Now()
-	if err := n.begin(arguments...); err != nil {
+	if err := n.launch(arguments...); err != nil {
 		return 0, 0, err
 	}
-	if _, err := n.answers(ctx, address, answerTime); err != nil {
+	if _, err := n.awaitValue(ctx, address, answerTime); err != nil {
 		return 0, 0, err
 	}
 	took = time.Since(began)

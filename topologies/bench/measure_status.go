@@ -47,7 +47,7 @@ func measureStatus(ctx context.Context, o *options) (*statusResult, error) {
 		defer n.stop()
 		webhook := httptest.NewServer(r)
 		defer webhook.Close()
-		if err := furnishStatus(ctx, n, webhook.URL); err != nil {
+		if err := prepareStatus(ctx, n, webhook.URL); err != nil {
 			return err
 		}
 
@@ -76,10 +76,10 @@ func (r *statusResult) round(ctx context.Context, n *node, visitors *process) er
 	}
 
 	r.isBusy.Store(true)
-	if err := visitors.tell("visit"); err != nil {
+	if err := visitors.writeLine("visit"); err != nil {
 		return err
 	}
-	if err := visitors.result(&r.visits); err != nil {
+	if err := visitors.readJSON(&r.visits); err != nil {
 		return err
 	}
 	r.isBusy.Store(false)
@@ -89,8 +89,8 @@ func (r *statusResult) round(ctx context.Context, n *node, visitors *process) er
 	return err
 }
 
-// furnishStatus publishes a page, and has the node raise 20 alerts a second.
-func furnishStatus(ctx context.Context, n *node, webhook string) error {
+// prepareStatus publishes a page, and has the node raise 20 alerts a second.
+func prepareStatus(ctx context.Context, n *node, webhook string) error {
 	var edits []*apiv1.Edit
 	services := "name,device"
 	for i := range statusServices {

@@ -67,17 +67,17 @@ func measureSteady(ctx context.Context, o *options) (*steadyResult, error) {
 }
 
 // hold sends lines at the steady rate, and watches the node meanwhile.
-func (r *steadyResult) hold(ctx context.Context, n *node, address, text string, lasts time.Duration) error {
+func (r *steadyResult) hold(ctx context.Context, n *node, address, text string, duration time.Duration) error {
 	before, _ := cpu(n.pid())
 	began := time.Now()
 	work, ctx := errgroup.WithContext(ctx)
 	work.Go(func() (err error) {
-		r.lines, err = sendPaced(ctx, text, address, steadyShare*r.highest, lasts)
+		r.lines, err = sendPaced(ctx, text, address, steadyShare*r.highest, duration)
 		r.took = time.Since(began)
 		return err
 	})
 	work.Go(func() error {
-		for time.Since(began) < lasts {
+		for time.Since(began) < duration {
 			backlog, err := metricOf(ctx, n, metricBacklog)
 			resident, _, another := memory(n.pid())
 			if err := errors.Join(err, another, pause(ctx, time.Second)); err != nil {
@@ -95,7 +95,7 @@ func (r *steadyResult) hold(ctx context.Context, n *node, address, text string, 
 }
 
 // sendPaced sends the lines of a file over and over at a rate, and returns how many it has sent.
-func sendPaced(ctx context.Context, name, address string, rate float64, lasts time.Duration) (sent int, err error) {
+func sendPaced(ctx context.Context, name, address string, rate float64, duration time.Duration) (sent int, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return 0, err
@@ -108,7 +108,7 @@ func sendPaced(ctx context.Context, name, address string, rate float64, lasts ti
 	defer conn.Close()
 
 	in, out := bufio.NewReaderSize(file, 1<<20), bufio.NewWriterSize(conn, 256<<10)
-	for began := time.Now(); err == nil && time.Since(began) < lasts; {
+	for began := time.Now(); err == nil && time.Since(began) < duration; {
 		for due := min(int(rate*time.Since(began).Seconds()), sent+int(rate)); sent < due && err == nil; {
 			var line []byte
 			if line, err = in.ReadSlice('\n'); errors.Is(err, io.EOF) {

@@ -105,7 +105,7 @@ func linkWorkers(ctx context.Context, front *node, workers []*node) error {
 		if _, err := w.call(ctx, "/links", "join", map[string]string{"token": invitation["token"], "right": "configure", "secrets": "true"}); err != nil {
 			return err
 		}
-		if _, err := front.answers(ctx, "/workers/"+w.name+"/system:name", time.Minute); err != nil {
+		if _, err := front.awaitValue(ctx, "/workers/"+w.name+"/system:name", time.Minute); err != nil {
 			return err
 		}
 	}
@@ -199,7 +199,7 @@ func awaitDevices(ctx context.Context, front *node, want int) error {
 	}
 }
 
-func (r *tenantsResult) measureIdle(nodes []*node, lasts time.Duration) error {
+func (r *tenantsResult) measureIdle(nodes []*node, duration time.Duration) error {
 	r.busy = make([]float64, len(nodes))
 	for _, sign := range []float64{-1, 1} {
 		for i, n := range nodes {
@@ -207,10 +207,10 @@ func (r *tenantsResult) measureIdle(nodes []*node, lasts time.Duration) error {
 			if err != nil {
 				return err
 			}
-			r.busy[i] += sign * used.Seconds() / lasts.Seconds()
+			r.busy[i] += sign * used.Seconds() / duration.Seconds()
 		}
 		if sign < 0 {
-			time.Sleep(lasts)
+			time.Sleep(duration)
 		}
 	}
 	return nil

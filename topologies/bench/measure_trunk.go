@@ -119,8 +119,8 @@ func (r *trunkResult) measureBusy(ctx context.Context, n *node) error {
 }
 
 // vary changes one value of each controller a second.
-func (r *trunkResult) vary(lasts time.Duration) {
-	for range lasts / time.Second {
+func (r *trunkResult) vary(duration time.Duration) {
+	for range duration / time.Second {
 		for _, d := range r.controllers {
 			d.Set(wire.AnalogValue.Instance(1+rand.Uint32N(controllerObjects-1)), wire.RelinquishDefault, wire.Real(rand.Float32()))
 			time.Sleep(time.Second / trunkControllers)

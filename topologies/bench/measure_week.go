@@ -53,7 +53,7 @@ func measureWeek(ctx context.Context, o *options) (*weekResult, error) {
 			if err := s.settle(); err != nil {
 				return err
 			}
-			return timeInTurns(ctx, end, weekChart{s, "", weekHosts, &r.prometheus})
+			return timeInterleaved(ctx, end, weekChart{s, "", weekHosts, &r.prometheus})
 		})
 	})
 }
@@ -86,7 +86,7 @@ func (r *weekResult) measureNodes(ctx context.Context, dir string, o *options, e
 		return err
 	}
 	const hall = `job="hall0"`
-	return timeInTurns(ctx, end,
+	return timeInterleaved(ctx, end,
 		weekChart{site, hall, weekHosts, &r.ours}, weekChart{hq, hall, weekHosts, &r.atHQ}, weekChart{hq, "", manyWeekHosts, &r.manyAtHQ})
 }
 
@@ -144,9 +144,9 @@ type weekChart struct {
 	times   *[]weekTimes // for each of weekQueries
 }
 
-// timeInTurns times each of weekQueries for some charts. They take turns, because the speed of a
+// timeInterleaved times each of weekQueries for some charts. They take turns, because the speed of a
 // shared machine changes from one minute to the next. The first round is not counted.
-func timeInTurns(ctx context.Context, end time.Time, charts ...weekChart) error {
+func timeInterleaved(ctx context.Context, end time.Time, charts ...weekChart) error {
 	for i, text := range weekQueries {
 		for round := range 1 + historyRepeats {
 			for _, c := range charts {

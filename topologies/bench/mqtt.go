@@ -46,7 +46,7 @@ func dialMQTT(address, client string) (*mqttConn, error) {
 	}
 	c := newMQTTConn(conn, 64<<10)
 	body := append(mqttText("MQTT"), 4, 2, 0, 0) // version 3.1.1, a clean session, no keep-alive
-	if err := c.ask(mqttConnect, append(body, mqttText(client)...), mqttConnected); err != nil {
+	if err := c.roundTrip(mqttConnect, append(body, mqttText(client)...), mqttConnected); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	return c, nil
@@ -56,8 +56,8 @@ func mqttText(text string) []byte {
 	return append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...)
 }
 
-// ask sends a packet and waits for the answer, whose last byte is 0 for yes.
-func (c *mqttConn) ask(kind byte, body []byte, answer byte) error {
+// roundTrip sends a packet and waits for the answer, whose last byte is 0 for success.
+func (c *mqttConn) roundTrip(kind byte, body []byte, answer byte) error {
 	if err := c.send(kind, body); err != nil {
 		return err
 	}
@@ -81,8 +81,8 @@ func (c *mqttConn) send(kind byte, body []byte) error {
 	return err
 }
 
-// next reads the next packet, using room for its body if it fits.
-func (c *mqttConn) next(room []byte) (kind byte, body []byte, err error) {
+// next reads the next packet, using buffer for its body if it fits.
+func (c *mqttConn) next(buffer []byte) (kind byte, body []byte, err error) {
 	if kind, err = c.from.ReadByte(); err != nil {
 		return 0, nil, err
 	}
@@ -90,11 +90,11 @@ func (c *mqttConn) next(room []byte) (kind byte, body []byte, err error) {
 	if err != nil || size > 1<<20 {
 		return 0, nil, errors.Join(err, errors.New("the packet is damaged"))
 	}
-	if uint64(cap(room)) < size {
-		room = make([]byte, size)
+	if uint64(cap(buffer)) < size {
+		buffer = make([]byte, size)
 	}
-	_, err = io.ReadFull(c.from, room[:size])
-	return kind, room[:size], err
+	_, err = io.ReadFull(c.from, buffer[:size])
+	return kind, buffer[:size], err
 }
 
 // runMQTTPublisher publishes 16-byte messages, a sequence number and a timestamp, at a rate or at
@@ -110,7 +110,7 @@ func runMQTTPublisher(o *options) error {
 		packets[i] = append(mqttText(fmt.Sprintf("bench/v%d", i)), make([]byte, 16)...)
 	}
 	sent, began := uint64(0), time.Now()
-	pace := newPace(o.rate, began)
+	pace := newPacer(o.rate, began)
 	for time.Since(began) < o.lasts {
 		for range pace.due(time.Now()) {
 			sent++
@@ -131,7 +131,7 @@ func runMQTTPublisher(o *options) error {
 	if err := conn.to.Flush(); err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(published{Sent: sent, Seconds: time.Since(began).Seconds()})
+	return json.NewEncoder(os.Stdout).Encode(publisherReport{Sent: sent, Seconds: time.Since(began).Seconds()})
 }
 
 // runMQTTSubscriber counts messages and measures their latency until no more arrive.
@@ -145,7 +145,7 @@ func runMQTTSubscriber(o *options) error {
 		over.Store(true)
 		_ = conn.Close()
 	}()
-	if err := conn.ask(mqttSubscribe, append(append([]byte{0, 1}, mqttText("bench/#")...), 0), mqttSubscribed); err != nil {
+	if err := conn.roundTrip(mqttSubscribe, append(append([]byte{0, 1}, mqttText("bench/#")...), 0), mqttSubscribed); err != nil {
 		return err
 	}
 	fmt.Println("ready")

@@ -23,7 +23,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// The peer: a NATS leaf node below a NATS server, over TLS, publisher and subscriber in processes of their own, with the client's default batching.
+// The system for comparison is a NATS leaf node below a NATS server, over TLS. The publisher and the
+// subscriber are separate processes, with the client's default batching.
 
 // natsSubjects is how many subjects the publisher cycles through. One per Banyan variable would slow
 // NATS down.
@@ -125,7 +126,7 @@ func makeCertificate(file string) error {
 
 // runNATSPublisher publishes 16-byte messages, a sequence number and a timestamp, at a rate or at
 // full speed.
-func runNATSPublisher(address string, rate float64, lasts time.Duration) error {
+func runNATSPublisher(address string, rate float64, duration time.Duration) error {
 	conn, err := nats.Connect("nats://" + address)
 	if err != nil {
 		return err
@@ -138,8 +139,8 @@ func runNATSPublisher(address string, rate float64, lasts time.Duration) error {
 	payload := make([]byte, 16)
 	sent := uint64(0)
 	began := time.Now()
-	pace := newPace(rate, began)
-	for time.Since(began) < lasts {
+	pace := newPacer(rate, began)
+	for time.Since(began) < duration {
 		for range pace.due(time.Now()) {
 			sent++
 			binary.LittleEndian.PutUint64(payload, sent)
@@ -155,23 +156,23 @@ func runNATSPublisher(address string, rate float64, lasts time.Duration) error {
 	if err := conn.Flush(); err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(published{Sent: sent, Seconds: time.Since(began).Seconds()})
+	return json.NewEncoder(os.Stdout).Encode(publisherReport{Sent: sent, Seconds: time.Since(began).Seconds()})
 }
 
-// published is a publisher's final report.
-type published struct {
+// publisherReport is a publisher's final report.
+type publisherReport struct {
 	Sent    uint64
 	Seconds float64
 }
 
 // runNATSSubscriber counts messages and measures their latency until no more arrive.
-func runNATSSubscriber(address string, measureLatency bool, lasts time.Duration) error {
+func runNATSSubscriber(address string, measureLatency bool, duration time.Duration) error {
 	conn, err := nats.Connect("nats://" + address)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	seen := newTally(measureLatency, lasts)
+	seen := newTally(measureLatency, duration)
 	sub, err := conn.Subscribe("bench.>", func(m *nats.Msg) {
 		seen.add(1, int64(binary.LittleEndian.Uint64(m.Data[8:])))
 	})
@@ -185,5 +186,5 @@ func runNATSSubscriber(address string, measureLatency bool, lasts time.Duration)
 		return err
 	}
 	fmt.Println("ready")
-	return seen.report(context.Background(), lasts)
+	return seen.report(context.Background(), duration)
 }

@@ -66,7 +66,7 @@ func startNginx(dir, address, upstream string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := reachable(address); err != nil {
+	if err := awaitListening(address); err != nil {
 		p.stop()
 		return nil, err
 	}

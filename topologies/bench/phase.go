@@ -39,9 +39,9 @@ func (n *node) usedSince(ctx context.Context, began time.Time) (p phase, err err
 }
 
 // residentDuring returns the median of a node's resident MiB, which vary with garbage collection.
-func (n *node) residentDuring(ctx context.Context, lasts time.Duration) (float64, error) {
+func (n *node) residentDuring(ctx context.Context, duration time.Duration) (float64, error) {
 	var all []float64
-	for began := time.Now(); time.Since(began) < lasts; {
+	for began := time.Now(); time.Since(began) < duration; {
 		resident, _, err := memory(n.pid())
 		if err != nil {
 			return 0, err
@@ -91,7 +91,7 @@ func (n *probeNetwork) saveProfiles(ctx context.Context, ended <-chan struct{}, 
 	if n.profile == "" {
 		return nil
 	}
-	if _, err := n.hq.answers(ctx, "/system:name", sitesTimeout); err != nil {
+	if _, err := n.hq.awaitValue(ctx, "/system:name", sitesTimeout); err != nil {
 		return err
 	}
 

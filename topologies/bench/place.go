@@ -22,13 +22,13 @@ func (p place) arguments() []string {
 	return []string{"-cpu", strconv.Itoa(p.cpu), "-real=" + strconv.FormatBool(p.real)}
 }
 
-// take applies the place to all threads of this process; new threads inherit it.
-func (p place) take() error {
+// applyToSelf applies the place to all threads of this process; new threads inherit it.
+func (p place) applyToSelf() error {
 	if p == anywhere {
 		return nil
 	}
 	if p.cpu >= 0 {
-		runtime.GOMAXPROCS(1) // as it would be, had the process been started there; a second one would spin and wait for the first
+		runtime.GOMAXPROCS(1) // as if the process had started on one CPU; a second thread would spin
 	}
 	if p.real {
 		// A spinning thread would starve the one that it waits for, so server.KeepAnswering must add
@@ -62,8 +62,8 @@ func (p place) take() error {
 	return nil
 }
 
-// give applies the place to another process, just after its start.
-func (p place) give(pid int) error {
+// applyTo applies the place to another process, just after its start.
+func (p place) applyTo(pid int) error {
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 	if err != nil {
 		return err

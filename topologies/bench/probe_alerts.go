@@ -29,13 +29,13 @@ func triggerEdits() []*apiv1.Edit {
 
 // alertDelays raises alerts at an even pace, and returns the sorted seconds from each request at
 // a probe until a client of HQ has the alert. A slow alert does not hold back the next.
-func (n *probeNetwork) alertDelays(ctx context.Context, lasts time.Duration) ([]float64, error) {
+func (n *probeNetwork) alertDelays(ctx context.Context, duration time.Duration) ([]float64, error) {
 	s, err := storeOf(n.hq)
 	if err != nil {
 		return nil, err
 	}
 	defer s.client.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(ctx, lasts+sitesTimeout)
+	ctx, cancel := context.WithTimeout(ctx, duration+sitesTimeout)
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx)
 
@@ -54,7 +54,7 @@ func (n *probeNetwork) alertDelays(ctx context.Context, lasts time.Duration) ([]
 	for i := range arrived {
 		arrived[i] = make(chan struct{})
 		group.Go(func() error {
-			if err := pause(ctx, lasts*time.Duration(i)/probeAlerts); err != nil {
+			if err := pause(ctx, duration*time.Duration(i)/probeAlerts); err != nil {
 				return err
 			}
 			probe := i % len(n.probes)

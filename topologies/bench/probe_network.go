@@ -146,7 +146,7 @@ func (n *probeNetwork) invite(ctx context.Context, i int) (map[string]string, er
 	if _, err := n.hq.trees.Create(ctx, &apiv1.CreateRequest{Path: tenant, Kind: "tenant"}); err != nil {
 		return nil, err
 	}
-	if _, err := n.hq.answers(ctx, tenant+"/alerts/device-down:enabled", sitesTimeout); err != nil {
+	if _, err := n.hq.awaitValue(ctx, tenant+"/alerts/device-down:enabled", sitesTimeout); err != nil {
 		return nil, err
 	}
 	probe := path.Join(tenant, "probes", name)

@@ -142,7 +142,7 @@ func (p *optionProbe) receiveMQTT(ctx context.Context, acknowledged bool) error 
 	if _, err := p.edge().trees.Create(ctx, &apiv1.CreateRequest{Path: brokerPath, Kind: "mqtt-broker", Texts: settings}); err != nil {
 		return err
 	}
-	if err := reachable(address); err != nil {
+	if err := awaitListening(address); err != nil {
 		return err
 	}
 	conn, err := dialMQTT(address, "sensors")
@@ -153,8 +153,8 @@ func (p *optionProbe) receiveMQTT(ctx context.Context, acknowledged bool) error 
 	sent := p.keepSending(conn, func(n int64) error {
 		topic := mqttText(fmt.Sprint("sensors/room-", n%messageSenders))
 		payload := fmt.Appendf(nil, `{"temperature": %d.5, "humidity": %d}`, 18+n%7, 40+n%11)
-		if acknowledged { // the acknowledgement of packet 256 ends with the 0 that ask takes for yes
-			return conn.ask(mqttPublishQoS1, slices.Concat(topic, []byte{1, 0}, payload), mqttPublished)
+		if acknowledged { // the acknowledgement of packet 256 ends with 0, which roundTrip reads as success
+			return conn.roundTrip(mqttPublishQoS1, slices.Concat(topic, []byte{1, 0}, payload), mqttPublished)
 		}
 		if err := conn.send(mqttPublish, slices.Concat(topic, payload)); err != nil {
 			return err

@@ -110,7 +110,7 @@ func postgresHome() (home string, owner *syscall.Credential, err error) {
 	uid, _ := strconv.Atoi(account.Uid)
 	gid, _ := strconv.Atoi(account.Gid)
 
-	if err := os.Chmod(filepath.Dir(home), 0o711); err != nil { // the directory that tidily has made
+	if err := os.Chmod(filepath.Dir(home), 0o711); err != nil { // the directory that useTempRoot has made
 		return "", nil, err
 	}
 	return home, &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, os.Chown(home, uid, gid)

@@ -16,9 +16,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// probesSay is a response of the probes' process: how long the command took, and how many links are
+// probesResponse is a response of the probes' process: how long the command took, and how many links are
 // up.
-type probesSay struct {
+type probesResponse struct {
 	Up   int
 	Took time.Duration
 }
@@ -48,7 +48,7 @@ func runProbes(o *options) error {
 	}
 	defer probes.Close()
 	say := json.NewEncoder(os.Stdout)
-	if err := say.Encode(probesSay{}); err != nil {
+	if err := say.Encode(probesResponse{}); err != nil {
 		return err
 	}
 	lines := make(chan string)
@@ -66,7 +66,7 @@ func runProbes(o *options) error {
 			if !more {
 				return nil // the parent has exited
 			}
-			if err := obey(line, len(tokens), probes, say); err != nil {
+			if err := executeCommand(line, len(tokens), probes, say); err != nil {
 				return err
 			}
 		case <-end:
@@ -78,8 +78,8 @@ func runProbes(o *options) error {
 // probesTime is how long all probes may take to be linked.
 const probesTime = 150 * time.Second
 
-// obey executes one command.
-func obey(line string, count int, probes *topologies.Probes, say *json.Encoder) error {
+// executeCommand executes one command.
+func executeCommand(line string, count int, probes *topologies.Probes, out *json.Encoder) error {
 	began, since := time.Now(), time.Time{}
 	if line == "cut" {
 		since = began
@@ -91,5 +91,5 @@ func obey(line string, count int, probes *topologies.Probes, say *json.Encoder) 
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
-	return say.Encode(probesSay{count, time.Since(began)})
+	return out.Encode(probesResponse{count, time.Since(began)})
 }

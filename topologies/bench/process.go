@@ -23,8 +23,8 @@ var children struct {
 	all []*os.Process
 }
 
-// tidily puts all temporary directories below one, which is removed by clean or on an interrupt.
-func tidily() (clean func(), err error) {
+// useTempRoot puts all temporary directories below one, which is removed by clean or on an interrupt.
+func useTempRoot() (clean func(), err error) {
 	dir, err := os.MkdirTemp("", "banyan-bench-")
 	if err != nil {
 		return nil, err
@@ -63,9 +63,9 @@ func start(role string, arguments ...string) (*process, error) {
 	return startProgram(os.Stderr, self, append([]string{"-role", role}, arguments...)...)
 }
 
-func startProgram(complaints io.Writer, program string, arguments ...string) (*process, error) {
+func startProgram(stderr io.Writer, program string, arguments ...string) (*process, error) {
 	cmd := exec.Command(program, arguments...)
-	cmd.Stderr = complaints
+	cmd.Stderr = stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	pipe, err := cmd.StdoutPipe()
 	if err != nil {
@@ -84,23 +84,23 @@ func startProgram(complaints io.Writer, program string, arguments ...string) (*p
 	return &process{cmd: cmd, lines: bufio.NewScanner(pipe), input: input}, nil
 }
 
-// tell writes a line to the process.
-func (p *process) tell(line string) error {
+// writeLine writes a line to the process.
+func (p *process) writeLine(line string) error {
 	_, err := io.WriteString(p.input, line+"\n")
 	return err
 }
 
-// line is the next line that the process prints.
-func (p *process) line() (string, error) {
+// readLine is the next line that the process prints.
+func (p *process) readLine() (string, error) {
 	if p.lines.Scan() {
 		return p.lines.Text(), nil
 	}
 	return "", errors.Join(fmt.Errorf("%s ended early", p.cmd.Path), p.lines.Err())
 }
 
-// result decodes the next line.
-func (p *process) result(into any) error {
-	line, err := p.line()
+// readJSON decodes the next line.
+func (p *process) readJSON(into any) error {
+	line, err := p.readLine()
 	if err != nil {
 		return err
 	}
@@ -190,8 +190,8 @@ func waitForEnd() {
 	<-end
 }
 
-// reachable waits until something listens at an address.
-func reachable(address string) error {
+// awaitListening waits until something listens at an address.
+func awaitListening(address string) error {
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(20 * time.Millisecond) {
 		if conn, err := net.Dial("tcp", address); err == nil {
 			return conn.Close()

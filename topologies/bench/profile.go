@@ -106,7 +106,8 @@ func fields(raw []byte, each func(number protowire.Number, value uint64, body []
 	return nil
 }
 
-// numbers are the numbers in a message by field, packed ones or not; a location's lines, which are messages, go to line.
+// numbers returns the numbers in a message by field, whether packed or not. The lines of a location
+// are nested messages, and are passed to line instead.
 func numbers(raw []byte, line func([]byte)) map[protowire.Number][]uint64 {
 	list := map[protowire.Number][]uint64{}
 	_ = fields(raw, func(number protowire.Number, value uint64, body []byte) {
@@ -137,9 +138,9 @@ func (s *stacks) sum(counts func(stack []string) bool) (total time.Duration) {
 	return total
 }
 
-// carriers are the transport packages. Time in them, and in what they call, is per connection and
+// transportPackages are the transport packages. Time in them, and in what they call, is per connection and
 // cannot be shared.
-var carriers = []string{
+var transportPackages = []string{
 	"crypto/", "vendor/golang.org/x/crypto/", "golang.org/x/crypto/", "google.golang.org/grpc/internal/transport.", "golang.org/x/net/http2",
 	"syscall.", "internal/syscall/", "internal/runtime/syscall", "internal/poll.", "runtime/internal/syscall",
 }
@@ -150,13 +151,13 @@ var kernel = map[string]bool{
 	"runtime.munmap": true, "runtime.tgkill": true, "runtime.write1": true, "runtime.timer_settime": true,
 }
 
-// carries reports whether a stack belongs to transport.
-func carries(stack []string) bool {
+// isTransport reports whether a stack belongs to transport.
+func isTransport(stack []string) bool {
 	for _, function := range stack {
 		if kernel[function] {
 			return true
 		}
-		for _, prefix := range carriers {
+		for _, prefix := range transportPackages {
 			if strings.HasPrefix(function, prefix) {
 				return true
 			}

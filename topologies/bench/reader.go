@@ -18,11 +18,11 @@ import (
 
 // The concurrent workloads of a heavy reader.
 const (
-	watchers   = 40 // streams, of watched addresses each
-	watched    = 100
-	followers  = 4 // streams of everything
-	listers    = 4 // that list everything, over and over
-	readersOne = 4 // that get one value after the other
+	watchers      = 40 // streams, of watched addresses each
+	watched       = 100
+	followers     = 4 // streams of everything
+	listers       = 4 // that list everything, over and over
+	singleReaders = 4 // that get one value after the other
 )
 
 // runReader reads as much as it can until it is told to stop.
@@ -68,7 +68,7 @@ func runReader(address, dir, path string) error {
 		return stream.Err()
 	})
 	again(listers, func(int) error { return listAll(ctx, client, path) })
-	again(readersOne, func(i int) error {
+	again(singleReaders, func(i int) error {
 		_, err := client.Get(ctx, &apiv1.GetRequest{Address: addresses[(i*7919+int(time.Now().UnixNano()))%len(addresses)]})
 		return err
 	})
@@ -117,8 +117,8 @@ func listAll(ctx context.Context, client apiv1connect.TreeServiceClient, path st
 	return nil
 }
 
-// probed holds p99 latencies, in microseconds.
-type probed struct{ Get, Set, Watch float64 }
+// proberReport holds p99 latencies, in microseconds.
+type proberReport struct{ Get, Set, Watch float64 }
 
 // probedPoints is how many points a prober watches.
 const probedPoints = 200
@@ -128,7 +128,7 @@ const probeEvery = 2 * time.Millisecond
 
 // runProber measures a node's API: the latency of a get, of a set, and from publishing a value to its
 // arrival at a watch.
-func runProber(address, dir, path string, lasts time.Duration) error {
+func runProber(address, dir, path string, duration time.Duration) error {
 	client, err := readerClient(address, dir)
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func runProber(address, dir, path string, lasts time.Duration) error {
 		return err
 	}
 	from = time.Now().Add(500 * time.Millisecond) // skip connection set-up and the initial values
-	until := from.Add(lasts)
+	until := from.Add(duration)
 	var work sync.WaitGroup
 	work.Go(func() {
 		for stream.Receive() {
@@ -201,7 +201,7 @@ func runProber(address, dir, path string, lasts time.Duration) error {
 		}
 		return float64(list[len(list)*99/100].Nanoseconds()) / 1e3
 	}
-	result := probed{p99("get"), p99("set"), p99("watch")}
+	result := proberReport{p99("get"), p99("set"), p99("watch")}
 	if result.Get < 0 || result.Set < 0 || result.Watch < 0 {
 		return fmt.Errorf("too little was measured: %s", strings.TrimSpace(fmt.Sprintln(len(taken["get"]), len(taken["set"]), len(taken["watch"]))))
 	}

@@ -30,14 +30,14 @@ func startRelay(ctx context.Context, to string) (*relay, error) {
 	}}
 	running.Go(func() {
 		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
-			running.Go(func() { r.pass(ctx, client, to) })
+			running.Go(func() { r.proxy(ctx, client, to) })
 		}
 	})
 	return r, nil
 }
 
-// pass copies in both directions until one of them or ctx ends.
-func (r *relay) pass(ctx context.Context, client net.Conn, to string) {
+// proxy copies in both directions until one of them or ctx ends.
+func (r *relay) proxy(ctx context.Context, client net.Conn, to string) {
 	server, err := (&net.Dialer{}).DialContext(ctx, "tcp", to)
 	if err != nil {
 		_ = client.Close()

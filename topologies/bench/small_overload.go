@@ -88,8 +88,8 @@ func (o *overload) fill(ctx context.Context, p *smallProbe, additions []*apiv1.E
 }
 
 // watch notes when HQ first has the warning. It returns early if the probe ends.
-func (o *overload) watch(ctx context.Context, p *smallProbe, lasts time.Duration) (err error) {
-	for began := time.Now(); time.Since(began) < lasts && !p.limit.hasEnded(); time.Sleep(200 * time.Millisecond) {
+func (o *overload) watch(ctx context.Context, p *smallProbe, duration time.Duration) (err error) {
+	for began := time.Now(); time.Since(began) < duration && !p.limit.hasEnded(); time.Sleep(200 * time.Millisecond) {
 		if o.warning != "" {
 			continue
 		}

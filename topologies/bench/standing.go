@@ -14,28 +14,28 @@ import (
 	"time"
 )
 
-// standing writes a heap profile, a goroutine dump and a breakdown of resident memory on a signal; at
+// profileOnSignal writes a heap profile, a goroutine dump and a breakdown of resident memory on a signal; at
 // exit, much of that would be gone. Another signal restarts the CPU profile for the idle phase.
-func standing(ctx context.Context, dir, name string) {
+func profileOnSignal(ctx context.Context, dir, name string) {
 	tell := make(chan os.Signal, 1)
 	signal.Notify(tell, syscall.SIGUSR1, syscall.SIGUSR2)
 	defer signal.Stop(tell)
 	for {
-		var told os.Signal
+		var received os.Signal
 		select {
-		case told = <-tell:
+		case received = <-tell:
 		case <-ctx.Done():
 			return
 		}
 		base := filepath.Join(dir, name+".idle")
 		pprof.StopCPUProfile()
-		if told == syscall.SIGUSR2 {
+		if received == syscall.SIGUSR2 {
 			if file, err := os.Create(base + ".pprof"); err == nil {
 				_ = pprof.StartCPUProfile(file) // the program ends with it
 			}
 			continue
 		}
-		_ = writeTo(base+".memory", func(to io.Writer) error { return sortsOfMemory(to) })
+		_ = writeTo(base+".memory", func(to io.Writer) error { return writeMemoryClasses(to) })
 		_ = writeTo(base+".goroutines", func(to io.Writer) error { return pprof.Lookup("goroutine").WriteTo(to, 1) })
 		runtime.GC() // the profile is as of the newest collection
 		_ = writeTo(base+".heap", func(to io.Writer) error { return pprof.WriteHeapProfile(to) })
@@ -51,9 +51,9 @@ func writeTo(name string, write func(io.Writer) error) error {
 	return write(file)
 }
 
-// sortsOfMemory writes the runtime's memory classes and the kernel's resident size. The difference is
+// writeMemoryClasses writes the runtime's memory classes and the kernel's resident size. The difference is
 // the mapped binary and SQLite.
-func sortsOfMemory(to io.Writer) error {
+func writeMemoryClasses(to io.Writer) error {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	mib := func(bytes uint64) float64 { return float64(bytes) / (1 << 20) }
@@ -77,11 +77,11 @@ func sortsOfMemory(to io.Writer) error {
 	return nil
 }
 
-// idles signals a process that the idle phase begins.
-func (p *process) idles() { _ = p.cmd.Process.Signal(syscall.SIGUSR2) }
+// signalIdle signals a process that the idle phase begins.
+func (p *process) signalIdle() { _ = p.cmd.Process.Signal(syscall.SIGUSR2) }
 
-// stands signals a process to write its memory profiles, and gives it time to.
-func (p *process) stands() {
+// signalMemoryProfile signals a process to write its memory profiles, and gives it time to.
+func (p *process) signalMemoryProfile() {
 	_ = p.cmd.Process.Signal(syscall.SIGUSR1)
 	time.Sleep(2 * time.Second)
 }

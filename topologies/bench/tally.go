@@ -25,11 +25,11 @@ type tally struct {
 
 // newTally counts a run of a given length. Latencies cover its first nine tenths, because at the end
 // a node resets all counters at once, which is a different load.
-func newTally(measure bool, lasts time.Duration) *tally {
+func newTally(measure bool, duration time.Duration) *tally {
 	if !measure {
 		return &tally{}
 	}
-	return &tally{until: lasts - lasts/10}
+	return &tally{until: duration - duration/10}
 }
 
 // add counts n arrivals that were sent at sentAt, in nanoseconds.
@@ -63,8 +63,8 @@ const (
 )
 
 // rate is the arrivals per second: the median of the 100 ms buckets in the middle half of the run.
-func (t *tally) rate(lasts time.Duration) float64 {
-	n := int(lasts / bucketTime)
+func (t *tally) rate(duration time.Duration) float64 {
+	n := int(duration / bucketTime)
 	if len(t.buckets) < n {
 		n = len(t.buckets)
 	}
@@ -76,8 +76,8 @@ func (t *tally) rate(lasts time.Duration) float64 {
 	return float64(middle[len(middle)/2]) / bucketTime.Seconds()
 }
 
-// arrived is a watcher's final report.
-type arrived struct {
+// arrivalStats is a watcher's final report.
+type arrivalStats struct {
 	Count     uint64
 	Missed    uint64
 	Conflated uint64  // samples flagged as conflated
@@ -89,7 +89,7 @@ type arrived struct {
 const quietTime = 1500 * time.Millisecond
 
 // report waits until nothing more arrives, and prints the result.
-func (t *tally) report(ctx context.Context, lasts time.Duration) error {
+func (t *tally) report(ctx context.Context, duration time.Duration) error {
 	before := uint64(0)
 	for {
 		select {
@@ -105,39 +105,39 @@ func (t *tally) report(ctx context.Context, lasts time.Duration) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	a := arrived{Count: t.count.Load(), Missed: t.missed.Load(), Conflated: t.conflated.Load(), Rate: t.rate(lasts)}
+	a := arrivalStats{Count: t.count.Load(), Missed: t.missed.Load(), Conflated: t.conflated.Load(), Rate: t.rate(duration)}
 	t.percentiles(&a)
 	return json.NewEncoder(os.Stdout).Encode(a)
 }
 
 // since returns what has arrived since the previous call.
-func (t *tally) since() arrived {
+func (t *tally) since() arrivalStats {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	a := arrived{Count: t.count.Swap(0), Missed: t.missed.Swap(0), Conflated: t.conflated.Swap(0)}
+	a := arrivalStats{Count: t.count.Swap(0), Missed: t.missed.Swap(0), Conflated: t.conflated.Swap(0)}
 	t.percentiles(&a)
 	t.latencies = t.latencies[:0]
 	return a
 }
 
 // percentiles are those of the latencies that were measured. mu is held.
-func (t *tally) percentiles(a *arrived) {
+func (t *tally) percentiles(a *arrivalStats) {
 	slices.Sort(t.latencies)
 	if n := len(t.latencies); n > 0 {
 		a.P50, a.P99 = float64(t.latencies[n/2])/1e3, float64(t.latencies[n*99/100])/1e3
 	}
 }
 
-// pace calculates how many messages are due at a rate; without a rate, a small batch each time.
-type pace struct {
+// pacer calculates how many messages are due at a rate; without a rate, a small batch each time.
+type pacer struct {
 	rate  float64
 	began time.Time
 	done  uint64
 }
 
-func newPace(rate float64, began time.Time) *pace { return &pace{rate: rate, began: began} }
+func newPacer(rate float64, began time.Time) *pacer { return &pacer{rate: rate, began: began} }
 
-func (p *pace) due(now time.Time) uint64 {
+func (p *pacer) due(now time.Time) uint64 {
 	if p.rate <= 0 {
 		return 256
 	}

@@ -95,8 +95,8 @@ func (n *node) usage(ctx context.Context) (usage, error) {
 }
 
 // usageDuring returns what each node uses in the time from now on.
-func usageDuring(ctx context.Context, lasts time.Duration, nodes ...*node) (used []usage, err error) {
-	end := time.Now().Add(lasts)
+func usageDuring(ctx context.Context, duration time.Duration, nodes ...*node) (used []usage, err error) {
+	end := time.Now().Add(duration)
 	used = make([]usage, len(nodes))
 	for i, n := range nodes {
 		if used[i], err = n.usage(ctx); err != nil {
@@ -118,11 +118,11 @@ func usageDuring(ctx context.Context, lasts time.Duration, nodes ...*node) (used
 	return used, nil
 }
 
-func pause(ctx context.Context, lasts time.Duration) error {
+func pause(ctx context.Context, duration time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(lasts):
+	case <-time.After(duration):
 		return nil
 	}
 }

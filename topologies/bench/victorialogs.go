@@ -37,7 +37,7 @@ func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v 
 		return v, err
 	}
 	defer p.stop()
-	if err := errors.Join(reachable(api), reachable(syslog)); err != nil {
+	if err := errors.Join(awaitListening(api), awaitListening(syslog)); err != nil {
 		return v, err
 	}
 	began := time.Now()

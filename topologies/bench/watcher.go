@@ -91,7 +91,7 @@ func watch(ctx context.Context, o *options) (stream grpc.ClientStream, end func(
 type watcher struct {
 	tally   *tally
 	last    []float64 // by key; below 0 before the first
-	ends    ends
+	ends    finalRange
 	columns proto.Samples
 	ready   bool
 	each    bool // record a latency per update, not per batch, or a stall would count only once
@@ -162,7 +162,7 @@ func (w *watcher) count(samples []byte) error {
 		if value > before {
 			w.tally.missed.Add(uint64(value - before - 1))
 		} else {
-			w.tally.missed.Add(w.ends.anew(before, value))
+			w.tally.missed.Add(w.ends.recordReset(before, value))
 		}
 		if at = int64(w.columns.Source[i]); w.each {
 			w.tally.add(1, at)
@@ -176,22 +176,22 @@ func (w *watcher) count(samples []byte) error {
 	return nil
 }
 
-// ends is the range of the counters' last values before their reset at the end of a run. They are
+// finalRange is the range of the counters' last values before their reset at the end of a run. They are
 // updated in turn, so they differ by at most one unless final updates are missing.
-type ends struct{ least, most float64 }
+type finalRange struct{ lowest, highest float64 }
 
-// anew records the reset of a counter, and returns how many updates it shows to be missing.
-func (e *ends) anew(before, value float64) (missing uint64) {
+// recordReset records the reset of a counter, and returns how many updates it shows to be missing.
+func (e *finalRange) recordReset(before, value float64) (missing uint64) {
 	if value != 1 {
 		return 1 // it went backwards, or came twice
 	}
 	if before <= 1 {
 		return 0 // from the previous run
 	}
-	if e.least == 0 {
-		e.least, e.most = before, before
+	if e.lowest == 0 {
+		e.lowest, e.highest = before, before
 	}
-	apart := max(e.most-e.least, 1)
-	e.least, e.most = min(e.least, before), max(e.most, before)
-	return uint64(max(e.most-e.least, 1) - apart)
+	apart := max(e.highest-e.lowest, 1)
+	e.lowest, e.highest = min(e.lowest, before), max(e.highest, before)
+	return uint64(max(e.highest-e.lowest, 1) - apart)
 }

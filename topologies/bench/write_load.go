@@ -19,7 +19,7 @@ type writeLoad struct {
 }
 
 // measureWrites runs writers that each wait for their last write. members are process IDs.
-func measureWrites(ctx context.Context, lasts time.Duration, members []int, write func(context.Context, int) error) (writeLoad, error) {
+func measureWrites(ctx context.Context, duration time.Duration, members []int, write func(context.Context, int) error) (writeLoad, error) {
 	pids := append([]int{os.Getpid()}, members...)
 	before, err := cpuOfEach(pids)
 	if err != nil {
@@ -31,7 +31,7 @@ func measureWrites(ctx context.Context, lasts time.Duration, members []int, writ
 	problems, began := make([]error, clusterWriters), time.Now()
 	for i := range problems {
 		writers.Go(func() {
-			for problems[i] == nil && time.Since(began) < lasts {
+			for problems[i] == nil && time.Since(began) < duration {
 				problems[i] = write(ctx, i)
 				confirmed.Add(1)
 			}
@@ -70,7 +70,7 @@ func (l writeLoad) cost() string {
 }
 
 // writeRate is measureWrites for the rate alone.
-func writeRate(ctx context.Context, lasts time.Duration, write func(context.Context, int) error) (float64, error) {
-	load, err := measureWrites(ctx, lasts, nil, write)
+func writeRate(ctx context.Context, duration time.Duration, write func(context.Context, int) error) (float64, error) {
+	load, err := measureWrites(ctx, duration, nil, write)
 	return load.rate, err
 }
