@@ -11,7 +11,7 @@ import (
 	"banyan/model"
 )
 
-// recentlyAllocated holds the latest addresses that drawAddresses has returned. Their nodes may not be
+// recentlyAllocated holds the latest addresses that allocateAddresses has returned. Their nodes may not be
 // listening yet, so the kernel can offer the same ports again.
 var recentlyAllocated struct {
 	sync.Mutex

@@ -63,7 +63,7 @@ func measureEventStore(ctx context.Context, dir string, above bool, duration tim
 	return measureEventStoreAt(ctx, above, duration, func(name string) (*node, error) { return startNode(ctx, dir, name, profile) })
 }
 
-// measureEventStoreAt is keepEvents with the nodes that begin starts.
+// measureEventStoreAt is measureEventStore with the nodes that begin starts.
 func measureEventStoreAt(ctx context.Context, above bool, duration time.Duration, begin func(name string) (*node, error)) (k eventRates, err error) {
 	c := &chain{}
 	defer c.stop()

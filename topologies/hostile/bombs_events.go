@@ -29,7 +29,7 @@ func (v *Provider) OfferEvents(ctx context.Context, q *linkv1.OfferEventsRequest
 		return nil, ctx.Err()
 	}
 	if v.bomb.offer != nil && v.eventRequests.Add(1) > 1 {
-		tell(v.peer.eventsProcessed)
+		notify(v.peer.eventsProcessed)
 	}
 	if len(q.GetLogs()) > 0 && q.GetLogs()[0].GetAt() > 0 {
 		<-ctx.Done()
@@ -48,7 +48,7 @@ func (v *Provider) OfferEvents(ctx context.Context, q *linkv1.OfferEventsRequest
 // FetchEvents returns the bomb's events. A second request shows that the victim has carried on.
 func (v *Provider) FetchEvents(_ context.Context, q *linkv1.FetchEventsRequest) (*linkv1.FetchEventsResponse, error) {
 	if v.eventRequests.Add(1) > 1 {
-		tell(v.peer.eventsProcessed)
+		notify(v.peer.eventsProcessed)
 	}
 	answer := &linkv1.FetchEventsResponse{Words: []string{"", "message"}, Contexts: []*modelv1.ContextId{{Node: v.peer.events(1, 1).GetSource().GetNode(), Number: 1}}}
 	for _, r := range q.GetRanges() {

@@ -140,6 +140,7 @@ func (p *Peer) dialUntilAccepted(ctx context.Context, protocol string) (net.Conn
 const Shunned = "is heard again in"
 
 // plainConn hides from gRPC that a connection is TLS, because it is already authenticated. It closes
+// at once, without waiting for a peer that does not read.
 type plainConn struct{ net.Conn }
 
 // Close closes it.

@@ -124,9 +124,9 @@ func (v *Provider) Follow(stream linkv1.LinkService_FollowServer) error {
 		throw = honest
 	}
 	err = throw(f)
-	tell(v.peer.thrown)
+	notify(v.peer.thrown)
 	if v.bomb.Second {
-		tell(v.peer.bulkRequested)
+		notify(v.peer.bulkRequested)
 	}
 	if err != nil && !f.Ended() {
 		return err
@@ -244,7 +244,7 @@ func honest(f *Following) error {
 		Lanes: []*linkv1.Lane{{Kind: linkv1.LaneKind_LANE_KIND_CHANGES, Head: d.GetThrough(), Applied: d.GetThrough()}}})))
 }
 
-func tell(c chan struct{}) {
+func notify(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

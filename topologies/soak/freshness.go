@@ -13,12 +13,12 @@ import (
 
 const (
 	// skewTolerance is the tolerance for measured clock skew on one machine, an error of half a heartbeat's
-	// round trip. drifting is added for each further hop: an age may drift for two heartbeats
+	// round trip. driftPerHop is added for each further hop: an age may drift for two heartbeats
 	// before it is reported again.
 	skewTolerance = time.Second
 	driftPerHop   = 4 * time.Second
 	// maxGoodAge is the maximum age of a value with good quality: two heartbeats and a second, plus a
-	// second for each further hop. busyTakes is the margin for a busy machine.
+	// second for each further hop. busyMargin is the margin for a busy machine.
 	maxGoodAge = 5 * time.Second
 	busyMargin = 3 * time.Second
 )

@@ -15,7 +15,7 @@ type sample struct {
 	of   float64
 }
 
-// rule defines when a metric counts as growing. Its growth after the warm-up must exceed both least
+// rule defines when a metric counts as growing. Its growth after the warm-up must exceed both minGrowth
 // and share times its median, and most pairs of samples must rise.
 type rule struct {
 	minGrowth float64
@@ -38,7 +38,7 @@ type trend struct {
 	grows         bool
 }
 
-// dropWarmUp drops the samples before from, and those in the first youth after each restart.
+// dropWarmUp drops the samples before from, and those in the first warmUp after each restart.
 func dropWarmUp(samples []sample, from, warmUp time.Duration) []sample {
 	born := map[int]time.Duration{}
 	var left []sample

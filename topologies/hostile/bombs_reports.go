@@ -159,7 +159,7 @@ func reportBombs() []*Bomb {
 // flood sends frames until the count or the time limit is reached.
 func (f *Following) flood(limit uint64, frame func(uint64) *linkv1.ProviderFrame) error {
 	f.note(frame(1))
-	defer time.AfterFunc(Within, func() { tell(f.thrown) }).Stop() // the last send may block if the victim reads slowly
+	defer time.AfterFunc(Within, func() { notify(f.thrown) }).Stop() // the last send may block if the victim reads slowly
 	for began, n := time.Now(), uint64(1); n <= limit && time.Since(began) < Within; n++ {
 		if err := f.send(frame(n)); err != nil {
 			return err
