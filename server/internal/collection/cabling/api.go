@@ -35,19 +35,20 @@ func (t *Topology) Calls() map[string]controller.SystemCall {
 	return map[string]controller.SystemCall{functionNeighbours: t.neighbours}
 }
 
-func (t *Topology) neighbours(ctx context.Context, who access.Principal, given controller.Arguments) ([]model.Argument, error) {
-	cables, sites, err := t.report(ctx, who, selection{path: given.Text("path", "")})
+func (t *Topology) neighbours(ctx context.Context, who access.Principal, args controller.Arguments) ([]model.Argument, error) {
+	cables, sites, err := t.report(ctx, who, selection{path: args.Text("path", "")})
 	if err != nil {
 		return nil, err
 	}
-	next := page(cables, given["offset"].Int64())
+	next := page(cables, args["offset"].Int64())
 	return []model.Argument{{Name: "cables", Value: model.TableValue(cables)}, {Name: "sites", Value: model.TableValue(sites)}, {Name: "next", Value: model.Int64(next)}}, nil
 }
 
 // maxPageBytes keeps a table well below the limit of a value.
 const maxPageBytes = 512 << 10
 
-// page cuts a table to the rows that fit from an offset on, and returns the offset of the others.
+// page trims a table to the rows that fit, starting at offset. It returns the offset of the next
+// page, or 0 if there is none.
 func page(table *model.Table, offset int64) (next int64) {
 	offset = min(max(offset, 0), int64(len(table.Rows)))
 	table.Rows = table.Rows[offset:]
@@ -64,27 +65,27 @@ func page(table *model.Table, offset int64) (next int64) {
 	return 0
 }
 
-// routes serve the cables in one piece, and the ports. They also answer users who may not view
-// /system, such as those of one site or tenant.
+// routes returns the HTTP routes for all cables, unpaged, and for the ports. Unlike the function,
+// they also answer users who may not view /system, such as those of one site or tenant.
 func (t *Topology) routes() []controller.Route {
 	return []controller.Route{
-		route("GET /v1/neighbours", func(r *http.Request, who access.Principal, asked selection) (map[string]any, error) {
-			cables, sites, err := t.report(r.Context(), who, asked)
+		route("GET /v1/neighbours", func(r *http.Request, who access.Principal, selected selection) (map[string]any, error) {
+			cables, sites, err := t.report(r.Context(), who, selected)
 			if err != nil {
 				return nil, err
 			}
-			return map[string]any{"cables": objects(cables), "sites": objects(sites)}, nil
+			return map[string]any{"cables": jsonRows(cables), "sites": jsonRows(sites)}, nil
 		}),
-		route("GET /v1/ports", func(r *http.Request, who access.Principal, asked selection) (map[string]any, error) {
+		route("GET /v1/ports", func(r *http.Request, who access.Principal, selected selection) (map[string]any, error) {
 			limit, err := strconv.Atoi(cmp.Or(r.URL.Query().Get("limit"), "100"))
 			if err != nil || limit < 0 {
 				return nil, model.Errorf(model.KindInvalid, "limit must be a number of ports, or 0 for all")
 			}
-			list, err := t.ports(r.Context(), who, asked, limit)
+			list, err := t.ports(r.Context(), who, selected, limit)
 			if err != nil {
 				return nil, err
 			}
-			return map[string]any{"ports": objects(list.ports), "sites": objects(list.sites), "total": list.total, "not_current": list.notCurrent}, nil
+			return map[string]any{"ports": jsonRows(list.ports), "sites": jsonRows(list.sites), "total": list.total, "not_current": list.notCurrent}, nil
 		}),
 	}
 }
@@ -104,7 +105,8 @@ func route(pattern string, answer func(*http.Request, access.Principal, selectio
 	return controller.Route{Pattern: pattern, Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView}, Handler: http.HandlerFunc(serve)}
 }
 
-func objects(table *model.Table) []map[string]json.RawMessage {
+// jsonRows converts each row of a table to a JSON object.
+func jsonRows(table *model.Table) []map[string]json.RawMessage {
 	all := make([]map[string]json.RawMessage, len(table.Rows))
 	for i, row := range table.Rows {
 		all[i] = map[string]json.RawMessage{}

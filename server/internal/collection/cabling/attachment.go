@@ -21,14 +21,14 @@ const (
 	attachedUnknown   = "unknown"
 )
 
-// host is what the node's own machine says about its network.
+// host describes the network configuration of the node's own machine.
 type host struct {
 	MACs     map[string]bool // as graph.MAC writes them
 	Gateways []string
 }
 
-// thisHost reads the MAC addresses and, on Linux, the default IPv4 gateways. A sandbox may forbid
-// either; there are none then.
+// thisHost reads the MAC addresses and, on Linux, the default IPv4 gateways. If a sandbox forbids
+// reading either, that list is empty.
 func thisHost() host {
 	h := host{MACs: map[string]bool{}}
 	interfaces, _ := net.Interfaces()
@@ -54,14 +54,15 @@ func gateways(routes string) (all []string) {
 	return all
 }
 
-// attach finds where the node is plugged into a network. A setting that names devices of this
-// network is final, even if they have no cables.
+// attach finds where the node is plugged into a network. It tries the setting, then the host's MAC
+// addresses, then its gateways. A setting that names devices of this network is final, even if they
+// have no cables.
 func (n *network) attach(setting string, machine host) {
 	n.attached, n.self, n.attachment = nil, nil, attachedUnknown
 	named := false
 	for _, text := range controller.SplitList(setting) {
 		path, _ := model.ParsePath(text) // CheckSettings has refused what does not parse
-		if node, there := n.nodes[path]; there {
+		if node, exists := n.nodes[path]; exists {
 			if named = true; n.Cabled(node) {
 				n.attached, n.attachment = append(n.attached, node), attachedBySetting
 			}
@@ -84,11 +85,11 @@ func (n *network) attach(setting string, machine host) {
 	}
 }
 
-// CheckSettings validates SystemSettings. It does not ask that the devices exist: a settings file
+// CheckSettings validates SystemSettings. It does not require the devices to exist: a settings file
 // may create them later, and doctor reports an attachment that is unknown.
 func CheckSettings(p *controller.Proposal) error {
-	given, _ := p.Given(settingAttachedTo)
-	for _, text := range controller.SplitList(given.Text()) {
+	args, _ := p.Given(settingAttachedTo)
+	for _, text := range controller.SplitList(args.Text()) {
 		if path, err := model.ParsePath(text); err != nil || path.Depth() < 2 {
 			return model.Errorf(model.KindInvalid, "%s: %.80q is not the path of a device, like /devices/core1", settingAttachedTo, text)
 		}

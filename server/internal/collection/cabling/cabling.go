@@ -1,4 +1,4 @@
-// Package cabling keeps the graph of cables that a node's devices report by LLDP and CDP, tells
+// Package cabling maintains the graph of cables that a node's devices report by LLDP and CDP, tells
 // the alert engine which outage explains which, and lists the cables of all sites. It raises no
 // alert. The computation is in the package graph.
 package cabling
@@ -23,8 +23,8 @@ const (
 	variableAttachment = "attachment"
 
 	updateEvery = 500 * time.Millisecond
-	// rereadEvery is how often what rarely changes is read again: the ports and identity of a device,
-	// and the addresses of the host.
+	// rereadEvery is how often data that rarely changes is read again: the ports and identity of a
+	// device, and the addresses of the host.
 	rereadEvery = model.Time(time.Minute)
 )
 
@@ -40,39 +40,40 @@ var (
 	}}
 )
 
-// Config is what the module needs of a node.
+// Config holds the module's dependencies.
 type Config struct {
 	controller.Env
 	Decider func() *access.Decider
-	// Prompt has a device polled soon, without waiting for it.
+	// Prompt requests an early poll of a device, without waiting for it.
 	Prompt func(model.ContextID)
 }
 
-// Topology is the module.
+// Topology maintains the cable graph of a node's devices.
 type Topology struct {
 	Config
 	latest atomic.Pointer[snapshot]
-	needed sync.Map // the paths of the devices whose polls would settle a doubt
+	needed sync.Map // the paths of the devices whose polls an undecided alert waits for
 
 	// The fields below are used only by Start, and then by the module's task.
-	known     map[model.ContextID]*tracked
+	known     map[model.ContextID]*trackedDevice
 	stored    map[string]string // the records, by key
 	unsaved   bool
 	changes   uint64 // the tree's change number when the devices were listed
 	host      host
-	hostRead  model.Time
-	published *string
+	hostRead  model.Time // when host was read
+	published *string    // the attachment last published; nil before the first
 }
 
-// New makes the module.
+// New returns the module.
 func New(cfg Config) *Topology {
 	cfg.Log = cfg.Log.Named("topology")
-	t := &Topology{Config: cfg, known: map[model.ContextID]*tracked{}, stored: map[string]string{}}
+	t := &Topology{Config: cfg, known: map[model.ContextID]*trackedDevice{}, stored: map[string]string{}}
 	t.latest.Store(&snapshot{})
 	return t
 }
 
-// Module must start before the alerts, which ask it about those that they restore.
+// Module registers the module with a node. It must start before the alerts, which consult it about
+// the alerts that they restore.
 func (t *Topology) Module() controller.Module {
 	return controller.Module{
 		Name: "topology", Start: t.load, Checks: t.checks, Routes: t.routes(), Tasks: []controller.Task{{Name: "topology", Run: t.run}},
@@ -84,7 +85,7 @@ func (t *Topology) run(ctx context.Context) error {
 	defer ticker.Stop()
 	for failing := false; ; {
 		t.update()
-		t.prompt()
+		t.promptPolls()
 		t.publish()
 		err := t.save(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
@@ -99,12 +100,12 @@ func (t *Topology) run(ctx context.Context) error {
 	}
 }
 
-// publish reports the attachment of the node's own network. Those of tenants are not its to show.
+// publish publishes the attachment of the node's own network. Those of tenants are not published.
 func (t *Topology) publish() {
 	attachment := t.latest.Load().attachment(model.Root)
-	c, there := t.Tree.Lookup(controller.SystemPath)
+	c, exists := t.Tree.Lookup(controller.SystemPath)
 	unchanged := t.published != nil && *t.published == attachment
-	if !there || c.Schema.VariableIndex(variableAttachment) < 0 || unchanged {
+	if !exists || c.Schema.VariableIndex(variableAttachment) < 0 || unchanged {
 		return
 	}
 	var batch tree.Batch
@@ -122,8 +123,8 @@ func (t *Topology) checks(_ context.Context, by access.Principal) []doctor.Findi
 	const check = "topology"
 	n := t.latest.Load().networks[model.Root]
 	if n == nil || n.attachment == "" || !slices.ContainsFunc(n.Devices, func(d *graph.Device) bool {
-		c, there := t.Tree.Lookup(d.Path)
-		return len(d.Sightings) > 0 && there && controller.Sees(t.Decider(), by, &c)
+		c, exists := t.Tree.Lookup(d.Path)
+		return len(d.Sightings) > 0 && exists && controller.Sees(t.Decider(), by, &c)
 	}) {
 		return nil
 	}

@@ -11,15 +11,16 @@ import (
 // peerTables are the tables of the shipped SNMP profiles whose rows are routing peers.
 var peerTables = []string{"bgp_peers", "bgp_sessions", "bgp_vrf_sessions", "ospf_neighbours"}
 
-// Explain returns the dead device that explains a fault of an own variable, which was first observed
-// at since, or else the root. doubt means that the answer needs polls that are yet to come.
+// Explain returns the dead device that explains a fault of a local variable, or the root if there is
+// none. since is when the fault was first observed. doubt means that the answer depends on polls that
+// have not happened yet.
 //
 // It explains the state of a device that does not answer, a port that is down, and a routing peer.
 func (t *Topology) Explain(at model.Address, since model.Time) (cause model.Path, doubt bool) {
 	s, r := t.latest.Load(), reader{tree: t.Tree}
 	if n := s.devices[at.Path]; n != nil && at.Name == devices.VariableState {
 		if cause, doubt = n.explainDevice(n.nodes[at.Path], r.status(at.Path)); doubt {
-			t.need(n, n.nodes[at.Path], n.witnesses(n.nodes[at.Path]))
+			t.needPolls(n, n.nodes[at.Path], n.witnesses(n.nodes[at.Path]))
 		}
 		return cause, doubt
 	}
@@ -38,19 +39,20 @@ func (t *Topology) Explain(at model.Address, since model.Time) (cause model.Path
 		}
 	}
 	polled := r.status(table.Parent()).Polled
-	for _, node := range far { // a hub puts several on one port, and any that lives is enough
-		next, unsure := n.blame(node, since, polled)
+	for _, node := range far { // a hub puts several on one port, and one that is alive is enough
+		next, unsure := n.causeBehind(node, since, polled)
 		if next.IsRoot() && !unsure {
 			return model.Root, false
 		}
 		cause, doubt = next, doubt || unsure
 	}
 	if doubt {
-		t.need(n, n.nodes[table.Parent()], far)
+		t.needPolls(n, n.nodes[table.Parent()], far)
 	}
 	return cause, doubt
 }
 
+// explainDevice returns the dead device that cuts off a device which does not answer.
 func (n *network) explainDevice(node int, now graph.Status) (cause model.Path, doubt bool) {
 	switch {
 	case n.attachment == attachedUnknown || now.State == graph.Alive || now.State == graph.Unpolled:
@@ -58,29 +60,29 @@ func (n *network) explainDevice(node int, now graph.Status) (cause model.Path, d
 	case !n.Cabled(node):
 		return n.explainService(node, now)
 	case now.State == graph.Starting || n.status[node].State != now.State || n.status[node].Since != now.Since:
-		return model.Root, true // the snapshot is older
+		return model.Root, true // the snapshot is out of date
 	case n.verdicts[node].Behind:
 		return n.Devices[n.verdicts[node].Cause].Path, false
 	}
 	return model.Root, n.verdicts[node].Doubt
 }
 
-// explainService judges a device that has no cables by the one at the same address that has. If that
-// one is itself the cause, it stands only for a ping: a service may have failed on its own.
+// explainService explains a device without cables through the cabled device at the same address. If
+// that one is itself the cause, it explains only a failed ping: a service may have failed on its own.
 func (n *network) explainService(node int, now graph.Status) (cause model.Path, doubt bool) {
 	host, found := n.ByAddress(n.Devices[node].Host)
 	if !found || !n.Cabled(host) {
 		return model.Root, false
 	}
-	cause, doubt = n.blame(host, now.Since, now.Polled)
+	cause, doubt = n.causeBehind(host, now.Since, now.Polled)
 	if cause == n.Devices[host].Path && !n.Devices[node].Ping {
 		return model.Root, n.verdicts[host].Doubt
 	}
 	return cause, doubt || now.State == graph.Starting
 }
 
-// blame judges a fault that the death of a node would cause.
-func (n *network) blame(node int, since, polled model.Time) (cause model.Path, doubt bool) {
+// causeBehind returns the root cause of a fault that an outage of the given node would explain.
+func (n *network) causeBehind(node int, since, polled model.Time) (cause model.Path, doubt bool) {
 	switch s := n.status[node]; {
 	case s.State == graph.Dead && n.verdicts[node].Behind:
 		return n.Devices[n.verdicts[node].Cause].Path, false

@@ -16,16 +16,16 @@ import (
 	"banyan/tree"
 )
 
-// site is what a user sees of the devices of one node.
+// site holds the devices of one node that a user may see.
 type site struct {
 	name       string
-	root       model.Path // contains its contexts
+	root       model.Path // the path that contains its contexts
 	hops       int
 	attachment string
 	scopes     map[string][]tree.Context // by tenant
-	stale      model.Time                // since when
+	staleSince model.Time                // since when it is stale; 0 if it is not
 	cables     int
-	namesakes  map[string]int // how many unmonitored neighbours have a name
+	nameCounts map[string]int // how many unmonitored neighbours have each name
 }
 
 // viewer reads with the rights of one user.
@@ -40,8 +40,8 @@ func (v *viewer) may(path model.Path, kind, variable string) bool {
 	return v.decider.Decide(access.Question{Principal: v.who, Entity: entity, Need: model.RightView}).Allowed
 }
 
-// sites groups the devices that a user sees by their owners. A device that is mounted twice is
-// taken by its shortest route.
+// sites groups the devices that a user sees by their owners. For a device that is mounted twice, it
+// uses the shortest route.
 func (t *Topology) sites(v *viewer) []*site {
 	enter := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	found := findDevices(t.Tree, model.Root, enter)
@@ -62,7 +62,7 @@ func (t *Topology) sites(v *viewer) []*site {
 		taken[identity{owner.Node, c.ID}] = true
 		s := sites[owner.Node]
 		if s == nil {
-			s = &site{name: owner.Name, root: c.Path, hops: len(c.Route), scopes: map[string][]tree.Context{}, namesakes: map[string]int{}}
+			s = &site{name: owner.Name, root: c.Path, hops: len(c.Route), scopes: map[string][]tree.Context{}, nameCounts: map[string]int{}}
 			sites[owner.Node] = s
 		}
 		for !s.root.Contains(c.Path) {
@@ -71,7 +71,7 @@ func (t *Topology) sites(v *viewer) []*site {
 		scope := t.scopeOf(&c)
 		s.scopes[scope] = append(s.scopes[scope], c)
 		if overlay, stale := t.Tree.Staleness(c.Path); stale && overlay.Before == 0 {
-			s.stale = overlay.Since
+			s.staleSince = overlay.Since
 		}
 	}
 	for _, s := range sites {
@@ -80,7 +80,7 @@ func (t *Topology) sites(v *viewer) []*site {
 	return slices.SortedFunc(maps.Values(sites), func(a, b *site) int { return a.root.Compare(b.root) })
 }
 
-// scopeOf names the tenant of a device. Of a mounted one, only its path tells.
+// scopeOf names the tenant of a device. For a mounted device, it is derived from the path.
 func (t *Topology) scopeOf(c *tree.Context) string {
 	if controller.Own(c) {
 		tenant, _ := isolation.Above(t.Tree, c.Path)
@@ -98,7 +98,7 @@ func (t *Topology) scopeOf(c *tree.Context) string {
 func (t *Topology) locate(v *viewer, s *site) {
 	for at := s.root; ; at = at.Parent() {
 		path, _ := at.Join(controller.SystemPath)
-		if c, there := t.Tree.Lookup(path); there && c.Schema.Kind == controller.KindNode && len(c.Route) == s.hops {
+		if c, exists := t.Tree.Lookup(path); exists && c.Schema.Kind == controller.KindNode && len(c.Route) == s.hops {
 			s.root, s.attachment = at, v.text(&c, variableAttachment)
 			return
 		}
@@ -108,20 +108,20 @@ func (t *Topology) locate(v *viewer, s *site) {
 	}
 }
 
-// cables joins some devices anew from what the user may read of them, so that the result tells
-// nothing else. Of own devices it adds what is remembered.
+// cables rebuilds the graph of some devices from only what the user may read, so that the result
+// reveals nothing else. For local devices it includes remembered cables.
 func (t *Topology) cables(v *viewer, s *site, contexts []tree.Context, below model.Path) (rows [][]model.Value) {
 	slices.SortFunc(contexts, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
 	list, latest := make([]*graph.Device, len(contexts)), t.latest.Load()
 	for i := range contexts {
 		c, d := &contexts[i], &graph.Device{}
-		describe(d, c)
+		readSettings(d, c)
 		if d.Agent {
-			v.identity(d, c)
+			v.readIdentity(d, c)
 			d.Down = v.sample(c.Path, devices.VariableState).Value.Text() != devices.StateOK
 		}
 		if n := latest.devices[c.Path]; n != nil && controller.Own(c) {
-			v.recall(d, n.Devices[n.nodes[c.Path]])
+			v.addKnownSightings(d, n.Devices[n.nodes[c.Path]])
 		} else if d.Agent && !controller.Own(c) {
 			d.Sightings = v.sightings(d)
 			for j := 0; j < len(d.Sightings) && !d.Down; j++ {
@@ -133,8 +133,8 @@ func (t *Topology) cables(v *viewer, s *site, contexts []tree.Context, below mod
 	g := graph.Join(list)
 	others := make([]string, len(g.Others))
 	for i, name := range g.Others {
-		s.namesakes[name]++
-		others[i] = strconv.Itoa(s.namesakes[name]) + ":" + name
+		s.nameCounts[name]++
+		others[i] = strconv.Itoa(s.nameCounts[name]) + ":" + name
 	}
 	for _, c := range g.Cables {
 		a, monitored := list[c.A.Node].Path, c.B.Node < len(list)
@@ -146,7 +146,7 @@ func (t *Topology) cables(v *viewer, s *site, contexts []tree.Context, below mod
 			b, id = g.Others[c.B.Node-len(list)], others[c.B.Node-len(list)]
 		}
 		state := "remembered"
-		if s.stale != 0 {
+		if s.staleSince != 0 {
 			state = "stale"
 		} else if c.Seen {
 			state = "seen"
@@ -167,9 +167,9 @@ var shownColumns = map[string][]string{
 	tableCDP:  {"interface_index", "device_id", "remote_port"},
 }
 
-// recall gives a device the sightings that the node knows of it, as far as the user may read the
-// rows from which they came.
-func (v *viewer) recall(d, known *graph.Device) {
+// addKnownSightings copies a device's known sightings to d, as far as the user may read the rows
+// that they came from.
+func (v *viewer) addKnownSightings(d, known *graph.Device) {
 	d.Chassis = known.Chassis
 	d.Names = known.Names
 	d.Addresses = known.Addresses
@@ -192,14 +192,14 @@ func (v *viewer) recall(d, known *graph.Device) {
 func (s *site) row() []model.Value {
 	state, detail := "ok", ""
 	switch {
-	case s.stale != 0:
-		state, detail = "stale", s.name+" is unreachable since "+s.stale.Std().UTC().Format(time.RFC3339)+"; its cables and ports are the last known"
+	case s.staleSince != 0:
+		state, detail = "stale", s.name+" is unreachable since "+s.staleSince.Std().UTC().Format(time.RFC3339)+"; its cables and ports are the last known"
 	case s.cables == 0 && s.attachment != "":
 		state, detail = "hidden", s.name+" has cables that its export or your rights hide"
 	case s.attachment == attachedUnknown:
 		detail = s.name + " " + unknownAttachment + "; " + attachmentHint
 	}
-	return append(texts(s.name, s.root.String(), state, s.attachment, detail), controller.InstantOrNone(s.stale))
+	return append(texts(s.name, s.root.String(), state, s.attachment, detail), controller.InstantOrNone(s.staleSince))
 }
 
 // unavailable lists the nodes of which the user sees no device, although they may have some: those
@@ -224,7 +224,7 @@ func (t *Topology) unavailable(v *viewer, listed []*site, below model.Path) (row
 		system, _ := point.Join(controller.SystemPath)
 		if arrived, _ := t.Tree.Children(point, "", 1); stale && overlay.Before == 0 || len(arrived) == 0 {
 			rows = append(rows, append(texts(s.name, point.String(), "unavailable", "", s.name+" is not connected, and nothing is known of its cables and ports"), controller.InstantOrNone(overlay.Since)))
-		} else if c, there := t.Tree.Lookup(system); there && v.text(&c, variableAttachment) != "" {
+		} else if c, exists := t.Tree.Lookup(system); exists && v.text(&c, variableAttachment) != "" {
 			s.attachment = v.text(&c, variableAttachment)
 			rows = append(rows, s.row())
 		}

@@ -20,9 +20,9 @@ type portList struct {
 var rankedVariables = append([]string{"name", "type"}, rateVariables[:]...)
 
 // ports lists the interfaces of the selected devices, the busiest first. A limit of 0 lists all.
-func (t *Topology) ports(ctx context.Context, who access.Principal, asked selection, limit int) (portList, error) {
+func (t *Topology) ports(ctx context.Context, who access.Principal, selected selection, limit int) (portList, error) {
 	v, busiest := t.viewer(who), &ranking{limit: limit}
-	sites, err := t.visit(ctx, v, asked, func(s *site, contexts []tree.Context, below model.Path) {
+	sites, err := t.visit(ctx, v, selected, func(s *site, contexts []tree.Context, below model.Path) {
 		s.attachment = "" // what it says about cables does not concern ports
 		for i := range contexts {
 			if below.Contains(contexts[i].Path) {
@@ -50,7 +50,7 @@ func (t *Topology) ports(ctx context.Context, who access.Principal, asked select
 // rankPorts adds the ports of one device to a ranking.
 func (r reader) rankPorts(busiest *ranking, site string, device *tree.Context) {
 	r.interfaces(device.Path, rankedVariables, func(row *interfaceRow) {
-		// A loopback is no port, and its nominal speed would put it first.
+		// A loopback is not a port, and its nominal speed would rank it first.
 		if name := row.text(0); name != "" && row.text(1) != "softwareLoopback" {
 			busiest.add(&port{r.rates(row.Context, row.samples[2:]), site, name, device, row.Path, row.Schema})
 		}
@@ -73,11 +73,11 @@ func comparePorts(a, b *port) int {
 	return a.path.Compare(b.path)
 }
 
-// ranking counts ports, and holds those that may be among the busiest.
+// ranking counts ports, and collects the busiest of them.
 type ranking struct {
 	limit             int // 0 for all
 	ports             []*port
-	last              *port // within the limit at the latest sort; whatever follows it is beyond
+	last              *port // the last port within the limit at the latest sort; less busy ones are skipped
 	total, notCurrent int
 }
 

@@ -15,7 +15,7 @@ const (
 	trafficUnknown = "unknown"
 )
 
-// traffic is the load of a port. What is not known has no value, so that it cannot pass for zero.
+// traffic is the load of a port. An unknown figure has no value, so that it is not mistaken for zero.
 type traffic struct {
 	quality               string
 	in, out               model.Value // bit/s
@@ -25,7 +25,7 @@ type traffic struct {
 	link                  string // ifOperStatus, if it is current
 }
 
-// rateVariables are the variables whose samples rates takes.
+// rateVariables are the variables whose samples the method rates expects, in this order.
 var rateVariables = [...]string{"in_rate", "out_rate", "in_utilization", "out_utilization"}
 
 func (r reader) traffic(port *tree.Context) traffic {
@@ -54,7 +54,7 @@ func (r reader) rates(port *tree.Context, samples []model.Sample) traffic {
 	current := true
 	read := func(i int, factor float64) model.Value {
 		s := &samples[i]
-		r.screen(s, port, rateVariables[i], model.TypeFloat64)
+		r.redact(s, port, rateVariables[i], model.TypeFloat64)
 		n := s.Value.Float64() * factor
 		plausible := n >= 0 && n < 1e18
 		if s.Value.IsNone() || s.Quality.Reason == model.ReasonRange || !plausible {
@@ -119,12 +119,12 @@ func (t *traffic) cells() []model.Value {
 	return append(texts(t.quality, t.link), t.in, t.out, t.inPercent, t.outPercent, t.speed, sampled)
 }
 
-// cableTraffic is the load of a cable as its end a sees it. It is measured at b if that end knows
-// more, as when a does not answer.
+// cableTraffic returns the load of a cable as seen from its end a. It uses the measurements at b if
+// those are better, as when a does not answer.
 func (r reader) cableTraffic(a, b model.Path) traffic {
 	ends := [2]traffic{{quality: trafficUnknown}, {quality: trafficUnknown}}
 	for i, path := range []model.Path{a, b} {
-		if c, there := r.tree.Lookup(path); there && !path.IsRoot() {
+		if c, exists := r.tree.Lookup(path); exists && !path.IsRoot() {
 			ends[i] = r.traffic(&c)
 		}
 	}

@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	// rareInterval is the poll interval above which the polls that an alert waits for may come too late.
-	rareInterval = 30 * time.Second
-	// promptAfter is the least time between the polls of such a device while an alert waits for it.
-	promptAfter = graph.Settle + model.Time(time.Second)
+	// slowPollInterval is the poll interval above which the polls that an alert waits for may come
+	// too late.
+	slowPollInterval = 30 * time.Second
+	// minPromptInterval is the minimum time between polls of such a device while an alert waits.
+	minPromptInterval = graph.Settle + model.Time(time.Second)
 )
 
 // witnesses returns the other nodes whose polls tell why a device does not answer.
@@ -26,8 +27,8 @@ func (n *network) witnesses(node int) []int {
 	return nil
 }
 
-// need notes that an alert of a node waits for its next poll, or for those of others.
-func (t *Topology) need(n *network, node int, others []int) {
+// needPolls records that an alert waits for the next polls of a node and of some others.
+func (t *Topology) needPolls(n *network, node int, others []int) {
 	t.needed.Store(n.Devices[node].Path, true)
 	for _, other := range others {
 		if other < len(n.Devices) {
@@ -36,17 +37,17 @@ func (t *Topology) need(n *network, node int, others []int) {
 	}
 }
 
-// prompt has the rarely polled devices that alerts wait for polled ahead of their time.
-func (t *Topology) prompt() {
+// promptPolls requests early polls of the rarely polled devices that alerts wait for.
+func (t *Topology) promptPolls() {
 	r, now := reader{tree: t.Tree}, model.TimeOf(t.Now())
 	t.needed.Range(func(key, _ any) bool {
 		t.needed.Delete(key)
 		path, _ := key.(model.Path)
-		c, there := t.Tree.Lookup(path)
-		if !there || c.SettingNamed(devices.SettingPollInterval).Duration() <= rareInterval {
+		c, exists := t.Tree.Lookup(path)
+		if !exists || c.SettingNamed(devices.SettingPollInterval).Duration() <= slowPollInterval {
 			return true
 		}
-		if s := r.status(path); (s.State == graph.Alive || s.State == graph.Dead) && now-s.Polled >= promptAfter {
+		if s := r.status(path); (s.State == graph.Alive || s.State == graph.Dead) && now-s.Polled >= minPromptInterval {
 			t.Prompt(c.ID)
 		}
 		return true

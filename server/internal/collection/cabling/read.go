@@ -25,7 +25,7 @@ const (
 	maxText = 510
 )
 
-// reader reads devices from the tree. It takes a value whatever its quality: a device that is down
+// reader reads devices from the tree. It accepts values of any quality, because a device that is down
 // keeps what it last reported.
 type reader struct {
 	tree *tree.Tree
@@ -41,9 +41,9 @@ func (r reader) sample(path model.Path, name string) model.Sample {
 	return reading.Sample
 }
 
-// screen clears a sample that the user may not see. It checks the type too, since a profile or a
+// redact clears a sample that the user may not see. It checks the type too, since a profile or a
 // provider can declare any.
-func (r reader) screen(s *model.Sample, c *tree.Context, name string, t model.Type) {
+func (r reader) redact(s *model.Sample, c *tree.Context, name string, t model.Type) {
 	if s.Value.Type() != t || r.sees != nil && !r.sees(c, name) {
 		*s = model.Sample{}
 	}
@@ -51,7 +51,7 @@ func (r reader) screen(s *model.Sample, c *tree.Context, name string, t model.Ty
 
 func (r reader) visible(c *tree.Context, name string, t model.Type) model.Sample {
 	s := r.sample(c.Path, name)
-	r.screen(&s, c, name, t)
+	r.redact(&s, c, name, t)
 	return s
 }
 
@@ -88,7 +88,7 @@ func (r reader) rows(device model.Path, table string) (rows []*tree.Context) {
 
 // status reads whether a device answers, and since when.
 func (r reader) status(path model.Path) graph.Status {
-	// In this order, a poll that fails meanwhile cannot pass for one that succeeded.
+	// Read in this order, so that a poll that fails meanwhile is not mistaken for a successful one.
 	took := r.sample(path, devices.VariableLastPollDuration)
 	state := r.sample(path, devices.VariableState)
 	s := graph.Status{Since: r.sample(path, devices.VariableStateSince).Value.Time()}
@@ -115,8 +115,8 @@ func (r reader) portDown(port model.Path) bool {
 	return false
 }
 
-// describe sets what a device's settings say.
-func describe(d *graph.Device, c *tree.Context) {
+// readSettings sets the fields of d that come from the device's settings.
+func readSettings(d *graph.Device, c *tree.Context) {
 	d.Path = c.Path
 	d.Agent = c.Schema.Kind == "snmp"
 	d.Ping = c.Schema.Kind == "ping"
@@ -129,8 +129,8 @@ func describe(d *graph.Device, c *tree.Context) {
 	d.Host = strings.Trim(d.Host, "[]")
 }
 
-// identity reads by what neighbours can recognize a device, and its ports.
-func (r reader) identity(d *graph.Device, c *tree.Context) {
+// readIdentity reads the IDs, names and addresses by which neighbours know a device, and its ports.
+func (r reader) readIdentity(d *graph.Device, c *tree.Context) {
 	d.Chassis = r.text(c, "lldp_chassis")
 	d.Names = nil
 	d.Addresses = nil
@@ -161,7 +161,7 @@ func (r reader) ports(device model.Path) (ports []graph.Port) {
 	return ports
 }
 
-// interfaceRow is an interface with the samples of some variables, which are not screened yet.
+// interfaceRow is an interface with the samples of some variables, which are not redacted yet.
 type interfaceRow struct {
 	*tree.Context
 	reader  reader
@@ -170,13 +170,14 @@ type interfaceRow struct {
 }
 
 func (r *interfaceRow) value(i int, t model.Type) model.Value {
-	r.reader.screen(&r.samples[i], r.Context, r.names[i], t)
+	r.reader.redact(&r.samples[i], r.Context, r.names[i], t)
 	return r.samples[i].Value
 }
 
 func (r *interfaceRow) text(i int) string { return bounded(r.value(i, model.TypeString).Text()) }
 
-// interfaces visits those of a device in no order. The row is reused, and visit must not call the tree.
+// interfaces visits the interfaces of a device in no particular order. The row is reused, and visit
+// must not call the tree.
 func (r reader) interfaces(device model.Path, names []string, visit func(*interfaceRow)) {
 	folder, err := device.Child(tableInterfaces)
 	if err != nil {

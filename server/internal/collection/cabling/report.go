@@ -15,6 +15,8 @@ import (
 // selection chooses devices: those at or below a path, and of one node if that is named.
 type selection struct{ path, site string }
 
+// viewer returns a reader with a user's rights. It caches the latest decision, unless the user's
+// rights depend on the names of variables.
 func (t *Topology) viewer(who access.Principal) *viewer {
 	v := &viewer{decider: t.Decider(), who: who}
 	byName := v.decider.DecidesByName(who)
@@ -33,20 +35,20 @@ func (t *Topology) viewer(who access.Principal) *viewer {
 }
 
 // report lists the cables with an end at a selected device, and the sites that were considered.
-func (t *Topology) report(ctx context.Context, who access.Principal, asked selection) (cables, sites *model.Table, err error) {
+func (t *Topology) report(ctx context.Context, who access.Principal, selected selection) (cables, sites *model.Table, err error) {
 	cables = &model.Table{Columns: slices.Concat(textColumns("site a a_port b b_port state protocols a_interface b_interface"),
 		[]model.Column{{Name: "b_monitored", Type: model.TypeBool}}, textColumns("b_id"), trafficColumns("b_to_a", "a_to_b"))}
 	v := t.viewer(who)
-	sites, err = t.visit(ctx, v, asked, func(s *site, contexts []tree.Context, below model.Path) {
+	sites, err = t.visit(ctx, v, selected, func(s *site, contexts []tree.Context, below model.Path) {
 		cables.Rows = append(cables.Rows, t.cables(v, s, contexts, below)...)
 	})
 	return cables, sites, err
 }
 
-// visit passes on the devices of each site or tenant that has a selected one, and lists the sites
-// that were considered.
-func (t *Topology) visit(ctx context.Context, v *viewer, asked selection, each func(s *site, contexts []tree.Context, below model.Path)) (*model.Table, error) {
-	below, err := model.ParsePath(cmp.Or(asked.path, "/"))
+// visit calls each with the devices of every site or tenant that has a selected one, and lists the
+// sites that were considered.
+func (t *Topology) visit(ctx context.Context, v *viewer, selected selection, each func(s *site, contexts []tree.Context, below model.Path)) (*model.Table, error) {
+	below, err := model.ParsePath(cmp.Or(selected.path, "/"))
 	if err != nil {
 		return nil, err
 	}
@@ -57,33 +59,33 @@ func (t *Topology) visit(ctx context.Context, v *viewer, asked selection, each f
 	sites := &model.Table{Columns: append(textColumns("site path state attachment detail"), model.Column{Name: "since", Type: model.TypeTime})}
 	all := t.sites(v)
 	for _, s := range all {
-		if asked.site != "" && asked.site != s.name {
+		if selected.site != "" && selected.site != s.name {
 			continue
 		}
-		selected := false
+		matched := false
 		for _, scope := range slices.Sorted(maps.Keys(s.scopes)) {
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
 			if slices.ContainsFunc(s.scopes[scope], func(c tree.Context) bool { return below.Contains(c.Path) }) {
-				selected = true
+				matched = true
 				each(s, s.scopes[scope], below)
 			}
 		}
-		if selected {
+		if matched {
 			sites.Rows = append(sites.Rows, s.row())
 		}
 	}
 	for _, row := range t.unavailable(v, all, below) {
 		// Such a site is known only by its mount point, which need not have its name.
-		if asked.site == "" || asked.site == row[0].Text() || model.MustPath(row[1].Text()).Contains(below) {
+		if selected.site == "" || selected.site == row[0].Text() || model.MustPath(row[1].Text()).Contains(below) {
 			sites.Rows = append(sites.Rows, row)
 		}
 	}
 	if len(sites.Rows) > 0 || below.IsRoot() {
 		return sites, nil
 	}
-	if c, there := t.Tree.Lookup(below); !there || !controller.Sees(v.decider, v.who, &c) {
+	if c, exists := t.Tree.Lookup(below); !exists || !controller.Sees(v.decider, v.who, &c) {
 		return nil, access.NotFound("list", model.Address{Path: below})
 	}
 	return sites, nil

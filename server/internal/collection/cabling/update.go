@@ -18,14 +18,14 @@ import (
 // recordSpace has a record for each device that has neighbours or is one, by its context's ID.
 const recordSpace = "topology"
 
-// tracked is one of the node's own devices.
-type tracked struct {
+// trackedDevice is one of the node's own devices.
+type trackedDevice struct {
 	context tree.Context
 	scope   model.Path    // its tenant, or the root
 	device  *graph.Device // replaced rather than modified, since graphs refer to it
 	status  graph.Status
 	polled  model.Time // the poll whose results were read last
-	reread  model.Time // when its ports were
+	reread  model.Time // when its ports were last read
 }
 
 // network is the graph of the devices of one scope, and their states at one time.
@@ -40,7 +40,7 @@ type network struct {
 	verdicts       []graph.Verdict
 }
 
-// snapshot is immutable.
+// snapshot is the state of all networks at one time. It is immutable.
 type snapshot struct {
 	networks map[model.Path]*network // by scope
 	devices  map[model.Path]*network // by the path of a device; only networks with cables
@@ -54,7 +54,7 @@ func (s *snapshot) attachment(scope model.Path) string {
 	return ""
 }
 
-// findDevices returns the devices at and below a path, without entering them.
+// findDevices returns the devices at and below a path, without descending into them.
 func findDevices(t *tree.Tree, below model.Path, enter func(model.Path) bool) (found []tree.Context) {
 	last := model.Root
 	t.Walk(below, func(at model.Path) bool { return (at != last || at.IsRoot()) && enter(at) }, func(c *tree.Context) bool {
@@ -66,8 +66,8 @@ func findDevices(t *tree.Tree, below model.Path, enter func(model.Path) bool) (f
 	return found
 }
 
-// list follows the creation, removal and editing of devices. It reports whether there was any.
-func (t *Topology) list() (changed bool) {
+// syncDevices applies the creation, removal and editing of devices. It reports whether there was any.
+func (t *Topology) syncDevices() (changed bool) {
 	head := t.Tree.ChangeHead()
 	if head == t.changes {
 		return false
@@ -82,14 +82,14 @@ func (t *Topology) list() (changed bool) {
 		delete(gone, c.ID)
 		k := t.known[c.ID]
 		if k == nil {
-			k = &tracked{device: &graph.Device{}}
+			k = &trackedDevice{device: &graph.Device{}}
 			t.known[c.ID] = k
 		}
 		if k.context.Schema != nil && k.context.Change == c.Change && k.context.Path == c.Path {
 			continue
 		}
 		d := *k.device
-		describe(&d, &c)
+		readSettings(&d, &c)
 		k.context, k.device, k.scope, k.reread, changed = c, &d, model.Root, 0, true
 		if tenant, inside := isolation.Above(t.Tree, c.Path); inside {
 			k.scope = tenant.Path
@@ -101,8 +101,8 @@ func (t *Topology) list() (changed bool) {
 	return changed || len(gone) > 0
 }
 
-// read takes in the latest poll of an SNMP device, and reports whether anything has changed.
-func (k *tracked) read(r reader, now model.Time) bool {
+// readPoll reads the latest poll of an SNMP device, and reports whether anything has changed.
+func (k *trackedDevice) readPoll(r reader, now model.Time) bool {
 	k.status = r.status(k.context.Path)
 	d := *k.device
 	if d.Down = k.status.State != graph.Alive; d.Down == k.device.Down && (d.Down || k.polled == k.status.Polled) {
@@ -115,7 +115,7 @@ func (k *tracked) read(r reader, now model.Time) bool {
 		}
 		// A new neighbour may be on a new port, or the ports may have been renumbered.
 		if len(d.Ports) == 0 || now-k.reread >= rereadEvery || !reflect.DeepEqual(graph.Remember(d.Sightings, current, now), d.Sightings) {
-			r.identity(&d, &k.context)
+			r.readIdentity(&d, &k.context)
 			current, k.reread = r.sightings(&d), now
 		}
 		d.Sightings = graph.Remember(d.Sightings, current, now)
@@ -130,17 +130,17 @@ func (k *tracked) read(r reader, now model.Time) bool {
 // update makes a new snapshot.
 func (t *Topology) update() {
 	r, now, before := reader{tree: t.Tree}, model.TimeOf(t.Now()), t.latest.Load()
-	changed := t.list()
+	changed := t.syncDevices()
 	for _, k := range t.known {
-		changed = k.device.Agent && k.read(r, now) || changed
+		changed = k.device.Agent && k.readPoll(r, now) || changed
 	}
 	networks := before.networks
 	if changed {
 		networks = t.join()
 	}
-	next := t.judge(networks, r)
-	if t.forget(next, r) {
-		next, changed = t.judge(t.join(), r), true
+	next := t.evaluate(networks, r)
+	if t.dropGoneCables(next, r) {
+		next, changed = t.evaluate(t.join(), r), true
 	}
 	t.unsaved = t.unsaved || changed
 	t.latest.Store(next)
@@ -168,8 +168,8 @@ func (t *Topology) join() map[model.Path]*network {
 	return networks
 }
 
-// judge applies the present states to the graphs.
-func (t *Topology) judge(networks map[model.Path]*network, r reader) *snapshot {
+// evaluate applies the current states of the devices to the graphs.
+func (t *Topology) evaluate(networks map[model.Path]*network, r reader) *snapshot {
 	s := &snapshot{networks: map[model.Path]*network{}, devices: map[model.Path]*network{}, affected: map[model.Path]int{}}
 	setting := t.SystemSetting(settingAttachedTo).Text()
 	if now := model.TimeOf(t.Now()); t.hostRead == 0 || now-t.hostRead >= rereadEvery {
@@ -198,8 +198,8 @@ func (t *Topology) judge(networks map[model.Path]*network, r reader) *snapshot {
 	return s
 }
 
-// forget drops the sightings of cables that are gone, and reports whether there were any.
-func (t *Topology) forget(s *snapshot, r reader) (changed bool) {
+// dropGoneCables drops the sightings of cables that are gone, and reports whether there were any.
+func (t *Topology) dropGoneCables(s *snapshot, r reader) (changed bool) {
 	for _, k := range t.known {
 		n := s.devices[k.device.Path]
 		if n == nil {
@@ -221,18 +221,18 @@ func (t *Topology) forget(s *snapshot, r reader) (changed bool) {
 
 // load restores what the devices last reported, since one that is down cannot report it again.
 func (t *Topology) load(ctx context.Context) error {
-	t.list()
+	t.syncDevices()
 	err := t.Store.Records(ctx, recordSpace, "", func(key string, value []byte) error {
 		t.stored[key] = string(value)
 		return nil
 	})
 	for id, k := range t.known {
-		if record, there := t.stored[id.String()]; there && json.Unmarshal([]byte(record), k.device) != nil {
+		if record, exists := t.stored[id.String()]; exists && json.Unmarshal([]byte(record), k.device) != nil {
 			t.Log.Warn("the stored neighbours of a device are unreadable", "path", k.context.Path)
 		}
 		k.device.Down = k.device.Agent
 	}
-	t.latest.Store(t.judge(t.join(), reader{tree: t.Tree}))
+	t.latest.Store(t.evaluate(t.join(), reader{tree: t.Tree}))
 	t.unsaved = true // records may be left of devices that are gone
 	return err
 }

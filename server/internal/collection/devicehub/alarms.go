@@ -7,11 +7,11 @@ import (
 	"banyan/model"
 )
 
-// Alarms is what makes alerts of the alarms that devices report.
+// Alarms turns the alarms that devices report into alerts.
 type Alarms interface {
 	// Report is devices.AlarmSink's ReportAlarms for one device.
 	Report(ctx context.Context, device model.ContextID, alarms []devices.Alarm, complete bool) error
-	// Forget says that a device's reports are out of date, because it restarts or is gone. It must not block.
+	// Forget marks a device's reports as out of date, because it restarts or is gone. It must not block.
 	Forget(device model.ContextID)
 }
 

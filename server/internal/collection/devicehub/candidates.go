@@ -21,24 +21,24 @@ const (
 // addressSettings names the setting that holds the address, for each kind that can be proposed.
 var addressSettings = map[string]string{"prometheus": "url", "http": "url", "snmp": "address", "tcp": "address", "ping": "host"}
 
-// typedAddress is an address as a user gives it. Its port is 0 if it has none, or is a URL.
-type typedAddress struct {
+// parsedAddress is an address as a user entered it. Its port is 0 if it has none, or is a URL.
+type parsedAddress struct {
 	devices.Endpoint
 	url        *url.URL // nil unless it is a URL
 	schemeless bool     // the URL was typed without a scheme
 }
 
 // parseAddress reads a URL, a host, or a host with a port.
-func parseAddress(text string) (typedAddress, error) {
+func parseAddress(text string) (parsedAddress, error) {
 	text = strings.TrimSpace(text)
 	host, path, hasPath := strings.Cut(text, "/")
 	_, isIP := addressIn(model.String(host))
 	_, notNumber := strconv.Atoi(path)
 	switch {
 	case text == "":
-		return typedAddress{}, devices.BadSetting("address", "give a URL, a host name or an IP address")
+		return parsedAddress{}, devices.BadSetting("address", "give a URL, a host name or an IP address")
 	case isIP && notNumber == nil:
-		return typedAddress{}, devices.BadSetting("address", "it is a subnet: give one address, or scan it with %s", FunctionDiscover)
+		return parsedAddress{}, devices.BadSetting("address", "it is a subnet: give one address, or scan it with %s", FunctionDiscover)
 	case hasPath || strings.Contains(host, "@"):
 		return parseURL(text)
 	}
@@ -48,11 +48,11 @@ func parseAddress(text string) (typedAddress, error) {
 		e, err = devices.ParseEndpoint("address", text, 1) // any default makes the port optional
 		e.Port = 0
 	}
-	return typedAddress{Endpoint: e}, err
+	return parsedAddress{Endpoint: e}, err
 }
 
-// parseURL takes a URL without a scheme for HTTPS. As in browsers, HTTP is then tried second.
-func parseURL(text string) (typedAddress, error) {
+// parseURL treats a URL without a scheme as HTTPS. As in browsers, HTTP is then tried second.
+func parseURL(text string) (parsedAddress, error) {
 	before, _, _ := strings.Cut(text, "/")
 	schemeless := !strings.HasSuffix(before, ":")
 	if schemeless {
@@ -62,20 +62,20 @@ func parseURL(text string) (typedAddress, error) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil:
-		return typedAddress{}, devices.BadSetting("address", "it is not a valid URL")
+		return parsedAddress{}, devices.BadSetting("address", "it is not a valid URL")
 	case u.Scheme != "http" && u.Scheme != "https":
-		return typedAddress{}, devices.BadSetting("address", "only http and https URLs are tried: give a host and a port, or create the device with its kind")
+		return parsedAddress{}, devices.BadSetting("address", "only http and https URLs are tried: give a host and a port, or create the device with its kind")
 	case u.User != nil:
-		return typedAddress{}, devices.BadSetting("address", "a user name and a password have settings of their own")
+		return parsedAddress{}, devices.BadSetting("address", "a user name and a password have settings of their own")
 	}
-	return typedAddress{Endpoint: devices.Endpoint{Host: u.Hostname()}, url: u, schemeless: schemeless}, devices.CheckHost("address", u.Hostname())
+	return parsedAddress{Endpoint: devices.Endpoint{Host: u.Hostname()}, url: u, schemeless: schemeless}, devices.CheckHost("address", u.Hostname())
 }
 
-func (a typedAddress) withPort(port uint16) string {
+func (a parsedAddress) withPort(port uint16) string {
 	return devices.Endpoint{Host: a.Host, Port: port}.String()
 }
 
-func (a typedAddress) asURL(scheme string, port uint16, path string) string {
+func (a parsedAddress) asURL(scheme string, port uint16, path string) string {
 	u := url.URL{Scheme: scheme, Host: strings.TrimSuffix(a.withPort(port), ":0"), Path: path}
 	return u.String()
 }
@@ -84,7 +84,7 @@ func (a typedAddress) asURL(scheme string, port uint16, path string) string {
 type candidate struct {
 	kind, address string
 	version       string // of SNMP, unless it is the default
-	mayPrint      bool   // a printer would print what it sends, so it waits for a printerTest
+	mayPrint      bool   // a printer would print the request, so it waits for a printerTest
 	withheld      bool   // it was not polled for that reason
 
 	trial devices.Trial
@@ -92,7 +92,7 @@ type candidate struct {
 }
 
 // candidates returns what may be at the address, the most informative first.
-func (a typedAddress) candidates() []*candidate {
+func (a parsedAddress) candidates() []*candidate {
 	var all []*candidate
 	add := func(kind string, addresses ...string) {
 		for _, address := range addresses {
@@ -113,7 +113,7 @@ func (a typedAddress) candidates() []*candidate {
 		if a.schemeless {
 			plain := *a.url
 			plain.Scheme = "http"
-			all = append(all, typedAddress{Endpoint: a.Endpoint, url: &plain}.candidates()...)
+			all = append(all, parsedAddress{Endpoint: a.Endpoint, url: &plain}.candidates()...)
 		}
 	case a.Port != 0:
 		add("prometheus", a.asURL("http", a.Port, "/metrics"), a.asURL("https", a.Port, "/metrics"))
@@ -202,7 +202,7 @@ func pollKinds(ctx context.Context, all []*candidate, poll pollFunc) {
 }
 
 // bestCandidates returns one candidate for each kind that has answered, the best first.
-func bestCandidates(at typedAddress, all []*candidate) (best []*candidate) {
+func bestCandidates(at parsedAddress, all []*candidate) (best []*candidate) {
 	for _, c := range all {
 		same := slices.IndexFunc(best, func(other *candidate) bool { return other.kind == c.kind })
 		switch {

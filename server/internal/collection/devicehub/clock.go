@@ -16,28 +16,29 @@ import (
 const eventClock = "clock"
 
 const (
-	// A clock counts as wrong after so many messages, sightingGap apart, over at least wrongFor.
-	minSightings = 3
-	sightingGap  = 2 * time.Second
-	wrongFor     = 30 * time.Second
-	// repeatAfter is within the hour after which the alert on an entry of the alert log clears.
+	// A clock counts as wrong after minBadMessages, badMessageGap apart, over at least wrongFor.
+	minBadMessages = 3
+	badMessageGap  = 2 * time.Second
+	wrongFor       = 30 * time.Second
+	// repeatAfter is less than the hour after which the alert on an entry of the alert log clears.
 	repeatAfter = 20 * time.Minute
-	// usualValidity is for readings that never expire.
-	usualValidity = 5 * time.Minute
+	// defaultValidity is for readings that never expire.
+	defaultValidity = 5 * time.Minute
 )
 
-// deviceClock notices that the times of a context's readings keep them from being judged. A single
-// late message, or a backlog that is catching up, is no sign of a wrong clock.
+// deviceClock detects a wrong device clock, whose timestamps keep readings from being evaluated. A
+// single late message, or a backlog that is catching up, is no sign of a wrong clock.
 type deviceClock struct {
 	mu sync.Mutex // guards the rest
 	suspicion
 }
 
+// suspicion is the evidence so far that a clock is wrong.
 type suspicion struct {
-	sightings         int
-	first, last, told time.Time
-	firstSource       model.Time
-	message           string // stays the same, so that it is one alert
+	badMessages           int
+	first, last, reported time.Time
+	firstSource           model.Time
+	message               string // stays the same, so that it is one alert
 }
 
 // clear ends a suspicion. c may be nil.
@@ -51,21 +52,21 @@ func (c *deviceClock) clear() {
 	c.suspicion = suspicion{}
 }
 
-// note takes the time of a reading that could not be judged. It returns a message if one is due.
+// note records the time of a reading that could not be evaluated. It returns a message if one is due.
 func (c *deviceClock) note(source model.Time, now time.Time) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	catchingUp := c.message == "" && time.Duration(source-c.firstSource) > 2*now.Sub(c.first)+sightingGap
-	if c.sightings == 0 || catchingUp {
-		c.suspicion = suspicion{sightings: 1, first: now, last: now, firstSource: source}
-	} else if now.Sub(c.last) >= sightingGap {
-		c.sightings, c.last = c.sightings+1, now
+	catchingUp := c.message == "" && time.Duration(source-c.firstSource) > 2*now.Sub(c.first)+badMessageGap
+	if c.badMessages == 0 || catchingUp {
+		c.suspicion = suspicion{badMessages: 1, first: now, last: now, firstSource: source}
+	} else if now.Sub(c.last) >= badMessageGap {
+		c.badMessages, c.last = c.badMessages+1, now
 	}
-	if c.sightings < minSightings || now.Sub(c.first) < wrongFor || now.Sub(c.told) < repeatAfter {
+	if c.badMessages < minBadMessages || now.Sub(c.first) < wrongFor || now.Sub(c.reported) < repeatAfter {
 		return ""
 	}
 
-	c.message, c.told = cmp.Or(c.message, clockMessage(source.Std().Sub(now))), now
+	c.message, c.reported = cmp.Or(c.message, clockMessage(source.Std().Sub(now))), now
 	return c.message
 }
 
@@ -81,7 +82,7 @@ func clockMessage(ahead time.Duration) string {
 		"the time zone, and how long a value is valid", by)
 }
 
-// watchClock looks at the times of readings that were just delivered.
+// watchClock checks the timestamps of readings that were just delivered.
 func (p *contextSink) watchClock(s *sinkSlots, readings []devices.Reading) {
 	now := time.Now()
 	var newest *devices.Reading
@@ -96,7 +97,7 @@ func (p *contextSink) watchClock(s *sinkSlots, readings []devices.Reading) {
 		}
 	}
 
-	tooOld := newest != nil && now.Sub(newest.Source.Std()) > cmp.Or(newest.Hold, usualValidity)
+	tooOld := newest != nil && now.Sub(newest.Source.Std()) > cmp.Or(newest.Hold, defaultValidity)
 	if tooOld && !p.isGood(s, newest.Variable) {
 		p.WrongTime(newest.Source)
 	}
@@ -112,16 +113,16 @@ func (p *contextSink) isGood(s *sinkSlots, variable int) bool {
 
 var _ devices.ClockWatcher = (*contextSink)(nil)
 
-// WrongTime writes to the alert log if a device keeps sending times that cannot be judged.
+// WrongTime writes to the alert log if a device keeps sending timestamps that cannot be used.
 func (p *contextSink) WrongTime(source model.Time) {
 	now := time.Now()
 	p.clock.CompareAndSwap(nil, &deviceClock{})
 	message := p.clock.Load().note(source, now)
-	c, there := tree.Context{}, false
+	c, exists := tree.Context{}, false
 	if message != "" && p.hub.alerts != nil {
-		c, there = p.context()
+		c, exists = p.context()
 	}
-	if !there {
+	if !exists {
 		return
 	}
 

@@ -32,14 +32,14 @@ type Hub struct {
 	store    *store.Store
 	commits  *controller.Commits
 	Manager  *devices.Manager
-	Alarms   Alarms // set before the hub runs, since it needs modules that are made later
+	Alarms   Alarms // set before the hub runs, since it needs modules that are created later
 	Disks    *disks.Service
 	drivers  []devices.Driver
 	events   eventLog         // nil if the node stores no events
 	alerts   eventLog         // the alert log
 	history  history          // nil if it records nothing
 	kinds    map[string]bool  // the kinds that are devices
-	all      controller.Kinds // all kinds of the node
+	allKinds controller.Kinds // all kinds of the node
 	log      hclog.Logger
 	router   *router.Router
 	profiles *profiles.Registry
@@ -67,7 +67,7 @@ type Hub struct {
 
 	mu              sync.Mutex               // guards the rest
 	touched         map[model.ContextID]bool // devices created, changed or removed since then
-	left            map[model.ContextID]bool // of those, the ones that were removed or moved
+	replaced        map[model.ContextID]bool // of those, the ones that were removed or moved, and need a new sink
 	changedProfiles []string                 // names of the profiles that changed since then
 	sinks           idmap.Map[*contextSink]
 	deviceSinks     map[model.ContextID]*deviceSink // of each device's latest run
@@ -87,7 +87,7 @@ type Config struct {
 	History  history
 	// ReadHistory is for the forecasts of disks. If it is nil, there are none.
 	ReadHistory disks.Reader
-	// Values is told of the values that are confirmed to their writers.
+	// Values is notified of the values that are confirmed to their writers.
 	Values *store.Checkpoint
 	// ProfilesIn returns the profiles as a batch would leave them, and DriversWith makes the drivers
 	// for those. If DriversWith is nil, devices are checked against Profiles.
@@ -95,13 +95,13 @@ type Config struct {
 	DriversWith func(*profiles.Registry) []devices.Driver
 }
 
-// New makes the module. Devices start when it runs.
+// New returns the module. Devices start when it runs.
 func New(cfg Config) (*Hub, error) {
 	h := &Hub{
-		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
+		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, allKinds: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, releases: cfg.Releases,
-		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
+		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, replaced: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 	}
 	if cfg.ReadHistory != nil {
@@ -148,7 +148,7 @@ func (h *Hub) Run(ctx context.Context) error {
 
 // observe is called after each commit, with the node's own contexts that changed.
 func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
-	confined := h.ofTenants(changed)
+	confined := h.devicesOfTenants(changed)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before := len(h.touched)
@@ -166,7 +166,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 			}
 		}
 		if h.kinds[removed[i].Kind] {
-			h.touched[id], h.left[id] = true, true
+			h.touched[id], h.replaced[id] = true, true
 			delete(h.deviceSinks, id)
 			h.Alarms.Forget(id)
 			delete(h.scraped, removed[i].Path)
@@ -210,8 +210,8 @@ func (h *Hub) Reconcile(ctx context.Context) {
 	}
 	defer h.done.Store(changes)
 	h.mu.Lock()
-	touched, left := h.touched, h.left
-	h.touched, h.left = map[model.ContextID]bool{}, map[model.ContextID]bool{}
+	touched, replaced := h.touched, h.replaced
+	h.touched, h.replaced = map[model.ContextID]bool{}, map[model.ContextID]bool{}
 	changedProfiles := h.changedProfiles
 	h.changedProfiles = nil
 	h.mu.Unlock()
@@ -222,27 +222,27 @@ func (h *Hub) Reconcile(ctx context.Context) {
 		h.log.Info("profiles were changed", "profiles", changedProfiles, "devices", len(outdated))
 	}
 	maps.Copy(touched, outdated)
-	maps.Copy(left, outdated) // restarts them
+	maps.Copy(replaced, outdated) // restarts them
 
 	differs := false
 	for id := range touched {
 		before, ran := h.specs[id]
-		spec, there := h.specOf(ctx, id)
+		spec, exists := h.specOf(ctx, id)
 		if ran && !spec.Egress.Equal(before.Egress) {
-			left[id] = true // the restart closes connections that the old allow-list let through
+			replaced[id] = true // the restart closes connections that the old allow-list let through
 		}
-		if spec.Generation = before.Generation; left[id] {
+		if spec.Generation = before.Generation; replaced[id] {
 			spec.Generation++ // a device that moved needs a new sink
 		}
-		if there {
+		if exists {
 			h.specs[id] = spec
 		} else {
 			delete(h.specs, id)
 		}
-		if there != ran {
+		if exists != ran {
 			differs = true
-		} else if there && !differs {
-			differs = left[id] || spec.Path != before.Path || !maps.EqualFunc(spec.Settings, before.Settings, model.Value.Equal)
+		} else if exists && !differs {
+			differs = replaced[id] || spec.Path != before.Path || !maps.EqualFunc(spec.Settings, before.Settings, model.Value.Equal)
 		}
 	}
 	if !differs {
@@ -255,8 +255,8 @@ func (h *Hub) Reconcile(ctx context.Context) {
 
 // specOf returns a device's desired state, or false if the device no longer exists.
 func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, bool) {
-	c, there := h.Device(id)
-	if !there {
+	c, exists := h.Device(id)
+	if !exists {
 		return devices.Spec{}, false
 	}
 	spec := devices.Spec{ID: id, Path: c.Path, Kind: c.Schema.Kind, Settings: settingsOf(&c)}
@@ -265,7 +265,7 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 		spec.Egress = isolation.Egress(h.tree, c.Path)
 	}
 	// The caller's ctx may be about to expire, but the device needs its secrets regardless.
-	if err := h.openSecrets(context.WithoutCancel(ctx), &spec); err != nil {
+	if err := h.decryptSecrets(context.WithoutCancel(ctx), &spec); err != nil {
 		h.log.Error("a device's secrets cannot be opened", "path", spec.Path, "error", err)
 	}
 	return spec, true
@@ -274,8 +274,8 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 // Device returns the context of one of this node's devices.
 func (h *Hub) Device(id model.ContextID) (tree.Context, bool) {
 	for _, path := range h.tree.ByID(id) {
-		c, there := h.tree.Lookup(path)
-		own := there && controller.Own(&c) && c.ID == id
+		c, exists := h.tree.Lookup(path)
+		own := exists && controller.Own(&c) && c.ID == id
 		if own && h.kinds[c.Schema.Kind] && folderOf(h.tree, path).Contains(path) {
 			return c, true
 		}
@@ -294,9 +294,10 @@ func settingsOf(c *tree.Context) devices.Settings {
 	return settings
 }
 
-func (h *Hub) openSecrets(ctx context.Context, spec *devices.Spec) error {
-	c, there := h.tree.Lookup(spec.Path)
-	if !there {
+// decryptSecrets adds the device's stored secrets to its spec.
+func (h *Hub) decryptSecrets(ctx context.Context, spec *devices.Spec) error {
+	c, exists := h.tree.Lookup(spec.Path)
+	if !exists {
 		return nil
 	}
 	for i := range c.Schema.Settings {
@@ -328,7 +329,7 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	spec := devices.Spec{Path: p.Path, Settings: devices.Settings{}}
 	if p.At != nil {
 		spec.ID, spec.Settings = p.At.ID, settingsOf(p.At)
-		if err := h.openSecrets(ctx, &spec); err != nil {
+		if err := h.decryptSecrets(ctx, &spec); err != nil {
 			return err
 		}
 		if err := h.checkPermits(p); err != nil {
@@ -369,8 +370,8 @@ func (h *Hub) checkParent(p *controller.Proposal, parent model.Value) error {
 		if to.Path == p.Path {
 			return devices.BadSetting(devices.SettingParent, "the device would depend on itself")
 		}
-		c, there := p.Tree.Lookup(to.Path)
-		if !there {
+		c, exists := p.Tree.Lookup(to.Path)
+		if !exists {
 			return nil
 		}
 		switch isDevice := controller.Own(&c) && h.kinds[c.Schema.Kind]; {
@@ -415,7 +416,7 @@ func checkParentShown(p *controller.Proposal) error {
 			continue
 		}
 		seen := access.Question{Principal: p.By, Entity: access.Entity{Path: to.Path}, Need: model.RightView}
-		if c, there := p.Tree.Lookup(to.Path); there {
+		if c, exists := p.Tree.Lookup(to.Path); exists {
 			seen.Entity.Kind = c.Schema.Kind
 		}
 		if !p.Rights.Decide(seen).Allowed {

@@ -47,7 +47,7 @@ type discovery struct {
 	stop context.CancelCauseFunc
 }
 
-func (d *discovery) runs() bool {
+func (d *discovery) isRunning() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.stop != nil
@@ -96,15 +96,15 @@ type searchOptions struct {
 }
 
 func searchOptionsOf(arguments []model.Argument) (searchOptions, error) {
-	given := func(name string) model.Value { return devices.Argument(arguments, name) }
-	o := searchOptions{timeout: guessTimeout, create: given("create").Bool(), under: controller.DevicesPath}
-	if v := given("timeout"); !v.IsNone() {
+	argument := func(name string) model.Value { return devices.Argument(arguments, name) }
+	o := searchOptions{timeout: guessTimeout, create: argument("create").Bool(), under: controller.DevicesPath}
+	if v := argument("timeout"); !v.IsNone() {
 		o.timeout = v.Duration()
 	}
 	if o.timeout < 100*time.Millisecond || o.timeout > 30*time.Second {
 		return o, model.Errorf(model.KindInvalid, "timeout is outside of 100ms to 30s")
 	}
-	if v := given("under"); !v.IsNone() {
+	if v := argument("under"); !v.IsNone() {
 		var err error
 		o.under, err = model.ParsePath(v.Text())
 		if err != nil || !controller.DevicesPath.Contains(o.under) {
@@ -116,12 +116,12 @@ func searchOptionsOf(arguments []model.Argument) (searchOptions, error) {
 
 // discover runs a discovery and returns what it found.
 func (k *folderController) discover(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	w, err := k.hub.discoveryRequest(arguments)
+	request, err := k.hub.discoveryRequest(arguments)
 	if err != nil {
 		return nil, err
 	}
-	sweep := &devices.Sweep{Hints: w.hints, Timeout: w.timeout, Log: k.hub.log}
-	for _, d := range w.drivers {
+	sweep := &devices.Sweep{Hints: request.hints, Timeout: request.timeout, Log: k.hub.log}
+	for _, d := range request.drivers {
 		switch d := d.(type) {
 		case devices.Surveyor:
 			sweep.Surveyors = append(sweep.Surveyors, d)
@@ -130,20 +130,20 @@ func (k *folderController) discover(ctx context.Context, arguments []model.Argum
 		}
 	}
 
-	return k.track(ctx, len(w.addresses), func(asking context.Context, progress func(done, found int)) searched {
+	return k.track(ctx, len(request.addresses), func(probeCtx context.Context, progress func(done, found int)) probeOutcome {
 		sweep.Progress = progress
-		swept := sweep.Run(asking, w.addresses)
-		return searched{done: swept.Done, found: len(swept.Found), results: func() []model.Argument {
+		swept := sweep.Run(probeCtx, request.addresses)
+		return probeOutcome{done: swept.Done, found: len(swept.Found), results: func() []model.Argument {
 			return []model.Argument{
-				{Name: "found", Value: k.sightings(ctx, w, swept.Found, by)},
+				{Name: "found", Value: k.resultTable(ctx, request, swept.Found, by)},
 				{Name: "problems", Value: model.String(strings.Join(swept.Problems, "; "))},
 			}
 		}}
 	})
 }
 
-// searched is the outcome of probing addresses.
-type searched struct {
+// probeOutcome is the outcome of probing addresses.
+type probeOutcome struct {
 	done, found int
 	results     func() []model.Argument // also creates the devices, if that was requested
 }
@@ -151,40 +151,40 @@ type searched struct {
 // track runs a search as the one discovery of the node: it can be cancelled, ends before the
 // caller's deadline, and publishes its progress. The search must not call progress concurrently.
 func (k *folderController) track(
-	ctx context.Context, total int, search func(ctx context.Context, progress func(done, found int)) searched,
+	ctx context.Context, total int, search func(ctx context.Context, progress func(done, found int)) probeOutcome,
 ) ([]model.Argument, error) {
-	asking, end, err := k.discovery.begin(ctx)
+	probeCtx, end, err := k.discovery.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	asking, stop := context.WithDeadline(asking, discoverUntil(ctx, time.Now()))
+	probeCtx, stop := context.WithDeadline(probeCtx, discoverUntil(ctx, time.Now()))
 	defer stop()
 
 	since := model.TimeOf(time.Now())
-	show := func(state string, done, found int) {
+	publishState := func(state string, done, found int) {
 		k.hub.publish(variableDiscoveryState, model.String(state), model.Instant(since),
 			model.Int64(int64(done)), model.Int64(int64(total)), model.Int64(int64(found)))
 	}
-	show(discoveryRunning, 0, 0)
-	var shown time.Time
-	s := search(asking, func(done, found int) {
-		if at := time.Now(); at.Sub(shown) >= progressEvery {
-			shown = at
-			show(discoveryRunning, done, found)
+	publishState(discoveryRunning, 0, 0)
+	var published time.Time
+	s := search(probeCtx, func(done, found int) {
+		if at := time.Now(); at.Sub(published) >= progressEvery {
+			published = at
+			publishState(discoveryRunning, done, found)
 		}
 	})
 
 	ended := discoveryComplete
 	switch {
-	case errors.Is(context.Cause(asking), errDiscoveryCancelled), errors.Is(ctx.Err(), context.Canceled):
+	case errors.Is(context.Cause(probeCtx), errDiscoveryCancelled), errors.Is(ctx.Err(), context.Canceled):
 		ended = discoveryCancelled
-	case asking.Err() != nil:
+	case probeCtx.Err() != nil:
 		ended = discoveryDeadline
 	}
 	results := s.results()
 	since = model.TimeOf(time.Now())
-	show(ended, s.done, s.found)
+	publishState(ended, s.done, s.found)
 	k.hub.log.Info("discovery ended", "how", ended, "asked", s.done, "of", total, "found", s.found)
 	return append([]model.Argument{
 		{Name: "ended", Value: model.String(ended)}, {Name: "done", Value: model.Int64(int64(s.done))},
@@ -207,24 +207,24 @@ func discoverUntil(ctx context.Context, now time.Time) time.Time {
 
 // discoveryRequest parses the arguments of discover.
 func (h *Hub) discoveryRequest(arguments []model.Argument) (*discoveryRequest, error) {
-	given := func(name string) model.Value { return devices.Argument(arguments, name) }
-	w := &discoveryRequest{}
+	argument := func(name string) model.Value { return devices.Argument(arguments, name) }
+	request := &discoveryRequest{}
 	var err error
-	if w.addresses, err = devices.Addresses(given("subnet").Text()); err != nil {
+	if request.addresses, err = devices.Addresses(argument("subnet").Text()); err != nil {
 		return nil, err
 	}
-	if w.searchOptions, err = searchOptionsOf(arguments); err != nil {
+	if request.searchOptions, err = searchOptionsOf(arguments); err != nil {
 		return nil, err
 	}
-	if w.drivers, err = h.discoverers(given("kinds").Text()); err != nil {
+	if request.drivers, err = h.discoverers(argument("kinds").Text()); err != nil {
 		return nil, err
 	}
-	hints, err := hintTexts(given("hints"), given("community"))
+	hints, err := hintTexts(argument("hints"), argument("community"))
 	if err != nil {
 		return nil, err
 	}
-	w.hints, err = h.hints(w.drivers, hints)
-	return w, err
+	request.hints, err = h.hints(request.drivers, hints)
+	return request, err
 }
 
 // discoverers returns the drivers of the named kinds, or all that probe single addresses if kinds is
@@ -288,7 +288,7 @@ func (h *Hub) hints(drivers []devices.Driver, texts map[string]string) (map[stri
 	hints := map[string]devices.Settings{}
 	used := map[string]bool{}
 	for _, d := range drivers {
-		schema := h.all[d.Kind()].Schema
+		schema := h.allKinds[d.Kind()].Schema
 		hints[d.Kind()] = devices.Settings{}
 		for name, text := range texts {
 			at := schema.SettingIndex(name)
@@ -313,8 +313,8 @@ func (h *Hub) hints(drivers []devices.Driver, texts map[string]string) (map[stri
 	return hints, nil
 }
 
-// sightings builds the table of results, and creates the devices if that was requested.
-func (k *folderController) sightings(ctx context.Context, w *discoveryRequest, found []devices.Sighting, by access.Principal) model.Value {
+// resultTable builds the table of results, and creates the devices if that was requested.
+func (k *folderController) resultTable(ctx context.Context, request *discoveryRequest, found []devices.Sighting, by access.Principal) model.Value {
 	table := &model.Table{Columns: []model.Column{
 		{Name: "address", Type: model.TypeString}, {Name: "kind", Type: model.TypeString}, {Name: "profile", Type: model.TypeString},
 		{Name: "name", Type: model.TypeString}, {Name: "description", Type: model.TypeString}, {Name: "settings", Type: model.TypeString},
@@ -324,21 +324,21 @@ func (k *folderController) sightings(ctx context.Context, w *discoveryRequest, f
 	for i := range found {
 		s := &found[i]
 		device, problem := model.Value{}, ""
-		e := k.hub.sighted(s)
-		path, there := known.find(e)
-		if !there && w.create {
+		e := k.hub.keyOfSighting(s)
+		path, exists := known.find(e)
+		if !exists && request.create {
 			var err error
-			if path, err = k.create(ctx, w, s, by); err != nil {
+			if path, err = k.create(ctx, request, s, by); err != nil {
 				problem = err.Error()
 			} else {
-				there = true
+				exists = true
 				known[e] = path
 			}
 		}
 		switch {
-		case there && !path.IsRoot():
+		case exists && !path.IsRoot():
 			device = model.Ref(model.Address{Path: path})
-		case there && w.create:
+		case exists && request.create:
 			problem = "a device for it already exists, but you may not view it"
 		}
 		table.Rows = append(table.Rows, []model.Value{
@@ -357,7 +357,7 @@ func (k *folderController) sightings(ctx context.Context, w *discoveryRequest, f
 
 // shownSettings formats a discovered device's settings as command-line arguments, without secrets.
 func (h *Hub) shownSettings(s *devices.Sighting) string {
-	schema := h.all[s.Kind].Schema
+	schema := h.allKinds[s.Kind].Schema
 	var texts []string
 	for _, name := range sortedKeys(s.Settings) {
 		if at := schema.SettingIndex(name); at >= 0 && !schema.Settings[at].Secret {
@@ -368,8 +368,8 @@ func (h *Hub) shownSettings(s *devices.Sighting) string {
 }
 
 // create creates a discovered device with the caller's rights, adding the hints to its settings.
-func (k *folderController) create(ctx context.Context, w *discoveryRequest, s *devices.Sighting, by access.Principal) (model.Path, error) {
-	settings := maps.Clone(w.hints[s.Kind])
+func (k *folderController) create(ctx context.Context, request *discoveryRequest, s *devices.Sighting, by access.Principal) (model.Path, error) {
+	settings := maps.Clone(request.hints[s.Kind])
 	maps.Copy(settings, s.Settings)
 	q := router.Request{Op: controller.OpCreate, Kind: s.Kind, Label: s.Name}
 	for _, name := range sortedKeys(settings) {
@@ -380,14 +380,14 @@ func (k *folderController) create(ctx context.Context, w *discoveryRequest, s *d
 	}
 
 	names := []string{q.Label, q.Label + "-" + s.At.String(), s.Kind + "-" + s.At.String()}
-	if identity := k.hub.sighted(s).identity; identity != "" {
+	if identity := k.hub.keyOfSighting(s).identity; identity != "" {
 		names = []string{q.Label, q.Label + "-" + identity, s.Kind + "-" + s.At.String() + "-" + identity}
 	}
 
 	var err error
 	for _, name := range names {
 		var namer devices.Namer
-		if q.Path, err = w.under.Child(namer.Segment(name)); err != nil {
+		if q.Path, err = request.under.Child(namer.Segment(name)); err != nil {
 			return q.Path, err
 		}
 		if _, taken := k.hub.tree.Lookup(q.Path); taken {
@@ -397,7 +397,7 @@ func (k *folderController) create(ctx context.Context, w *discoveryRequest, s *d
 			return q.Path, err
 		}
 	}
-	return q.Path, model.Errorf(model.KindExists, "every name for it is in use below %s", w.under)
+	return q.Path, model.Errorf(model.KindExists, "every name for it is in use below %s", request.under)
 }
 
-func sortedKeys[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -14,17 +14,18 @@ import (
 	"banyan/tree"
 )
 
-// equipment is what a sighting and an existing device are matched by.
-type equipment struct {
+// equipmentKey is the key by which a sighting is matched with an existing device.
+type equipmentKey struct {
 	kind     string
 	identity string     // empty unless the kind is devices.Identified
 	at       netip.Addr // zero for an identified device whose IP address is not known
 }
 
 // knownDevices holds the paths of existing devices, and the root for those that the caller may not view.
-type knownDevices map[equipment]model.Path
+type knownDevices map[equipmentKey]model.Path
 
-// ownDevices returns copies, so that the caller can read the tree, which a visit must not.
+// ownDevices returns copies of the node's devices, so that the caller can call the tree, which the
+// callback of a walk must not.
 func (h *Hub) ownDevices() (all []tree.Context) {
 	h.tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
 		if controller.Own(c) && h.kinds[c.Schema.Kind] {
@@ -41,7 +42,7 @@ func (h *Hub) knownDevices(by access.Principal) knownDevices {
 		for _, e := range h.equipmentOf(&c) {
 			if h.router.Sees(by, &c) {
 				known[e] = c.Path
-			} else if _, there := known[e]; !there {
+			} else if _, exists := known[e]; !exists {
 				known[e] = model.Root
 			}
 		}
@@ -50,45 +51,45 @@ func (h *Hub) knownDevices(by access.Principal) knownDevices {
 }
 
 // find returns the device for a sighting.
-func (known knownDevices) find(e equipment) (model.Path, bool) {
-	path, there := known[e]
-	if !there && e.identity != "" {
-		path, there = known[equipment{kind: e.kind, identity: e.identity}]
+func (known knownDevices) find(e equipmentKey) (model.Path, bool) {
+	path, exists := known[e]
+	if !exists && e.identity != "" {
+		path, exists = known[equipmentKey{kind: e.kind, identity: e.identity}]
 	}
-	return path, there
+	return path, exists
 }
 
 // equipmentOf returns the keys under which an existing device is found.
-func (h *Hub) equipmentOf(c *tree.Context) (keys []equipment) {
+func (h *Hub) equipmentOf(c *tree.Context) (keys []equipmentKey) {
 	if setting := h.identitySetting(c.Schema.Kind); setting != "" {
-		// It may have been followed to another address than the one in its settings.
+		// The driver may have found it at another address than the one in its settings.
 		bound, _ := h.tree.Read(model.Address{Path: c.Path, Name: "bound_to"})
 		endpoint, _, _ := strings.Cut(bound.Sample.Value.Text(), ",")
 		found, _ := addressIn(model.String(endpoint))
 		configured, _ := addressIn(c.SettingNamed("address"))
 
 		identity := c.SettingNamed(setting).String()
-		return []equipment{{c.Schema.Kind, identity, cmp.Or(configured, found)}, {c.Schema.Kind, identity, cmp.Or(found, configured)}}
+		return []equipmentKey{{c.Schema.Kind, identity, cmp.Or(configured, found)}, {c.Schema.Kind, identity, cmp.Or(found, configured)}}
 	}
 
 	for _, v := range c.Settings {
-		if at, is := addressIn(v); is {
-			keys = append(keys, equipment{kind: c.Schema.Kind, at: at})
+		if at, ok := addressIn(v); ok {
+			keys = append(keys, equipmentKey{kind: c.Schema.Kind, at: at})
 		}
 	}
 	return keys
 }
 
-// sighted returns the key of a sighting.
-func (h *Hub) sighted(s *devices.Sighting) equipment {
-	e := equipment{kind: s.Kind, at: s.At}
+// keyOfSighting returns the key of a sighting.
+func (h *Hub) keyOfSighting(s *devices.Sighting) equipmentKey {
+	e := equipmentKey{kind: s.Kind, at: s.At}
 	if setting := h.identitySetting(s.Kind); setting != "" {
 		e.identity = s.Settings[setting].String()
 	}
 	return e
 }
 
-// addressIn is the IP address in a setting: ADDRESS, ADDRESS:PORT, or a URL with one of them.
+// addressIn returns the IP address in a setting: ADDRESS, ADDRESS:PORT, or a URL with one of them.
 func addressIn(v model.Value) (netip.Addr, bool) {
 	if v.Type() != model.TypeString {
 		return netip.Addr{}, false

@@ -8,8 +8,8 @@ import (
 
 // checksOfRow returns the checks of the device to which a row belongs.
 func (h *Hub) checksOfRow(row *tree.Context) (checks []profiles.DeviceCheck, known bool) {
-	device, there := h.deviceAbove(row)
-	if !there {
+	device, exists := h.deviceAbove(row)
+	if !exists {
 		return nil, false
 	}
 	return h.Manager.Checks(device.ID)
@@ -27,9 +27,9 @@ func (p *contextSink) publishForecast(used model.Address) {
 	p.order.Lock()
 	defer p.order.Unlock()
 	s := p.slots.Load()
-	reading, there := p.hub.tree.Read(used)
+	reading, exists := p.hub.tree.Read(used)
 	isDisk := s != nil && s.disk != nil && s.path == used.Path
-	if !there || !isDisk {
+	if !exists || !isDisk {
 		return
 	}
 

@@ -35,6 +35,7 @@ const (
 	variableLateShare
 )
 
+// DevicesSchema is the schema of /devices.
 var DevicesSchema = model.Schema{
 	Kind: controller.KindDevices, Description: "The devices of this node, and discovery of new ones.",
 	Variables: []model.Variable{
@@ -139,8 +140,8 @@ func (k *folderController) profiles() model.Value {
 
 // publish publishes consecutive variables of /devices, starting at index first.
 func (h *Hub) publish(first int, values ...model.Value) {
-	c, there := h.tree.Lookup(controller.DevicesPath)
-	if !there || c.Schema.Hash != h.all[controller.KindDevices].Schema.Hash {
+	c, exists := h.tree.Lookup(controller.DevicesPath)
+	if !exists || c.Schema.Hash != h.allKinds[controller.KindDevices].Schema.Hash {
 		return
 	}
 	var batch tree.Batch

@@ -12,13 +12,14 @@ type history interface {
 	Take(c *tree.Context, readings []devices.Reading, publish func() uint64) (devices.Commit, error)
 	// BeginScrape makes all that a device publishes until end is called visible at once.
 	BeginScrape(device model.Path) (at model.Time, end func(grew bool))
+	// WasReplaced serves devices.Corrector for a context.
 	WasReplaced(c *tree.Context, u *devices.Update) bool
 	// DeclareRates says which variables of a schema are rates that a driver derives.
 	DeclareRates(schema model.SchemaHash, declared []model.Variable)
 }
 
-// declareRates tells history what a driver's schema loses in its encoding. A driver may also hand back
-// a stored schema, which has lost that already.
+// declareRates tells history which variables are rates, since the encoded schema does not say. It
+// skips a stored schema that a driver hands back, which has already lost that information.
 func (h *Hub) declareRates(declared, encoded *model.Schema) {
 	if h.history != nil && declared.Raw == "" {
 		h.history.DeclareRates(encoded.Hash, declared.Variables)
@@ -39,9 +40,9 @@ func (p *contextSink) Deliver(live []devices.Update, readings []devices.Reading)
 	if err != nil {
 		return nil, model.Errorf(model.KindUnavailable, "the readings have no context yet, or no longer: %v", err)
 	}
-	c, there := p.hub.tree.Lookup(s.path)
-	if !there || c.ID != p.id {
-		if c, there = p.context(); !there {
+	c, exists := p.hub.tree.Lookup(s.path)
+	if !exists || c.ID != p.id {
+		if c, exists = p.context(); !exists {
 			return nil, model.Errorf(model.KindUnavailable, "the device was removed")
 		}
 	}
@@ -60,8 +61,8 @@ func (p *contextSink) Deliver(live []devices.Update, readings []devices.Reading)
 
 // WasReplaced implements devices.Corrector.
 func (p *contextSink) WasReplaced(u devices.Update) bool {
-	c, there := p.context()
-	return there && p.hub.history != nil && p.hub.history.WasReplaced(&c, &u)
+	c, exists := p.context()
+	return exists && p.hub.history != nil && p.hub.history.WasReplaced(&c, &u)
 }
 
 // Newest returns the source time of a variable's live value.

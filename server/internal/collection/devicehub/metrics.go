@@ -27,7 +27,7 @@ var (
 	metricDiscovery = controller.Describe("device_discovery_running", "1 while a discovery runs.")
 )
 
-// Describe names the metrics.
+// Describe implements prometheus.Collector.
 func (m *deviceMetrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		metricDevices, metricPolls, metricHanging, metricPunctual, metricLateP99, metricLateMax, metricLateShare, metricDiscovery,
@@ -36,28 +36,28 @@ func (m *deviceMetrics) Describe(to chan<- *prometheus.Desc) {
 	}
 }
 
-// Collect reads them.
+// Collect implements prometheus.Collector.
 func (m *deviceMetrics) Collect(to chan<- prometheus.Metric) {
-	tell := func(d *prometheus.Desc, sort prometheus.ValueType, v float64, labels ...string) {
+	emit := func(d *prometheus.Desc, sort prometheus.ValueType, v float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(d, sort, v, labels...)
 	}
 	stats := m.hub.Manager.Stats()
 	for state, count := range stats.States {
-		tell(metricDevices, prometheus.GaugeValue, float64(count), state)
+		emit(metricDevices, prometheus.GaugeValue, float64(count), state)
 	}
-	tell(metricPolls, prometheus.CounterValue, float64(stats.Polls))
-	tell(metricHanging, prometheus.GaugeValue, float64(stats.Hanging))
+	emit(metricPolls, prometheus.CounterValue, float64(stats.Polls))
+	emit(metricHanging, prometheus.GaugeValue, float64(stats.Hanging))
 	for label, late := range map[string]devices.Lateness{"ok": stats.Late, "silent": stats.LateSuspects} {
-		tell(metricPunctual, prometheus.CounterValue, float64(late.Polls), label)
-		tell(metricLateP99, prometheus.GaugeValue, late.P99.Seconds(), label)
-		tell(metricLateMax, prometheus.GaugeValue, late.Max.Seconds(), label)
-		tell(metricLateShare, prometheus.GaugeValue, late.Share, label)
+		emit(metricPunctual, prometheus.CounterValue, float64(late.Polls), label)
+		emit(metricLateP99, prometheus.GaugeValue, late.P99.Seconds(), label)
+		emit(metricLateMax, prometheus.GaugeValue, late.Max.Seconds(), label)
+		emit(metricLateShare, prometheus.GaugeValue, late.Share, label)
 	}
 	running := 0.0
-	if m.hub.discovery.runs() {
+	if m.hub.discovery.isRunning() {
 		running = 1
 	}
-	tell(metricDiscovery, prometheus.GaugeValue, running)
+	emit(metricDiscovery, prometheus.GaugeValue, running)
 }
 
 // measureEvery is how often /devices publishes device statistics.

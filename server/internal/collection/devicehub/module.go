@@ -11,10 +11,10 @@ import (
 
 // Module registers the folder of devices, and a kind for each driver, with a node.
 func (h *Hub) Module() controller.Module {
-	keeper := &folderController{hub: h, discovery: &h.discovery}
+	folder := &folderController{hub: h, discovery: &h.discovery}
 	m := controller.Module{
 		Name:    "devices",
-		Kinds:   []controller.Declaration{{Schema: DevicesSchema, Kind: controller.Kind{Controller: keeper, Fixed: true, Confidential: true}}},
+		Kinds:   []controller.Declaration{{Schema: DevicesSchema, Kind: controller.Kind{Controller: folder, Fixed: true, Confidential: true}}},
 		Observe: h.observe,
 		Tasks: []controller.Task{
 			{Name: "devices", Run: h.Run},
@@ -45,7 +45,7 @@ func (h *Hub) driver(kind string) devices.Driver {
 
 // identitySetting returns the setting that identifies the devices of a kind, or "".
 func (h *Hub) identitySetting(kind string) string {
-	if d, is := h.driver(kind).(devices.Identified); is {
+	if d, ok := h.driver(kind).(devices.Identified); ok {
 		return d.IdentitySetting()
 	}
 	return ""

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// obligationSpace has a record for each device with obligations. Its key is the device's ID, which a move keeps.
+	// obligationSpace has a record for each device with obligations: pending work, such as timed
+	// overrides. Its key is the device's ID, which does not change with a move.
 	obligationSpace    = "device-obligations"
 	maxObligationBytes = 256 << 10
 )
@@ -27,7 +28,7 @@ type obligationRecord struct {
 // and that change's effect.
 type stopGuard struct {
 	mu    sync.Mutex // held while obligations are saved or checked
-	until time.Time  // it expires, because the hub is not told of a change that fails
+	until time.Time  // the guard expires, because the hub is not notified of a change that fails
 }
 
 // deviceSink is the sink of one run of a device. Its children have plain contextSinks.
@@ -127,14 +128,14 @@ func (h *Hub) stoppingChange(p *controller.Proposal) string {
 		return ""
 	case p.Op == controller.OpRemove:
 		return "removed"
-	case changes(p, devices.SettingEnabled) && !p.After(devices.SettingEnabled).Bool():
+	case changesSetting(p, devices.SettingEnabled) && !p.After(devices.SettingEnabled).Bool():
 		return "disabled"
-	case identity != "" && changes(p, identity):
+	case identity != "" && changesSetting(p, identity):
 		return "given another " + identity
 	}
 
-	if parent, named := p.After(devices.SettingParent).Ref(); named && changes(p, devices.SettingParent) {
-		if _, there := p.Tree.Lookup(parent.Path); !there {
+	if parent, named := p.After(devices.SettingParent).Ref(); named && changesSetting(p, devices.SettingParent) {
+		if _, exists := p.Tree.Lookup(parent.Path); !exists {
 			return "given a parent that does not exist"
 		}
 	}
@@ -146,11 +147,11 @@ func (h *Hub) stoppingChange(p *controller.Proposal) string {
 func (h *Hub) checkDependents(ctx context.Context, p *controller.Proposal) error {
 	return h.store.Records(ctx, obligationSpace, "", func(key string, _ []byte) error {
 		id, _ := model.ParseContextID(key)
-		c, there := h.Device(id)
-		if there {
-			c, there = p.Tree.Lookup(c.Path) // the same batch may have changed its parent
+		c, exists := h.Device(id)
+		if exists {
+			c, exists = p.Tree.Lookup(c.Path) // the same batch may have changed its parent
 		}
-		if !there {
+		if !exists {
 			return nil
 		}
 

@@ -28,8 +28,8 @@ func (parts) Check(_ context.Context, p *controller.Proposal) error {
 
 // Write hands a value to the device that made the context.
 func (p parts) Write(ctx context.Context, at *tree.Context, variable string, value model.Value) error {
-	device, there := p.hub.deviceAbove(at)
-	if !there {
+	device, exists := p.hub.deviceAbove(at)
+	if !exists {
 		return model.Errorf(model.KindNotFound, "the device was removed")
 	}
 	below, _ := device.Path.Below(at.Path)
@@ -40,8 +40,8 @@ func (p parts) Write(ctx context.Context, at *tree.Context, variable string, val
 
 // Call hands a call to the device that made the context.
 func (p parts) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, _ access.Principal) ([]model.Argument, error) {
-	device, there := p.hub.deviceAbove(at)
-	if !there {
+	device, exists := p.hub.deviceAbove(at)
+	if !exists {
 		return nil, model.Errorf(model.KindNotFound, "the device was removed")
 	}
 
@@ -59,7 +59,7 @@ func (h *Hub) deviceAbove(at *tree.Context) (tree.Context, bool) {
 		return tree.Context{}, false
 	}
 	for above := at.Path.Parent(); above != folder && !above.IsRoot(); above = above.Parent() {
-		if c, there := h.tree.Lookup(above); there && controller.Own(&c) && h.kinds[c.Schema.Kind] {
+		if c, exists := h.tree.Lookup(above); exists && controller.Own(&c) && h.kinds[c.Schema.Kind] {
 			return c, true
 		}
 	}
@@ -78,7 +78,7 @@ func (h *Hub) checkPart(schema *model.Schema, given []store.Setting) error {
 	if len(schema.Settings) > 0 && len(given) == 0 {
 		return model.Errorf(model.KindInvalid, "a %s is created by its device, and cannot have settings", schema.Kind)
 	}
-	if _, taken := h.all[schema.Kind]; taken && schema.Kind != controller.KindFolder {
+	if _, taken := h.allKinds[schema.Kind]; taken && schema.Kind != controller.KindFolder {
 		return model.Errorf(model.KindInvalid, "a device cannot create contexts of the kind %s, which is reserved for users", schema.Kind)
 	}
 	return nil

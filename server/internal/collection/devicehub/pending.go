@@ -19,9 +19,9 @@ import (
 // thousands found in one poll need only a few commits. If a commit fails they stay pending, and the
 // next publish for any of them retries.
 type pendingChildren struct {
-	hub          *Hub
-	parent       model.ContextID
-	pendingChild map[string]*pendingChild // by segment, about 2,000 at most; guarded by the hub's mu
+	hub      *Hub
+	parent   model.ContextID
+	children map[string]*pendingChild // by segment, about 2,000 at most; guarded by the hub's mu
 
 	creating sync.Mutex // held while children are created; guards the fields below
 	failure  error      // of the last attempt
@@ -30,10 +30,10 @@ type pendingChildren struct {
 
 // pendingChild is a child that has yet to be created.
 type pendingChild struct {
-	contextSink *contextSink
-	label       string
-	schema      *model.Schema
-	settings    []store.Setting
+	sink     *contextSink
+	label    string
+	schema   *model.Schema
+	settings []store.Setting
 }
 
 // maxPendingChildren is the number of pending children at which they are created, even if nothing was
@@ -44,7 +44,7 @@ const maxPendingChildren = 2000
 // publishes in one poll would wait for the disk.
 const commitRetryDelay = 5 * time.Second
 
-// BroodOf returns the pending children of a context.
+// BroodOf returns the pending children of a context, creating an empty set on first use.
 func (h *Hub) BroodOf(parent model.ContextID) *pendingChildren {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -60,7 +60,7 @@ func (h *Hub) BroodOf(parent model.ContextID) *pendingChildren {
 func (b *pendingChildren) add(path model.Path, label string, schema *model.Schema, settings []store.Setting) (*contextSink, error) {
 	h := b.hub
 	h.mu.Lock()
-	full := len(b.pendingChild) >= maxPendingChildren
+	full := len(b.children) >= maxPendingChildren
 	h.mu.Unlock()
 	if full {
 		if err := b.commit(); err != nil {
@@ -69,27 +69,27 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if c, there := h.tree.Lookup(path); there {
+	if c, exists := h.tree.Lookup(path); exists {
 		return h.sinkLocked(c.ID), nil // created since the caller checked
 	}
-	if b.pendingChild == nil {
-		b.pendingChild = map[string]*pendingChild{}
+	if b.children == nil {
+		b.children = map[string]*pendingChild{}
 	}
-	u := b.pendingChild[path.Base()]
+	u := b.children[path.Base()]
 	if u == nil {
-		u = &pendingChild{contextSink: &contextSink{id: h.commits.NewID(), hub: h, pendingChildren: b}}
-		b.pendingChild[path.Base()] = u
-		h.sinks.Set(u.contextSink.id, u.contextSink)
+		u = &pendingChild{sink: &contextSink{id: h.commits.NewID(), hub: h, pendingChildren: b}}
+		b.children[path.Base()] = u
+		h.sinks.Set(u.sink.id, u.sink)
 	}
 	u.label, u.schema, u.settings = label, schema, settings
-	return u.contextSink, nil
+	return u.sink, nil
 }
 
 // commit creates the pending children. They stop being pending when the hub observes the commit.
 func (b *pendingChildren) commit() error {
 	b.creating.Lock()
 	defer b.creating.Unlock()
-	if b.resting() {
+	if b.inBackoff() {
 		return b.failure
 	}
 	b.failure = b.hub.commitChildren(b.appendChanges(nil), b.parent)
@@ -100,8 +100,8 @@ func (b *pendingChildren) commit() error {
 	return b.failure
 }
 
-// resting reports whether it is too early to retry a failed commit. The caller holds Making.
-func (b *pendingChildren) resting() bool {
+// inBackoff reports whether it is too early to retry a failed commit. The caller holds creating.
+func (b *pendingChildren) inBackoff() bool {
 	return b.failure != nil && time.Since(b.Failed) < commitRetryDelay
 }
 
@@ -116,23 +116,23 @@ func (b *pendingChildren) appendChanges(changes []store.Change) []store.Change {
 		return changes
 	}
 	var stored *model.Schema // siblings nearly always have the same
-	for _, segment := range slices.SortedFunc(maps.Keys(b.pendingChild), func(x, y string) int {
-		return cmp.Compare(b.pendingChild[x].contextSink.id.Number, b.pendingChild[y].contextSink.id.Number)
+	for _, segment := range slices.SortedFunc(maps.Keys(b.children), func(x, y string) int {
+		return cmp.Compare(b.children[x].sink.id.Number, b.children[y].sink.id.Number)
 	}) {
-		u := b.pendingChild[segment]
+		u := b.children[segment]
 		path, err := parent.path.Child(segment)
-		c, there := h.tree.Lookup(path)
+		c, exists := h.tree.Lookup(path)
 		switch {
-		case there && c.ID == u.contextSink.id: // created by a commit that had timed out
-			u.contextSink.created(&c)
-		case there || err != nil:
-			delete(b.pendingChild, segment)
-			h.sinks.Delete(u.contextSink.id)
+		case exists && c.ID == u.sink.id: // created by a commit that had timed out
+			u.sink.created(&c)
+		case exists || err != nil:
+			delete(b.children, segment)
+			h.sinks.Delete(u.sink.id)
 		default:
 			if u.schema != stored {
 				changes, stored = append(changes, store.PutSchema{Schema: u.schema}), u.schema
 			}
-			changes = append(changes, store.Create{ID: u.contextSink.id, Path: path, Label: u.label, Schema: u.schema.Hash, Settings: u.settings})
+			changes = append(changes, store.Create{ID: u.sink.id, Path: path, Label: u.label, Schema: u.schema.Hash, Settings: u.settings})
 		}
 	}
 	return changes
@@ -148,10 +148,10 @@ func (b *pendingChildren) keep(named map[string]bool) {
 
 // forget discards the pending children that are not named. The caller holds the hub's mu.
 func (b *pendingChildren) forget(named map[string]bool) {
-	for segment, u := range b.pendingChild {
+	for segment, u := range b.children {
 		if !named[segment] {
-			delete(b.pendingChild, segment)
-			b.hub.sinks.Delete(u.contextSink.id)
+			delete(b.children, segment)
+			b.hub.sinks.Delete(u.sink.id)
 		}
 	}
 }
@@ -162,11 +162,11 @@ func (p *contextSink) created(c *tree.Context) {
 	if p.pendingChildren == nil {
 		return
 	}
-	if u := p.pendingChildren.pendingChild[c.Path.Base()]; u != nil && u.contextSink == p {
-		delete(p.pendingChildren.pendingChild, c.Path.Base())
+	if u := p.pendingChildren.children[c.Path.Base()]; u != nil && u.sink == p {
+		delete(p.pendingChildren.children, c.Path.Base())
 	}
-	if len(p.pendingChildren.pendingChild) == 0 {
-		p.pendingChildren.pendingChild = nil // an emptied map keeps its memory
+	if len(p.pendingChildren.children) == 0 {
+		p.pendingChildren.children = nil // an emptied map keeps its memory
 	}
 }
 

@@ -13,12 +13,12 @@ import (
 // checkPermits refuses to point a device at other equipment while it has a permit that the caller
 // could not give; see devices.Permitter.
 func (h *Hub) checkPermits(p *controller.Proposal) error {
-	permitter, is := h.driver(p.Schema.Kind).(devices.Permitter)
-	if !is {
+	permitter, ok := h.driver(p.Schema.Kind).(devices.Permitter)
+	if !ok {
 		return nil
 	}
 	permits, selectors := permitter.Permits()
-	changed := slices.IndexFunc(selectors, func(name string) bool { return changes(p, name) })
+	changed := slices.IndexFunc(selectors, func(name string) bool { return changesSetting(p, name) })
 	if changed < 0 {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (h *Hub) checkPermits(p *controller.Proposal) error {
 	return nil
 }
 
-// changes reports whether a proposal gives a setting of an existing context another value.
-func changes(p *controller.Proposal, setting string) bool {
+// changesSetting reports whether a proposal gives a setting of an existing context another value.
+func changesSetting(p *controller.Proposal, setting string) bool {
 	return !p.After(setting).Equal(p.At.SettingNamed(setting))
 }

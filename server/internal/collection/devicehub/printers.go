@@ -19,12 +19,12 @@ const (
 	portRemoteDesktop = 3389
 )
 
-// isPrintPort reports whether a printer may take any bytes on a port for a print job. Print servers
+// isPrintPort reports whether a printer may treat any bytes on a port as a print job. Print servers
 // number their raw ports from 9100 on.
 func isPrintPort(port uint16) bool { return port == portLinePrinter || port >= 9100 && port <= 9109 }
 
 // port returns the port that the address names, or 0.
-func (a typedAddress) port() uint16 {
+func (a parsedAddress) port() uint16 {
 	if a.url == nil {
 		return a.Port
 	}
@@ -34,9 +34,9 @@ func (a typedAddress) port() uint16 {
 
 // printerTest decides whether a host may be sent a request on a print port.
 type printerTest struct {
-	at typedAddress
-	// strict is for addresses that nobody has looked at one by one. The host must then show that it
-	// is no printer. Otherwise it is enough that it does not show that it is one.
+	at parsedAddress
+	// strict is for scans, where no user has checked each address. The host must then show that it is
+	// not a printer. Otherwise it is enough that it shows no sign of being one.
 	strict bool
 	// agent is the host's SNMP agent with the default community, unless that is a candidate anyway.
 	agent []*candidate

@@ -8,8 +8,8 @@ import (
 
 var _ devices.Prompter = (*contextSink)(nil)
 
-// Prompt has the devices with these addresses polled soon. Tenants may use the same addresses, so it
-// reaches only those that share this device's folder of devices: its tenant's, or the node's own.
+// Prompt requests early polls of the devices with these addresses. Tenants may use the same addresses,
+// so it reaches only the devices in this device's folder: its tenant's, or the node's own.
 func (p *contextSink) Prompt(addresses map[netip.Addr]bool) {
 	s := p.slots.Load()
 	if s == nil {

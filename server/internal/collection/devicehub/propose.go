@@ -84,7 +84,7 @@ func (h *Hub) propose(ctx context.Context, arguments []model.Argument, by access
 
 // inspect polls a candidate with the given settings, unless the caller could not create such a device.
 func (h *Hub) inspect(ctx context.Context, c *candidate, texts map[string]string, by access.Principal) (refusal error) {
-	settings, err := h.mayTest(ctx, c.kind, texts, by)
+	settings, err := h.authorizeTest(ctx, c.kind, texts, by)
 	if err != nil {
 		c.err = err
 		return err
@@ -95,7 +95,7 @@ func (h *Hub) inspect(ctx context.Context, c *candidate, texts map[string]string
 }
 
 // candidatesFor returns the candidates of the wanted kind, or of any, to which all hints apply.
-func (h *Hub) candidatesFor(at typedAddress, kind string, hints map[string]string) ([]*candidate, error) {
+func (h *Hub) candidatesFor(at parsedAddress, kind string, hints map[string]string) ([]*candidate, error) {
 	all := slices.DeleteFunc(at.candidates(), func(c *candidate) bool {
 		otherVersion := c.version != "" && hints["version"] != ""
 		return !h.kinds[c.kind] || otherVersion || c.kind != cmp.Or(kind, c.kind)
@@ -105,13 +105,13 @@ func (h *Hub) candidatesFor(at typedAddress, kind string, hints map[string]strin
 	}
 
 	for _, name := range sortedKeys(hints) {
-		all = slices.DeleteFunc(all, func(c *candidate) bool { return h.all[c.kind].Schema.SettingIndex(name) < 0 })
+		all = slices.DeleteFunc(all, func(c *candidate) bool { return h.allKinds[c.kind].Schema.SettingIndex(name) < 0 })
 		if len(all) == 0 {
 			return nil, devices.BadSetting("hints", "no kind that is tried at such an address has the settings %.200s", strings.Join(sortedKeys(hints), " and "))
 		}
 
 		for _, c := range all {
-			schema := h.all[c.kind].Schema
+			schema := h.allKinds[c.kind].Schema
 			guessesScheme := (at.url == nil || at.schemeless) && addressSettings[c.kind] == "url"
 			switch {
 			case name == addressSettings[c.kind]:
@@ -133,8 +133,8 @@ func (c *candidate) settings() map[string]string {
 	return texts
 }
 
-// trialSettings adds what keeps a trial short, and at its address.
-func (c *candidate) trialSettings(at typedAddress) map[string]string {
+// trialSettings adds the settings that keep a trial short, and keep it from following redirects.
+func (c *candidate) trialSettings(at parsedAddress) map[string]string {
 	texts := c.settings()
 	if c.kind == "http" {
 		texts["max_redirects"] = "0"
@@ -145,7 +145,8 @@ func (c *candidate) trialSettings(at typedAddress) map[string]string {
 	return texts
 }
 
-// noteRedirect withholds the verdict on a website whose real page the trial has not requested.
+// noteRedirect clears the error of a website that redirects, since the trial has not requested its
+// real page.
 func (c *candidate) noteRedirect() {
 	if status := c.trial.Values["status"].Int64(); c.kind == "http" && status/100 == 3 {
 		c.err = nil
@@ -173,7 +174,8 @@ func (c *candidate) reported(variable string) string {
 	return line
 }
 
-func (h *Hub) proposals(at typedAddress, all []*candidate, by access.Principal) model.Value {
+// proposals returns the table of the best candidates.
+func (h *Hub) proposals(at parsedAddress, all []*candidate, by access.Principal) model.Value {
 	table := proposalTable()
 	for _, c := range bestCandidates(at, all) {
 		label := labelOf(cmp.Or(c.reported("name"), at.Host))

@@ -17,7 +17,7 @@ import (
 // FunctionScan is the function of /devices that does for many addresses what propose does for one.
 const FunctionScan = "scan"
 
-// Limits of a scan, which are those of a sweep.
+// Limits of a scan. They are the same as those of a devices.Sweep.
 const (
 	scanConcurrency = 128 // addresses tried at once
 	scanRate        = 250 // polls started per second
@@ -44,10 +44,10 @@ var scanFunction = model.Function{
 // scanner tries the targets of one scan. Its hints can be secret, and must not appear in messages.
 type scanner struct {
 	searchOptions
-	hub      *Hub
-	by       access.Principal
-	hints    map[string]string // for SNMP
-	ownLimit bool              // the caller has set the timeout
+	hub          *Hub
+	by           access.Principal
+	hints        map[string]string // for SNMP
+	timeoutGiven bool              // the caller has set the timeout
 }
 
 // machine is a target that has been tried.
@@ -56,9 +56,10 @@ type machine struct {
 	all  []*candidate
 	best *candidate // nil if nothing has answered
 
-	aliases []*machine // later targets that are the same
+	aliases []*machine // later targets that turned out to be the same machine
 }
 
+// scan implements FunctionScan.
 func (k *folderController) scan(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	targets, err := parseTargets(devices.Argument(arguments, "addresses").Text())
 	if err != nil {
@@ -69,8 +70,8 @@ func (k *folderController) scan(ctx context.Context, arguments []model.Argument,
 		return nil, err
 	}
 
-	return k.track(ctx, len(targets), func(asking context.Context, progress func(done, found int)) searched {
-		machines, counts := s.tryAll(asking, targets, progress)
+	return k.track(ctx, len(targets), func(probeCtx context.Context, progress func(done, found int)) probeOutcome {
+		machines, counts := s.tryAll(probeCtx, targets, progress)
 		counts.results = func() []model.Argument { return []model.Argument{{Name: "found", Value: s.table(ctx, machines)}} }
 		return counts
 	})
@@ -91,10 +92,10 @@ func (h *Hub) newScanner(ctx context.Context, arguments []model.Argument, by acc
 		return nil, devices.BadSetting("hints", "give a port with each address, not as a hint")
 	}
 
-	s := &scanner{searchOptions: options, hub: h, by: by, hints: hints, ownLimit: !devices.Argument(arguments, "timeout").IsNone()}
-	sample := typedAddress{Endpoint: devices.Endpoint{Host: "localhost"}} // it is only validated
+	s := &scanner{searchOptions: options, hub: h, by: by, hints: hints, timeoutGiven: !devices.Argument(arguments, "timeout").IsNone()}
+	sample := parsedAddress{Endpoint: devices.Endpoint{Host: "localhost"}} // it is only validated
 	for _, c := range s.candidates(sample) {
-		_, err := h.mayTest(ctx, c.kind, s.withHints(c, c.trialSettings(sample)), by)
+		_, err := h.authorizeTest(ctx, c.kind, s.withHints(c, c.trialSettings(sample)), by)
 		if model.KindOf(err) == model.KindNotFound { // as opposed to an older node, which lacks the function
 			return nil, model.Errorf(model.KindDenied, "a scan needs the right to create devices directly in /devices")
 		}
@@ -105,13 +106,13 @@ func (h *Hub) newScanner(ctx context.Context, arguments []model.Argument, by acc
 	return s, nil
 }
 
-// tryAll returns the targets that were tried to the end before ctx ended, in their order.
-func (s *scanner) tryAll(ctx context.Context, targets []*target, progress func(done, found int)) ([]*machine, searched) {
+// tryAll returns the targets that were completely tried before ctx ended, in their order.
+func (s *scanner) tryAll(ctx context.Context, targets []*target, progress func(done, found int)) ([]*machine, probeOutcome) {
 	pace := time.NewTicker(time.Second / scanRate)
 	defer pace.Stop()
 	var (
 		mu       sync.Mutex // guards the next two
-		counts   searched
+		counts   probeOutcome
 		machines = make([]*machine, len(targets))
 		tries    errgroup.Group
 	)
@@ -142,8 +143,8 @@ func (s *scanner) tryAll(ctx context.Context, targets []*target, progress func(d
 }
 
 func (s *scanner) try(ctx context.Context, t *target, pace <-chan time.Time) *machine {
-	all := s.candidates(t.typedAddress)
-	test := &printerTest{at: t.typedAddress, strict: true}
+	all := s.candidates(t.parsedAddress)
+	test := &printerTest{at: t.parsedAddress, strict: true}
 	if !t.isHost() || len(s.hints) > 0 {
 		test.agent = []*candidate{{kind: "snmp", address: t.Host}, {kind: "snmp", address: t.Host, version: "1"}}
 	}
@@ -155,8 +156,8 @@ func (s *scanner) try(ctx context.Context, t *target, pace <-chan time.Time) *ma
 			c.err = ctx.Err()
 			return
 		}
-		texts := c.trialSettings(t.typedAddress)
-		if s.ownLimit && c.kind != "ping" {
+		texts := c.trialSettings(t.parsedAddress)
+		if s.timeoutGiven && c.kind != "ping" {
 			texts[devices.SettingTimeout] = s.timeout.String()
 		}
 		if slices.Contains(all, c) {
@@ -166,14 +167,15 @@ func (s *scanner) try(ctx context.Context, t *target, pace <-chan time.Time) *ma
 	})
 
 	m := &machine{target: t, all: all}
-	if best := bestCandidates(t.typedAddress, all); len(best) > 0 {
+	if best := bestCandidates(t.parsedAddress, all); len(best) > 0 {
 		m.best = best[0]
 	}
 	return m
 }
 
-// candidates returns those of propose. A print port waits for the test even if it was named.
-func (s *scanner) candidates(at typedAddress) []*candidate {
+// candidates returns the same candidates as for propose. A print port waits for the printer test
+// even if the user has named it.
+func (s *scanner) candidates(at parsedAddress) []*candidate {
 	all := slices.DeleteFunc(at.candidates(), func(c *candidate) bool {
 		otherVersion := c.version != "" && s.hints["version"] != ""
 		return !s.hub.kinds[c.kind] || otherVersion

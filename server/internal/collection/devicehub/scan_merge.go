@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// merged leaves out the targets that an earlier one stands for, and adds them to its aliases.
-func merged(machines []*machine) (distinct []*machine) {
+// mergeDuplicates leaves out the targets that are the same as an earlier one, and adds them to its
+// aliases.
+func mergeDuplicates(machines []*machine) (distinct []*machine) {
 	first := map[string]*machine{}
 	for _, m := range machines {
 		if m.best == nil {
@@ -14,7 +15,7 @@ func merged(machines []*machine) (distinct []*machine) {
 			continue
 		}
 
-		polled, agent := m.best.exactKey(), m.agent()
+		polled, agent := m.best.exactKey(), m.agentKey()
 		same := first[polled]
 		if same == nil && !m.listed { // equipment can share its factory name, and is then added by listing it
 			same = first[agent]
@@ -33,8 +34,8 @@ func merged(machines []*machine) (distinct []*machine) {
 	return distinct
 }
 
-// agent is equal for hosts at which SNMP reports the same equipment. It is empty if that is not known.
-func (m *machine) agent() string {
+// agentKey is equal for hosts at which SNMP reports the same equipment. It is empty if that is unknown.
+func (m *machine) agentKey() string {
 	i := slices.IndexFunc(m.all, func(c *candidate) bool {
 		// New switches of one model have the same name, so only a serial number tells them apart.
 		return c.kind == "snmp" && c.reported("name") != "" && c.reported("serial_number") != ""
@@ -58,7 +59,7 @@ func (m *machine) aliasNote() string {
 	return "It also answers as " + strings.Join(texts, " and ") + "."
 }
 
-// exactKey is as key, but tells the page /b from /b/.
+// exactKey is like key, but distinguishes the page /b from /b/.
 func (c *candidate) exactKey() string {
 	if strings.Count(c.address, "/") > len("///") {
 		return c.kind + " " + c.address

@@ -30,7 +30,7 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 	table := proposalTable("target", "outcome", "note")
 	monitors := s.hub.monitors(s.by)
 	names, labels := map[string]bool{}, s.hub.labels(s.by)
-	for _, m := range merged(machines) {
+	for _, m := range mergeDuplicates(machines) {
 		c := m.best
 		outcome := outcomeNew
 		note := m.note()
@@ -38,7 +38,7 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 		case c != nil:
 			note = strings.TrimSpace(m.aliasNote() + " " + note)
 		case m.listed || note != "":
-			c = m.silent()
+			c = m.silentCandidate()
 			outcome = outcomeSilent
 		default:
 			continue
@@ -48,7 +48,7 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 		name := s.hub.freeName(s.under, label, names, s.by)
 		names[name] = true
 
-		device := m.monitor(c, monitors)
+		device := m.existingDevice(c, monitors)
 		if device.IsNone() {
 			label = freeLabel(label, labels)
 		}
@@ -70,8 +70,8 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 	return model.TableValue(table)
 }
 
-// monitor returns the device that watches a machine at any of its addresses, or no value.
-func (m *machine) monitor(c *candidate, monitors map[string]model.Value) model.Value {
+// existingDevice returns the device that monitors a machine at any of its addresses, or no value.
+func (m *machine) existingDevice(c *candidate, monitors map[string]model.Value) model.Value {
 	keys := []string{exactPrefix + c.exactKey(), c.key()}
 	for _, one := range append([]*machine{m}, m.aliases...) {
 		if one.isHost() {
@@ -86,7 +86,7 @@ func (m *machine) monitor(c *candidate, monitors map[string]model.Value) model.V
 	return model.Value{}
 }
 
-// labels returns those of the devices that the caller may see.
+// labels returns the labels of the devices that the caller may see.
 func (h *Hub) labels(by access.Principal) map[string]bool {
 	found := map[string]bool{}
 	for _, d := range h.ownDevices() {
@@ -97,8 +97,8 @@ func (h *Hub) labels(by access.Principal) map[string]bool {
 	return found
 }
 
-// freeLabel numbers a label that is taken, and takes the result. A URL's query would say more than a
-// number, but can hold a secret.
+// freeLabel adds a number to a label that is taken, and marks the result as taken. A URL's query
+// would say more than a number, but can hold a secret.
 func freeLabel(wanted string, taken map[string]bool) string {
 	label := wanted
 	for n := 2; taken[label]; n++ {
@@ -122,7 +122,7 @@ func (t *target) title() string {
 	return t.Host
 }
 
-// note says what was left untried, unless SNMP has told what the machine is.
+// note says which port was not tried, unless SNMP has identified the machine as a printer.
 func (m *machine) note() string {
 	i := slices.IndexFunc(m.all, func(c *candidate) bool { return c.withheld })
 	isKnownPrinter := m.best != nil && slices.Contains(m.best.trial.Profiles, "printer")
@@ -133,9 +133,9 @@ func (m *machine) note() string {
 	return fmt.Sprintf("Nothing was sent to port %d, %s.", cmp.Or(m.port(), portNodeExporter), reason)
 }
 
-// silent stands for a target where nothing has answered. A URL can be added as a website all the
-// same, unless its polls might print.
-func (m *machine) silent() *candidate {
+// silentCandidate returns the candidate to show for a target where nothing has answered. A URL can
+// still be added as a website, unless its polls might print.
+func (m *machine) silentCandidate() *candidate {
 	i := slices.IndexFunc(m.all, func(c *candidate) bool { return c.kind == "http" })
 	if m.url != nil && i >= 0 && !m.all[i].mayPrint {
 		return m.all[i]
@@ -194,7 +194,7 @@ func (h *Hub) hostsOf(d *tree.Context) (hosts []string) {
 	}
 
 	for _, v := range values {
-		if ip, is := addressIn(v); is {
+		if ip, ok := addressIn(v); ok {
 			hosts = append(hosts, ip.String())
 		} else if at, err := parseAddress(v.Text()); err == nil {
 			hosts = append(hosts, strings.ToLower(at.Host))

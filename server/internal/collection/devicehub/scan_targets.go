@@ -12,7 +12,7 @@ import (
 
 // target is one address of a scan.
 type target struct {
-	typedAddress
+	parsedAddress
 	text   string
 	listed bool // it was named by itself, and not only as part of a subnet or a range
 }
@@ -79,14 +79,14 @@ func expand(entry string) ([]*target, error) {
 	isPage := strings.HasPrefix(entry, first+"/") && (rest == "" || strings.Trim(rest, "0123456789") != "")
 	if notIP != nil || isPage {
 		at, err := parseAddress(entry)
-		return []*target{{typedAddress: at, text: entry, listed: true}}, err
+		return []*target{{parsedAddress: at, text: entry, listed: true}}, err
 	}
 
 	addresses, err := devices.Addresses(entry)
 	var all []*target
 	for _, ip := range addresses {
-		at := typedAddress{Endpoint: devices.Endpoint{Host: ip.String()}}
-		all = append(all, &target{typedAddress: at, text: at.Host, listed: first == entry})
+		at := parsedAddress{Endpoint: devices.Endpoint{Host: ip.String()}}
+		all = append(all, &target{parsedAddress: at, text: at.Host, listed: first == entry})
 	}
 	return all, err
 }

@@ -56,7 +56,7 @@ func TestOnlyKnownComputersAreAskedOnPrintPorts(t *testing.T) {
 			services[port] = state
 		}
 
-		at := typedAddress{Endpoint: devices.Endpoint{Host: "h"}}
+		at := parsedAddress{Endpoint: devices.Endpoint{Host: "h"}}
 		asked := false
 		pollCandidates(t.Context(), &printerTest{at: at, strict: true}, at.candidates(), func(_ context.Context, c *candidate) {
 			if c.address == "http://h:9100/metrics" {

@@ -14,15 +14,15 @@ import (
 	"banyan/tree"
 )
 
-// lingerFor is how long a series that has left its target keeps its context, at least. A query that
-// does not see that scrape yet must still find it.
+// lingerFor is the minimum time for which a series that has left its target keeps its context. A
+// query that does not see that scrape yet must still find it.
 const lingerFor = 5 * time.Second
 
-// scrapeTarget is how the series of a scraped device have changed. The hub's mu guards it.
+// scrapeTarget tracks how the series of a scraped device change. The hub's mu guards it.
 type scrapeTarget struct {
-	grew bool // in the running scrape
-	// leaving has the series, and folders of them, that are due for removal from a time on. That is
-	// zero until the end of the scrape that lacks them.
+	grew bool // the running scrape has added or changed a series
+	// leaving has the series, and folders of them, that are to be removed, each with the earliest time.
+	// That time is zero until the end of the first scrape that lacks them.
 	leaving map[model.Path]time.Time
 
 	// kept names all of the device's children, as long as the tree's change number is keptAt.
@@ -67,8 +67,8 @@ func (p *contextSink) BeginScrape() (at model.Time, end func()) {
 	}
 }
 
-// storeLeftOut stores what a scrape has left out, if that has changed. What it no longer leaves out is
-// still lacking in queries that do not see it yet.
+// storeLeftOut stores which series a scrape has left out, if that has changed. Series that it no
+// longer leaves out are still missing in queries that do not see the scrape yet.
 func (p *contextSink) storeLeftOut(device model.Path, at model.Time) (changed bool, err error) {
 	target, err := device.Child(devices.SegmentScrapeTarget)
 	live, _ := p.hub.tree.Read(model.Address{Path: target, Name: devices.LeftOutMetrics.Name})
@@ -84,6 +84,8 @@ func (p *contextSink) storeLeftOut(device model.Path, at model.Time) (changed bo
 	return len(changes) > 0, p.hub.commitChildren(changes, p.id)
 }
 
+// endScrape starts the linger time of the series that this scrape lacked, and returns those whose
+// time is over.
 func (h *Hub) endScrape(t *scrapeTarget) (grew bool, due []model.Path) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -110,7 +112,7 @@ func (p *contextSink) keptAlready(device model.Path, change uint64, segments []s
 	defer h.mu.Unlock()
 
 	t, b := h.scraped[device], h.pendingByParent.Get(p.id)
-	if t == nil || b == nil || len(b.pendingChild) > 0 {
+	if t == nil || b == nil || len(b.children) > 0 {
 		return false
 	}
 	return t.keptAt == change && slices.Equal(t.kept, segments)
@@ -130,8 +132,8 @@ func (h *Hub) targetOf(path model.Path) *scrapeTarget {
 	return cmp.Or(h.scraped[path.Parent()], h.scraped[path.Parent().Parent()])
 }
 
-// linger ends the scraped series at or below a path, and leaves their removal to a later scrape. It
-// returns false if there are none.
+// linger marks the scraped series at or below a path as absent, and leaves their removal to a later
+// scrape. It returns false if there are none.
 func (h *Hub) linger(path model.Path) bool {
 	h.mu.Lock()
 	t := h.targetOf(path)
@@ -152,13 +154,13 @@ func (h *Hub) linger(path model.Path) bool {
 	}
 
 	var batch tree.Batch
-	mark(h.tree, slices.Collect(maps.Values(runs)), devices.QualityAbsent, &batch)
+	markQuality(h.tree, slices.Collect(maps.Values(runs)), devices.QualityAbsent, &batch)
 	h.tree.Publish(&batch)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	due := t.leaving[path]
-	for series := range runs { // they go with their folder
+	for series := range runs { // they are removed with their folder
 		delete(t.leaving, series)
 	}
 	t.leaving[path] = due
@@ -191,13 +193,13 @@ func (p *contextSink) claimChild(path model.Path, label string) error {
 func (p *contextSink) remove(paths []model.Path) error {
 	var changes []store.Change
 	for _, path := range paths {
-		if c, there := p.hub.tree.Lookup(path); there && controller.Own(&c) {
+		if c, exists := p.hub.tree.Lookup(path); exists && controller.Own(&c) {
 			changes = append(changes, store.Remove{Target: controller.Target(&c), Below: true})
 		}
 	}
 
-	for some := range slices.Chunk(changes, 1000) {
-		if err := p.hub.commitChildren(some, p.id); err != nil {
+	for batch := range slices.Chunk(changes, 1000) {
+		if err := p.hub.commitChildren(batch, p.id); err != nil {
 			return err
 		}
 	}

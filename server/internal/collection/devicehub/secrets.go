@@ -16,7 +16,7 @@ import (
 // administer the device and does not act over a link. before holds the current settings, with
 // secrets decrypted.
 func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settings) error {
-	moved := h.moved(p)
+	moved := h.changedDestination(p)
 	if moved == "" {
 		return nil
 	}
@@ -39,11 +39,11 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 	}
 }
 
-// moved returns a setting that the proposal changes and that determines where secrets are sent, or
-// "".
-func (h *Hub) moved(p *controller.Proposal) string {
+// changedDestination returns a setting that the proposal changes and that determines where secrets
+// are sent, or "".
+func (h *Hub) changedDestination(p *controller.Proposal) string {
 	for _, name := range h.SecretsGoBy(p.Schema.Kind) {
-		if changes(p, name) {
+		if changesSetting(p, name) {
 			return name
 		}
 	}
@@ -52,7 +52,7 @@ func (h *Hub) moved(p *controller.Proposal) string {
 
 // SecretsGoBy names the settings that determine where a kind of device sends its secrets.
 func (h *Hub) SecretsGoBy(kind string) []string {
-	if confidant, is := h.driver(kind).(devices.Confidant); is {
+	if confidant, ok := h.driver(kind).(devices.Confidant); ok {
 		return confidant.SecretsGoBy()
 	}
 	return nil

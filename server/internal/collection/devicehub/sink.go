@@ -23,7 +23,7 @@ type contextSink struct {
 	hub             *Hub
 	slots           atomic.Pointer[sinkSlots]   // nil before the context is created and after it is removed
 	pendingChildren *pendingChildren            // for a newly discovered child: the batch that creates it
-	clock           atomic.Pointer[deviceClock] // nil until a time could not be judged
+	clock           atomic.Pointer[deviceClock] // nil until a timestamp could not be used
 
 	// order is held for writing while all variables are marked, so that marking cannot overwrite a
 	// newer value with an older one.
@@ -84,7 +84,7 @@ func (h *Hub) sinkLocked(id model.ContextID) *contextSink {
 		return p
 	}
 	p := &contextSink{id: id, hub: h}
-	if c, there := p.context(); there {
+	if c, exists := p.context(); exists {
 		p.bind(&c)
 		h.sinks.Set(id, p)
 	}
@@ -176,8 +176,8 @@ var sourceTimes = sync.Pool{New: func() any { return new([]model.Time) }}
 
 // Schema returns the context's current schema.
 func (p *contextSink) Schema() *model.Schema {
-	c, there := p.context()
-	if !there {
+	c, exists := p.context()
+	if !exists {
 		return nil
 	}
 	return c.Schema
@@ -186,7 +186,7 @@ func (p *contextSink) Schema() *model.Schema {
 // context returns the context's current state.
 func (p *contextSink) context() (tree.Context, bool) {
 	for _, path := range p.hub.tree.ByID(p.id) {
-		if c, there := p.hub.tree.Lookup(path); there && controller.Own(&c) && c.ID == p.id {
+		if c, exists := p.hub.tree.Lookup(path); exists && controller.Own(&c) && c.ID == p.id {
 			return c, true
 		}
 	}
@@ -200,8 +200,8 @@ func (p *contextSink) Rebind(ctx context.Context, schema *model.Schema) error {
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "the device's variables do not form a valid schema: %w", err)
 	}
-	before, there := p.context()
-	if !there {
+	before, exists := p.context()
+	if !exists {
 		return nil
 	}
 	encoded = p.hub.keepDefaults(before.Schema, encoded)
@@ -221,15 +221,15 @@ func (p *contextSink) Rebind(ctx context.Context, schema *model.Schema) error {
 	if err != nil {
 		return err
 	}
-	if after, there := p.context(); there && after.Schema.Hash == encoded.Hash {
-		carry(p.hub.tree, &latest, &before, &after)
+	if after, exists := p.context(); exists && after.Schema.Hash == encoded.Hash {
+		carryValues(p.hub.tree, &latest, &before, &after)
 	}
 	return nil
 }
 
-// carry republishes the last values of the variables that have the same name and type in both
+// carryValues republishes the last values of the variables that have the same name and type in both
 // schemas.
-func carry(t *tree.Tree, latest *tree.Run, before, after *tree.Context) {
+func carryValues(t *tree.Tree, latest *tree.Run, before, after *tree.Context) {
 	var batch tree.Batch
 	for i, slot := range latest.Slots {
 		v := &before.Schema.Variables[slot-before.Slots.First]
@@ -287,8 +287,8 @@ func (p *contextSink) SeriesChild(segment, label string, schema *model.Schema, l
 	if err != nil {
 		return nil, err
 	}
-	c, there := p.hub.tree.Lookup(path)
-	if !there {
+	c, exists := p.hub.tree.Lookup(path)
+	if !exists {
 		return p.hub.BroodOf(p.id).add(path, label, encoded, settings)
 	}
 	if !controller.Own(&c) {
@@ -340,7 +340,7 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	if shared, there := h.tree.Schema(encoded.Hash); there {
+	if shared, exists := h.tree.Schema(encoded.Hash); exists {
 		encoded = shared // devices of one type share one copy
 	}
 	if len(h.schemas) >= 4096 {
@@ -351,7 +351,7 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	return encoded, nil
 }
 
-// ReadsPadding keeps the readings that an older release took from the senders of a node.
+// ReadsPadding reports whether padded numbers are still read as an older release read them.
 func (p *contextSink) ReadsPadding() bool { return p.hub.releases.Keeps(releases.PaddedNumbers) }
 
 // StoredChildren lists the contexts directly below this one. A context that is still pending has
@@ -412,7 +412,7 @@ func (p *contextSink) Fail(quality model.Quality, _ model.Time) {
 	reported := p.hub.reportsFailure(s.path, quality)
 	p.hub.tree.Walk(s.path, nil, func(c *tree.Context) bool {
 		if controller.Own(c) && (!reported || c.Schema.Kind != devices.KindScrapeTarget) {
-			runs, ids = append(runs, failing(c, c.ID == p.id)...), append(ids, c.ID)
+			runs, ids = append(runs, slotsToFail(c, c.ID == p.id)...), append(ids, c.ID)
 		}
 		return true
 	})
@@ -422,7 +422,7 @@ func (p *contextSink) Fail(quality model.Quality, _ model.Time) {
 		defer below.order.Unlock()
 	}
 	var batch tree.Batch
-	mark(p.hub.tree, runs, quality, &batch)
+	markQuality(p.hub.tree, runs, quality, &batch)
 	if len(batch.Slots) > 0 {
 		p.hub.tree.Publish(&batch)
 	}
@@ -438,9 +438,10 @@ func (h *Hub) reportsFailure(device model.Path, quality model.Quality) bool {
 	return up.Sample.Value.Equal(model.Bool(false))
 }
 
-// failing is the slots that a failure marks. What a device reports about its own polling stays
-// good: marking it until the next report would look like a change of state after every failed poll.
-func failing(c *tree.Context, device bool) []tree.SlotRun {
+// slotsToFail returns the slots that a failure marks. What a device reports about its own polling
+// stays good: marking it until the next report would look like a change of state after every failed
+// poll.
+func slotsToFail(c *tree.Context, device bool) []tree.SlotRun {
 	first := c.Schema.VariableIndex(devices.VariableState)
 	last := c.Schema.VariableIndex(devices.VariablePolls)
 	if !device || first < 0 || last < first {
@@ -452,8 +453,8 @@ func failing(c *tree.Context, device bool) []tree.SlotRun {
 	}
 }
 
-// mark adds to a batch the samples that give all slots a quality.
-func mark(t *tree.Tree, runs []tree.SlotRun, quality model.Quality, to *tree.Batch) {
+// markQuality adds to a batch the samples that give all slots a quality.
+func markQuality(t *tree.Tree, runs []tree.SlotRun, quality model.Quality, to *tree.Batch) {
 	latest := t.Latest(runs)
 	code := quality.Code()
 	seen := make(map[tree.Slot]bool, len(latest.Slots))

@@ -64,7 +64,7 @@ func TestKeepIsSkippedOnlyWhileNothingHasChanged(t *testing.T) {
 	for name, change := range map[string]func(){
 		"another list":    func() { segments[1] += "x" },
 		"a changed tree":  func() { hub.tree.Apply([]tree.Put{{ID: id, Path: path, Schema: devices.FolderSchema}}, nil) },
-		"a pending child": func() { hub.BroodOf(id).pendingChild = map[string]*pendingChild{"c": {contextSink: &contextSink{}}} },
+		"a pending child": func() { hub.BroodOf(id).children = map[string]*pendingChild{"c": {sink: &contextSink{}}} },
 	} {
 		sink.Keep(segments)
 		if !skips() {

@@ -16,8 +16,8 @@ func folderOf(in controller.View, path model.Path) model.Path {
 	return controller.DevicesPath
 }
 
-// ofTenants returns the devices of the tenants among some contexts, whose allow-lists may have changed.
-func (h *Hub) ofTenants(changed []tree.Context) (ids []model.ContextID) {
+// devicesOfTenants returns the devices of the changed tenants, whose allow-lists may have changed.
+func (h *Hub) devicesOfTenants(changed []tree.Context) (ids []model.ContextID) {
 	for i := range changed {
 		if changed[i].Schema.Kind != isolation.Kind {
 			continue

@@ -53,7 +53,7 @@ func (k *folderController) test(ctx context.Context, arguments []model.Argument,
 	if err != nil {
 		return nil, err
 	}
-	settings, err := h.mayTest(ctx, kind, texts, by)
+	settings, err := h.authorizeTest(ctx, kind, texts, by)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (k *folderController) test(ctx context.Context, arguments []model.Argument,
 // typedSettings returns the settings of a device, by name and as the arguments that create it.
 func (h *Hub) typedSettings(kind string, texts map[string]string) (devices.Settings, []model.Argument, error) {
 	var arguments []model.Argument
-	settings, schema := devices.Settings{}, h.all[kind].Schema
+	settings, schema := devices.Settings{}, h.allKinds[kind].Schema
 	for _, name := range sortedKeys(texts) {
 		at := schema.SettingIndex(name)
 		if at < 0 {
@@ -90,8 +90,8 @@ func (h *Hub) typedSettings(kind string, texts map[string]string) (devices.Setti
 	return settings, arguments, nil
 }
 
-// mayTest parses the settings of a device, and fails unless the caller could create it.
-func (h *Hub) mayTest(ctx context.Context, kind string, texts map[string]string, by access.Principal) (devices.Settings, error) {
+// authorizeTest parses the settings of a device, and fails unless the caller could create it.
+func (h *Hub) authorizeTest(ctx context.Context, kind string, texts map[string]string, by access.Principal) (devices.Settings, error) {
 	settings, arguments, err := h.typedSettings(kind, texts)
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (h *Hub) mayTest(ctx context.Context, kind string, texts map[string]string,
 	return settings, nil
 }
 
-// beginTest applies the limits of tests. The caller calls end unless it fails.
+// beginTest applies the limits of tests. On success the caller must call end.
 func (h *Hub) beginTest(ctx context.Context) (limited context.Context, end func(), err error) {
 	if h.tests.Add(1) > maxTests {
 		h.tests.Add(-1)

@@ -31,8 +31,8 @@ func (h *Hub) KeepValues(before *tree.Context) (restore func()) {
 
 	latest := h.tree.Latest([]tree.SlotRun{before.Slots})
 	return func() {
-		if after, there := h.tree.Lookup(before.Path); there {
-			carry(h.tree, &latest, before, &after)
+		if after, exists := h.tree.Lookup(before.Path); exists {
+			carryValues(h.tree, &latest, before, &after)
 		}
 	}
 }

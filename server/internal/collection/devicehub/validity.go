@@ -7,7 +7,7 @@ import (
 	"banyan/model"
 )
 
-// validator is a driver whose devices cannot be asked for a value, and say how long one holds.
+// validator is a driver whose devices cannot be polled, and that knows how long a value stays valid.
 type validator interface {
 	Validity(s devices.Settings, variable string, source model.Time) time.Duration
 }
@@ -21,11 +21,11 @@ func (h *Hub) AwaitsReport(at model.Address, now model.Time) bool {
 	}
 
 	for _, path := range []model.Path{at.Path, at.Path.Parent()} { // discovered values are in a child
-		device, there := h.tree.Lookup(path)
-		if !there {
+		device, exists := h.tree.Lookup(path)
+		if !exists {
 			break
 		}
-		if v, is := h.driver(device.Schema.Kind).(validator); is {
+		if v, ok := h.driver(device.Schema.Kind).(validator); ok {
 			settings := devices.Settings{}
 			for i, s := range device.Schema.Settings {
 				settings[s.Name] = device.Setting(i)

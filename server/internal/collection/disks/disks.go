@@ -31,14 +31,14 @@ const VariableDays = "days_until_full"
 const (
 	variableUsed = "used_percent"
 	refitEvery   = time.Hour
-	// maxAge is how long a trend serves while history cannot be read, or after an outage of the device.
+	// maxAge is how long a trend is used while history cannot be read, or after an outage of the device.
 	maxAge = 3 * time.Hour
 )
 
 // retry applies after an error, and while a disk has too little history, which may be imported.
 var retry = backoff.Policy{First: 2 * time.Second, Max: refitEvery}
 
-// kinds are the rows that can be disks. Their device's check filesystem says which of them are.
+// kinds are the kinds of rows that can be disks. The device's check named filesystem says which are.
 var kinds = []string{"host.disk", "prometheus.storage", "snmp.file_systems", "snmp.pools", "snmp.storage", "snmp.watched_disks"}
 
 var notADisk = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
@@ -47,15 +47,15 @@ func mayBeDisk(s *model.Schema) bool {
 	return slices.Contains(kinds, s.Kind) && s.VariableIndex(variableUsed) >= 0
 }
 
-// Extend appends VariableDays to the schema of a disk. The indexes of its driver stay valid.
+// Extend appends VariableDays to the schema of a disk. The variable indexes of its driver stay valid.
 func Extend(s model.Schema) model.Schema {
 	if mayBeDisk(&s) && s.VariableIndex(VariableDays) < 0 {
-		s.Variables = append(slices.Clip(s.Variables), variable)
+		s.Variables = append(slices.Clip(s.Variables), daysVariable)
 	}
 	return s
 }
 
-var variable = model.Variable{
+var daysVariable = model.Variable{
 	Name: VariableDays, Type: model.TypeFloat64, Unit: "d",
 	Description: "Days until it is full, if it goes on filling as it has. Empty where its history supports no forecast.",
 }
@@ -68,11 +68,11 @@ type Config struct {
 	controller.Env
 	Router *router.Router
 	Read   Reader
-	// Checks returns those of the device to which a row belongs.
+	// Checks returns the checks of the device to which a row belongs.
 	Checks func(row *tree.Context) (checks []profiles.DeviceCheck, known bool)
 }
 
-// Service is the module.
+// Service fits the trends of the node's disks, and serves the list of disks.
 type Service struct {
 	cfg      Config
 	wake     chan struct{}
@@ -82,7 +82,7 @@ type Service struct {
 	waiting []*Disk
 }
 
-// New makes the module.
+// New returns the module.
 func New(cfg Config) *Service {
 	return &Service{cfg: cfg, wake: make(chan struct{}, 1), selector: selector{cfg.Tree, map[string]*condition.OnValue{}}}
 }
@@ -115,14 +115,15 @@ func (s *Service) Follow(c *tree.Context, ready func(used model.Address)) *Disk 
 		return nil
 	}
 	at := c.Schema.VariableIndex(VariableDays)
-	if at < 0 || c.Schema.Variables[at].Description != variable.Description { // a user's profile may have the name
+	if at < 0 || c.Schema.Variables[at].Description != daysVariable.Description { // a user's profile may have the name
 		return nil
 	}
 	return &Disk{Used: c.Schema.VariableIndex(variableUsed), Days: at, service: s, path: c.Path, ready: ready}
 }
 
 // Forecast returns the sample of VariableDays for a reading of the percentage in use. It does not wait
-// for history. It declines until that is read, since no value would end an alert after each restart.
+// for history. Until that has been read, known is false, because an empty forecast would clear an
+// alert after each restart.
 func (d *Disk) Forecast(used model.Sample) (days model.Sample, known bool) {
 	s := d.service
 	now := s.cfg.Now()
@@ -170,6 +171,7 @@ func (s *Service) run(ctx context.Context) error {
 	}
 }
 
+// refit fits a disk's trend again, and schedules the next fit.
 func (s *Service) refit(ctx context.Context, d *Disk) {
 	now := s.cfg.Now()
 	fit, selected, err := s.fit(ctx, d.path, now)
@@ -200,8 +202,8 @@ func (s *Service) refit(ctx context.Context, d *Disk) {
 }
 
 func (s *Service) fit(ctx context.Context, path model.Path, now time.Time) (fit trend.Trend, selected bool, err error) {
-	c, there := s.cfg.Tree.Lookup(path)
-	if !there || !mayBeDisk(c.Schema) {
+	c, exists := s.cfg.Tree.Lookup(path)
+	if !exists || !mayBeDisk(c.Schema) {
 		return fit, false, model.Errorf(model.KindNotFound, "it has been moved or removed")
 	}
 	checks, known := s.cfg.Checks(&c)

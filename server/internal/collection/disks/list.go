@@ -20,8 +20,8 @@ import (
 	"banyan/tree"
 )
 
-// listed is a disk in the list. A value that is not current is left out, so that it cannot pass for one.
-type listed struct {
+// diskRow is a disk in the list. Values that are not current are left out, so that they cannot mislead.
+type diskRow struct {
 	Path        string   `json:"path"`
 	Name        string   `json:"name"`
 	Site        string   `json:"site"`
@@ -34,9 +34,9 @@ type listed struct {
 }
 
 type list struct {
-	Disks      []listed `json:"disks"`
-	Total      int      `json:"total"`
-	NotCurrent int      `json:"not_current"`
+	Disks      []diskRow `json:"disks"`
+	Total      int       `json:"total"`
+	NotCurrent int       `json:"not_current"`
 	// NotForecast counts the devices that are left out because their node is too old to forecast.
 	NotForecast int `json:"not_forecast"`
 }
@@ -75,7 +75,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request) {
 
 // list returns the disks that a user may see, from this node's tree and its mirrors. It asks no site.
 func (s *Service) list(ctx context.Context, who access.Principal, below model.Path) (list, error) {
-	found := list{Disks: []listed{}}
+	found := list{Disks: []diskRow{}}
 	if err := s.cfg.Tree.AwaitLoaded(ctx); err != nil {
 		return found, err
 	}
@@ -115,7 +115,7 @@ func (s *Service) list(ctx context.Context, who access.Principal, below model.Pa
 }
 
 // fullFirst orders by the forecast, and the disks without one by how full they are.
-func fullFirst(a, b listed) int {
+func fullFirst(a, b diskRow) int {
 	or := func(n *float64, otherwise float64) float64 { return *cmp.Or(n, &otherwise) }
 	return cmp.Or(
 		cmp.Compare(or(a.Days, math.Inf(1)), or(b.Days, math.Inf(1))),
@@ -136,7 +136,8 @@ func (v viewer) sees(row *tree.Context, name string) bool {
 	return v.decider.Decide(access.Question{Principal: v.who, Entity: entity, Need: model.RightView}).Allowed
 }
 
-// seesAnything looks below a path too, since a site or a folder need not be a context.
+// seesAnything reports whether the user sees a context at or below a path. It looks below because a
+// site or a folder need not be a context.
 func (v viewer) seesAnything(path model.Path) (found bool) {
 	v.tree.Walk(path, nil, func(c *tree.Context) bool {
 		found = controller.Sees(v.decider, v.who, c)
@@ -145,7 +146,7 @@ func (v viewer) seesAnything(path model.Path) (found bool) {
 	return found
 }
 
-// sample has no value if the variable is absent or hidden.
+// sample returns a variable's sample, which has no value if the variable is absent or hidden.
 func (v viewer) sample(row *tree.Context, name string) model.Sample {
 	if row.Schema.VariableIndex(name) < 0 || !v.sees(row, name) {
 		return model.Sample{}
@@ -154,8 +155,8 @@ func (v viewer) sample(row *tree.Context, name string) model.Sample {
 	return r.Sample
 }
 
-// isMemory tells most rows that are no disks by their last hrStorageType. While their device or site
-// does not answer, the quality of their forecast no longer says so.
+// isMemory recognizes most rows that are not disks by their last hrStorageType. While their device or
+// site does not answer, the quality of their forecast no longer shows that.
 func (v viewer) isMemory(row *tree.Context) bool {
 	r, _ := v.tree.Read(model.Address{Path: row.Path, Name: "kind"})
 	storageType, known := strings.CutPrefix(r.Sample.Value.Text(), "1.3.6.1.2.1.25.2.1.")
@@ -171,9 +172,9 @@ func (v viewer) number(row *tree.Context, name string) *float64 {
 	return &n
 }
 
-func (v viewer) describe(row *tree.Context, node string) listed {
+func (v viewer) describe(row *tree.Context, node string) diskRow {
 	device := row.Path.Parent().Parent()
-	disk := listed{
+	disk := diskRow{
 		Path: row.Path.String(), Name: cmp.Or(row.Label, row.Path.Base()), Site: node, Device: device.String(),
 		UsedPercent: v.number(row, variableUsed), Size: cmp.Or(v.number(row, "size"), v.number(row, "total")), Days: v.number(row, VariableDays),
 	}
@@ -181,7 +182,7 @@ func (v viewer) describe(row *tree.Context, node string) listed {
 	if !controller.Own(row) {
 		disk.Site = subjects.OwnerOf(row).Name
 	}
-	if c, there := v.tree.Lookup(device); there && controller.Sees(v.decider, v.who, &c) {
+	if c, exists := v.tree.Lookup(device); exists && controller.Sees(v.decider, v.who, &c) {
 		disk.DeviceLabel = c.Label
 	}
 	return disk

@@ -7,8 +7,8 @@ import (
 	"banyan/tree"
 )
 
-// selector tells disks from the memory, the images and the duplicates that stand in the same tables.
-// The check filesystem knows that already, so this asks its conditions, whether or not it is enabled.
+// selector tells disks from the memory, images and duplicates that are in the same tables. The check
+// named filesystem does that already, so this uses its conditions, whether or not it is enabled.
 type selector struct {
 	tree   *tree.Tree
 	parsed map[string]*condition.OnValue
@@ -46,8 +46,8 @@ func (s *selector) holds(text string, row *tree.Context, ifEmpty bool) (bool, er
 	used, _ := s.tree.Read(model.Address{Path: row.Path, Name: variableUsed})
 	in := &condition.Input{Value: used.Sample.Value, Path: row.Path, Kind: row.Schema.Kind, Vars: map[string]model.Value{}}
 	for _, name := range s.parsed[text].Vars {
-		switch r, there := s.tree.Read(model.Address{Path: row.Path, Name: name}); {
-		case !there, r.Sample.Quality.Reason == model.ReasonUnsupported:
+		switch r, exists := s.tree.Read(model.Address{Path: row.Path, Name: name}); {
+		case !exists, r.Sample.Quality.Reason == model.ReasonUnsupported:
 			in.Vars[name] = model.Value{}
 		case r.Sample.Quality.Level == model.Good:
 			in.Vars[name] = r.Sample.Value

@@ -22,12 +22,12 @@ const (
 	maxJobBody = 64 // bytes
 )
 
-// job takes the report of a cron job. Its key is no token and stands for no user, so no other route
-// accepts it. Nothing of the request is logged or quoted.
+// job receives the report of a cron job. Its key is not a token and stands for no user, so no other
+// route accepts it. Nothing of the request is logged or quoted.
 func (r routes) job(w http.ResponseWriter, q *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	to, found := r.deviceOfKey("/"+q.PathValue("path"), q.URL.Query().Get(parameterKey))
-	if !found { // one answer for all causes, which does not reveal what devices there are
+	if !found { // one answer for all causes, so as not to reveal which devices exist
 		http.Error(w, "no push device of this node has that path and key", http.StatusNotFound)
 		return
 	}
@@ -45,7 +45,8 @@ func (r routes) job(w http.ResponseWriter, q *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// deviceOfKey finds only own devices: a link carries requests in the name of a user.
+// deviceOfKey returns the push device that a job's key belongs to. It finds only local devices,
+// because a request over a link needs a user.
 func (r routes) deviceOfKey(text, key string) (tree.Context, bool) {
 	given := driver.HashKey(key)
 	path, err := model.ParsePath(text)
@@ -54,18 +55,19 @@ func (r routes) deviceOfKey(text, key string) (tree.Context, bool) {
 	}
 
 	places := []model.Path{path}
-	if id, found := r.Keys.only(given); found {
+	if id, found := r.Keys.uniqueDevice(given); found {
 		places = append(places, r.Tree.ByID(id)...)
 	}
 	for _, at := range places {
-		if c, there := r.Tree.Lookup(at); there && subtle.ConstantTimeCompare([]byte(given), []byte(keyHashOf(&c))) == 1 {
+		if c, exists := r.Tree.Lookup(at); exists && subtle.ConstantTimeCompare([]byte(given), []byte(keyHashOf(&c))) == 1 {
 			return c, true
 		}
 	}
 	return tree.Context{}, false
 }
 
-// exitCodeOf refuses whatever else a request has, so that a misspelt failure is not taken as a success.
+// exitCodeOf returns the exit code that a request reports. It refuses any other parameter, so that a
+// misspelt failure is not taken as a success.
 func exitCodeOf(q *http.Request) (int64, error) {
 	body, err := io.ReadAll(io.LimitReader(q.Body, maxJobBody+1))
 	if err != nil || len(body) > maxJobBody {

@@ -24,7 +24,7 @@ func NewJobKeys() *JobKeys {
 	return &JobKeys{hashes: map[model.ContextID]string{}, devices: map[string][]model.ContextID{}}
 }
 
-// keyHashOf is empty unless the context is an own push device with a job URL.
+// keyHashOf returns the key hash of a local push device with a job URL, and otherwise "".
 func keyHashOf(c *tree.Context) string {
 	if !controller.Own(c) || c.Schema.Kind != driver.Kind {
 		return ""
@@ -62,8 +62,8 @@ func (k *JobKeys) forget(id model.ContextID) {
 	}
 }
 
-// only returns the device with a hash, unless there are several or none.
-func (k *JobKeys) only(hash string) (model.ContextID, bool) {
+// uniqueDevice returns the device with a hash, unless there are several or none.
+func (k *JobKeys) uniqueDevice(hash string) (model.ContextID, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if all := k.devices[hash]; len(all) == 1 {

@@ -25,10 +25,10 @@ import (
 	"banyan/tree"
 )
 
-// deliverWithin bounds the time for one message, which may travel over links.
-const deliverWithin = 30 * time.Second
+// deliverTimeout bounds the time for one message, which may travel over links.
+const deliverTimeout = 30 * time.Second
 
-// Config is what the module is made of.
+// Config holds the module's dependencies.
 type Config struct {
 	Tree    *tree.Tree
 	Router  *router.Router
@@ -82,7 +82,7 @@ func (r routes) target(q *http.Request) (tree.Context, error) {
 // commands: the router would write two audit rows for each. The message is answered with what
 // outcome returns, which waits until the readings are on disk.
 func (r routes) deliver(ctx context.Context, to *tree.Context, body []byte) (outcome func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(ctx, deliverWithin)
+	ctx, cancel := context.WithTimeout(ctx, deliverTimeout)
 	defer cancel()
 	ctx, stored := driver.Later(ctx)
 	var err error

@@ -18,12 +18,13 @@ import (
 // pingEvery is also how long a client may take to answer a ping or to accept an answer.
 const pingEvery = 30 * time.Second
 
-// answer reports what became of one message.
+// answer reports the outcome of one message.
 type answer struct {
 	Message int64  `json:"message"`
 	Error   string `json:"error,omitempty"`
 }
 
+// socket serves a WebSocket connection on which a device sends messages.
 func (r routes) socket(w http.ResponseWriter, q *http.Request) {
 	if _, err := r.target(q); err != nil {
 		refuse(w, err)
@@ -57,8 +58,8 @@ func keepAlive(ctx context.Context, conn *websocket.Conn) {
 	for err := error(nil); err == nil; {
 		select {
 		case <-tick.C:
-			within, cancel := context.WithTimeout(ctx, pingEvery)
-			err = conn.Ping(within)
+			pingCtx, cancel := context.WithTimeout(ctx, pingEvery)
+			err = conn.Ping(pingCtx)
 			cancel()
 		case <-ctx.Done():
 			err = ctx.Err()
@@ -100,7 +101,7 @@ func (r routes) receive(ctx context.Context, conn *websocket.Conn, q *http.Reque
 		to, denied := r.target(q)
 		m := delivered{func(context.Context) error { return denied }, denied != nil}
 		if !m.denied {
-			m.outcome = r.noted(to.Path, r.deliver(ctx, &to, body))
+			m.outcome = r.recordingOutcome(to.Path, r.deliver(ctx, &to, body))
 		}
 		select {
 		case due <- m:
@@ -113,8 +114,8 @@ func (r routes) receive(ctx context.Context, conn *websocket.Conn, q *http.Reque
 	}
 }
 
-// noted records the outcome of a sender's message once it is known.
-func (r routes) noted(to model.Path, outcome func(context.Context) error) func(context.Context) error {
+// recordingOutcome wraps outcome, so that the result is recorded for the sender once it is known.
+func (r routes) recordingOutcome(to model.Path, outcome func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		err := outcome(ctx)
 		if token := auth.CallerOf(ctx).Token; token != nil {
@@ -137,8 +138,8 @@ func reply(ctx context.Context, conn *websocket.Conn, due <-chan delivered, ackn
 		} else if !acknowledge {
 			continue
 		}
-		within, cancel := context.WithTimeout(ctx, pingEvery)
-		err := wsjson.Write(within, conn, result)
+		writeCtx, cancel := context.WithTimeout(ctx, pingEvery)
+		err := wsjson.Write(writeCtx, conn, result)
 		cancel()
 		if m.denied {
 			_ = conn.Close(websocket.StatusPolicyViolation, "pushing to this path is no longer allowed")

@@ -66,8 +66,8 @@ var redirects = []struct{ secrets, by []string }{
 	}},
 }
 
-// checkRedirect applies the rule of devices to a list: only an administrator at the node may send
-// stored secrets elsewhere without entering them again.
+// checkRedirect applies the same rule to a list as to devices: only an administrator at the node may
+// send stored secrets elsewhere without entering them again.
 func checkRedirect(p *controller.Proposal, stored devices.Settings) error {
 	trusted := access.Question{Principal: p.By, Entity: access.Entity{Path: p.Path, Kind: Kind}, Need: model.RightAdminister, Acting: true}
 	if p.At == nil || p.By.Link == "" && p.Rights.Decide(trusted).Allowed {

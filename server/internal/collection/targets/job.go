@@ -31,7 +31,8 @@ func jobOf(s devices.Settings, name string) (*promtargets.Job, error) {
 	}, nil
 }
 
-// checkJob does not run the rules, which may take long. An invalid target shows in the list's state.
+// checkJob validates the job's settings. It does not run the relabeling rules, which may take long;
+// an invalid target shows in the list's state instead.
 func checkJob(s devices.Settings) error {
 	job, err := jobOf(s, "")
 	switch {

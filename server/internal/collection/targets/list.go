@@ -28,11 +28,11 @@ type list struct {
 	running   bool
 	interrupt func()          // ends the current round
 	changed   chan struct{}   // its settings have changed
-	removed   chan struct{}   // closed then
+	removed   chan struct{}   // closed when the list is removed
 	asked     chan chan error // calls of refresh
 
-	// The rest belongs to its goroutine. It only saves work, so it may be lost in a failover.
-	version  model.Version                     // of the list, for which checked and refused hold
+	// Only its goroutine uses the rest. It is a cache, so it may be lost in a failover.
+	version  model.Version                     // the version of the list for which checked and refused are valid
 	checked  map[model.ContextID]model.Version // devices whose secrets are known to be right
 	refused  map[promtargets.Target]refusal
 	lastRead model.Value
@@ -41,8 +41,8 @@ type list struct {
 
 // refresh makes the devices match the source, and returns when to do that again.
 func (l *list) refresh(ctx context.Context) (time.Duration, error) {
-	c, there := l.Tree.Lookup(l.path)
-	if !there || c.ID != l.id {
+	c, exists := l.Tree.Lookup(l.path)
+	if !exists || c.ID != l.id {
 		return time.Second, model.Errorf(model.KindNotFound, "the list was removed")
 	}
 	if c.Version != l.version {
@@ -50,7 +50,7 @@ func (l *list) refresh(ctx context.Context) (time.Duration, error) {
 		l.checked = map[model.ContextID]model.Version{}
 		l.refused = nil
 	}
-	problems, err := l.follow(ctx, &c)
+	problems, err := l.syncDevices(ctx, &c)
 	state, detail := stateOK, ""
 	switch {
 	case err != nil:
@@ -75,9 +75,9 @@ func summary(problems []string) string {
 	return fmt.Sprintf("%d problems: %s", len(problems), strings.Join(problems[:min(len(problems), 3)], "; "))
 }
 
-// follow reads the sources and applies them. While one cannot be read, no device is removed: it may be
-// one of that source's. Credentials can still be withdrawn from it.
-func (l *list) follow(ctx context.Context, c *tree.Context) (problems []string, err error) {
+// syncDevices reads the sources and applies them. While one cannot be read, no device is removed,
+// because it may belong to that source. Credentials can still be withdrawn from it.
+func (l *list) syncDevices(ctx context.Context, c *tree.Context) (problems []string, err error) {
 	s, err := l.settingsOf(ctx, c)
 	if err != nil {
 		return nil, err
@@ -129,8 +129,8 @@ func (l *list) load(ctx context.Context, s devices.Settings) (found promtargets.
 }
 
 func (l *list) publish(state, detail string) {
-	c, there := l.Tree.Lookup(l.path)
-	if !there || c.ID != l.id {
+	c, exists := l.Tree.Lookup(l.path)
+	if !exists || c.ID != l.id {
 		return
 	}
 	if detail != "" && detail != l.Variable(l.path, "detail").Text() {

@@ -19,7 +19,7 @@ import (
 	"banyan/tree"
 )
 
-// Config is what the module needs of a node.
+// Config holds the module's dependencies.
 type Config struct {
 	controller.Env
 	Router      *router.Router

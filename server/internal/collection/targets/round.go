@@ -48,8 +48,8 @@ func targetOf(device *tree.Context) promtargets.Target {
 // identity is what tells targets apart in PromQL.
 type identity struct{ job, instance, labels string }
 
-// apply removes first, which frees quota. A device stays, with its history and alerts, as long as its
-// job and instance do.
+// apply removes, updates and creates devices. It removes first, which frees quota. A device stays,
+// with its history and alerts, as long as its job and instance do.
 func (r *round) apply(ctx context.Context, wanted []promtargets.Target, present []tree.Context) {
 	seen := map[identity]bool{}
 	wanted = slices.DeleteFunc(wanted, func(t promtargets.Target) bool {
@@ -158,7 +158,7 @@ func (r *round) create(ctx context.Context, t promtargets.Target) {
 	r.execute(ctx, t, router.Request{Op: controller.OpCreate, Path: path, Kind: prometheus.Kind, Label: fmt.Sprintf("%.60s", t.Instance), Arguments: given})
 }
 
-// withdraw clears the credentials that a device should no longer have. It gives none, since only the
+// withdraw clears the credentials that a device should no longer have. It sets none, since only the
 // source can confirm the device's address.
 func (r *round) withdraw(ctx context.Context, device *tree.Context) {
 	t := targetOf(device)
@@ -168,7 +168,8 @@ func (r *round) withdraw(ctx context.Context, device *tree.Context) {
 	delete(r.checked, device.ID)
 }
 
-// update sets the address and the credentials in one commit, so that a new address never has the old ones.
+// update changes a device's settings if they differ. It sets the address and the credentials in one
+// commit, so that a new address never gets the old credentials.
 func (r *round) update(ctx context.Context, device *tree.Context, t promtargets.Target, all []model.Argument) {
 	// A point of the device's profile may hide a setting.
 	all = slices.DeleteFunc(all, func(a model.Argument) bool { return device.Schema.SettingIndex(a.Name) < 0 })

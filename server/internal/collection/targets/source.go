@@ -46,21 +46,21 @@ func discover(ctx context.Context, s devices.Settings) *discovery {
 
 	urls := urlsOf(s)
 	for i, address := range urls {
-		some, err := fetch(ctx, s, address)
+		groups, err := fetch(ctx, s, address)
 		if err != nil && len(urls) > 1 {
 			err = fmt.Errorf("URL %d: %w", i+1, err) // its query may hold a token
 		}
-		d.add(some, map[string]string{"__meta_url": address}, err)
+		d.add(groups, map[string]string{"__meta_url": address}, err)
 	}
 	return d
 }
 
-func (d *discovery) add(some []promtargets.Group, meta map[string]string, err error) {
+func (d *discovery) add(groups []promtargets.Group, meta map[string]string, err error) {
 	if err != nil {
 		d.failures = append(d.failures, err.Error())
 		return
 	}
-	for _, g := range some {
+	for _, g := range groups {
 		g.Meta = meta
 		d.groups = append(d.groups, g)
 	}
@@ -85,13 +85,13 @@ func (d *discovery) addFiles(pattern string) error {
 			return fmt.Errorf("more than %d files match", maxFiles)
 		}
 
-		var some []promtargets.Group
+		var groups []promtargets.Group
 		source, err := loadFile(name, promtargets.MaxBytes-d.bytes)
 		if err == nil {
 			d.bytes += len(source)
-			some, err = promtargets.ParserOf(pattern)(name, source)
+			groups, err = promtargets.ParserOf(pattern)(name, source)
 		}
-		d.add(some, map[string]string{"__meta_filepath": name}, err)
+		d.add(groups, map[string]string{"__meta_filepath": name}, err)
 	}
 
 	if d.files == before {
@@ -100,7 +100,7 @@ func (d *discovery) addFiles(pattern string) error {
 	return nil
 }
 
-func loadFile(name string, room int) ([]byte, error) {
+func loadFile(name string, maxBytes int) ([]byte, error) {
 	file, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a pipe must not block
 	if err != nil {
 		return nil, err
@@ -109,8 +109,8 @@ func loadFile(name string, room int) ([]byte, error) {
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", name)
 	}
-	source, err := io.ReadAll(io.LimitReader(file, int64(room)+1))
-	if len(source) > room {
+	source, err := io.ReadAll(io.LimitReader(file, int64(maxBytes)+1))
+	if len(source) > maxBytes {
 		return nil, fmt.Errorf("with %s the files have more than %d bytes", name, promtargets.MaxBytes)
 	}
 	return source, err

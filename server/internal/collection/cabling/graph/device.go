@@ -18,8 +18,8 @@ type Device struct {
 	Path  model.Path `json:"-"`
 	Host  string     `json:"-"` // the address or name at which it is polled
 	Agent bool       `json:"-"` // it is polled by SNMP
-	Ping  bool       `json:"-"` // it is pinged, so that its silence is that of the whole host
-	Down  bool       `json:"-"` // it does not answer, so that its sightings are from before
+	Ping  bool       `json:"-"` // it is pinged, so no response means that the whole host is down
+	Down  bool       `json:"-"` // it does not answer, so its sightings are from an earlier poll
 	Ports []Port     `json:"-"`
 
 	Chassis   string     `json:"chassis,omitempty"`
@@ -86,8 +86,8 @@ func Remember(earlier, current []Sighting, now model.Time) []Sighting {
 	return all
 }
 
-// MAC returns an ID as 12 hexadecimal digits if it can be a MAC address, or else the empty text.
-// An ID whose six bytes happen to be printable arrives as text.
+// MAC returns an ID as 12 hexadecimal digits if it can be a MAC address, and otherwise "". An ID
+// whose six bytes happen to be printable arrives as text.
 func MAC(id string) string {
 	if len(id) == 6 {
 		return hex.EncodeToString([]byte(id))
@@ -108,7 +108,7 @@ func hexMAC(id string) string {
 	return digits
 }
 
-// canonical makes the spellings of one ID equal.
+// canonical returns one form for all spellings of an ID.
 func canonical(id string) string {
 	if mac := MAC(id); mac != "" {
 		return mac
@@ -125,8 +125,8 @@ func readable(id string) string {
 	return strings.Join([]string{m[:2], m[2:4], m[4:6], m[6:8], m[8:10], m[10:]}, ":")
 }
 
-// only returns the one port that is wanted, or nil if there are none or several.
-func only(ports []Port, wanted func(*Port) bool) (found *Port) {
+// uniquePort returns the only port that is wanted, or nil if there are none or several.
+func uniquePort(ports []Port, wanted func(*Port) bool) (found *Port) {
 	for i := range ports {
 		if wanted(&ports[i]) {
 			if found != nil {
@@ -140,11 +140,11 @@ func only(ports []Port, wanted func(*Port) bool) (found *Port) {
 
 // ByIndex returns the port with an ifIndex, or nil.
 func ByIndex(ports []Port, index int64) *Port {
-	return only(ports, func(p *Port) bool { return p.Index == index })
+	return uniquePort(ports, func(p *Port) bool { return p.Index == index })
 }
 
-// named returns the port that an LLDP or CDP port ID, or else a port description, stands for.
-func named(ports []Port, id, description string) *Port {
+// findPort returns the port that an LLDP or CDP port ID, or else a port description, refers to.
+func findPort(ports []Port, id, description string) *Port {
 	mac := MAC(id)
 	for _, try := range []struct {
 		text   string
@@ -161,15 +161,15 @@ func named(ports []Port, id, description string) *Port {
 		if try.text == "" {
 			continue
 		}
-		if p := only(ports, try.wanted); p != nil {
+		if p := uniquePort(ports, try.wanted); p != nil {
 			return p
 		}
 	}
 	return nil
 }
 
-// abbreviates reports whether short is a form of long as Gi0/1, "Gig 0/1" and GE0/1 are of
-// GigabitEthernet0/1.
+// abbreviates reports whether short is an abbreviation of long. For example, Gi0/1, "Gig 0/1" and
+// GE0/1 all abbreviate GigabitEthernet0/1.
 func abbreviates(short, long string) bool {
 	i, j := strings.IndexAny(short, "0123456789"), strings.IndexAny(long, "0123456789")
 	if i < 2 || j < 2 || short[i:] != long[j:] {
@@ -183,7 +183,7 @@ func abbreviates(short, long string) bool {
 	return isPrefix || short == strings.Join(strings.FieldsFunc(long, unicode.IsLower), "")
 }
 
-// samePort reports whether two names are forms of one.
+// samePort reports whether two port names are equal, or one abbreviates the other.
 func samePort(a, b string) bool {
 	equal := a != "" && a == b
 	return equal || abbreviates(a, b) || abbreviates(b, a)
@@ -193,7 +193,7 @@ func samePort(a, b string) bool {
 // that is known. The number is that of the bridge port where the device has one, and the ifIndex
 // otherwise. Many agents follow neither rule, so the announced ID and description come first.
 func LocalPort(ports []Port, bridge map[int64]int64, number int64, id, description string) (string, model.Path) {
-	p := named(ports, id, description)
+	p := findPort(ports, id, description)
 	// A name that no port has is that of an interface which the device's settings leave out.
 	_, err := strconv.Atoi(id)
 	isName := err != nil && id != "" && hexMAC(id) == ""

@@ -19,7 +19,7 @@ func (g *Graph) identify() {
 	}
 	g.identifyBy(func(n int, s *Sighting) (int, bool) { return g.directory.match(g.Devices, n, s) })
 	g.identifyBy(g.sameOnPort)
-	g.identifyBy(g.seenBack())
+	g.identifyBy(g.reverseLookup())
 	others := map[string]int{}
 	other := func(n int, s *Sighting) int {
 		key := otherKey(n, s)
@@ -57,7 +57,7 @@ func (g *Graph) identifyBy(find func(near int, s *Sighting) (int, bool)) {
 }
 
 // otherKey identifies a neighbour that is not monitored. A name alone may be a factory default, so
-// it does not join what different devices see.
+// sightings by different devices are not merged on the name alone.
 func otherKey(near int, s *Sighting) string {
 	switch {
 	case s.Chassis != "":
@@ -102,9 +102,9 @@ func (g *Graph) mayAnnounce(node int, chassis string) bool {
 	return own == "" || canonical(own) == canonical(chassis)
 }
 
-// seenBack returns a search for the device that reports a sighting's cable from its other end, and
-// has the name that was seen, whatever the domain.
-func (g *Graph) seenBack() func(near int, s *Sighting) (int, bool) {
+// reverseLookup returns a function that finds the device which reports a sighting's cable from its
+// other end, and has the name that was seen, ignoring the domain.
+func (g *Graph) reverseLookup() func(near int, s *Sighting) (int, bool) {
 	type report struct {
 		by int
 		*Sighting

@@ -21,7 +21,7 @@ type Graph struct {
 	adjacent  [][]int
 }
 
-// Moved stands for a sighting that is no longer reported, and one of whose ports has got another cable.
+// Moved marks a sighting that is no longer reported, and one of whose ports now has another cable.
 const Moved = -1
 
 // End is one end of a cable.
@@ -43,7 +43,7 @@ type Cable struct {
 	since model.Time // when it was first reported
 }
 
-// Join makes the graph of some devices, which must not be modified afterwards.
+// Join builds the graph of some devices, which must not be modified afterwards.
 func Join(devices []*Device) *Graph {
 	g := &Graph{Devices: devices, Far: make([][]int, len(devices)), directory: newDirectory(devices)}
 	g.identify()
@@ -90,7 +90,7 @@ func (g *Graph) farEnd(far int, s *Sighting) End {
 		return end
 	}
 	d := g.Devices[far]
-	if p := named(d.Ports, s.RemotePort, s.RemoteDescription); p != nil {
+	if p := findPort(d.Ports, s.RemotePort, s.RemoteDescription); p != nil {
 		return End{far, p.Name, p.Path, true, false}
 	}
 	var own *Sighting
@@ -113,8 +113,8 @@ type socket struct {
 
 func (e End) socket() socket { return socket{e.Node, e.Port} }
 
-// withoutMoved leaves out the views that are only remembered, and one of whose ports has since got
-// a cable to somewhere else.
+// withoutMoved leaves out the views that are only remembered, and one of whose ports has since been
+// cabled to somewhere else. A view is a cable as one sighting reports it.
 func (g *Graph) withoutMoved(views []Cable) (kept []Cable) {
 	type plug struct {
 		to    End
@@ -129,7 +129,7 @@ func (g *Graph) withoutMoved(views []Cable) (kept []Cable) {
 	}
 	taken := func(at, to End, since model.Time) bool {
 		return at.certain && slices.ContainsFunc(plugs[at.socket()], func(p plug) bool {
-			return p.since > since && (p.to.Node != to.Node || p.to.isNot(to))
+			return p.since > since && (p.to.Node != to.Node || p.to.differsFrom(to))
 		})
 	}
 	for n := range g.Far {
@@ -145,7 +145,7 @@ func (g *Graph) withoutMoved(views []Cable) (kept []Cable) {
 	return kept
 }
 
-// merge makes one cable of the views that join the same nodes and share a port.
+// merge merges the views that join the same nodes and share a port into one cable.
 func (g *Graph) merge(views []Cable) {
 	between := map[[2]int][]Cable{}
 	for _, v := range views {
@@ -154,10 +154,10 @@ func (g *Graph) merge(views []Cable) {
 		}
 		pair := [2]int{v.A.Node, v.B.Node}
 		at := slices.IndexFunc(between[pair], func(c Cable) bool {
-			if c.A.is(v.A) && !c.B.isNot(v.B) {
+			if c.A.matches(v.A) && !c.B.differsFrom(v.B) {
 				return true
 			}
-			return c.B.is(v.B) && !c.A.isNot(v.A)
+			return c.B.matches(v.B) && !c.A.differsFrom(v.A)
 		})
 		if at < 0 {
 			between[pair] = append(between[pair], v)
@@ -173,19 +173,19 @@ func (g *Graph) merge(views []Cable) {
 	})
 }
 
-// is reports whether two ends at one node have the same name, in any form. Two interfaces are never
-// one, however alike their names are.
-func (e End) is(o End) bool {
+// matches reports whether two ends at one node have the same name, in any form. Two known interfaces
+// match only if their names are equal.
+func (e End) matches(o End) bool {
 	if !e.Interface.IsRoot() && !o.Interface.IsRoot() {
 		return e.Port == o.Port
 	}
 	return samePort(e.Port, o.Port)
 }
 
-// isNot reports whether two ends are certainly different ports.
-func (e End) isNot(o End) bool {
+// differsFrom reports whether two ends are certainly different ports.
+func (e End) differsFrom(o End) bool {
 	canCompare := e.certain && o.certain && e.byIndex == o.byIndex
-	return canCompare && !e.is(o)
+	return canCompare && !e.matches(o)
 }
 
 // better reports whether e names a port better than o does.
@@ -196,6 +196,7 @@ func (e End) better(o End) bool {
 	return e.certain && improves
 }
 
+// absorb merges another view of the same cable into c.
 func (c *Cable) absorb(v Cable) {
 	if v.A.better(c.A) {
 		c.A = v.A
@@ -207,8 +208,8 @@ func (c *Cable) absorb(v Cable) {
 	c.Seen = c.Seen || v.Seen
 }
 
-// pairUp joins the two halves of a cable of which neither end can tell the other's port. Among
-// several such halves, nothing says which belong together, so those of one side stand for all.
+// pairUp joins the two halves of a cable of which neither end knows the other's port. If there are
+// several such halves, they cannot be paired, so only those of the side that has more are returned.
 func pairUp(cables []Cable) []Cable {
 	var whole, fromA, fromB []Cable
 	for _, c := range cables {

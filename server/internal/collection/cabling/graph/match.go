@@ -21,11 +21,11 @@ func (x index) add(key string, node int) {
 }
 
 func (x index) find(key string) (int, bool) {
-	node, there := x[key]
-	return node, there && node != ambiguous
+	node, exists := x[key]
+	return node, exists && node != ambiguous
 }
 
-// directory recognizes the nodes that sightings name.
+// directory looks up the nodes that sightings name.
 type directory struct {
 	chassis, macs          index
 	polled, listed, pinged index // by address: of an agent, in an agent's own table, of a pinged host
@@ -34,7 +34,7 @@ type directory struct {
 	announcers             map[string]string // by name: the chassis that announces it; empty if several do
 }
 
-// address returns a text as an IP address that can identify a device, or else the empty text.
+// address normalizes an IP address that can identify a device. For any other text it returns "".
 func address(text string) string {
 	a, err := netip.ParseAddr(text)
 	if err != nil {
@@ -103,7 +103,7 @@ func newDirectory(devices []*Device) *directory {
 // device's own table, where many hosts have the same private ones.
 func (d *directory) byAddress(text string) (node int, sure, found bool) {
 	a := address(text)
-	if _, there := d.polled[a]; there {
+	if _, exists := d.polled[a]; exists {
 		node, found = d.polled.find(a)
 		return node, true, found
 	}

@@ -7,7 +7,7 @@ import (
 	"banyan/model"
 )
 
-// State is what the polling node knows of whether a node works.
+// State says whether a node of the graph answers polls.
 type State uint8
 
 // The states. Paths lead through every node that is not Dead.
@@ -25,12 +25,12 @@ type Status struct {
 	Polled model.Time // when its latest poll began
 }
 
-// Settle is how long what lies behind a device may stay silent after that device has come back.
+// Settle is how long the devices behind another may stay unresponsive after it has recovered.
 const Settle = model.Time(10 * time.Second)
 
-// Vouches reports whether a device shows that it is not the reason for a fault next to it, which
-// began at since and was last observed by a poll that began at polled. It must have answered after
-// the fault began, and the fault must have outlasted any outage of its own.
+// Vouches reports whether a device is ruled out as the cause of a fault next to it. The fault began
+// at since, and was last observed by a poll that began at polled. The device must have answered after
+// the fault began, and the fault must have outlasted any outage of the device itself.
 func (s Status) Vouches(since, polled model.Time) bool {
 	answeredSince := s.State == Alive && s.Polled > since
 	faultOutlasted := s.Since <= since || polled > s.Since+Settle
@@ -39,13 +39,13 @@ func (s Status) Vouches(since, polled model.Time) bool {
 
 // Verdict says why a node is dead. The zero value means that nothing else explains it.
 type Verdict struct {
-	Doubt  bool // its neighbours on the way to it were not polled since
+	Doubt  bool // the neighbours on the way to it have not been polled since it failed
 	Behind bool // it is cut off
 	Cause  int  // the nearest node that cuts it off, and is not cut off itself
 }
 
-// Outage judges the dead nodes, as seen from a host that is plugged into the attached nodes or is
-// one of the self nodes. status has an entry for each node.
+// Outage finds the cause of each dead node, as seen from a host that is plugged into the attached
+// nodes or is one of the self nodes. status has an entry for each node.
 //
 // A node is behind others if there is a path to it, every path leads through a dead node, and no
 // neighbour that answers shows that there is a way to it after all.
@@ -55,9 +55,9 @@ func (g *Graph) Outage(status []Status, attached, self []int) []Verdict {
 		status[n] = Status{} // it forwards the node's polls even if its agent is dead
 	}
 	roots := slices.Concat(attached, self)
-	known := g.spread(roots, func(int) bool { return true })
-	reached := g.spread(roots, func(n int) bool { return status[n].State != Dead })
-	direct := g.spread(roots, func(n int) bool { return status[n].State == Unpolled })
+	known := g.breadthFirst(roots, func(int) bool { return true })
+	reached := g.breadthFirst(roots, func(n int) bool { return status[n].State != Dead })
+	direct := g.breadthFirst(roots, func(n int) bool { return status[n].State == Unpolled })
 	verdicts, witnesses := make([]Verdict, len(status)), map[int]*[]int{}
 	var causes []int
 	for n, s := range status {
@@ -71,7 +71,7 @@ func (g *Graph) Outage(status []Status, attached, self []int) []Verdict {
 			verdicts[n].Doubt, causes = !own, append(causes, n)
 		}
 	}
-	for n, cause := range g.spread(causes, func(n int) bool { return reached[n] < 0 || status[n].State == Dead }) {
+	for n, cause := range g.breadthFirst(causes, func(n int) bool { return reached[n] < 0 || status[n].State == Dead }) {
 		if status[n].State == Dead && cause >= 0 && cause != n {
 			verdicts[n] = Verdict{Behind: true, Cause: cause}
 		}
@@ -79,9 +79,9 @@ func (g *Graph) Outage(status []Status, attached, self []int) []Verdict {
 	return verdicts
 }
 
-// spread searches breadth first, and goes on only from the nodes that pass. It returns for each node
-// the nearest of the starts, or -1 if none leads to it.
-func (g *Graph) spread(starts []int, passes func(int) bool) []int {
+// breadthFirst searches from the starts, and continues only from the nodes that pass. It returns for
+// each node the nearest of the starts, or -1 if none leads to it.
+func (g *Graph) breadthFirst(starts []int, passes func(int) bool) []int {
 	from := slices.Repeat([]int{-1}, g.Nodes())
 	for _, n := range starts {
 		from[n] = n

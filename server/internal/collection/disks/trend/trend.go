@@ -22,7 +22,7 @@ const (
 
 	minRise  = 0.5  // percentage points in a window; less is noise
 	minShare = 0.25 // of the rate, by which each part must rise; a weekend fits in
-	faster   = 2    // how much faster a shorter window must be, to replace a longer one
+	faster   = 2    // how much faster a shorter window must rise to replace a longer one
 	reach    = 30   // a forecast reaches this many times the length of its window
 	maxDays  = 365
 )
@@ -31,7 +31,7 @@ const (
 type window struct {
 	part int // hours
 	span int // hours of which a level is the median
-	// short means that it fits into one tooth of a weekly log rotation.
+	// short means that it fits between two runs of a weekly log rotation.
 	short bool
 }
 
@@ -43,11 +43,11 @@ type Trend struct {
 	// Young means that there is too little history.
 	Young bool
 
-	perDay  float64 // percentage points
-	peak    float64 // the level that it reaches every day
-	floor   float64 // a level below it shows a clean-up or a resize
-	maxDays float64
-	hadRoom bool // which an image of a disc never has
+	perDay       float64 // percentage points
+	peak         float64 // the level that it reaches every day
+	floor        float64 // a level below it shows a clean-up or a resize
+	maxDays      float64
+	hadFreeSpace bool // it had free space at some time, which a disc image never has
 }
 
 // Fit finds the trend in hourly means, of which the last is the present hour. NaN is a missing one.
@@ -57,7 +57,7 @@ func Fit(hours []float64) Trend {
 		return Trend{Young: true}
 	}
 
-	t := Trend{hadRoom: slices.Min(all) < 99}
+	t := Trend{hadFreeSpace: slices.Min(all) < 99}
 	for _, w := range windows {
 		perDay, level := w.rate(hours, t.perDay)
 		limit := min(maxDays, reach*w.days())
@@ -78,7 +78,7 @@ func Fit(hours []float64) Trend {
 func (t Trend) Days(used float64) (days float64, supported bool) {
 	switch {
 	case used >= 100:
-		return 0, t.hadRoom
+		return 0, t.hadFreeSpace
 	case t.perDay == 0, math.IsNaN(used), used < t.floor:
 		return 0, false
 	}
@@ -116,7 +116,7 @@ func (w window) rate(hours []float64, longer float64) (perDay, level float64) {
 	typical := (rises[1] + rises[2]) / 2
 	steady := parts*typical >= minRise && rises[0] >= minShare*typical
 
-	// A short rise may only repeat last week's tooth, unless it has left that behind.
+	// A short rise may only repeat last week's saw-tooth, unless it has passed that peak.
 	tooth := highest(before(hours, parts*w.part, Hours)) + 7*longer
 	repeats := w.short && levels[parts/2] <= tooth
 	if !steady || repeats {

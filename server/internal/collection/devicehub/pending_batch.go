@@ -43,7 +43,7 @@ func (h *Hub) createTogether(parents []*pendingChildren) {
 		var changes []store.Change
 		var conditions []model.ContextID
 		for len(rest) > 0 && len(changes) < maxPendingChildren && len(conditions) < store.MaxConditions {
-			if b := rest[0]; !b.resting() {
+			if b := rest[0]; !b.inBackoff() {
 				changes, conditions = b.appendChanges(changes), append(conditions, b.parent)
 			}
 			rest = rest[1:]
