@@ -38,7 +38,7 @@ func background(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	t.Helper()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 
-	// Pdeathsig comes when the starting thread ends, and another test's nursery may take and end any free one.
+	// Pdeathsig comes when the starting thread ends, and another test's launcher may take and end any free one.
 	own, started := newLauncher(false), make(chan error)
 	t.Cleanup(own.close)
 	own.orders <- func() { started <- cmd.Start() }

@@ -308,7 +308,7 @@ func TestDetached(t *testing.T) {
 	n := up2(t, cfg, file)
 	before := runs(t, n)
 	n.Close()
-	// Its thread ends with the nursery; what would die with it would do so at once.
+	// Its thread ends with the launcher; what would die with it would do so at once.
 	other, err := Open(Config{Dir: cfg.Dir, Command: command("serve")})
 	if err != nil {
 		t.Fatal(err)

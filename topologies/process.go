@@ -133,7 +133,7 @@ type launcher struct {
 	orders   chan func()
 }
 
-// newLauncher returns a nursery, which must be closed. The kernel sends Pdeathsig when the thread
+// newLauncher returns a launcher, which must be closed. The kernel sends Pdeathsig when the thread
 // that started a child exits, so one dedicated thread starts them all.
 func newLauncher(detached bool) *launcher {
 	n := &launcher{detached: detached, orders: make(chan func())}
@@ -146,7 +146,7 @@ func newLauncher(detached bool) *launcher {
 	return n
 }
 
-// close ends the nursery, which kills the remaining children unless it is detached.
+// close ends the launcher, which kills the remaining children unless it is detached.
 func (n *launcher) close() { close(n.orders) }
 
 // start runs a command in a new session, out of reach of the terminal, and appends its output to a
