@@ -19,8 +19,8 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// maxTypedBytes limits a value on standard input. It fits the JSON form of the largest value.
-const maxTypedBytes = 8 << 20
+// maxStdinBytes limits a value on standard input. It fits the JSON form of the largest value.
+const maxStdinBytes = 8 << 20
 
 // Named holds the named values of a command line: NAME=TEXT or NAME:=JSON.
 type Named struct {
@@ -61,9 +61,9 @@ func ParseNamed(args []string) (Named, error) {
 
 // Has reports whether a value of that name was given.
 func (n *Named) Has(name string) bool {
-	_, typed := n.Texts[name]
-	_, valued := n.Values[name]
-	return typed || valued
+	_, hasText := n.Texts[name]
+	_, hasValue := n.Values[name]
+	return hasText || hasValue
 }
 
 // Names returns all names, sorted.
@@ -71,7 +71,7 @@ func (n *Named) Names() []string {
 	return slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(n.Texts)), slices.Collect(maps.Keys(n.Values)))))
 }
 
-// Revealing returns the names whose value is not null.
+// Revealing returns the names whose value is not null, and so could expose a secret.
 func (n *Named) Revealing() []string {
 	return slices.DeleteFunc(n.Names(), func(name string) bool { return n.Values[name] != nil && n.Values[name].AsInterface() == nil })
 }
@@ -127,12 +127,12 @@ func (f *NamedFlags) Read(c *Invocation, cmd *cobra.Command, args []string) (Nam
 func (c *Invocation) ReadInput() (string, error) { return c.readText(false) }
 
 func (c *Invocation) readText(verbatim bool) (string, error) {
-	raw, err := io.ReadAll(io.LimitReader(c.In, maxTypedBytes+1))
+	raw, err := io.ReadAll(io.LimitReader(c.In, maxStdinBytes+1))
 	if err != nil {
 		return "", err
 	}
-	if len(raw) > maxTypedBytes {
-		return "", model.Errorf(model.KindInvalid, "standard input holds more than %d bytes", maxTypedBytes)
+	if len(raw) > maxStdinBytes {
+		return "", model.Errorf(model.KindInvalid, "standard input holds more than %d bytes", maxStdinBytes)
 	}
 	// A table may be in a format or encoding that a spreadsheet saved. A single line may be a
 	// password, so its encoding is not guessed.
@@ -173,11 +173,11 @@ func ParseJSON(text string) (*structpb.Value, error) {
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%.64q is more than one JSON value", text)
 	}
-	return structpb.NewValue(exact(decoded))
+	return structpb.NewValue(convertNumbers(decoded))
 }
 
-// exact converts JSON numbers to float64, or to strings where that would lose digits.
-func exact(decoded any) any {
+// convertNumbers converts JSON numbers to float64, or to strings where that would lose digits.
+func convertNumbers(decoded any) any {
 	switch v := decoded.(type) {
 	case json.Number:
 		f, err := v.Float64()
@@ -187,11 +187,11 @@ func exact(decoded any) any {
 		return f
 	case []any:
 		for i := range v {
-			v[i] = exact(v[i])
+			v[i] = convertNumbers(v[i])
 		}
 	case map[string]any:
 		for key := range v {
-			v[key] = exact(v[key])
+			v[key] = convertNumbers(v[key])
 		}
 	}
 	return decoded

@@ -11,7 +11,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// BeginBatch makes the following calls, and the requests that take NextID, one batch that one undo takes back.
+// BeginBatch groups the following calls, and the requests that use NextID, into one batch that a
+// single undo reverts.
 func (client *Client) BeginBatch() { client.batch = new(batchid.New(batchid.Bulk)) }
 
 // NextID returns the ID for a request. It is empty outside a batch.

@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	// grace is how long the command waits beyond --timeout. The node gives up at --timeout, and its
+	// timeoutGrace is how long the command waits beyond --timeout. The node gives up at --timeout, and its
 	// error says more than "no answer".
-	grace = 300 * time.Millisecond
+	timeoutGrace = 300 * time.Millisecond
 	// MaxAnswerBytes bounds one message from a node.
 	MaxAnswerBytes = 64 << 20
 )
@@ -65,9 +65,9 @@ type Client struct {
 	Incidents apiv1connect.IncidentServiceClient
 	Sites     apiv1connect.SiteServiceClient
 	Account   apiv1connect.AccountServiceClient
-	Until     time.Time // deadline for the node's response; zero for none
-	Limit     time.Duration
-	Bearer    string
+	Until     time.Time     // deadline for the node's response; zero for none
+	Limit     time.Duration // the timeout from which Until was set
+	Bearer    string        // the session token; empty before authentication
 
 	batch *batchid.Batch // see BeginBatch
 }
@@ -78,11 +78,11 @@ var ErrOverdue = errors.New("no answer in time")
 // Connect returns a client for the node that the flags select. The returned context ends just after
 // --timeout; call stop when done.
 func (c *Invocation) Connect(ctx context.Context) (context.Context, *Client, func(), error) {
-	to, err := c.Resolve()
+	target, err := c.Resolve()
 	if err != nil {
 		return ctx, nil, nil, err
 	}
-	client, err := c.Dial(to)
+	client, err := c.Dial(target)
 	if err != nil {
 		return ctx, nil, nil, err
 	}
@@ -91,34 +91,34 @@ func (c *Invocation) Connect(ctx context.Context) (context.Context, *Client, fun
 }
 
 // Dial makes a client; it connects with the first request.
-func (c *Invocation) Dial(to *Target) (*Client, error) {
+func (c *Invocation) Dial(target *Target) (*Client, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13}
-	if to.CA != nil {
+	if target.CA != nil {
 		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(to.CA) {
-			return nil, model.Errorf(model.KindInvalid, "%s holds no certificate", to.CAFrom)
+		if !config.RootCAs.AppendCertsFromPEM(target.CA) {
+			return nil, model.Errorf(model.KindInvalid, "%s holds no certificate", target.CAFrom)
 		}
 	}
-	dialer := &net.Dialer{Timeout: connectWithin}
+	dialer := &net.Dialer{Timeout: connectTimeout}
 	transport := httpclient.Transport(httpclient.Config{TLS: config, Dial: dialer.DialContext, HTTP2: true, KeepAlive: time.Hour})
-	transport.TLSHandshakeTimeout = connectWithin
-	if len(to.members) > 0 {
-		transport.DialTLSContext = memberDialer{to, transport}.dialTLS
+	transport.TLSHandshakeTimeout = connectTimeout
+	if len(target.members) > 0 {
+		transport.DialTLSContext = memberDialer{target, transport}.dialTLS
 	}
 	transport.MaxResponseHeaderBytes = 10 << 20 // a report names each gap in a header
 	// A watch can be idle for a long time, so use pings to tell an idle node from a dead one.
 	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 10 * time.Second}
-	over := &http.Client{Transport: transport}
-	limit := connect.WithClientOptions(connect.WithReadMaxBytes(MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
+	httpClient := &http.Client{Transport: transport}
+	options := connect.WithClientOptions(connect.WithReadMaxBytes(MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
 	client := &Client{
-		Target: to, HTTP: over, Trees: apiv1connect.NewTreeServiceClient(over, to.URL, limit),
-		Catalog: apiv1connect.NewCatalogServiceClient(over, to.URL, limit), Account: apiv1connect.NewAccountServiceClient(over, to.URL, limit),
-		Incidents: apiv1connect.NewIncidentServiceClient(over, to.URL, limit),
-		Sites:     apiv1connect.NewSiteServiceClient(over, to.URL, limit),
-		Events:    apiv1connect.NewEventServiceClient(over, to.URL, limit),
-		Alerts:    apiv1connect.NewAlertServiceClient(over, to.URL, limit),
-		Status:    apiv1connect.NewStatusServiceClient(over, to.URL, limit),
-		Session:   apiv1connect.NewSessionServiceClient(over, to.URL, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.URL, limit),
+		Target: target, HTTP: httpClient, Trees: apiv1connect.NewTreeServiceClient(httpClient, target.URL, options),
+		Catalog: apiv1connect.NewCatalogServiceClient(httpClient, target.URL, options), Account: apiv1connect.NewAccountServiceClient(httpClient, target.URL, options),
+		Incidents: apiv1connect.NewIncidentServiceClient(httpClient, target.URL, options),
+		Sites:     apiv1connect.NewSiteServiceClient(httpClient, target.URL, options),
+		Events:    apiv1connect.NewEventServiceClient(httpClient, target.URL, options),
+		Alerts:    apiv1connect.NewAlertServiceClient(httpClient, target.URL, options),
+		Status:    apiv1connect.NewStatusServiceClient(httpClient, target.URL, options),
+		Session:   apiv1connect.NewSessionServiceClient(httpClient, target.URL, options), nodes: apiv1connect.NewNodeServiceClient(httpClient, target.URL, options),
 	}
 	if c.Timeout > 0 {
 		client.Limit, client.Until = c.Timeout, c.Began.Add(c.Timeout)
@@ -132,13 +132,14 @@ func (client *Client) Bound(ctx context.Context) (context.Context, func()) {
 	if client.Until.IsZero() {
 		return ctx, func() { cancel(nil) }
 	}
-	timer := time.AfterFunc(time.Until(client.Until)+grace, func() { cancel(ErrOverdue) })
+	timer := time.AfterFunc(time.Until(client.Until)+timeoutGrace, func() { cancel(ErrOverdue) })
 	return earlyDeadline{ctx, client.Until}, func() { timer.Stop(); cancel(nil) }
 }
 
-// Within gives one of several requests its own timeout; together they may exceed --timeout.
-func (client *Client) Within(ctx context.Context, answer time.Duration) (context.Context, func()) {
-	client.Limit = answer + transitAllowance
+// Within gives one of several requests its own timeout; together they may exceed --timeout. The node
+// gets responseTime to respond, plus transitAllowance.
+func (client *Client) Within(ctx context.Context, responseTime time.Duration) (context.Context, func()) {
+	client.Limit = responseTime + transitAllowance
 	client.Until = time.Now().Add(client.Limit)
 	return client.Bound(ctx)
 }
@@ -228,7 +229,7 @@ func (client *Client) Failure(ctx context.Context, op string, address model.Addr
 	var sent *connect.Error
 	switch {
 	case errors.As(err, &sent) && connect.IsWireError(err):
-		e = told(sent)
+		e = decodeError(sent)
 	case errors.Is(context.Cause(ctx), ErrOverdue):
 		e = &model.Error{
 			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", client.Target.What, client.Limit), Remedy: "it may still have been done",
@@ -251,8 +252,8 @@ func (client *Client) Failure(ctx context.Context, op string, address model.Addr
 	return e
 }
 
-// told decodes the error that a node sent.
-func told(sent *connect.Error) *model.Error {
+// decodeError decodes the error that a node sent.
+func decodeError(sent *connect.Error) *model.Error {
 	for _, detail := range sent.Details() {
 		value, err := detail.Value()
 		if err != nil {
@@ -287,7 +288,7 @@ func (client *Client) unreachable(err error) *model.Error {
 	var name *net.DNSError
 	switch {
 	case errors.As(err, &authority):
-		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", client.Target.URL, client.trusted())
+		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", client.Target.URL, client.trustedCA())
 		e.Remedy = "give the ca.pem from the node's data directory with `banyan login URL --ca FILE`; that file changes some weeks after the node's root CA is rotated"
 	case errors.As(err, &host):
 		e.Detail = fmt.Sprintf("the certificate of %s is for other names: %v", client.Target.URL, host)
@@ -315,7 +316,7 @@ func (client *Client) unreachable(err error) *model.Error {
 	return e
 }
 
-func (client *Client) trusted() string {
+func (client *Client) trustedCA() string {
 	if client.Target.CA == nil {
 		return "a CA that this machine trusts"
 	}

@@ -88,8 +88,9 @@ func (client *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error)
 	return status, nil
 }
 
-// MemberAddresses returns none for a single node, an older one, or a user who may not see /system.
-// It reads a variable first, because a refused call would be audited.
+// MemberAddresses returns the API addresses of the cluster's members. It returns none for a single
+// node, an older one, or a user who may not see /system. It reads a variable first, because a refused
+// call would be audited.
 func (client *Client) MemberAddresses(ctx context.Context) []string {
 	if _, err := client.Trees.Get(client.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err != nil {
 		return nil

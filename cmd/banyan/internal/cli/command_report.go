@@ -8,11 +8,11 @@ import (
 )
 
 // RegisterConfirm adds --confirm to a command that can operate equipment.
-func (k *QueueFlags) RegisterConfirm(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&k.Confirm, "confirm", false, "wait until the device shows the effect, and fail if it does not")
+func (f *QueueFlags) RegisterConfirm(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.Confirm, "confirm", false, "wait until the device shows the effect, and fail if it does not")
 }
 
-// ReportCommand says what became of a command to equipment. It writes to standard error, because
+// ReportCommand prints the outcome of a command to equipment. It writes to standard error, because
 // programs read the results on standard output. With confirm, it returns the outcome's exit code.
 func (c *Invocation) ReportCommand(wire command.Wire, confirm bool) error {
 	report := command.ReportOf(wire)

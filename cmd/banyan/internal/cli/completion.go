@@ -27,16 +27,16 @@ paths and names. For bash, install the bash-completion package.`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			root, to := cmd.Root(), cmd.OutOrStdout()
+			root, target := cmd.Root(), cmd.OutOrStdout()
 			switch args[0] {
 			case "bash":
-				return root.GenBashCompletionV2(to, true)
+				return root.GenBashCompletionV2(target, true)
 			case "zsh":
-				return root.GenZshCompletion(to)
+				return root.GenZshCompletion(target)
 			case "fish":
-				return root.GenFishCompletion(to, true)
+				return root.GenFishCompletion(target, true)
 			default:
-				return root.GenPowerShellCompletionWithDesc(to)
+				return root.GenPowerShellCompletionWithDesc(target)
 			}
 		},
 	}
@@ -139,8 +139,8 @@ func (c *Invocation) CompleteAddress(kind NameKind) Complete {
 		if !named {
 			found := client.PathsFor(ctx, typed)
 			// If the typed path is complete, also offer the names of its entries.
-			for _, one := range found {
-				if text, _, _ := strings.Cut(one, "\t"); text == typed {
+			for _, completion := range found {
+				if text, _, _ := strings.Cut(completion, "\t"); text == typed {
 					found = append(found, client.namesFor(ctx, typed, "", kind)...)
 				}
 			}

@@ -114,5 +114,5 @@ func ControlOf(kind *apiv1.KindInfo, setting string) *apiv1.SettingControl {
 }
 
 func beginningWith(typed string, all []cobra.Completion) []cobra.Completion {
-	return slices.DeleteFunc(all, func(one cobra.Completion) bool { return !strings.HasPrefix(one, typed) })
+	return slices.DeleteFunc(all, func(completion cobra.Completion) bool { return !strings.HasPrefix(completion, typed) })
 }

@@ -21,7 +21,7 @@ import (
 
 // Download saves the response of a route in a file. The file gets its name only after its length and
 // digest have been verified.
-func (client *Client) Download(ctx context.Context, op, route, name string, tell func(done, total int64)) error {
+func (client *Client) Download(ctx context.Context, op, route, name string, onProgress func(done, total int64)) error {
 	if err := client.Authenticate(ctx, false); err != nil {
 		return LoginError(op, model.Address{}, err)
 	}
@@ -38,23 +38,23 @@ func (client *Client) Download(ctx context.Context, op, route, name string, tell
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return refusedBy(op, answer)
+		return decodeHTTPError(op, answer)
 	}
-	body := &progressReader{from: answer.Body, total: answer.ContentLength, tell: tell}
-	err = backup.PutFile(name, func(to *os.File) error {
+	body := &progressReader{from: answer.Body, total: answer.ContentLength, onProgress: onProgress}
+	err = backup.PutFile(name, func(target *os.File) error {
 		sum := sha256.New()
-		n, err := io.Copy(io.MultiWriter(to, sum), body)
+		n, err := io.Copy(io.MultiWriter(target, sum), body)
 		if err != nil {
 			return err
 		}
-		told := answer.Header.Get("Repr-Digest")
-		if told != "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":" || n != answer.ContentLength {
+		digest := answer.Header.Get("Repr-Digest")
+		if digest != "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":" || n != answer.ContentLength {
 			return io.ErrUnexpectedEOF
 		}
 		return nil
 	})
-	if body.failed != nil {
-		return client.downloadError(ctx, op, body.failed)
+	if body.readErr != nil {
+		return client.downloadError(ctx, op, body.readErr)
 	}
 	return ExplainFile(op, name, err)
 }
@@ -102,8 +102,8 @@ func (client *Client) sendHTTP(ctx context.Context, method, route string, body [
 	return client.HTTP.Do(request)
 }
 
-// refusedBy decodes the error response of a route.
-func refusedBy(op string, answer *http.Response) error {
+// decodeHTTPError decodes the error response of a route.
+func decodeHTTPError(op string, answer *http.Response) error {
 	var p rest.Problem
 	raw, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
 	e := &model.Error{Kind: model.KindInternal, Op: op, Detail: fmt.Sprintf("the node answered %s", answer.Status)}
@@ -135,17 +135,17 @@ func refusedBy(op string, answer *http.Response) error {
 type progressReader struct {
 	from        io.Reader
 	done, total int64
-	tell        func(done, total int64)
-	failed      error
+	onProgress  func(done, total int64)
+	readErr     error
 }
 
 // Read implements io.Reader.
 func (t *progressReader) Read(b []byte) (int, error) {
 	n, err := t.from.Read(b)
 	t.done += int64(n)
-	t.tell(t.done, t.total)
+	t.onProgress(t.done, t.total)
 	if err != nil && !errors.Is(err, io.EOF) {
-		t.failed = err
+		t.readErr = err
 	}
 	return n, err
 }
@@ -172,7 +172,7 @@ func (client *Client) Exchange(ctx context.Context, op, method, route string, bo
 		}
 		var content []byte
 		if answer.StatusCode != http.StatusOK {
-			err = refusedBy(op, answer)
+			err = decodeHTTPError(op, answer)
 		} else if content, err = io.ReadAll(answer.Body); err != nil {
 			err = client.downloadError(ctx, op, err)
 		}

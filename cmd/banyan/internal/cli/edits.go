@@ -9,8 +9,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// WarnOfLosses says what would be lost or would stop through some edits, before they are made. It asks
-// nothing, so that scripts keep working. It is silent if the edits are refused, since they soon will be.
+// WarnOfLosses prints the node's warnings for some edits, from a dry run before they are made. It does
+// not prompt, so that scripts keep working. It ignores a refusal, which the real request will report.
 func (c *Invocation) WarnOfLosses(ctx context.Context, client *Client, edits ...*apiv1.Edit) {
 	edits = slices.DeleteFunc(slices.Clone(edits), func(e *apiv1.Edit) bool {
 		path, _ := model.ParsePath(e.GetPath())
@@ -40,8 +40,8 @@ func (c *Invocation) TryEdit(ctx context.Context, client *Client, verb string, p
 	return c.PrintDone("would "+verb+" "+path.String(), DoneJSON{Mirrored: true, Via: done.GetVia()})
 }
 
-// MayWarn reports whether a path is in one of the folders whose edits the node warns of. Roles are
-// among them because a user in the same dry run may need a new one.
+// MayWarn reports whether a path is in one of the folders for whose edits the node has warnings. Roles
+// are included because a user in the same dry run may refer to a new role.
 func MayWarn(path model.Path) bool {
 	folders := []model.Path{ExportsPath, LinksPath, model.MustPath("/users"), model.MustPath("/rotas"), model.MustPath("/roles")}
 	return slices.ContainsFunc(folders, func(folder model.Path) bool { return folder.Contains(path) })

@@ -92,13 +92,13 @@ func ExitCode(err error) int {
 
 // Report prints an error and returns the exit code. The text may come from other nodes, so it is
 // escaped.
-func Report(to io.Writer, err error) int { return reportWithHint(to, err, "") }
+func Report(target io.Writer, err error) int { return reportWithHint(target, err, "") }
 
-func reportWithHint(to io.Writer, err error, hint string) int {
+func reportWithHint(target io.Writer, err error, hint string) int {
 	var problems yamlfile.Problems
 	if errors.As(err, &problems) {
 		for _, problem := range problems { // one per line, in the compiler format that editors can jump to
-			_, _ = fmt.Fprintln(to, Clean(problem.String()))
+			_, _ = fmt.Fprintln(target, Clean(problem.String()))
 		}
 		what := "the topology"
 		var e *model.Error
@@ -114,16 +114,16 @@ func reportWithHint(to io.Writer, err error, hint string) int {
 	var refused Refusals
 	if errors.As(err, &refused) {
 		for _, line := range refused.Lines {
-			_, _ = fmt.Fprintln(to, Clean(line))
+			_, _ = fmt.Fprintln(target, Clean(line))
 		}
 		err = model.Errorf(refused.Kind, "nothing was done: %d refused", len(refused.Lines))
 	}
-	_, _ = fmt.Fprintf(to, "banyan: %s\n", Clean(ErrorText(err)))
+	_, _ = fmt.Fprintf(target, "banyan: %s\n", Clean(ErrorText(err)))
 	if hint != "" {
-		_, _ = fmt.Fprintln(to, Clean(hint))
+		_, _ = fmt.Fprintln(target, Clean(hint))
 	}
 	if usage, is := err.(UsageError); is { //nolint:errorlint // Execute and Usagef never wrap it
-		_, _ = fmt.Fprintf(to, "Run '%s --help' for usage.\n", usage.Command)
+		_, _ = fmt.Fprintf(target, "Run '%s --help' for usage.\n", usage.Command)
 	}
 	return ExitCode(err)
 }
@@ -135,16 +135,16 @@ func ErrorText(err error) string {
 	if !is {
 		return err.Error()
 	}
-	told := *e
-	told.Detail = e.Code.Plain(e.Detail)
+	copied := *e
+	copied.Detail = e.Code.Plain(e.Detail)
 	deniedWithoutHint := e.Kind == model.KindDenied && e.Remedy == ""
 	if deniedWithoutHint && !e.Path.IsRoot() && lacksRight(e) {
-		told.Remedy = "an administrator can run `banyan explain right USER " + model.Address{Path: e.Path, Name: e.Name}.String() + "` to see what would allow it"
+		copied.Remedy = "an administrator can run `banyan explain right USER " + model.Address{Path: e.Path, Name: e.Name}.String() + "` to see what would allow it"
 	}
-	if e.Node != "" && !namesWord(e.Detail, e.Node) {
-		told.Detail = strings.TrimSuffix("at "+e.Node+": "+told.Detail, ": ")
+	if e.Node != "" && !containsWord(e.Detail, e.Node) {
+		copied.Detail = strings.TrimSuffix("at "+e.Node+": "+copied.Detail, ": ")
 	}
-	return told.Error()
+	return copied.Error()
 }
 
 // lacksRight reports whether a denial is about too low a right, which `banyan explain right` can
@@ -159,8 +159,8 @@ func lacksRight(e *model.Error) bool {
 	return false
 }
 
-// namesWord reports whether text contains word as a whole word.
-func namesWord(text, word string) bool {
+// containsWord reports whether text contains word as a whole word.
+func containsWord(text, word string) bool {
 	for rest := text; ; {
 		at := strings.Index(rest, word)
 		if at < 0 {
@@ -197,9 +197,9 @@ func WithOp(op string, err error) error {
 	if !errors.As(err, &e) {
 		return &model.Error{Kind: model.KindOf(err), Op: op, Err: err}
 	}
-	told := *e
-	if told.Op == "" {
-		told.Op = op
+	copied := *e
+	if copied.Op == "" {
+		copied.Op = op
 	}
-	return &told
+	return &copied
 }

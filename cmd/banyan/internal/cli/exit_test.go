@@ -49,7 +49,7 @@ func TestNamesWord(t *testing.T) {
 		{"new-berlin berlin", "berlin", true}, {"alice@hq has view", "hq", true}, {"", "hq", false},
 	}
 	for _, test := range tests {
-		if got := namesWord(test.text, test.word); got != test.want {
+		if got := containsWord(test.text, test.word); got != test.want {
 			t.Errorf("namesWord(%q, %q) = %v", test.text, test.word, got)
 		}
 	}

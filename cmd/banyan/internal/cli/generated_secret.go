@@ -21,17 +21,17 @@ import (
 func AskWithSecret[Q, S any](
 	ctx context.Context, client *Client, op string, address model.Address,
 	method func(context.Context, *Q) (*S, error), q *Q,
-) (taken bool, err error) {
-	var left atomic.Bool // the request itself was sent, not just a login before it
+) (maybeStored bool, err error) {
+	var sent atomic.Bool // the request itself was sent, not just a login before it
 	traced := func(ctx context.Context, q *Q) (*S, error) {
-		return method(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { left.Store(true) }}), q)
+		return method(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}), q)
 	}
 	if _, err = Ask(ctx, client, op, address, traced, q); err == nil {
 		return true, nil
 	}
 	switch model.KindOf(err) {
 	case model.KindTimeout, model.KindUnavailable, model.KindCanceled, model.KindUnknownFate, model.KindInternal:
-		return left.Load(), err
+		return sent.Load(), err
 	}
 	return false, err // the node refused it
 }
@@ -66,7 +66,8 @@ func (c *Invocation) PrintInvitation(answer *apiv1.CallResponse, purpose, use st
 	return c.Printf("%s\n", Clean(Result(answer, "token")))
 }
 
-// NoteAddresses says where a token leads, since a wrong address shows only at the other machine.
+// NoteAddresses prints the addresses in a token, since a wrong one would otherwise be noticed only at
+// the other machine.
 func (c *Invocation) NoteAddresses(text string) {
 	token, err := pki.ParseToken(text)
 	if err != nil {

@@ -19,8 +19,8 @@ var synonyms = map[string][]string{
 	"search": {"find"}, "logs": {"events"}, "start": {"serve"}, "scan": {"discover"},
 }
 
-// hintFor returns what to try after a common mistake, or "". It asks no node, so it says the same of
-// what is hidden as of what does not exist.
+// hintFor returns what to try after a common mistake, or "". It queries no node, so its hints do not
+// reveal whether a context is hidden or does not exist.
 func hintFor(cmd *cobra.Command, err error) string {
 	args := cmd.Flags().Args()
 	var usage UsageError

@@ -15,19 +15,19 @@ import (
 
 // Input is standard input whose reads can be interrupted: they end with the context.
 type Input struct {
-	ctx  context.Context //nolint:containedctx // a reader is given none
-	from io.Reader
-	own  []byte // a private buffer, since an abandoned read may still write to it
+	ctx    context.Context //nolint:containedctx // a reader is given none
+	from   io.Reader
+	buffer []byte // a private buffer, since an abandoned read may still write to it
 }
 
 // Read implements io.Reader.
 func (i *Input) Read(b []byte) (int, error) {
-	if i.own == nil {
-		i.own = make([]byte, 64<<10) // as much as a pipe holds
+	if i.buffer == nil {
+		i.buffer = make([]byte, 64<<10) // as much as a pipe holds
 	}
-	own := i.own[:min(len(b), len(i.own))]
-	n, err := interruptible(i.ctx, func() (int, error) { return i.from.Read(own) })
-	return copy(b, own[:n]), err
+	buffer := i.buffer[:min(len(b), len(i.buffer))]
+	n, err := interruptible(i.ctx, func() (int, error) { return i.from.Read(buffer) })
+	return copy(b, buffer[:n]), err
 }
 
 // interruptible waits for a blocking read or for the end of ctx. An abandoned read ends with the process.
@@ -52,7 +52,7 @@ func interruptible[T any](ctx context.Context, read func() (T, error)) (T, error
 	}
 }
 
-// Typist returns standard input if it is a terminal, and otherwise nil.
+// Typist returns standard input if it is an interactive terminal, and otherwise nil.
 func (c *Invocation) Typist() *Input {
 	in, is := c.In.(*Input)
 	if !is {
@@ -65,15 +65,15 @@ func (c *Invocation) Typist() *Input {
 }
 
 // AskUnseen prompts for a secret, with echo off.
-func (c *Invocation) AskUnseen(of *Input, question string) (string, error) {
-	terminal := int(of.from.(*os.File).Fd())
+func (c *Invocation) AskUnseen(in *Input, question string) (string, error) {
+	terminal := int(in.from.(*os.File).Fd())
 	before, err := term.GetState(terminal)
 	if err != nil {
 		return "", err
 	}
 	_, _ = c.Errs.Write([]byte(question))
-	typed, err := interruptible(of.ctx, func() ([]byte, error) { return term.ReadPassword(terminal) })
-	if of.ctx.Err() != nil {
+	typed, err := interruptible(in.ctx, func() ([]byte, error) { return term.ReadPassword(terminal) })
+	if in.ctx.Err() != nil {
 		_ = term.Restore(terminal, before) // otherwise echo would stay off after the program ends
 	}
 	_, _ = c.Errs.Write([]byte("\n"))
@@ -82,8 +82,8 @@ func (c *Invocation) AskUnseen(of *Input, question string) (string, error) {
 
 // AskSecret prompts for a password or token with echo off, or reads it from standard input.
 func (c *Invocation) AskSecret(name string, asToken bool) (string, error) {
-	person := c.Typist()
-	if person == nil {
+	terminal := c.Typist()
+	if terminal == nil {
 		text, err := c.ReadInput()
 		return strings.TrimSpace(text), err
 	}
@@ -91,7 +91,7 @@ func (c *Invocation) AskSecret(name string, asToken bool) (string, error) {
 	if asToken {
 		question = "Token: "
 	}
-	typed, err := c.AskUnseen(person, question)
+	typed, err := c.AskUnseen(terminal, question)
 	return strings.TrimSpace(typed), err
 }
 

@@ -144,15 +144,15 @@ func (l Listing) row(info *apiv1.ContextInfo, now time.Time) []string {
 		row[0] = path.Base()
 	}
 	for i, column := range l.Columns {
-		r, there := ReadingOf(info, column.Name)
+		r, found := ReadingOf(info, column.Name)
 		switch {
 		case column.Whole != nil:
 			row = append(row, OrDash(column.Whole(info)))
-		case !there || r.GetType() == model.TypeNone.String():
+		case !found || r.GetType() == model.TypeNone.String():
 			row = append(row, "-")
 		case column.Text != nil:
 			row = append(row, OrDash(column.Text(r, now)))
-		case i == len(l.Columns)-1: // it pushes no other column aside, and often has a cause and its remedy
+		case i == len(l.Columns)-1: // the last column is not cut: it often has a cause and a hint
 			row = append(row, OrDash(r.Short(math.MaxInt)))
 		default:
 			row = append(row, OrDash(r.Short(60)))
@@ -161,7 +161,8 @@ func (l Listing) row(info *apiv1.ContextInfo, now time.Time) []string {
 	return row
 }
 
-// Form is a context of the listing in JSON: its path, its kind, and its settings and variables by name, secrets left out.
+// Form returns the JSON form of a context of the listing: its path, its kind, and its settings and
+// variables by name. Secrets are left out.
 func (l Listing) Form(info *apiv1.ContextInfo) any {
 	values := map[string]json.RawMessage{}
 	for _, r := range readingsOf(info) {

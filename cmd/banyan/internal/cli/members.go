@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// connectWithin limits a TCP connection attempt, and then the TLS handshake.
-	connectWithin = 10 * time.Second
+	// connectTimeout limits a TCP connection attempt, and then the TLS handshake.
+	connectTimeout = 10 * time.Second
 	// nextMemberAfter is how long an address gets before the next member is tried as well.
 	nextMemberAfter = 300 * time.Millisecond
 )
@@ -96,7 +96,7 @@ func (d memberDialer) connect(ctx context.Context, network, address string, conf
 		return attempt{err: err}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, connectWithin)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	conn := tls.Client(raw, config)
 	if err := conn.HandshakeContext(ctx); err != nil {

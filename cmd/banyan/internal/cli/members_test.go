@@ -58,7 +58,7 @@ func writeTo(t *testing.T, ca []byte, members ...string) (proto string, err erro
 		t.Fatal(err)
 	}
 	defer at.HTTP.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(t.Context(), connectWithin/2) // sooner than a handshake times out
+	ctx, cancel := context.WithTimeout(t.Context(), connectTimeout/2) // sooner than a handshake times out
 	defer cancel()
 	answer, err := at.sendHTTP(ctx, http.MethodPost, "/", []byte("write"))
 	if err != nil {

@@ -57,13 +57,13 @@ func (n *Network) target(node, user string) (*Target, error) {
 	if names := n.Names(); node == "" && len(names) == 1 {
 		node = names[0]
 	}
-	there := "its nodes are " + strings.Join(n.Names(), ", ")
+	nodeList := "its nodes are " + strings.Join(n.Names(), ", ")
 	if node == "" {
-		return nil, UsageError{"--net needs --node: " + there, "banyan"}
+		return nil, UsageError{"--net needs --node: " + nodeList, "banyan"}
 	}
 	found, known := n.Nodes[node]
 	if !known {
-		return nil, &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("the network in %s has no node %s", n.dir, node), Remedy: there}
+		return nil, &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("the network in %s has no node %s", n.dir, node), Remedy: nodeList}
 	}
 	url, err := APIURL(found.API)
 	if err != nil {
@@ -97,11 +97,11 @@ type NetworkLogins struct {
 	node, user string
 }
 
-func (l *NetworkLogins) secret(end string) string {
-	return filepath.Join(l.network.dir, "secrets", end)
+func (l *NetworkLogins) secretFile(name string) string {
+	return filepath.Join(l.network.dir, "secrets", name)
 }
 
-func (l *NetworkLogins) sessionFile() string { return l.secret(l.node + "." + l.user + ".session") }
+func (l *NetworkLogins) sessionFile() string { return l.secretFile(l.node + "." + l.user + ".session") }
 
 func (l *NetworkLogins) Token() string {
 	raw, err := os.ReadFile(l.sessionFile())
@@ -129,9 +129,9 @@ func (l *NetworkLogins) Renew(ctx context.Context, client *Client) (string, erro
 // passwordFile is the file that holds a user's password.
 func (l *NetworkLogins) passwordFile(user string) string {
 	if user == adminName {
-		return l.secret(l.node)
+		return l.secretFile(l.node)
 	}
-	return l.secret(l.node + "." + user)
+	return l.secretFile(l.node + "." + user)
 }
 
 // Replace updates a user's stored password, if the network has one.

@@ -17,26 +17,27 @@ import (
 // Clean makes untrusted text safe for a terminal. Control characters, such as those that move the
 // cursor, change colours, reverse the text direction or start a line, become escapes like \x1b.
 func Clean(text string) string {
-	if plain(text) {
+	if isPrintableASCII(text) {
 		return text
 	}
-	var to strings.Builder
+	var target strings.Builder
 	for at := 0; at < len(text); {
 		r, size := utf8.DecodeRuneInString(text[at:])
 		switch {
 		case r == utf8.RuneError && size == 1:
-			fmt.Fprintf(&to, `\x%02x`, text[at])
-		case harmless(r):
-			to.WriteRune(r)
+			fmt.Fprintf(&target, `\x%02x`, text[at])
+		case isDisplayable(r):
+			target.WriteRune(r)
 		default:
-			to.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+			target.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		}
 		at += size
 	}
-	return to.String()
+	return target.String()
 }
 
-func plain(text string) bool {
+// isPrintableASCII is the fast path: such text needs no escaping.
+func isPrintableASCII(text string) bool {
 	for i := range len(text) {
 		if text[i] < ' ' || text[i] > '~' {
 			return false
@@ -45,9 +46,9 @@ func plain(text string) bool {
 	return true
 }
 
-// harmless reports whether a terminal only displays r. Zero-width joiners pass, since some scripts
+// isDisplayable reports whether a terminal only displays r. Zero-width joiners pass, since some scripts
 // need them.
-func harmless(r rune) bool { return unicode.IsGraphic(r) || r == 0x200C || r == 0x200D }
+func isDisplayable(r rune) bool { return unicode.IsGraphic(r) || r == 0x200C || r == 0x200D }
 
 // Table aligns rows of text in columns. Cells are escaped with Clean when they are added.
 type Table struct{ Rows [][]string }
@@ -62,7 +63,7 @@ func (t *Table) Add(cells ...string) {
 }
 
 // Write prints the table, with two spaces between columns and none at the end of a line.
-func (t *Table) Write(to io.Writer) error {
+func (t *Table) Write(target io.Writer) error {
 	var widths []int
 	for _, row := range t.Rows {
 		for i, cell := range row {
@@ -81,7 +82,7 @@ func (t *Table) Write(to io.Writer) error {
 		out.WriteString(strings.TrimRight(line.String(), " "))
 		out.WriteByte('\n')
 	}
-	_, err := to.Write(out.Bytes())
+	_, err := target.Write(out.Bytes())
 	return err
 }
 
@@ -96,7 +97,8 @@ func (c *Invocation) Note(format string, args ...any) {
 	_, _ = fmt.Fprintf(c.Errs, format+"\n", args...)
 }
 
-// PrintJSON prints v as JSON on one line. Characters that could act on a terminal are escaped, which JSON allows for each of them.
+// PrintJSON prints v as JSON on one line. Characters that could control a terminal are written as JSON
+// escapes.
 func (c *Invocation) PrintJSON(v any) error {
 	encoded, err := json.Marshal(v)
 	if err != nil {
@@ -108,24 +110,24 @@ func (c *Invocation) PrintJSON(v any) error {
 
 // escapeJSON escapes the characters that Clean would. In JSON they occur only inside strings.
 func escapeJSON(encoded []byte) []byte {
-	if plain(string(encoded)) {
+	if isPrintableASCII(string(encoded)) {
 		return encoded
 	}
-	to := make([]byte, 0, len(encoded)+16)
+	target := make([]byte, 0, len(encoded)+16)
 	for at := 0; at < len(encoded); {
 		r, size := utf8.DecodeRune(encoded[at:])
 		switch {
-		case harmless(r):
-			to = append(to, encoded[at:at+size]...)
+		case isDisplayable(r):
+			target = append(target, encoded[at:at+size]...)
 		case r > 0xFFFF:
 			high, low := (r-0x10000)>>10+0xD800, (r-0x10000)&0x3FF+0xDC00
-			to = fmt.Appendf(to, `\u%04x\u%04x`, high, low)
+			target = fmt.Appendf(target, `\u%04x\u%04x`, high, low)
 		default:
-			to = fmt.Appendf(to, `\u%04x`, r)
+			target = fmt.Appendf(target, `\u%04x`, r)
 		}
 		at += size
 	}
-	return to
+	return target
 }
 
 // Age formats the time since a timestamp, or returns "" if there is none.

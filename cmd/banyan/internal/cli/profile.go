@@ -96,26 +96,26 @@ type ProfileLogins struct {
 func (l *ProfileLogins) Token() string { return l.Profile.Token }
 
 func (l *ProfileLogins) Renew(context.Context, *Client) (string, error) {
-	again := "banyan login " + l.Profile.URL
+	loginCommand := "banyan login " + l.Profile.URL
 	switch {
 	case l.Profile.Provider != "":
-		again += " --provider " + l.Profile.Provider
+		loginCommand += " --provider " + l.Profile.Provider
 	case l.Profile.SSO:
-		again += " --sso"
+		loginCommand += " --sso"
 	case l.Profile.User != "":
-		again += " --name " + l.Profile.User
+		loginCommand += " --name " + l.Profile.User
 	}
 	if l.Profile.CAFile != "" {
-		again += " --ca " + l.Profile.CAFile
+		loginCommand += " --ca " + l.Profile.CAFile
 	}
 	if l.Name != DefaultProfile {
-		again += " --profile " + l.Name
+		loginCommand += " --profile " + l.Name
 	}
 	detail := fmt.Sprintf("the session of profile %s has ended", l.Name)
 	if l.Profile.Token == "" {
 		detail = fmt.Sprintf("nobody is logged in with profile %s", l.Name)
 	}
-	return "", &model.Error{Kind: model.KindUnauthenticated, Detail: detail, Remedy: "log in again: " + again}
+	return "", &model.Error{Kind: model.KindUnauthenticated, Detail: detail, Remedy: "log in again: " + loginCommand}
 }
 
 // profileDir is the folder of the profiles.

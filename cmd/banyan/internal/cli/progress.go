@@ -44,10 +44,10 @@ func (p *Progress) End() {
 }
 
 // Of shows the progress of a backup or a restore.
-func (p *Progress) Of(at backup.Progress) {
-	text := at.Doing
-	if at.Total > 0 {
-		text = fmt.Sprintf("%s %s of %s", at.Doing, BytesText(at.Done), BytesText(at.Total))
+func (p *Progress) Of(progress backup.Progress) {
+	text := progress.Doing
+	if progress.Total > 0 {
+		text = fmt.Sprintf("%s %s of %s", progress.Doing, BytesText(progress.Done), BytesText(progress.Total))
 	}
 	p.Show(text)
 }

@@ -27,7 +27,7 @@ func (p *ProxyFlags) Add(cmd *cobra.Command) {
 
 // Give adds the proxy flags to the arguments of a call. The password comes from a prompt or a file,
 // never from the command line, which the process list shows.
-func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, to *Named) error {
+func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, target *Named) error {
 	switch {
 	case p.User == "" && p.File != "":
 		return Usagef(cmd, "--proxy-password-file needs --proxy-user")
@@ -36,10 +36,10 @@ func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, to *Named) error {
 	case p.URL == "":
 		return nil
 	}
-	if to.Values == nil {
-		to.Values = map[string]*structpb.Value{}
+	if target.Values == nil {
+		target.Values = map[string]*structpb.Value{}
 	}
-	to.Values["proxy"] = structpb.NewStringValue(p.URL)
+	target.Values["proxy"] = structpb.NewStringValue(p.URL)
 	if p.User == "" {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, to *Named) error {
 	if err != nil {
 		return err
 	}
-	to.Values["proxy_user"], to.Values["proxy_password"] = structpb.NewStringValue(p.User), structpb.NewStringValue(password)
+	target.Values["proxy_user"], target.Values["proxy_password"] = structpb.NewStringValue(p.User), structpb.NewStringValue(password)
 	return nil
 }
 

@@ -20,14 +20,14 @@ type QueueFlags struct {
 }
 
 // Register adds the flags to a command.
-func (k *QueueFlags) Register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&k.Until, "until", "", "queue the request and retry until this deadline: a duration such as 10m, or a timestamp")
-	cmd.Flags().BoolVar(&k.Wait, "wait", false, "with --until: wait for the outcome, ignoring --timeout")
+func (f *QueueFlags) Register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.Until, "until", "", "queue the request and retry until this deadline: a duration such as 10m, or a timestamp")
+	cmd.Flags().BoolVar(&f.Wait, "wait", false, "with --until: wait for the outcome, ignoring --timeout")
 }
 
 // Check validates the combination of flags.
-func (k *QueueFlags) Check(cmd *cobra.Command) error {
-	if k.Wait && k.Until == "" {
+func (f *QueueFlags) Check(cmd *cobra.Command) error {
+	if f.Wait && f.Until == "" {
 		return Usagef(cmd, "--wait needs --until")
 	}
 	return nil
@@ -36,11 +36,11 @@ func (k *QueueFlags) Check(cmd *cobra.Command) error {
 // Settled reports whether a request is done, in which case the caller prints the result. Otherwise it
 // prints the state of the queued request, after waiting for it with --wait. An unfinished request has
 // its own exit code.
-func (c *Invocation) Settled(ctx context.Context, client *Client, k *QueueFlags, info *apiv1.RequestInfo) (done bool, err error) {
+func (c *Invocation) Settled(ctx context.Context, client *Client, f *QueueFlags, info *apiv1.RequestInfo) (done bool, err error) {
 	if info == nil || info.GetFate() == model.FateDone.String() {
 		return true, nil
 	}
-	if k.Wait {
+	if f.Wait {
 		if info, err = c.Await(ctx, client, info); err != nil {
 			return false, err
 		}
@@ -48,11 +48,11 @@ func (c *Invocation) Settled(ctx context.Context, client *Client, k *QueueFlags,
 	if err := c.PrintQueued(info); err != nil {
 		return false, err
 	}
-	return false, c.ReportCommand(info.GetCommand(), k.Confirm && info.GetRevision() == "")
+	return false, c.ReportCommand(info.GetCommand(), f.Confirm && info.GetRevision() == "")
 }
 
-// askAgain is the interval between retries while waiting on a node that does not respond.
-const askAgain = 2 * time.Second
+// retryInterval is the interval between retries while waiting on a node that does not respond.
+const retryInterval = 2 * time.Second
 
 // Await polls a request until it finishes or the user interrupts. An unresponsive node says nothing
 // about the request, so polling continues until the request's deadline.
@@ -63,9 +63,9 @@ func (c *Invocation) Await(ctx context.Context, client *Client, info *apiv1.Requ
 			c.Note("To check the outcome: banyan requests show %s", Clean(id))
 		}
 	}()
-	for !ended(info) {
-		asked, stop := client.Within(ctx, 20*time.Second)
-		answer, err := Ask(asked, client, "requests", model.Address{}, client.Trees.Requests, &apiv1.RequestsRequest{Id: id, Wait: true})
+	for !hasEnded(info) {
+		requestCtx, stop := client.Within(ctx, 20*time.Second)
+		answer, err := Ask(requestCtx, client, "requests", model.Address{}, client.Trees.Requests, &apiv1.RequestsRequest{Id: id, Wait: true})
 		stop()
 		if err == nil {
 			info = answer.GetRequests()[0]
@@ -73,11 +73,11 @@ func (c *Invocation) Await(ctx context.Context, client *Client, info *apiv1.Requ
 		}
 		kind := model.KindOf(err)
 		transient := kind == model.KindUnavailable || kind == model.KindTimeout
-		if ctx.Err() == nil && (!transient || over(info)) {
+		if ctx.Err() == nil && (!transient || deadlinePassed(info)) {
 			return nil, err
 		}
 		select {
-		case <-time.After(askAgain):
+		case <-time.After(retryInterval):
 		case <-ctx.Done():
 			return nil, &model.Error{Kind: model.KindCanceled, Detail: "interrupted"}
 		}
@@ -85,13 +85,13 @@ func (c *Invocation) Await(ctx context.Context, client *Client, info *apiv1.Requ
 	return info, nil
 }
 
-// over reports whether a request's deadline has passed, allowing a minute of clock skew.
-func over(info *apiv1.RequestInfo) bool {
+// deadlinePassed reports whether a request's deadline has passed, allowing a minute of clock skew.
+func deadlinePassed(info *apiv1.RequestInfo) bool {
 	until, err := model.ParseTime(info.GetUntil())
 	return err != nil || time.Since(until.Std()) > time.Minute
 }
 
-func ended(info *apiv1.RequestInfo) bool {
+func hasEnded(info *apiv1.RequestInfo) bool {
 	fate, err := model.ParseFate(info.GetFate())
 	return err == nil && fate.Ended()
 }

@@ -53,7 +53,7 @@ func TestAwait(t *testing.T) {
 		least   time.Duration // that it waits
 	}{
 		"done":            {answers: []any{"done"}},
-		"after a restart": {answers: []any{broken, broken, "pending", broken, "done"}, least: 3 * askAgain},
+		"after a restart": {answers: []any{broken, broken, "pending", broken, "done"}, least: 3 * retryInterval},
 		"never again":     {answers: []any{broken}, kind: model.KindUnavailable, fails: true, least: time.Hour},
 		"logged out":      {answers: []any{broken, ended}, kind: model.KindUnauthenticated, fails: true},
 	} {

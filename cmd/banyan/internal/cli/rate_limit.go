@@ -21,7 +21,7 @@ func (RateLimitRetry) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
 		for {
 			answer, err := next(ctx, request)
-			wait := waitFor(err)
+			wait := retryAfter(err)
 			if wait == 0 {
 				return answer, err
 			}
@@ -32,8 +32,8 @@ func (RateLimitRetry) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	}
 }
 
-// waitFor is the delay that the node asks for, or 0.
-func waitFor(err error) time.Duration {
+// retryAfter is the delay that the node asks for, or 0.
+func retryAfter(err error) time.Duration {
 	if connect.CodeOf(err) != connect.CodeResourceExhausted {
 		return 0
 	}

@@ -90,12 +90,12 @@ func (r Reading) Text() string {
 }
 
 // Short is the value with its unit for a table: rounded, and cut to a width.
-func (r Reading) Short(most int) string {
+func (r Reading) Short(maxWidth int) string {
 	text := r.Text()
 	if f, is := r.GetValue().GetKind().(*structpb.Value_NumberValue); is && r.GetType() == model.TypeFloat64.String() && r.GetRevision() != "" {
 		text = strings.TrimSpace(strconv.FormatFloat(f.NumberValue, 'g', 6, 64) + " " + r.GetUnit())
 	}
-	return Cut(Clean(text), most)
+	return Cut(Clean(text), maxWidth)
 }
 
 // Quality formats the quality and, unless it is good, since when it has applied.
@@ -121,7 +121,7 @@ func (r Reading) Newest(now time.Time) string {
 // Line is value, unit, quality and age.
 func (r Reading) Line(now time.Time) string { return Clean(r.Text()) + "  " + r.Standing(now) }
 
-// Standing is the quality and the age.
+// Standing formats the quality and the age of the reading.
 func (r Reading) Standing(now time.Time) string {
 	parts := []string{Clean(r.Quality(now)), Clean(r.Newest(now))}
 	if asOf := Age(r.GetAsOf(), now); asOf != "" {

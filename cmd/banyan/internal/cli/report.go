@@ -14,9 +14,9 @@ import (
 )
 
 // RunReport fetches a report, prints or saves it, and names its gaps.
-func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Values, to ReportOutput) error {
-	format := cmp.Or(to.format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(to.file), ".")))
-	if format == "" && to.file != "" {
+func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Values, target ReportOutput) error {
+	format := cmp.Or(target.format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(target.file), ".")))
+	if format == "" && target.file != "" {
 		return Usagef(cmd, "--output needs an extension such as .pdf, or --format")
 	}
 	query.Set("format", cmp.Or(format, "json"))
@@ -27,8 +27,8 @@ func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Value
 	switch {
 	case err != nil:
 		return err
-	case to.file != "":
-		err = ExplainFile(cmd.Name(), to.file, os.WriteFile(to.file, content, 0o666))
+	case target.file != "":
+		err = ExplainFile(cmd.Name(), target.file, os.WriteFile(target.file, content, 0o666))
 	case format == "" && !c.JSON:
 		err = c.printReport(content, cmd.Name() != "table")
 	case query.Get("format") == "json":

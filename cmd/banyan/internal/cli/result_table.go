@@ -33,8 +33,8 @@ func ReadTable(v *structpb.Value) ResultTable {
 	var t ResultTable
 	fields := v.GetStructValue().GetFields()
 	for _, column := range fields["columns"].GetListValue().GetValues() {
-		of := column.GetStructValue().GetFields()
-		t.Names, t.Types = append(t.Names, of["name"].GetStringValue()), append(t.Types, of["type"].GetStringValue())
+		attributes := column.GetStructValue().GetFields()
+		t.Names, t.Types = append(t.Names, attributes["name"].GetStringValue()), append(t.Types, attributes["type"].GetStringValue())
 	}
 	t.Rows = fields["rows"].GetListValue().GetValues()
 	return t

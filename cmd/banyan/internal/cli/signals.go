@@ -17,16 +17,16 @@ func UntilSignal(keys *PlainKeys) (ctx context.Context, stop func()) {
 		signals = append(signals, syscall.SIGHUP)
 	}
 	ctx, stop = signal.NotifyContext(context.Background(), signals...)
-	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, func() { keys.whenGone(stop) }) })
+	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, func() { keys.whenReleased(stop) }) })
 	return ctx, stop
 }
 
-// PlainKeys tracks temporary directories that hold a node's unencrypted keys. While one exists, a
+// PlainKeys counts the temporary directories that hold a node's unencrypted keys. While one exists, a
 // signal must not kill the program, which would leave the keys behind.
 type PlainKeys struct {
-	mu    sync.Mutex
-	count int      // number of temporary directories that hold keys
-	then  []func() // called when count reaches 0
+	mu        sync.Mutex
+	count     int      // number of temporary directories that hold keys
+	callbacks []func() // called when count reaches 0
 }
 
 // ExposedKeys is shared by all commands, since a signal kills the whole process.
@@ -38,33 +38,33 @@ func (k *PlainKeys) While(ctx context.Context, do func() error) error {
 	k.mu.Lock()
 	k.count++
 	k.mu.Unlock()
-	defer k.gone()
+	defer k.release()
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	return do()
 }
 
-func (k *PlainKeys) gone() {
+func (k *PlainKeys) release() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.count--
 	if k.count > 0 {
 		return
 	}
-	for _, then := range k.then {
-		then()
+	for _, callback := range k.callbacks {
+		callback()
 	}
-	k.then = nil
+	k.callbacks = nil
 }
 
-// whenGone calls then as soon as no such directory exists.
-func (k *PlainKeys) whenGone(then func()) {
+// whenReleased calls then as soon as no such directory exists.
+func (k *PlainKeys) whenReleased(callback func()) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.count > 0 {
-		k.then = append(k.then, then)
+		k.callbacks = append(k.callbacks, callback)
 		return
 	}
-	then()
+	callback()
 }

@@ -14,7 +14,7 @@ func TestPlainKeysOutlastSignals(t *testing.T) {
 	killable := false
 	if err := keys.While(ctx, func() error {
 		interrupt()
-		keys.whenGone(func() { killable = true })
+		keys.whenReleased(func() { killable = true })
 		if killable {
 			t.Error("a signal kills the program while the keys are there")
 		}

@@ -15,29 +15,30 @@ var ErrStreamDone = errors.New("watched for long enough")
 // Stream reads a stream until the user interrupts, period elapses, or read returns ErrStreamDone.
 // --timeout limits the time until read calls begun.
 func (c *Invocation) Stream(ctx context.Context, op string, period time.Duration, read func(ctx context.Context, client *Client, begun func()) error) error {
-	to, err := c.Resolve()
+	target, err := c.Resolve()
 	if err != nil {
 		return err
 	}
-	client, err := c.Dial(to)
+	client, err := c.Dial(target)
 	if err != nil {
 		return err
 	}
 	interrupted := ctx.Done()
-	opening, opened := client.Bound(ctx)
-	defer opened()
+	openCtx, stopOpen := client.Bound(ctx)
+	defer stopOpen()
 	// A stream cannot be retried after a login, so a unary request checks the session first.
-	if _, err := Ask(opening, client, op, model.Address{}, client.Session.Who, &apiv1.WhoRequest{}); err != nil {
+	if _, err := Ask(openCtx, client, op, model.Address{}, client.Session.Who, &apiv1.WhoRequest{}); err != nil {
 		return err
 	}
-	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	if period > 0 {
-		timer := time.AfterFunc(period, func() { end(ErrStreamDone) })
+		timer := time.AfterFunc(period, func() { cancel(ErrStreamDone) })
 		defer timer.Stop()
 	}
-	waiting := context.AfterFunc(opening, func() { end(context.Cause(opening)) })
-	err = read(ctx, client, func() { waiting() })
+	// Until the stream has begun, the end of --timeout cancels it.
+	disarmTimeout := context.AfterFunc(openCtx, func() { cancel(context.Cause(openCtx)) })
+	err = read(ctx, client, func() { disarmTimeout() })
 	select {
 	case <-interrupted:
 		return nil

@@ -32,16 +32,18 @@ func width(text string) int {
 }
 
 // pad fills a text up with spaces.
-func pad(text string, to int) string { return text + strings.Repeat(" ", max(to-width(text), 0)) }
+func pad(text string, target int) string {
+	return text + strings.Repeat(" ", max(target-width(text), 0))
+}
 
 // Cut truncates a text to a number of columns.
-func Cut(text string, to int) string {
-	if width(text) <= to {
+func Cut(text string, target int) string {
+	if width(text) <= target {
 		return text
 	}
 	columns := 0
 	for at, r := range text {
-		if columns += width(string(r)); columns > to-1 {
+		if columns += width(string(r)); columns > target-1 {
 			return text[:at] + "…"
 		}
 	}
