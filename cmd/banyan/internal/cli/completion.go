@@ -27,16 +27,16 @@ paths and names. For bash, install the bash-completion package.`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			root, target := cmd.Root(), cmd.OutOrStdout()
+			root, out := cmd.Root(), cmd.OutOrStdout()
 			switch args[0] {
 			case "bash":
-				return root.GenBashCompletionV2(target, true)
+				return root.GenBashCompletionV2(out, true)
 			case "zsh":
-				return root.GenZshCompletion(target)
+				return root.GenZshCompletion(out)
 			case "fish":
-				return root.GenFishCompletion(target, true)
+				return root.GenFishCompletion(out, true)
 			default:
-				return root.GenPowerShellCompletionWithDesc(target)
+				return root.GenPowerShellCompletionWithDesc(out)
 			}
 		},
 	}

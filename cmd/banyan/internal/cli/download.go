@@ -41,9 +41,9 @@ func (client *Client) Download(ctx context.Context, op, route, name string, onPr
 		return decodeHTTPError(op, answer)
 	}
 	body := &progressReader{from: answer.Body, total: answer.ContentLength, onProgress: onProgress}
-	err = backup.PutFile(name, func(target *os.File) error {
+	err = backup.PutFile(name, func(file *os.File) error {
 		sum := sha256.New()
-		n, err := io.Copy(io.MultiWriter(target, sum), body)
+		n, err := io.Copy(io.MultiWriter(file, sum), body)
 		if err != nil {
 			return err
 		}

@@ -92,13 +92,13 @@ func ExitCode(err error) int {
 
 // Report prints an error and returns the exit code. The text may come from other nodes, so it is
 // escaped.
-func Report(target io.Writer, err error) int { return reportWithHint(target, err, "") }
+func Report(w io.Writer, err error) int { return reportWithHint(w, err, "") }
 
-func reportWithHint(target io.Writer, err error, hint string) int {
+func reportWithHint(w io.Writer, err error, hint string) int {
 	var problems yamlfile.Problems
 	if errors.As(err, &problems) {
 		for _, problem := range problems { // one per line, in the compiler format that editors can jump to
-			_, _ = fmt.Fprintln(target, Clean(problem.String()))
+			_, _ = fmt.Fprintln(w, Clean(problem.String()))
 		}
 		what := "the topology"
 		var e *model.Error
@@ -114,16 +114,16 @@ func reportWithHint(target io.Writer, err error, hint string) int {
 	var refused Refusals
 	if errors.As(err, &refused) {
 		for _, line := range refused.Lines {
-			_, _ = fmt.Fprintln(target, Clean(line))
+			_, _ = fmt.Fprintln(w, Clean(line))
 		}
 		err = model.Errorf(refused.Kind, "nothing was done: %d refused", len(refused.Lines))
 	}
-	_, _ = fmt.Fprintf(target, "banyan: %s\n", Clean(ErrorText(err)))
+	_, _ = fmt.Fprintf(w, "banyan: %s\n", Clean(ErrorText(err)))
 	if hint != "" {
-		_, _ = fmt.Fprintln(target, Clean(hint))
+		_, _ = fmt.Fprintln(w, Clean(hint))
 	}
 	if usage, is := err.(UsageError); is { //nolint:errorlint // Execute and Usagef never wrap it
-		_, _ = fmt.Fprintf(target, "Run '%s --help' for usage.\n", usage.Command)
+		_, _ = fmt.Fprintf(w, "Run '%s --help' for usage.\n", usage.Command)
 	}
 	return ExitCode(err)
 }

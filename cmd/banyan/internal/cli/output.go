@@ -20,20 +20,20 @@ func Clean(text string) string {
 	if isPrintableASCII(text) {
 		return text
 	}
-	var target strings.Builder
+	var out strings.Builder
 	for at := 0; at < len(text); {
 		r, size := utf8.DecodeRuneInString(text[at:])
 		switch {
 		case r == utf8.RuneError && size == 1:
-			fmt.Fprintf(&target, `\x%02x`, text[at])
+			fmt.Fprintf(&out, `\x%02x`, text[at])
 		case isDisplayable(r):
-			target.WriteRune(r)
+			out.WriteRune(r)
 		default:
-			target.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+			out.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		}
 		at += size
 	}
-	return target.String()
+	return out.String()
 }
 
 // isPrintableASCII is the fast path: such text needs no escaping.
@@ -63,7 +63,7 @@ func (t *Table) Add(cells ...string) {
 }
 
 // Write prints the table, with two spaces between columns and none at the end of a line.
-func (t *Table) Write(target io.Writer) error {
+func (t *Table) Write(w io.Writer) error {
 	var widths []int
 	for _, row := range t.Rows {
 		for i, cell := range row {
@@ -82,7 +82,7 @@ func (t *Table) Write(target io.Writer) error {
 		out.WriteString(strings.TrimRight(line.String(), " "))
 		out.WriteByte('\n')
 	}
-	_, err := target.Write(out.Bytes())
+	_, err := w.Write(out.Bytes())
 	return err
 }
 
@@ -113,21 +113,21 @@ func escapeJSON(encoded []byte) []byte {
 	if isPrintableASCII(string(encoded)) {
 		return encoded
 	}
-	target := make([]byte, 0, len(encoded)+16)
+	out := make([]byte, 0, len(encoded)+16)
 	for at := 0; at < len(encoded); {
 		r, size := utf8.DecodeRune(encoded[at:])
 		switch {
 		case isDisplayable(r):
-			target = append(target, encoded[at:at+size]...)
+			out = append(out, encoded[at:at+size]...)
 		case r > 0xFFFF:
 			high, low := (r-0x10000)>>10+0xD800, (r-0x10000)&0x3FF+0xDC00
-			target = fmt.Appendf(target, `\u%04x\u%04x`, high, low)
+			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
 		default:
-			target = fmt.Appendf(target, `\u%04x`, r)
+			out = fmt.Appendf(out, `\u%04x`, r)
 		}
 		at += size
 	}
-	return target
+	return out
 }
 
 // Age formats the time since a timestamp, or returns "" if there is none.

@@ -27,7 +27,7 @@ func (p *ProxyFlags) Add(cmd *cobra.Command) {
 
 // Give adds the proxy flags to the arguments of a call. The password comes from a prompt or a file,
 // never from the command line, which the process list shows.
-func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, target *Named) error {
+func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, arguments *Named) error {
 	switch {
 	case p.User == "" && p.File != "":
 		return Usagef(cmd, "--proxy-password-file needs --proxy-user")
@@ -36,10 +36,10 @@ func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, target *Named) erro
 	case p.URL == "":
 		return nil
 	}
-	if target.Values == nil {
-		target.Values = map[string]*structpb.Value{}
+	if arguments.Values == nil {
+		arguments.Values = map[string]*structpb.Value{}
 	}
-	target.Values["proxy"] = structpb.NewStringValue(p.URL)
+	arguments.Values["proxy"] = structpb.NewStringValue(p.URL)
 	if p.User == "" {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, target *Named) erro
 	if err != nil {
 		return err
 	}
-	target.Values["proxy_user"], target.Values["proxy_password"] = structpb.NewStringValue(p.User), structpb.NewStringValue(password)
+	arguments.Values["proxy_user"], arguments.Values["proxy_password"] = structpb.NewStringValue(p.User), structpb.NewStringValue(password)
 	return nil
 }
 

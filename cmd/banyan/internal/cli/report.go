@@ -14,9 +14,9 @@ import (
 )
 
 // RunReport fetches a report, prints or saves it, and names its gaps.
-func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Values, target ReportOutput) error {
-	format := cmp.Or(target.format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(target.file), ".")))
-	if format == "" && target.file != "" {
+func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Values, output ReportOutput) error {
+	format := cmp.Or(output.format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(output.file), ".")))
+	if format == "" && output.file != "" {
 		return Usagef(cmd, "--output needs an extension such as .pdf, or --format")
 	}
 	query.Set("format", cmp.Or(format, "json"))
@@ -27,8 +27,8 @@ func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Value
 	switch {
 	case err != nil:
 		return err
-	case target.file != "":
-		err = ExplainFile(cmd.Name(), target.file, os.WriteFile(target.file, content, 0o666))
+	case output.file != "":
+		err = ExplainFile(cmd.Name(), output.file, os.WriteFile(output.file, content, 0o666))
 	case format == "" && !c.JSON:
 		err = c.printReport(content, cmd.Name() != "table")
 	case query.Get("format") == "json":

@@ -9,8 +9,8 @@ import (
 )
 
 // WriteSheet writes rows as CSV (RFC 4180), the first one as the header.
-func WriteSheet(target io.Writer, rows [][]string) error {
-	out := csv.NewWriter(target)
+func WriteSheet(w io.Writer, rows [][]string) error {
+	out := csv.NewWriter(w)
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, text := range row {

@@ -32,18 +32,18 @@ func width(text string) int {
 }
 
 // pad fills a text up with spaces.
-func pad(text string, target int) string {
-	return text + strings.Repeat(" ", max(target-width(text), 0))
+func pad(text string, maxWidth int) string {
+	return text + strings.Repeat(" ", max(maxWidth-width(text), 0))
 }
 
 // Cut truncates a text to a number of columns.
-func Cut(text string, target int) string {
-	if width(text) <= target {
+func Cut(text string, maxWidth int) string {
+	if width(text) <= maxWidth {
 		return text
 	}
 	columns := 0
 	for at, r := range text {
-		if columns += width(string(r)); columns > target-1 {
+		if columns += width(string(r)); columns > maxWidth-1 {
 			return text[:at] + "…"
 		}
 	}
