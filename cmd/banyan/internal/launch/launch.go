@@ -1,5 +1,6 @@
-// Package launch chooses which version of the program runs a node, and supervises a new one during its
-// trial. It does not download programs.
+// Package launch chooses which version of the program runs a node. It supervises a newly installed
+// version during its trial, a probation period in which the node must stay linked or is rolled back.
+// It does not download programs.
 package launch
 
 import (
@@ -25,7 +26,7 @@ type Manager interface {
 // Launcher is one start of `banyan serve`.
 type Launcher struct {
 	Version     string
-	Config      string // the path of the configuration file, which gives the next three
+	Config      string // the path of the configuration file, which the next three fields come from
 	Data        string
 	Keys        string
 	TrialLength time.Duration
@@ -36,14 +37,15 @@ type Launcher struct {
 
 func (l *Launcher) folder() release.Folder { return release.FolderIn(l.Data) }
 
-// Choose returns if this process is to run the node, or if ctx ends. Otherwise it becomes a newer program.
+// Choose returns if this process is to run the node, or if ctx ends. Otherwise it replaces the process
+// with a newer, downloaded program.
 func (l *Launcher) Choose(ctx context.Context) (*release.Host, error) {
 	state, err := l.folder().Load()
 	if IsOnTrial() {
 		return l.beginTrial(state.Trial)
 	}
 
-	host := &release.Host{Refusal: l.refusal()}
+	host := &release.Host{Refusal: l.upgradeRefusal()}
 	switch {
 	case err != nil:
 		host.Problem = err.Error()
@@ -63,15 +65,15 @@ func (l *Launcher) Choose(ctx context.Context) (*release.Host, error) {
 
 	l.dropSuperseded(&state)
 	if l.isNewer(state.Current) && state.Current != versionOf(state.Trial) { // a damaged version can be on trial again
-		host.Problem = l.become(state.Current)
+		host.Problem = l.execVersion(state.Current)
 	}
 	if state.Trial == nil {
 		return host, nil
 	}
 
-	passed, err := l.try(ctx, state)
+	passed, err := l.runTrial(ctx, state)
 	if passed && ctx.Err() == nil {
-		host.Problem = l.become(state.Trial.Version)
+		host.Problem = l.execVersion(state.Trial.Version)
 	}
 	return host, err
 }
@@ -85,7 +87,7 @@ func versionOf(t *release.Trial) string {
 
 func (l *Launcher) isNewer(version string) bool { return release.Compare(version, l.Version) > 0 }
 
-// dropSuperseded forgets the downloads that a package of the system has overtaken.
+// dropSuperseded forgets the downloaded versions that the installed system package has superseded.
 func (l *Launcher) dropSuperseded(state *release.State) {
 	before := *state
 	if release.Compare(state.Current, l.Version) < 0 {
@@ -99,15 +101,15 @@ func (l *Launcher) dropSuperseded(state *release.State) {
 	}
 }
 
-// save goes on without the record, because a node on a full disk must still start.
+// save stores the state. It only logs a failure, because a node on a full disk must still start.
 func (l *Launcher) save(state release.State) {
 	if err := l.folder().Save(state); err != nil {
 		l.Log.Warn("the state of upgrades cannot be stored", "error", err)
 	}
 }
 
-// become replaces this process with a downloaded program, or returns why it cannot.
-func (l *Launcher) become(version string) (problem string) {
+// execVersion replaces this process with a downloaded program, or returns why it cannot.
+func (l *Launcher) execVersion(version string) (problem string) {
 	program, err := l.folder().Verified(version, l.Keys)
 	if err == nil {
 		l.Log.Info("starting the downloaded version", "version", version)
@@ -132,7 +134,8 @@ func (l *Launcher) exec(program string) error {
 	return syscall.Exec(program, append([]string{program}, l.arguments()...), l.Environment)
 }
 
-func (l *Launcher) refusal() string {
+// upgradeRefusal returns why this node cannot be upgraded by download, or "".
+func (l *Launcher) upgradeRefusal() string {
 	switch {
 	case os.Getpid() == 1, os.Getenv("BANYAN_CONTAINER") != "":
 		return "it runs in a container: upgrade it by replacing its image"
@@ -142,7 +145,8 @@ func (l *Launcher) refusal() string {
 	return ""
 }
 
-// isServiceUser reports whether no other user but root decides what this process would run.
+// isServiceUser reports whether only this process's user and root own the files that decide which
+// program runs.
 func (l *Launcher) isServiceUser() bool {
 	if owner, _ := ownerOf(l.Config); owner != 0 && owner != os.Geteuid() {
 		return false

@@ -35,7 +35,7 @@ func TestATrialEndsAfterTenLinkedMinutes(t *testing.T) {
 					}
 				}
 			}()
-			err := judge(t.Context(), 10*time.Minute, reports)
+			err := awaitVerdict(t.Context(), 10*time.Minute, reports)
 			if got := fmt.Sprint(time.Since(began).Round(time.Minute), err); !strings.HasPrefix(got, want) {
 				t.Errorf("%s: %s", minutes, got)
 			}

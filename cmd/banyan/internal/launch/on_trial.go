@@ -11,8 +11,9 @@ import (
 	"banyan/model"
 )
 
-// How a version on trial talks to the older one that supervises it, which no release may change. It
-// writes a line to reportFD every second: its version, a space, and whether it is linked.
+// The protocol between a version on trial and the older one that supervises it. No release may change
+// it. The version on trial writes a line to reportFD every second: its version, a space, and whether
+// it is linked.
 const (
 	trialVariable = "BANYAN_TRIAL"
 	reportFD      = 3
@@ -56,7 +57,8 @@ func (l *Launcher) beginTrialRun() error {
 	return nil
 }
 
-// EndTrialRun takes back the count of a run that is ending by itself. If it has failed, the supervisor counts that.
+// EndTrialRun undoes the count of beginTrialRun for a run that exits by itself. If the run has failed,
+// the supervisor counts that.
 func (l *Launcher) EndTrialRun() {
 	l.folder().SetRuns(l.Version, l.folder().Runs(l.Version)-1)
 }

@@ -10,7 +10,7 @@ import (
 // make a daemon reload, and through SIGPIPE, which follows when the reader of its log has gone.
 // systemd takes both for an orderly end, after which an older unit does not start it again.
 func (l *Launcher) OutliveHangups() {
-	signal.Ignore(syscall.SIGHUP) // takes it from the handler that ends the program
+	signal.Ignore(syscall.SIGHUP) // removes it from the handler that ends the program
 
 	// Unlike an ignored signal, one that is handled has its usual effect in the programs that the node runs.
 	hangups := make(chan os.Signal, 1)

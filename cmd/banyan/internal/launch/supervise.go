@@ -25,8 +25,9 @@ const (
 	stopTimeout = 12 * time.Second
 )
 
-// try runs a trial, and stores its result. If ctx ends first, the trial begins anew at the next start.
-func (l *Launcher) try(ctx context.Context, state release.State) (passed bool, err error) {
+// runTrial runs a trial, and stores its result. If ctx ends first, the trial begins anew at the next
+// start.
+func (l *Launcher) runTrial(ctx context.Context, state release.State) (passed bool, err error) {
 	lock, err := os.Open(l.folder().Path())
 	if err != nil {
 		return false, err
@@ -40,7 +41,7 @@ func (l *Launcher) try(ctx context.Context, state release.State) (passed bool, e
 	l.Log.Info("trying a new version", "version", t.Version)
 	_ = l.Service.Notify("READY=1", "STATUS=trying version "+t.Version) // or the manager's timeout would cut the trial short
 
-	cause := l.startUntilJudged(ctx, state)
+	cause := l.startUntilDecided(ctx, state)
 	if cause == nil {
 		cause = l.folder().Save(release.State{Current: t.Version})
 	}
@@ -52,16 +53,17 @@ func (l *Launcher) try(ctx context.Context, state release.State) (passed bool, e
 		return false, nil
 	}
 	l.Log.Error("the new version is rolled back", "version", t.Version, "cause", cause)
-	back := release.State{Current: state.Current, Failed: &release.Failure{Rollout: t.Rollout, Cause: cause.Error()}}
-	if l.folder().Save(back) != nil {
-		l.folder().Prune(back) // makes room on a full disk
-		l.save(back)
+	rolledBack := release.State{Current: state.Current, Failed: &release.Failure{Rollout: t.Rollout, Cause: cause.Error()}}
+	if l.folder().Save(rolledBack) != nil {
+		l.folder().Prune(rolledBack) // makes room on a full disk
+		l.save(rolledBack)
 	}
 	return false, nil
 }
 
-// startUntilJudged returns why the version has failed, or nil.
-func (l *Launcher) startUntilJudged(ctx context.Context, state release.State) error {
+// startUntilDecided starts the version on trial, and restarts it after an exit, up to maxStarts times.
+// It returns why the version has failed, or nil if it has passed.
+func (l *Launcher) startUntilDecided(ctx context.Context, state release.State) error {
 	t := state.Trial
 	cause := errors.New(cmp.Or(t.Ended, "the service was killed, or the machine went down"))
 	for t.Starts < maxStarts {
@@ -77,7 +79,7 @@ func (l *Launcher) startUntilJudged(ctx context.Context, state release.State) er
 
 		var exit *os.ProcessState
 		exit, cause = l.supervise(ctx, program, t.Version)
-		if errors.Is(cause, errExited) && backoff.Sleep(ctx, time.Second) { // a signal to the whole service may reach it first
+		if errors.Is(cause, errExited) && backoff.Sleep(ctx, time.Second) { // a signal to the whole service may reach the child before it cancels ctx
 			continue
 		}
 		if ctx.Err() == nil {
@@ -86,7 +88,7 @@ func (l *Launcher) startUntilJudged(ctx context.Context, state release.State) er
 
 		// systemd also stops the service because the new version was killed for lack of memory.
 		if wasKilled(exit) {
-			t.Ended = exited(exit).Error()
+			t.Ended = exitError(exit).Error()
 		} else {
 			t.Starts--
 		}
@@ -101,14 +103,14 @@ func wasKilled(exit *os.ProcessState) bool {
 	return exit != nil && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL
 }
 
-func exited(exit *os.ProcessState) error {
+func exitError(exit *os.ProcessState) error {
 	if wasKilled(exit) {
 		return fmt.Errorf("%w (%s), perhaps for lack of memory", errExited, exit)
 	}
 	return fmt.Errorf("%w (%s)", errExited, exit)
 }
 
-// supervise runs a program until it is judged, and stops it.
+// supervise runs a program until it has passed or failed its trial, and stops it.
 func (l *Launcher) supervise(ctx context.Context, program, version string) (exit *os.ProcessState, verdict error) {
 	runtime.LockOSThread() // Pdeathsig follows the thread, not the process
 	defer runtime.UnlockOSThread()
@@ -142,16 +144,17 @@ func (l *Launcher) supervise(ctx context.Context, program, version string) (exit
 
 	reports := make(chan bool)
 	go relayReports(running, lines, version, reports)
-	verdict = judge(ctx, l.TrialLength, reports)
+	verdict = awaitVerdict(ctx, l.TrialLength, reports)
 
 	stop()
 	_ = child.Wait() // ProcessState has the outcome
 	if errors.Is(verdict, errExited) {
-		verdict = exited(child.ProcessState)
+		verdict = exitError(child.ProcessState)
 	}
 	return child.ProcessState, verdict
 }
 
+// relayReports sends, for each line from the child, whether it reports being linked.
 func relayReports(ctx context.Context, from io.Reader, version string, to chan<- bool) {
 	defer close(to)
 	for lines := bufio.NewScanner(from); lines.Scan(); {

@@ -8,19 +8,19 @@ import (
 )
 
 const (
-	// minUnlinked is the least time that a version gets to start and link, however short its trial is.
+	// minUnlinked is the minimum time that a version gets to start and link, however short its trial is.
 	minUnlinked = 30 * time.Second
-	// maxSilence is when a node that has reported before counts as hung.
+	// maxSilence is how long a node that has reported before may be silent until it counts as hung.
 	maxSilence = 2 * time.Minute
-	// maxCredit is the most time that one report proves.
+	// maxCredit is the most linked time that one report can add.
 	maxCredit = 3 * time.Second
 )
 
 var errExited = errors.New("it exited")
 
-// judge returns nil once a node has been linked for a trial's length in total, and an error once it has
-// not been for as long.
-func judge(ctx context.Context, length time.Duration, reports <-chan bool) error {
+// awaitVerdict returns nil once a node has been linked for the trial's length in total. It returns an
+// error once the node has been unlinked for as long, or has exited or hung.
+func awaitVerdict(ctx context.Context, length time.Duration, reports <-chan bool) error {
 	began, allowed := time.Now(), max(length, minUnlinked)
 	var linked time.Duration
 	var last time.Time // of a report
