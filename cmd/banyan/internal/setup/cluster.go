@@ -24,9 +24,9 @@ type Cluster struct {
 // joins reports whether this member joins a cluster instead of creating a node. A founder that has
 // lost its data must not create a second cluster beside the first; members listen only once they
 // belong to one.
-func (f *Cluster) joins(ctx context.Context) bool {
-	return len(f.Members) > 0 && (f.Member != f.Founder || slices.ContainsFunc(f.Members, func(address string) bool {
-		if address == f.Address {
+func (c *Cluster) joins(ctx context.Context) bool {
+	return len(c.Members) > 0 && (c.Member != c.Founder || slices.ContainsFunc(c.Members, func(address string) bool {
+		if address == c.Address {
 			return false
 		}
 		conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", address)
@@ -61,11 +61,11 @@ func (b *FirstStart) foundCluster(ctx context.Context, node *server.Server) erro
 
 // joinMembers waits for the cluster, invites this member and redeems the invitation.
 func (b *FirstStart) joinMembers(ctx context.Context) error {
-	f := &b.Cluster
-	join := server.JoinConfig{Dir: b.File.Data, Member: f.Member, Address: f.Address, Listen: f.Listen, Listeners: b.File.Listeners}
+	c := &b.Cluster
+	join := server.JoinConfig{Dir: b.File.Data, Member: c.Member, Address: c.Address, Listen: c.Listen, Listeners: b.File.Listeners}
 	return b.retry(ctx, "cannot join the cluster yet", 30*time.Second, func(ctx context.Context) (err error) {
 		if join.Token == "" { // a token is kept between attempts, because only 16 may be open
-			if join.Token, err = f.Invite(ctx); err != nil {
+			if join.Token, err = c.Invite(ctx); err != nil {
 				return err
 			}
 		}

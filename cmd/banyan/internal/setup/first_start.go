@@ -77,8 +77,8 @@ func (b *FirstStart) CreateNode(ctx context.Context) error {
 	return backup.SetRecipient(b.File.Data, b.Recipient)
 }
 
-// awaitClock waits until an identity can be made. A machine without a battery boots in 1970, and
-// learns the time only once it has a network.
+// awaitClock waits until the clock is set, which the node's certificates need. A machine without a
+// clock battery boots in 1970, and learns the time only once it has a network.
 func (b *FirstStart) awaitClock(ctx context.Context) error {
 	for !HoldsNode(b.File.Data) && !pki.ClockIsSet(time.Now()) {
 		b.Log.Warn("waiting for the clock to be set", "clock", time.Now().UTC().Format(time.RFC3339))

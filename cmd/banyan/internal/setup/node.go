@@ -33,15 +33,15 @@ func LoginAddress(content []byte, hosts []string) string {
 	if err != nil {
 		return "URL"
 	}
-	at := file.Listeners.API
+	address := file.Listeners.API
 	if len(hosts) > 0 {
-		_, port, _ := net.SplitHostPort(at) // cannot fail: the configuration file was validated
+		_, port, _ := net.SplitHostPort(address) // cannot fail: the configuration file was validated
 		return "https://" + net.JoinHostPort(hosts[0], port)
 	}
-	if host, port, err := net.SplitHostPort(at); err == nil && AllInterfaces(host) {
+	if host, port, err := net.SplitHostPort(address); err == nil && AllInterfaces(host) {
 		return "https://" + net.JoinHostPort("localhost", port)
 	}
-	return "https://" + at
+	return "https://" + address
 }
 
 // DefaultHosts returns the hosts for the API certificate: those given, or else this machine and the
@@ -65,8 +65,8 @@ var thisMachine = []string{"localhost", "127.0.0.1", "::1"}
 
 // AllInterfaces reports whether a listen host means all interfaces.
 func AllInterfaces(host string) bool {
-	at, err := netip.ParseAddr(host)
-	return host == "" || err == nil && at.IsUnspecified()
+	ip, err := netip.ParseAddr(host)
+	return host == "" || err == nil && ip.IsUnspecified()
 }
 
 // Contains reports whether a file is in or below a directory, following symbolic links.
@@ -77,8 +77,8 @@ func Contains(dir, file string) bool {
 
 // resolved returns a directory's absolute path, with symbolic links resolved if it exists.
 func resolved(dir string) string {
-	if whole, err := filepath.Abs(dir); err == nil {
-		dir = whole
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
 	}
 	if followed, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = followed

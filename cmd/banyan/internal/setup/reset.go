@@ -25,7 +25,7 @@ func WasReset(dir string) bool {
 }
 
 // FinishReset links a node that was reset. A refusal leaves the node running, so that it can be linked
-// by hand: the original may have used up the token. The next start tries again.
+// by hand: the node that it was cloned from may have used up the token. The next start tries again.
 func (b *FirstStart) FinishReset(ctx context.Context, node *server.Server) error {
 	switch err := b.redeem(ctx, node); {
 	case ctx.Err() != nil:

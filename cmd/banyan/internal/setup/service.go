@@ -73,8 +73,8 @@ func startSystemd(ctx context.Context) error {
 func runTool(ctx context.Context, hint string, command ...string) error {
 	out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput()
 	if err != nil {
-		said := strings.Join(strings.Fields(err.Error()+": "+string(out)), " ")
-		return &model.Error{Kind: model.KindInternal, Op: strings.Join(command, " "), Detail: strings.TrimSuffix(said, ":"), Remedy: hint}
+		output := strings.Join(strings.Fields(err.Error()+": "+string(out)), " ")
+		return &model.Error{Kind: model.KindInternal, Op: strings.Join(command, " "), Detail: strings.TrimSuffix(output, ":"), Remedy: hint}
 	}
 	return nil
 }
@@ -82,8 +82,9 @@ func runTool(ctx context.Context, hint string, command ...string) error {
 // User is the account that a service runs as.
 type User struct{ UID, GID int }
 
-// Take gives the user a data directory that root has created or restored. One whose key already
-// belongs to the user is left alone, since programs in it may be root's on purpose.
+// Take changes the owner of a data directory that root has created or restored to this user. A
+// directory whose key already belongs to the user is left alone, since programs in it may be root's
+// on purpose.
 func (u User) Take(dir string) error {
 	key, err := os.Stat(filepath.Join(dir, pki.RootFile))
 	if err != nil || int(key.Sys().(*syscall.Stat_t).Uid) == u.UID {
