@@ -56,10 +56,10 @@ The backup is encrypted to the node's recovery key, which "banyan init" and
 			if out == "" {
 				return cli.Usagef(cmd, "give --out FILE, or `banyan backup now` for the node's own directory")
 			}
-			if err := mayReplace("backup", "backup", out, force); err != nil {
+			if err := checkOverwrite("backup", "backup", out, force); err != nil {
 				return err
 			}
-			takeTime(c, cmd)
+			removeDefaultTimeout(c, cmd)
 			return saveBackup(cmd.Context(), c, out, events, history)
 		},
 	}
@@ -71,13 +71,13 @@ The backup is encrypted to the node's recovery key, which "banyan init" and
 	return cmd
 }
 
-// mayReplace refuses to overwrite out without force. A device, a folder or a symbolic link is never
+// checkOverwrite refuses to overwrite out without force. A device, a folder or a symbolic link is never
 // replaced, since the user means what it refers to.
-func mayReplace(op, what, out string, force bool) error {
+func checkOverwrite(op, what, out string, force bool) error {
 	info, err := os.Lstat(out)
 	switch {
 	case err != nil:
-		return nil //nolint:nilerr // what is not there is not replaced; why else it cannot be looked at is told by writing
+		return nil //nolint:nilerr // nolint:nilerr // a missing file is not replaced, and writing reports any other error
 	case !info.Mode().IsRegular():
 		return &model.Error{Kind: model.KindConflict, Op: op, Detail: out + " is not a regular file, so it cannot be replaced", Remedy: "give another name"}
 	case !force:
@@ -88,8 +88,8 @@ func mayReplace(op, what, out string, force bool) error {
 	return nil
 }
 
-// takeTime removes the default timeout from a long-running command. An explicit --timeout stays.
-func takeTime(c *cli.Invocation, cmd *cobra.Command) {
+// removeDefaultTimeout removes the default timeout from a long-running command. An explicit --timeout stays.
+func removeDefaultTimeout(c *cli.Invocation, cmd *cobra.Command) {
 	if !cmd.Flags().Changed("timeout") {
 		c.Timeout = 0
 	}
@@ -101,13 +101,13 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 		return err
 	}
 	defer stop()
-	shown := c.Progress()
+	progress := c.Progress()
 	watched, stopWatching := context.WithCancel(ctx)
 	done := make(chan struct{})
-	taking := make(chan struct{})
+	downloading := make(chan struct{})
 	go func() { // show the node's progress until the first byte of the backup arrives
 		defer close(done)
-		followBackup(watched, client, taking, shown)
+		showBackupProgress(watched, client, downloading, progress)
 	}()
 	began := false
 	route := "/backup"
@@ -120,14 +120,14 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 	err = client.Download(ctx, "backup", route, out, func(n, total int64) {
 		if !began {
 			began = true
-			close(taking)
+			close(downloading)
 			<-done
 		}
-		shown.Of(backup.Progress{Doing: "taking", Done: n, Total: total})
+		progress.Of(backup.Progress{Doing: "taking", Done: n, Total: total})
 	})
 	stopWatching()
 	<-done
-	shown.End()
+	progress.End()
 	if err != nil {
 		return err
 	}
@@ -138,32 +138,32 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 	return printBackup(c, "backed up", out, header, nil)
 }
 
-// followBackup shows the progress of the node's backup, until ctx ends or taking is closed.
-func followBackup(ctx context.Context, client *cli.Client, taking <-chan struct{}, shown *cli.Progress) {
-	if shown.To == nil {
+// showBackupProgress shows the progress of the node's backup, until ctx ends or downloading is closed.
+func showBackupProgress(ctx context.Context, client *cli.Client, downloading <-chan struct{}, progress *cli.Progress) {
+	if progress.To == nil {
 		return
 	}
-	follower := *client // copy the client, so that the progress requests have their own login state
+	poller := *client // copy the client, so that the progress requests have their own login state
 	ticker := time.NewTicker(500 * time.Millisecond)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-taking:
+		case <-downloading:
 			return
 		case <-ticker.C:
 		}
 		address := model.Address{Path: cli.SystemPath, Name: "backup_detail"}
-		r, err := cli.Ask(ctx, &follower, "get", address, follower.Trees.Get, &apiv1.GetRequest{Address: address.String()})
+		r, err := cli.Ask(ctx, &poller, "get", address, poller.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 		if err == nil && r.GetValue().GetStringValue() != "" {
-			shown.Show(r.GetValue().GetStringValue())
+			progress.Show(r.GetValue().GetStringValue())
 		}
 	}
 }
 
-// printBackup prints a summary of a backup file. whole is nil if only its header was read.
-func printBackup(c *cli.Invocation, done, file string, h backup.Header, whole *backup.Manifest) error {
+// printBackup prints a summary of a backup file. manifest is nil if only its header was read.
+func printBackup(c *cli.Invocation, verb, file string, h backup.Header, manifest *backup.Manifest) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err
@@ -172,17 +172,17 @@ func printBackup(c *cli.Invocation, done, file string, h backup.Header, whole *b
 		File: file, Size: info.Size(), Node: h.Node, Name: h.Name, Made: h.Made, Revision: h.Revision, Contexts: h.Contexts, Program: h.Program,
 		Recipient: h.Recipient, Verified: "header",
 	}
-	if whole != nil {
+	if manifest != nil {
 		form.Verified = "whole"
-		form.Parts = whole.Parts
-		form.Audit = whole.AuditProblem
-		form.History = whole.HistoryProblem
+		form.Parts = manifest.Parts
+		form.Audit = manifest.AuditProblem
+		form.History = manifest.HistoryProblem
 	}
 	if c.JSON {
 		return c.PrintJSON(form)
 	}
 	t := &cli.Table{}
-	t.Add(done, h.Name+" ("+h.Node.Short()+") in "+file)
+	t.Add(verb, h.Name+" ("+h.Node.Short()+") in "+file)
 	t.Add("size", cli.BytesText(info.Size()))
 	t.Add("made", h.Made.Std().Format(time.RFC3339))
 	t.Add("revision", h.Revision.String())
@@ -206,7 +206,7 @@ scheduled backup does.`,
 		Example: "  banyan set /system:backup_dir /var/backups/banyan\n  banyan backup now",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			takeTime(c, cmd)
+			removeDefaultTimeout(c, cmd)
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
@@ -246,15 +246,15 @@ This needs space for the node's data and keys in TMPDIR; they are removed afterw
 			if err != nil {
 				return err
 			}
-			shown := c.Progress()
+			progress := c.Progress()
 			// Do not unpack next to the backup: that may be another machine's disk or a USB stick, which
 			// must not hold unencrypted keys, or it may be read-only.
-			var whole backup.Manifest
+			var manifest backup.Manifest
 			err = cli.ExposedKeys.While(cmd.Context(), func() (err error) {
-				whole, err = backup.Verify(cmd.Context(), file, key, os.TempDir(), shown.Of)
+				manifest, err = backup.Verify(cmd.Context(), file, key, os.TempDir(), progress.Of)
 				return err
 			})
-			shown.End()
+			progress.End()
 			if errors.Is(err, syscall.ENOSPC) {
 				return &model.Error{
 					Kind: model.KindExhausted, Op: "verify " + file, Detail: "there is not enough space to unpack it in " + os.TempDir(), Remedy: "set TMPDIR to a directory with more free space",
@@ -263,7 +263,7 @@ This needs space for the node's data and keys in TMPDIR; they are removed afterw
 			if err != nil {
 				return cli.WithOp("verify "+file, err)
 			}
-			return printBackup(c, "whole", file, whole.Header, &whole)
+			return printBackup(c, "whole", file, manifest.Header, &manifest)
 		},
 	}
 	cmd.Flags().StringVar(&keyFile, "key-file", "", "`FILE` with the recovery key")

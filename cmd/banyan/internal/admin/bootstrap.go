@@ -77,8 +77,8 @@ func flagsFromEnvironment(cmd *cobra.Command) (err error) {
 	return err
 }
 
-// warnOfUnknownVariables names the variables that have the prefix but no meaning. It never shows a
-// value, which may be a secret under a misspelled name.
+// warnOfUnknownVariables warns of environment variables that have the prefix but match no flag. It
+// never shows a value, which may be a secret under a misspelled name.
 func (b *Bootstrap) warnOfUnknownVariables(cmd *cobra.Command) {
 	known := map[string]bool{bootstrapPrefix + "PASSWORD": true, bootstrapPrefix + "TOKEN": true}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { known[variableOf(f)] = true })

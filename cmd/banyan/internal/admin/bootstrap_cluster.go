@@ -46,13 +46,13 @@ func (f *firstCluster) check(cmd *cobra.Command) (err error) {
 // lists an earlier member of that name, it requests its removal and returns a conflict.
 func (b *Bootstrap) InviteSelf(ctx context.Context) (token string, err error) {
 	f := &b.Cluster
-	to := &cli.Target{What: "the cluster", URL: f.URL, CAFrom: f.CAFile, Logins: adminPassword(b.password)}
+	target := &cli.Target{What: "the cluster", URL: f.URL, CAFrom: f.CAFile, Logins: adminPassword(b.password)}
 	if f.CAFile != "" {
-		if to.CA, err = os.ReadFile(f.CAFile); err != nil {
+		if target.CA, err = os.ReadFile(f.CAFile); err != nil {
 			return "", model.Errorf(model.KindUnavailable, "--cluster-ca: %w", err)
 		}
 	}
-	client, err := b.Dial(to)
+	client, err := b.Dial(target)
 	if err != nil {
 		return "", err
 	}

@@ -47,7 +47,7 @@ func changeCluster(ctx context.Context, c *cli.Invocation, function string, give
 		return nil, err
 	}
 	// The change itself may end the leadership, and with it the request.
-	if _, err := client.System(ctx, function, given); err != nil && !slices.Contains(interrupted, model.KindOf(err)) {
+	if _, err := client.System(ctx, function, given); err != nil && !slices.Contains(failoverErrors, model.KindOf(err)) {
 		return nil, err
 	}
 	for {
@@ -68,7 +68,8 @@ func changeCluster(ctx context.Context, c *cli.Invocation, function string, give
 	}
 }
 
-var interrupted = []model.ErrorKind{model.KindUnavailable, model.KindUnknownFate, model.KindCanceled}
+// failoverErrors are the errors that a change of leader can cause in a request that has succeeded.
+var failoverErrors = []model.ErrorKind{model.KindUnavailable, model.KindUnknownFate, model.KindCanceled}
 
 func newClusterInit(c *cli.Invocation) *cobra.Command {
 	var member, address, listen string

@@ -29,8 +29,8 @@ func WithProgram(ctx context.Context) context.Context {
 	return ctx
 }
 
-// CheckLocal examines a node's directory. A large database may take any time, so the limit applies to
-// test writes before and during the checks.
+// CheckLocal runs the health checks on a node's directory, and detects a hung disk. Checking a large
+// database may take any time, so diskTimeout applies to test writes before and during the checks.
 func CheckLocal(ctx context.Context, config string, probe func(context.Context, string)) ([]doctor.Finding, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

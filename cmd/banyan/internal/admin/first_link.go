@@ -20,7 +20,7 @@ type firstLink struct {
 	support      bool
 	tunnels      cli.AllowTunnel
 
-	nodeExists bool // it may have joined already, so it judges the token's expiry itself
+	nodeExists bool // it may have joined already, so the node checks the token's expiry itself
 }
 
 func (l *firstLink) add(cmd *cobra.Command) {
@@ -39,8 +39,8 @@ func (l *firstLink) texts() map[string]string {
 	return cli.Texts("mount", l.mount, "right", l.right, "paths", strings.Join(l.exports, ","), tunnel.SettingAllow, l.tunnels.String())
 }
 
-// check finds the mistakes that need no node to be found, so that none is created because of them.
-// links is the address on which the node will listen for links.
+// check validates the flags and the token as far as that is possible without a node, so that a mistake
+// creates none. links is the address on which the node will listen for links.
 func (l *firstLink) check(cmd *cobra.Command, text, links string) error {
 	provides := len(l.exports) > 0 || l.right != "" || l.secrets
 	if right, _ := model.ParseRight(l.right); l.support && right < model.RightConfigure { // none if it is invalid

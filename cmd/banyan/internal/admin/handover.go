@@ -82,7 +82,8 @@ func handOver(ctx context.Context, c *cli.Invocation, path model.Path, q *apiv1.
 	return cli.Ask(ctx, client, "handover", model.Address{Path: path}, client.Sites.HandOver, q)
 }
 
-// readSecrets reads the values of --secret. Errors quote none, since it may be the secret itself.
+// readSecrets reads the values of --secret. Errors never quote a file name, since the user may have
+// given the secret itself in its place.
 func readSecrets(c *cli.Invocation, cmd *cobra.Command, files []string) (map[string]string, error) {
 	secrets := map[string]string{}
 	for _, given := range files {

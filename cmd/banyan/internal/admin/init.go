@@ -74,12 +74,12 @@ func initNode(c *cli.Invocation, cmd *cobra.Command, cfg server.InitConfig, keyF
 	}
 	cfg.Recipient = key.Recipient()
 	if keyFile != "" { // first, so that no node exists whose backups cannot be decrypted
-		if err := keepKey(keyFile, key); err != nil {
+		if err := writeKeyFile(keyFile, key); err != nil {
 			return err
 		}
 	}
-	made, err := server.InitNode(cmd.Context(), cfg)
-	if made.Password == "" {
+	created, err := server.InitNode(cmd.Context(), cfg)
+	if created.Password == "" {
 		if keyFile != "" {
 			_ = os.Remove(keyFile) // the key belongs to no node
 		}
@@ -91,29 +91,29 @@ func initNode(c *cli.Invocation, cmd *cobra.Command, cfg server.InitConfig, keyF
 		err = errors.Join(err, model.Errorf(model.KindInternal, "the node was created, but has no configuration file: %w", problem))
 	}
 	// Print the password even after an error: without it nobody could log in.
-	shown := printInit(c, &cfg, made, key, keyFile, content)
-	return cmp.Or(err, shown)
+	printErr := printInit(c, &cfg, created, key, keyFile, content)
+	return cmp.Or(err, printErr)
 }
 
 // printInit prints the new node and its one-time secrets.
-func printInit(c *cli.Invocation, cfg *server.InitConfig, made server.InitResult, key backup.Key, keyFile string, content []byte) error {
+func printInit(c *cli.Invocation, cfg *server.InitConfig, created server.InitResult, key backup.Key, keyFile string, content []byte) error {
 	if c.JSON {
-		form := InitJSON{cfg.Name, made.NodeID.String(), filepath.Join(cfg.Dir, configName), made.AdminName, made.Password, key.Reveal(), key.Recipient()}
+		form := InitJSON{cfg.Name, created.NodeID.String(), filepath.Join(cfg.Dir, configName), created.AdminName, created.Password, key.Reveal(), key.Recipient()}
 		if keyFile != "" {
 			form.Key = ""
 		}
 		return c.PrintJSON(form)
 	}
 	dir := cli.Clean(cfg.Dir)
-	c.Note("Created node %s (%s) in %s. Run it with `banyan serve --dir %s`, then log in:", cli.Clean(cfg.Name), made.NodeID.Short(), dir, dir)
-	c.Note("  banyan login %s --ca %s --name %s", cli.Clean(setup.LoginAddress(content, cfg.Hosts)), cli.Clean(filepath.Join(cfg.Dir, "ca.pem")), made.AdminName)
+	c.Note("Created node %s (%s) in %s. Run it with `banyan serve --dir %s`, then log in:", cli.Clean(cfg.Name), created.NodeID.Short(), dir, dir)
+	c.Note("  banyan login %s --ca %s --name %s", cli.Clean(setup.LoginAddress(content, cfg.Hosts)), cli.Clean(filepath.Join(cfg.Dir, "ca.pem")), created.AdminName)
 	if keyFile != "" {
 		c.Note("The recovery key, which decrypts the node's backups, is in %s. Store it away from the node.", cli.Clean(keyFile))
 	} else {
 		c.Note("This recovery key decrypts the node's backups, and is shown only once. Store it away from the node:\n  %s", key.Reveal())
 	}
 	c.Note("The administrator's password is also shown only once:")
-	return c.Printf("%s\n", made.Password)
+	return c.Printf("%s\n", created.Password)
 }
 
 // InitJSON is what "banyan init --json" prints.

@@ -78,7 +78,7 @@ func (n *newNode) file() []byte {
 	return content
 }
 
-// lacksKeys reports whether a configuration file that was there before lacks a key of the flags.
+// lacksKeys reports whether an existing configuration file lacks a key that --release-key gives.
 func (n *newNode) lacksKeys(file *server.File) bool {
 	return slices.ContainsFunc(n.releaseKeys, func(key string) bool { return !strings.Contains(file.Upgrades.Keys, key) })
 }

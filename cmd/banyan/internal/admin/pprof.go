@@ -53,10 +53,10 @@ In a cluster, the profile is the leader's.`,
 				suffix = ".out"
 			}
 			file := cmp.Or(out, name+suffix)
-			if err := mayReplace("pprof", "profile", file, force); err != nil {
+			if err := checkOverwrite("pprof", "profile", file, force); err != nil {
 				return err
 			}
-			takeTime(c, cmd)
+			removeDefaultTimeout(c, cmd)
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err

@@ -55,13 +55,13 @@ func renewRecovery(ctx context.Context, c *cli.Invocation, out string) error {
 	if err != nil {
 		return err
 	}
-	taken := false
+	maybeStored := false
 	if out != "" { // write the key first: the node must not encrypt backups to a key that nobody has
-		if err := keepKey(out, key); err != nil {
+		if err := writeKeyFile(out, key); err != nil {
 			return err
 		}
 		defer func() {
-			if !taken {
+			if !maybeStored {
 				_ = os.Remove(out) // no backup is encrypted to this key
 			}
 		}()
@@ -72,10 +72,10 @@ func renewRecovery(ctx context.Context, c *cli.Invocation, out string) error {
 	}
 	defer stop()
 	address := model.Address{Path: cli.SystemPath, Name: "set_recovery"}
-	taken, err = cli.AskWithSecret(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{
+	maybeStored, err = cli.AskWithSecret(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{
 		Path: address.Path.String(), Function: address.Name, Texts: cli.Texts("recipient", key.Recipient()),
 	})
-	if !taken {
+	if !maybeStored {
 		return err
 	}
 	return printKey(c, key, out, err)
@@ -107,9 +107,9 @@ func printKey(c *cli.Invocation, key backup.Key, file string, lost error) error 
 	return cmp.Or(lost, c.Printf("%s\n", key.Reveal()))
 }
 
-// keepKey writes a recovery key to a new file. It never overwrites one, which may hold the key of
+// writeKeyFile writes a recovery key to a new file. It never overwrites one, which may hold the key of
 // older backups. It uses no hard link, since the file may be on a USB stick that lacks them.
-func keepKey(name string, key backup.Key) error {
+func writeKeyFile(name string, key backup.Key) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return &model.Error{Kind: model.KindExists, Detail: name + " is there already, and may hold a recovery key", Remedy: "give another name"}

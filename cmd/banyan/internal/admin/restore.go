@@ -65,7 +65,7 @@ The API certificate keeps its names and gains the address that the node listens 
 			if err != nil {
 				return err
 			}
-			fetch, err := fetchThrough(&proxy, c, cmd, strings.TrimSpace(from))
+			fetch, err := fetchSettings(&proxy, c, cmd, strings.TrimSpace(from))
 			if err != nil {
 				return err
 			}
@@ -85,8 +85,8 @@ The API certificate keeps its names and gains the address that the node listens 
 // restore restores from a file or from a token. With a token, it downloads the backup first and
 // deletes it afterwards.
 func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.Fetch, r backup.Restoring) error {
-	shown := c.Progress()
-	r.Tell = shown.Of
+	progress := c.Progress()
+	r.Tell = progress.Of
 	if fetch != nil {
 		if err := backup.CheckBare(r.Dir); err != nil {
 			return err // fail before the token is used
@@ -96,9 +96,9 @@ func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.F
 			return cli.WithOp("restore", err)
 		}
 		defer os.RemoveAll(fetch.Dir)
-		fetch.Key, fetch.Tell = r.Key, shown.Of
+		fetch.Key, fetch.Tell = r.Key, progress.Of
 		file, err = server.FetchBackup(cmd.Context(), *fetch)
-		shown.End()
+		progress.End()
 		if err != nil {
 			return cli.WithOp("fetch the backup", err)
 		}
@@ -110,7 +110,7 @@ func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.F
 		done, err = backup.Restore(cmd.Context(), file, r)
 		return err
 	})
-	shown.End()
+	progress.End()
 	if err != nil {
 		return cli.WithOp("restore", err)
 	}
@@ -154,8 +154,8 @@ func recoveryKey(c *cli.Invocation, file string) (backup.Key, error) {
 	}
 	var text string
 	var err error
-	if person := c.Typist(); person != nil {
-		text, err = c.AskUnseen(person, "Recovery key: ")
+	if terminal := c.Typist(); terminal != nil {
+		text, err = c.AskUnseen(terminal, "Recovery key: ")
 	} else {
 		text, err = c.ReadInput()
 	}
@@ -180,8 +180,8 @@ func readKeyFile(name string) (backup.Key, error) {
 
 var tokenForm = regexp.MustCompile(`^banyan[0-9]+\.`)
 
-// fetchThrough returns the download settings if from is a token, and nil if it is a file.
-func fetchThrough(p *cli.ProxyFlags, c *cli.Invocation, cmd *cobra.Command, from string) (*server.Fetch, error) {
+// fetchSettings returns the download settings if from is a token, and nil if it is a file.
+func fetchSettings(p *cli.ProxyFlags, c *cli.Invocation, cmd *cobra.Command, from string) (*server.Fetch, error) {
 	if _, err := os.Stat(from); err == nil || !tokenForm.MatchString(from) {
 		return nil, nil //nolint:nilnil // there is nothing to fetch
 	}

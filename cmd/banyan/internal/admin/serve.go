@@ -59,15 +59,15 @@ var errRestart = errors.New("the node has stopped for a restart")
 // firstStep is called once the node answers. If it fails, the node is stopped.
 type firstStep func(context.Context, *server.Server) error
 
-// serve runs a node with the newest program that it has. then may be nil.
-func serve(ctx context.Context, version, config string, file server.File, then firstStep) error {
+// serve runs a node with the newest program that it has. afterStart may be nil.
+func serve(ctx context.Context, version, config string, file server.File, afterStart firstStep) error {
 	l := &launch.Launcher{
 		Version: version, Config: config, Data: file.Data, Keys: file.Upgrades.Keys, TrialLength: file.Upgrades.TrialLength(),
 		Environment: os.Environ(), Log: server.NewLogger(file.Log, file.Name),
 	}
-	kept := keptlog.New(file.Data)
+	storedLog := keptlog.New(file.Data)
 	if log, is := l.Log.(*logging.Log); is {
-		log.Tap(kept.Add)
+		log.Tap(storedLog.Add)
 	}
 	manager := sdnotify.FromEnvironment()
 	l.Service = manager
@@ -90,9 +90,9 @@ func serve(ctx context.Context, version, config string, file server.File, then f
 	}
 
 	host.CheckRestart = func() error { return checkRestart(config, &file) }
-	stopKeeping := keep(kept, file.Data)
-	err = runNode(ctx, l, server.Config{File: file, Host: host, KeptLog: kept}, started, then)
-	stopKeeping(err)
+	stopLogWriter := startLogWriter(storedLog, file.Data)
+	err = runNode(ctx, l, server.Config{File: file, Host: host, KeptLog: storedLog}, started, afterStart)
+	stopLogWriter(err)
 
 	switch {
 	case !errors.Is(err, errRestart):
@@ -103,20 +103,21 @@ func serve(ctx context.Context, version, config string, file server.File, then f
 	return l.Restart()
 }
 
-// keep writes the kept log until stop is called with the node's last error. A disk that hangs does not hold up the exit.
-func keep(kept *keptlog.Log, data string) (stop func(error)) {
-	if !setup.HoldsNode(data) { // the directory may yet have to be empty
+// startLogWriter writes the node's stored log until stop is called with the node's last error. stop
+// waits a second at most, so that a hung disk does not hold up the exit.
+func startLogWriter(storedLog *keptlog.Log, data string) (stop func(error)) {
+	if !setup.HoldsNode(data) { // a first start may need the directory to be empty
 		return func(error) {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		kept.Run(ctx)
+		storedLog.Run(ctx)
 	}()
 	return func(err error) {
 		if err != nil && !errors.Is(err, errRestart) {
-			kept.Add(logging.Line{Time: time.Now(), Level: "error", Message: "the node has failed", Fields: [][2]string{{"error", err.Error()}}})
+			storedLog.Add(logging.Line{Time: time.Now(), Level: "error", Message: "the node has failed", Fields: [][2]string{{"error", err.Error()}}})
 		}
 		cancel()
 		select {
@@ -126,15 +127,16 @@ func keep(kept *keptlog.Log, data string) (stop func(error)) {
 	}
 }
 
-// runNode reports the node's state to the service manager. It also returns when the node asks for a restart.
-func runNode(ctx context.Context, l *launch.Launcher, cfg server.Config, started func(), then firstStep) error {
+// runNode runs the node, and reports its state to the service manager. It returns errRestart if the
+// node has asked for a restart.
+func runNode(ctx context.Context, l *launch.Launcher, cfg server.Config, started func(), afterStart firstStep) error {
 	log := l.Log
 	service := l.Service
 	file := &cfg.File
 	host := cfg.Host
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
-	tell := func(state ...string) {
+	notify := func(state ...string) {
 		if err := service.Notify(state...); err != nil {
 			log.Warn("cannot notify the service manager", "error", err)
 		}
@@ -148,43 +150,43 @@ func runNode(ctx context.Context, l *launch.Launcher, cfg server.Config, started
 	cfg.Console = help.Beside(console.Handler())
 	cfg.Serving = func() {
 		started()
-		tell("READY=1", "STATUS=serving")
+		notify("READY=1", "STATUS=serving")
 		close(serving)
 	}
 	node, err := server.NewServer(cfg)
 	if err != nil {
 		return err
 	}
-	defer context.AfterFunc(ctx, func() { tell("STOPPING=1", "STATUS=stopping") })()
+	defer context.AfterFunc(ctx, func() { notify("STOPPING=1", "STATUS=stopping") })()
 	var restarts atomic.Bool
-	living, stop := context.WithCancel(ctx)
+	runCtx, stop := context.WithCancel(ctx)
 	host.Restart = func() {
 		restarts.Store(true)
 		stop()
 	}
 	var work sync.WaitGroup
-	onceServing := func(do func()) {
+	whenServing := func(do func()) {
 		work.Go(func() {
 			select {
-			case <-living.Done():
+			case <-runCtx.Done():
 			case <-serving:
 				do()
 			}
 		})
 	}
-	work.Go(func() { server.KeepThrift(living) })
-	onceServing(func() { service.Watchdog(living, node.Alive) })
-	onceServing(func() { diskspace.KeepBallast(living, file.Data) })
+	work.Go(func() { server.KeepThrift(runCtx) })
+	whenServing(func() { service.Watchdog(runCtx, node.Alive) })
+	whenServing(func() { diskspace.KeepBallast(runCtx, file.Data) })
 	var failed error
-	if then != nil {
-		onceServing(func() {
-			if err := then(living, node); err != nil && living.Err() == nil {
+	if afterStart != nil {
+		whenServing(func() {
+			if err := afterStart(runCtx, node); err != nil && runCtx.Err() == nil {
 				failed = err
 				stop()
 			}
 		})
 	}
-	err = node.Run(living)
+	err = node.Run(runCtx)
 	stop()
 	work.Wait()
 	if failed != nil {

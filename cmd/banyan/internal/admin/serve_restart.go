@@ -9,7 +9,7 @@ import (
 	"banyan/server"
 )
 
-// checkRestart finds what would keep a running node from starting again with its configuration file.
+// checkRestart returns what would prevent a running node from starting again with its configuration file.
 func checkRestart(config string, running *server.File) error {
 	next, err := server.LoadFile(config)
 	if err != nil {
@@ -37,7 +37,8 @@ func checkRestart(config string, running *server.File) error {
 	return checkListeners(next.Listeners, running.Listeners)
 }
 
-// checkListeners tries the addresses that are new. For a port that the node has now, it tries only the host.
+// checkListeners checks that the new listen addresses can be bound. For a port that the running node
+// holds, it checks only the host.
 func checkListeners(next, running server.Listeners) error {
 	held := map[string]bool{}
 	for _, address := range []string{running.API, running.Links, running.HTTP} {

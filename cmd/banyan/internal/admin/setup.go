@@ -173,17 +173,17 @@ func (s *setupRun) createNode(ctx context.Context, file server.File) (password s
 		return "", err
 	}
 	hosts := setup.CertificateHosts(file.Listeners.API, s.node.hosts)
-	made, err := server.InitNode(ctx, server.InitConfig{Dir: file.Data, Name: file.Name, Hosts: hosts, Recipient: key.Recipient(), Version: s.Version})
-	if made.Password == "" {
+	created, err := server.InitNode(ctx, server.InitConfig{Dir: file.Data, Name: file.Name, Hosts: hosts, Recipient: key.Recipient(), Version: s.Version})
+	if created.Password == "" {
 		return "", err
 	}
 	if s.JSON {
 		config := filepath.Join(s.service.Dir, configName)
-		shown := s.PrintJSON(InitJSON{file.Name, made.NodeID.String(), config, made.AdminName, made.Password, key.Reveal(), key.Recipient()})
-		return made.Password, cmp.Or(err, shown)
+		printErr := s.PrintJSON(InitJSON{file.Name, created.NodeID.String(), config, created.AdminName, created.Password, key.Reveal(), key.Recipient()})
+		return created.Password, cmp.Or(err, printErr)
 	}
-	s.Note("Created node %s (%s). Store these away from this machine; they are shown only once:", cli.Clean(file.Name), made.NodeID.Short())
-	return made.Password, cmp.Or(err, s.Printf("password of %s  %s\nrecovery key       %s\n", made.AdminName, made.Password, key.Reveal()))
+	s.Note("Created node %s (%s). Store these away from this machine; they are shown only once:", cli.Clean(file.Name), created.NodeID.Short())
+	return created.Password, cmp.Or(err, s.Printf("password of %s  %s\nrecovery key       %s\n", created.AdminName, created.Password, key.Reveal()))
 }
 
 // logIn saves a session in a profile. Without a password, it uses the session of an earlier run.

@@ -18,7 +18,8 @@ import (
 
 var tenantsPath = model.MustPath("/tenants")
 
-// tenantUserName is the node's rule. Checking it here keeps a bad name from leaving a tenant without a user.
+// tenantUserName matches the names that a node accepts. It is checked before the tenant is created, so
+// that a bad name does not leave a tenant without a user.
 var tenantUserName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$`)
 
 func newTenants(c *cli.Invocation) *cobra.Command {

@@ -50,7 +50,7 @@ func (t *topologyFlags) config(cmd *cobra.Command, detach bool) (topologies.Conf
 	return topologies.Config{Dir: dir, Detach: detach, Progress: progress}, nil
 }
 
-// withDir adds --dir, and completes names of nodes.
+// withDir adds the flag --dir, with completion of directories.
 func (t *topologyFlags) withDir(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringVar(&t.dir, "dir", "", "network `DIR` (default the value of --net)")
 	_ = cmd.MarkFlagDirname("dir") // cannot fail: the flag exists
@@ -141,8 +141,8 @@ func (t *topologyFlags) printStatus(ctx context.Context, n *topologies.Network) 
 	return t.Printf("%s", status)
 }
 
-// change completes a command that acts on an existing network.
-func (t *topologyFlags) change(cmd *cobra.Command, do func(ctx context.Context, n *topologies.Network, args []string) error) *cobra.Command {
+// onNetwork makes cmd run do on the existing network that --dir names.
+func (t *topologyFlags) onNetwork(cmd *cobra.Command, do func(ctx context.Context, n *topologies.Network, args []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		config, err := t.config(cmd, true) // started nodes outlive this command
 		if err != nil {
@@ -162,7 +162,7 @@ func (t *topologyFlags) change(cmd *cobra.Command, do func(ctx context.Context, 
 }
 
 func (t *topologyFlags) status() *cobra.Command {
-	return t.change(&cobra.Command{
+	return t.onNetwork(&cobra.Command{
 		Use:   "status",
 		Short: "Show the state of a network's nodes and links",
 		Long: `Show a network's nodes, the state of their links, and the files that hold the administrator
@@ -173,7 +173,7 @@ passwords.`,
 }
 
 func (t *topologyFlags) start() *cobra.Command {
-	return t.change(&cobra.Command{
+	return t.onNetwork(&cobra.Command{
 		Use:     "start [NODE]...",
 		Short:   "Start stopped nodes",
 		Long:    `Start the named nodes, or all nodes, and leave them running.`,
@@ -182,7 +182,7 @@ func (t *topologyFlags) start() *cobra.Command {
 }
 
 func (t *topologyFlags) stop() *cobra.Command {
-	return t.change(&cobra.Command{
+	return t.onNetwork(&cobra.Command{
 		Use:     "stop [NODE]...",
 		Short:   "Stop nodes and keep their data",
 		Long:    `Stop the named nodes, or all nodes. Their data is kept for the next start.`,
@@ -191,7 +191,7 @@ func (t *topologyFlags) stop() *cobra.Command {
 }
 
 func (t *topologyFlags) restart() *cobra.Command {
-	return t.change(&cobra.Command{
+	return t.onNetwork(&cobra.Command{
 		Use:     "restart [NODE]...",
 		Short:   "Restart nodes",
 		Long:    `Restart the named nodes, or all nodes.`,
@@ -200,7 +200,7 @@ func (t *topologyFlags) restart() *cobra.Command {
 }
 
 func (t *topologyFlags) down() *cobra.Command {
-	cmd := t.change(&cobra.Command{
+	cmd := t.onNetwork(&cobra.Command{
 		Use:   "down",
 		Short: "Stop a network and remove it",
 		Long: `Stop all nodes and remove the network's data. With --keep, the data remains for the next
