@@ -1,6 +1,6 @@
-// Package federation has the commands for links and invitations, exports and mounts, rehearsals of
-// outages, tunnels, and the settings of a fleet. It does not speak the link protocol, and does not own
-// backups or retiring a site, which package admin has.
+// Package federation has the commands for links and invitations, exports and mounts, network fault
+// injection, tunnels, and the settings of a fleet. It does not speak the link protocol, and does not
+// own backups or retiring a site, which package admin has.
 package federation
 
 import (

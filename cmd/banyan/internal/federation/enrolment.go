@@ -17,10 +17,10 @@ that is not up. A mount's enrol settings limit which indirect nodes are accepted
 "banyan mounts" lists those refused.`,
 		"  banyan nodes\n  banyan nodes revoke berlin\n  banyan set /mounts/north:enrol_hops 0", "node", "link", "mount", "route", "contexts", "state", "line", "since", "id")
 	cmd.AddCommand(
-		linksDo(c, "revoke ID|NAME", "revoked", "revoke_node", "node", "nodes", "node", "taken", "Revoke a node on every route",
+		linksAction(c, "revoke ID|NAME", "revoked", "revoke_node", "node", "nodes", "node", "taken", "Revoke a node on every route",
 			`Refuse a node below this one, by whatever route it arrives. Its contexts are removed within
 10 s, and the nodes below are notified.`, "  banyan nodes revoke berlin"),
-		linksDo(c, "admit ID|NAME", "admitted", "admit_node", "node", "nodes", "node", "revoked", "Admit a revoked node again", "Admit a node again that was revoked.", "  banyan nodes admit berlin"),
+		linksAction(c, "admit ID|NAME", "admitted", "admit_node", "node", "nodes", "node", "revoked", "Admit a revoked node again", "Admit a node again that was revoked.", "  banyan nodes admit berlin"),
 	)
 	return cmd
 }
@@ -31,7 +31,7 @@ func newInvitations(c *cli.Invocation) *cobra.Command {
 expired invitation is removed after a day, together with its unused link. A reusable one
 stays listed, with how many of its uses are gone.`,
 		"  banyan invitations\n  banyan invitations revoke berlin", "link", "role", "by", "until", "state", "peer", "again", "used", "uses", "approval")
-	cmd.AddCommand(revokeBelow(c, linksDo(c, "revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an invitation",
+	cmd.AddCommand(revokeBelow(c, linksAction(c, "revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an invitation",
 		"Revoke an unused invitation and remove the link that was created with it. A reusable\ninvitation admits no more probes; those that have joined stay.", "  banyan invitations revoke berlin\n  banyan invitations revoke kiel --below /regions/north")))
 	return cmd
 }
@@ -77,12 +77,12 @@ func linksTable(c *cli.Invocation, use, function, short, long, example string, c
 	return cmd
 }
 
-// linksDo makes a command that calls a function of /links with one argument, and prints past on
-// success. Completion offers the rows of the function lists that are in state.
-func linksDo(c *cli.Invocation, use, past, function, parameter, lists, column, state, short, long, example string) *cobra.Command {
+// linksAction makes a command that calls a function of /links with one argument, and prints pastTense
+// on success. Completion offers a column of the table that listFunction returns, for the rows in state.
+func linksAction(c *cli.Invocation, use, pastTense, function, parameter, listFunction, column, state, short, long, example string) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1),
-		ValidArgsFunction: completeListed(c, lists, column, state),
+		ValidArgsFunction: completeListed(c, listFunction, column, state),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
@@ -93,7 +93,7 @@ func linksDo(c *cli.Invocation, use, past, function, parameter, lists, column, s
 			if err != nil {
 				return err
 			}
-			return c.PrintDone(past+" "+cli.Clean(args[0]), cli.DoneJSON{Mirrored: true, Via: answer.GetVia()})
+			return c.PrintDone(pastTense+" "+cli.Clean(args[0]), cli.DoneJSON{Mirrored: true, Via: answer.GetVia()})
 		},
 	}
 }
@@ -118,9 +118,9 @@ func completeListed(c *cli.Invocation, function, column, state string) cli.Compl
 		list := cli.TableOf(answer, function)
 		var found []cobra.Completion
 		for i := range list.Rows {
-			one := list.Cell(i, column)
-			if one != "" && strings.HasPrefix(one, typed) && list.Cell(i, "state") == state {
-				found = append(found, cli.Clean(one))
+			value := list.Cell(i, column)
+			if value != "" && strings.HasPrefix(value, typed) && list.Cell(i, "state") == state {
+				found = append(found, cli.Clean(value))
 			}
 		}
 		return found, no

@@ -33,14 +33,14 @@ anything, add --dry-run. Those nodes hide the history that they have copied, and
 // shownText summarises what an export omits or adds. One column suffices, since most exports differ
 // from the default in one setting.
 func shownText(info *apiv1.ContextInfo) string {
-	of := func(name string) string {
-		r, there := cli.ReadingOf(info, name)
-		if !there || r.GetType() == model.TypeNone.String() {
+	setting := func(name string) string {
+		r, found := cli.ReadingOf(info, name)
+		if !found || r.GetType() == model.TypeNone.String() {
 			return ""
 		}
 		return cli.ValueText(r.GetType(), r.GetValue())
 	}
-	preset := strings.ReplaceAll(of("preset"), "-", " ")
+	preset := strings.ReplaceAll(setting("preset"), "-", " ")
 	if preset == "custom" {
 		preset = ""
 	}
@@ -48,7 +48,7 @@ func shownText(info *apiv1.ContextInfo) string {
 	for _, part := range []struct{ before, name, usual string }{
 		{"only ", "shows", "settings,variables,functions"}, {"events from ", "events", "debug"}, {"only kinds ", "kinds", ""}, {"no kinds ", "except_kinds", ""}, {"without ", "hide", ""},
 	} {
-		switch value := of(part.name); {
+		switch value := setting(part.name); {
 		case value == "" || value == part.usual:
 		case value == "none" && part.name == "shows":
 			parts = append(parts, "no settings, variables, functions")
@@ -59,7 +59,7 @@ func shownText(info *apiv1.ContextInfo) string {
 		}
 	}
 	for _, name := range []string{"secrets", "people", "related"} {
-		if of(name) == "true" {
+		if setting(name) == "true" {
 			parts = append(parts, "with "+name)
 		}
 	}

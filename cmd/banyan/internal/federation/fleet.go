@@ -150,7 +150,7 @@ A staged assignment also shows each site's ring, and how its roll-out stands.`,
 	return cmd
 }
 
-// noteNoSites says what can keep an assignment from matching any site.
+// noteNoSites prints the likely reasons why an assignment matches no site.
 func noteNoSites(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
 	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
 	info, err := client.Describe(ctx, path)

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// followWait is how long the site waits for a line. It audits each request.
+// followWait is how long each long poll waits at the site for a new line. The site audits each request.
 const followWait = 20 * time.Second
 
 // fleetLogs is one run of `banyan fleet logs`.
@@ -25,8 +25,8 @@ type fleetLogs struct {
 	level  string
 	follow bool
 
-	withheld int
-	noted    string // the latest problem
+	withheld    int    // lines that can be read only at the site
+	lastProblem string // the latest problem
 }
 
 func newFleetLogs(c *cli.Invocation) *cobra.Command {
@@ -59,14 +59,14 @@ func (l *fleetLogs) run(cmd *cobra.Command, s *site, _ []string) error {
 		switch {
 		case err == nil:
 			after, since = cli.Result(answer, "next"), 0
-			if l.noted == noteAway {
+			if l.lastProblem == noteUnreachable {
 				l.Note("The site answers again.")
 			}
 			err = l.print(answer)
 		case ctx.Err() != nil && l.follow:
 			return nil
-		case wait > 0 && isAway(err):
-			l.note(noteAway)
+		case wait > 0 && isUnreachable(err):
+			l.note(noteUnreachable)
 			err = nil
 		}
 		if err != nil {
@@ -86,9 +86,9 @@ func (l *fleetLogs) run(cmd *cobra.Command, s *site, _ []string) error {
 	}
 }
 
-const noteAway = "The site, or a node on the way to it, does not answer. Waiting for it to come back."
+const noteUnreachable = "The site, or a node on the way to it, does not answer. Waiting for it to come back."
 
-func isAway(err error) bool {
+func isUnreachable(err error) bool {
 	switch model.KindOf(err) {
 	case model.KindUnavailable, model.KindTimeout, model.KindUnknownFate, model.KindCanceled:
 		return true
@@ -98,10 +98,10 @@ func isAway(err error) bool {
 }
 
 func (l *fleetLogs) note(problem string) {
-	if problem != l.noted && problem != "" {
+	if problem != l.lastProblem && problem != "" {
 		l.Note("%s", cli.Clean(problem))
 	}
-	l.noted = problem
+	l.lastProblem = problem
 }
 
 func (l *fleetLogs) print(answer *apiv1.CallResponse) error {

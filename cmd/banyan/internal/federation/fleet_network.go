@@ -32,7 +32,7 @@ func newNetworkTest(c *cli.Invocation, use, short, examplePort string) *cobra.Co
 		device := ""
 		if *address == "" {
 			device = s.root.String()
-			if err := s.riseToNode(cmd); err != nil {
+			if err := s.useEnclosingNode(cmd); err != nil {
 				return err
 			}
 		}
@@ -71,8 +71,8 @@ func stepsTable(steps *cli.ResultTable) *cli.Table {
 	return t
 }
 
-// riseToNode makes a device's path that of the nearest node above it.
-func (s *site) riseToNode(cmd *cobra.Command) error {
+// useEnclosingNode replaces s.root, the path of a device, with that of the nearest node above it.
+func (s *site) useEnclosingNode(cmd *cobra.Command) error {
 	if name, _ := s.variable(cmd.Context(), "name"); name != "" {
 		return cli.Usagef(cmd, "%s is a site: give one of its devices, or --address", s.root)
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// standbyPrefix keeps the assignment, the channel and the route apart from those that a site has.
+// standbyPrefix keeps the names of the assignment, the channel and the route from clashing with a
+// site's own.
 const standbyPrefix = "standby-"
 
 type standbyFlags struct {

@@ -22,7 +22,7 @@ const supportNeeds = `
 SITE is the path at which the site is mounted, or / for this node. You need administer on all of
 the site, and each export on the way needs allow_support and the right configure.`
 
-// site is a connection for the support of one node.
+// site calls the remote support functions in the /system of one mounted node.
 type site struct {
 	client  *cli.Client
 	root    model.Path
@@ -73,8 +73,8 @@ func (s *site) call(ctx context.Context, extra time.Duration, function string, p
 func (s *site) variable(ctx context.Context, name string) (text string, good bool) {
 	ctx, stop := s.client.Within(ctx, s.timeout)
 	defer stop()
-	at := s.address(name)
-	got, _ := cli.Ask(ctx, s.client, "get", at, s.client.Trees.Get, &apiv1.GetRequest{Address: at.String()}) // an error has no quality
+	address := s.address(name)
+	got, _ := cli.Ask(ctx, s.client, "get", address, s.client.Trees.Get, &apiv1.GetRequest{Address: address.String()}) // an error has no quality
 	return got.GetValue().GetStringValue(), got.GetQuality() == "good"
 }
 

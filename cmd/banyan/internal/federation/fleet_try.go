@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// tryWithin is how long a node takes for a replay at most.
-const tryWithin = 2 * time.Minute
+// replayTimeout is the longest that a node takes for a replay.
+const replayTimeout = 2 * time.Minute
 
 type tryFlags struct {
 	sites                    []string
@@ -51,7 +51,7 @@ The exit code is 5 if a site is partial or unknown. It waits up to two minutes, 
 				return err
 			}
 			if !cmd.Flags().Changed("timeout") {
-				c.Timeout += tryWithin
+				c.Timeout += replayTimeout
 			}
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
@@ -70,7 +70,7 @@ The exit code is 5 if a site is partial or unknown. It waits up to two minutes, 
 			if err != nil {
 				return err
 			}
-			return printTried(c, answer)
+			return printReplay(c, answer)
 		},
 	}
 	flags := cmd.Flags()
@@ -102,13 +102,13 @@ func (f *tryFlags) arguments(cmd *cobra.Command) (map[string]string, error) {
 	return given, err
 }
 
-type triedJSON struct {
-	Summary  string          `json:"summary"`
-	Complete bool            `json:"complete"`
-	Sites    []triedSiteJSON `json:"sites"`
+type replayJSON struct {
+	Summary  string           `json:"summary"`
+	Complete bool             `json:"complete"`
+	Sites    []replaySiteJSON `json:"sites"`
 }
 
-type triedSiteJSON struct {
+type replaySiteJSON struct {
 	Site   string      `json:"site"`
 	Node   string      `json:"node"`
 	State  string      `json:"state"`
@@ -117,25 +117,25 @@ type triedSiteJSON struct {
 	Detail string      `json:"detail"`
 }
 
-func printTried(c *cli.Invocation, answer *apiv1.CallResponse) (err error) {
-	tried := triedJSON{Summary: cli.Result(answer, "summary"), Complete: cli.Result(answer, "complete") == "true", Sites: []triedSiteJSON{}}
+func printReplay(c *cli.Invocation, answer *apiv1.CallResponse) (err error) {
+	replay := replayJSON{Summary: cli.Result(answer, "summary"), Complete: cli.Result(answer, "complete") == "true", Sites: []replaySiteJSON{}}
 	rows, t := cli.TableOf(answer, "sites"), &cli.Table{}
 	t.Add("SITE", "STATE", "ALERTS", "BEFORE", "DETAIL")
 	for i := range rows.Rows {
 		cell := func(name string) string { return rows.Cell(i, name) }
-		tried.Sites = append(tried.Sites, triedSiteJSON{cell("site"), cell("node"), cell("state"), json.Number(cell("alerts")), json.Number(cell("before")), cell("detail")})
+		replay.Sites = append(replay.Sites, replaySiteJSON{cell("site"), cell("node"), cell("state"), json.Number(cell("alerts")), json.Number(cell("before")), cell("detail")})
 		t.Add(cell("site"), cell("state"), cli.OrDash(cell("alerts")), cli.OrDash(cell("before")), cell("detail"))
 	}
 
 	if c.JSON {
-		err = c.PrintJSON(tried)
+		err = c.PrintJSON(replay)
 	} else {
-		err = c.Printf("%s\n", cli.Clean(tried.Summary))
+		err = c.Printf("%s\n", cli.Clean(replay.Summary))
 	}
 	if err == nil && !c.JSON && len(rows.Rows) > 0 {
 		err = t.Write(c.Out)
 	}
-	if err == nil && !tried.Complete {
+	if err == nil && !replay.Complete {
 		return model.Errorf(model.KindUnavailable, "fleet try: the result is incomplete")
 	}
 	return err

@@ -91,7 +91,7 @@ func (u *fleetUpgrade) run(cmd *cobra.Command, args []string) error {
 	return u.show(ctx)
 }
 
-func atSystem(function string) model.Address {
+func systemAddress(function string) model.Address {
 	return model.Address{Path: model.MustPath("/system"), Name: function}
 }
 
@@ -99,7 +99,7 @@ func atSystem(function string) model.Address {
 func (u *fleetUpgrade) call(ctx context.Context, function string, pairs ...string) (result func(name string) string, err error) {
 	ctx, stop := u.client.Bound(ctx)
 	defer stop()
-	answer, err := u.client.Call(ctx, atSystem(function), cli.Named{Texts: cli.Texts(pairs...)})
+	answer, err := u.client.Call(ctx, systemAddress(function), cli.Named{Texts: cli.Texts(pairs...)})
 	return func(name string) string { return cli.Result(answer, name) }, err
 }
 
@@ -145,13 +145,13 @@ func (u *fleetUpgrade) upload(ctx context.Context, path string, d release.Digest
 		return err
 	}
 
-	for has := 0; has < len(content); {
-		chunk := base64.StdEncoding.EncodeToString(content[has:min(has+uploadChunk, len(content))])
-		result, err := u.call(ctx, "receive_release", "sha256", d.SHA256, "size", fmt.Sprint(d.Size), "offset", strconv.Itoa(has), "chunk", chunk)
+	for offset := 0; offset < len(content); {
+		chunk := base64.StdEncoding.EncodeToString(content[offset:min(offset+uploadChunk, len(content))])
+		result, err := u.call(ctx, "receive_release", "sha256", d.SHA256, "size", fmt.Sprint(d.Size), "offset", strconv.Itoa(offset), "chunk", chunk)
 		if err != nil {
 			return err
 		}
-		if has, _ = strconv.Atoi(result("received")); has <= 0 {
+		if offset, _ = strconv.Atoi(result("received")); offset <= 0 {
 			return model.Errorf(model.KindConflict, "the node has discarded the upload of %s", path)
 		}
 	}
@@ -159,7 +159,7 @@ func (u *fleetUpgrade) upload(ctx context.Context, path string, d release.Digest
 }
 
 func (u *fleetUpgrade) show(ctx context.Context) error {
-	rows, err := allPages(ctx, u.client, atSystem("upgrade_status"), "sites")
+	rows, err := allPages(ctx, u.client, systemAddress("upgrade_status"), "sites")
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func newInvite(c *cli.Invocation) *cobra.Command {
 	var expires time.Duration
 	var secrets bool
 	var proxy cli.ProxyFlags
-	var many manyFlags
+	var many reusableFlags
 	cmd := &cobra.Command{
 		Use:   "invite NAME --as consumer|provider | invite --again LINK",
 		Short: "Invite another node, or many probes",
@@ -72,7 +72,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			if again != "" {
 				return inviteAgain(c, cmd, again, strings.Join(addresses, ","), expires)
 			}
-			if err := checkPart(cmd, as, mount, right, exports); err != nil {
+			if err := checkRoleFlags(cmd, as, mount, right, exports); err != nil {
 				return err
 			}
 			given := cli.Named{Texts: cli.Texts("name", args[0], "role", as, "mount", mount, "paths", strings.Join(exports, ","), "right", right,
@@ -126,8 +126,8 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	return cmd
 }
 
-// checkPart rejects flags that do not apply to this node's role.
-func checkPart(cmd *cobra.Command, as, mount, right string, exports []string) error {
+// checkRoleFlags rejects flags that do not apply to this node's role.
+func checkRoleFlags(cmd *cobra.Command, as, mount, right string, exports []string) error {
 	switch {
 	case as != "consumer" && as != "provider":
 		return cli.Usagef(cmd, "--as is consumer (this node sees the other's tree) or provider (it shows its own)")
@@ -255,11 +255,11 @@ The command waits a few seconds for the link to come up, and says why if it does
 				return err
 			}
 			link, peer := cli.Result(answer, "link"), cli.Result(answer, "peer")
-			within := newLinkWithin
+			timeout := newLinkTimeout
 			if parsed.Again {
-				within = renewedLinkWithin
+				timeout = renewedLinkTimeout
 			}
-			noteLinkDown(cmd.Context(), c, client, link, within)
+			noteLinkDown(cmd.Context(), c, client, link, timeout)
 			if c.JSON {
 				return c.PrintJSON(struct {
 					Link string `json:"link"`

@@ -10,14 +10,14 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// manyFlags are the flags of "banyan invite" for a reusable invitation.
-type manyFlags struct {
+// reusableFlags are the flags of "banyan invite" for a reusable invitation.
+type reusableFlags struct {
 	uses, maxWaiting int
 	autoApprove      bool
 	tags             []string
 }
 
-func (m *manyFlags) add(cmd *cobra.Command) {
+func (m *reusableFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.IntVar(&m.uses, "uses", 0, "make the invitation reusable, by up to `N` probes")
 	flags.BoolVar(&m.autoApprove, "auto-approve", false, "with --uses: mount probes at once; they get no secrets until they are approved")
@@ -26,7 +26,7 @@ func (m *manyFlags) add(cmd *cobra.Command) {
 }
 
 // wanted reports whether the command line asks for anything that only a reusable invitation has.
-func (m *manyFlags) wanted(cmd *cobra.Command, mount string) bool {
+func (m *reusableFlags) wanted(cmd *cobra.Command, mount string) bool {
 	for _, name := range []string{"uses", "auto-approve", "max-waiting", "tag"} {
 		if cmd.Flags().Changed(name) {
 			return true
@@ -35,7 +35,7 @@ func (m *manyFlags) wanted(cmd *cobra.Command, mount string) bool {
 	return strings.Contains(mount, "{name}")
 }
 
-func (m *manyFlags) check(cmd *cobra.Command) error {
+func (m *reusableFlags) check(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("uses") {
 		return cli.Usagef(cmd, "--auto-approve, --max-waiting, --tag and {name} are for a reusable invitation: give --uses N")
 	}
@@ -51,7 +51,7 @@ func (m *manyFlags) check(cmd *cobra.Command) error {
 }
 
 // invite creates a reusable invitation. texts has the parameters that all invitations have.
-func (m *manyFlags) invite(c *cli.Invocation, cmd *cobra.Command, args []string, texts map[string]string) error {
+func (m *reusableFlags) invite(c *cli.Invocation, cmd *cobra.Command, args []string, texts map[string]string) error {
 	if err := m.check(cmd); err != nil {
 		return err
 	}

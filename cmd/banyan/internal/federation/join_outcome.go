@@ -16,18 +16,18 @@ import (
 // How long join waits for a new link to come up, and for a renewed one, whose peer may be in a
 // backoff of up to 10 s.
 const (
-	newLinkWithin     = 5 * time.Second
-	renewedLinkWithin = 12 * time.Second
+	newLinkTimeout     = 5 * time.Second
+	renewedLinkTimeout = 12 * time.Second
 )
 
 // noteLinkDown waits for a link to connect, and says why if it does not. The join has succeeded
 // either way, so it returns no error.
-func noteLinkDown(ctx context.Context, c *cli.Invocation, client *cli.Client, link string, within time.Duration) {
+func noteLinkDown(ctx context.Context, c *cli.Invocation, client *cli.Client, link string, timeout time.Duration) {
 	path, err := cli.LinksPath.Child(link)
 	if err != nil {
 		return
 	}
-	ctx, stop := client.Within(ctx, within)
+	ctx, stop := client.Within(ctx, timeout)
 	defer stop()
 	read := func(name string) (string, error) {
 		address := model.Address{Path: path, Name: name}
@@ -35,7 +35,7 @@ func noteLinkDown(ctx context.Context, c *cli.Invocation, client *cli.Client, li
 		return r.GetValue().GetStringValue(), err
 	}
 
-	for end := time.Now().Add(within); ; backoff.Sleep(ctx, 50*time.Millisecond) {
+	for end := time.Now().Add(timeout); ; backoff.Sleep(ctx, 50*time.Millisecond) {
 		state, err := read("state")
 		if err != nil || slices.Contains([]string{"up", "idle"}, state) {
 			return

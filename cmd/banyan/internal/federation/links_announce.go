@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// learnWithin is how long the command waits for connected peers to store new addresses.
-const learnWithin = 3 * time.Second
+// announceTimeout is how long the command waits for connected peers to store new addresses.
+const announceTimeout = 3 * time.Second
 
 func newAnnounce(c *cli.Invocation) *cobra.Command {
 	var check, none bool
@@ -73,7 +73,7 @@ func announce(ctx context.Context, client *cli.Client, addresses []string) error
 		return err
 	}
 
-	for end := time.Now().Add(learnWithin); time.Now().Before(end); backoff.Sleep(ctx, 200*time.Millisecond) {
+	for end := time.Now().Add(announceTimeout); time.Now().Before(end); backoff.Sleep(ctx, 200*time.Millisecond) {
 		answer, err := client.Call(ctx, announcedFunction, cli.Named{})
 		if err != nil || waitingPeers(cli.TableOf(answer, "peers")) == 0 {
 			return err

@@ -25,7 +25,7 @@ nodes.
 }
 
 func newMountAdd(c *cli.Invocation) *cobra.Command {
-	var link, export, at, label string
+	var link, export, mountPoint, label string
 	cmd := &cobra.Command{
 		Use:   "add NAME --link LINK --at PATH",
 		Short: "Mount another export of a linked node",
@@ -38,16 +38,16 @@ provider, and defaults to the export created with the link.`,
 			switch {
 			case link == "":
 				return cli.Usagef(cmd, "--link LINK is required; \"banyan links\" lists them")
-			case at == "":
+			case mountPoint == "":
 				return cli.Usagef(cmd, "--at PATH is required: the mount point")
 			}
-			return createBelow(c, cmd, cli.MountsPath, args[0], kindMount, label, cli.Texts("link", link, "export", export, "path", at))
+			return createBelow(c, cmd, cli.MountsPath, args[0], kindMount, label, cli.Texts("link", link, "export", export, "path", mountPoint))
 		},
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&link, "link", "", "`LINK` to the provider")
 	flags.StringVar(&export, "export", "", "`NAME` of the export on the provider")
-	flags.StringVar(&at, "at", "", "`PATH` of the mount point; it must not be in use")
+	flags.StringVar(&mountPoint, "at", "", "`PATH` of the mount point; it must not be in use")
 	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
 	completeLinks(c, cmd)
 	return cmd

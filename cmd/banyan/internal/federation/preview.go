@@ -66,13 +66,13 @@ func printPreview(c *cli.Invocation, answer *apiv1.CallResponse) error {
 	if cli.Result(answer, "events") == "none" {
 		events = "no events"
 	}
-	leaves := "are"
+	verb := "are"
 	if cli.Result(answer, "omitted") == "1" {
-		leaves = "is"
+		verb = "is"
 	}
 	err := c.Printf("%s sees %s of what is at and below %s, with the right to %s at most, and %s. %s %s left out.\n\n",
 		cli.Clean(cli.Result(answer, "peer")), contextsText(cli.Result(answer, "shown")), cli.Clean(cli.Result(answer, "root")), cli.Result(answer, "right"), events,
-		contextsText(cli.Result(answer, "omitted")), leaves)
+		contextsText(cli.Result(answer, "omitted")), verb)
 	if err != nil {
 		return err
 	}
@@ -99,8 +99,8 @@ func printPreviewTables(c *cli.Invocation, kinds, leftOut *cli.ResultTable) erro
 	byKind.Add("KIND", "CONTEXTS", "SETTINGS", "VARIABLES", "FUNCTIONS", "EVENTS", "HIDDEN")
 	for i := range kinds.Rows {
 		row := []string{kinds.Cell(i, "kind"), kinds.Cell(i, "contexts")}
-		for _, sort := range []string{"settings", "variables", "functions", "events"} {
-			row = append(row, strconv.Itoa(len(listed(kinds.Cell(i, sort)))))
+		for _, part := range []string{"settings", "variables", "functions", "events"} {
+			row = append(row, strconv.Itoa(len(splitList(kinds.Cell(i, part)))))
 		}
 		byKind.Add(append(row, kinds.Cell(i, "hidden"))...)
 	}
@@ -126,7 +126,7 @@ func printPreviewTables(c *cli.Invocation, kinds, leftOut *cli.ResultTable) erro
 	return nil
 }
 
-func listed(text string) []string {
+func splitList(text string) []string {
 	if text == "" {
 		return []string{}
 	}
@@ -177,7 +177,7 @@ func printPreviewJSON(c *cli.Invocation, answer *apiv1.CallResponse, contexts, k
 	for i := range kinds.Rows {
 		cell := func(name string) string { return kinds.Cell(i, name) }
 		out.Kinds = append(out.Kinds, kind{
-			cell("kind"), json.Number(cell("contexts")), listed(cell("settings")), listed(cell("variables")), listed(cell("functions")), listed(cell("events")), cell("hidden"),
+			cell("kind"), json.Number(cell("contexts")), splitList(cell("settings")), splitList(cell("variables")), splitList(cell("functions")), splitList(cell("events")), cell("hidden"),
 		})
 	}
 	for i := range leftOut.Rows {

@@ -26,7 +26,7 @@ token has leaked, also run "banyan invitations revoke".`),
 }
 
 // newDecision makes the command for the function approve or reject.
-func newDecision(c *cli.Invocation, function, past, short, long string) *cobra.Command {
+func newDecision(c *cli.Invocation, function, pastTense, short, long string) *cobra.Command {
 	var all bool
 	var invitation string
 	cmd := &cobra.Command{
@@ -56,7 +56,7 @@ func newDecision(c *cli.Invocation, function, past, short, long string) *cobra.C
 			case len(changed) == 0:
 				return c.Printf("nothing to %s\n", function)
 			}
-			return c.Printf("%s %s\n", past, cli.Clean(strings.Join(changed, ", ")))
+			return c.Printf("%s %s\n", pastTense, cli.Clean(strings.Join(changed, ", ")))
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "all probes that are waiting")

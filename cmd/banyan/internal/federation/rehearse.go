@@ -24,7 +24,7 @@ const (
 
 func newRehearse(c *cli.Invocation) *cobra.Command {
 	var schedule string
-	var lasts time.Duration
+	var duration time.Duration
 	var end bool
 	cmd := &cobra.Command{
 		Use:   "rehearse LINK [WHAT]...",
@@ -57,7 +57,7 @@ requested over a link.`,
 				return cli.Usagef(cmd, "%v", err)
 			}
 			if end {
-				return endRehearsal(cmd.Context(), c, path)
+				return endFaults(cmd.Context(), c, path)
 			}
 			if len(args) == 1 && schedule == "" {
 				return cli.Usagef(cmd, "name the faults to inject, like block=both")
@@ -69,16 +69,16 @@ requested over a link.`,
 				}
 				schedule = string(raw)
 			}
-			return rehearse(cmd.Context(), c, path, cli.Texts("what", strings.Join(args[1:], " "), "schedule", schedule, "for", lasts.String()))
+			return injectFaults(cmd.Context(), c, path, cli.Texts("what", strings.Join(args[1:], " "), "schedule", schedule, "for", duration.String()))
 		},
 	}
 	cmd.Flags().StringVar(&schedule, "schedule", "", "schedule `STEPS`, or @FILE to read them from a file")
-	cmd.Flags().DurationVar(&lasts, "for", time.Minute, "maximum duration, up to 1h")
+	cmd.Flags().DurationVar(&duration, "for", time.Minute, "maximum duration, up to 1h")
 	cmd.Flags().BoolVar(&end, "end", false, "stop the fault injection on the link, whoever started it")
 	return cmd
 }
 
-func endRehearsal(ctx context.Context, c *cli.Invocation, path model.Path) error {
+func endFaults(ctx context.Context, c *cli.Invocation, path model.Path) error {
 	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
@@ -90,8 +90,8 @@ func endRehearsal(ctx context.Context, c *cli.Invocation, path model.Path) error
 	return c.PrintDone("stopped the fault injection on "+path.String(), cli.DoneJSON{Mirrored: true})
 }
 
-// rehearse starts fault injection, renews its lease, and shows the link until it ends.
-func rehearse(ctx context.Context, c *cli.Invocation, path model.Path, given map[string]string) error {
+// injectFaults starts fault injection, renews its lease, and shows the link until it ends.
+func injectFaults(ctx context.Context, c *cli.Invocation, path model.Path, given map[string]string) error {
 	to, err := c.Resolve()
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func rehearse(ctx context.Context, c *cli.Invocation, path model.Path, given map
 	}
 	id := cli.Result(began, "id")
 	c.Note("%s", cli.Clean(fmt.Sprintf("%s until %s: %s", path.Base(), cli.Result(began, "until"), cli.Result(began, "plan"))))
-	err = keepRehearsing(ctx, c, func(ctx context.Context) (*apiv1.CallResponse, error) {
+	err = renewFaultLease(ctx, c, func(ctx context.Context) (*apiv1.CallResponse, error) {
 		return ask(ctx, "extend_rehearsal", cli.Texts("id", id))
 	}, func(ctx context.Context) (*apiv1.ContextInfo, error) {
 		client.Until = time.Now().Add(faultRequestTimeout)
@@ -130,8 +130,8 @@ func rehearse(ctx context.Context, c *cli.Invocation, path model.Path, given map
 	return nil
 }
 
-// shownLink is the state of a link during fault injection.
-type shownLink struct {
+// linkStatus is the state of a link during fault injection.
+type linkStatus struct {
 	Time   string `json:"time"`
 	Now    string `json:"now"`
 	State  string `json:"state"`
@@ -139,40 +139,40 @@ type shownLink struct {
 	Detail string `json:"detail,omitempty"`
 }
 
-// keepRehearsing renews the lease and prints each change of the link, until the fault injection or
+// renewFaultLease renews the lease and prints each change of the link, until the fault injection or
 // ctx ends.
-func keepRehearsing(
-	ctx context.Context, c *cli.Invocation, extend func(context.Context) (*apiv1.CallResponse, error), look func(context.Context) (*apiv1.ContextInfo, error),
+func renewFaultLease(
+	ctx context.Context, c *cli.Invocation, extend func(context.Context) (*apiv1.CallResponse, error), describe func(context.Context) (*apiv1.ContextInfo, error),
 ) error {
 	ticker := time.NewTicker(faultPollInterval)
 	defer ticker.Stop()
-	var was shownLink
-	for heard := time.Now(); ; {
-		kept, err := extend(ctx)
+	var previous linkStatus
+	for lastResponse := time.Now(); ; {
+		renewed, err := extend(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err == nil:
-			heard = time.Now()
+			lastResponse = time.Now()
 		case model.KindOf(err) == model.KindNotFound:
 			c.Note("the fault injection has ended")
 			return nil
-		case time.Since(heard) > faultRetryLimit:
+		case time.Since(lastResponse) > faultRetryLimit:
 			return err
 		}
-		if info, err := look(ctx); err == nil && kept != nil {
-			shown := shownLink{Now: cli.Result(kept, "now")}
-			for name, to := range map[string]*string{"state": &shown.State, "detail": &shown.Detail} {
-				if r, there := cli.ReadingOf(info, name); there {
+		if info, err := describe(ctx); err == nil && renewed != nil {
+			status := linkStatus{Now: cli.Result(renewed, "now")}
+			for name, to := range map[string]*string{"state": &status.State, "detail": &status.Detail} {
+				if r, found := cli.ReadingOf(info, name); found {
 					*to = cli.ValueText(r.GetType(), r.GetValue())
 				}
 			}
-			if shown != was {
-				was = shown
-				if r, there := cli.ReadingOf(info, "lag"); there {
-					shown.Lag = cli.Lag(r, time.Now())
+			if status != previous {
+				previous = status
+				if r, found := cli.ReadingOf(info, "lag"); found {
+					status.Lag = cli.Lag(r, time.Now())
 				}
-				if err := printShown(c, shown); err != nil {
+				if err := printLinkStatus(c, status); err != nil {
 					return err
 				}
 			}
@@ -185,7 +185,7 @@ func keepRehearsing(
 	}
 }
 
-func printShown(c *cli.Invocation, s shownLink) error {
+func printLinkStatus(c *cli.Invocation, s linkStatus) error {
 	now := time.Now()
 	if c.JSON {
 		s.Time = now.UTC().Format(time.RFC3339)

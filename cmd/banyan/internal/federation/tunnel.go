@@ -62,12 +62,12 @@ func (f *tunnelFlags) run(c *cli.Invocation, cmd *cobra.Command, args []string) 
 		defer listener.Close()
 	}
 
-	bounded, client, stop, err := c.Connect(cmd.Context())
+	openCtx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	s, err := openSession(bounded, client, device, cli.Texts("port", args[1], "for", f.length.String(), "reason", f.reason))
+	s, err := openSession(openCtx, client, device, cli.Texts("port", args[1], "for", f.length.String(), "reason", f.reason))
 	if err != nil {
 		return err
 	}
@@ -101,15 +101,15 @@ func printListener(c *cli.Invocation, s *session, local *net.TCPAddr, port strin
 }
 
 func acceptAll(ctx context.Context, c *cli.Invocation, listener net.Listener, client *tunnel.Client) error {
-	var carried sync.WaitGroup
-	defer carried.Wait()
+	var connections sync.WaitGroup
+	defer connections.Wait()
 	defer context.AfterFunc(ctx, func() { _ = listener.Close() })() // Accept then says so
 	for {
 		local, err := listener.Accept()
 		if err != nil {
 			return err
 		}
-		carried.Go(func() {
+		connections.Go(func() {
 			if err := client.Carry(ctx, local.(*net.TCPConn)); model.KindOf(err) == model.KindUnavailable {
 				c.Note("the site could not connect: %s", cli.Clean(err.Error()))
 			}

@@ -66,7 +66,7 @@ func readTunnelRecords(c *cli.Invocation, cmd *cobra.Command, given map[string]s
 		all.Types = page.Types
 		all.Rows = append(all.Rows, page.Rows...)
 		if given["after"] = cli.Result(answer, "next"); given["after"] == "" {
-			return all, forAdministrators(err)
+			return all, explainHiddenSystem(err)
 		}
 	}
 }

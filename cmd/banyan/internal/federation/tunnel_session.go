@@ -35,14 +35,14 @@ func openSession(ctx context.Context, client *cli.Client, device model.Path, tex
 		}
 	}
 	if err != nil {
-		return nil, ofTunnel(err)
+		return nil, asTunnelError(err)
 	}
-	lasts, err := time.ParseDuration(cli.Result(answer, "lasts"))
-	return &session{client: client, device: device, id: cli.Result(answer, "session"), ends: time.Now().Add(lasts)}, err
+	duration, err := time.ParseDuration(cli.Result(answer, "lasts"))
+	return &session{client: client, device: device, id: cli.Result(answer, "session"), ends: time.Now().Add(duration)}, err
 }
 
-// ofTunnel keeps the names of the functions out of an error.
-func ofTunnel(err error) error {
+// asTunnelError makes an error name the operation "tunnel" instead of an internal function.
+func asTunnelError(err error) error {
 	if e := (*model.Error)(nil); errors.As(err, &e) && e.Op == "call" {
 		e.Op, e.Name = "tunnel", ""
 	}
@@ -65,14 +65,15 @@ func (s *session) run(ctx context.Context, use func(context.Context, *tunnel.Cli
 
 	closing, stop := context.WithTimeout(context.WithoutCancel(ctx), tunnel.PollTime)
 	defer stop()
-	_, _ = s.call(closing, tunnel.FunctionClose, nil, nil) // otherwise it lapses
+	_, _ = s.call(closing, tunnel.FunctionClose, nil, nil) // otherwise the session expires
 	if ctx.Err() != nil {
 		return nil
 	}
 	return err
 }
 
-// call never signs in anew, since calls are concurrent, and a tunnel ends with its user's session.
+// call calls a tunnel function. It never logs in again, since calls are concurrent, and a tunnel ends
+// with its user's session.
 func (s *session) call(ctx context.Context, function string, texts map[string]string, data []byte) (*apiv1.CallResponse, error) {
 	values := map[string]*structpb.Value{"session": structpb.NewStringValue(s.id)}
 	if data != nil {
@@ -85,7 +86,7 @@ func (s *session) call(ctx context.Context, function string, texts map[string]st
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return nil, model.Errorf(model.KindTimeout, "the tunnel has ended, because a call got no answer in time: a link has stalled, or this command was suspended")
 	}
-	return nil, ofTunnel(s.client.Failure(ctx, "tunnel", model.Address{Path: s.device}, err))
+	return nil, asTunnelError(s.client.Failure(ctx, "tunnel", model.Address{Path: s.device}, err))
 }
 
 // Write implements tunnel.Calls.
@@ -95,8 +96,8 @@ func (s *session) Write(ctx context.Context, offset int64, data []byte) error {
 }
 
 // Read implements tunnel.Calls.
-func (s *session) Read(ctx context.Context, most int) (chunk tunnel.Chunk, err error) {
-	answer, err := s.call(ctx, tunnel.FunctionRead, cli.Texts("most", strconv.Itoa(most)), nil)
+func (s *session) Read(ctx context.Context, maxBytes int) (chunk tunnel.Chunk, err error) {
+	answer, err := s.call(ctx, tunnel.FunctionRead, cli.Texts("most", strconv.Itoa(maxBytes)), nil)
 	for _, result := range answer.GetResults() {
 		switch result.GetName() {
 		case "data":

@@ -16,15 +16,15 @@ func newTunnels(c *cli.Invocation) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			columns := []string{"id", "user", "device", "port", "ends", "sent", "received", "reason"}
-			return forAdministrators(c.ListAt(cmd, cli.SystemPath, "tunnels", "tunnels", "no tunnel is open", columns...))
+			return explainHiddenSystem(c.ListAt(cmd, cli.SystemPath, "tunnels", "tunnels", "no tunnel is open", columns...))
 		},
 	}
 	cmd.AddCommand(newTunnelsEnd(c), newTunnelRecords(c))
 	return cmd
 }
 
-// forAdministrators explains the refusal of a user who may not see /system.
-func forAdministrators(err error) error {
+// explainHiddenSystem explains the not-found error that a user gets who may not see /system.
+func explainHiddenSystem(err error) error {
 	if model.KindOf(err) != model.KindNotFound {
 		return err
 	}
@@ -45,7 +45,7 @@ func newTunnelsEnd(c *cli.Invocation) *cobra.Command {
 			}
 			defer stop()
 			if _, err := client.System(ctx, "end_tunnel", cli.Texts("id", args[0])); err != nil {
-				return forAdministrators(err)
+				return explainHiddenSystem(err)
 			}
 			return c.PrintDone("ended tunnel "+cli.Clean(args[0]), cli.DoneJSON{Mirrored: true})
 		},
