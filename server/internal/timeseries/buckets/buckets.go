@@ -1,9 +1,9 @@
-// Package buckets converts between native histograms and the cumulative buckets as which they are
-// stored, and has the naming rules that receivers and queries share.
-// It knows nothing of protocols, series or history.
+// Package buckets converts between native histograms and the cumulative buckets in which they are
+// stored, and has the naming rules that receivers and queries share. It knows nothing of protocols,
+// series or history.
 //
-// Both bounds of each populated bucket are stored, and no others. The counts of one time therefore
-// give back the histogram with its scale, whichever buckets it has had before or since.
+// Both bounds of each populated bucket are stored, and no others. A histogram and its scale can
+// therefore be restored from the counts of one time, whatever buckets it had before or after.
 package buckets
 
 import (
@@ -41,7 +41,7 @@ func FormOf(h *histogram.FloatHistogram) Form {
 // Step is the number of observations up to a bound.
 type Step struct{ Bound, Count float64 }
 
-// Steps are in the order of their bounds, of which the last is +Inf.
+// Steps is a list of steps, sorted by bound. The last bound is +Inf.
 type Steps []Step
 
 // FormatBound returns the value of the label le.
@@ -142,7 +142,7 @@ func (s Steps) At(bound float64) float64 {
 	return lower.Count + (s[i].Count-lower.Count)*((bound-lower.Bound)/(s[i].Bound-lower.Bound))
 }
 
-// Increase returns what a histogram has counted since its sample before, or since a reset.
+// Increase returns what a histogram has counted since its previous sample, or since a reset.
 func Increase(before, h *histogram.FloatHistogram) Steps {
 	if h.DetectReset(before) {
 		return Cumulate(h)

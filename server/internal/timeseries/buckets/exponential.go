@@ -11,14 +11,15 @@ import (
 const (
 	// MinScale and MaxScale are those of Prometheus. At scale n, each power of two has 2^n buckets.
 	MinScale, MaxScale = histogram.ExponentialSchemaMin, histogram.ExponentialSchemaMax
-	// maxExponent keeps all bounds normal numbers. It is a bound at every scale.
+	// maxExponent keeps all bounds normal floating-point numbers. 2^maxExponent is a bucket bound at
+	// every scale.
 	maxExponent = 1008
 	// MaxBound is the highest bound of a bucket.
 	MaxBound = 0x1p1008
 )
 
-// octave has the bounds from 1 to just below 2 at MaxScale. They come from Prometheus's table,
-// because they name series, and math.Exp2 differs between processors.
+// octave holds the bounds from 1 to just below 2 at MaxScale. They come from Prometheus's table,
+// because they appear in labels, and the result of math.Exp2 differs between processors.
 var octave = sync.OnceValue(func() (bounds []float64) {
 	const n = 1 << MaxScale
 	h := histogram.FloatHistogram{Schema: MaxScale, PositiveSpans: []histogram.Span{{Length: n}}, PositiveBuckets: make([]float64, n)}
@@ -67,6 +68,8 @@ func Fit(index int64, scale int32) int64 {
 	return min(max(index, 1-limit), limit)
 }
 
+// exponentialSteps returns the steps of an exponential histogram: the negative buckets, the zero
+// bucket, and the positive buckets.
 func exponentialSteps(h *histogram.FloatHistogram) (steps Steps) {
 	total, zero, threshold := 0.0, h.ZeroCount, h.ZeroThreshold
 	add := func(lower, upper, count float64) {
@@ -107,6 +110,7 @@ func exponentialSteps(h *histogram.FloatHistogram) (steps Steps) {
 // interval is a populated bucket, with the absolute values of its bounds.
 type interval struct{ inner, outer, count float64 }
 
+// exponential is the inverse of exponentialSteps. It returns nil if the steps fit no scale.
 func (s Steps) exponential() *histogram.FloatHistogram {
 	if s[0].Count > 0 {
 		return nil
@@ -129,7 +133,8 @@ func (s Steps) exponential() *histogram.FloatHistogram {
 	slices.Reverse(negative)
 
 	// An empty zero bucket looks like the space between two buckets, which shrinks as they fill. A
-	// threshold that falls means a reset, so it is restored only where it cuts a bucket.
+	// falling threshold would be taken for a reset, so the threshold of an empty zero bucket is
+	// restored only if it cuts through a bucket.
 	if h.ZeroCount == 0 && fillSides(h, negative, positive) {
 		return h
 	}

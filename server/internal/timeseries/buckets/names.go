@@ -8,9 +8,10 @@ import "strings"
 const (
 	// Label marks the bucket series of a native histogram. Its value is a Form.
 	Label = "banyan_histogram"
-	// LabelBound is what they have instead of le.
+	// LabelBound is the label that such series have instead of le.
 	LabelBound = "banyan_bound"
-	// Stored ends their name. StoredBeside does instead while the sender also sends classic buckets.
+	// Stored is the suffix of their names. StoredBeside replaces it while the sender also sends classic
+	// buckets.
 	Stored, StoredBeside = "_banyan_steps", "_native_banyan_steps"
 	// Suffix and SuffixBeside replace those in queries. Suffix is also that of classic buckets.
 	Suffix, SuffixBeside = "_bucket", "_native_bucket"

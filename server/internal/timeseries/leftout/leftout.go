@@ -1,8 +1,8 @@
 // Package leftout stores when a scrape target or a receiver has left series out, so that queries of
 // those times can warn. It does not decide what is left out.
 //
-// The periods are a setting of a context below the source, which exists from the first period on. So
-// they survive a crash, reach other nodes with the tree, and depend on no history policy.
+// The periods are stored in a setting of a context below the source, which is created with the first
+// period. So they survive a crash, reach other nodes with the tree, and need no history policy.
 package leftout
 
 import (
@@ -38,32 +38,32 @@ var schema = model.Schema{
 // Period is a time in which series were left out, in Unix milliseconds.
 type Period struct {
 	From   int64           `json:"from"`
-	Until  int64           `json:"until,omitempty"` // 0 while it lasts, which only the last one can
+	Until  int64           `json:"until,omitempty"` // 0 while it is open, which only the last period can be
 	Series devices.LeftOut `json:"series"`
 }
 
-// Periods returns those of a context of Kind.
+// Periods returns the periods that are stored in a context of Kind.
 func Periods(c *tree.Context) (periods []Period) {
 	_ = json.Unmarshal([]byte(c.SettingNamed(Setting).Text()), &periods) // a provider may send anything
 	return periods
 }
 
-// Report is what a source leaves out now.
+// Report describes the series that a source is leaving out now.
 type Report struct {
 	Series devices.LeftOut // may be empty
-	From   int64           // since when they are lacking
-	Ended  int64           // until when those of an earlier report are, if that differs
+	From   int64           // since when the series have been left out
+	Ended  int64           // when the open period ends, if it is about other series
 }
 
-// Changes returns what stores the report of a source, and nothing if it has no news.
+// Changes returns the changes that store the report of a source, or nil if nothing has changed.
 func (r Report) Changes(t *tree.Tree, source model.Path, newID func() model.ContextID) ([]store.Change, error) {
 	path, err := source.Child(segment)
 	if err != nil {
 		return nil, err
 	}
 	var before []Period
-	c, there := t.Lookup(path)
-	if there {
+	c, exists := t.Lookup(path)
+	if exists {
 		if r.Series == "" && hasEnded(c.SettingNamed(Setting).Text()) { // as at nearly every scrape
 			return nil, nil
 		}
@@ -75,7 +75,7 @@ func (r Report) Changes(t *tree.Tree, source model.Path, newID func() model.Cont
 	}
 
 	settings := []store.Setting{{Name: Setting, Value: model.String(encode(compact(after)))}}
-	if there {
+	if exists {
 		return []store.Change{store.Set{Target: store.ByID(c.ID), Settings: settings}}, nil
 	}
 	encoded, err := proto.NewSchema(schema)
@@ -86,8 +86,8 @@ func (r Report) Changes(t *tree.Tree, source model.Path, newID func() model.Cont
 	return []store.Change{store.PutSchema{Schema: encoded}, create}, nil
 }
 
-// hasEnded reports whether the last of some encoded periods has, without decoding up to maxBytes. A
-// quote within a string is escaped, so the keys cannot occur there.
+// hasEnded reports whether the last of some encoded periods has ended. It avoids decoding up to
+// maxBytes of JSON. A quote within a string is escaped, so the keys cannot occur inside a string.
 func hasEnded(encoded string) bool {
 	last := strings.LastIndex(encoded, `{"from":`)
 	return last >= 0 && strings.Contains(encoded[last:], `,"until":`)
@@ -110,8 +110,8 @@ func (r Report) addTo(periods []Period) []Period {
 	return append(periods, Period{From: r.From, Series: series})
 }
 
-// compact merges the neighbours that span the least time until the limits are met. It leaves the last
-// period as it is.
+// compact merges the adjacent periods that span the least time, until the limits are met. It leaves
+// the last period as it is.
 func compact(periods []Period) []Period {
 	span := func(i int) int64 { return periods[i+1].Until - periods[i].From }
 	for len(periods) > maxPeriods || len(periods) > 2 && len(encode(periods)) > maxBytes {

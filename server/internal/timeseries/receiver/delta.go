@@ -13,18 +13,19 @@ import (
 
 const (
 	// maxIdle is how long a total is repeated while its sender reports only other series, and
-	// carryEvery how often at most. Both are in milliseconds.
-	maxIdle    = int64(time.Hour / time.Millisecond)
-	carryEvery = 500
-	// maxCompared bounds the stored samples that are read to judge one delta.
+	// repeatEvery is the minimum interval between repeats. Both are in milliseconds.
+	maxIdle     = int64(time.Hour / time.Millisecond)
+	repeatEvery = 500
+	// maxCompared bounds the stored samples that are read to check one delta.
 	maxCompared = 200
-	// readCost is what such a read counts against maxExpandedSamples.
+	// readCost is the number of samples that such a read counts as against maxExpandedSamples.
 	readCost = 10
 )
 
 func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// addDelta adds a point to the totals of its stream, unless they include a part of its interval.
+// addDelta adds a delta point to the running totals of its stream, unless the totals already include
+// a part of its interval.
 func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) error {
 	if p.Start <= 0 || p.Start >= p.Time() {
 		p.Start = p.Time() - 1
@@ -40,7 +41,7 @@ func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) err
 	after, continued := before.plus(p)
 	if e.mayLackPoints(st, p) {
 		continued = false
-		start++ // the last of those has its start time
+		start++ // the last missing point has the same time as this point's start
 	}
 	if !continued {
 		before, after = zeroOf(p), totalsOf(p)
@@ -50,7 +51,8 @@ func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) err
 		return nil
 	}
 
-	// An increase shows only between two samples, so one that follows a pause gets the first too.
+	// An increase is only visible between two samples, so a delta after a pause also gets a baseline
+	// sample with the previous totals.
 	if p.Time()-start > e.hold {
 		start = p.Time() - min(e.hold, time.Minute.Milliseconds())
 	}
@@ -60,7 +62,7 @@ func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) err
 		last = max(start, last+1)
 		baseline = e.samplesOf(p, before, last)
 	}
-	samples := e.samplesOf(p, after, max(p.Time(), last+1)) // carryIdle may have taken its time
+	samples := e.samplesOf(p, after, max(p.Time(), last+1)) // repeatIdleTotals may have written a sample at that time
 	if !e.reserve(p, slices.Concat(samples, baseline)) {
 		return nil
 	}
@@ -76,8 +78,8 @@ func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) err
 	return nil
 }
 
-// isPause reports whether the time before an interval is more than jitter. A point without a start
-// has an interval of 1.
+// isPause reports whether the time before a delta's interval is too long to be jitter. A point
+// without a start time has an interval of 1.
 func isPause(before, interval int64) bool {
 	return before > time.Minute.Milliseconds() || interval > 1 && before > interval/2
 }
@@ -89,15 +91,15 @@ func (e *expansion) convertDelta(sent *wire.Series) bool {
 		return true
 	}
 	if !s.convert(sent) {
-		e.batch.Reject(1, s.inconvertible(sent))
+		e.batch.Reject(1, s.inconvertibleReason(sent))
 		return false
 	}
 	sent.Unit = s.unit
 	return true
 }
 
-// checkInterval reports whether nothing was counted since a delta began. If something was, it
-// rejects the delta, unless that is a repeat.
+// checkInterval reports whether a delta is new: nothing was added to its total since its interval
+// began. Otherwise it rejects the delta, unless the delta is a retransmission.
 func (e *expansion) checkInterval(ctx context.Context, st *stream, p *wire.Point) (isNew bool, err error) {
 	known := st.counted != 0
 	if p.Start >= st.written || known && p.Start >= st.counted {
@@ -120,16 +122,18 @@ func (e *expansion) checkInterval(ctx context.Context, st *stream, p *wire.Point
 	return false, err
 }
 
-// compareStored reports whether a total may have changed since a delta began, and whether it has
-// changed by that delta at its end.
+// compareStored reads the stored samples of a delta's total. changed means that the total may have
+// changed since the delta's interval began, and repeated that it rose by exactly this delta at the
+// end of the interval.
 func (e *expansion) compareStored(ctx context.Context, p *wire.Point) (changed, repeated bool, err error) {
 	s := e.series[p.Total.Key]
 	if s == nil {
 		return true, false, nil
 	}
-	e.made += readCost
+	e.sampleCount += readCost
 
-	// A delta whose time carryIdle had taken is a millisecond later, and so just inside the next interval.
+	// If repeatIdleTotals had used a delta's time, the delta was stored a millisecond later, just
+	// inside the next interval.
 	start := min(p.Start+1, p.Time()-1)
 	before, err := e.lastValue(ctx, s, start)
 	if err != nil {
@@ -150,7 +154,7 @@ func (e *expansion) compareStored(ctx context.Context, p *wire.Point) (changed, 
 	return changed, repeated, err
 }
 
-// plus adds a delta. It reports false if the buckets do not continue those of the totals.
+// plus adds a delta. It reports false if the delta's buckets are incompatible with the totals'.
 func (t totals) plus(p *wire.Point) (sum totals, continued bool) {
 	sum = totalsOf(p)
 	sum.total += t.total

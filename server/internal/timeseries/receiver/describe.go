@@ -18,7 +18,8 @@ import (
 	"banyan/tree"
 )
 
-// shape is what the schema of a series says. Through it, metadata reaches the nodes above.
+// shape holds the metadata that determines the schema of a series. Metadata reaches upstream nodes
+// as part of that schema.
 type shape struct {
 	metric, unit, standard, typ, help string
 	deltas                            bool
@@ -50,10 +51,10 @@ func (s shape) schema() model.Schema {
 	return model.Schema{Kind: archive.KindReceived, Description: "A series that is pushed to a metrics-receiver.", Settings: settings, Variables: []model.Variable{variable}}
 }
 
-// schemas are those that a commit has stored so far.
+// schemas holds the schemas that were added to one commit so far.
 type schemas map[shape]*model.Schema
 
-// put adds the schema of a shape to some changes, unless they have it.
+// put appends the schema of a shape to changes, unless it was appended before.
 func (all schemas) put(changes []store.Change, s shape) (_ []store.Change, err error) {
 	if all[s] != nil {
 		return changes, nil
@@ -80,10 +81,14 @@ func familyOf(families map[string]*wire.Metric, name string) *wire.Metric {
 	return nil
 }
 
-var suffixes = map[string][]string{"counter": {"_total"}, "info": {"_info"}, "histogram": {"_bucket", "_sum", "_count"}, "summary": {"_sum", "_count"}}
+// suffixes lists the endings of the series that belong to a family of each type.
+var suffixes = map[string][]string{
+	"counter": {"_total"}, "info": {"_info"}, "histogram": {"_bucket", "_sum", "_count"}, "summary": {"_sum", "_count"},
+}
 
-// learnFamilies stores the metadata of remote write, which comes apart from the samples. The first for
-// a family counts, so that senders who disagree cause no commits. One series of each metric is enough to have it.
+// learnFamilies stores the metadata of remote write, which arrives separately from the samples. The
+// first metadata of a family wins, so that senders that disagree cause no commits. It is enough to
+// store the metadata with one series of each metric.
 func (x *index) learnFamilies(ctx context.Context, receiver *tree.Context, sent []wire.Metric) error {
 	if len(sent) == 0 || !x.cfg.standardNames(receiver) {
 		return nil
@@ -121,9 +126,9 @@ func (x *index) learnFamilies(ctx context.Context, receiver *tree.Context, sent 
 
 func (x *index) isDescribedAs(key wire.Key, m *wire.Metric) bool {
 	s := x.series[key]
-	c, there := x.cfg.Tree.Lookup(s.key.Path)
+	c, exists := x.cfg.Tree.Lookup(s.key.Path)
 	wanted, err := proto.NewSchema(shapeOf(key, s.unit, m).schema())
-	return there && err == nil && c.Schema.Hash == wanted.Hash
+	return exists && err == nil && c.Schema.Hash == wanted.Hash
 }
 
 // describe changes the metadata of stored series. Their paths, variables, labels and samples stay.
@@ -149,10 +154,10 @@ func (x *index) describe(ctx context.Context, receiver *tree.Context, described 
 			return err
 		}
 
-		var live tree.Batch // another schema has reset the values
+		var live tree.Batch // the change of schema has reset the live values
 		for _, key := range keys {
 			s := x.series[key]
-			if c, there := x.cfg.Tree.Lookup(s.key.Path); there {
+			if c, exists := x.cfg.Tree.Lookup(s.key.Path); exists {
 				s.slot, s.standard = c.Slots.First, history.StandardName(c.Schema)
 				live.Add(s.slot, s.latest)
 			}

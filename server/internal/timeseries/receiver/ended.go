@@ -12,41 +12,44 @@ import (
 	"banyan/tree"
 )
 
+// target identifies a scrape target by its labels.
 type target struct{ job, instance string }
 
 func targetOf(key wire.Key) target { return target{key.Label("job"), key.Label("instance")} }
 
-// targets finds the series of targets that their senders have ended.
+// targets finds the series of scrape targets that the sender has removed.
 //
 // Prometheus sends stale markers both for a target that is down and for one that was removed, but
-// only in the second case for up too. The markers come in any order, in several requests. So they are
-// stored as they are, and once up has one, each series gets a point after it that says it is absent.
+// it marks the series up as stale only in the second case. The markers arrive in any order, in
+// several requests. So they are stored as they are, and once up has a marker, each series of the
+// target gets a further point that marks it as absent.
 type targets struct {
-	ups   map[target]map[wire.Key]bool // several if other labels tell them apart
-	stale map[target]map[wire.Key]bool // some may have samples again
-	due   map[wire.Key]bool            // newly stale; true for those that OTLP has marked
+	ups   map[target]map[wire.Key]bool // the up series of each target; several if other labels differ
+	stale map[target]map[wire.Key]bool // the stale series of each target; some may have samples again
+	due   map[wire.Key]bool            // newly stale series; true for those that OTLP has marked
 }
 
-func put(sets map[target]map[wire.Key]bool, key wire.Key) {
-	of := targetOf(key)
-	if sets[of] == nil {
-		sets[of] = map[wire.Key]bool{}
+func addToSet(sets map[target]map[wire.Key]bool, key wire.Key) {
+	t := targetOf(key)
+	if sets[t] == nil {
+		sets[t] = map[wire.Key]bool{}
 	}
-	sets[of][key] = true
+	sets[t][key] = true
 }
 
-func drop(sets map[target]map[wire.Key]bool, key wire.Key) {
-	of := targetOf(key)
-	delete(sets[of], key)
-	if len(sets[of]) == 0 {
-		delete(sets, of)
+func removeFromSet(sets map[target]map[wire.Key]bool, key wire.Key) {
+	t := targetOf(key)
+	delete(sets[t], key)
+	if len(sets[t]) == 0 {
+		delete(sets, t)
 	}
 }
 
-// register is called for each series of the index, and unregister when it is removed.
+// register records whether a series is a target's up or a native histogram's bucket. It is called
+// for each series of the index, and unregister when the series is removed.
 func (x *index) register(key wire.Key) {
 	if key.Name() == "up" && key.Label("instance") != "" {
-		put(x.ups, key)
+		addToSet(x.ups, key)
 	}
 	if strings.HasSuffix(key.Name(), buckets.Stored) && key.Bound() == "+Inf" && key.Label(buckets.Label) != "" {
 		family := key.Family()
@@ -59,20 +62,20 @@ func (x *index) register(key wire.Key) {
 }
 
 func (x *index) unregister(key wire.Key) {
-	drop(x.ups, key)
-	drop(x.stale, key)
+	removeFromSet(x.ups, key)
+	removeFromSet(x.stale, key)
 	delete(x.native, key)
 }
 
-// noteStale takes a series that has got a stale marker, or whose last sample has expired.
+// noteStale records that a series has got a stale marker, or that its last sample has expired.
 func (t *targets) noteStale(key wire.Key, s *series, byOTLP bool) {
-	if s.listed && !s.isMarked() { // as with each sample of a backlog
+	if s.listed && !s.isMarked() { // this happens for each sample of a backlog
 		return
 	}
 	s.listed = true
 	t.due[key] = byOTLP
 	if key.Label("instance") != "" {
-		put(t.stale, key)
+		addToSet(t.stale, key)
 	}
 }
 
@@ -114,22 +117,23 @@ func (x *index) endTargets(ctx context.Context, receiver *tree.Context, now, hol
 }
 
 func (x *index) unlist(key wire.Key) {
-	drop(x.stale, key)
+	removeFromSet(x.stale, key)
 	if s := x.series[key]; s != nil {
 		s.listed = false
 	}
 }
 
-// isMarked reports whether a series, which may be nil, was ended by its sender.
+// isMarked reports whether the sender has ended the series with a stale marker. s may be nil.
 func (s *series) isMarked() bool { return s != nil && (s.last.code == codeMarker || s.isAbsent()) }
 
-// endOf returns when the target of a stale series was ended. Without an up, OTLP's flag ends the
-// series by itself. With one it means what a stale marker does: a collector has scraped the target.
+// endOf returns when the target of a stale series was removed. If the target has no up series, the
+// no-value flag of OTLP is enough to end the series. If it has one, a collector has scraped the
+// target, and the flag means the same as a stale marker.
 func (x *index) endOf(key wire.Key, byOTLP bool) (at int64, ended bool) {
 	s := x.series[key]
 	for name := range x.ups[targetOf(key)] {
 		switch up := x.series[name]; {
-		case up == nil, !agree(name, key):
+		case up == nil, !labelsAgree(name, key):
 		case !up.isMarked():
 			return 0, false
 		case up.isAbsent():
@@ -146,8 +150,8 @@ func (x *index) endOf(key wire.Key, byOTLP bool) (at int64, ended bool) {
 	return max(at, s.tail.Through-1), at != 0 && s.tail.Time <= at
 }
 
-// agree reports whether no label of up has another value in a series.
-func agree(up, key wire.Key) bool {
+// labelsAgree reports whether a series has the same value for each label that it shares with up.
+func labelsAgree(up, key wire.Key) bool {
 	_, labels := up.Split()
 	for name, text := range labels {
 		if other := key.Label(name); other != "" && other != text {

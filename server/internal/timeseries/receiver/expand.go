@@ -16,7 +16,8 @@ import (
 	"github.com/prometheus/prometheus/model/value"
 )
 
-// Limits of what the points of one request become. A small delta rewrites all buckets of its histogram.
+// Limits on the samples that the points of one request expand to. Even a small delta rewrites all
+// buckets of its histogram.
 const maxExpandedSamples, maxExpandedBytes = 500_000, 128 << 20
 
 // expansion turns the points of one request into samples of ordinary series.
@@ -26,17 +27,17 @@ type expansion struct {
 	batch     *wire.Batch
 	now, hold int64
 
-	out            []wire.Series
-	made, keyBytes int               // count against the limits
-	added          map[wire.Key]bool // series that do not exist yet
-	plain          map[wire.Key]bool // see isSentPlain
-	touched        map[wire.Key]*stream
-	bucketKeys     map[string][]wire.Key   // by metric, until they are moved to families
-	families       map[wire.Key][]wire.Key // bucket series by their key without bound and form
+	out                   []wire.Series
+	sampleCount, keyBytes int               // count against the limits
+	added                 map[wire.Key]bool // series that do not exist yet
+	plain                 map[wire.Key]bool // see isSentPlain
+	touched               map[wire.Key]*stream
+	bucketKeys            map[string][]wire.Key   // by metric, until they are moved to families
+	families              map[wire.Key][]wire.Key // bucket series by their key without bound and form
 }
 
-// expand adds the samples of a batch's points to its series. They come first, so that they get the
-// room that was found for them.
+// expand turns the points of a batch into samples, and adds those to batch.Series. They are put
+// first, so that they get the capacity that was reserved for them.
 func (x *index) expand(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) error {
 	clear(x.batchDeltas)
 	points := x.takeHistogramMarkers(batch, batch.TakePoints())
@@ -52,7 +53,7 @@ func (x *index) expand(ctx context.Context, receiver *tree.Context, batch *wire.
 		}
 	}
 	for sender, at := range batch.Senders {
-		if err := e.carryIdle(ctx, sender, at); err != nil {
+		if err := e.repeatIdleTotals(ctx, sender, at); err != nil {
 			return err
 		}
 	}
@@ -68,7 +69,8 @@ func (x *index) expand(ctx context.Context, receiver *tree.Context, batch *wire.
 	return nil
 }
 
-// takeHistogramMarkers adds a point for each stale marker that ends a native histogram as if it were a float.
+// takeHistogramMarkers finds the float stale markers that end native histograms, and adds a point
+// for each.
 func (x *index) takeHistogramMarkers(batch *wire.Batch, points []*wire.Point) []*wire.Point {
 	if len(x.native)+len(points) == 0 {
 		return nil
@@ -95,9 +97,9 @@ func (x *index) takeHistogramMarkers(batch *wire.Batch, points []*wire.Point) []
 func (e *expansion) addPoint(ctx context.Context, p *wire.Point) error {
 	switch {
 	case !isPlausible(p.Time(), e.now):
-		e.batch.Reject(1, untimely(p.Total.Key.Name()))
+		e.batch.Reject(1, implausibleTimeReason(p.Total.Key.Name()))
 		return nil
-	case e.made > maxExpandedSamples, e.keyBytes > maxExpandedBytes:
+	case e.sampleCount > maxExpandedSamples, e.keyBytes > maxExpandedBytes:
 		e.batch.Reject(1, fmt.Sprintf("the request's histograms and deltas make more than %d samples or %d MiB of labels: send fewer at a time", maxExpandedSamples, maxExpandedBytes>>20))
 		return nil
 	}
@@ -145,7 +147,7 @@ func (e *expansion) samplesOf(p *wire.Point, t totals, at int64) []wire.Series {
 		s.Key = key
 		s.Samples = []wire.Sample{{Time: at, Value: v}}
 		all = append(all, s)
-		e.made++
+		e.sampleCount++
 		e.keyBytes += len(key)
 	}
 
@@ -159,7 +161,8 @@ func (e *expansion) samplesOf(p *wire.Point, t totals, at int64) []wire.Series {
 	return all
 }
 
-// reserve finds room for all series of a point, or rejects it: some of the buckets would give wrong quantiles.
+// reserve reserves capacity for all series of a point, or rejects the whole point: an incomplete set
+// of buckets would give wrong quantiles.
 func (e *expansion) reserve(p *wire.Point, all []wire.Series) bool {
 	unknown := map[wire.Key]bool{}
 	for i := range all {
@@ -167,8 +170,8 @@ func (e *expansion) reserve(p *wire.Point, all []wire.Series) bool {
 			unknown[key] = true
 		}
 	}
-	room := min(int(e.receiver.SettingNamed("max_series").Int64())-e.active, contextLimit(e.receiver)-len(e.series))
-	fits := len(unknown) == 0 || len(e.added)+len(unknown) <= room
+	capacity := min(int(e.receiver.SettingNamed("max_series").Int64())-e.active, contextLimit(e.receiver)-len(e.series))
+	fits := len(unknown) == 0 || len(e.added)+len(unknown) <= capacity
 
 	named := []wire.Key{p.Bucket.Key}
 	if p.Delta {
@@ -214,7 +217,8 @@ func (e *expansion) write(st *stream, all []wire.Series) {
 	}
 }
 
-// end marks all series of a stream, apart from those that classic buckets share with it.
+// end writes a marker to all series of a stream, except those that it shares with a classic
+// histogram.
 func (e *expansion) end(st *stream, p *wire.Point, at int64, quality model.Quality) {
 	if at <= st.written || st.ended {
 		return

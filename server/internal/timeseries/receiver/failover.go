@@ -11,11 +11,12 @@ import (
 	"banyan/tree"
 )
 
-// History is copied beside Raft, so a new leader serves before it has its predecessor's last samples.
-// After a handover they arrive within handoverWait; after a crash, when that member returns.
+// History is replicated outside Raft, so a new leader serves requests before it has its
+// predecessor's last samples. After a planned handover they arrive within handoverWait. After a
+// crash they arrive when that member returns.
 const handoverWait = 5 * time.Second
 
-// awaitPredecessor lets deltas wait for the totals that they continue.
+// awaitPredecessor delays a batch with deltas until the former leader's totals have arrived.
 func (x *index) awaitPredecessor(ctx context.Context, batch *wire.Batch) {
 	for batch.HasDeltas && x.expectsHistory() {
 		if !backoff.Sleep(ctx, handoverWait/100) {
@@ -24,6 +25,7 @@ func (x *index) awaitPredecessor(ctx context.Context, batch *wire.Batch) {
 	}
 }
 
+// expectsHistory reports whether samples of a former leader may be about to arrive.
 func (x *index) expectsHistory() bool {
 	recent := func(t time.Time) bool { return x.cfg.Now().Sub(t).Abs() < handoverWait }
 	replica := x.cfg.Archive.Replica()
@@ -36,7 +38,7 @@ func (x *index) expectsHistory() bool {
 // catchUp reads the ends of the series again when history has arrived from another member.
 func (x *index) catchUp(ctx context.Context, receiver *tree.Context) error {
 	holes := x.cfg.Archive.Replica().Holes()
-	same := func(a, b runs.Hole) bool { return a == b || a.Lacking && b.Lacking } // not for each part of a long copy
+	same := func(a, b runs.Hole) bool { return a == b || a.Lacking && b.Lacking } // ignore the progress of a long copy
 	if slices.EqualFunc(holes, x.holes, same) {
 		return nil
 	}
@@ -68,9 +70,9 @@ func (x *index) catchUp(ctx context.Context, receiver *tree.Context) error {
 	return nil
 }
 
-// mayLackPoints reports whether a leader that crashed may have stored a higher total before a delta.
-// When its history arrives, a total that had gone on without that would fall a little, and rate
-// would count all of it again. One that begins at 0 is right either way.
+// mayLackPoints reports whether a crashed leader may have stored a higher total before this delta.
+// If the total were continued without those points, it would drop slightly when they arrive, and
+// rate would take that for a counter reset. A total that restarts at 0 is right either way.
 func (e *expansion) mayLackPoints(st *stream, p *wire.Point) bool {
 	if st.counted != 0 || p.Start <= st.written {
 		return false

@@ -50,7 +50,7 @@ func (r *Receivers) routes() (routes []controller.Route) {
 	return slices.Concat(routes, r.influxRoutes(), traceRoutes())
 }
 
-// withoutDisplays guards a senders' route that needs no right, because it stores nothing.
+// withoutDisplays refuses display accounts on a route that stores nothing, and so needs no right.
 func withoutDisplays(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if !auth.CallerOf(q.Context()).Display.IsRoot() {
@@ -98,8 +98,9 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 	var offered int
 	if refused == nil {
 		offered = samplesIn(batch)
-		err = r.indexOf(c).take(ctx, c, batch)
+		err = r.indexOf(c).ingest(ctx, c, batch)
 	}
+
 	<-r.decoding
 	if refused != nil {
 		return nil, refused
@@ -107,9 +108,10 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 	if err == nil {
 		err = r.cfg.Archive.Sync(ctx)
 	}
-	if err != nil { // whatever it is, the sender must keep the samples and try again
+	if err != nil { // whatever the cause, the sender must keep the samples and try again
 		return nil, model.Errorf(model.KindUnavailable, "the samples cannot be stored now: %s", err.Error())
 	}
+
 	switch lost := batch.Rejected - batch.Harmless; {
 	case lost == 0:
 	case batch.Rejected >= offered:
@@ -128,7 +130,8 @@ func samplesIn(batch *wire.Batch) int {
 	return count
 }
 
-// acceptHTTP is accept for a request whose body decode reads after gzip, if any, is undone.
+// acceptHTTP is accept for an HTTP request. decode gets the decompressed body. unsupported, if not
+// nil, is returned after the caller's rights were checked.
 func (r *Receivers) acceptHTTP(q *http.Request, unsupported error, decode func(*tree.Context, []byte) (*wire.Batch, error)) (*wire.Batch, error) {
 	c, err := r.target(q.Context(), cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path")))
 	if err = cmp.Or(err, unsupported); err != nil {
@@ -147,7 +150,7 @@ func isPlainOrGzip(q *http.Request) bool {
 	return slices.Contains([]string{"", "identity", "gzip"}, q.Header.Get("Content-Encoding"))
 }
 
-// bodyOf reads a request's body, and undoes gzip.
+// bodyOf reads a request's body, and decompresses it if it is gzip.
 func bodyOf(q *http.Request) (_ []byte, err error) {
 	from := io.Reader(q.Body)
 	if q.Header.Get("Content-Encoding") == "gzip" {
@@ -167,7 +170,8 @@ func bodyOf(q *http.Request) (_ []byte, err error) {
 	}
 }
 
-// statusOf maps an error. Senders retry after 503 and UNAVAILABLE, and after none of the others.
+// statusOf maps an error to an HTTP status and a gRPC code. Senders retry only after 503 and
+// UNAVAILABLE.
 func statusOf(err error) (int, connect.Code) {
 	switch model.KindOf(err) {
 	case model.KindInvalid:
@@ -217,7 +221,8 @@ func (r *Receivers) otlp(w http.ResponseWriter, q *http.Request) {
 	answerOTLP(w, media, "rejectedDataPoints", batch, err)
 }
 
-// answerOTLP writes the response of an export. countKey is the name that JSON has for its rejected items.
+// answerOTLP writes the response to an OTLP export. countKey is the JSON name of the count of
+// rejected items.
 func answerOTLP(w http.ResponseWriter, media, countKey string, batch *wire.Batch, err error) {
 	status, answer := http.StatusOK, map[string]any{}
 	var encoded []byte

@@ -10,34 +10,35 @@ import (
 	"banyan/tree"
 )
 
-// identities is what an index needs to give each series that is sent one stored series, and only one.
+// identities is the state with which an index maps each incoming series to exactly one stored series.
 type identities struct {
 	processes processes
-	endings   map[wire.Key]int64        // when replaced series end, until that is stored
+	endings   map[wire.Key]int64        // the end times of replaced series, until those are stored
 	namings   map[wire.Key]*wire.Naming // of the new series of the batch that is being stored
 	families  map[string]*wire.Metric   // the metadata of remote write, by name
-	respelled bool                      // a series that is sent with plain names may find its key taken
+	respelled bool                      // some keys came from changed names, so a series with plain names may clash with them
 }
 
-// identity is that part of a series.
+// identity is the per-series part of that state.
 type identity struct {
 	standard string // its standard name, if it has one
 	spelling uint64 // as it was last sent
 	process  *process
-	counter  *counter
+	starts   *startTracker
 
 	deltaSender uint64 // as in settingDeltas; 0 unless it is a total of deltas
-	restored    bool   // since the node started, it has only been repeated
+	restored    bool   // since the node started, it has only been repeated by repeatIdleTotals
 	isTwin      bool   // a series with a standard name lists it in history.SettingTwins
 }
 
-// resolve is find for a batch whose series may clash with others or replace them. It changes the batch.
+// resolve is like find, but first handles series that clash with others or replace them. It modifies
+// the batch.
 func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) ([]*series, error) {
 	if err := x.learnFamilies(ctx, receiver, batch.Families); err != nil {
 		return nil, err
 	}
 	x.fold(batch)
-	if x.isSettled(batch) {
+	if x.isConflictFree(batch) {
 		if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
 			return nil, err
 		}
@@ -47,12 +48,12 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 	x.namings = map[wire.Key]*wire.Naming{}
 	defer func() { x.namings = nil }()
 	x.endReplaced(batch, now, hold)
-	x.separate(batch)
-	x.rejectRivals(batch)
+	x.separateClashes(batch)
+	x.rejectDuplicateSenders(batch)
 	if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
 		return nil, err
 	}
-	predecessors, err := x.followSetting(ctx, receiver, batch)
+	predecessors, err := x.applyNamingSwitch(ctx, receiver, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -71,9 +72,9 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 	return found, err
 }
 
-// isSettled reports whether a batch can neither clash with stored series nor replace any. That is the
-// usual case of remote write, with dots or without.
-func (x *index) isSettled(batch *wire.Batch) bool {
+// isConflictFree reports whether a batch can neither clash with stored series nor replace any. That
+// is the usual case for remote write, whether or not its names have dots.
+func (x *index) isConflictFree(batch *wire.Batch) bool {
 	if !batch.Named && !x.respelled {
 		return true
 	}
@@ -101,8 +102,8 @@ func (x *index) claim(s *series, sent *wire.Series, now int64) {
 	}
 	s.spelling = spellingOf(sent)
 	if sender := sent.Naming.Sender(); sender != nil {
-		s.process = x.processes.of(sender.Identity, now)
-		s.count(sent)
+		s.process = x.processes.getOrAdd(sender.Identity, now)
+		s.trackStart(sent)
 	} else if sent.Naming != nil {
 		x.respelled = true
 	}
@@ -115,9 +116,9 @@ func timeOf(sent *wire.Series) int64 {
 	return sent.Samples[0].Time
 }
 
-// separate gives further labels to the series whose keys belong to others. The series of one data
-// point stay together, so that the buckets of two histograms are never mixed.
-func (x *index) separate(batch *wire.Batch) {
+// separateClashes adds labels to the series whose keys already belong to other series. The series
+// of one data point are treated alike, so that the buckets of two histograms are never mixed.
+func (x *index) separateClashes(batch *wire.Batch) {
 	claimed := map[wire.Key]uint64{}
 	for point := range dataPoints(batch.Series) {
 		clashes := false
@@ -126,7 +127,7 @@ func (x *index) separate(batch *wire.Batch) {
 		}
 		for i := range point {
 			if sent := &point[i]; clashes {
-				x.moveApart(batch, sent)
+				x.disambiguate(batch, sent)
 			} else if !x.series[sent.Key].isInUse() {
 				claimed[sent.Key] = spellingOf(sent)
 			}
@@ -180,7 +181,8 @@ func (s *series) hasOtherUnit(sent *wire.Series) bool {
 	return s.standard != sent.Naming.Metric().StandardOf(sent.Key)
 }
 
-func (x *index) moveApart(batch *wire.Batch, sent *wire.Series) {
+// disambiguate gives a clashing series its alternative key, or the empty key if it is rejected.
+func (x *index) disambiguate(batch *wire.Batch, sent *wire.Series) {
 	apart, err := sent.Naming.Apart(sent.Key)
 	if err != nil {
 		batch.Reject(len(sent.Samples), "two series have the same name and labels, and with one more label "+err.Error())
@@ -190,10 +192,10 @@ func (x *index) moveApart(batch *wire.Batch, sent *wire.Series) {
 	sent.Key = apart
 }
 
-// followSetting ends what the series of a batch were stored as before standard_names was switched.
-// One whose labels are the same either way continues, and only gains or loses its second name.
-// It returns the predecessors by the index in the batch.
-func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch *wire.Batch) (map[int]*series, error) {
+// applyNamingSwitch ends the series under which a batch's series were stored before standard_names
+// was switched. A series whose labels are the same either way continues, and only gains or loses
+// its standard name. It returns the ended predecessors by their successors' index in the batch.
+func (x *index) applyNamingSwitch(ctx context.Context, receiver *tree.Context, batch *wire.Batch) (map[int]*series, error) {
 	predecessors := map[int]*series{}
 	switched := map[wire.Key]*wire.Metric{}
 	for i := range batch.Series {
@@ -218,7 +220,7 @@ func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch
 	return predecessors, x.describe(ctx, receiver, switched)
 }
 
-// endAt ends a series together with the batch that replaces it, and frees its place at once.
+// endAt schedules a series to end with the batch that replaces it, and frees its slot at once.
 func (x *index) endAt(key wire.Key, at int64) {
 	s := x.series[key]
 	if !s.active || s.tail.Through <= at || !isPlausible(at, x.cfg.Now().UnixMilli()) {
@@ -231,7 +233,8 @@ func (x *index) endAt(key wire.Key, at int64) {
 	x.setActive(s, false)
 }
 
-// addEndings marks each ended series as absent, so that nothing misses it, unless the batch continues it.
+// addEndings adds an absent marker for each ended series, so that it is not reported as missing,
+// unless the batch continues the series.
 func (x *index) addEndings(batch *wire.Batch) {
 	for i := 0; i < len(batch.Series) && len(x.endings) > 0; i++ {
 		if sent := &batch.Series[i]; timeOf(sent) >= x.endings[sent.Key] {

@@ -30,9 +30,9 @@ func (all *streams) noteDelta(sender uint64, total wire.Key) {
 	all.deltas[sender][total] = true
 }
 
-// carryIdle repeats the totals that a sender has left out of its report. Their rate is then 0, and
-// not unknown. After maxIdle they end, and so leave their places to others.
-func (e *expansion) carryIdle(ctx context.Context, sender uint64, at int64) error {
+// repeatIdleTotals repeats the totals that a sender has omitted from its report, so that their rate
+// is 0 rather than unknown. After maxIdle they end, which frees their slots.
+func (e *expansion) repeatIdleTotals(ctx context.Context, sender uint64, at int64) error {
 	if e.batch.IsRestricted() { // its deltas were rejected, not left out
 		return nil
 	}
@@ -49,7 +49,7 @@ func (e *expansion) carryIdle(ctx context.Context, sender uint64, at int64) erro
 
 		st.point = p
 		switch {
-		case st.ended, st.written == 0, at < st.written+carryEvery, !isPlausible(at, e.now):
+		case st.ended, st.written == 0, at < st.written+repeatEvery, !isPlausible(at, e.now):
 		case at > p.Time()+maxIdle:
 			e.end(st, p, at, devices.QualityAbsent)
 		default:
@@ -88,12 +88,13 @@ func (e *expansion) isSentPlain(key wire.Key) bool {
 
 func (s *series) hasGoodTail() bool { return s != nil && s.last.code == model.QualityGood.Code() }
 
-// mayHaveGrown reports whether a former leader may have a higher total, whose history is yet to arrive.
+// mayHaveGrown reports whether a former leader may have stored a higher total that has not arrived.
 func (x *index) mayHaveGrown(s *series) bool {
 	return x.expectsHistory() || slices.ContainsFunc(x.holes, func(h runs.Hole) bool { return !h.Final && h.Until > s.tail.Time })
 }
 
-// restorePoint stands in for a point from before the node started. It has the time of the last sample.
+// restorePoint builds a substitute for a total's last point from before the node started. The
+// substitute has the time of the last sample.
 func (e *expansion) restorePoint(key wire.Key, total *series) *wire.Point {
 	part := func(key wire.Key) wire.Series {
 		if s := e.series[key]; !s.hasGoodTail() || s.tail.Time != total.tail.Time {
@@ -116,7 +117,7 @@ func (e *expansion) restorePoint(key wire.Key, total *series) *wire.Point {
 	return p
 }
 
-// restoredNaming marks the samples of such a point. How their sender spells them is not known.
+// restoredNaming marks the samples of a substitute point, whose original spelling is unknown.
 var restoredNaming = &wire.Naming{}
 
 // storeDeltaSenders updates settingDeltas where a series has changed its sender or its temporality.
@@ -133,7 +134,7 @@ func (x *index) storeDeltaSenders(ctx context.Context, receiver *tree.Context, b
 			continue
 		}
 
-		if c, there := x.cfg.Tree.Lookup(s.key.Path); there {
+		if c, exists := x.cfg.Tree.Lookup(s.key.Path); exists {
 			s.deltaSender = sender
 			changed[sent.Key] = &wire.Metric{
 				Name: sent.Key.Name(), Standard: s.standard,

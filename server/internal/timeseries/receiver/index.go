@@ -25,7 +25,7 @@ import (
 // perCommit is how many series are created or removed in one commit.
 const perCommit = 2000
 
-// index is the series of one receiver. The tree is its only storage.
+// index holds the series of one receiver. It is rebuilt from the tree, which is its only storage.
 type index struct {
 	cfg *Config
 
@@ -41,6 +41,7 @@ type index struct {
 	scratch scratch
 }
 
+// series is the state of one stored series. Its times are Unix milliseconds.
 type series struct {
 	key    archive.Key
 	slot   tree.Slot
@@ -51,8 +52,8 @@ type series struct {
 	latest model.Sample // as it was published
 	active bool         // it has not ended
 	listed bool         // targets has noted it as stale
-	// released is set if an older release made its context, which does not say how the series was sent.
-	released bool
+	// legacy is set if an older release created its context, which lacks the labels as sent.
+	legacy bool
 	identity
 }
 
@@ -92,7 +93,7 @@ func (x *index) load(ctx context.Context, receiver *tree.Context) error {
 func (x *index) seriesOf(ctx context.Context, c *tree.Context) (s *series, err error) {
 	s = &series{key: archive.KeyOf(c, &c.Schema.Variables[0]), slot: c.Slots.First, latest: model.Sample{Quality: model.QualityStale}}
 	s.unit = c.Schema.Variables[0].Unit
-	s.released = c.Schema.SettingIndex(history.SettingSent) < 0
+	s.legacy = c.Schema.SettingIndex(history.SettingSent) < 0
 	s.tail, err = x.cfg.Archive.Tail(ctx, s.key)
 	s.seen = cmp.Or(s.tail.Time, x.cfg.Now().UnixMilli())
 	s.deltaSender = uint64(c.SettingNamed(settingDeltas).Int64())
@@ -111,7 +112,7 @@ func (x *index) create(ctx context.Context, receiver *tree.Context, units map[wi
 			err = x.commit(ctx, receiver, changes)
 		}
 		for i := 0; err == nil && i < len(keys); i++ {
-			if c, there := x.cfg.Tree.Lookup(paths[i]); there {
+			if c, exists := x.cfg.Tree.Lookup(paths[i]); exists {
 				x.series[keys[i]], err = x.seriesOf(ctx, &c)
 			}
 		}
@@ -123,6 +124,7 @@ func (x *index) create(ctx context.Context, receiver *tree.Context, units map[wi
 	return nil
 }
 
+// creations returns the changes that create the contexts of some new series, and their paths.
 func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]string) (changes []store.Change, paths []model.Path, err error) {
 	schemas, taken := schemas{}, map[model.Path]bool{}
 	for _, key := range keys {
@@ -143,14 +145,14 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 		if shape.deltas {
 			settings = append(settings, deltasSetting(x.batchDeltas[key]))
 		}
-		if old := x.released(key); old != nil { // it continues, with its history
+		if old := x.legacySeries(key); old != nil { // it continues, with its history
 			x.setActive(old, false)
 			delete(x.series, key.AsVariable())
 			target := store.ByID(old.key.Context)
 			paths, changes = append(paths, old.key.Path), append(changes, store.Rebind{Target: target, Schema: schemas[shape].Hash}, store.Set{Target: target, Settings: settings})
 			continue
 		}
-		path, label, err := x.place(below, key, taken)
+		path, label, err := x.choosePath(below, key, taken)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -160,15 +162,15 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 	return changes, paths, nil
 }
 
-// place returns the path and the title of a new series. If it is free, that is the path which the series
-// has without standard names, since programs may watch it.
-func (x *index) place(below model.Path, key wire.Key, taken map[model.Path]bool) (path model.Path, title string, err error) {
+// choosePath returns the path and the title of a new series. It prefers the path that the series
+// would have without standard names, because programs may subscribe to that path.
+func (x *index) choosePath(below model.Path, key wire.Key, taken map[model.Path]bool) (path model.Path, title string, err error) {
 	name, labels := key.AsVariable().Split()
-	own, title := naming(key, labels)
-	segments := []string{own, own + "-2"} // the first may belong to one that is continued under another key
+	own, title := segmentAndTitle(key, labels)
+	segments := []string{own, own + "-2"} // the first may belong to a series that continues under another key
 	if twins := x.namings[key].Twins(key); twins != nil && x.namings[key].Metric() != nil {
 		_, labels = twins[0].AsVariable().Split()
-		usual, _ := naming(twins[0], labels)
+		usual, _ := segmentAndTitle(twins[0], labels)
 		segments = slices.Insert(segments, 0, usual)
 	}
 
@@ -176,7 +178,7 @@ func (x *index) place(below model.Path, key wire.Key, taken map[model.Path]bool)
 		if path, err = model.ParsePath(below.String() + "/" + name + "/" + segment); err != nil {
 			break
 		}
-		if _, there := x.cfg.Tree.Lookup(path); !there && !taken[path] {
+		if _, exists := x.cfg.Tree.Lookup(path); !exists && !taken[path] {
 			break
 		}
 	}
@@ -193,8 +195,9 @@ func (x *index) commit(ctx context.Context, receiver *tree.Context, changes []st
 	return err
 }
 
-// naming returns the path segment of a series, which is its label values and a hash, and its title.
-func naming(key wire.Key, labels map[string]string) (segment, title string) {
+// segmentAndTitle returns the path segment of a series, made of its label values and a hash, and
+// its title.
+func segmentAndTitle(key wire.Key, labels map[string]string) (segment, title string) {
 	var values, pairs []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		pairs = append(pairs, name+"="+labels[name])

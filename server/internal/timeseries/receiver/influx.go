@@ -17,7 +17,7 @@ func (r *Receivers) influxWrite(w http.ResponseWriter, q *http.Request) {
 		unsupported = model.Errorf(model.KindUnsupported, "send line protocol plain or compressed with gzip")
 	}
 
-	// Most clients can name a bucket, and neither a parameter nor a header.
+	// Most clients can set a bucket, but no parameter or header, so the bucket names the receiver.
 	form := q.URL.Query()
 	bucket, err := r.target(q.Context(), folder.String()+"/"+cmp.Or(form.Get("bucket"), form.Get("db")))
 	if err == nil && form.Get("path")+q.Header.Get("Banyan-Path") == "" {
@@ -30,7 +30,7 @@ func (r *Receivers) influxWrite(w http.ResponseWriter, q *http.Request) {
 	switch batch, err := r.acceptHTTP(q, unsupported, decode); {
 	case err != nil:
 		refuseInflux(w, err)
-	case batch.Rejected > lines.Texts+lines.Repeats: // Telegraf does not repeat a request after these words
+	case batch.Rejected > lines.Texts+lines.Repeats: // Telegraf does not retry after "partial write"
 		refuseInflux(w, model.Errorf(model.KindInvalid, "partial write: %s; dropped=%d", batch.Reason, batch.Rejected))
 	default:
 		if lines.Texts > 0 {
@@ -43,7 +43,7 @@ func (r *Receivers) influxWrite(w http.ResponseWriter, q *http.Request) {
 	}
 }
 
-// refuseInflux answers in the forms of both versions.
+// refuseInflux writes an error in a form that clients of InfluxDB 1 and 2 both understand.
 func refuseInflux(w http.ResponseWriter, err error) {
 	status, _ := statusOf(err)
 	answerInflux(w, status, map[string]string{"code": model.KindOf(err).String(), "message": err.Error(), "error": err.Error()})

@@ -14,14 +14,14 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// influxVersion is the release of InfluxDB that takes writes in the forms of both versions. Clients fail
-// without a version. It is the same on every node, so it reveals nothing.
+// influxVersion is a release of InfluxDB that accepts writes in the formats of versions 1 and 2.
+// Clients fail without a version. It is the same on every node, so it reveals nothing.
 const influxVersion = "1.8.10"
 
 // maxDatabases bounds the receivers that SHOW DATABASES looks at.
 const maxDatabases = 10_000
 
-// influxRoutes are what InfluxDB's clients ask before they write.
+// influxRoutes returns the routes that InfluxDB's clients call before they write.
 func (r *Receivers) influxRoutes() []controller.Route {
 	public := access.Requirement{Who: access.Public}
 	signedIn := access.Requirement{Who: access.Authenticated}
@@ -50,7 +50,8 @@ func (r *Receivers) influxHealth(w http.ResponseWriter, _ *http.Request) {
 	answerInflux(w, status, answer)
 }
 
-// influxQuery answers the statements with which clients begin. Any database can be written to without them.
+// influxQuery answers the statements that clients send at startup. Writing to a database does not
+// require them.
 func (r *Receivers) influxQuery(w http.ResponseWriter, q *http.Request) {
 	result := map[string]any{"statement_id": 0}
 	statement := strings.TrimRight(q.FormValue("q"), "; \t\r\n")
@@ -60,7 +61,7 @@ func (r *Receivers) influxQuery(w http.ResponseWriter, q *http.Request) {
 	case len(words) > 2 && words[0] == "CREATE" && words[1] == "DATABASE":
 		r.created.add(user, strings.Trim(strings.Fields(statement)[2], `"`))
 	case slices.Equal(words, []string{"SHOW", "DATABASES"}):
-		names, err := r.databases(q.Context(), append(r.created.of(user), q.FormValue("db")))
+		names, err := r.databases(q.Context(), append(r.created.namesOf(user), q.FormValue("db")))
 		if err != nil {
 			refuseInflux(w, err)
 			return
@@ -77,8 +78,8 @@ func (r *Receivers) influxQuery(w http.ResponseWriter, q *http.Request) {
 	answerInflux(w, http.StatusOK, map[string]any{"results": []any{result}})
 }
 
-// databases returns the names of the receivers that the caller may write to. With the default one, they
-// include the client's own databases, since writes to any name arrive there.
+// databases returns the names of the receivers that the caller may write to. If those include the
+// default receiver, it adds the client's own database names, since writes to any name arrive there.
 func (r *Receivers) databases(ctx context.Context, own []string) (names []string, err error) {
 	children, more := r.cfg.Tree.Children(folder, "", maxDatabases)
 	if more {
@@ -121,7 +122,7 @@ func (c *createdDatabases) add(user, name string) {
 	c.byUser[user] = append(names[max(0, len(names)+1-maxCreated):], strings.Clone(name))
 }
 
-func (c *createdDatabases) of(user string) []string {
+func (c *createdDatabases) namesOf(user string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.byUser[user])

@@ -12,7 +12,7 @@ import (
 	"banyan/tree"
 )
 
-// The codes of a sender's stale marker, and of the point that says that a series is not missed.
+// The codes of a sender's stale marker, and of the point that marks a series as absent on purpose.
 var (
 	codeMarker = model.QualityStale.Code() | tree.NoValue
 	codeAbsent = devices.QualityAbsent.Code() | tree.NoValue
@@ -24,13 +24,14 @@ type lastPoint struct {
 	code uint16
 }
 
-// is reports whether a point of the same time is a repeat. A recording rule may repeat a value with another quality.
-func (l lastPoint) is(p archive.Point) bool {
+// isRepeatedBy reports whether p, which has the same time, repeats the point. A recording rule may
+// repeat a value with another quality.
+func (l lastPoint) isRepeatedBy(p archive.Point) bool {
 	bothValues := p.HasValue() && archive.Point{Code: l.code}.HasValue()
 	return l.bits == p.Bits && (l.code == p.Code || bothValues)
 }
 
-// noPoint stands for one that does not exist, or was deleted.
+// noPoint stands for a last point that does not exist, or was deleted.
 var noPoint = lastPoint{code: archive.GapNoData}
 
 func (s *series) isAbsent() bool { return s.last.code == codeAbsent }
@@ -57,7 +58,8 @@ func (x *index) prepare(ctx context.Context, receiver *tree.Context) error {
 	return x.catchUp(ctx, receiver)
 }
 
-// restoreLastPoints leaves a series that cannot be read unknown: it must not stop the receiver.
+// restoreLastPoints reads the last points of some series from history. If that fails they remain
+// unknown, because a read error must not stop the receiver.
 func (x *index) restoreLastPoints(ctx context.Context, receiver *tree.Context, keys []wire.Key) {
 	stored, ranges := make([]archive.Key, len(keys)), make([]archive.Range, len(keys))
 	for i, key := range keys {
@@ -86,7 +88,7 @@ func (x *index) restoreLastPoints(ctx context.Context, receiver *tree.Context, k
 			x.noteDelta(s.deltaSender, key)
 		}
 		x.setActive(s, s.active && s.last.code != codeMarker && !s.isAbsent())
-		if !s.isAbsent() && s.latest.Quality == devices.QualityAbsent { // it had returned at another member
+		if !s.isAbsent() && s.latest.Quality == devices.QualityAbsent { // another member has received new samples of it
 			s.latest.Quality = model.QualityStale
 			live.Add(s.slot, s.latest)
 		}

@@ -31,7 +31,7 @@ func (x *index) fold(batch *wire.Batch) {
 
 	claimed := map[wire.Key]wire.Key{} // exact keys by folded ones
 	for point := range dataPoints(batch.Series) {
-		if !x.keepsFolded(point, claimed, batch.IsRestricted()) {
+		if !x.usesFoldedKeys(point, claimed, batch.IsRestricted()) {
 			continue
 		}
 		for i := range point {
@@ -42,7 +42,8 @@ func (x *index) fold(batch *wire.Batch) {
 	}
 }
 
-func (x *index) keepsFolded(point []wire.Series, claimed map[wire.Key]wire.Key, restricted bool) bool {
+// usesFoldedKeys reports whether the series of a data point are stored under their folded keys.
+func (x *index) usesFoldedKeys(point []wire.Series, claimed map[wire.Key]wire.Key, restricted bool) bool {
 	needsExact := func(sent wire.Series) bool {
 		if sent.Folded == nil || sent.Naming.Metric() != nil || x.series[sent.Key] != nil {
 			return true
@@ -54,7 +55,7 @@ func (x *index) keepsFolded(point []wire.Series, claimed map[wire.Key]wire.Key, 
 		return s.isInUse() && s.spelling != spellingOf(&sent)
 	}
 	isStored := func(sent wire.Series) bool {
-		return x.series[sent.Folded.Key] != nil || x.released(sent.Folded.Key) != nil
+		return x.series[sent.Folded.Key] != nil || x.legacySeries(sent.Folded.Key) != nil
 	}
 
 	switch {

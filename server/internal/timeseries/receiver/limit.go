@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// An ended series keeps its context, which has its labels, until forget_after. So that memory is
-	// bounded, a receiver has at most endedFactor times max_series contexts, and never more than
+	// An ended series keeps its context, which holds its labels, until forget_after. To bound
+	// memory, a receiver has at most endedFactor times max_series contexts, and never more than
 	// maxContexts.
 	endedFactor, maxContexts = 25, 1_000_000
 	// leftOutFor is how long a series counts as left out after its last rejected sample.
@@ -37,10 +37,10 @@ type limit struct {
 	active     int
 	cause      string               // why a series was last left out
 	leftOut    map[uint64]rejection // by the hash of its key
-	overflowed int64                // when a series last found no room in leftOut; 0 if that has expired
-	described  devices.LeftOut      // empty if it has to be made anew
-	earliest   int64                // the time of the oldest sample that was turned away since storeLeftOut; 0 for none
-	stored     *leftout.Report      // nil after a start
+	overflowed int64                // when leftOut was last too full for a series; 0 if that has expired
+	described  devices.LeftOut      // caches leftOutMetrics; empty if it has to be rebuilt
+	earliest   int64                // the time of the oldest sample rejected since storeLeftOut; 0 for none
+	stored     *leftout.Report      // the last stored report; nil after a start
 }
 
 // rejection is the last rejected sample of a series.
@@ -63,21 +63,21 @@ func contextLimit(receiver *tree.Context) int {
 	return min(maxContexts, endedFactor*int(receiver.SettingNamed("max_series").Int64()))
 }
 
-// admit returns the units of the new series of a batch for which there is room. A series that has
-// already ended takes no place of max_series, and one that exists is never turned away.
+// admit returns the new series of a batch that fit within the limits, with their units. A series
+// that has already ended does not count against max_series, and an existing one is never rejected.
 func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, now, hold int64) map[wire.Key]string {
 	units, counted := map[wire.Key]string{}, map[wire.Key]bool{}
-	room := int(receiver.SettingNamed("max_series").Int64()) - x.active
+	capacity := int(receiver.SettingNamed("max_series").Int64()) - x.active
 	contexts := contextLimit(receiver) - len(x.series)
 	for _, i := range unknown {
 		s := &batch.Series[i]
-		if x.released(s.Key) != nil {
+		if x.legacySeries(s.Key) != nil {
 			units[s.Key] = s.Unit
 			continue
 		}
 		_, admitted := units[s.Key]
 		current := slices.ContainsFunc(s.Samples, func(sample wire.Sample) bool { return sample.Time+hold > now && !value.IsStaleNaN(sample.Value) })
-		overLimit := len(units) >= contexts || current && len(counted) >= room
+		overLimit := len(units) >= contexts || current && len(counted) >= capacity
 		if !admitted && overLimit {
 			continue
 		}
@@ -92,8 +92,8 @@ func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, 
 	return units
 }
 
-// turnAway rejects the samples of a series for which there was no room.
-func (x *index) turnAway(receiver *tree.Context, batch *wire.Batch, s *wire.Series, now int64) {
+// rejectOverLimit rejects the samples of a series that did not fit within the limits.
+func (x *index) rejectOverLimit(receiver *tree.Context, batch *wire.Batch, s *wire.Series, now int64) {
 	if len(x.series) >= contextLimit(receiver) {
 		x.cause = fmt.Sprintf("%s has %d series with those that have ended, which is its limit: shorten forget_after or raise max_series", receiver.Path, len(x.series))
 	} else {

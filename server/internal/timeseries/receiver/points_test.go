@@ -70,7 +70,7 @@ func (r *storeRig) send(t *testing.T, name string, start, end int64, v string) (
 		{"attributes": [{"key": "instance", "value": {"stringValue": "pod"}}], "startTimeUnixNano": "%d000000", "timeUnixNano": "%d000000", %s}]}}]}]}]}`,
 		name, temporality, r.zero+start*1000, r.zero+end*1000, field), true, r.options)
 	if err == nil {
-		err = r.take(t.Context(), &r.receiver, batch)
+		err = r.ingest(t.Context(), &r.receiver, batch)
 	}
 	if err != nil {
 		return err.Error()

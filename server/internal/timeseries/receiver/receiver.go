@@ -57,7 +57,7 @@ func offForOlder(c releases.Change) string {
 	return "Off by default for a receiver that release " + c.LastWithout() + " or an earlier one created."
 }
 
-// Config is what the module is made of.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Router  *router.Router
@@ -66,14 +66,14 @@ type Config struct {
 	Healthy func() bool
 }
 
-// standardNames is false until all members of a cluster know the setting. After a failover, an older
-// one would store each series a second time.
+// standardNames reports whether a receiver uses standard names. It is false until all members of a
+// cluster support them: after a failover, an older member would store each series a second time.
 func (cfg *Config) standardNames(receiver *tree.Context) bool {
 	return receiver.SettingNamed(settingStandard).Bool() && cfg.Releases.AllCan(releases.StandardNames)
 }
 
-// optionsOf returns how a receiver decodes requests. What older releases rejected needs a setting, so
-// that after an upgrade it cannot take the capacity of the series which they stored.
+// optionsOf returns how a receiver decodes requests. Data that older releases rejected must be
+// enabled by a setting, so that after an upgrade it cannot use up the capacity of existing series.
 func (cfg *Config) optionsOf(receiver *tree.Context) wire.Options {
 	options := wire.Options{Standard: cfg.standardNames(receiver)}
 	switch {
@@ -144,7 +144,7 @@ func (r *Receivers) indexOf(c *tree.Context) *index {
 	return stored.(*index) //nolint:forcetypeassert // nothing else is stored
 }
 
-// run marks silent series stale, and removes them in the end. Without receivers it sleeps.
+// run marks silent series as stale, and eventually removes them. It sleeps if there is no receiver.
 func (r *Receivers) run(ctx context.Context) error {
 	for {
 		var again <-chan time.Time

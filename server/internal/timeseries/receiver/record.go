@@ -13,7 +13,7 @@ import (
 	"banyan/tree"
 )
 
-// Open returns the receiver at a path, if somebody may push to it.
+// Open returns the receiver at a path, if the principal may push to it.
 func (r *Receivers) Open(who access.Principal, path model.Path) (tree.Context, error) {
 	const op = "push metrics"
 	at := model.Address{Path: path}
@@ -31,22 +31,22 @@ func (r *Receivers) Open(who access.Principal, path model.Path) (tree.Context, e
 // recording rules: like polled values, the samples can be queried at once and reach the disk later.
 func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, series []map[string]string, values []float64, qualities []model.Quality) error {
 	batch := wire.NewBatch(r.cfg.optionsOf(c))
-	for i, of := range series {
+	for i, labelSet := range series {
 		var labels []wire.Label
-		for name, value := range of {
+		for name, value := range labelSet {
 			if name != "__name__" {
 				labels = append(labels, wire.Label{Name: name, Value: value})
 			}
 		}
 		slices.SortFunc(labels, func(a, b wire.Label) int { return strings.Compare(a.Name, b.Name) })
-		if key, folded, err := wire.KeysOf(of["__name__"], labels); err != nil {
+		if key, folded, err := wire.KeysOf(labelSet["__name__"], labels); err != nil {
 			batch.Reject(1, err.Error())
 		} else {
 			batch.HasFolded = batch.HasFolded || folded != nil
 			batch.Series = append(batch.Series, wire.Series{Key: key, Folded: folded, Quality: qualities[i], Samples: []wire.Sample{{Time: at.UnixMilli(), Value: values[i]}}})
 		}
 	}
-	err := r.indexOf(c).take(ctx, c, batch)
+	err := r.indexOf(c).ingest(ctx, c, batch)
 	if err == nil && batch.Rejected > 0 {
 		err = model.Errorf(model.KindExhausted, "%d samples were rejected: %s", batch.Rejected, batch.Reason)
 	}

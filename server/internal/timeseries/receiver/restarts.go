@@ -14,33 +14,35 @@ const (
 
 	// Beyond these, a restart is not noticed, and the former series last until stale_after.
 	maxProcesses, maxReplicas = 100_000, 1000
-	// sameExport is the milliseconds within which two requests count as parts of one export.
+	// sameExport is the time in milliseconds within which two requests count as one export.
 	sameExport = 500
-	// decidedAfter is the export after which a process that has replaced none is a further replica.
+	// decidedAfter is the number of exports after which a process that has replaced no other one
+	// counts as an additional replica.
 	decidedAfter = 4
 )
 
 // process is one run of a service that sends OTLP. Times are those of its samples.
 type process struct {
 	wire.Identity
-	exports  []int64 // the first few; none if it has not sent since the node started
-	last     int64
-	heard    int64 // by the node's clock
-	versions map[string]string
+	exports     []int64 // the times of its first few exports; nil if it has not sent since the node started
+	last        int64   // the time of its newest sample
+	lastRequest int64   // when its last request arrived, by the node's clock
+	versions    map[string]string
 
-	successor *process // set while it counts as ended
-	succeeded bool     // it is the successor of another
+	successor   *process // set while it counts as ended
+	isSuccessor bool     // it has replaced another process
 }
 
-// processes tells a restarted service from a further replica of it.
+// processes tracks OTLP senders, to distinguish a restarted service from an additional replica.
 type processes struct {
 	byService map[uint64]map[uint64]*process
 	count     int
 	pruned    int64
 }
 
-// of returns the process with an identity, and adds it if it is new. It is nil for what is not tracked.
-func (all *processes) of(id wire.Identity, now int64) *process {
+// getOrAdd returns the process with an identity, and adds it if it is new. It returns nil if the
+// sender is not a service, or a limit is reached.
+func (all *processes) getOrAdd(id wire.Identity, now int64) *process {
 	replicas := all.byService[id.Service]
 	full := all.count >= maxProcesses || len(replicas) >= maxReplicas
 	if p := replicas[id.Process]; p != nil || id.Service == 0 || full {
@@ -55,7 +57,7 @@ func (all *processes) of(id wire.Identity, now int64) *process {
 		all.byService[id.Service] = replicas
 	}
 	all.count++
-	replicas[id.Process] = &process{Identity: id, heard: now}
+	replicas[id.Process] = &process{Identity: id, lastRequest: now}
 	return replicas[id.Process]
 }
 
@@ -78,7 +80,7 @@ func (all *processes) restore(stored string, last, now int64) *process {
 		return nil
 	}
 
-	p := all.of(id, now)
+	p := all.getOrAdd(id, now)
 	if p != nil && p.exports == nil {
 		p.last = max(p.last, last)
 	}
@@ -92,15 +94,15 @@ func (all *processes) prune(now, hold int64) {
 	}
 	all.pruned, all.count = now, 0
 	maps.DeleteFunc(all.byService, func(_ uint64, replicas map[uint64]*process) bool {
-		maps.DeleteFunc(replicas, func(_ uint64, p *process) bool { return max(p.heard, p.last)+hold < now })
+		maps.DeleteFunc(replicas, func(_ uint64, p *process) bool { return max(p.lastRequest, p.last)+hold < now })
 		all.count += len(replicas)
 		return len(replicas) == 0
 	})
 }
 
-// hear records a request. It reports whether the service has restarted with the same attributes,
-// but another version of a library.
-func (p *process) hear(s *wire.Sender, now int64) (upgraded bool) {
+// recordRequest records a request of the process. It reports whether the service has restarted with
+// the same attributes, but another version of a library.
+func (p *process) recordRequest(s *wire.Sender, now int64) (upgraded bool) {
 	for name, version := range s.Versions {
 		before, known := p.versions[name]
 		upgraded = upgraded || known && before != version
@@ -108,7 +110,7 @@ func (p *process) hear(s *wire.Sender, now int64) (upgraded bool) {
 	upgraded = upgraded && s.Start > p.last
 
 	if p.successor != nil && s.Last > max(p.last, p.successor.exports[0]) { // it still runs
-		p.successor.succeeded = false
+		p.successor.isSuccessor = false
 		p.successor = nil
 	}
 	if n := len(p.exports); n == 0 || n <= decidedAfter && s.First > p.exports[n-1]+sameExport {
@@ -118,12 +120,12 @@ func (p *process) hear(s *wire.Sender, now int64) (upgraded bool) {
 		p.versions = s.Versions
 	}
 	p.last = max(p.last, s.Last)
-	p.heard = now
+	p.lastRequest = now
 	return upgraded
 }
 
-// follows reports whether a process that has just sent can be a restart of another.
-func (p *process) follows(old *process, s *wire.Sender) bool {
+// mayBeRestartOf reports whether p, which has just sent s, can be a restart of old.
+func (p *process) mayBeRestartOf(old *process, s *wire.Sender) bool {
 	switch n := len(p.exports); {
 	case old == p, old.successor != nil, old.last >= s.First:
 		return false
@@ -136,17 +138,18 @@ func (p *process) follows(old *process, s *wire.Sender) bool {
 	}
 }
 
-// replacedBy returns the processes that one which has just sent replaces: of several replicas, the
-// one that has been silent longest. Of those from before the node started, some may have ended already.
+// replacedBy marks and returns the processes that p, which has just sent s, replaces. Among several
+// replicas it picks the one that has been silent longest. It also returns all candidates from before
+// the node started, since some of those may have ended already.
 func (all *processes) replacedBy(p *process, s *wire.Sender, hold int64) (ended []*process) {
-	if p.succeeded || len(p.exports) > decidedAfter {
+	if p.isSuccessor || len(p.exports) > decidedAfter {
 		return nil
 	}
 
 	var oldest *process
 	for _, old := range all.byService[p.Service] {
 		switch {
-		case !p.follows(old, s), old.last+hold <= s.First:
+		case !p.mayBeRestartOf(old, s), old.last+hold <= s.First:
 		case old.exports == nil:
 			ended = append(ended, old)
 		case oldest == nil || old.last < oldest.last:
@@ -158,7 +161,7 @@ func (all *processes) replacedBy(p *process, s *wire.Sender, hold int64) (ended 
 	}
 
 	for _, old := range ended {
-		old.successor, p.succeeded = p, true
+		old.successor, p.isSuccessor = p, true
 	}
 	return ended
 }
@@ -166,26 +169,26 @@ func (all *processes) replacedBy(p *process, s *wire.Sender, hold int64) (ended 
 // endReplaced ends the series of the processes that the senders of a batch have replaced.
 func (x *index) endReplaced(batch *wire.Batch, now, hold int64) {
 	x.processes.prune(now, hold)
-	ended, heard := map[*process]int64{}, map[*wire.Sender]*process{}
+	ended, processOf := map[*process]int64{}, map[*wire.Sender]*process{}
 	var standard []*wire.Sender
 	for i := range batch.Series {
 		naming := batch.Series[i].Naming
 		s := naming.Sender()
-		if s == nil || heard[s] != nil || !isPlausible(s.Last, now) {
+		if s == nil || processOf[s] != nil || !isPlausible(s.Last, now) {
 			continue
 		}
-		if heard[s] = x.processes.of(s.Identity, now); heard[s] == nil {
+		if processOf[s] = x.processes.getOrAdd(s.Identity, now); processOf[s] == nil {
 			continue
 		}
-		if upgraded := heard[s].hear(s, now); naming.Metric() != nil {
+		if upgraded := processOf[s].recordRequest(s, now); naming.Metric() != nil {
 			if standard = append(standard, s); upgraded {
-				ended[heard[s]] = s.First
+				ended[processOf[s]] = s.First
 			}
 		}
 	}
 
 	for _, s := range standard {
-		for _, old := range x.processes.replacedBy(heard[s], s, hold) {
+		for _, old := range x.processes.replacedBy(processOf[s], s, hold) {
 			ended[old] = s.First
 		}
 	}
@@ -207,4 +210,5 @@ func (s *series) outlivesProcess() bool {
 	return p.exports == nil && p.successor.Labels == p.Labels && s.key.Name != wire.TargetInfo
 }
 
+// isPlausible reports whether a sample's time is set, and not too far in the future.
 func isPlausible(at, now int64) bool { return at > 0 && at <= now+maxAhead.Milliseconds() }

@@ -85,7 +85,7 @@ func BenchmarkPlainRemoteWrite(b *testing.B) {
 		for i := range batch.Series {
 			batch.Series[i].Samples[0].Time = at
 		}
-		if err := r.take(b.Context(), &r.receiver, batch); err != nil || batch.Rejected > 0 {
+		if err := r.ingest(b.Context(), &r.receiver, batch); err != nil || batch.Rejected > 0 {
 			b.Fatal(err, batch.Reason)
 		}
 	}

@@ -21,10 +21,10 @@ import (
 // all others of its series late until then.
 const maxAhead = 10 * time.Minute
 
-// maxScratch is the size in points up to which the memory of a batch is used for the next.
+// maxScratch is the size in points up to which the buffers of a batch are reused for the next.
 const maxScratch = 20_000
 
-// scratch is the memory in which a batch is stored.
+// scratch holds the reusable buffers for storing a batch.
 type scratch struct {
 	found     []*series // for each series of the batch
 	points    []archive.Point
@@ -32,6 +32,7 @@ type scratch struct {
 	changed   []change // for each addition
 }
 
+// change records the state of a series before an append, so that a failure can restore it.
 type change struct {
 	*series
 	sent       int // its index in the batch
@@ -39,18 +40,20 @@ type change struct {
 	lastBefore lastPoint
 }
 
-// lateSamples are those that are older than the newest of their series.
+// lateSamples holds the samples that are older than the newest sample of their series.
 type lateSamples map[*series][]archive.Point
 
-// take stores a batch, and counts in it what it rejects.
-func (x *index) take(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
+// ingest stores a batch, and counts the rejected samples in the batch. Here and below, hold is
+// stale_after in milliseconds.
+func (x *index) ingest(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
 	x.awaitPredecessor(ctx, batch)
 	hold := receiver.SettingNamed("stale_after").Duration().Milliseconds()
 	late := lateSamples{}
 	if err := x.store(ctx, receiver, batch, hold, late); err != nil || len(late) == 0 {
 		return err
 	}
-	// This rewrites stored blocks, so current samples must not wait for it.
+
+	// A backfill rewrites stored blocks, so it runs without the lock: current samples must not wait.
 	additions := make([]archive.Addition, 0, len(late))
 	for s, points := range late {
 		additions = append(additions, archive.Addition{Key: &s.key, Points: points})
@@ -59,6 +62,7 @@ func (x *index) take(ctx context.Context, receiver *tree.Context, batch *wire.Ba
 	if err != nil {
 		return err
 	}
+
 	before := batch.Rejected
 	batch.Reject(done.Conflicting, "a series already has another value at the time of a sample")
 	if done.Why != nil {
@@ -77,7 +81,8 @@ func (x *index) count(samples int64, rejected int, reason string) {
 	}
 }
 
-// find returns the series of a batch, and creates the new ones. It has nil where there is no room.
+// find returns the stored series for each series of a batch, and creates the new ones. The result
+// is nil for a series that exceeds the limits.
 func (x *index) find(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) ([]*series, error) {
 	found := x.scratch.found[:0]
 	var unknown []int
@@ -132,11 +137,11 @@ func (x *index) appendBatch(ctx context.Context, receiver *tree.Context, batch *
 	changed := x.scratch.changed[:0]
 	for i, s := range found {
 		if s == nil {
-			x.turnAway(receiver, batch, &batch.Series[i], now)
+			x.rejectOverLimit(receiver, batch, &batch.Series[i], now)
 			continue
 		}
 		if !s.convert(&batch.Series[i]) {
-			batch.Reject(len(batch.Series[i].Samples), s.inconvertible(&batch.Series[i]))
+			batch.Reject(len(batch.Series[i].Samples), s.inconvertibleReason(&batch.Series[i]))
 			continue
 		}
 		tail, last, first := s.tail, s.last, len(points)
@@ -158,6 +163,7 @@ func (x *index) appendBatch(ctx context.Context, receiver *tree.Context, batch *
 		}
 		return err
 	}
+
 	var live tree.Batch
 	var samples int64
 	for i, c := range changed {
@@ -172,8 +178,8 @@ func (x *index) appendBatch(ctx context.Context, receiver *tree.Context, batch *
 	return nil
 }
 
-// convert puts samples into the unit that their series began with, and reports whether that is
-// possible. Two spellings of what is counted, like {request} and {requests}, need no conversion.
+// convert converts samples to the unit of the series, and reports whether that is possible. Two
+// unknown units, such as {request} and {requests}, need no conversion.
 func (s *series) convert(sent *wire.Series) bool {
 	switch {
 	case sent.Unit == s.unit, sent.Unit == "", s.unit == "":
@@ -190,15 +196,16 @@ func (s *series) convert(sent *wire.Series) bool {
 	return true
 }
 
-func (s *series) inconvertible(sent *wire.Series) string {
+func (s *series) inconvertibleReason(sent *wire.Series) string {
 	return fmt.Sprintf("%s has the unit %q, to which %q cannot be converted: give the metric another name", s.key.Name, s.unit, sent.Unit)
 }
 
-func untimely(metric string) string {
+func implausibleTimeReason(metric string) string {
 	return "a sample of " + metric + " has no time, or one more than " + maxAhead.String() + " ahead of the node's clock"
 }
 
-// advance appends the points that continue a series, and moves its tail behind them.
+// advance appends the points that continue a series, and moves its tail to the last of them. Older
+// samples are added to late.
 func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold int64, batch *wire.Batch, late lateSamples) []archive.Point {
 	samples := sent.Samples
 	if len(samples) > 1 {
@@ -211,9 +218,9 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 		}
 		switch {
 		case !isPlausible(sample.Time, now):
-			batch.Reject(1, untimely(s.key.Name))
+			batch.Reject(1, implausibleTimeReason(s.key.Name))
 			continue
-		case sample.Time == s.tail.Time && s.last.is(p): // sent again
+		case sample.Time == s.tail.Time && s.last.isRepeatedBy(p): // sent again
 			continue
 		case sample.Time <= s.tail.Time: // as in Prometheus, another value for a stored time is rejected
 			late[s] = append(late[s], p)
@@ -228,8 +235,8 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 	return points
 }
 
-// publish adds the current points to a batch, and the last in any case. It returns how many of the
-// points are samples.
+// publish adds to live the points that are still valid, and the last point in any case. It returns
+// how many of the points are samples.
 func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Batch) (samples int64) {
 	for i, p := range points {
 		if p.IsGap() {
@@ -258,8 +265,8 @@ func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Bat
 
 // publish publishes a batch with the receiver's own variables, unless the receiver was removed.
 func (x *index) publish(receiver *tree.Context, live *tree.Batch) {
-	c, there := x.cfg.Tree.Lookup(receiver.Path)
-	if !there || c.ID != receiver.ID {
+	c, exists := x.cfg.Tree.Lookup(receiver.Path)
+	if !exists || c.ID != receiver.ID {
 		return
 	}
 	detail := x.detail

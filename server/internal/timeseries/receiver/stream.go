@@ -14,18 +14,18 @@ import (
 	"banyan/server/internal/timeseries/receiver/wire"
 )
 
-// stream is the series that the points of one sum or histogram are stored in. It is only a cache:
-// after a restart or a failed request it is read from history again.
+// stream is the state of the group of series that store the points of one sum or histogram. It is
+// only a cache: after a restart or a failed request it is read from history again.
 type stream struct {
 	open    map[wire.Key]bool // its series that are not absent
 	written int64             // the time of their newest samples
-	ended   bool              // those are markers
+	ended   bool              // the newest samples are markers
 	current bool              // it agrees with history
 
 	// The rest is for deltas.
 	totals
-	counted int64       // the end of the last interval in the totals; 0 if only history tells
-	point   *wire.Point // that interval's
+	counted int64       // the end of the last interval in the totals; 0 if it is only known from history
+	point   *wire.Point // the point of that interval
 }
 
 // totals are the values of a stream at one time.
@@ -42,16 +42,17 @@ func totalsOf(p *wire.Point) totals {
 	return t
 }
 
-// streams are those of one receiver, by the key of their total.
+// streams holds the streams of one receiver, by the key of their total.
 type streams struct {
 	cached map[wire.Key]*stream
 	deltas map[uint64]map[wire.Key]bool // by sender
-	native map[wire.Key]bool            // those that have native buckets, cached or not
+	native map[wire.Key]bool            // the totals that have native buckets, cached or not
 
 	batchDeltas map[wire.Key]uint64 // the senders of the totals in the batch that is being stored
 }
 
-// invalidate is for a request that has changed streams, but was not stored.
+// invalidate marks all cached streams as outdated, as after a request that changed them but was not
+// stored.
 func (all *streams) invalidate() {
 	for _, st := range all.cached {
 		st.current = false
@@ -104,6 +105,7 @@ func (st *stream) continues(p *wire.Point, total *series) bool {
 	return st.point == nil && p.Form != "" // cumulative explicit buckets bypass their stream
 }
 
+// restoreStream rebuilds the stream of a point from the index and from history.
 func (e *expansion) restoreStream(ctx context.Context, p *wire.Point) (*stream, error) {
 	st := &stream{open: map[wire.Key]bool{}, current: true}
 	total := e.series[p.Total.Key]
@@ -151,12 +153,12 @@ func (e *expansion) restoreTotals(ctx context.Context, st *stream, p *wire.Point
 			return err
 		}
 
-		bound, noBound := strconv.ParseFloat(key.Bound(), 64)
+		bound, parseErr := strconv.ParseFloat(key.Bound(), 64)
 		switch {
 		case !isFinite(sample.Value):
 		case key == p.Total.Key:
 			st.total = sample.Value
-		case noBound != nil:
+		case parseErr != nil:
 			st.sum = sample.Value
 		case sample.Time == last.Time && key.Label(buckets.Label) == string(p.Form):
 			st.steps = append(st.steps, buckets.Step{Bound: bound, Count: sample.Value})
@@ -166,7 +168,7 @@ func (e *expansion) restoreTotals(ctx context.Context, st *stream, p *wire.Point
 	return nil
 }
 
-// lastValue returns the last sample with a value up to a time. It has no time if there is none.
+// lastValue returns the last sample with a value up to a time. Its Time is 0 if there is none.
 func (x *index) lastValue(ctx context.Context, s *series, at int64) (wire.Sample, error) {
 	if s.tail.Time <= at && s.last.code == 0 {
 		return wire.Sample{Time: s.tail.Time, Value: math.Float64frombits(s.last.bits)}, nil
@@ -190,7 +192,7 @@ func (x *index) lastValue(ctx context.Context, s *series, at int64) (wire.Sample
 	return wire.Sample{}, nil
 }
 
-// bucketsOf returns the stored buckets of a point. A request goes through all series at most once.
+// bucketsOf returns the stored buckets of a point. It scans all series at most once per request.
 func (e *expansion) bucketsOf(p *wire.Point, suffix string) []wire.Key {
 	if e.bucketKeys == nil {
 		e.bucketKeys = map[string][]wire.Key{}

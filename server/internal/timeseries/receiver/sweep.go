@@ -37,6 +37,7 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 			live.Add(s.slot, s.latest)
 		}
 	}
+
 	x.publish(receiver, &live)
 	if len(removals) == 0 {
 		if err := x.endTargets(ctx, receiver, now, receiver.SettingNamed("stale_after").Duration().Milliseconds()); err != nil {

@@ -25,23 +25,24 @@ func traceRoutes() []controller.Route {
 	}
 }
 
-// spanCounter has turns of its own, because any user may send spans, and must not delay samples.
+// spanCounter counts and rejects spans. It is its own semaphore, because any user may send spans,
+// and they must not delay samples.
 type spanCounter chan struct{}
 
-func (turns spanCounter) ServeHTTP(w http.ResponseWriter, q *http.Request) {
+func (slots spanCounter) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type"))
 	if media != mediaProtobuf {
 		media = mediaJSON
 	}
 
 	select {
-	case turns <- struct{}{}:
+	case slots <- struct{}{}:
 	case <-q.Context().Done():
 		return
 	}
 	body, _ := bodyOf(q) // a request that cannot be read is not stored either
 	batch := wire.RejectSpans(body, media == mediaJSON)
-	<-turns
+	<-slots
 
 	answerOTLP(w, media, "rejectedSpans", batch, nil)
 }

@@ -13,8 +13,8 @@ import (
 	"banyan/tree"
 )
 
-// maxTwins bounds those of one series. It gets another if the setting is switched after a restart
-// of its sender.
+// A twin is the series that held a metric's samples while standard_names was off. maxTwins bounds
+// the twins of one series, which gets another if the setting is switched after its sender restarts.
 const maxTwins = 16
 
 // markTwins marks the series that are twins already, after they were loaded.
@@ -57,13 +57,15 @@ func (x *index) linkTwins(ctx context.Context, receiver *tree.Context, batch *wi
 	return nil
 }
 
+// appendLink appends the change that records that the series to continues the series from. The link
+// is stored with whichever of them has the standard name.
 func (x *index) appendLink(changes []store.Change, from, to *series, at int64) []store.Change {
 	standard, twin, current := to, from, ""
 	if to.standard == "" {
 		standard, twin, current = from, to, to.key.Path.Base()
 	}
-	c, there := x.cfg.Tree.Lookup(standard.key.Path)
-	if !there || c.Schema.SettingIndex(history.SettingTwins) < 0 {
+	c, exists := x.cfg.Tree.Lookup(standard.key.Path)
+	if !exists || c.Schema.SettingIndex(history.SettingTwins) < 0 {
 		return changes
 	}
 

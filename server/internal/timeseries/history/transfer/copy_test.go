@@ -26,7 +26,7 @@ func TestCopyTakesNoGapForATimeThatItHas(t *testing.T) {
 		{[]archive.Point{{Time: 100}, {Time: 101, Code: archive.GapNotLeader}, {Time: 200}, {Time: 250, Code: archive.GapFailover}, {Time: 900}}, "100 200 300 350:gap 900"},
 		{[]archive.Point{{Time: 300}, {Time: 400}, {Time: 450, Code: archive.GapFailover}, {Time: 900}}, "100 200 300 400 450:gap 900"},
 	} {
-		if err := sink.amend(t.Context(), []page{{followed: s, key: key, points: c.revised, through: 901}}); err != nil {
+		if err := sink.amend(t.Context(), []page{{trackedSeries: s, key: key, points: c.revised, through: 901}}); err != nil {
 			t.Fatal(err)
 		}
 		stored, err := r.Archive.Read(t.Context(), key, archive.Range{From: 1, Until: 901, Limit: 100})

@@ -21,52 +21,55 @@ type FeedConfig struct {
 	Who access.Principal
 	// Since is where a series without a cursor begins; 0 for its oldest sample.
 	Since model.Time
-	// Created is when the reader came to be. What retention deleted of earlier times is no loss.
+	// Created is when the feed's consumer was created. Earlier samples that retention has deleted
+	// are not reported as lost.
 	Created model.Time
-	// Newest is the time of the newest own sample that an earlier feed has sent, and Complete the time
-	// before which it had sent all. They may be ahead of the cursors and samples of a new leader.
+	// Newest is the time of the newest local sample that an earlier feed has sent, and Complete the
+	// time up to which that feed had sent everything. Both may be ahead of the cursors and samples
+	// of a new leader.
 	Newest, Complete model.Time
 	// Send gets new samples, one call at a time. After an error they are read again.
 	Send func(ctx context.Context, runs []Run) error
 }
 
-// Run is consecutive samples of one variable.
+// Run holds consecutive samples of one variable.
 type Run struct {
 	Address model.Address
 	Type    model.Type
 	Unit    string
 	Node    string // the owner's name
-	Own     bool   // that is this node
+	Own     bool   // this node is the owner
 	// Expired, if not 0, is the time from which samples were deleted before they could be read.
 	Expired int64
 	// Deleted, if its Until is not 0, is a range that was deleted. The run then has no points.
 	Deleted struct{ From, Until int64 }
-	// Revision, if not 0, numbers that deletion, or the last one after which these points are sent:
-	// they may take the place of points with the same times.
+	// Revision, if not 0, is the revision number of that deletion, or of the last deletion before
+	// these points. The points may then replace earlier ones with the same times.
 	Revision int64
 	Points   []archive.Point
 }
 
-// Feed reads the recorded samples of own and mounted variables that a principal may see, as remote
-// write does. Each series comes in order of time, except for ranges that are changed afterwards:
-// those come again. It is for one goroutine at a time.
+// Feed reads the recorded samples of the local and mounted variables that a principal may see, as
+// remote write does. Each series is sent in time order, except that ranges which change afterwards
+// are sent again. A Feed is not safe for concurrent use.
 type Feed struct {
 	*Job
 	feed FeedConfig
 
-	taking sync.Mutex // guards probed, and calls of Send
-	// probed is for each series the time from which its owner last said that nothing had expired.
+	sendMu sync.Mutex // guards probed, and calls of Send
+	// probed holds, for each series, the last time from which its owner confirmed that no samples
+	// had expired.
 	probed map[archive.Identity]int64
 }
 
-// NewFeed makes a feed that continues from its stored cursors. Of the options it ignores Backfill.
+// NewFeed makes a feed that continues from its stored cursors. It ignores options.Backfill.
 func NewFeed(node *Node, options Options, cfg FeedConfig) *Feed {
 	f := &Feed{Job: newJob(node, cfg.ID, options, samplesPerWrite), feed: cfg, probed: map[archive.Identity]int64{}}
 	f.sink = f
 	return f
 }
 
-// Round sends what is new, for up to ten seconds a link.
+// Round sends the new samples, for up to ten seconds per link.
 func (f *Feed) Round(ctx context.Context) (Progress, error) {
 	done, err := f.Job.Round(ctx)
 	if err != nil {
@@ -75,11 +78,12 @@ func (f *Feed) Round(ctx context.Context) (Progress, error) {
 	return done, cmp.Or(ctx.Err(), err)
 }
 
-// Commit declares that the destination has all that Send has taken, and stores the cursors; a large
-// feed does so only every few minutes. A new Feed repeats the rest.
+// Commit confirms that the destination has everything that was passed to Send, and stores the
+// cursors. A large feed stores them only every few minutes. A new Feed repeats whatever was sent
+// after the stored cursors.
 func (f *Feed) Commit(ctx context.Context) error { return f.positions.commit(ctx, f.count) }
 
-// wants runs within a walk of the tree, and must not call it.
+// wants is called during a walk of the tree, so it must not call the tree.
 func (f *Feed) wants(key seriesKey) bool {
 	context := access.Entity{Path: key.Path, Kind: key.Kind}
 	variable := access.Entity{Path: key.Path, Kind: key.Kind, Name: key.Name, Sort: model.EntryVariable}
@@ -90,11 +94,11 @@ func (f *Feed) rules() any { return f.Router.Decider() }
 
 func (*Feed) settle(context.Context, *source) error { return nil }
 
-func (f *Feed) begin(_ context.Context, series []*followed) error {
-	for _, one := range series {
-		one.from = f.start()
-		if sent, known := f.positionOf(one.context, one.key()); known {
-			one.from, one.continued = sent+1, true
+func (f *Feed) begin(_ context.Context, series []*trackedSeries) error {
+	for _, s := range series {
+		s.from = f.start()
+		if sent, known := f.positionOf(s.context, s.key()); known {
+			s.from, s.continued = sent+1, true
 		}
 	}
 	return nil
@@ -104,24 +108,24 @@ func (f *Feed) start() int64 { return max(1, milliseconds(f.feed.Since)) }
 
 func milliseconds(t model.Time) int64 { return int64(t) / int64(time.Millisecond) }
 
-func (f *Feed) runOf(s *followed, points []archive.Point) Run {
+func (f *Feed) runOf(s *trackedSeries, points []archive.Point) Run {
 	key := s.key()
 	if !key.IsCopy() {
-		points = f.afterDelivered(points)
+		points = f.moveFailoverGap(points)
 	}
 	return Run{Address: key.Address, Type: key.Type, Unit: s.variable().Unit, Node: f.Owner(&s.context.Context).Name, Own: !key.IsCopy(), Points: points}
 }
 
-// afterDelivered moves the gap of a failover behind the samples that the former leader has sent and
-// this one lacks. The cursor stays, so that samples which are brought back are not passed over.
-func (f *Feed) afterDelivered(points []archive.Point) []archive.Point {
+// moveFailoverGap moves a failover gap to just after the samples that the former leader has sent
+// and this leader lacks. The cursor does not move, so samples that are recovered are not skipped.
+func (f *Feed) moveFailoverGap(points []archive.Point) []archive.Point {
 	newest := milliseconds(f.feed.Newest)
 	i := codec.FirstFrom(points, newest+2) - 1 // the last one that is not after the moved gap
 	if i < 0 || points[i].Code != archive.GapFailover && points[i].Code != archive.GapNotLeader {
 		return points
 	}
 	for _, hole := range runs.Between(f.Holes(), newest+1, newest+1) {
-		// If not all was sent when the hole began, this series may really lack that time.
+		// If the feed was behind when the hole began, this series may really lack that time.
 		if hole.From <= min(points[i].Time, milliseconds(f.feed.Complete)) {
 			points = slices.Clone(points)
 			points[i].Time = newest + 1
@@ -132,7 +136,7 @@ func (f *Feed) afterDelivered(points []archive.Point) []archive.Point {
 
 func (f *Feed) take(ctx context.Context, pages []page) error {
 	var runs []Run
-	var series []*followed
+	var series []*trackedSeries
 	var cursors []int64
 	for _, p := range pages {
 		expired, err := f.expired(ctx, p)
@@ -146,12 +150,13 @@ func (f *Feed) take(ctx context.Context, pages []page) error {
 		default:
 			continue
 		}
-		run := f.runOf(p.followed, p.outgoing())
+		run := f.runOf(p.trackedSeries, p.outgoing())
 		if run.Expired = expired; expired != 0 {
 			run.Points = p.points
 		}
-		runs, series = append(runs, run), append(series, p.followed)
+		runs, series = append(runs, run), append(series, p.trackedSeries)
 	}
+
 	if err := f.send(ctx, runs, series); err != nil {
 		return err
 	}
@@ -162,29 +167,30 @@ func (f *Feed) take(ctx context.Context, pages []page) error {
 	return nil
 }
 
-// deletionMarks name the number of the last deletion in a series, and the latest end of any.
-func deletionMarks(s *followed) (number, until string) {
+// deletionMarks returns the names of two marks of a series: the revision number of its last
+// deletion, and the latest end of any deleted range.
+func deletionMarks(s *trackedSeries) (number, until string) {
 	identity := s.identity()
 	return "deletion " + string(identity[:]), "deleted until " + string(identity[:])
 }
 
 func (f *Feed) amend(ctx context.Context, pages []page) error {
 	var runs []Run
-	var series []*followed
+	var series []*trackedSeries
 	for _, p := range pages {
-		number, until := deletionMarks(p.followed)
+		number, until := deletionMarks(p.trackedSeries)
 		n, _ := slices.BinarySearchFunc(p.points, f.positions.mark(until), func(p archive.Point, t int64) int { return cmp.Compare(p.Time, t) })
-		replacing := f.runOf(p.followed, p.points[:n])
+		replacing := f.runOf(p.trackedSeries, p.points[:n])
 		replacing.Revision = f.positions.mark(number)
-		runs, series = append(runs, replacing, f.runOf(p.followed, p.points[n:])), append(series, p.followed)
+		runs, series = append(runs, replacing, f.runOf(p.trackedSeries, p.points[n:])), append(series, p.trackedSeries)
 	}
 	return f.send(ctx, runs, series)
 }
 
 func (f *Feed) erase(ctx context.Context, ranges []*lateRange) error {
-	runs, series := make([]Run, len(ranges)), make([]*followed, len(ranges))
+	runs, series := make([]Run, len(ranges)), make([]*trackedSeries, len(ranges))
 	for i, r := range ranges {
-		runs[i], series[i] = f.runOf(r.followed, nil), r.followed
+		runs[i], series[i] = f.runOf(r.trackedSeries, nil), r.trackedSeries
 		runs[i].Deleted.From = r.from
 		runs[i].Deleted.Until = r.until
 		runs[i].Revision = r.deletion
@@ -193,33 +199,34 @@ func (f *Feed) erase(ctx context.Context, ranges []*lateRange) error {
 		return err
 	}
 	for _, r := range ranges {
-		number, until := deletionMarks(r.followed)
+		number, until := deletionMarks(r.trackedSeries)
 		f.positions.raiseMark(number, r.deletion)
 		f.positions.raiseMark(until, r.until)
 	}
 	return nil
 }
 
-// send hands on the runs of some series of one source.
-func (f *Feed) send(ctx context.Context, runs []Run, series []*followed) error {
+// send passes runs to FeedConfig.Send. All series must belong to one source.
+func (f *Feed) send(ctx context.Context, runs []Run, series []*trackedSeries) error {
 	if len(runs) == 0 {
 		return nil
 	}
-	if slices.ContainsFunc(series, func(s *followed) bool { return !f.wants(s.key()) }) {
+	if slices.ContainsFunc(series, func(s *trackedSeries) bool { return !f.wants(s.key()) }) {
 		return model.Errorf(model.KindDenied, "the author's rights changed while samples were read")
 	}
-	// A crash must not take back samples that were sent.
+	// Sync first, so that a crash cannot lose samples that were already sent.
 	if controller.Own(&series[0].context.Context) {
 		if err := f.Archive.Sync(ctx); err != nil {
 			return err
 		}
 	}
-	f.taking.Lock()
-	defer f.taking.Unlock()
+	f.sendMu.Lock()
+	defer f.sendMu.Unlock()
 	return f.feed.Send(ctx, runs)
 }
 
-// expired returns the time from which the owner has deleted unread samples of a page's series, or 0.
+// expired returns the time from which the owner's retention has deleted unread samples of a page's
+// series, or 0 if it has not.
 func (f *Feed) expired(ctx context.Context, p page) (int64, error) {
 	from, fresh := p.from, p.from == f.start()
 	if fresh {
@@ -235,14 +242,16 @@ func (f *Feed) expired(ctx context.Context, p page) (int64, error) {
 	case p.samplesFrom >= 0 && len(p.points) > 0:
 		return from, nil
 	}
-	f.taking.Lock()
+
+	f.sendMu.Lock()
 	known := len(p.points) == 0 && f.probed[p.key.Identity()] == from
-	f.taking.Unlock()
+	f.sendMu.Unlock()
 	if known {
 		return 0, nil
 	}
-	// An owner answers with hourly rollups instead of the step that was asked for exactly if it has
-	// deleted samples from that time on.
+
+	// Probe the owner: it answers with hourly rollups instead of the requested step if and only if
+	// it has deleted samples from that time on.
 	point, _ := f.PointOf(p.key.Path)
 	answer := f.Fetch(ctx, point, []seriesKey{p.key}, []int64{from}, archive.Range{Until: from + 1000, Step: 1000, Limit: minPage})
 	switch failure := answer[0].Failure; {
@@ -251,8 +260,8 @@ func (f *Feed) expired(ctx context.Context, p page) (int64, error) {
 	case answer[0].Step >= archive.Hour:
 		return from, nil
 	}
-	f.taking.Lock()
-	defer f.taking.Unlock()
+	f.sendMu.Lock()
+	defer f.sendMu.Unlock()
 	f.probed[p.key.Identity()] = from
 	return 0, nil
 }

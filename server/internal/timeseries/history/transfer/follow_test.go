@@ -26,8 +26,8 @@ func TestGapBeforeTheCursorIsSent(t *testing.T) {
 		"so was the cursor":         {points{gap(110, archive.GapLost), sample(200)}, points{sample(200)}},
 		"the gap was the last sent": {points{gap(100, archive.GapStopped), sample(200)}, points{sample(200)}},
 	} {
-		in := &followedContext{Context: tree.Context{Schema: &model.Schema{Variables: make([]model.Variable, 1)}}}
-		p := pageOf(&followed{context: in, from: 101, continued: true}, &Answer{Result: archive.Result{Points: c.answer}}, 300)
+		in := &trackedContext{Context: tree.Context{Schema: &model.Schema{Variables: make([]model.Variable, 1)}}}
+		p := pageOf(&trackedSeries{context: in, from: 101, continued: true}, &Answer{Result: archive.Result{Points: c.answer}}, 300)
 		if slices.ContainsFunc(p.points, func(p archive.Point) bool { return p.Code == archive.GapNotLeader }) {
 			t.Errorf("%s: the gap of a takeover would be copied", name)
 		}

@@ -11,7 +11,7 @@ func TestBackfillLeavesRoomOnASlowLink(t *testing.T) {
 		p := &pacer{limit: minPage}
 		for range 100 {
 			sending := time.Duration(p.limit) * time.Second / time.Duration(samplesASecond)
-			if pause := p.after(roundTrip + sending); sending > 2*queueing || pause < 3*sending {
+			if pause := p.adapt(roundTrip + sending); sending > 2*maxQueueDelay || pause < 3*sending {
 				t.Fatalf("at %d samples a second, a page took the link for %s, with a pause of %s", samplesASecond, sending, pause)
 			}
 		}

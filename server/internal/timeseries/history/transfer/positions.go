@@ -10,21 +10,22 @@ import (
 )
 
 const (
-	// eagerSeries is the size of a job up to which it stores what is per series at every opportunity.
+	// eagerSeries is the number of series up to which a job stores its per-series state every time.
 	eagerSeries = 20_000
 	// delayPerSeries spaces those writes in a larger job: 4 minutes for 460,000 series.
 	delayPerSeries = 500 * time.Microsecond
-	// markOffset lifts a mark above all times, because cursors with an old time are deleted.
+	// markOffset is added to marks to make them later than any time, because cursors with an old time
+	// are deleted.
 	markOffset = 1 << 52
 )
 
-// writeDue reports whether a job of some size should again write something for each series.
+// writeDue reports whether a job with so many series should store its per-series state again.
 func writeDue(series int, last time.Time) bool {
 	return series <= eagerSeries || time.Since(last) >= time.Duration(series)*delayPerSeries
 }
 
-// positions is how far a job has come: a cursor for each series, and marks, which are other numbers.
-// All of them only rise, so that members of a cluster can merge them. It is safe for concurrent use.
+// positions is the progress of a job: a cursor for each series, and named numbers called marks. All
+// of them only increase, so members of a cluster can merge them. It is safe for concurrent use.
 type positions struct {
 	archive *archive.Archive
 	job     string
@@ -34,20 +35,21 @@ type positions struct {
 
 	mu  sync.Mutex // guards the fields below
 	all map[archive.Identity]int64
-	// What is set is unconfirmed until the destination has it for good, and then unsaved.
+	// A new value is unconfirmed until the destination has the data durably. It is then unsaved
+	// until it is written to the archive.
 	unconfirmed, unsaved cursorList
 }
 
-// cursorList has the last value that each of some cursors was set to. It keeps the order in which their
-// series were sent, because the archive then stores them in a few bytes.
+// cursorList holds the latest values of some cursors. It preserves the order in which their series
+// were sent, because the archive can then store them in a few bytes.
 type cursorList struct {
 	cursors []archive.Cursor
 	index   map[archive.Identity]int // in cursors
 	lowered bool                     // some may be earlier than the stored ones
 }
 
-func (l *cursorList) set(of archive.Identity, to int64) {
-	if i, listed := l.index[of]; listed {
+func (l *cursorList) set(id archive.Identity, to int64) {
+	if i, listed := l.index[id]; listed {
 		l.cursors[i].Time = to
 		return
 	}
@@ -55,8 +57,8 @@ func (l *cursorList) set(of archive.Identity, to int64) {
 	if l.index == nil {
 		l.index = map[archive.Identity]int{}
 	}
-	l.index[of] = len(l.cursors)
-	l.cursors = append(l.cursors, archive.Cursor{Identity: of, Time: to})
+	l.index[id] = len(l.cursors)
+	l.cursors = append(l.cursors, archive.Cursor{Identity: id, Time: to})
 }
 
 // takeFrom moves the cursors of a newer list into this one.
@@ -81,30 +83,30 @@ func (p *positions) load(ctx context.Context) error {
 	return err
 }
 
-func (p *positions) get(of archive.Identity) (at int64, known bool) {
+func (p *positions) get(id archive.Identity) (value int64, known bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	at, known = p.all[of]
-	return at, known
+	value, known = p.all[id]
+	return value, known
 }
 
-func (p *positions) raise(of archive.Identity, to int64) {
+func (p *positions) raise(id archive.Identity, to int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if at, known := p.all[of]; !known || to > at {
-		p.all[of] = to
-		p.unconfirmed.set(of, to)
+	if value, known := p.all[id]; !known || to > value {
+		p.all[id] = to
+		p.unconfirmed.set(id, to)
 	}
 }
 
-// lower is the exception for a cursor that a wrong clock has put in the future. If a merge raises it
-// again, it is lowered again.
-func (p *positions) lower(of archive.Identity, to int64) {
+// lower moves back a cursor that a wrong clock has put in the future. This is the one case in which
+// a position decreases. If a merge raises the cursor again, the job lowers it again.
+func (p *positions) lower(id archive.Identity, to int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if at, known := p.all[of]; known && to < at && at < markOffset {
-		p.all[of] = to
-		p.unconfirmed.set(of, to)
+	if value, known := p.all[id]; known && to < value && value < markOffset {
+		p.all[id] = to
+		p.unconfirmed.set(id, to)
 		p.unconfirmed.lowered = true
 	}
 }
@@ -114,15 +116,15 @@ func markIdentity(name string) archive.Identity {
 	return archive.Identity(sum[:len(archive.Identity{})])
 }
 
-// mark returns 0 for one that was never set.
+// mark returns the value of a mark, or 0 if it was never set.
 func (p *positions) mark(name string) int64 {
-	at, _ := p.get(markIdentity(name))
-	return max(0, at-markOffset)
+	value, _ := p.get(markIdentity(name))
+	return max(0, value-markOffset)
 }
 
 func (p *positions) raiseMark(name string, to int64) { p.raise(markIdentity(name), to+markOffset) }
 
-// commit confirms all that was set, and stores it if that is due for a job of so many series.
+// commit confirms all positions, and stores them if a write is due for a job with so many series.
 func (p *positions) commit(ctx context.Context, series int) error {
 	p.mu.Lock()
 	p.unsaved.takeFrom(&p.unconfirmed)
@@ -130,7 +132,7 @@ func (p *positions) commit(ctx context.Context, series int) error {
 	return p.save(ctx, series)
 }
 
-// save stores what is confirmed.
+// save stores the confirmed positions, if a write is due.
 func (p *positions) save(ctx context.Context, series int) error {
 	p.saving.Lock()
 	defer p.saving.Unlock()

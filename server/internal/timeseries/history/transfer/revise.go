@@ -10,41 +10,42 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// nearby is how far behind a revised range its closing gap is looked for. When a former leader fills
-// in a failover, the gap moves behind the samples that it brings, by up to 30 seconds.
-const nearby = 60_000
+// gapSearchWindow is how many milliseconds after a revised range are searched for its closing gap.
+// When a former leader fills in a failover, the gap moves to after its samples, by up to 30 seconds.
+const gapSearchWindow = 60_000
 
-// lateRange is a time in which a followed series was changed after the job had passed it.
+// lateRange is a time range of a series that was changed after the job had transferred it.
 type lateRange struct {
-	*followed
+	*trackedSeries
 	from, until int64
-	deletion    int64 // the number of the revision, if that deleted the range and the sink does not know yet
+	deletion    int64 // the number of the revision that deleted the range; 0 once the sink was told, or if none did
 	corrected   bool  // the deleted samples were replaced
 }
 
-// beginPass asks the owner what has changed, and queues that.
+// beginPass asks the owner what has changed, and queues the changed series and ranges.
 func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	src.began = f.Now()
 	f.rewind(src)
-	if src.asked.Revision == 0 {
-		src.asked.Revision = f.lastRevision(src)
+	if src.query.Revision == 0 {
+		src.query.Revision = f.lastRevision(src)
 	}
-	if src.asked.Revision == 0 && !src.tells && src.continued() {
-		src.asked.Revision = 1 // it was read before its owner listed revisions
+	if src.query.Revision == 0 && !src.reportsChanges && src.continued() {
+		src.query.Revision = 1 // it was read before its owner listed revisions
 	}
-	src.replayForReturned()
+
+	src.startReplay()
 	changed, failure := f.changesOf(ctx, src)
 	if failure != "" {
 		return failure
 	}
-	if src.tells, src.more = changed != nil, false; src.tells {
-		f.note(src, changed)
+	if src.reportsChanges, src.more = changed != nil, false; src.reportsChanges {
+		f.queueChanges(src, changed)
 	}
-	src.passing = true
+	src.inPass = true
 	src.queue = nil
 	src.withheld = time.Time{}
 	for _, c := range src.contexts {
-		all := !src.tells || changed.All || !c.removed.IsZero()
+		all := !src.reportsChanges || changed.All || !c.removed.IsZero()
 		for _, s := range c.series {
 			// A pushed sample ceases to be valid without any change.
 			mayExpire := c.Schema.Kind == archive.KindReceived && !s.ended
@@ -57,8 +58,8 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	return ""
 }
 
-// rewind takes the cursors that a wrong clock has left in the future back to when it was corrected.
-// Nothing would be transferred until it had caught up.
+// rewind moves the cursors that a wrong clock has left in the future back to the time when the clock
+// was corrected. Otherwise nothing would be transferred until the clock reached them.
 func (f *Job) rewind(src *source) {
 	if f.Store == nil {
 		return
@@ -70,52 +71,54 @@ func (f *Job) rewind(src *source) {
 	for _, c := range src.contexts {
 		for _, s := range c.series {
 			if s.from > ahead {
-				s.from, s.pending = corrected.Add(-noticedWithin).UnixMilli(), true
+				s.from, s.pending = corrected.Add(-clockDetectionDelay).UnixMilli(), true
 				f.positions.lower(s.identity(), s.from-1)
 			}
 		}
 	}
 }
 
-// noticedWithin is how long after a correction the store has noticed it.
-const noticedWithin = 15 * time.Second
+// clockDetectionDelay is the longest that the store takes to notice a correction of the clock.
+const clockDetectionDelay = 15 * time.Second
 
+// continued reports whether the sink already has data of any series of the source.
 func (src *source) continued() bool {
-	return slices.ContainsFunc(src.contexts, func(c *followedContext) bool {
-		return slices.ContainsFunc(c.series, func(s *followed) bool { return s.continued })
+	return slices.ContainsFunc(src.contexts, func(c *trackedContext) bool {
+		return slices.ContainsFunc(c.series, func(s *trackedSeries) bool { return s.continued })
 	})
 }
 
-// changesOf asks once for each place where the owner is mounted on the way; mostly there is one.
+// changesOf asks the owner what has changed, and merges the answers. It asks once for each path at
+// which the owner is mounted along the route. Usually there is one.
 func (f *Job) changesOf(ctx context.Context, src *source) (all *Changes, failure string) {
 	var scopes []model.Path
 	for _, c := range src.contexts {
 		if !c.removed.IsZero() || slices.ContainsFunc(scopes, func(scope model.Path) bool { return scope.Contains(c.Path) }) {
 			continue
 		}
-		q := src.asked
+		q := src.query
 		q.At = c.Path
-		some, failure := f.Changes(ctx, src.point, c.base.IsCopy(), q)
-		if some == nil {
+		changes, failure := f.Changes(ctx, src.point, c.base.IsCopy(), q)
+		if changes == nil {
 			return nil, failure
 		}
-		if scopes = append(scopes, some.Scope); all == nil {
-			all = some
+		if scopes = append(scopes, changes.Scope); all == nil {
+			all = changes
 			continue
 		}
 		// The first answer has the earliest position in new points.
-		all.All = all.All || some.All || some.Epoch != all.Epoch
-		all.More = all.More || some.More
-		all.Revision = min(all.Revision, some.Revision)
-		all.Contexts, all.Revisions = append(all.Contexts, some.Contexts...), append(all.Revisions, some.Revisions...)
+		all.All = all.All || changes.All || changes.Epoch != all.Epoch
+		all.More = all.More || changes.More
+		all.Revision = min(all.Revision, changes.Revision)
+		all.Contexts, all.Revisions = append(all.Contexts, changes.Contexts...), append(all.Revisions, changes.Revisions...)
 	}
 	return all, ""
 }
 
-// note marks the series that have changed, and queues their revised ranges.
-func (f *Job) note(src *source, changed *Changes) {
-	// A provider speaks only for its own source: another goroutine works on the others.
-	own := make(map[model.Path]*followedContext, len(src.contexts))
+// queueChanges marks the changed series as pending, and queues their revised ranges.
+func (f *Job) queueChanges(src *source, changed *Changes) {
+	// Accept changes only for this source's contexts: other goroutines work on the other sources.
+	own := make(map[model.Path]*trackedContext, len(src.contexts))
 	for _, c := range src.contexts {
 		own[c.Path] = c
 	}
@@ -126,26 +129,27 @@ func (f *Job) note(src *source, changed *Changes) {
 			}
 		}
 	}
-	src.asked.Epoch, src.asked.Position = changed.Epoch, changed.Position
+
+	src.query.Epoch, src.query.Position = changed.Epoch, changed.Position
 	if src.more = changed.More; len(src.ranges) >= MaxRevisions {
-		src.more = true // the sink has yet to take those of earlier passes
+		src.more = true // the ranges of earlier passes have to be transferred first
 		return
 	}
-	src.asked.Revision = changed.Revision
+	src.query.Revision = changed.Revision
 	for _, r := range changed.Revisions {
-		s := own[r.At.Path].named(r.At.Name, 0)
+		s := own[r.At.Path].seriesNamed(r.At.Name, 0)
 		if s == nil || src.hasSeen(s, &r) {
 			continue
 		}
-		_, replaces := f.sink.(*copier) // others can only withdraw a sample, and send another
+		_, replaces := f.sink.(*copier) // other sinks can only delete a sample and send a new one
 		switch s.pending = true; {
 		case r.Deleted && !r.Corrected:
-			src.ranges = append(src.ranges, &lateRange{followed: s, from: r.From, until: r.Until, deletion: r.Number})
-		case r.From >= s.from: // it is new
+			src.ranges = append(src.ranges, &lateRange{trackedSeries: s, from: r.From, until: r.Until, deletion: r.Number})
+		case r.From >= s.from: // the range lies after the cursor, so it is read as new data
 		case r.Corrected && !replaces:
-			src.ranges = append(src.ranges, &lateRange{followed: s, from: r.From, until: min(r.Until, s.from), deletion: r.Number, corrected: true})
+			src.ranges = append(src.ranges, &lateRange{trackedSeries: s, from: r.From, until: min(r.Until, s.from), deletion: r.Number, corrected: true})
 		default:
-			src.ranges = append(src.ranges, &lateRange{followed: s, from: r.From, until: min(r.Until, s.from)})
+			src.ranges = append(src.ranges, &lateRange{trackedSeries: s, from: r.From, until: min(r.Until, s.from)})
 		}
 	}
 }
@@ -153,24 +157,25 @@ func (f *Job) note(src *source, changed *Changes) {
 // readLate transfers one request's worth of the revised ranges.
 func (f *Job) readLate(ctx context.Context, src *source, pace *pacer) (failure string, err error) {
 	src.ranges = slices.DeleteFunc(src.ranges, func(r *lateRange) bool { return r.context == nil })
-	// A request has one end for all its series. Ranges that end about the same time go together.
+	// A request has one end time for all its series, so ranges with similar ends are read together.
 	var ranges []*lateRange
-	var part []*followed
+	var part []*trackedSeries
 	var from []int64
 	var until int64
 	fits := func(r *lateRange) bool {
-		endsNearby := max(r.until-ranges[0].until, ranges[0].until-r.until) < nearby
-		return len(part) < src.widthWithin(pace) && endsNearby && !slices.Contains(part, r.followed)
+		endsNearby := max(r.until-ranges[0].until, ranges[0].until-r.until) < gapSearchWindow
+		return len(part) < src.requestWidth(pace) && endsNearby && !slices.Contains(part, r.trackedSeries)
 	}
+
 	for _, r := range src.ranges {
 		if len(part) == 0 || fits(r) {
 			ranges = append(ranges, r)
-			part = append(part, r.followed)
+			part = append(part, r.trackedSeries)
 			from = append(from, r.from)
 			until = max(until, r.until)
 		}
 	}
-	answers := f.fetchPart(ctx, src, pace, part, from, until+nearby)
+	answers := f.fetchPart(ctx, src, pace, part, from, until+gapSearchWindow)
 	var pages []page
 	for i := range answers {
 		if answers[i].Failure == "" && answers[i].Next != ranges[i].from {
@@ -182,11 +187,12 @@ func (f *Job) readLate(ctx context.Context, src *source, pace *pacer) (failure s
 			return "", err
 		}
 	}
+
 	for _, p := range pages {
 		f.Samples.Add(int64(len(p.points)))
 		f.Late.Add(int64(len(p.points)))
 	}
-	var failed []*lateRange // they go to the end, so that the others have their turn
+	var failed []*lateRange // they move to the end of the queue, so that they do not block the others
 	for i, r := range ranges {
 		switch answer := &answers[i]; {
 		case answer.Failure != "" && answer.Failure != notFound:
@@ -203,9 +209,9 @@ func (f *Job) readLate(ctx context.Context, src *source, pace *pacer) (failure s
 }
 
 // pageOf returns the part of an answer that lies in the range. If a gap ends the range's last
-// sample, the range grows to include it: the sink would otherwise let that sample hold through it.
+// sample, the range is extended to include the gap, or the sink would treat the sample as valid.
 func (r *lateRange) pageOf(answer *Answer) page {
-	p := page{followed: r.followed, key: r.key()}
+	p := page{trackedSeries: r.trackedSeries, key: r.key()}
 	next := archive.Point{Time: answer.Next, Code: archive.GapNoData} // what was not read may be a gap
 	points, _ := withoutLost(answer)
 	for _, point := range points {
@@ -219,8 +225,9 @@ func (r *lateRange) pageOf(answer *Answer) page {
 			p.points = append(p.points, point)
 		}
 	}
+
 	endsWithSample := len(p.points) > 0 && !p.points[len(p.points)-1].IsGap()
-	gapFollows := next.IsGap() && next.Time >= r.until && next.Time < r.followed.from
+	gapFollows := next.IsGap() && next.Time >= r.until && next.Time < r.trackedSeries.from
 	if endsWithSample && gapFollows {
 		if r.until = next.Time + 1; next.Time != answer.Next {
 			p.points = append(p.points, next)
@@ -230,9 +237,9 @@ func (r *lateRange) pageOf(answer *Answer) page {
 	return p
 }
 
-// passDeletions tells the sink of all deletions before anything is read, since what is read is
-// the state after them.
-func (f *Job) passDeletions(ctx context.Context, src *source) error {
+// forwardDeletions passes all deletions to the sink. It runs before anything is read, because reads
+// return the state after the deletions.
+func (f *Job) forwardDeletions(ctx context.Context, src *source) error {
 	var deleted []*lateRange
 	for _, r := range src.ranges {
 		if r.context != nil && r.deletion != 0 {
@@ -245,7 +252,7 @@ func (f *Job) passDeletions(ctx context.Context, src *source) error {
 		}
 	}
 	for _, r := range deleted {
-		r.deletion, r.until = 0, min(r.until, r.followed.from)
+		r.deletion, r.until = 0, min(r.until, r.trackedSeries.from)
 		f.Deletions.Add(1)
 	}
 	src.ranges = slices.DeleteFunc(src.ranges, func(r *lateRange) bool { return r.context == nil || r.from >= r.until })

@@ -20,8 +20,8 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 )
 
-// answerWithin is how long a remote write that is being stopped waits for the answer to its last request.
-const answerWithin = 2 * time.Second
+// stopGrace is how long a stopping remote write waits for the response to its last request.
+const stopGrace = 2 * time.Second
 
 // sender is the sink of a remote-write.
 type sender struct {
@@ -33,7 +33,7 @@ type sender struct {
 // Labeler gives a variable the labels that it has in queries.
 type Labeler = func(*tree.Context, *model.Variable) labels.Labels
 
-// Loss is something that a remote store does not have as its owner does, and will not get.
+// Loss describes data in which a remote store permanently differs from the owner.
 type Loss struct {
 	What string
 	At   time.Time
@@ -50,17 +50,17 @@ func (*sender) wants(key seriesKey) bool { return archive.Numeric(key.Type) }
 
 func (*sender) rules() any { return nil }
 
-func (s *sender) lose(format string, arguments ...any) {
+func (s *sender) recordLoss(format string, arguments ...any) {
 	s.LastLoss.Store(&Loss{fmt.Sprintf(format, arguments...), s.Now()})
 }
 
 // begin stores the cursors of new series at once, so that a restart does not move their beginning.
-func (s *sender) begin(ctx context.Context, series []*followed) error {
-	for _, one := range series {
-		if sent, known := s.positionOf(one.context, one.key()); known {
-			one.from, one.continued = sent+1, true
+func (s *sender) begin(ctx context.Context, series []*trackedSeries) error {
+	for _, tracked := range series {
+		if sent, known := s.positionOf(tracked.context, tracked.key()); known {
+			tracked.from, tracked.continued = sent+1, true
 		} else {
-			s.positions.raise(one.identity(), one.from-1)
+			s.positions.raise(tracked.identity(), tracked.from-1)
 		}
 	}
 	return s.positions.commit(ctx, 0)
@@ -80,7 +80,7 @@ func (s *sender) take(ctx context.Context, pages []page) error {
 	for _, p := range pages {
 		if expired(&p) {
 			s.Expired.Add(1)
-			s.lose("samples of %s from %s on expired before they were sent", p.key.Address, timeText(p.from))
+			s.recordLoss("samples of %s from %s on expired before they were sent", p.key.Address, timeText(p.from))
 		}
 		if n := len(p.points); n > 0 {
 			s.positions.raise(p.identity(), p.points[n-1].Time)
@@ -93,19 +93,19 @@ func (s *sender) amend(ctx context.Context, pages []page) error {
 	return s.write(ctx, pages, func(p *page) []archive.Point { return p.points })
 }
 
-// erase can only report: the protocol has no way to delete.
+// erase only reports the deletion as a loss: the protocol has no way to delete.
 func (s *sender) erase(_ context.Context, ranges []*lateRange) error {
 	r := ranges[len(ranges)-1]
 	if r.corrected {
-		s.lose("%s was corrected from %s until %s; the new values are sent, but the store may refuse them or keep both", r.key().Address, timeText(r.from), timeText(r.until))
+		s.recordLoss("%s was corrected from %s until %s; the new values are sent, but the store may refuse them or keep both", r.key().Address, timeText(r.from), timeText(r.until))
 		return nil
 	}
-	s.lose("%s was deleted from %s until %s; remote write cannot delete, so the store keeps what it got", r.key().Address, timeText(r.from), timeText(r.until))
+	s.recordLoss("%s was deleted from %s until %s; remote write cannot delete, so the store keeps what it got", r.key().Address, timeText(r.from), timeText(r.until))
 	return nil
 }
 
-// settle stores the cursors. Without them, samples are sent twice after a restart; that is no reason
-// to stop sending.
+// finishPass stores the cursors. A failure is only logged, because the worst result is that samples
+// are sent twice after a restart.
 func (s *sender) settle(ctx context.Context, _ *source) error {
 	if err := s.positions.commit(context.WithoutCancel(ctx), s.count); err != nil && ctx.Err() == nil {
 		s.Log.Warn("the position of a remote write cannot be saved", "error", err)
@@ -134,7 +134,8 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 		}
 		all = append(all, prompb.TimeSeries{Labels: classicLabels(set, p.context.Schema.Kind == archive.KindReceived), Samples: samples})
 	}
-	// A crash must not take back samples that were sent: the store would refuse the gap before them.
+
+	// Sync first. If a crash lost samples that were sent, the store would refuse the gap before them.
 	if len(all) > 0 && !pages[0].key.IsCopy() {
 		if err := s.Archive.Sync(ctx); err != nil {
 			return err
@@ -143,19 +144,22 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	// The store may take a request that is cancelled, and would get it again after the restart.
-	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
+
+	// Delay cancellation: the store may accept a cancelled request, and would then get it again after
+	// the restart.
+	requestCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(answerWithin, cancel) })()
-	refused, err := s.client.Deliver(within, all)
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
+	refused, err := s.client.Deliver(requestCtx, all)
 	if err == nil && refused.Samples > 0 {
 		s.Rejected.Add(int64(refused.Samples))
-		s.lose("%v", refused.Reason)
+		s.recordLoss("%v", refused.Reason)
 	}
 	return err
 }
 
-// classicName encodes a pushed name beyond ASCII, since underscores would make those of one length equal.
+// classicName returns a name that Remote-Write 1.0 allows. Non-ASCII characters in a pushed name are
+// encoded, because replacing them with underscores would make names of the same length equal.
 func classicName(name string, pushed bool) string {
 	if pushed && utf8.RuneCountInString(name) < len(name) {
 		return names.EscapeName(name, names.ValueEncodingEscaping)

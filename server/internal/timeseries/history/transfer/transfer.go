@@ -1,6 +1,6 @@
-// Package transfer takes history out of its owner: into a copy at a consumer, to a remote store, or
-// to a sink. It has no queue, since history is the queue, and it follows late readings and deletions.
-// It knows neither settings nor the link protocol: package history gives it both.
+// Package transfer sends history from its owner to a copy at a consumer, to a remote store, or to a
+// sink, including late samples and deletions. It has no queue of its own, because history serves as
+// the queue. It knows neither settings nor the link protocol: package history provides both.
 package transfer
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxAddresses and maxSamples are what a provider answers in one request.
+	// maxAddresses and maxSamples are a provider's limits for one request.
 	maxAddresses    = 1000
 	maxSamples      = 40_000
 	samplesPerWrite = 10_000
@@ -26,34 +26,37 @@ const (
 	failedStorage = "failed"
 )
 
-// Node is what jobs need of their node.
+// Node holds the dependencies of jobs.
 type Node struct {
 	controller.Env
 	Archive *archive.Archive
 	Router  *router.Router
 	PointOf func(model.Path) (router.MountPoint, bool)
 	Owner   func(*tree.Context) tree.Hop
-	// Fetch reads own series, or series behind one mount, each from its own time in place of r.From.
+	// Fetch reads local series, or series behind one mount. Each series is read from its own time in
+	// from, instead of r.From.
 	Fetch func(ctx context.Context, point router.MountPoint, keys []archive.Key, from []int64, r archive.Range) []Answer
-	// Changes asks this node or, if mounted, a provider. It returns nothing if that cannot tell.
+	// Changes asks this node or, if mounted is set, a provider. It returns nil if the owner cannot
+	// report changes.
 	Changes func(ctx context.Context, point router.MountPoint, mounted bool, q ChangesQuery) (changes *Changes, failure string)
-	// CopiedUntil returns the time after which a failover can still take back own samples.
+	// CopiedUntil returns the time after which a failover can still lose local samples.
 	CopiedUntil func() int64
 	// Holes returns the times for which the leader of a cluster has no samples.
 	Holes func() []runs.Hole
-	// Arriving returns the sites that are moving below a region. FirstVia knows of one before it is left out.
+	// Arriving returns the sites that are moving below a region. A site stays in the list until
+	// FirstVia knows of it.
 	Arriving func() []Arrival
 	// FirstVia returns the peer that sent a context before its site moved below a region, or "". It must
 	// not call the tree.
 	FirstVia func(*tree.Context) string
 
-	open atomic.Int64 // jobs
+	open atomic.Int64 // the number of jobs that are not closed
 }
 
-// Owing reports whether a job has not been closed, and so may yet have to store positions.
+// Owing reports whether any job is still open, and so may still have positions to store.
 func (n *Node) Owing() bool { return n.open.Load() > 0 }
 
-// Answer is a part of one series. If the limit was used up before it, Next is the time asked for.
+// Answer is a part of one series. If earlier series used up the limit, Next is the requested time.
 type Answer struct {
 	archive.Result
 	Failure string // empty if the owner has answered

@@ -8,20 +8,20 @@ import (
 	"banyan/server/internal/timeseries/buckets"
 )
 
-const exported = "exported_"
+const exportedPrefix = "exported_"
 
 // ExactKeyOf is like KeyOf, but names keep their characters beyond ASCII.
 func ExactKeyOf(name string, labels []Label) (Key, error) {
 	return keyOf(name, labels, buckets.StoredMetric, buckets.StoredLabel)
 }
 
-// Folded is the key that an older release gives a series, which has only ASCII in its names.
+// Folded is the key that an older release gives a series. Its names have only ASCII characters.
 type Folded struct {
 	Key   Key
 	Lossy bool // it lacks a label
 }
 
-// KeysOf returns a key that loses no name and no label, and the folded one if that differs.
+// KeysOf returns the exact key, which loses no name and no label, and the folded key if it differs.
 func KeysOf(name string, labels []Label) (Key, *Folded, error) {
 	count, ascii := 0, isASCII(name)
 	for _, l := range labels {
@@ -48,16 +48,17 @@ func (k Key) labelCount() int { return strings.Count(string(k), separator) / 2 }
 func (k Key) HasASCIIName() bool { return isASCII(k.Name()) }
 
 // VariableName returns the name of a metric's variable.
-func VariableName(metric string) string { return plain(metric) }
+func VariableName(metric string) string { return asciiName(metric) }
 
 func isASCII(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
-// distinctNames renames each label that an earlier one with another spelling would replace. With the
-// same spelling, the earlier one overrides it, as a data point does its resource.
+// distinctNames renames each label whose name differs from an earlier label's as sent, but is the
+// same as stored. If the names are the same as sent, the earlier label wins, as a data point's
+// attribute does over its resource's.
 func distinctNames(labels []Label) []Label {
-	var kept, displaced []Label
+	var distinct, displaced []Label
 	seen := map[string]bool{}
 	for _, l := range labels {
 		if l.Value == "" || seen[l.Name] {
@@ -65,30 +66,31 @@ func distinctNames(labels []Label) []Label {
 		}
 		seen[l.Name] = true
 		l.Name = buckets.StoredLabel(l.Name)
-		if first := valueOf(kept, l.Name); first == "" {
-			kept = append(kept, l)
+		if first := valueOf(distinct, l.Name); first == "" {
+			distinct = append(distinct, l)
 		} else if first != l.Value {
 			displaced = append(displaced, l)
 		}
 	}
 
 	for _, l := range displaced {
-		kept = append(kept, Label{exportedName(l.Name, kept), l.Value})
+		distinct = append(distinct, Label{exportedName(l.Name, distinct), l.Value})
 	}
-	return kept
+	return distinct
 }
 
 // exportedName prefixes a name until it is free, as Prometheus does in a scrape.
 func exportedName(name string, taken []Label) string {
-	name = exported + name
+	name = exportedPrefix + name
 	for valueOf(taken, name) != "" {
-		name = exported + name
+		name = exportedPrefix + name
 	}
 	return name
 }
 
-// yieldToTarget renames the attributes that would replace the job or the instance among other labels.
-func yieldToTarget(attributes, others []Label) []Label {
+// renameTargetClashes renames the attributes job and instance if others has a different value for
+// them.
+func renameTargetClashes(attributes, others []Label) []Label {
 	for _, name := range [...]string{"job", "instance"} {
 		i := slices.IndexFunc(attributes, func(l Label) bool { return l.Name == name })
 		if i < 0 {

@@ -25,11 +25,11 @@ type Influx struct {
 	Precision string
 	Now       time.Time // for lines without a timestamp
 
-	// Texts counts the fields that Decode has rejected because they are texts. InfluxDB takes those, so
-	// they are no error of the sender.
+	// Texts counts the fields that Decode has rejected because they are texts. InfluxDB accepts
+	// those, so they are not an error of the sender.
 	Texts int
-	// Repeats counts the fields of Telegraf's inputs that have the series and the time of an earlier one,
-	// and another value. InfluxDB takes those too, and keeps one of the values.
+	// Repeats counts the fields of Telegraf's inputs that have the same series and time as an earlier
+	// field, but another value. InfluxDB accepts those too, and keeps one of the values.
 	Repeats int
 
 	descriptions                             int // among the texts
@@ -73,8 +73,8 @@ func (x *Influx) Decode(body []byte) (*Batch, error) {
 	return b, nil
 }
 
-// earliest is a time in 1973, in nanoseconds. Without a precision, a smaller number has a coarser unit.
-const earliest = 1e17
+// minTimestampNanos is a time in 1973, in nanoseconds. Without a precision, a smaller number has a coarser unit.
+const minTimestampNanos = 1e17
 
 // timeOf returns milliseconds, or 0 for a time that cannot be stored.
 func (x *Influx) timeOf(line *lineprotocol.Line, unit time.Duration) int64 {
@@ -82,7 +82,7 @@ func (x *Influx) timeOf(line *lineprotocol.Line, unit time.Duration) int64 {
 		return x.Now.UnixMilli()
 	}
 	count, _ := line.Timestamp.Int64()
-	for x.Precision == "" && unit < time.Second && count < earliest/int64(unit) {
+	for x.Precision == "" && unit < time.Second && count < minTimestampNanos/int64(unit) {
 		unit *= 1000
 	}
 	if count < 0 || count > math.MaxInt64/int64(unit) {

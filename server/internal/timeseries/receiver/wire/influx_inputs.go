@@ -7,9 +7,9 @@ import (
 	"banyan/internal/lineprotocol"
 )
 
-// telegrafInputs are measurements of Telegraf's inputs whose texts describe or repeat the numbers beside
-// them, such as a container's ID or a result in words. Each also stands for the names that continue it
-// with an underscore. Inputs for logs are not among them: their texts are the data.
+// telegrafInputs lists the measurements of Telegraf inputs whose text fields only describe or repeat
+// the numeric ones, such as a container's ID or a result in words. Each entry also matches names that
+// continue it with an underscore. Inputs for logs are not listed: their texts are the data.
 var telegrafInputs = strings.Fields(`amd_rocm_smi apcupsd bcache bond ceph clickhouse consul_health_checks couchbase dns_query
 	docker_container dovecot dpdk ecs_container elasticsearch fritzbox haproxy http_response interface internet_speed
 	ipmi_sensor jenkins kibana kubernetes libvirt logstash mdstat mongodb monit mysql net_response nginx_plus

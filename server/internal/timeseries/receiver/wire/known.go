@@ -7,12 +7,12 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// maxKnownBytes bounds the memory of Known. When it is reached, it starts anew.
+// maxKnownBytes bounds the memory of Known, which is cleared when it reaches the limit.
 const maxKnownBytes = 32 << 20
 
-// Known remembers the keys of encoded labels. A sender repeats the same labels with every sample,
-// and decoding, checking and sorting them is most of the work of a request. The zero value is ready
-// for concurrent use.
+// Known is a cache of keys by their encoded labels. A sender repeats the same labels with every
+// sample, and decoding, checking and sorting them is most of the work of a request. The zero value
+// is ready for concurrent use.
 type Known struct {
 	mu    sync.RWMutex // guards the fields below
 	keys  map[string]knownSeries
@@ -40,7 +40,7 @@ func (k *Known) learn(keys map[string]knownSeries) {
 	}
 }
 
-// splitLabels divides a prometheus.TimeSeries behind the labels at its beginning.
+// splitLabels splits an encoded prometheus.TimeSeries after its leading labels.
 func splitLabels(message []byte) (labels, rest []byte) {
 	const labelTag = 1<<3 | byte(protowire.BytesType)
 	for rest = message; len(rest) > 0 && rest[0] == labelTag; {
@@ -53,11 +53,11 @@ func splitLabels(message []byte) (labels, rest []byte) {
 	return message[:len(message)-len(rest)], rest
 }
 
-// appendSamples reads what follows the labels. It reports false if that is not only samples.
-func appendSamples(to []Sample, rest []byte) (_ []Sample, plain bool) {
-	plain = fields(rest, func(field protowire.Number, content []byte, _ uint64) bool {
+// appendSamples decodes the fields after the labels. It reports false unless all are samples.
+func appendSamples(to []Sample, rest []byte) (_ []Sample, onlySamples bool) {
+	onlySamples = visitFields(rest, func(field protowire.Number, content []byte, _ uint64) bool {
 		var s Sample
-		if field != 2 || len(to) > maxSamples || !fields(content, func(part protowire.Number, _ []byte, number uint64) bool {
+		if field != 2 || len(to) > maxSamples || !visitFields(content, func(part protowire.Number, _ []byte, number uint64) bool {
 			if part == 1 {
 				s.Value = math.Float64frombits(number)
 			} else if part == 2 {
@@ -70,5 +70,5 @@ func appendSamples(to []Sample, rest []byte) (_ []Sample, plain bool) {
 		to = append(to, s)
 		return true
 	})
-	return to, plain
+	return to, onlySamples
 }

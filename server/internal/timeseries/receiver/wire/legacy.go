@@ -14,5 +14,5 @@ func (k Key) AsVariable() Key {
 			labels = append(labels, Label{"exported_" + label, value})
 		}
 	}
-	return join(plain(name), labels, len(k))
+	return join(asciiName(name), labels, len(k))
 }

@@ -88,7 +88,8 @@ func metadataOf(m *metrics.Metric) *Metric {
 	return described
 }
 
-// standardName hides the characters beyond ASCII from the translator, which would drop them.
+// standardName translates a metric's name as OpenTelemetry specifies for Prometheus. It escapes
+// non-ASCII characters during the translation, which would otherwise drop them.
 func standardName(m otlptranslator.Metric) (string, error) {
 	namer := otlptranslator.MetricNamer{WithMetricSuffixes: true}
 	if isASCII(m.Name) {
@@ -126,10 +127,11 @@ func metadataOfScope(all []*metrics.Metric) []*Metric {
 // remoteTypes are the values of prometheus.MetricMetadata.MetricType.
 var remoteTypes = []string{"unknown", "counter", "gauge", "histogram", "gaugehistogram", "summary", "info", "stateset"}
 
-// family adds a prometheus.MetricMetadata. A malformed one does not cost the samples beside it.
-func (b *Batch) family(message []byte) {
+// addFamily adds a prometheus.MetricMetadata. A malformed one is ignored, so that the samples of the
+// request are still stored.
+func (b *Batch) addFamily(message []byte) {
 	m := Metric{Type: remoteTypes[0]}
-	valid := fields(message, func(field protowire.Number, content []byte, number uint64) bool {
+	valid := visitFields(message, func(field protowire.Number, content []byte, number uint64) bool {
 		switch {
 		case field == 1 && number < uint64(len(remoteTypes)):
 			m.Type = remoteTypes[number]

@@ -13,7 +13,7 @@ import (
 	common "go.opentelemetry.io/proto/otlp/common/v1"
 )
 
-// LabelSentAs tells a series from another whose names differ only in what becomes an underscore.
+// LabelSentAs distinguishes two series whose names differ only in characters that become underscores.
 const LabelSentAs = "banyan_sent_as"
 
 // maxValueBytes is the length to which the value of a label is shortened, where one has to be.
@@ -21,10 +21,10 @@ const maxValueBytes = 256
 
 var spellingSeed = maphash.MakeSeed()
 
-// Naming is what the keys of a data point's series leave out. Remote write has one only for a series
-// whose names had to be changed. The methods accept nil.
+// Naming holds the details of a data point's names that its keys omit. A series of remote write has
+// one only if its names had to be changed. The methods accept nil.
 type Naming struct {
-	// Spelling differs between different series that have one key.
+	// Spelling is a hash of the names as sent. It distinguishes series that have the same key.
 	Spelling uint64
 	// Start is when a cumulative series or a gauge began, in Unix milliseconds; otherwise 0.
 	Start int64
@@ -54,7 +54,7 @@ func (n *Naming) Sender() *Sender {
 	return n.origin.resource.sender
 }
 
-// Apart returns the key for a series whose usual key belongs to another.
+// Apart returns the alternative key for a series whose usual key belongs to another series.
 func (n *Naming) Apart(key Key) (Key, error) {
 	return n.apart(key, n.Metric() != nil)
 }
@@ -66,7 +66,7 @@ func (n *Naming) apart(key Key, standard bool) (Key, error) {
 		labels[0].Value = shortened(n.sentAs)
 	}
 	if n.Sender() != nil {
-		labels = append(labels, n.origin.leftOut(standard)...)
+		labels = append(labels, n.origin.distinguishingLabels(standard)...)
 	}
 	for name, value := range all {
 		labels = append(labels, Label{name, value})
@@ -82,12 +82,12 @@ func (n *Naming) Twins(key Key) []Key {
 	}
 
 	name, all := key.Split()
-	if sent := buckets.StoredMetric(n.name); strings.HasPrefix(name, plainMetric(sent)) { // the key may be folded
-		name = sent + name[len(plainMetric(sent)):]
+	if sent := buckets.StoredMetric(n.name); strings.HasPrefix(name, asciiMetricName(sent)) { // the key may be folded
+		name = sent + name[len(asciiMetricName(sent)):]
 	}
 	other := n.metric == nil
 	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}, {buckets.Label, all[buckets.Label]}, {buckets.LabelBound, all[buckets.LabelBound]}}
-	twin, folded, err := KeysOf(name, n.origin.complete(name, append(steps, pointLabels(n.attributes, other)...), other))
+	twin, folded, err := KeysOf(name, n.origin.withSharedLabels(name, append(steps, pointLabels(n.attributes, other)...), other))
 	if err != nil {
 		return nil
 	}
@@ -99,24 +99,25 @@ func (n *Naming) Twins(key Key) []Key {
 	return []Key{twin, apart}
 }
 
-// namingOf returns the naming of a series of remote write, or nil if its key has its names as they are.
+// namingOf returns the Naming of a series of remote write, or nil if its key changes no name.
 func namingOf(name string, labels []Label) *Naming {
 	sentAs := spell(name, labels[:min(len(labels), maxLabels)])
-	if sentAs == name && plainMetric(name) == name {
+	if sentAs == name && asciiMetricName(name) == name {
 		return nil
 	}
 	return &Naming{Spelling: maphash.String(spellingSeed, sentAs), sentAs: shortened(sentAs)}
 }
 
-// spell writes a metric's name with the label names that a key changes, and the values that it may lose.
+// spell returns a metric's name as sent, followed by the label names that a key changes and the
+// label values that a key may lose.
 func spell(name string, labels []Label, more ...string) string {
 	var stored []string
 	for i, l := range labels {
-		if plain(l.Name) == l.Name {
+		if asciiName(l.Name) == l.Name {
 			continue
 		}
 		for _, other := range labels[len(stored):] {
-			stored = append(stored, plain(other.Name))
+			stored = append(stored, asciiName(other.Name))
 		}
 		more = append(more, l.Name)
 		for j, other := range labels {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// maxHistogramBytes bounds what the generated decoder allocates: eight bytes for each.
+	// maxHistogramBytes bounds what the generated decoder allocates: eight bytes per byte of input.
 	maxHistogramBytes = 256 << 10
 	maxSentScale      = 52
 )
 
-// native adds a prometheus.Histogram, and reports whether it is well-formed.
-func (b *Batch) native(name string, labels []Label, message []byte) bool {
+// addNative adds a prometheus.Histogram, and reports whether it is well-formed.
+func (b *Batch) addNative(name string, labels []Label, message []byte) bool {
 	var sent prompb.Histogram
 	switch {
 	case name == "", len(name) > maxNameBytes, len(message) > maxHistogramBytes:
@@ -61,7 +61,7 @@ func normalize(h *histogram.FloatHistogram) bool {
 
 	negative, validNegative := sideOf(h, h.NegativeSpans, h.NegativeBuckets)
 	positive, validPositive := sideOf(h, h.PositiveSpans, h.PositiveBuckets)
-	h.ZeroCount = addable(h, h.ZeroCount)
+	h.ZeroCount = roundCount(h, h.ZeroCount)
 	setSides(h, negative, positive)
 	return validNegative && validPositive
 }
@@ -72,6 +72,7 @@ func setSides(h *histogram.FloatHistogram, negative, positive buckets.Side) {
 	h.PositiveSpans, h.PositiveBuckets = positive.Spans, positive.Counts
 }
 
+// sideOf converts the positive or the negative buckets of a histogram, and validates their spans.
 func sideOf(h *histogram.FloatHistogram, spans []histogram.Span, counts []float64) (side buckets.Side, valid bool) {
 	var index int64
 	for i, span := range spans {
@@ -83,11 +84,11 @@ func sideOf(h *histogram.FloatHistogram, spans []histogram.Span, counts []float6
 		for _, count := range counts[:span.Length] {
 			switch {
 			case !h.UsesCustomBuckets():
-				side.Add(buckets.Fit(index, h.Schema), addable(h, count))
+				side.Add(buckets.Fit(index, h.Schema), roundCount(h, count))
 			case index < 0, index > int64(len(h.CustomValues)):
 				return side, false
 			default:
-				side.Add(index, addable(h, count))
+				side.Add(index, roundCount(h, count))
 			}
 			index++
 		}
@@ -96,9 +97,9 @@ func sideOf(h *histogram.FloatHistogram, spans []histogram.Span, counts []float6
 	return side, len(counts) == 0
 }
 
-// addable rounds a counter's fraction so that sums are exact. A bucket is restored as the difference
-// of two sums, and a rounding error in that would look like a reset.
-func addable(h *histogram.FloatHistogram, count float64) float64 {
+// roundCount rounds the fraction of a counter's count so that sums are exact. A bucket is restored
+// as the difference of two sums, and a rounding error in that would look like a reset.
+func roundCount(h *histogram.FloatHistogram, count float64) float64 {
 	if h.CounterResetHint == histogram.GaugeType {
 		return count
 	}

@@ -85,9 +85,9 @@ func FuzzHistograms(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, message []byte) {
 		b := &Batch{}
-		b.native("x", nil, message)
+		b.addNative("x", nil, message)
 		if p := new(metrics.ExponentialHistogramDataPoint); proto.Unmarshal(message, p) == nil {
-			b.exponential(func(suffix string, v float64, extra ...Label) { b.add("x"+suffix, "", extra, []Sample{{1, v}}) }, p, true)
+			b.addExponential(func(suffix string, v float64, extra ...Label) { b.add("x"+suffix, "", extra, []Sample{{1, v}}) }, p, true)
 		}
 		for _, p := range b.TakePoints() {
 			if p.Ends() {

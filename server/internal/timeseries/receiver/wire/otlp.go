@@ -25,15 +25,16 @@ const (
 	maxDepth    = 32
 )
 
-// fits counts the messages within a message against what is left. It fails if one is malformed.
-func fits(message []byte, of protoreflect.MessageDescriptor, depth int, left *int) bool {
-	return depth < maxDepth && fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
-		d := of.Fields().ByNumber(field)
+// withinMessageBudget subtracts the number of nested messages from left. It reports false if they
+// exceed that budget or maxDepth, or if one is malformed.
+func withinMessageBudget(message []byte, descriptor protoreflect.MessageDescriptor, depth int, left *int) bool {
+	return depth < maxDepth && visitFields(message, func(field protowire.Number, content []byte, _ uint64) bool {
+		d := descriptor.Fields().ByNumber(field)
 		if d == nil || d.Message() == nil {
 			return true
 		}
 		*left--
-		return *left >= 0 && fits(content, d.Message(), depth+1, left)
+		return *left >= 0 && withinMessageBudget(content, d.Message(), depth+1, left)
 	})
 }
 
@@ -53,12 +54,12 @@ func DecodeOTLPAs(body []byte, isJSON bool, options Options) (*Batch, error) {
 				return nil, model.Errorf(model.KindInvalid, "the body is not OTLP metrics in JSON: %.200s", err.Error())
 			}
 		}
-	} else if valid := fits(body, request.ProtoReflect().Descriptor(), 0, &left) && proto.Unmarshal(body, &request) == nil; !valid && left >= 0 {
+	} else if valid := withinMessageBudget(body, request.ProtoReflect().Descriptor(), 0, &left) && proto.Unmarshal(body, &request) == nil; !valid && left >= 0 {
 		return nil, errMalformed
 	}
 	b := &Batch{restriction: options.Restriction}
 	for _, resource := range request.GetResourceMetrics() {
-		b.resource(resource, options.Standard)
+		b.addResource(resource, options.Standard)
 	}
 	if left < 0 || b.full() {
 		return nil, ErrTooLarge
@@ -66,7 +67,8 @@ func DecodeOTLPAs(body []byte, isJSON bool, options Options) (*Batch, error) {
 	return b, nil
 }
 
-// labelsOf returns enough attributes for KeyOf to notice when there are too many.
+// labelsOf converts attributes to labels. It stops at one more than maxLabels, so that KeyOf notices
+// when there are too many.
 func labelsOf(attributes []*common.KeyValue) []Label { return labelsUpTo(attributes, maxLabels+1) }
 
 func labelsUpTo(attributes []*common.KeyValue, limit int) (labels []Label) {
@@ -107,8 +109,9 @@ func hasNoValue(p dataPoint) bool {
 // Ending returns the stale marker that ends a series at a time.
 func Ending(at int64) Sample { return Sample{at, math.Float64frombits(value.StaleNaN)} }
 
-// point returns a function that adds a series of a data point, with a suffix to the metric's name.
-func (b *Batch) point(m *metrics.Metric, p dataPoint, shared *origin) func(suffix string, v float64, extra ...Label) {
+// pointAdder returns a function that adds a series of a data point, with a suffix to the metric's
+// name.
+func (b *Batch) pointAdder(m *metrics.Metric, p dataPoint, shared *origin) func(suffix string, v float64, extra ...Label) {
 	standard := shared.metric != nil
 	own, naming := pointLabels(p.GetAttributes(), standard), shared.naming(m, p)
 	shared.resource.noteTimes(m, p)
@@ -130,6 +133,6 @@ func (b *Batch) point(m *metrics.Metric, p dataPoint, shared *origin) func(suffi
 			b.rejectIfRestricted(1, "series whose resource gives them more than 64 labels or 4096 bytes")
 			return
 		}
-		b.addNamed(name, unit, shared.complete(name, labels, standard), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}}, naming)
+		b.addNamed(name, unit, shared.withSharedLabels(name, labels, standard), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}}, naming)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 const delta = metrics.AggregationTemporality_AGGREGATION_TEMPORALITY_DELTA
 
-func (b *Batch) metric(m *metrics.Metric, shared *origin) {
+func (b *Batch) addMetric(m *metrics.Metric, shared *origin) {
 	isDelta := m.GetSum().GetAggregationTemporality() == delta || m.GetHistogram().GetAggregationTemporality() == delta
 	if isDelta && b.rejectIfRestricted(len(m.GetSum().GetDataPoints())+len(m.GetHistogram().GetDataPoints()), "metrics with delta temporality") {
 		return
@@ -22,16 +22,17 @@ func (b *Batch) metric(m *metrics.Metric, shared *origin) {
 	}
 
 	for _, p := range slices.Concat(m.GetGauge().GetDataPoints(), m.GetSum().GetDataPoints()) {
-		b.number(b.point(m, p, shared), p, m.GetSum())
+		b.addNumber(b.pointAdder(m, p, shared), p, m.GetSum())
 	}
 	for _, p := range m.GetHistogram().GetDataPoints() {
-		b.explicit(b.point(m, p, shared), p, isDelta)
+		b.addExplicit(b.pointAdder(m, p, shared), p, isDelta)
 	}
 	for _, p := range m.GetExponentialHistogram().GetDataPoints() {
-		b.exponential(b.point(m, p, shared), p, m.GetExponentialHistogram().GetAggregationTemporality() == delta)
+		b.addExponential(b.pointAdder(m, p, shared), p, m.GetExponentialHistogram().GetAggregationTemporality() == delta)
 	}
+
 	for _, p := range m.GetSummary().GetDataPoints() {
-		add := b.point(m, p, shared)
+		add := b.pointAdder(m, p, shared)
 		for _, q := range p.GetQuantileValues() {
 			add("", q.GetValue(), Label{"quantile", formatFloat(q.GetQuantile())})
 		}
@@ -46,7 +47,7 @@ func (b *Batch) noteSender(r *resource, series []Series) {
 		b.Senders = map[uint64]int64{}
 	}
 
-	sender := hashOf(r.all.whole)
+	sender := hashOf(r.all.full)
 	b.Senders[sender] = max(b.Senders[sender], r.sender.Last)
 	for i := range series {
 		if p := series[i].point; p != nil {
@@ -58,11 +59,11 @@ func (b *Batch) noteSender(r *resource, series []Series) {
 // IsOTLP reports whether the batch has data points of OTLP.
 func (b *Batch) IsOTLP() bool { return b.Senders != nil }
 
-// number adds a point of a sum, or of a gauge if that is nil.
-func (b *Batch) number(add adder, p *metrics.NumberDataPoint, sum *metrics.Sum) {
+// addNumber adds a point of a sum, or of a gauge if sum is nil.
+func (b *Batch) addNumber(add adder, p *metrics.NumberDataPoint, sum *metrics.Sum) {
 	v, suffix := p.GetAsDouble(), ""
-	if whole, is := p.GetValue().(*metrics.NumberDataPoint_AsInt); is {
-		v = float64(whole.AsInt)
+	if integer, is := p.GetValue().(*metrics.NumberDataPoint_AsInt); is {
+		v = float64(integer.AsInt)
 	}
 	if sum.GetIsMonotonic() {
 		suffix = "_total"
@@ -72,7 +73,7 @@ func (b *Batch) number(add adder, p *metrics.NumberDataPoint, sum *metrics.Sum) 
 		return
 	}
 
-	switch total := b.withhold(add, suffix, v); {
+	switch total := b.buildSeries(add, suffix, v); {
 	case total.Key == "":
 	case v < 0 && sum.GetIsMonotonic():
 		b.Reject(1, "a delta of "+total.Key.Name()+" is negative, though the sum is monotonic")
@@ -81,7 +82,7 @@ func (b *Batch) number(add adder, p *metrics.NumberDataPoint, sum *metrics.Sum) 
 	}
 }
 
-func (b *Batch) explicit(add adder, p *metrics.HistogramDataPoint, isDelta bool) {
+func (b *Batch) addExplicit(add adder, p *metrics.HistogramDataPoint, isDelta bool) {
 	if b.full() {
 		return
 	}
@@ -111,7 +112,7 @@ func (b *Batch) explicit(add adder, p *metrics.HistogramDataPoint, isDelta bool)
 	}
 }
 
-func (b *Batch) exponential(add adder, p *metrics.ExponentialHistogramDataPoint, isDelta bool) {
+func (b *Batch) addExponential(add adder, p *metrics.ExponentialHistogramDataPoint, isDelta bool) {
 	if b.sentBuckets += len(p.GetNegative().GetBucketCounts()) + len(p.GetPositive().GetBucketCounts()); b.full() {
 		return
 	}

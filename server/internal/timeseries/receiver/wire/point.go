@@ -98,8 +98,9 @@ func (k Key) cut(label string) (before Key, text string, after Key) {
 // adder adds a series of a data point to its batch, with a suffix to the metric's name.
 type adder = func(suffix string, v float64, extra ...Label)
 
-// withhold returns a series instead of leaving it in the batch. It has no key if it was rejected.
-func (b *Batch) withhold(add adder, suffix string, v float64, extra ...Label) (s Series) {
+// buildSeries calls add, and moves the new series out of the batch to return it. The series has no
+// key if it was rejected.
+func (b *Batch) buildSeries(add adder, suffix string, v float64, extra ...Label) (s Series) {
 	before := len(b.Series)
 	add(suffix, v, extra...)
 	if len(b.Series) > before {
@@ -113,7 +114,8 @@ func (p *Point) parts() []*Series {
 	return slices.DeleteFunc([]*Series{&p.Bucket, &p.Sum, &p.Total}, func(s *Series) bool { return s.Key == "" })
 }
 
-// addPoint puts the series of a point among the others, so that a receiver settles their keys alike.
+// addPoint adds the series of a point to b.Series, so that a receiver resolves their keys in the same
+// way as those of other series.
 func (b *Batch) addPoint(p *Point) {
 	b.hasPoints = true
 	b.HasDeltas = b.HasDeltas || p.Delta
@@ -123,8 +125,8 @@ func (b *Batch) addPoint(p *Point) {
 	}
 }
 
-// TakePoints takes the points out of Series, with the keys that they have by now. It drops one of
-// which a series was rejected.
+// TakePoints removes the points from Series and returns them, with the keys that their series have
+// by now. It drops a point if any of its series was rejected.
 func (b *Batch) TakePoints() (points []*Point) {
 	if !b.hasPoints {
 		return nil
@@ -165,7 +167,7 @@ const boundBytes = 400
 func (b *Batch) addHistogram(add adder, p Point, count float64, sum *float64) {
 	b.samples += len(p.Steps)
 	suffix, bound := p.Form.Names()
-	if p.Bucket = b.withhold(add, suffix, count, Label{bound, "+Inf"}, Label{buckets.Label, string(p.Form)}); p.Bucket.Key == "" {
+	if p.Bucket = b.buildSeries(add, suffix, count, Label{bound, "+Inf"}, Label{buckets.Label, string(p.Form)}); p.Bucket.Key == "" {
 		return
 	}
 
@@ -175,9 +177,9 @@ func (b *Batch) addHistogram(add adder, p Point, count float64, sum *float64) {
 	}
 
 	if sum != nil {
-		p.Sum = b.withhold(add, "_sum", *sum)
+		p.Sum = b.buildSeries(add, "_sum", *sum)
 	}
-	switch p.Total = b.withhold(add, "_count", count); {
+	switch p.Total = b.buildSeries(add, "_count", count); {
 	case p.Total.Key == "":
 	case p.Total.Key != p.Total.Key.Family():
 		b.Reject(1, fmt.Sprintf("%s has a label le, %s or %s, which its buckets need", p.Total.Key.Name(), buckets.LabelBound, buckets.Label))

@@ -12,9 +12,10 @@ import (
 
 var errMalformed = model.Errorf(model.KindInvalid, "the body is not a valid protobuf message of this protocol")
 
-// fields calls visit with each field of a message: the content of one with a length, or else the
-// number. It returns false if the message is malformed, or as soon as visit does.
-func fields(message []byte, visit func(field protowire.Number, content []byte, number uint64) bool) bool {
+// visitFields calls visit for each field of a protobuf message, with the content of a
+// length-delimited field or else its number. It returns false if the message is malformed, or as
+// soon as visit does.
+func visitFields(message []byte, visit func(field protowire.Number, content []byte, number uint64) bool) bool {
 	for len(message) > 0 {
 		field, typ, n := protowire.ConsumeTag(message)
 		if n < 0 {
@@ -40,8 +41,8 @@ func fields(message []byte, visit func(field protowire.Number, content []byte, n
 	return true
 }
 
-// DecodeRemoteWrite reads a request of Remote-Write 1.0. It ignores exemplars. The
-// generated decoder would let two bytes of input allocate over a hundred.
+// DecodeRemoteWrite reads a request of Remote-Write 1.0, and ignores exemplars. It parses the message
+// by hand, because the generated decoder would allocate over a hundred bytes for two bytes of input.
 func DecodeRemoteWrite(compressed []byte) (*Batch, error) {
 	return new(Known).DecodeRemoteWrite(compressed, Options{})
 }
@@ -55,22 +56,22 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "the body is not in snappy's block format")
 	}
-	const usualBytes, usualSeries = 64, 10_000 // of a series with one sample; of a request at most
+	const usualBytes, usualSeries = 64, 10_000 // the size of a series with one sample; the most to preallocate
 	expected := min(len(request)/usualBytes, usualSeries)
 	b := &Batch{Series: make([]Series, 0, expected), restriction: options.Restriction}
 	labels := make([]Label, 0, maxLabels+1)
 	samples, learned := make([]Sample, 0, expected), map[string]knownSeries{}
 	k.mu.RLock()
-	valid := fields(request, func(field protowire.Number, series []byte, _ uint64) bool {
+	valid := visitFields(request, func(field protowire.Number, series []byte, _ uint64) bool {
 		if field == 3 {
-			b.family(series)
+			b.addFamily(series)
 		}
 		if field != 1 {
 			return true
 		}
 		encoded, rest := splitLabels(series)
-		more, plain := appendSamples(samples, rest)
-		if s, known := k.keys[string(encoded)]; known && plain && len(more) > len(samples) {
+		more, onlySamples := appendSamples(samples, rest)
+		if s, known := k.keys[string(encoded)]; known && onlySamples && len(more) > len(samples) {
 			b.Series = append(b.Series, Series{Key: s.key, Naming: s.naming, Folded: s.folded, Samples: slices.Clip(more[len(samples):])})
 			b.Named = b.Named || s.naming != nil
 			b.HasFolded = b.HasFolded || s.folded != nil
@@ -80,8 +81,8 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 			return !b.full()
 		}
 		before := len(b.Series)
-		valid := b.timeSeries(series, labels)
-		if valid && plain && len(b.Series) > before {
+		valid := b.addTimeSeries(series, labels)
+		if valid && onlySamples && len(b.Series) > before {
 			learned[string(encoded)] = knownSeries{b.Series[before].Key, b.Series[before].Naming, b.Series[before].Folded}
 		}
 		return valid && !b.full()
@@ -97,15 +98,16 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 	return b, nil
 }
 
-// timeSeries adds a prometheus.TimeSeries. labels is space to work in.
-func (b *Batch) timeSeries(message []byte, labels []Label) bool {
+// addTimeSeries adds a prometheus.TimeSeries, and reports whether it is well-formed. labels is a
+// scratch buffer.
+func (b *Batch) addTimeSeries(message []byte, labels []Label) bool {
 	var name string
 	var samples []Sample
 	hasNative := false
-	valid := fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
+	valid := visitFields(message, func(field protowire.Number, content []byte, _ uint64) bool {
 		var l Label
 		var s Sample
-		valid := field > 2 || fields(content, func(part protowire.Number, text []byte, number uint64) bool {
+		valid := field > 2 || visitFields(content, func(part protowire.Number, text []byte, number uint64) bool {
 			if part == 1 {
 				l.Name, s.Value = string(text), math.Float64frombits(number)
 			} else if part == 2 {
@@ -127,8 +129,8 @@ func (b *Batch) timeSeries(message []byte, labels []Label) bool {
 		return valid
 	})
 	if valid && hasNative { // only now are all labels known
-		valid = fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
-			return field != 4 || b.native(name, labels, content) && !b.full()
+		valid = visitFields(message, func(field protowire.Number, content []byte, _ uint64) bool {
+			return field != 4 || b.addNative(name, labels, content) && !b.full()
 		})
 	}
 	b.add(name, "", labels, samples)

@@ -18,27 +18,27 @@ const (
 	serviceName = "service.name"
 	instanceID  = "service.instance.id"
 	processID   = "process.pid"
-	// labelOmitted counts the attributes for which a series has no room, and has a hash of them.
+	// labelOmitted holds the number and a hash of the attributes that did not fit into a series.
 	labelOmitted = "banyan_omitted"
 )
 
 var (
-	// ofProcess are the attributes that are left to target_info if the sender names its instance.
-	ofProcess = strings.Fields(`process.pid process.parent_pid process.vpid process.creation.time process.command_line process.command_args`)
-	// volatile are those that a restart or an upgrade may change, besides all that end in .version.
+	// processAttributes go only into target_info if the sender names its instance.
+	processAttributes = strings.Fields(`process.pid process.parent_pid process.vpid process.creation.time process.command_line process.command_args`)
+	// volatile lists the attributes that a restart or an upgrade may change, besides *.version.
 	volatile = strings.Fields(`process.pid process.parent_pid process.vpid process.creation.time process.runtime.description
 		os.description container.id container.image.id container.image.tag k8s.pod.uid k8s.container.restart_count`)
-	// essential are the last for which a series runs out of room.
+	// essential lists the attributes that are omitted last when a series has too many.
 	essential = []string{"job", "instance", serviceName, "service.namespace", instanceID, "host.name"}
 
 	randomUUID = regexp.MustCompile(`^(?i)[0-9a-f]{8}-[0-9a-f]{4}-[47][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$`)
 )
 
-// Identity is hashes of a resource's attributes. They are stored, so they must not change.
+// Identity holds hashes of a resource's attributes. They are stored, so the hashing must not change.
 type Identity struct {
-	Service uint64 // of those that a restart keeps; 0 if it is no service
-	Labels  uint64 // of those that its series have
-	Process uint64 // of all
+	Service uint64 // of the attributes that survive a restart; 0 if the resource is not a service
+	Labels  uint64 // of the attributes that become labels of its series
+	Process uint64 // of all attributes
 }
 
 // Sender is one resource in an OTLP request. Times are Unix milliseconds.
@@ -52,9 +52,11 @@ type Sender struct {
 	Versions    map[string]string // of its scopes, by their names
 }
 
-// labelSet is labels that many series share, and a shorter form for those that have no room for them.
-type labelSet struct{ whole, short []Label }
+// labelSet holds labels that many series share, and a shorter form for series that they do not fit.
+type labelSet struct{ full, short []Label }
 
+// resource holds the labels of an OTLP resource. Its series get all labels without standard names,
+// and the promoted ones with standard names.
 type resource struct {
 	sender        *Sender
 	all, promoted labelSet
@@ -94,17 +96,18 @@ func resourceOf(attributes []*common.KeyValue) *resource {
 	id := valueOf(sent, instanceID)
 	target := []Label{{"job", job}, {"instance", cmp.Or(id, valueOf(sent, "host.name"))}}
 	all := slices.Concat(sent, target)
-	info := slices.Concat(yieldToTarget(sent, target), target)
+	info := slices.Concat(renameTargetClashes(sent, target), target)
 
-	r := &resource{sender: &Sender{Job: job, Versions: map[string]string{}}, all: labelSet{whole: all}, promoted: labelSet{whole: info}, info: info}
+	r := &resource{sender: &Sender{Job: job, Versions: map[string]string{}}, all: labelSet{full: all}, promoted: labelSet{full: info}, info: info}
 	if id != "" {
-		r.promoted.whole = without(info, func(name string) bool { return slices.Contains(ofProcess, name) })
+		r.promoted.full = without(info, func(name string) bool { return slices.Contains(processAttributes, name) })
 		r.process = []Label{{processID, shortened(valueOf(sent, processID))}}
 	}
-	r.sender.identify(sent, r.promoted.whole)
+	r.sender.identify(sent, r.promoted.full)
 	return r
 }
 
+// identify sets the Identity of a sender, and Unique, from its attributes.
 func (s *Sender) identify(sent, promoted []Label) {
 	if valueOf(sent, serviceName) == "" {
 		return
@@ -127,8 +130,8 @@ func (s *Sender) identify(sent, promoted []Label) {
 	}))
 }
 
-// hasRoom reports whether KeyOf accepts a series of this size.
-func hasRoom(name string, lists ...[]Label) bool {
+// fitsLimits reports whether KeyOf accepts a series of this size.
+func fitsLimits(name string, lists ...[]Label) bool {
 	count, size := 0, len(name)
 	for _, labels := range lists {
 		for _, l := range labels {
@@ -145,22 +148,22 @@ func hasRoom(name string, lists ...[]Label) bool {
 
 // overflows reports whether a series is too large only with all attributes of the resource.
 func (r *resource) overflows(name string, own []Label) bool {
-	return !hasRoom(name, own, r.all.whole) && hasRoom(name, own)
+	return !fitsLimits(name, own, r.all.full) && fitsLimits(name, own)
 }
 
-// fitting returns the labels for a series that has others of its own.
+// fitting returns the full labels if they fit beside a series' own, and otherwise the short form.
 func (s *labelSet) fitting(name string, own []Label) []Label {
-	if hasRoom(name, own, s.whole) {
-		return s.whole
+	if fitsLimits(name, own, s.full) {
+		return s.full
 	}
 	if s.short == nil {
-		s.short = shorten(s.whole, maxLabels/2, maxLabelBytes/2)
+		s.short = shorten(s.full, maxLabels/2, maxLabelBytes/2)
 	}
 	return s.short
 }
 
 // shorten shortens long values, and replaces the labels beyond a count and a size by labelOmitted.
-func shorten(labels []Label, count, size int) (kept []Label) {
+func shorten(labels []Label, count, size int) (included []Label) {
 	labels = slices.SortedStableFunc(slices.Values(labels), func(a, b Label) int {
 		return cmp.Or(slices.Index(essential, b.Name)-slices.Index(essential, a.Name), byName(a, b))
 	})
@@ -168,28 +171,28 @@ func shorten(labels []Label, count, size int) (kept []Label) {
 	var omitted []Label
 	for _, l := range labels {
 		l.Value = shortened(l.Value)
-		if needed := len(l.Name) + len(l.Value) + 2; len(kept) < count && needed <= size {
-			kept, size = append(kept, l), size-needed
+		if needed := len(l.Name) + len(l.Value) + 2; len(included) < count && needed <= size {
+			included, size = append(included, l), size-needed
 		} else {
 			omitted = append(omitted, l)
 		}
 	}
 
 	if omitted != nil {
-		kept = append(kept, Label{labelOmitted, fmt.Sprintf("%d-%016x", len(omitted), hashOf(omitted))})
+		included = append(included, Label{labelOmitted, fmt.Sprintf("%d-%016x", len(omitted), hashOf(omitted))})
 	}
-	return kept
+	return included
 }
 
 var targetMetric = &Metric{Name: TargetInfo, Standard: TargetInfo, Type: "gauge", Help: "The attributes of an OpenTelemetry resource."}
 
-// targetInfo adds that series for a resource whose points have been added.
-func (b *Batch) targetInfo(r *resource) {
+// addTargetInfo adds the series target_info for a resource whose points have been added.
+func (b *Batch) addTargetInfo(r *resource) {
 	labels, s := r.info, r.sender
 	if r.hasInfo || s.Job+valueOf(labels, "instance") == "" {
 		return
 	}
-	if !hasRoom(TargetInfo, labels) {
+	if !fitsLimits(TargetInfo, labels) {
 		labels = shorten(labels, maxLabels-1, maxLabelBytes-maxValueBytes)
 	}
 

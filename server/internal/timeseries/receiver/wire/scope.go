@@ -23,12 +23,12 @@ const (
 type origin struct {
 	resource *resource
 	scope    []Label
-	distinct []Label // as many of them as tell it from the other scopes of its resource
+	distinct []Label // those of the scope's labels that distinguish it from the resource's other scopes
 	metric   *Metric // the one that is being added; nil without standard names
-	spelling uint64  // of leftOut
+	spelling uint64  // a hash of distinguishingLabels
 }
 
-func (b *Batch) resource(sent *metrics.ResourceMetrics, standard bool) {
+func (b *Batch) addResource(sent *metrics.ResourceMetrics, standard bool) {
 	if len(sent.GetScopeMetrics()) == 0 {
 		return
 	}
@@ -50,7 +50,7 @@ func (b *Batch) resource(sent *metrics.ResourceMetrics, standard bool) {
 		if o.distinct = o.scope[:1]; repeated[o.scope[0].Value] {
 			o.distinct = o.scope
 		}
-		o.spelling = hashOf(o.leftOut(standard))
+		o.spelling = hashOf(o.distinguishingLabels(standard))
 		described := make([]*Metric, len(scope.GetMetrics()))
 		if standard {
 			described = metadataOfScope(scope.GetMetrics())
@@ -58,17 +58,17 @@ func (b *Batch) resource(sent *metrics.ResourceMetrics, standard bool) {
 		for j, m := range scope.GetMetrics() {
 			o.metric = described[j]
 			r.hasInfo = r.hasInfo || standard && o.metric.Name == TargetInfo
-			b.metric(m, o)
+			b.addMetric(m, o)
 		}
 	}
 
 	b.noteSender(r, b.Series[first:])
 	if standard {
-		b.targetInfo(r)
+		b.addTargetInfo(r)
 	}
 }
 
-// scopeLabels begins with the name and the version.
+// scopeLabels returns the labels of a scope. The first two are its name and its version.
 func scopeLabels(sent *metrics.ScopeMetrics) []Label {
 	scope := sent.GetScope()
 	labels := []Label{{"name", shortened(scope.GetName())}, {"version", shortened(scope.GetVersion())}, {"schema_url", shortened(sent.GetSchemaUrl())}}
@@ -79,18 +79,19 @@ func scopeLabels(sent *metrics.ScopeMetrics) []Label {
 	return labels
 }
 
-// complete adds the labels of the scope and the resource to those of a series.
-func (o *origin) complete(name string, own []Label, standard bool) []Label {
+// withSharedLabels adds the labels of the scope and the resource to those of a series.
+func (o *origin) withSharedLabels(name string, own []Label, standard bool) []Label {
 	shared := &o.resource.all
 	if standard {
-		own = slices.Concat(yieldToTarget(own, o.resource.promoted.whole), o.scope)
+		own = slices.Concat(renameTargetClashes(own, o.resource.promoted.full), o.scope)
 		shared = &o.resource.promoted
 	}
 	return slices.Concat(own, shared.fitting(name, own))
 }
 
-// leftOut returns what complete does not add, although it can tell two series apart.
-func (o *origin) leftOut(standard bool) []Label {
+// distinguishingLabels returns the labels that withSharedLabels does not add, although they can
+// distinguish two series.
+func (o *origin) distinguishingLabels(standard bool) []Label {
 	if standard {
 		return o.resource.process
 	}
@@ -121,7 +122,7 @@ func pointLabels(attributes []*common.KeyValue, standard bool) []Label {
 
 // naming describes a data point.
 func (o *origin) naming(m *metrics.Metric, p dataPoint) *Naming {
-	var composite []string // arrays and maps are no labels
+	var composite []string // arrays and maps do not become labels
 	for _, a := range p.GetAttributes() {
 		if v := a.GetValue(); v.GetArrayValue() != nil || v.GetKvlistValue() != nil {
 			encoded, _ := proto.Marshal(v) // it was decoded

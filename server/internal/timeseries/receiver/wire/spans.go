@@ -7,7 +7,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// RejectSpans counts the spans of an ExportTraceServiceRequest as rejected, as far as it can be read.
+// RejectSpans returns a batch that counts the spans of an ExportTraceServiceRequest as rejected, as
+// far as the request can be read.
 func RejectSpans(body []byte, isJSON bool) *Batch {
 	b := &Batch{Reason: "Banyan does not store traces: set OTEL_TRACES_EXPORTER=none, or send them elsewhere"}
 	if !isJSON {
@@ -33,7 +34,7 @@ func countFields(message []byte, path ...protowire.Number) (count int) {
 	if len(path) == 0 {
 		return 1
 	}
-	fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
+	visitFields(message, func(field protowire.Number, content []byte, _ uint64) bool {
 		if field == path[0] {
 			count += countFields(content, path[1:]...)
 		}

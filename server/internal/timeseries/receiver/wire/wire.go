@@ -54,10 +54,11 @@ func (k Key) Split() (name string, labels map[string]string) {
 // reserved are the labels that queries give every variable.
 var reserved = []string{"kind", "node", "node_id", "path"}
 
-// KeyOf validates a series. Names are reduced to letters, digits, underscores and, in that of the
-// metric, colons. Empty labels are dropped. Of two labels with one name the first counts. It reorders labels.
+// KeyOf validates a series and returns its key. Names are reduced to letters, digits and
+// underscores, and the metric's name may also have colons. Empty labels are dropped. Of two labels
+// with the same name, the first wins. KeyOf reorders labels.
 func KeyOf(name string, labels []Label) (Key, error) {
-	return keyOf(name, labels, plainMetric, plain)
+	return keyOf(name, labels, asciiMetricName, asciiName)
 }
 
 func keyOf(name string, labels []Label, metricName, labelName func(string) string) (Key, error) {
@@ -81,13 +82,13 @@ func keyOf(name string, labels []Label, metricName, labelName func(string) strin
 	return join(metricName(name), labels, size), nil
 }
 
-func plainMetric(name string) string {
+func asciiMetricName(name string) string {
 	if !strings.Contains(name, ":") {
-		return plain(name)
+		return asciiName(name)
 	}
 	parts := strings.Split(name, ":")
 	for i := range parts {
-		parts[i] = plain(parts[i])
+		parts[i] = asciiName(parts[i])
 	}
 	return strings.Join(parts, ":")
 }
@@ -105,7 +106,8 @@ func join(name string, labels []Label, size int) Key {
 	return Key(key.String())
 }
 
-func plain(name string) string {
+// asciiName replaces everything but ASCII letters and digits with underscores.
+func asciiName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
 			return r
@@ -121,9 +123,9 @@ type Series struct {
 	Quality model.Quality // of all its samples; only recording rules give one that is not good
 	Samples []Sample
 	Naming  *Naming
-	Folded  *Folded // nil if that is Key
+	Folded  *Folded // nil if the folded key is the same as Key
 
-	point *Point // set if it stands for a part of one
+	point *Point // set if the series is a part of a Point
 }
 
 // SharesPoint reports whether two series are parts of one data point.
@@ -138,7 +140,8 @@ func (s *Series) SharesPoint(other *Series) bool {
 type Options struct {
 	// Standard follows OpenTelemetry's specification for Prometheus.
 	Standard bool
-	// Restriction, unless empty, rejects what an older release did, and says how to have that stored.
+	// Restriction, unless empty, makes decoding reject the data that an older release rejected. Its
+	// text tells the user how to enable that data.
 	Restriction string
 }
 
@@ -209,7 +212,7 @@ func (b *Batch) addNamed(name, unit string, labels []Label, samples []Sample, na
 		return
 	}
 	key, folded, err := KeysOf(name, labels)
-	if err != nil && folded != nil && b.IsRestricted() { // an older release has room for it
+	if err != nil && folded != nil && b.IsRestricted() { // the folded key of an older release is within the limits
 		key, folded, err = folded.Key, nil, nil
 	}
 	if err != nil {

@@ -31,7 +31,7 @@ func TestGaugesOfTwoProcessesAreNotMerged(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				x.rejectRivals(batch)
+				x.rejectDuplicateSenders(batch)
 				if strings.Contains(batch.Reason, "its own service.instance.id") {
 					got += "x"
 					continue

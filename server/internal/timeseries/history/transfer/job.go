@@ -23,53 +23,53 @@ import (
 
 const (
 	linksAtOnce = 8
-	// turn is how long a link may catch up before the others have their next round.
-	turn = 10 * time.Second
-	// minWidth is the least number of series that a request asks for.
+	// linkTimeSlice is how long one link may catch up before the next round begins.
+	linkTimeSlice = 10 * time.Second
+	// minWidth is the minimum number of series that a request asks for.
 	minWidth = 16
 )
 
-// page is what is new in a followed series.
+// page holds the new points of one series, from one response.
 type page struct {
-	*followed
+	*trackedSeries
 	key      seriesKey
 	previous archive.Point // the last one before the page; its time is 0 if the owner has none
 	points   []archive.Point
 	through  int64 // the last value is known to hold until then
 	// samplesFrom is the time before which the owner has deleted samples: 0 if it has not, and
-	// negative if it is too old to say.
+	// negative if the owner's version does not report it.
 	samplesFrom int64
 	// lost is a gap that began before the page, if the sink has not seen it.
 	lost archive.Point
 }
 
-// sink is where a job puts history. Its methods are called concurrently, for different series.
-// After an error, what they were given is read again.
+// sink is the destination of a job. Its methods are called concurrently, for different series.
+// After an error, the job reads the same data again.
 type sink interface {
 	wants(key seriesKey) bool
 	// rules returns something comparable that changes when wants may answer differently.
 	rules() any
-	// begin sets from of newly selected series for which the sink has something already.
-	begin(ctx context.Context, series []*followed) error
+	// begin sets the start time (from) of newly selected series of which the sink already has data.
+	begin(ctx context.Context, series []*trackedSeries) error
 	// take stores or sends pages that continue their series.
 	take(ctx context.Context, pages []page) error
-	// amend stores or sends pages of a time that the sink has passed.
+	// amend stores or sends pages of revised ranges, which lie before their series' cursors.
 	amend(ctx context.Context, pages []page) error
-	// erase passes on deletions. What the ranges hold now follows through amend.
+	// erase forwards deletions. The current content of the ranges follows through amend.
 	erase(ctx context.Context, ranges []*lateRange) error
-	// settle is called when a pass over a source has ended, or its owner has stopped answering.
+	// finishPass is called when a pass over a source has ended, or its owner has stopped answering.
 	settle(ctx context.Context, src *source) error
 }
 
-// Job reads the history of a selection into a sink, round by round. History is the queue:
-// after an outage of either side it continues where it was.
+// Job reads the history of the selected series into a sink, in rounds. History itself serves as the
+// queue: after an outage of either side, the job continues from its cursors.
 //
 // Each source is read in passes. A pass asks the owner what has changed, reads the new points of
-// those series, and then the ranges that were revised. It goes on over as many rounds as it needs.
+// those series, and then reads the revised ranges. A pass may span several rounds.
 type Job struct {
 	*Node
 	Options
-	selected
+	selection
 	sink      sink
 	pageLimit int
 	positions positions
@@ -96,48 +96,49 @@ func (f *Job) Close(ctx context.Context) error {
 	return f.positions.save(ctx, 0)
 }
 
-// origin is an owner behind a mount.
+// origin identifies an owner, and the mount through which it is reached.
 type origin struct {
 	point router.MountPoint // zero for own series
 	owner tree.Hop
 }
 
-// source is the series that one request can ask for.
+// source is a group of series with the same origin, which one request can read together.
 type source struct {
 	origin
-	contexts []*followedContext
-	asked    ChangesQuery // what the next pass asks
-	tells    bool         // the owner and all nodes on the way say what has changed
+	contexts       []*trackedContext
+	query          ChangesQuery // the query of the next pass
+	reportsChanges bool         // the owner and all nodes on the route can report what has changed
 
-	replayUntil int64 // revisions up to this number are listed again only for series that have returned
+	// Revisions up to this number are being listed again, only for series that were selected again.
+	replayUntil int64
 
-	passing   bool
-	began     time.Time
-	queue     []*followed  // what the pass has yet to read
-	ranges    []*lateRange // the same; they outlast a pass that fails
-	width     int          // how many series the next request asks for
-	damaged   bool         // the owner could not read some series
-	more      bool         // the owner has further revisions
-	complete  time.Time    // all that was recorded before has been transferred
-	withheld  time.Time    // samples after it wait for the next pass; zero if none do
-	confirmed time.Time    // when a copy last noted that its unchanged series are complete
-	noted     time.Time    // and up to when
+	inPass          bool
+	began           time.Time
+	queue           []*trackedSeries // what the pass has yet to read
+	ranges          []*lateRange     // revised ranges yet to read; they are retained if the pass fails
+	width           int              // how many series the next request asks for
+	damaged         bool             // the owner could not read some series
+	more            bool             // the owner has further revisions
+	complete        time.Time        // everything recorded before this time has been transferred
+	withheld        time.Time        // samples after it wait for the next pass; zero if none do
+	recordedAt      time.Time        // when a copy last recorded that its unchanged series are complete
+	recordedThrough time.Time        // the value of complete that it recorded then
 }
 
 // Progress is how a round ended.
 type Progress struct {
-	More bool // its time was up, and the next round should follow at once
+	More bool // the round ran out of time, and the next one should follow at once
 	// Incomplete says why some series are not transferred; empty if all are.
 	Incomplete string
 	Missing    []string // the names of the owners that did not answer
-	Series     int      // that are selected
-	// LeftOut counts the variables that a limit keeps out, here or at their owner.
+	Series     int      // the number of selected series
+	// LeftOut counts the variables that a limit excludes, here or at their owner.
 	LeftOut int
 	// Complete is the time before which everything has been transferred; zero if there is none.
 	Complete time.Time
 }
 
-// Round transfers what is new, for one turn of each link.
+// Round transfers new data, for up to one time slice per link.
 func (f *Job) Round(ctx context.Context) (Progress, error) {
 	began := f.Now()
 	err := f.positions.load(ctx)
@@ -147,26 +148,28 @@ func (f *Job) Round(ctx context.Context) (Progress, error) {
 	if err != nil {
 		return f.progress(began), err
 	}
-	links, behind := map[string][]*source{}, false
+
+	links, anyBehind := map[string][]*source{}, false
 	for _, src := range f.sources {
-		behind = behind || src.passing || src.more
+		anyBehind = anyBehind || src.inPass || src.more
 	}
 	for _, src := range f.sources {
 		// While one source catches up, the others keep to their interval.
-		catchesUp := src.passing || src.more || src.complete != src.began
-		if link := src.point.Link; !behind || catchesUp || began.Sub(src.began).Abs() >= f.Every {
+		catchesUp := src.inPass || src.more || src.complete != src.began
+		if link := src.point.Link; !anyBehind || catchesUp || began.Sub(src.began).Abs() >= f.Every {
 			links[link], f.pacers[link] = append(links[link], src), cmp.Or(f.pacers[link], &pacer{limit: minPage})
 		}
 	}
+
 	f.missing = map[string]bool{}
 	var group errgroup.Group
 	group.SetLimit(linksAtOnce)
 	for link, sources := range links {
 		group.Go(func() error {
-			deadline := time.Now().Add(turn)
+			deadline := time.Now().Add(linkTimeSlice)
 			for _, src := range sources {
 				if err := f.advance(ctx, src, f.pacers[link], deadline); err != nil {
-					src.passing = false
+					src.inPass = false
 					return err
 				}
 			}
@@ -181,7 +184,7 @@ func (f *Job) Round(ctx context.Context) (Progress, error) {
 func (f *Job) progress(began time.Time) Progress {
 	p, unrecorded := Progress{Series: f.count, Complete: began}, 0
 	for _, src := range f.sources {
-		if p.More = p.More || src.passing || src.more; src.complete.Before(p.Complete) {
+		if p.More = p.More || src.inPass || src.more; src.complete.Before(p.Complete) {
 			p.Complete = src.complete
 		}
 		if !src.withheld.IsZero() && src.withheld.Before(p.Complete) {
@@ -195,6 +198,7 @@ func (f *Job) progress(began time.Time) Progress {
 			}
 		}
 	}
+
 	for text := range f.missing {
 		name, _, _ := strings.Cut(text, " (")
 		p.Missing = append(p.Missing, name)
@@ -218,9 +222,9 @@ func (f *Job) progress(began time.Time) Progress {
 // advance begins or continues a pass over a source, until the deadline.
 func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline time.Time) (err error) {
 	failure := ""
-	if !src.passing {
+	if !src.inPass {
 		failure = f.beginPass(ctx, src)
-		if err := f.passDeletions(ctx, src); err != nil {
+		if err := f.forwardDeletions(ctx, src); err != nil {
 			return err
 		}
 	}
@@ -243,7 +247,7 @@ func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline ti
 	if src.damaged {
 		failure, src.damaged = cmp.Or(failure, failedStorage), false
 	}
-	if src.passing, src.queue = false, nil; failure != "" {
+	if src.inPass, src.queue = false, nil; failure != "" {
 		src.more = false
 		f.mu.Lock()
 		f.missing[src.owner.Name+" ("+failure+")"] = true
@@ -252,9 +256,9 @@ func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline ti
 		if !src.more {
 			src.complete = src.began
 		}
-		if src.asked.Revision != 0 {
-			f.positions.raiseMark(src.markName(), src.asked.Revision)
-			f.positions.raiseMark(src.peerMarkName(), src.asked.Revision)
+		if src.query.Revision != 0 {
+			f.positions.raiseMark(src.markName(), src.query.Revision)
+			f.positions.raiseMark(src.peerMarkName(), src.query.Revision)
 		}
 	}
 	return f.sink.settle(ctx, src)
@@ -264,34 +268,35 @@ func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline ti
 func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure string, err error) {
 	now := f.Now().UnixMilli()
 	until := now + time.Minute.Milliseconds() // the owner's clock may be ahead
-	var part []*followed
+	var part []*trackedSeries
 	var from []int64
-	for ; len(src.queue) > 0 && len(part) < src.widthWithin(pace); src.queue = src.queue[1:] {
+	for ; len(src.queue) > 0 && len(part) < src.requestWidth(pace); src.queue = src.queue[1:] {
 		if s := src.queue[0]; s.context != nil && s.from < until {
 			part, from = append(part, s), append(from, s.from)
 		}
 	}
+
 	answers, copied := f.fetchPart(ctx, src, pace, part, from, until), int64(math.MaxInt64)
 	if len(part) > 0 && !part[0].context.base.IsCopy() {
 		copied = f.CopiedUntil()
 	}
 	var pages []page
-	var done []*followed
+	var done []*trackedSeries
 	for i := range answers {
 		s, answer, withheld := part[i], &answers[i], false
 		switch {
-		case answer.Failure == notFound: // it stays pending, until the tree shows what became of it
+		case answer.Failure == notFound: // it stays pending until the tree shows whether it was removed
 			continue
-		case answer.Failure == failedStorage: // it must not hold up the series behind it
+		case answer.Failure == failedStorage: // one unreadable series must not block the others
 			src.damaged = true
 			continue
 		case answer.Failure != "":
 			failure = answer.Failure
 			continue
-		case answer.Next != s.from: // else the limit was used up before it
+		case answer.Next != s.from: // otherwise earlier series used up the request's limit
 			withheld = src.withhold(answer, copied)
 			pages = append(pages, pageOf(s, answer, now))
-			if s.unrecorded = answer.Unrecorded; !src.tells {
+			if s.unrecorded = answer.Unrecorded; !src.reportsChanges {
 				pages[len(pages)-1].samplesFrom = -1
 			}
 		}
@@ -306,6 +311,7 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 			return failure, err
 		}
 	}
+
 	for _, p := range pages {
 		if n := len(p.points); n > 0 {
 			p.from, p.continued = max(p.from, p.points[n-1].Time+1), true
@@ -318,8 +324,9 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 	return failure, nil
 }
 
-// withhold takes the points after a time out of an answer, and reports whether there were any. A
-// destination cannot go back: if it had them, the gap of a failover would come too early to end them.
+// withhold removes the points after a time from an answer, and reports whether there were any. A
+// failover could still lose those points, and a destination cannot go back: the failover's gap
+// would then be older than the points, and could not end them.
 func (src *source) withhold(answer *Answer, after int64) bool {
 	n := slices.IndexFunc(answer.Points, func(p archive.Point) bool { return p.Time > after })
 	if n < 0 {
@@ -331,13 +338,13 @@ func (src *source) withhold(answer *Answer, after int64) bool {
 	return true
 }
 
-func (src *source) widthWithin(pace *pacer) int {
+func (src *source) requestWidth(pace *pacer) int {
 	return min(max(src.width, minWidth), maxAddresses, pace.limit/samplesPerAddress)
 }
 
-// fetchPart reads series, each from a time. The next request is narrower if a few of them have used
-// up the limit, and wider otherwise.
-func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*followed, from []int64, until int64) []Answer {
+// fetchPart reads some series, each from its own start time. If the first few use up the sample
+// limit, the next request asks for fewer series, and otherwise for as many as possible.
+func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*trackedSeries, from []int64, until int64) []Answer {
 	if len(part) == 0 {
 		return nil
 	}
@@ -347,8 +354,8 @@ func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*f
 	}
 	began := time.Now()
 	answers := f.Fetch(ctx, src.point, keys, from, archive.Range{Until: until, Limit: min(pace.limit, f.pageLimit)})
-	rest := pace.after(time.Since(began))
-	pace.next, src.width = time.Now().Add(rest), maxAddresses
+	pause := pace.adapt(time.Since(began))
+	pace.next, src.width = time.Now().Add(pause), maxAddresses
 	for i := range answers {
 		if answers[i].Next == from[i] {
 			src.width = 2 * i
@@ -358,13 +365,14 @@ func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*f
 	return answers
 }
 
-func pageOf(s *followed, answer *Answer, asked int64) page {
-	p := page{followed: s, key: s.key(), through: cmp.Or(answer.Next, asked), samplesFrom: answer.SamplesFrom}
+// pageOf turns an answer into a page. asked is the time of the request.
+func pageOf(s *trackedSeries, answer *Answer, asked int64) page {
+	p := page{trackedSeries: s, key: s.key(), through: cmp.Or(answer.Next, asked), samplesFrom: answer.SamplesFrom}
 	if p.points, p.lost = withoutLost(answer); p.lost.Time >= s.from-1 {
 		p.lost = archive.Point{}
 	}
 	if len(p.points) > 0 && p.points[0].Code == archive.GapNotLeader && p.points[0].Time == s.from {
-		p.lost, p.points = p.points[0], p.points[1:] // it begins wherever the question does
+		p.lost, p.points = p.points[0], p.points[1:] // this gap always begins at the requested time
 	}
 	// An import or a sender may yet continue a series that ends in "no data", with samples older
 	// than that gap. The cursor must not pass it.
@@ -381,8 +389,8 @@ func pageOf(s *followed, answer *Answer, asked int64) page {
 	return p
 }
 
-// withoutLost takes out the gap that an owner puts before its points for a lost history.db, since a
-// destination may have all of that time. A series that ends within that time ends in "no data".
+// withoutLost removes the leading gap by which an owner reports a lost history.db, because the
+// destination may have all samples of that time. A trailing gap of that kind becomes "no data".
 func withoutLost(answer *Answer) (points []archive.Point, first archive.Point) {
 	points = answer.Points
 	if len(points) > 0 && points[0].Code == archive.GapLost {
@@ -394,9 +402,9 @@ func withoutLost(answer *Answer) (points []archive.Point, first archive.Point) {
 	return points, first
 }
 
-// outgoing returns the points for a destination that cannot go back. After a crash or a failover
-// the owner may lack the last samples that were sent, and its gap then begins before the cursor:
-// without a gap at the cursor, the last of them would seem to hold through the outage.
+// outgoing returns the points for a destination that cannot go back in time. After a crash or a
+// failover the owner may lack the last samples that were sent, and its gap then begins before the
+// cursor. A gap is inserted at the cursor, or the last sent sample would seem valid throughout.
 func (p *page) outgoing() []archive.Point {
 	gapBeforeCursor := p.continued && p.lost.IsGap()
 	if !gapBeforeCursor || len(p.points) == 0 || p.points[0].Time == p.from {
@@ -405,8 +413,8 @@ func (p *page) outgoing() []archive.Point {
 	return slices.Insert(slices.Clone(p.points), 0, archive.Point{Time: p.from, Code: p.lost.Code})
 }
 
-// expired reports whether the owner says that it has deleted samples from a time on. Deletion goes
-// from the oldest on, so that is possible only if nothing precedes the page.
+// expired reports whether the owner says that retention has deleted samples from a time on.
+// Retention deletes the oldest samples first, so no point can precede the page in that case.
 func (p *page) expired(from int64) bool {
 	beginsLate := len(p.points) == 0 || p.points[0].Time > from
 	return p.samplesFrom > from && p.previous.Time == 0 && beginsLate
