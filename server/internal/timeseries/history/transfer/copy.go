@@ -158,7 +158,7 @@ func (c *copier) erase(ctx context.Context, ranges []*lateRange) error {
 
 // finishPass records that the unchanged series still have their last values. A large copy does so
 // less often, but at once when the owner stops answering, because queries then read the copy.
-func (c *copier) settle(ctx context.Context, src *source) error {
+func (c *copier) finishPass(ctx context.Context, src *source) error {
 	if err := c.positions.commit(ctx, 0); err != nil {
 		return err
 	}

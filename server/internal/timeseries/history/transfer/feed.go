@@ -92,7 +92,7 @@ func (f *Feed) wants(key seriesKey) bool {
 
 func (f *Feed) rules() any { return f.Router.Decider() }
 
-func (*Feed) settle(context.Context, *source) error { return nil }
+func (*Feed) finishPass(context.Context, *source) error { return nil }
 
 func (f *Feed) begin(_ context.Context, series []*trackedSeries) error {
 	for _, s := range series {

@@ -58,7 +58,7 @@ type sink interface {
 	// erase forwards deletions. The current content of the ranges follows through amend.
 	erase(ctx context.Context, ranges []*lateRange) error
 	// finishPass is called when a pass over a source has ended, or its owner has stopped answering.
-	settle(ctx context.Context, src *source) error
+	finishPass(ctx context.Context, src *source) error
 }
 
 // Job reads the history of the selected series into a sink, in rounds. History itself serves as the
@@ -261,7 +261,7 @@ func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline ti
 			f.positions.raiseMark(src.peerMarkName(), src.query.Revision)
 		}
 	}
-	return f.sink.settle(ctx, src)
+	return f.sink.finishPass(ctx, src)
 }
 
 // readNew transfers one request's worth of the queue.

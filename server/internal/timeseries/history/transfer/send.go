@@ -86,7 +86,7 @@ func (s *sender) take(ctx context.Context, pages []page) error {
 			s.positions.raise(p.identity(), p.points[n-1].Time)
 		}
 	}
-	return s.settle(ctx, nil)
+	return s.finishPass(ctx, nil)
 }
 
 func (s *sender) amend(ctx context.Context, pages []page) error {
@@ -106,7 +106,7 @@ func (s *sender) erase(_ context.Context, ranges []*lateRange) error {
 
 // finishPass stores the cursors. A failure is only logged, because the worst result is that samples
 // are sent twice after a restart.
-func (s *sender) settle(ctx context.Context, _ *source) error {
+func (s *sender) finishPass(ctx context.Context, _ *source) error {
 	if err := s.positions.commit(context.WithoutCancel(ctx), s.count); err != nil && ctx.Err() == nil {
 		s.Log.Warn("the position of a remote write cannot be saved", "error", err)
 	}
