@@ -77,7 +77,7 @@ func checkOverwrite(op, what, out string, force bool) error {
 	info, err := os.Lstat(out)
 	switch {
 	case err != nil:
-		return nil //nolint:nilerr // nolint:nilerr // a missing file is not replaced, and writing reports any other error
+		return nil //nolint:nilerr // a missing file is not replaced, and writing reports any other error
 	case !info.Mode().IsRegular():
 		return &model.Error{Kind: model.KindConflict, Op: op, Detail: out + " is not a regular file, so it cannot be replaced", Remedy: "give another name"}
 	case !force:
