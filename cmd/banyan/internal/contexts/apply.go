@@ -31,7 +31,7 @@ type ApplyFlags struct {
 	prune       bool
 	requireRows bool
 	dryRun      bool
-	keep        cli.QueueFlags
+	queue       cli.QueueFlags
 }
 
 func (f *ApplyFlags) register(cmd *cobra.Command) {
@@ -93,7 +93,7 @@ applied and the command reports the conflict.
   banyan export /devices | banyan --profile other apply -`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.keep.Check(cmd); err != nil {
+			if err := f.queue.Check(cmd); err != nil {
 				return err
 			}
 			ctx, client, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
@@ -105,7 +105,7 @@ applied and the command reports the conflict.
 		},
 	}
 	f.register(cmd)
-	f.keep.Register(cmd)
+	f.queue.Register(cmd)
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "validate the changes on the node without applying them")
 	return cmd
 }
@@ -156,28 +156,28 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 }
 
 // Apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until
-// queues them, since an owner may be offline. forever has no deadline and is used for --wait.
-func Apply(forever, ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
+// queues them, since an owner may be offline. waitCtx has no deadline and is used for --wait.
+func Apply(waitCtx, ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
 	dryRun := f.dryRun
 	for i := range plan.Batches { // if one node would refuse, change none
-		if !dryRun && (len(plan.Batches) == 1 || f.keep.Until != "") {
+		if !dryRun && (len(plan.Batches) == 1 || f.queue.Until != "") {
 			break
 		}
-		if _, err := applyRenewing(ctx, client, plan.Scope, &plan.Batches[i], sending{dryRun: true}); err != nil {
+		if _, err := applyWithRetry(ctx, client, plan.Scope, &plan.Batches[i], sendOptions{dryRun: true}); err != nil {
 			return err
 		}
 	}
 	if dryRun || plan.Empty() {
 		return printPlan(c, plan)
 	}
-	how := sending{until: f.keep.Until}
+	options := sendOptions{until: f.queue.Until}
 	if len(plan.Batches) > 1 {
-		how.batch = new(batchid.New(batchid.Bulk))
+		options.batch = new(batchid.New(batchid.Bulk))
 	}
-	var kept error
+	var queuedErr error
 	for i := range plan.Batches {
 		b := &plan.Batches[i]
-		done, err := applyRenewing(ctx, client, plan.Scope, b, how)
+		done, err := applyWithRetry(ctx, client, plan.Scope, b, options)
 		if err != nil {
 			if i > 0 {
 				c.Note("The changes for earlier nodes were applied. Fix this error, then apply the file again.")
@@ -192,11 +192,11 @@ func Apply(forever, ctx context.Context, c *cli.Invocation, client *cli.Client, 
 		if err := printBatch(c, b); err != nil {
 			return err
 		}
-		finished, err := c.Settled(forever, client, &f.keep, done.GetRequest())
-		var left cli.EndedWith
+		finished, err := c.Settled(waitCtx, client, &f.queue, done.GetRequest())
+		var exit cli.EndedWith
 		switch {
-		case errors.As(err, &left) && left.Code == cli.ExitQueued:
-			kept = err // the batch was queued; continue with the other owners
+		case errors.As(err, &exit) && exit.Code == cli.ExitQueued:
+			queuedErr = err // the batch was queued; continue with the other owners
 			continue
 		case err != nil:
 			return err
@@ -208,18 +208,18 @@ func Apply(forever, ctx context.Context, c *cli.Invocation, client *cli.Client, 
 			return err
 		}
 	}
-	return kept
+	return queuedErr
 }
 
-// sending says how the edits of one node are sent.
-type sending struct {
+// sendOptions says how the edits of one node are sent.
+type sendOptions struct {
 	dryRun bool
 	until  string
-	batch  *batchid.Batch // of several requests that one undo takes back; nil for a single one
+	batch  *batchid.Batch // groups several requests for a single undo; nil if there is only one
 }
 
 // request returns a request without edits.
-func (s sending) request() *apiv1.ApplyRequest {
+func (s sendOptions) request() *apiv1.ApplyRequest {
 	request := &apiv1.ApplyRequest{DryRun: s.dryRun}
 	if s.dryRun {
 		return request
@@ -232,15 +232,16 @@ func (s sending) request() *apiv1.ApplyRequest {
 	return request
 }
 
-// applyRenewing sends a batch again if it was refused only because drivers have changed revisions.
-func applyRenewing(ctx context.Context, client *cli.Client, scope model.Path, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
+// applyWithRetry sends a batch. After a conflict it reads the current revisions and sends the batch
+// again, if the conflict arose only because drivers have changed them.
+func applyWithRetry(ctx context.Context, client *cli.Client, scope model.Path, b *settings.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
 	for attempt := 1; ; attempt++ {
-		done, err := applyBatch(ctx, client, b, how)
+		done, err := applyBatch(ctx, client, b, options)
 		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
 			return done, err
 		}
-		later, unread := fetchState(ctx, client, scope)
-		if unread != nil {
+		current, readErr := fetchState(ctx, client, scope)
+		if readErr != nil {
 			return done, err
 		}
 		var paths []model.Path
@@ -249,16 +250,16 @@ func applyRenewing(ctx context.Context, client *cli.Client, scope model.Path, b 
 				paths = append(paths, e.Path)
 			}
 		}
-		askSecrets(ctx, client, later, paths)
-		if !b.Renew(later) {
+		askSecrets(ctx, client, current, paths)
+		if !b.Renew(current) {
 			return done, err
 		}
 	}
 }
 
 // applyBatch sends the edits of one node. Errors name their positions in the file.
-func applyBatch(ctx context.Context, client *cli.Client, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
-	request := how.request()
+func applyBatch(ctx context.Context, client *cli.Client, b *settings.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
+	request := options.request()
 	for _, e := range b.Edits {
 		wire, err := editOf(e)
 		if err != nil {
@@ -314,19 +315,19 @@ func editOf(e *settings.Edit) (*apiv1.Edit, error) {
 // refusedEdits turns a node's errors into one line each, with the position in the file.
 func refusedEdits(b *settings.Batch, refused *model.Error) error {
 	all := append([]*model.Error{refused}, refused.Also...)
-	told := cli.Refusals{Kind: refused.Kind}
+	refusals := cli.Refusals{Kind: refused.Kind}
 	for _, e := range all {
 		line := *e
 		line.Edit, line.Also = 0, nil
 		text := cli.ErrorText(&line)
 		if e.Edit >= 1 && e.Edit <= len(b.Edits) {
-			if at, stands := b.Edits[e.Edit-1].Place(e.Name); stands {
-				text = fmt.Sprintf("%s:%d:%d: %s", at.File, at.Line, at.Column, text)
+			if position, found := b.Edits[e.Edit-1].Place(e.Name); found {
+				text = fmt.Sprintf("%s:%d:%d: %s", position.File, position.Line, position.Column, text)
 			}
 		}
-		told.Lines = append(told.Lines, text)
+		refusals.Lines = append(refusals.Lines, text)
 	}
-	return told
+	return refusals
 }
 
 // warnOfPlan is WarnOfLosses for a settings file.

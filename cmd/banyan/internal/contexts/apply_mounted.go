@@ -24,7 +24,8 @@ const (
 	ownersAtOnce    = 16
 )
 
-// compareFile plans a file, and says what the plan could not find out about mounted contexts.
+// compareFile computes the plan for a file, and prints notes about what the plan could not find out
+// about mounted contexts.
 func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
 	reasons := askSecrets(ctx, client, state, file.MountedSecrets(state))
 	plan, err := file.Plan(state, options)
@@ -88,17 +89,17 @@ func askSecrets(ctx context.Context, client *cli.Client, state *settings.State, 
 	return reasons
 }
 
-// eachOwner calls do for several owners at once, so that one that does not answer holds back no
-// other. Each call has its own copy of the client.
+// eachOwner calls do for several owners concurrently, so that one that does not answer does not delay
+// the others. Each call has its own copy of the client.
 func eachOwner(client *cli.Client, owners []string, do func(client *cli.Client, owner string)) {
 	var running sync.WaitGroup
 	slots := make(chan struct{}, ownersAtOnce)
 	for _, owner := range owners {
-		own := *client
+		copied := *client
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()
-			do(&own, owner)
+			do(&copied, owner)
 		})
 	}
 	running.Wait()
@@ -148,7 +149,7 @@ func causeText(err error) string {
 	return cli.ErrorText(&bare)
 }
 
-// noteUnreachable names the owners whose settings are only the last known.
+// noteUnreachable names the owners that are unreachable, whose settings may therefore be stale.
 func noteUnreachable(ctx context.Context, c *cli.Invocation, client *cli.Client, owners []string) {
 	if !slices.ContainsFunc(owners, func(owner string) bool { return owner != "" }) {
 		return
@@ -156,7 +157,7 @@ func noteUnreachable(ctx context.Context, c *cli.Invocation, client *cli.Client,
 	noteStaleSites(ctx, c, client, "its settings are the last known", func(site *apiv1.SiteStatus) bool { return slices.Contains(owners, cli.Route(site.GetVia())) })
 }
 
-// noteStaleSites names the unreachable sites that matter, with what follows from that.
+// noteStaleSites prints a note, ending in consequence, for each unreachable site that matters selects.
 func noteStaleSites(ctx context.Context, c *cli.Invocation, client *cli.Client, consequence string, matters func(*apiv1.SiteStatus) bool) {
 	status, err := cli.Ask(ctx, client, "status", model.Address{}, client.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {

@@ -35,13 +35,13 @@ func (f secretsFile) lookup(name string) (string, bool) {
 
 // noteUnusedSecrets names the secrets that a plan does not set, and the contexts that get none.
 func noteUnusedSecrets(c *cli.Invocation, secrets secretsFile, plan *settings.Plan) {
-	var unnamed, kept, without []string
+	var unnamed, alreadySet, without []string
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		switch set, named := plan.Secrets[name]; {
 		case !named:
 			unnamed = append(unnamed, name)
 		case !set:
-			kept = append(kept, name)
+			alreadySet = append(alreadySet, name)
 		}
 	}
 	for _, path := range plan.WithoutSecrets {
@@ -49,7 +49,7 @@ func noteUnusedSecrets(c *cli.Invocation, secrets secretsFile, plan *settings.Pl
 	}
 
 	noteList(c, "These secrets are not used, because the settings file does not refer to them:", unnamed)
-	noteList(c, "These secrets are not used, because only --renew-secrets replaces one that may be set:", kept)
+	noteList(c, "These secrets are not used, because only --renew-secrets replaces one that may be set:", alreadySet)
 	noteList(c, "These contexts are created without any of their optional secrets:", without)
 }
 

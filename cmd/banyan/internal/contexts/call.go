@@ -9,7 +9,7 @@ import (
 
 func newCall(c *cli.Invocation) *cobra.Command {
 	var flags cli.NamedFlags
-	var keep cli.QueueFlags
+	var queue cli.QueueFlags
 	cmd := &cobra.Command{
 		Use:   "call PATH:FUNCTION [NAME=VALUE]...",
 		Short: "Call a function of a context",
@@ -25,7 +25,7 @@ A function that commands equipment also prints whether the device has followed, 
 		RunE: func(cmd *cobra.Command, args []string) error {
 			address, err := cli.ParseAddress(cmd, args[0])
 			if err == nil {
-				err = keep.Check(cmd)
+				err = queue.Check(cmd)
 			}
 			if err != nil {
 				return err
@@ -41,22 +41,22 @@ A function that commands equipment also prints whether the device has followed, 
 			}
 			defer stop()
 			answer, err := cli.Ask(ctx, client, "call", address, client.Trees.Call, &apiv1.CallRequest{
-				Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: keep.Until, Confirm: keep.Confirm,
+				Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: queue.Until, Confirm: queue.Confirm,
 			})
 			if err != nil {
 				return err
 			}
-			if ended, err := c.Settled(cmd.Context(), client, &keep, answer.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &queue, answer.GetRequest()); !ended || err != nil {
 				return err
 			}
 			if err := c.PrintResults(address, answer); err != nil {
 				return err
 			}
-			return c.ReportCommand(answer.GetCommand(), keep.Confirm)
+			return c.ReportCommand(answer.GetCommand(), queue.Confirm)
 		},
 	}
 	flags.Register(cmd)
-	keep.Register(cmd)
-	keep.RegisterConfirm(cmd)
+	queue.Register(cmd)
+	queue.RegisterConfirm(cmd)
 	return cmd
 }

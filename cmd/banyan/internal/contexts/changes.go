@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// changesPerPage is the most that a node lists at once.
+// changesPerPage is the maximum page size of a node's list of changes.
 const changesPerPage = 1000
 
 type changesFlags struct {
@@ -140,9 +140,10 @@ func fetchChanges(ctx context.Context, client *cli.Client, query url.Values, lim
 	}
 }
 
-// noteGaps says what an answer may lack, and returns an error if a node did not answer.
+// noteGaps prints the reasons why a result may be incomplete, and returns an error if a node did not
+// answer.
 func noteGaps(c *cli.Invocation, op string, gaps []rest.ChangeGap) error {
-	var silent []string
+	var unreachable []string
 	noted := map[string]bool{}
 	for _, g := range gaps {
 		if noted[g.Path+g.Cause] {
@@ -151,10 +152,10 @@ func noteGaps(c *cli.Invocation, op string, gaps []rest.ChangeGap) error {
 		noted[g.Path+g.Cause] = true
 		c.Note("%s.", cli.Clean(strings.TrimSuffix(g.Detail, ".")))
 		if g.Cause == "unreachable" {
-			silent = append(silent, cli.Clean(g.Node))
+			unreachable = append(unreachable, cli.Clean(g.Node))
 		}
 	}
-	return cli.Incomplete(op, strings.Join(silent, ", "))
+	return cli.Incomplete(op, strings.Join(unreachable, ", "))
 }
 
 func newChangesErase(c *cli.Invocation) *cobra.Command {

@@ -96,7 +96,8 @@ func summaryOf(operation string, v *rest.ChangedValue) string {
 	return nameOf(v) + ": " + short(before) + " -> " + short(after)
 }
 
-// fromFirstDifference drops most of a long beginning that two lines share, so that a cut leaves what differs.
+// fromFirstDifference drops most of a long common prefix of two lines, so that their difference is
+// still visible after they are truncated.
 func fromFirstDifference(before, after string) (string, string) {
 	const context = maxValueWidth / 4
 	a, b := []rune(before), []rune(after)
@@ -110,7 +111,8 @@ func fromFirstDifference(before, after string) (string, string) {
 	return "…" + string(a[same-context:]), "…" + string(b[same-context:])
 }
 
-// differingParts returns the lines of the old and the new value, without those that both begin and end with.
+// differingParts returns the lines of the old and the new value, without their common leading and
+// trailing lines.
 func differingParts(v *rest.ChangedValue) (before, after []string) {
 	lines := func(text *string) []string {
 		switch {

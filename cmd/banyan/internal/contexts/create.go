@@ -11,7 +11,7 @@ import (
 func newCreate(c *cli.Invocation) *cobra.Command {
 	var flags cli.NamedFlags
 	var label string
-	var keep cli.QueueFlags
+	var queue cli.QueueFlags
 	cmd := &cobra.Command{
 		Use:   "create PATH KIND [NAME=VALUE]...",
 		Short: "Create a context",
@@ -27,7 +27,7 @@ one setting from standard input, such as a table in CSV. Other settings take the
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := cli.ParsePath(cmd, args)
 			if err == nil {
-				err = keep.Check(cmd)
+				err = queue.Check(cmd)
 			}
 			if err != nil {
 				return err
@@ -42,12 +42,12 @@ one setting from standard input, such as a table in CSV. Other settings take the
 			}
 			defer stop()
 			done, err := cli.Ask(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, &apiv1.CreateRequest{
-				Path: path.String(), Kind: args[1], Label: label, Texts: given.Texts, Settings: given.Values, Until: keep.Until,
+				Path: path.String(), Kind: args[1], Label: label, Texts: given.Texts, Settings: given.Values, Until: queue.Until,
 			})
 			if err != nil {
 				return err
 			}
-			if ended, err := c.Settled(cmd.Context(), client, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &queue, done.GetRequest()); !ended || err != nil {
 				return err
 			}
 			warnOfRoute(ctx, c, client, path)
@@ -55,7 +55,7 @@ one setting from standard input, such as a table in CSV. Other settings take the
 		},
 	}
 	flags.Register(cmd)
-	keep.Register(cmd)
+	queue.Register(cmd)
 	cmd.Flags().StringVar(&label, "label", "", "display name (any Unicode text)")
 	return cmd
 }

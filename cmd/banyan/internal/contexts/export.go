@@ -95,11 +95,11 @@ func (r *stateReader) read(part *apiv1.ExportResponse) error {
 		}
 	}
 	for _, c := range part.GetContexts() {
-		made, err := r.context(c)
+		decoded, err := r.context(c)
 		if err != nil {
 			return err
 		}
-		r.state.Contexts[made.Path] = made
+		r.state.Contexts[decoded.Path] = decoded
 	}
 	r.state.Node, r.state.Change = part.GetNode(), part.GetChange()
 	return nil
@@ -136,12 +136,12 @@ func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error)
 	if kind == nil {
 		return nil, model.Errorf(model.KindCorrupt, "the node sent %s before its kind", path)
 	}
-	made := &settings.Context{
+	decoded := &settings.Context{
 		Path: path, Kind: kind, Label: c.GetLabel(), Usual: c.GetUsualLabel(), Revision: revision, Owner: strings.Join(c.GetVia(), " > "),
 		Values: map[string]model.Value{}, Secrets: map[string]bool{}, Fixed: c.GetFixed(), Found: c.GetFound(), Tags: c.GetTags(),
 	}
 	for _, name := range c.GetSecrets() {
-		made.Secrets[name] = true
+		decoded.Secrets[name] = true
 	}
 	for i := range kind.Settings {
 		s := &kind.Settings[i]
@@ -149,11 +149,11 @@ func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error)
 		if !set {
 			continue
 		}
-		if made.Values[s.Name], err = typedValue(s.Type, value); err != nil {
+		if decoded.Values[s.Name], err = typedValue(s.Type, value); err != nil {
 			return nil, err
 		}
 	}
-	return made, nil
+	return decoded, nil
 }
 
 // typedValue decodes a value from the JSON form that the API uses.

@@ -89,9 +89,9 @@ func printMatches(c *cli.Invocation, cmd *cobra.Command, found *apiv1.FindRespon
 		c.Note("No context matches.")
 	default:
 		now, t := time.Now(), &cli.Table{}
-		t.Add(freshHeads("PATH", entries[0].GetStatus() != "")...)
+		t.Add(entryHeaders("PATH", entries[0].GetStatus() != "")...)
 		for _, e := range entries {
-			t.Add(append([]string{e.GetPath()}, freshColumns(e, now)...)...)
+			t.Add(append([]string{e.GetPath()}, entryColumns(e, now)...)...)
 		}
 		err = c.PrintListing(cmd, t)
 	}

@@ -97,7 +97,7 @@ func deviceSheet(entries []*apiv1.Entry, node string) *cli.Table {
 	return t
 }
 
-// deviceStatus does not call a device ok that nothing polls.
+// deviceStatus returns a device's status, or "disabled" instead of "ok" if it is not polled.
 func deviceStatus(e *apiv1.Entry) string {
 	if e.GetStatus() == "ok" && e.GetState() == "disabled" {
 		return e.GetState()

@@ -67,7 +67,7 @@ func printFreshness(c *cli.Invocation, info *apiv1.ContextInfo) error {
 	t := &cli.Table{}
 	t.Add("FROM", "TO", "STATE", "SINCE", "CONFIRMED", "HEARTBEAT", "MISSING", "CLOCK", "SAMPLES")
 	for _, h := range f.GetHops() {
-		t.Add(h.GetFrom(), h.GetTo(), h.GetState(), orNone(cli.Age(h.GetSince(), now)), orNone(cli.Age(h.GetAsOf(), now)), orNone(h.GetLag()), missing(h), orNone(clock(h)), orNone(samples(h)))
+		t.Add(h.GetFrom(), h.GetTo(), h.GetState(), orNone(cli.Age(h.GetSince(), now)), orNone(cli.Age(h.GetAsOf(), now)), orNone(h.GetLag()), backlogText(h), orNone(clockOffsetText(h)), orNone(intervalText(h)))
 	}
 	return t.Write(c.Out)
 }
@@ -79,8 +79,8 @@ func orNone(text string) string {
 	return text
 }
 
-// missing describes the backlog of changes and samples on a hop.
-func missing(h *apiv1.FreshnessHop) string {
+// backlogText describes the backlog of changes and samples on a hop.
+func backlogText(h *apiv1.FreshnessHop) string {
 	var parts []string
 	if h.GetChangesBehind() != "" {
 		parts = append(parts, "changes "+h.GetChangesBehind())
@@ -91,21 +91,21 @@ func missing(h *apiv1.FreshnessHop) string {
 	return orNone(strings.Join(parts, ", "))
 }
 
-// clock describes the clock offset across a hop.
-func clock(h *apiv1.FreshnessHop) string {
-	switch by, err := time.ParseDuration(h.GetSkew()); {
+// clockOffsetText describes the clock offset across a hop.
+func clockOffsetText(h *apiv1.FreshnessHop) string {
+	switch offset, err := time.ParseDuration(h.GetSkew()); {
 	case err != nil:
 		return ""
-	case by.Abs() < time.Second:
+	case offset.Abs() < time.Second:
 		return "agrees"
-	case by < 0:
-		return (-by).String() + " behind"
+	case offset < 0:
+		return (-offset).String() + " behind"
 	default:
-		return by.String() + " ahead"
+		return offset.String() + " ahead"
 	}
 }
 
-func samples(h *apiv1.FreshnessHop) string {
+func intervalText(h *apiv1.FreshnessHop) string {
 	switch h.GetInterval() {
 	case "":
 		return ""

@@ -111,7 +111,8 @@ func printKind(c *cli.Invocation, kinds []*apiv1.KindInfo, name string) error {
 	return nil
 }
 
-// basicSettings returns them as "banyan create" takes them, with their choices or an example.
+// basicSettings returns the commonly needed settings of a kind as NAME=VALUE arguments for
+// "banyan create". The value is the setting's choices or an example.
 func basicSettings(kind *apiv1.KindInfo) (all []string) {
 	for _, control := range kind.GetForm() {
 		if control.GetBasic() {

@@ -100,9 +100,9 @@ is one line.`,
 	return cmd
 }
 
-// freshHeads are the heads of the columns of freshColumns. A node of an earlier version sends no
+// entryHeaders returns the headers of entryColumns. A node of an earlier version sends no
 // status, and its listings have no such column.
-func freshHeads(first string, status bool) []string {
+func entryHeaders(first string, status bool) []string {
 	heads := []string{first, "KIND", "STATE", "QUALITY", "NEWEST", "STALE"}
 	if status {
 		heads = append(heads, "STATUS")
@@ -110,8 +110,9 @@ func freshHeads(first string, status bool) []string {
 	return append(heads, "LABEL")
 }
 
-// freshColumns show an entry beside its name: NEWEST is the age of the newest value, STALE how long it has been stale.
-func freshColumns(e *apiv1.Entry, now time.Time) []string {
+// entryColumns returns the cells that follow an entry's name. NEWEST is the age of the newest value,
+// and STALE is how long the entry has been stale.
+func entryColumns(e *apiv1.Entry, now time.Time) []string {
 	quality := cli.QualityText(e.GetQuality(), e.GetReason())
 	state := e.GetState()
 	if state != "" && e.GetStale() != "" {
@@ -139,7 +140,7 @@ func printEntries(c *cli.Invocation, cmd *cobra.Command, entries []*apiv1.Entry)
 		return nil
 	}
 	now, t := time.Now(), &cli.Table{}
-	t.Add(freshHeads("NAME", entries[0].GetStatus() != "")...)
+	t.Add(entryHeaders("NAME", entries[0].GetStatus() != "")...)
 	for _, e := range entries {
 		name := e.GetPath()
 		if path, err := model.ParsePath(name); err == nil && !path.IsRoot() {
@@ -148,7 +149,7 @@ func printEntries(c *cli.Invocation, cmd *cobra.Command, entries []*apiv1.Entry)
 		if e.GetParent() {
 			name += "/"
 		}
-		t.Add(append([]string{name}, freshColumns(e, now)...)...)
+		t.Add(append([]string{name}, entryColumns(e, now)...)...)
 	}
 	return c.PrintListing(cmd, t)
 }

@@ -20,7 +20,7 @@ type moveJSON struct {
 func newMove(c *cli.Invocation) *cobra.Command {
 	var q apiv1.MoveRequest
 	var dryRun bool
-	var relink relinking
+	var relink relinkFlags
 	cmd := &cobra.Command{
 		Use:   "move PATH NEW_PATH",
 		Short: "Rename or move a context or a site",
@@ -58,7 +58,7 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 			defer stop()
 
 			q.Path, q.To = path.String(), to.String()
-			if relink.chosen {
+			if relink.enabled {
 				return relink.run(ctx, c, client, &q, dryRun)
 			}
 			done, err := askMove(ctx, client, path, &q, dryRun)

@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// relinking holds the flags of a move below a region.
-type relinking struct {
-	chosen, force bool
-	expires       time.Duration
-	addresses     []string
+// relinkFlags holds the flags of a move below a region.
+type relinkFlags struct {
+	enabled, force bool
+	expires        time.Duration
+	addresses      []string
 }
 
 type relinkJSON struct {
@@ -29,27 +29,27 @@ type relinkJSON struct {
 	References []rest.MoveReference `json:"references"`
 }
 
-func (r *relinking) addFlags(cmd *cobra.Command) {
+func (r *relinkFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.BoolVar(&r.chosen, "relink", false, "link the site to the region that the new path is in")
+	flags.BoolVar(&r.enabled, "relink", false, "link the site to the region that the new path is in")
 	flags.BoolVar(&r.force, "force", false, "with --relink: finish even if less of the site arrives through the region, or settings stop covering it")
 	flags.DurationVar(&r.expires, "expires", 24*time.Hour, "with --relink: how long the invitation is valid")
 	flags.StringSliceVar(&r.addresses, "address", nil, "with --relink: HOST:PORT or https://HOST at which the site reaches the region")
 }
 
-func (r *relinking) check(cmd *cobra.Command) error {
-	if r.chosen && cmd.Flags().Changed("expected") {
+func (r *relinkFlags) check(cmd *cobra.Command) error {
+	if r.enabled && cmd.Flags().Changed("expected") {
 		return cli.Usagef(cmd, "--expected cannot be combined with --relink: a site has no revision")
 	}
 	for _, flag := range []string{"force", "expires", "address"} {
-		if !r.chosen && cmd.Flags().Changed(flag) {
+		if !r.enabled && cmd.Flags().Changed(flag) {
 			return cli.Usagef(cmd, "--%s needs --relink", flag)
 		}
 	}
 	return nil
 }
 
-func (r *relinking) run(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.MoveRequest, dryRun bool) error {
+func (r *relinkFlags) run(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.MoveRequest, dryRun bool) error {
 	function := "preview_move"
 	texts := []string{"path", q.GetPath(), "to", q.GetTo(), "rights", strconv.FormatBool(q.GetRights())}
 	if !dryRun {

@@ -13,7 +13,7 @@ import (
 func newRemove(c *cli.Invocation) *cobra.Command {
 	var below, dryRun bool
 	var expected string
-	var keep cli.QueueFlags
+	var queue cli.QueueFlags
 	cmd := &cobra.Command{
 		Use:   "remove PATH",
 		Short: "Remove a context",
@@ -25,7 +25,7 @@ func newRemove(c *cli.Invocation) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := cli.ParsePath(cmd, args)
 			if err == nil {
-				err = keep.Check(cmd)
+				err = queue.Check(cmd)
 			}
 			if err != nil {
 				return err
@@ -42,7 +42,7 @@ func newRemove(c *cli.Invocation) *cobra.Command {
 			c.WarnOfLosses(ctx, client, edit)
 			inUse := channelsInUse(ctx, client, path, below)
 			done, err := cli.Ask(ctx, client, "remove", model.Address{Path: path}, client.Trees.Remove, &apiv1.RemoveRequest{
-				Path: path.String(), Expected: expected, Below: below, Until: keep.Until,
+				Path: path.String(), Expected: expected, Below: below, Until: queue.Until,
 			})
 			if err != nil {
 				// The node's hint cannot name the flag, since the console and the REST API show it too.
@@ -54,13 +54,13 @@ func newRemove(c *cli.Invocation) *cobra.Command {
 			for _, warning := range inUse {
 				c.Note("warning: %s", cli.Clean(warning))
 			}
-			if ended, err := c.Settled(cmd.Context(), client, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &queue, done.GetRequest()); !ended || err != nil {
 				return err
 			}
 			return c.PrintDone("removed "+path.String(), cli.DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
-	keep.Register(cmd)
+	queue.Register(cmd)
 	cmd.Flags().BoolVar(&below, "below", false, "also remove everything below it")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "have the owner check it, and remove nothing")
 	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")

@@ -10,8 +10,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// channelsInUse says which routes and heartbeats would lose a channel if path were removed. It only
-// warns, so what cannot be read is left out: the node raises an alert for such a route anyway.
+// channelsInUse returns warnings about the routes and heartbeats that would lose a channel if path were
+// removed. It skips what it cannot read, since the node raises an alert for such a route anyway.
 func channelsInUse(ctx context.Context, client *cli.Client, path model.Path, below bool) (warnings []string) {
 	if !strings.Contains(path.String()+"/", "/channels/") {
 		return nil

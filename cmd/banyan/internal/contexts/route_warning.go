@@ -9,8 +9,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// warnOfRoute says what is wrong with a route that has just been saved. It only warns, so it is silent
-// if the path is no route, or if the owner is too old to tell.
+// warnOfRoute prints what is wrong with a route that has just been saved. It prints nothing if the
+// path is not a route, or if the owner's version is too old to check it.
 func warnOfRoute(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
 	if !strings.Contains(path.String(), "/routes/") {
 		return

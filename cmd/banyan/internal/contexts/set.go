@@ -16,10 +16,10 @@ import (
 
 func newSet(c *cli.Invocation) *cobra.Command {
 	var value, expected string
-	var standard bool
-	var keep cli.QueueFlags
-	var several cli.NamedFlags
-	var many selectionFlags
+	var toDefault bool
+	var queue cli.QueueFlags
+	var named cli.NamedFlags
+	var selection selectionFlags
 	cmd := &cobra.Command{
 		Use:   "set PATH:NAME VALUE | set PATH... NAME=VALUE...",
 		Short: "Change settings or write a variable",
@@ -58,19 +58,19 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 		ValidArgsFunction: c.CompleteAddress(cli.NameSettable),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			hasValueArgument := len(args) == 2 && args[1] != "-"
-			if path, name, isAddress := strings.Cut(args[0], ":"); many.dryRun && isAddress && hasValueArgument {
+			if path, name, isAddress := strings.Cut(args[0], ":"); selection.dryRun && isAddress && hasValueArgument {
 				args = []string{path, name + "=" + args[1]} // a dry run is a selection of one
 			}
-			if many.selects(args) {
-				return setSelection(c, cmd, args, &many, &several, &keep)
+			if selection.selects(args) {
+				return setSelection(c, cmd, args, &selection, &named, &queue)
 			}
 			hasAssignments := len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=")
-			if several != (cli.NamedFlags{}) || hasAssignments {
-				return setSeveral(c, cmd, args, &several, &keep, expected)
+			if named != (cli.NamedFlags{}) || hasAssignments {
+				return setSeveral(c, cmd, args, &named, &queue, expected)
 			}
 			address, err := cli.ParseAddress(cmd, args[0])
 			if err == nil {
-				err = keep.Check(cmd)
+				err = queue.Check(cmd)
 			}
 			if err != nil {
 				return err
@@ -84,9 +84,9 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 			if given != 1 {
 				return cli.Usagef(cmd, "give VALUE, --value JSON or --default, but only one of them")
 			}
-			request := &apiv1.SetRequest{Address: address.String(), Expected: expected, Until: keep.Until, Confirm: keep.Confirm}
+			request := &apiv1.SetRequest{Address: address.String(), Expected: expected, Until: queue.Until, Confirm: queue.Confirm}
 			switch {
-			case standard:
+			case toDefault:
 				request.Value = structpb.NewNullValue()
 			case len(args) == 1:
 				if request.Value, err = cli.ParseJSON(value); err != nil {
@@ -97,9 +97,9 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 				if err != nil {
 					return err
 				}
-				request.Text, request.Value = typed(text)
+				request.Text, request.Value = textOrValue(text)
 			default:
-				request.Text, request.Value = typed(args[1])
+				request.Text, request.Value = textOrValue(args[1])
 			}
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
@@ -111,19 +111,19 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 			if err != nil {
 				return err
 			}
-			if ended, err := c.Settled(cmd.Context(), client, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), client, &queue, done.GetRequest()); !ended || err != nil {
 				return err
 			}
 			warnOfRoute(ctx, c, client, address.Path)
-			return printSet(c, address, done, keep.Confirm)
+			return printSet(c, address, done, queue.Confirm)
 		},
 	}
-	keep.Register(cmd)
-	keep.RegisterConfirm(cmd)
-	several.Register(cmd)
-	many.register(cmd)
+	queue.Register(cmd)
+	queue.RegisterConfirm(cmd)
+	named.Register(cmd)
+	selection.register(cmd)
 	cmd.Flags().StringVar(&value, "value", "", "the value in the JSON form of its type")
-	cmd.Flags().BoolVar(&standard, "default", false, "reset the setting to its default")
+	cmd.Flags().BoolVar(&toDefault, "default", false, "reset the setting to its default")
 	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")
 	return cmd
 }
@@ -133,7 +133,7 @@ func printSet(c *cli.Invocation, address model.Address, done *apiv1.SetResponse,
 	if err := c.PrintDone("set "+address.String(), form); err != nil {
 		return err
 	}
-	return c.ReportCommand(done.GetCommand(), confirm && done.GetRevision() == "") // its revision confirms a setting
+	return c.ReportCommand(done.GetCommand(), confirm && done.GetRevision() == "") // a setting has a revision, and needs no read-back
 }
 
 // settingIn returns the value of a request under a name.
@@ -146,12 +146,12 @@ func settingIn(request *apiv1.SetRequest, name string) cli.Named {
 
 // setSeveral changes settings of one context in one commit. Some changes are accepted only
 // together, such as a device's address and its password.
-func setSeveral(c *cli.Invocation, cmd *cobra.Command, args []string, flags *cli.NamedFlags, keep *cli.QueueFlags, expected string) error {
+func setSeveral(c *cli.Invocation, cmd *cobra.Command, args []string, flags *cli.NamedFlags, queue *cli.QueueFlags, expected string) error {
 	if strings.Contains(args[0], ":") || cmd.Flags().Changed("value") || cmd.Flags().Changed("default") {
 		return cli.Usagef(cmd, "PATH:NAME, --value and --default cannot be combined with NAME=VALUE, --values or --stdin")
 	}
 	path, err := cli.ParsePath(cmd, args)
-	if err = cmp.Or(err, keep.Check(cmd)); err != nil {
+	if err = cmp.Or(err, queue.Check(cmd)); err != nil {
 		return err
 	}
 	given, err := flags.Read(c, cmd, args[1:])
@@ -166,23 +166,23 @@ func setSeveral(c *cli.Invocation, cmd *cobra.Command, args []string, flags *cli
 	edit := cli.ChangeOf(path, given)
 	edit.Expected = expected
 	c.WarnOfLosses(ctx, client, edit)
-	done, err := cli.Ask(ctx, client, "set", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.Until})
+	done, err := cli.Ask(ctx, client, "set", model.Address{Path: path}, client.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: queue.Until})
 	if err != nil {
 		if refused := (*model.Error)(nil); errors.As(err, &refused) {
 			refused.Edit = 0 // omit the edit number, since there is only one edit
 		}
 		return err
 	}
-	if ended, err := c.Settled(cmd.Context(), client, keep, done.GetRequest()); !ended || err != nil {
+	if ended, err := c.Settled(cmd.Context(), client, queue, done.GetRequest()); !ended || err != nil {
 		return err
 	}
 	warnOfRoute(ctx, c, client, path)
 	return c.PrintDone("set "+path.String(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 }
 
-// typed returns the fields of a request for typed text. The wire cannot distinguish empty text from
-// none, so that is sent as JSON.
-func typed(text string) (string, *structpb.Value) {
+// textOrValue returns the Text and Value fields of a request for text that the user typed. The wire
+// format cannot distinguish empty text from none, so that is sent as JSON.
+func textOrValue(text string) (string, *structpb.Value) {
 	if text == "" {
 		return "", structpb.NewStringValue("")
 	}

@@ -20,7 +20,7 @@ import (
 	protobuf "google.golang.org/protobuf/proto"
 )
 
-// What became of one context of a selection.
+// The outcomes for one context of a selection.
 const (
 	outcomeChanged     = "changed"
 	outcomeWouldChange = "would-change"
@@ -44,12 +44,12 @@ type outcome struct {
 	code  int // the exit code that it calls for
 }
 
-// ownersTarget matches how an owner's refusal begins: with the path that the context has there.
-var ownersTarget = regexp.MustCompile(`^set /\S+: `)
+// errorPrefix matches the start of an owner's error, which names the context by its path on that node.
+var errorPrefix = regexp.MustCompile(`^set /\S+: `)
 
 func (o *outcome) fail(err error) {
 	o.Outcome = outcomeFailed
-	o.Detail = ownersTarget.ReplaceAllString(causeText(err), "")
+	o.Detail = errorPrefix.ReplaceAllString(causeText(err), "")
 	o.code = cli.ExitCode(err)
 	switch model.KindOf(err) {
 	case model.KindDenied, model.KindUnauthenticated:
@@ -65,10 +65,10 @@ func (o *outcome) fail(err error) {
 type bulkChange struct {
 	given    cli.Named
 	dryRun   bool
-	keep     *cli.QueueFlags
+	queue    *cli.QueueFlags
 	timeout  time.Duration // of each request
 	outcomes []*outcome
-	batch    *batchid.Batch // see sending
+	batch    *batchid.Batch // see sendOptions
 }
 
 // settingOf returns a setting of a context's kind. If an export hides it, it is described as this
@@ -164,13 +164,13 @@ func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, client *cli.Cl
 		}
 	}
 	change := &apiv1.ChangeEdit{Texts: b.given.Texts, Settings: b.given.Values}
-	fitting := max(1, min(editsPerRequest, maxApplyBytes/2/(protobuf.Size(change)+model.MaxPathBytes)))
-	if len(owned) > 1 || len(b.outcomes) > fitting {
+	perRequest := max(1, min(editsPerRequest, maxApplyBytes/2/(protobuf.Size(change)+model.MaxPathBytes)))
+	if len(owned) > 1 || len(b.outcomes) > perRequest {
 		b.batch = new(batchid.New(batchid.Bulk))
 	}
 
 	eachOwner(client, slices.Sorted(maps.Keys(owned)), func(client *cli.Client, owner string) {
-		for batch := range slices.Chunk(owned[owner], fitting) {
+		for batch := range slices.Chunk(owned[owner], perRequest) {
 			for len(batch) > 0 { // a batch is atomic, so it is sent again without what was refused
 				b.sendBatch(ctx, c, client, change, batch)
 				batch = slices.DeleteFunc(batch, func(o *outcome) bool { return o.Outcome != "" })
@@ -179,9 +179,9 @@ func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, client *cli.Cl
 	})
 }
 
-// sendBatch gives at least one of the contexts its outcome.
+// sendBatch sends one atomic request, and sets the outcome of at least one of the contexts.
 func (b *bulkChange) sendBatch(ctx context.Context, c *cli.Invocation, client *cli.Client, change *apiv1.ChangeEdit, batch []*outcome) {
-	request := sending{b.dryRun, b.keep.Until, b.batch}.request()
+	request := sendOptions{b.dryRun, b.queue.Until, b.batch}.request()
 	for _, o := range batch {
 		request.Edits = append(request.Edits, &apiv1.Edit{Path: o.Path, Operation: &apiv1.Edit_Change{Change: change}})
 	}
@@ -189,7 +189,7 @@ func (b *bulkChange) sendBatch(ctx context.Context, c *cli.Invocation, client *c
 	defer stop()
 	done, err := cli.Ask(limited, client, "set", model.Address{}, client.Trees.Apply, request)
 	queued := done.GetRequest()
-	if err == nil && queued != nil && b.keep.Wait {
+	if err == nil && queued != nil && b.queue.Wait {
 		if finished, err := c.Await(ctx, client, queued); err == nil {
 			queued = finished
 		}
@@ -203,7 +203,7 @@ func (b *bulkChange) sendBatch(ctx context.Context, c *cli.Invocation, client *c
 		case err != nil:
 			o.fail(err)
 		case queued != nil && queued.GetFate() != model.FateDone.String():
-			o.queue(queued)
+			o.setFromQueued(queued)
 		case o.Detail == "":
 			o.Outcome = outcomeUnchanged
 		case b.dryRun:
@@ -229,8 +229,8 @@ func failRefused(batch []*outcome, err error) (found bool) {
 	return found
 }
 
-// queue takes the state of a queued request that is not done.
-func (o *outcome) queue(info *apiv1.RequestInfo) {
+// setFromQueued sets the outcome from the state of a queued request that is not done.
+func (o *outcome) setFromQueued(info *apiv1.RequestInfo) {
 	o.Outcome = outcomeFailed
 	o.Detail = info.GetFate() + ": " + info.GetProblem()
 	o.code = cli.OutcomeCode(info)

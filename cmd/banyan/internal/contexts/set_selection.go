@@ -42,9 +42,9 @@ func (f *selectionFlags) selects(args []string) bool {
 }
 
 // setSelection changes the same settings of many contexts, which any nodes may own.
-func setSelection(c *cli.Invocation, cmd *cobra.Command, args []string, f *selectionFlags, flags *cli.NamedFlags, keep *cli.QueueFlags) error {
+func setSelection(c *cli.Invocation, cmd *cobra.Command, args []string, f *selectionFlags, flags *cli.NamedFlags, queue *cli.QueueFlags) error {
 	patterns, pairs, err := parseSelection(cmd, args)
-	if err = cmp.Or(err, keep.Check(cmd)); err != nil {
+	if err = cmp.Or(err, queue.Check(cmd)); err != nil {
 		return err
 	}
 	given, exposed, err := readSelectionValues(c, cmd, pairs, flags, f.secrets)
@@ -61,17 +61,17 @@ func setSelection(c *cli.Invocation, cmd *cobra.Command, args []string, f *selec
 	if err != nil {
 		return err
 	}
-	change := &bulkChange{given: given, dryRun: f.dryRun, keep: keep, timeout: c.Timeout}
+	change := &bulkChange{given: given, dryRun: f.dryRun, queue: queue, timeout: c.Timeout}
 	var edits []*apiv1.Edit
-	for _, one := range selected {
+	for _, item := range selected {
 		for _, name := range exposed {
-			if s, _ := settingOf(state, one, name); s.Secret {
+			if s, _ := settingOf(state, item, name); s.Secret {
 				return cli.Usagef(cmd, "%s is a secret, and other users can see arguments: give it with --stdin %[1]s or --secrets FILE", name)
 			}
 		}
-		listed := slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Prefix() == one.Path && isPath(p) })
-		change.add(state, one, listed)
-		edits = append(edits, cli.ChangeOf(one.Path, given))
+		listed := slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Prefix() == item.Path && isPath(p) })
+		change.add(state, item, listed)
+		edits = append(edits, cli.ChangeOf(item.Path, given))
 	}
 	c.WarnOfLosses(ctx, client, edits...)
 	noteUnreachableSites(ctx, c, client, patterns)
@@ -104,7 +104,8 @@ func parseSelection(cmd *cobra.Command, args []string) (patterns []model.Pattern
 
 func isPath(p model.Pattern) bool { return !strings.Contains(p.String(), "*") }
 
-// readSelectionValues reads the new values. exposed names those that stand in the command line.
+// readSelectionValues reads the new values. exposed names those that were given as arguments, where
+// other users of the machine can see them.
 func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, flags *cli.NamedFlags, file string) (given cli.Named, exposed []string, err error) {
 	if given, err = (&cli.NamedFlags{Values: flags.Values}).Read(c, cmd, pairs); err != nil {
 		return given, nil, err
@@ -151,17 +152,17 @@ func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, 
 
 // readSecret reads standard input. At a terminal it prompts twice, with echo off.
 func readSecret(c *cli.Invocation, name string) (string, error) {
-	person := c.Typist()
-	if person == nil {
+	terminal := c.Typist()
+	if terminal == nil {
 		return c.ReadInput()
 	}
 	defer func() { c.Began = time.Now() }() // typing does not count towards --timeout
 
-	first, err := c.AskUnseen(person, "New "+name+": ")
+	first, err := c.AskUnseen(terminal, "New "+name+": ")
 	if err != nil {
 		return "", err
 	}
-	second, err := c.AskUnseen(person, "Again: ")
+	second, err := c.AskUnseen(terminal, "Again: ")
 	if err == nil && first != second {
 		err = model.Errorf(model.KindInvalid, "the two entries differ")
 	}

@@ -54,18 +54,18 @@ type treeWalk struct {
 	limit  int
 	values bool
 
-	client *cli.Client
-	now    time.Time
-	table  cli.Table
-	shown  int
-	cut    bool // the output was truncated at the limit
+	client    *cli.Client
+	now       time.Time
+	table     cli.Table
+	shown     int
+	truncated bool // the output was truncated at the limit
 }
 
 func (w *treeWalk) show(ctx context.Context, client *cli.Client, path model.Path) error {
 	w.client, w.now = client, time.Now()
-	w.table.Add(freshHeads("PATH", false)...)
+	w.table.Add(entryHeaders("PATH", false)...)
 	w.table.Add(path.String())
-	if err := w.below(ctx, path, "", 1); err != nil {
+	if err := w.addChildren(ctx, path, "", 1); err != nil {
 		return err
 	}
 	if !w.cli.JSON {
@@ -73,16 +73,16 @@ func (w *treeWalk) show(ctx context.Context, client *cli.Client, path model.Path
 			return err
 		}
 	}
-	if w.cut {
+	if w.truncated {
 		w.cli.Note("There are more than %d contexts: raise --limit, lower --depth, or name a path", w.limit)
 	}
 	return nil
 }
 
-// below adds the children of a path. indent is the prefix of their lines.
-func (w *treeWalk) below(ctx context.Context, path model.Path, indent string, depth int) error {
+// addChildren adds the children of a path. indent is the prefix of their lines.
+func (w *treeWalk) addChildren(ctx context.Context, path model.Path, indent string, depth int) error {
 	if w.shown >= w.limit {
-		w.cut = true
+		w.truncated = true
 		return nil
 	}
 	entries, more, err := w.client.List(ctx, path, "", w.limit-w.shown)
@@ -94,7 +94,7 @@ func (w *treeWalk) below(ctx context.Context, path model.Path, indent string, de
 	}
 	for i, e := range entries {
 		if w.shown >= w.limit {
-			w.cut = true
+			w.truncated = true
 			return nil
 		}
 		branch, inner := "├─ ", indent+"│  "
@@ -106,30 +106,30 @@ func (w *treeWalk) below(ctx context.Context, path model.Path, indent string, de
 			return err
 		}
 		w.shown++
-		if err := w.entry(ctx, e, child, indent+branch, inner); err != nil {
+		if err := w.addEntry(ctx, e, child, indent+branch, inner); err != nil {
 			return err
 		}
 		if e.GetParent() && (w.depth == 0 || depth < w.depth) {
-			if err := w.below(ctx, child, inner, depth+1); err != nil {
+			if err := w.addChildren(ctx, child, inner, depth+1); err != nil {
 				return err
 			}
 		}
 	}
-	w.cut = w.cut || more
+	w.truncated = w.truncated || more
 	return nil
 }
 
-// entry adds one context, and with --values its variables.
-func (w *treeWalk) entry(ctx context.Context, e *apiv1.Entry, path model.Path, before, inner string) error {
+// addEntry adds one context, and with --values its variables.
+func (w *treeWalk) addEntry(ctx context.Context, e *apiv1.Entry, path model.Path, before, inner string) error {
 	if w.cli.JSON {
 		if err := w.cli.PrintJSON(entryForm(e)); err != nil {
 			return err
 		}
 	} else {
 		if w.shown == 1 {
-			w.table.Rows[0] = freshHeads("PATH", e.GetStatus() != "")
+			w.table.Rows[0] = entryHeaders("PATH", e.GetStatus() != "")
 		}
-		w.table.Add(append([]string{before + path.Base()}, freshColumns(e, w.now)...)...)
+		w.table.Add(append([]string{before + path.Base()}, entryColumns(e, w.now)...)...)
 	}
 	if !w.values || e.GetNewest() == "" && e.GetQuality() == "" {
 		return nil

@@ -51,7 +51,7 @@ func watch(ctx context.Context, c *cli.Invocation, addresses []string, count int
 			return err
 		}
 		defer stream.Close()
-		shown, told := 0, false
+		shown, warned := 0, false
 		for stream.Receive() {
 			begun()
 			for _, r := range stream.Msg().GetReadings() {
@@ -63,9 +63,9 @@ func watch(ctx context.Context, c *cli.Invocation, addresses []string, count int
 					return cli.ErrStreamDone
 				}
 			}
-			if stream.Msg().GetConflated() && !told {
+			if stream.Msg().GetConflated() && !warned {
 				c.Note("Values change faster than they are read, so some are skipped.")
-				told = true
+				warned = true
 			}
 		}
 		return stream.Err()
