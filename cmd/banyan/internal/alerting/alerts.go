@@ -79,7 +79,7 @@ func listAlerts(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListAlertsReques
 	return c.PrintListing(cmd, t)
 }
 
-// noAlerts is the text for an empty list. It is no all-clear if the alerts of some nodes are left out.
+// noAlerts is the text for an empty list. It avoids an all-clear if the alerts of some nodes are left out.
 func noAlerts(leftOut []string) string {
 	if len(leftOut) > 0 {
 		return "no alerts are known, but some are left out"
@@ -97,7 +97,7 @@ func alertState(a *apiv1.Alert) string {
 	return "cleared"
 }
 
-// alertNotes sums up who deals with an alert and why it is quiet.
+// alertNotes summarises who is handling an alert, and why its notifications are suppressed.
 func alertNotes(a *apiv1.Alert) string {
 	var notes []string
 	note := func(applies bool, text string) {

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// maxTested is how many definitions a pattern may match, and maxSearched among how many.
+// maxTested is how many definitions a pattern may match, and maxSearched how many are searched for them.
 const maxTested, maxSearched = 1000, 100_000
 
 func newAlertsTest(c *cli.Invocation) *cobra.Command {

@@ -34,8 +34,8 @@ For a device, a note names the classes of parts that nothing watches.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			t, listed, unwatched := &cli.Table{}, 0, ""
 			t.Add("PATH", "CHECK", "STATE", "VALUE", "WARNING", "CRITICAL", "SOURCE", "NOTES")
-			err := atCheckNodes(c, cmd, args, func(ctx context.Context, client *cli.Client, node checkNode) error {
-				noteQuiet(ctx, c, client, node)
+			err := forEachCheckNode(c, cmd, args, func(ctx context.Context, client *cli.Client, node checkNode) error {
+				noteNotificationsOff(ctx, c, client, node)
 				for offset := "0"; ; {
 					answer, err := node.call(ctx, client, "list", cli.Texts("offset", offset, "problems", map[bool]string{true: "true"}[problems]))
 					if err != nil {
@@ -106,7 +106,7 @@ func addChecks(t *cli.Table, page *cli.ResultTable) {
 	}
 }
 
-// printChecks prints a JSON object for each check. A threshold that it lacks is null.
+// printChecks prints a JSON object for each check. A missing threshold is null.
 func printChecks(c *cli.Invocation, page *cli.ResultTable) error {
 	for _, row := range page.Rows {
 		form := map[string]any{}
@@ -120,7 +120,7 @@ func printChecks(c *cli.Invocation, page *cli.ResultTable) error {
 	return nil
 }
 
-// checkNode is a node whose checks a command is for.
+// checkNode is a node that a command on checks applies to.
 type checkNode struct {
 	checks model.Path // its context of the kind checks
 	path   string     // what the command selects there; empty for all its devices
@@ -133,8 +133,8 @@ func (n checkNode) call(ctx context.Context, client *cli.Client, function string
 	return client.Call(ctx, model.Address{Path: n.checks, Name: function}, cli.Named{Texts: given})
 }
 
-// checkNodes returns the node that owns a path, and the nodes below the path. It notes those that
-// have to be left out.
+// checkNodes returns the node that owns a path, and the nodes below the path. It prints a note for each
+// node whose checks are not available.
 func checkNodes(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) ([]checkNode, error) {
 	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"checks", "node"}}, maxCheckNodes)
 	if err != nil {
@@ -144,30 +144,30 @@ func checkNodes(ctx context.Context, c *cli.Invocation, client *cli.Client, path
 	var owner checkNode
 	var roots []model.Path
 	for _, e := range found.GetEntries() {
-		there, _ := model.ParsePath(e.GetPath()) // the node wrote it
-		switch root := there.Parent(); {
+		found2, _ := model.ParsePath(e.GetPath()) // the node wrote it
+		switch root := found2.Parent(); {
 		case e.GetKind() == "node":
 			roots = append(roots, root)
 		case path.Contains(root):
-			nodes = append(nodes, checkNode{checks: there})
-		case root.Contains(path) && there.Depth() > owner.checks.Depth():
-			owner = checkNode{there, path.String()}
+			nodes = append(nodes, checkNode{checks: found2})
+		case root.Contains(path) && found2.Depth() > owner.checks.Depth():
+			owner = checkNode{found2, path.String()}
 		}
 	}
-	has := map[model.Path]bool{}
+	hasChecks := map[model.Path]bool{}
 	for _, n := range nodes {
-		has[n.checks.Parent()] = true
+		hasChecks[n.checks.Parent()] = true
 	}
 	roots = append(roots, rootsWithDevices(ctx, client, path)...)
 	slices.SortFunc(roots, model.Path.Compare)
 	for _, root := range slices.Compact(roots) {
-		if path.Contains(root) && !has[root] {
+		if path.Contains(root) && !hasChecks[root] {
 			c.Note("The node at %s is left out: it has no checks in its release, or does not show you its /checks. See \"related\" in its export and your rules.", root)
 		}
 	}
 	below, _ := owner.checks.Parent().Below(path)
 	ownerApplies := len(nodes) == 0 || model.MustPath("/devices").Contains(below)
-	if owner.path != "" && ownerApplies && !has[path] {
+	if owner.path != "" && ownerApplies && !hasChecks[path] {
 		nodes = append(nodes, owner)
 	}
 	if len(nodes) == 0 {
@@ -177,8 +177,9 @@ func checkNodes(ctx context.Context, c *cli.Invocation, client *cli.Client, path
 	return nodes, nil
 }
 
-// rootsWithDevices returns the roots of the nodes that have devices at or below a path. An export of
-// chosen devices has no other trace of its node. Tenants have checks of their own.
+// rootsWithDevices returns the roots of the nodes that have devices at or below a path. That finds the
+// nodes that export only some devices, and so no /system. Tenants are skipped, since they have checks
+// of their own.
 func rootsWithDevices(ctx context.Context, client *cli.Client, path model.Path) (roots []model.Path) {
 	status, _ := cli.AskPage(ctx, client, "checks", model.Address{}, client.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: 1}) // the calls that follow report errors
 	for _, site := range status.GetSites() {
@@ -191,8 +192,8 @@ func rootsWithDevices(ctx context.Context, client *cli.Client, path model.Path) 
 	return roots
 }
 
-// atCheckNodes runs do for each node of the path in args. One that fails does not stop the others.
-func atCheckNodes(c *cli.Invocation, cmd *cobra.Command, args []string, do func(context.Context, *cli.Client, checkNode) error) error {
+// forEachCheckNode runs do for each node of the path in args. One that fails does not stop the others.
+func forEachCheckNode(c *cli.Invocation, cmd *cobra.Command, args []string, do func(context.Context, *cli.Client, checkNode) error) error {
 	path, err := cli.ParsePath(cmd, args)
 	if err != nil {
 		return err
@@ -218,7 +219,8 @@ func atCheckNodes(c *cli.Invocation, cmd *cobra.Command, args []string, do func(
 	return err
 }
 
-func noteQuiet(ctx context.Context, c *cli.Invocation, client *cli.Client, node checkNode) {
+// noteNotificationsOff prints a note if a node's checks are set to notify nobody.
+func noteNotificationsOff(ctx context.Context, c *cli.Invocation, client *cli.Client, node checkNode) {
 	info, err := client.Describe(ctx, node.checks)
 	for _, which := range [][2]string{{"notify", "These checks"}, {"notify_new", "The checks that came with the upgrade"}} {
 		if notify, has := cli.ReadingOf(info, which[0]); err == nil && has && !notify.GetValue().GetBoolValue() {

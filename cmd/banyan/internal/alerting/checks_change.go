@@ -94,7 +94,7 @@ several nodes or tenants, each of them gets it.`,
 			if len(pairs) == 0 {
 				return cli.Usagef(cmd, "give NAME=VALUE for any of %s", strings.Join(checkParameters, ", "))
 			}
-			return atCheckNodes(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
+			return forEachCheckNode(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
 				answer, err := node.call(ctx, client, "set", maps.Clone(given))
 				if err != nil {
 					return err
@@ -124,9 +124,9 @@ func newChecksUnset(c *cli.Invocation) *cobra.Command {
 			if len(rest) > 0 {
 				return cli.Usagef(cmd, "to take back one value, use `banyan checks set` with NAME=default")
 			}
-			var absent error // at a node that has no such override; it counts only if none has
+			var absent error // from a node without such an override; it is returned only if no node has one
 			removed := false
-			err = atCheckNodes(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
+			err = forEachCheckNode(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
 				given := selection.given()
 				given["check"] = check
 				answer, err := node.call(ctx, client, "unset", given)
@@ -163,7 +163,7 @@ they are back.`,
 		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			counts, answered := map[string]int{"accepted": 0, "unknown": 0}, false
-			err := atCheckNodes(c, cmd, args, func(ctx context.Context, client *cli.Client, node checkNode) error {
+			err := forEachCheckNode(c, cmd, args, func(ctx context.Context, client *cli.Client, node checkNode) error {
 				answer, err := node.call(ctx, client, "accept", cli.Texts("dry_run", map[bool]string{true: "true"}[dryRun]))
 				parts := cli.TableOf(answer, "parts")
 				for i := range parts.Rows {

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// drillArrival is how long a drill may take from its owner to this node.
-const drillArrival = 15 * time.Second
+// drillArrivalTimeout is how long a drill's alert may take to get from its owner to this node.
+const drillArrivalTimeout = 15 * time.Second
 
 func newDrill(c *cli.Invocation) *cobra.Command {
 	var length time.Duration
@@ -87,16 +87,16 @@ func startDrill(ctx context.Context, c *cli.Invocation, client *cli.Client, path
 	return cli.Result(answer, "id"), err
 }
 
-// awaitDrill returns a drill's explanation once nothing more is due before its end.
+// awaitDrill polls a drill's explanation, and returns it once no more deliveries are due.
 func awaitDrill(ctx context.Context, client *cli.Client, id string) (*apiv1.ExplainAlertResponse, error) {
-	wasSettled := false // the routes of a tier take it a moment after it has arrived there
+	wasSettled := false // it must be settled twice, since a tier's routes pick up the alert a moment late
 	for began := time.Now(); ; {
 		attempt, stop := client.Bound(ctx)
 		e, err := cli.Ask(attempt, client, "drill", model.Address{}, client.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: id})
 		stop()
 
 		switch missing := model.KindOf(err) == model.KindNotFound; {
-		case missing && time.Since(began) > drillArrival:
+		case missing && time.Since(began) > drillArrivalTimeout:
 			return nil, &model.Error{
 				Kind: model.KindConflict, Detail: "the drill is running, but cannot be seen at this node",
 				Remedy: "the exports and your rules must include the device's alerts, and all members of a cluster must be upgraded",
@@ -113,6 +113,7 @@ func awaitDrill(ctx context.Context, client *cli.Client, id string) (*apiv1.Expl
 	}
 }
 
+// drillSettled reports whether no route has a delivery pending or planned, other than reminders.
 func drillSettled(e *apiv1.ExplainAlertResponse) bool {
 	due := func(step *apiv1.AlertNextStep) bool { return step.GetEvent() != "reminder" }
 	waits := func(d *apiv1.AlertDelivery) bool { return d.GetOutcome() == "queued" || d.GetOutcome() == "retrying" }
@@ -125,7 +126,7 @@ func reportDrill(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {
 	if err := printAlertExplanation(c, e); err != nil {
 		return err
 	}
-	if err := cli.Incomplete("drill", silentNodes(e)); err != nil {
+	if err := cli.Incomplete("drill", unreachableNodes(e)); err != nil {
 		return err
 	}
 

@@ -38,20 +38,20 @@ exit code is 5.`,
 				return err
 			}
 
-			return cmp.Or(printAlertExplanation(c, explained), cli.Incomplete("explain alert", silentNodes(explained)))
+			return cmp.Or(printAlertExplanation(c, explained), cli.Incomplete("explain alert", unreachableNodes(explained)))
 		},
 	}
 }
 
-// silentNodes names the nodes that did not answer.
-func silentNodes(e *apiv1.ExplainAlertResponse) string {
-	var silent []string
+// unreachableNodes names the nodes that did not answer.
+func unreachableNodes(e *apiv1.ExplainAlertResponse) string {
+	var nodes []string
 	for _, gap := range e.GetGaps() {
 		if gap.GetReason() == "unreachable" || gap.GetReason() == "unsearched" {
-			silent = append(silent, cli.Clean(gap.GetNode()))
+			nodes = append(nodes, cli.Clean(gap.GetNode()))
 		}
 	}
-	return strings.Join(silent, ", ")
+	return strings.Join(nodes, ", ")
 }
 
 func printAlertExplanation(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {

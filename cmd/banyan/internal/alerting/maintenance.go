@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// maxQueued is the longest that a request can be queued, less a margin for clocks.
+// maxQueued is the longest that a request can be queued, less a margin for clock skew.
 const maxQueued = 167 * time.Hour
 
 func newMaintenance(c *cli.Invocation) *cobra.Command {
@@ -46,22 +46,23 @@ it. During a window, alerts stay listed, but nobody is notified and no correctiv
 
 // window is a maintenance window of one node.
 type window struct {
-	Path       string   `json:"path"`
-	State      string   `json:"state"`
-	Paths      string   `json:"paths"` // in the tree of its node
-	From       string   `json:"from,omitempty"`
-	Until      string   `json:"until,omitempty"`
-	Comment    string   `json:"comment,omitempty"`
-	Via        []string `json:"via,omitempty"`
-	Stale      string   `json:"stale,omitempty"`
-	notBegun   bool
-	recurs     bool
-	inEffect   string // "true", "false", or empty if its node does not say
-	endedEarly string
-	endsOnce   bool // its node can end one occurrence
+	Path             string   `json:"path"`
+	State            string   `json:"state"`
+	Paths            string   `json:"paths"` // in the tree of its node
+	From             string   `json:"from,omitempty"`
+	Until            string   `json:"until,omitempty"`
+	Comment          string   `json:"comment,omitempty"`
+	Via              []string `json:"via,omitempty"`
+	Stale            string   `json:"stale,omitempty"`
+	notBegun         bool
+	recurs           bool
+	inEffect         string // "true", "false", or empty if its node does not say
+	endedEarly       string
+	canEndOccurrence bool // its node can end one occurrence
 }
 
-// fetchWindows returns the windows of all tiers that are not over: all, or those with a name or a path.
+// fetchWindows returns the windows of all tiers that have not ended. If name is not empty, it returns
+// only those with that name or path.
 func fetchWindows(ctx context.Context, client *cli.Client, name string) ([]window, error) {
 	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Text: name, Kinds: []string{"maintenance"}}, 1<<30)
 	if err != nil {
@@ -89,7 +90,7 @@ func fetchWindows(ctx context.Context, client *cli.Client, name string) ([]windo
 		w.recurs = text("at") != ""
 		w.inEffect = text("in_effect")
 		w.endedEarly = text("ended_early")
-		_, w.endsOnce = cli.ReadingOf(info, "ended_early")
+		_, w.canEndOccurrence = cli.ReadingOf(info, "ended_early")
 		if until, err := model.ParseTime(w.Until); err == nil && until <= now {
 			continue
 		}
@@ -133,7 +134,7 @@ func printWindows(c *cli.Invocation, cmd *cobra.Command, windows []window) error
 	return c.PrintListing(cmd, t)
 }
 
-// windowOutcomes reports what each node made of a request about its window, and keeps the worst.
+// windowOutcomes prints each node's result of a request about its window, and remembers the worst.
 type windowOutcomes struct {
 	*cli.Invocation
 	failed, queued error

@@ -68,7 +68,8 @@ func noSuchWindow(name string) error {
 	return &model.Error{Kind: model.KindNotFound, Detail: "no current or planned window is called " + cli.Clean(name), Remedy: "list them with `banyan maintenance`"}
 }
 
-// endThisTime ends the present occurrence of the windows with a name. One that does not recur has no other.
+// endThisTime ends the current occurrence of the windows with a name. For a window that does not recur,
+// that ends the window.
 func endThisTime(ctx context.Context, client *cli.Client, name string, o *windowOutcomes) error {
 	windows, err := fetchWindows(ctx, client, name)
 	if err != nil {
@@ -77,7 +78,7 @@ func endThisTime(ctx context.Context, client *cli.Client, name string, o *window
 	if len(windows) == 0 {
 		return noSuchWindow(name)
 	}
-	if i := slices.IndexFunc(windows, func(w window) bool { return w.recurs && !w.endsOnce }); i >= 0 {
+	if i := slices.IndexFunc(windows, func(w window) bool { return w.recurs && !w.canEndOccurrence }); i >= 0 {
 		return &model.Error{
 			Kind: model.KindUnsupported, Detail: "the node of " + cli.Clean(windows[i].Path) + " runs an earlier release, which cannot end one occurrence; nothing was changed",
 			Remedy: "upgrade that node, or end the window for good and plan it again",

@@ -95,7 +95,7 @@ func createWindow(ctx context.Context, client *cli.Client, q *apiv1.CreateReques
 			Remedy: "your rule and each export on the way need operate and related; an export of only alerts allows none",
 		}
 	}
-	if err == nil && done.GetRevision() != "" && !slices.Equal(done.GetVia(), via) { // its patterns mean something else there
+	if err == nil && done.GetRevision() != "" && !slices.Equal(done.GetVia(), via) { // it was created on another node, where its paths mean something else
 		_, err = cli.AskPage(ctx, client, "remove", model.Address{}, client.Trees.Remove, &apiv1.RemoveRequest{Path: q.GetPath()})
 		err = cmp.Or[error](err, model.Errorf(model.KindUnsupported, "the export of its node does not include it"))
 	}
@@ -104,13 +104,13 @@ func createWindow(ctx context.Context, client *cli.Client, q *apiv1.CreateReques
 
 // windowTarget is a node that needs a window. The console's maintenance/plan.ts follows the same rules.
 type windowTarget struct {
-	root  string // where its tree is on this node
-	via   []string
-	paths []string // in its own tree
-	own   string   // what its owner calls root, if that is a tenant's home
+	root      string // where its tree is on this node
+	via       []string
+	paths     []string // in its own tree
+	ownerPath string   // for a tenant's home, the path of root on its owner
 }
 
-// belowRoot is what Status appends to the root of a site of which only a part is visible.
+// belowRoot matches the suffix that Status appends to the root of a site that is only partly visible.
 var belowRoot = regexp.MustCompile(`(.)/(devices|alerts|system|tenants|maintenance)(/.*)?$`)
 
 // rootOfSite returns where a site has its tree on this node.
@@ -121,15 +121,15 @@ func rootOfSite(site *apiv1.SiteStatus) string {
 	return cmp.Or(cli.ProbeRoot.FindString(site.GetPath()), belowRoot.ReplaceAllString(site.GetPath(), "$1"))
 }
 
-// nodesForWindows returns this node and all sites. For a tenant's user, who sees only the tenant of
-// this node, they are the tenant's home and its probes.
+// nodesForWindows returns this node and all sites. For a tenant's user, who sees only that tenant on
+// this node, it returns the tenant's home and its probes.
 func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
 	targets := []windowTarget{{root: "/"}}
 	if len(sites) > 0 && len(sites[0].GetVia()) == 0 && cli.TenantRoot.MatchString(sites[0].GetPath()) {
-		targets[0] = windowTarget{root: sites[0].GetPath(), own: sites[0].GetPath()}
+		targets[0] = windowTarget{root: sites[0].GetPath(), ownerPath: sites[0].GetPath()}
 	}
 	for _, site := range sites {
-		switch tenant := targets[0].own; {
+		switch tenant := targets[0].ownerPath; {
 		case len(site.GetVia()) == 0:
 		case tenant != "" && len(site.GetVia()) == 1 && strings.HasSuffix(site.GetPath(), tenant):
 			targets[0].root, targets[0].via = site.GetPath(), site.GetVia()
@@ -140,6 +140,8 @@ func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
 	return targets
 }
 
+// windowTargets returns the nodes that need a window for the paths in args, each with those paths as
+// they are in its own tree.
 func windowTargets(ctx context.Context, client *cli.Client, cmd *cobra.Command, args []string) ([]windowTarget, error) {
 	var paths []model.Path
 	for i := range args {
@@ -173,10 +175,10 @@ func windowTargets(ctx context.Context, client *cli.Client, cmd *cobra.Command, 
 		}
 		for _, p := range paths {
 			if p.Contains(root) {
-				t.paths = []string{path.Join("/", t.own)}
+				t.paths = []string{path.Join("/", t.ownerPath)}
 				break
 			} else if root.Contains(p) {
-				t.paths = append(t.paths, path.Join("/", t.own, strings.TrimPrefix(p.String(), t.root)))
+				t.paths = append(t.paths, path.Join("/", t.ownerPath, strings.TrimPrefix(p.String(), t.root)))
 			}
 		}
 	}

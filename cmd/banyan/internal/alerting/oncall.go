@@ -17,8 +17,8 @@ import (
 
 var rotasPath = model.MustPath("/rotas")
 
-// handoverLag is how long a handover may take to arrive, with the clocks' difference, before the
-// shift that it ends no longer counts as current.
+// handoverLag is how long after the end of a shift the next one may take to arrive here, including
+// clock skew. After that, who is on call counts as unknown.
 const handoverLag = 5 * time.Second
 
 func newOnCall(c *cli.Invocation) *cobra.Command {
@@ -60,14 +60,14 @@ type onCall struct {
 	LastKnown string `json:"last_known,omitempty"`
 }
 
-// fetchOnCall lists each rota once, also that of a site which reports to two regions.
+// fetchOnCall lists each rota once, even that of a site which is mounted through two regions.
 func fetchOnCall(ctx context.Context, client *cli.Client) (list []onCall, err error) {
 	found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"rota"}}, math.MaxInt32)
 	if err != nil {
 		return nil, err
 	}
 
-	places := map[string]int{} // in list, by the rota's ID
+	indexes := map[string]int{} // in list, by the rota's ID
 	for _, entry := range found.GetEntries() {
 		path, _ := model.ParsePath(entry.GetPath()) // cannot fail: the path comes from the node
 		info, err := client.Describe(ctx, path)
@@ -77,8 +77,8 @@ func fetchOnCall(ctx context.Context, client *cli.Client) (list []onCall, err er
 			return nil, err
 		}
 
-		if i, listed := places[info.GetId()]; !listed {
-			places[info.GetId()] = len(list)
+		if i, listed := indexes[info.GetId()]; !listed {
+			indexes[info.GetId()] = len(list)
 			list = append(list, onCallOf(info))
 		} else if list[i].State == "unknown" {
 			list[i] = onCallOf(info)
@@ -123,7 +123,7 @@ func printOnCall(c *cli.Invocation, list []onCall) error {
 		return nil
 	}
 
-	var silent []string
+	var unreachable []string
 	t := &cli.Table{}
 	t.Add("ROTA", "ON CALL", "UNTIL", "NEXT", "NOTE")
 	for _, o := range list {
@@ -133,11 +133,11 @@ func printOnCall(c *cli.Invocation, list []onCall) error {
 		}
 		t.Add(o.Rota, cmp.Or(o.User, "("+o.State+")"), cli.OrDash(o.Until), cli.OrDash(o.Next), cli.OrDash(note))
 
-		if o.State == "unknown" && o.Node != "" && !slices.Contains(silent, o.Node) {
-			silent = append(silent, o.Node)
+		if o.State == "unknown" && o.Node != "" && !slices.Contains(unreachable, o.Node) {
+			unreachable = append(unreachable, o.Node)
 		}
 	}
-	return cmp.Or(printTableOrLines(c, t, list), cli.Incomplete("oncall", strings.Join(silent, ", ")))
+	return cmp.Or(printTableOrLines(c, t, list), cli.Incomplete("oncall", strings.Join(unreachable, ", ")))
 }
 
 // printTableOrLines prints the table, or with --json each item on a line.

@@ -20,8 +20,8 @@ func newRoutes(c *cli.Invocation) *cobra.Command {
 	return cmd
 }
 
-// notified is a channel that a route would notify.
-type notified struct {
+// routeTarget is a channel that a route would notify.
+type routeTarget struct {
 	Route   string `json:"route"`
 	Channel string `json:"channel"`
 	Node    string `json:"node,omitempty"` // the node that has the route, unless it is the node that was asked
@@ -68,7 +68,7 @@ cannot be asked, the result is incomplete and the exit code is 5.`,
 			if err != nil {
 				return err
 			}
-			return cmp.Or(printNotified(c, list), cli.Incomplete("routes test", strings.Join(missing, ", ")))
+			return cmp.Or(printRouteTargets(c, list), cli.Incomplete("routes test", strings.Join(missing, ", ")))
 		},
 	}
 	cmd.Flags().StringVar(&severity, "severity", "warning", "`SEVERITY` of the alert")
@@ -80,7 +80,7 @@ cannot be asked, the result is incomplete and the exit code is 5.`,
 }
 
 // testRoutes asks each route that could see the alert. missing names those that did not answer.
-func testRoutes(ctx context.Context, c *cli.Invocation, client *cli.Client, given map[string]string) (list []notified, missing []string, err error) {
+func testRoutes(ctx context.Context, c *cli.Invocation, client *cli.Client, given map[string]string) (list []routeTarget, missing []string, err error) {
 	routes, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"route"}}, math.MaxInt32)
 	if err != nil {
 		return nil, nil, err
@@ -110,7 +110,7 @@ func testRoutes(ctx context.Context, c *cli.Invocation, client *cli.Client, give
 			if len(cells) < 4 {
 				return nil, nil, fmt.Errorf("%s gave an answer with too few columns", path)
 			}
-			n := notified{path.String(), cells[0].GetStringValue(), "", cells[1].GetStringValue(), cli.ValueText("duration", cells[2]), cells[3].GetStringValue(), reason}
+			n := routeTarget{path.String(), cells[0].GetStringValue(), "", cells[1].GetStringValue(), cli.ValueText("duration", cells[2]), cells[3].GetStringValue(), reason}
 			if len(via) > 0 {
 				n.Node = via[len(via)-1]
 			}
@@ -120,7 +120,7 @@ func testRoutes(ctx context.Context, c *cli.Invocation, client *cli.Client, give
 	return list, missing, nil
 }
 
-func printNotified(c *cli.Invocation, list []notified) error {
+func printRouteTargets(c *cli.Invocation, list []routeTarget) error {
 	if len(list) == 0 {
 		c.Note("Nobody would be notified by the routes that you may see.")
 		return nil

@@ -61,7 +61,7 @@ whatever the status is.`,
 	return cmd
 }
 
-// ownState is what the command adds about the node that it asks.
+// ownState is the state of the queried node itself, which the command adds to the status.
 type ownState struct {
 	CannotWrite   bool `json:"cannot_write,omitempty"`
 	WaitingProbes int  `json:"waiting_probes,omitempty"`
@@ -115,18 +115,18 @@ func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListA
 
 // sitesTable lists the sites. If there are too many, those that are ok are left out first.
 func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *cli.Table {
-	forHealthy := limit
+	healthyRows := limit
 	for _, s := range sites {
 		if s.GetStatus() != "ok" {
-			forHealthy--
+			healthyRows--
 		}
 	}
 	t, shown := &cli.Table{}, 0
 	t.Add("SITE", "PATH", "STATUS", "DEVICES", "DOWN", "UNKNOWN", "ALERTS")
 	for _, s := range sites {
 		if s.GetStatus() == "ok" {
-			forHealthy--
-			if forHealthy < 0 {
+			healthyRows--
+			if healthyRows < 0 {
 				continue
 			}
 		}

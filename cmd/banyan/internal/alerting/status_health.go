@@ -8,8 +8,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// noteHealth warns of what open alerts cannot show: a node that cannot write cannot raise one. It
-// says nothing about what the user may not read.
+// noteHealth warns of problems that no open alert may show, since a node that cannot write cannot
+// raise one. It prints nothing about what the user may not read.
 func noteHealth(ctx context.Context, c *cli.Invocation, client *cli.Client, cannotWrite bool) {
 	if cannotWrite {
 		c.NoteProblem("the node cannot write, so new alerts are missing here", "run `banyan doctor`")
