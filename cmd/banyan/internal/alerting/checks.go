@@ -144,14 +144,14 @@ func checkNodes(ctx context.Context, c *cli.Invocation, client *cli.Client, path
 	var owner checkNode
 	var roots []model.Path
 	for _, e := range found.GetEntries() {
-		found2, _ := model.ParsePath(e.GetPath()) // the node wrote it
-		switch root := found2.Parent(); {
+		entryPath, _ := model.ParsePath(e.GetPath()) // the node wrote it
+		switch root := entryPath.Parent(); {
 		case e.GetKind() == "node":
 			roots = append(roots, root)
 		case path.Contains(root):
-			nodes = append(nodes, checkNode{checks: found2})
-		case root.Contains(path) && found2.Depth() > owner.checks.Depth():
-			owner = checkNode{found2, path.String()}
+			nodes = append(nodes, checkNode{checks: entryPath})
+		case root.Contains(path) && entryPath.Depth() > owner.checks.Depth():
+			owner = checkNode{entryPath, path.String()}
 		}
 	}
 	hasChecks := map[model.Path]bool{}
