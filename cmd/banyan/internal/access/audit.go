@@ -91,12 +91,12 @@ func (f *auditFlags) texts(now time.Time) (map[string]string, error) {
 		return nil, fmt.Errorf("--outcome: unknown outcome %q (%s)", f.outcome, yamlfile.DidYouMean(f.outcome, auditOutcomes))
 	}
 	for name, text := range map[string]string{"since": f.since, "until": f.until} {
-		at, err := cli.InstantOrAgo(name, text, now)
+		instant, err := cli.InstantOrAgo(name, text, now)
 		if err != nil {
 			return nil, err
 		}
-		if at != "" {
-			given[name] = at
+		if instant != "" {
+			given[name] = instant
 		}
 	}
 	return given, nil
@@ -123,11 +123,11 @@ func showAudit(ctx context.Context, c *cli.Invocation, client *cli.Client, f *au
 	t.Add(heads...)
 	for i := range rows.Rows {
 		cell := func(name string) string { return rows.Cell(i, name) }
-		to := cell("path")
+		target := cell("path")
 		if cell("name") != "" {
-			to += ":" + cell("name")
+			target += ":" + cell("name")
 		}
-		cells := []string{cell("seq"), cli.WholeSeconds(cell("time")), cli.OrDash(cell("who")), cell("operation"), cli.OrDash(to), cli.OrDash(cli.Cut(cell("what"), maxWhatWidth)), cell("outcome")}
+		cells := []string{cell("seq"), cli.WholeSeconds(cell("time")), cli.OrDash(cell("who")), cell("operation"), cli.OrDash(target), cli.OrDash(cli.Cut(cell("what"), maxWhatWidth)), cell("outcome")}
 		if f.wide {
 			cells = append(cells, cli.OrDash(cell("from")), cli.OrDash(cell("decision")))
 		}
@@ -172,7 +172,7 @@ verification fails.`,
 }
 
 func printVerified(c *cli.Invocation, answer *apiv1.CallResponse) error {
-	whole := cli.Result(answer, "whole") == "true"
+	intact := cli.Result(answer, "whole") == "true"
 	last, _, _ := strings.Cut(cli.Result(answer, "head"), ":")
 	var err error
 	switch {
@@ -185,13 +185,13 @@ func printVerified(c *cli.Invocation, answer *apiv1.CallResponse) error {
 			Head    string `json:"head"`
 			Broken  int64  `json:"broken,omitempty"`
 			Problem string `json:"problem,omitempty"`
-		}{whole, first, cli.Result(answer, "head"), broken, cli.Result(answer, "problem")})
-	case whole:
+		}{intact, first, cli.Result(answer, "head"), broken, cli.Result(answer, "problem")})
+	case intact:
 		err = c.Printf("intact from row %s to row %s\nhead %s\n", cli.Clean(cli.Result(answer, "first")), cli.Clean(last), cli.Clean(cli.Result(answer, "head")))
 	default:
 		err = c.Printf("broken at row %s: %s\n", cli.Clean(cli.Result(answer, "broken")), cli.Clean(cli.Result(answer, "problem")))
 	}
-	if err == nil && !whole {
+	if err == nil && !intact {
 		return cli.EndedWith{Code: cli.ExitFailed}
 	}
 	return err

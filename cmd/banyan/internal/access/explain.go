@@ -64,8 +64,8 @@ if access is denied.`,
 	}
 }
 
-// explainRight explains an access decision: through Who, which needs no right, for the caller, and through
-// /system:explain_right for other users.
+// explainRight explains an access decision. For the caller it uses Who, which needs no right, and for
+// other users /system:explain_right.
 func explainRight(ctx context.Context, client *cli.Client, user, address, right string) (*apiv1.Explanation, error) {
 	who, err := askWho(ctx, client, &apiv1.WhoRequest{})
 	if err != nil {

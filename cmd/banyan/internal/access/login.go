@@ -17,7 +17,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// passwordTimeout covers a directory's longest bind_timeout, and its searches.
+// passwordTimeout is the default timeout of a password login. It covers an LDAP directory's longest
+// bind_timeout, plus its searches.
 const passwordTimeout = 150 * time.Second
 
 func newLogin(c *cli.Invocation) *cobra.Command {

@@ -54,10 +54,11 @@ first line and the new one on the second.`,
 	}
 }
 
-// askPasswords trims spaces as "banyan login" does, so that the new password can be typed there.
+// askPasswords reads the current and the new password. It trims spaces as "banyan login" does, so that
+// the new password can be typed there.
 func askPasswords(c *cli.Invocation, cmd *cobra.Command) (*apiv1.ChangePasswordRequest, error) {
 	var answers []string
-	if person := c.Typist(); person == nil {
+	if terminal := c.Typist(); terminal == nil {
 		text, err := c.ReadInput()
 		if err != nil {
 			return nil, err
@@ -67,7 +68,7 @@ func askPasswords(c *cli.Invocation, cmd *cobra.Command) (*apiv1.ChangePasswordR
 		}
 	} else {
 		for _, question := range []string{"Current password: ", "New password: ", "Repeat the new password: "} {
-			answer, err := c.AskUnseen(person, question)
+			answer, err := c.AskUnseen(terminal, question)
 			if err != nil {
 				return nil, err
 			}

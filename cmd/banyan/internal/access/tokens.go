@@ -61,7 +61,7 @@ func showTokens(ctx context.Context, c *cli.Invocation, client *cli.Client) erro
 				continue
 			}
 			expires := "-"
-			if r, there := cli.ReadingOf(info, "expires"); there {
+			if r, found := cli.ReadingOf(info, "expires"); found {
 				expires = cli.Until(r, now)
 			}
 			t.Add(info.GetPath(), path.Parent().Base(), expires, tokenCell(info, "used", cli.Since, now), tokenCell(info, "used_from", nil, now), tokenScope(info, now), info.GetLabel())
@@ -73,10 +73,10 @@ func showTokens(ctx context.Context, c *cli.Invocation, client *cli.Client) erro
 	return t.Write(c.Out)
 }
 
-// tokenCell is a variable of a token, a dash where it has no value.
+// tokenCell formats a variable of a token, or returns a dash if it has no value.
 func tokenCell(info *apiv1.ContextInfo, name string, text func(cli.Reading, time.Time) string, now time.Time) string {
-	r, there := cli.ReadingOf(info, name)
-	if !there || r.GetValue() == nil || cli.ValueText(r.GetType(), r.GetValue()) == "-" {
+	r, found := cli.ReadingOf(info, name)
+	if !found || r.GetValue() == nil || cli.ValueText(r.GetType(), r.GetValue()) == "-" {
 		return "-"
 	}
 	if text == nil {
@@ -87,10 +87,10 @@ func tokenCell(info *apiv1.ContextInfo, name string, text func(cli.Reading, time
 
 // tokenScope formats the rules that restrict a token.
 func tokenScope(info *apiv1.ContextInfo, now time.Time) string {
-	if scoped, there := cli.ReadingOf(info, "scoped"); !there || cli.ValueText(scoped.GetType(), scoped.GetValue()) != "true" {
+	if scoped, found := cli.ReadingOf(info, "scoped"); !found || cli.ValueText(scoped.GetType(), scoped.GetValue()) != "true" {
 		return "all"
 	}
-	if r, there := cli.ReadingOf(info, "scope"); there {
+	if r, found := cli.ReadingOf(info, "scope"); found {
 		if text := rulesText(r, now); text != "" {
 			return text
 		}
@@ -116,7 +116,7 @@ standard input. A login lasts ten years, and has operate below the broker, unles
 			"  banyan tokens add DVES_USER --broker /devices/broker < password.txt",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			given, err := tokenTerms(args[0], expires, scope, from)
+			given, err := tokenArguments(args[0], expires, scope, from)
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
@@ -162,8 +162,8 @@ standard input. A login lasts ten years, and has operate below the broker, unles
 	return cmd
 }
 
-// tokenTerms returns the arguments for create_token.
-func tokenTerms(name, expires string, scope, from []string) (cli.Named, error) {
+// tokenArguments returns the arguments for create_token.
+func tokenArguments(name, expires string, scope, from []string) (cli.Named, error) {
 	given := cli.Named{Texts: cli.Texts("name", name, "from", strings.Join(from, ",")), Values: map[string]*structpb.Value{}}
 	if expires != "" {
 		lifetime, err := cli.ParseDays(expires)

@@ -27,8 +27,8 @@ type dialogue struct {
 func newDialogue(c *cli.Invocation) *dialogue { return &dialogue{c, bufio.NewScanner(c.In)} }
 
 func (d *dialogue) ask(what string) (string, error) {
-	if person := d.cli.Typist(); person != nil {
-		typed, err := d.cli.AskUnseen(person, what+": ")
+	if terminal := d.cli.Typist(); terminal != nil {
+		typed, err := d.cli.AskUnseen(terminal, what+": ")
 		return strings.TrimSpace(typed), err
 	}
 	if d.lines.Scan() {
@@ -158,7 +158,8 @@ end. Without a terminal, the password and the code are read as two lines.`,
 	}
 }
 
-// confirmTotp lets a person correct a mistyped code without scanning a new key.
+// confirmTotp asks for the app's first code, and returns the recovery codes. At a terminal, the user
+// can correct a mistyped code without scanning a new key.
 func confirmTotp(c *cli.Invocation, cmd *cobra.Command, d *dialogue) (recovery []string, err error) {
 	for {
 		code, err := d.ask("Code from the app")

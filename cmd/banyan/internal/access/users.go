@@ -93,12 +93,12 @@ maintenance windows of what the pattern matches.`,
 			}
 			defer stop()
 			password := server.DrawPassword()
-			taken, err := cli.AskWithSecret(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, &apiv1.CreateRequest{
+			maybeStored, err := cli.AskWithSecret(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, &apiv1.CreateRequest{
 				Path: path.String(), Kind: server.KindUser, Label: label,
 				Texts:    cli.Texts("roles", strings.Join(roles, ",")),
 				Settings: map[string]*structpb.Value{"rules": value, "password": structpb.NewStringValue(password)},
 			})
-			if !taken {
+			if !maybeStored {
 				return err
 			}
 			return c.PrintPassword(args[0], password, err)
@@ -185,12 +185,12 @@ cluster, stop and use any one member: if the others have a leader, it takes effe
 			}
 			defer stop()
 			password, address := server.DrawPassword(), model.Address{Path: path, Name: "password"}
-			taken, err := cli.AskWithSecret(ctx, client, "set", address, client.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
-			if !taken {
+			maybeStored, err := cli.AskWithSecret(ctx, client, "set", address, client.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
+			if !maybeStored {
 				return err
 			}
-			if kept, is := client.Target.Logins.(*cli.NetworkLogins); is && err == nil {
-				if err := kept.Replace(args[0], password); err != nil {
+			if stored, is := client.Target.Logins.(*cli.NetworkLogins); is && err == nil {
+				if err := stored.Replace(args[0], password); err != nil {
 					c.Note("The network in %s still stores the old password: %v", cli.Clean(c.Net), err)
 				}
 			}
@@ -229,7 +229,7 @@ name or 50 per address within 15 minutes. API tokens and open sessions are not a
 			t, now := &cli.Table{}, time.Now()
 			t.Add("LOCKED", "KIND", "TRIES", "OPENS")
 			for i := range rows.Rows {
-				t.Add(cli.OrDash(rows.Cell(i, "what")), rows.Cell(i, "kind"), rows.Cell(i, "tries"), ahead(rows.Cell(i, "until"), now))
+				t.Add(cli.OrDash(rows.Cell(i, "what")), rows.Cell(i, "kind"), rows.Cell(i, "tries"), timeUntil(rows.Cell(i, "until"), now))
 			}
 			return t.Write(c.Out)
 		},

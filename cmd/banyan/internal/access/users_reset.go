@@ -83,7 +83,7 @@ func dataDirectory(dir string) (string, error) {
 	return file.Data, err
 }
 
-// systemUser names the account that runs this process, and the one that became root with sudo.
+// systemUser names the account that runs this process and, under sudo, the account that ran sudo.
 func systemUser() string {
 	name := strconv.Itoa(os.Geteuid())
 	if account, err := user.LookupId(name); err == nil {

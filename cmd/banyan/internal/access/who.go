@@ -56,7 +56,7 @@ func printWho(c *cli.Invocation, who *apiv1.WhoResponse) error {
 			Token    string        `json:"token,omitempty"`
 			Scope    []string      `json:"scope,omitempty"`
 			Sessions []sessionJSON `json:"sessions"`
-		}{who.GetName(), who.GetNode(), who.GetExpires(), some(who.GetRules()), who.GetToken(), who.GetScope(), sessionForms(who.GetSessions())})
+		}{who.GetName(), who.GetNode(), who.GetExpires(), nonNil(who.GetRules()), who.GetToken(), who.GetScope(), sessionForms(who.GetSessions())})
 	}
 	text := who.GetName() + " at node " + who.GetNode()
 	if who.GetExpires() != "" {
@@ -78,8 +78,8 @@ func printWho(c *cli.Invocation, who *apiv1.WhoResponse) error {
 	return sessionTable(c, who.GetSessions()).Write(c.Out)
 }
 
-// some turns a nil list into an empty one, so that JSON shows [] instead of null.
-func some(list []string) []string {
+// nonNil turns a nil list into an empty one, so that JSON shows [] instead of null.
+func nonNil(list []string) []string {
 	if list == nil {
 		return []string{}
 	}
@@ -124,13 +124,13 @@ func sessionTable(c *cli.Invocation, sessions []*apiv1.Session) *cli.Table {
 		if s.GetCurrent() {
 			id += "*"
 		}
-		t.Add(id, s.GetUser(), s.GetKind(), cli.OrDash(s.GetFrom()), cli.OrDash(cli.Age(s.GetSince(), now)), cli.OrDash(cli.Age(s.GetUsed(), now)), cli.OrDash(ahead(s.GetExpires(), now)), cli.Number(s.GetStreams()))
+		t.Add(id, s.GetUser(), s.GetKind(), cli.OrDash(s.GetFrom()), cli.OrDash(cli.Age(s.GetSince(), now)), cli.OrDash(cli.Age(s.GetUsed(), now)), cli.OrDash(timeUntil(s.GetExpires(), now)), cli.Number(s.GetStreams()))
 	}
 	return t
 }
 
-// ahead formats the time until a timestamp.
-func ahead(instant string, now time.Time) string {
+// timeUntil formats the time until a timestamp.
+func timeUntil(instant string, now time.Time) string {
 	text := cli.Age(instant, now)
 	if rest, is := strings.CutPrefix(text, "-"); is {
 		return "in " + rest
