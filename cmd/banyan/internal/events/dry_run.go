@@ -23,24 +23,24 @@ func dryRunCommand(c *cli.Invocation, cmd *cobra.Command, kind, function string,
 			args = append([]string{kind + "=" + args[0]}, args[1:]...)
 		}
 		for _, given := range [][2]string{{"since", since}, {"until", until}} {
-			at, err := cli.InstantOrAgo(given[0], given[1], time.Now())
+			instant, err := cli.InstantOrAgo(given[0], given[1], time.Now())
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			if at != "" {
-				args = append(args, given[0]+"="+at)
+			if instant != "" {
+				args = append(args, given[0]+"="+instant)
 			}
 		}
 		given, err := flags.Read(c, cmd, args)
 		if err != nil {
 			return err
 		}
-		ctx, at, stop, err := c.Connect(cmd.Context())
+		ctx, client, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer stop()
-		answer, err := at.Call(ctx, address, given)
+		answer, err := client.Call(ctx, address, given)
 		if err != nil {
 			return err
 		}

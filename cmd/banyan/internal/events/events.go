@@ -46,7 +46,7 @@ and system events. You see events of the contexts that you may view.
 7d. They refer to the time an event arrived at this node.
 
 --where takes a CEL expression over these names:
-` + namedInConditions() + `
+` + conditionNamesHelp() + `
 Retention is configured at /events: "banyan get /events:keep_for".`,
 		Example: "  banyan events\n  banyan events --severity warning --since 2h\n  banyan events --source core-switch-1 --text 'link down'\n  banyan events --where 'severity >= error && fields.facility in [3, 4]'\n  banyan events tail --severity error",
 		Args:    cobra.NoArgs,
@@ -64,13 +64,13 @@ Retention is configured at /events: "banyan get /events:keep_for".`,
 		},
 	}
 	f.add(cmd)
-	f.between(cmd)
+	f.addRange(cmd)
 	cmd.AddCommand(newEventsSearch(c), newEventsCount(c), newEventsTail(c), newEventsShow(c), newEventsBehind(c), newEventsAppend(c), newEventsStats(c), newEventsGaps(c))
 	return cmd
 }
 
-// namedInConditions lists the names that a condition can use, for the help text.
-func namedInConditions() string {
+// conditionNamesHelp lists the names that a condition can use, for the help text.
+func conditionNamesHelp() string {
 	var list strings.Builder
 	for _, n := range condition.Names {
 		fmt.Fprintf(&list, "  %-10s%s\n", n.Name, n.Means)
@@ -92,26 +92,26 @@ func (f *eventFlags) add(cmd *cobra.Command) {
 	addLogFlag(cmd, &f.log)
 }
 
-// between registers --since, --until and --limit.
-func (f *eventFlags) between(cmd *cobra.Command) {
+// addRange registers --since, --until and --limit.
+func (f *eventFlags) addRange(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.since, "since", "", "start of the time range")
 	cmd.Flags().StringVar(&f.until, "until", "", "end of the time range (exclusive)")
 	cmd.Flags().IntVar(&f.limit, "limit", 50, "maximum number of events; 0 means no limit")
 }
 
-// searching registers the flags of a search across nodes.
-func (f *eventFlags) searching(c *cli.Invocation, cmd *cobra.Command) {
+// addSearch registers the flags of a search across nodes.
+func (f *eventFlags) addSearch(c *cli.Invocation, cmd *cobra.Command) {
 	f.add(cmd)
-	f.between(cmd)
+	f.addRange(cmd)
 	cmd.Flags().StringVar(&f.saved, "saved", "", "use this saved search from /searches; other flags override its settings")
 	cmd.Flags().StringVar(&f.format, "format", "", "export format: csv, or jsonl (one JSON object per line)")
 	cli.CompleteWords(cmd, "format", formatCSV, formatLines)
 	_ = cmd.RegisterFlagCompletionFunc("saved", c.CompleteChild(searchesPath)) // cannot fail: the flag exists
 }
 
-// searched builds the request for a search across nodes. Without --log, a saved search chooses the
-// log.
-func (f *eventFlags) searched(c *cli.Invocation, cmd *cobra.Command) (*apiv1.ReadRequest, error) {
+// searchRequest builds the request for a search across nodes. Without --log, a saved search chooses
+// the log.
+func (f *eventFlags) searchRequest(c *cli.Invocation, cmd *cobra.Command) (*apiv1.ReadRequest, error) {
 	if err := checkFormat(c, f.format); err != nil {
 		return nil, err
 	}

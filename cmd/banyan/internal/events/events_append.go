@@ -40,25 +40,25 @@ Use --log alert for urgent events: the alert log is replicated ahead of the even
 			if _, err := model.ParsePath(args[0]); err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			to := &apiv1.AppendRequest{Path: args[0], Log: log}
-			pattern := &apiv1.Event{Severity: severity, Name: name, Source: source, Time: happened}
+			request := &apiv1.AppendRequest{Path: args[0], Log: log}
+			template := &apiv1.Event{Severity: severity, Name: name, Source: source, Time: happened}
 			for _, text := range fields {
 				field, value, given := strings.Cut(text, "=")
 				if !given || field == "" {
 					return cli.Usagef(cmd, "--field %q: write NAME=VALUE", text)
 				}
-				pattern.Fields = append(pattern.Fields, &apiv1.EventField{Name: field, Value: structpb.NewStringValue(value)})
+				template.Fields = append(template.Fields, &apiv1.EventField{Name: field, Value: structpb.NewStringValue(value)})
 			}
 			if args[1] == "-" {
-				return appendLines(cmd.Context(), c, to, pattern, c.In)
+				return appendLines(cmd.Context(), c, request, template, c.In)
 			}
-			pattern.Message = args[1]
+			template.Message = args[1]
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := appendEvents(ctx, client, to, []*apiv1.Event{pattern})
+			answer, err := appendEvents(ctx, client, request, []*apiv1.Event{template})
 			if err != nil {
 				return err
 			}
@@ -83,16 +83,16 @@ Use --log alert for urgent events: the alert log is replicated ahead of the even
 	return cmd
 }
 
-func appendEvents(ctx context.Context, client *cli.Client, to *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
-	parsed, err := model.ParsePath(to.GetPath())
+func appendEvents(ctx context.Context, client *cli.Client, request *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
+	parsed, err := model.ParsePath(request.GetPath())
 	if err != nil {
 		return nil, err
 	}
-	return cli.Ask(ctx, client, "events append", model.Address{Path: parsed}, client.Events.Append, &apiv1.AppendRequest{Path: to.GetPath(), Log: to.GetLog(), Events: events})
+	return cli.Ask(ctx, client, "events append", model.Address{Path: parsed}, client.Events.Append, &apiv1.AppendRequest{Path: request.GetPath(), Log: request.GetLog(), Events: events})
 }
 
-// keptOf is how many of the sent events were stored. An older node reports only whether any was.
-func keptOf(answer *apiv1.AppendResponse, sent int) int {
+// storedCount is how many of the sent events were stored. An older node reports only whether any was.
+func storedCount(answer *apiv1.AppendResponse, sent int) int {
 	if answer.GetPosition() != "" && answer.GetKept() == 0 {
 		return sent
 	}
@@ -104,56 +104,56 @@ const maxAppendLines = 1000
 
 // appendLines appends lines until the input ends, batching those that are already available.
 // --timeout applies to each request.
-func appendLines(ctx context.Context, c *cli.Invocation, in *apiv1.AppendRequest, pattern *apiv1.Event, from io.Reader) error {
-	to, err := c.Resolve()
+func appendLines(ctx context.Context, c *cli.Invocation, request *apiv1.AppendRequest, template *apiv1.Event, from io.Reader) error {
+	target, err := c.Resolve()
 	if err != nil {
 		return err
 	}
-	client, err := c.Dial(to)
+	client, err := c.Dial(target)
 	if err != nil {
 		return err
 	}
 	sent := 0
-	kept := 0
+	stored := 0
 	lines := bufio.NewReaderSize(from, 1<<20)
 	for {
-		events, ended, err := readLines(lines, pattern)
+		events, ended, err := readLines(lines, template)
 		if len(events) > 0 {
-			within, stop := ctx, func() {}
+			requestCtx, stop := ctx, func() {}
 			if c.Timeout > 0 {
-				within, stop = context.WithTimeoutCause(ctx, c.Timeout, cli.ErrOverdue)
+				requestCtx, stop = context.WithTimeoutCause(ctx, c.Timeout, cli.ErrOverdue)
 			}
-			answer, problem := appendEvents(within, client, in, events)
+			answer, problem := appendEvents(requestCtx, client, request, events)
 			stop()
 			if problem != nil {
-				c.Note("%d lines were stored before the error.", kept)
+				c.Note("%d lines were stored before the error.", stored)
 				return problem
 			}
 			sent += len(events)
-			kept += keptOf(answer, len(events))
+			stored += storedCount(answer, len(events))
 		}
 		if err != nil {
-			return fmt.Errorf("reading standard input, after %d lines were stored: %w", kept, err)
+			return fmt.Errorf("reading standard input, after %d lines were stored: %w", stored, err)
 		}
 		if ended {
 			if c.JSON {
-				return c.PrintJSON(map[string]int{"kept": kept, "left_out": sent - kept})
+				return c.PrintJSON(map[string]int{"kept": stored, "left_out": sent - stored})
 			}
-			if sent > kept {
-				c.Note("%d lines were not stored: a processor dropped them; `banyan ls /rules` lists them", sent-kept)
+			if sent > stored {
+				c.Note("%d lines were not stored: a processor dropped them; `banyan ls /rules` lists them", sent-stored)
 			}
-			return c.Printf("%d lines stored\n", kept)
+			return c.Printf("%d lines stored\n", stored)
 		}
 	}
 }
 
 // readLines waits for one line, and adds those that are already buffered.
-func readLines(from *bufio.Reader, pattern *apiv1.Event) (events []*apiv1.Event, ended bool, err error) {
+func readLines(from *bufio.Reader, template *apiv1.Event) (events []*apiv1.Event, ended bool, err error) {
 	for len(events) < maxAppendLines && (len(events) == 0 || from.Buffered() > 0) {
 		line, err := from.ReadString('\n')
 		if text := strings.TrimSuffix(line, "\n"); text != "" {
 			e := &apiv1.Event{
-				Severity: pattern.GetSeverity(), Name: pattern.GetName(), Source: pattern.GetSource(), Time: pattern.GetTime(), Fields: pattern.GetFields(),
+				Severity: template.GetSeverity(), Name: template.GetName(), Source: template.GetSource(), Time: template.GetTime(), Fields: template.GetFields(),
 				Message: strings.ToValidUTF8(cmp.Or(strings.TrimSuffix(text, "\r"), text), "\uFFFD"),
 			}
 			if e.GetMessage() != text {

@@ -36,7 +36,7 @@ events are counted.`,
 		Example: "  banyan events count --by source --since 1h --severity error\n  banyan events count --every 1h --since 24h\n  banyan events count --by node --of fields.duration --name request",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			chosen, err := f.searched(c, cmd)
+			chosen, err := f.searchRequest(c, cmd)
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
@@ -66,7 +66,7 @@ events are counted.`,
 			return countEvents(ctx, c, client, q, f.format)
 		},
 	}
-	f.searching(c, cmd)
+	f.addSearch(c, cmd)
 	cmd.Flags().Lookup("limit").Usage = fmt.Sprintf("maximum number of groups, largest first; 0 means the upper limit of %d", maxGroups)
 	cmd.Flags().StringVar(&q.By, "by", "", "group by severity, source, name, path, node, or a field such as fields.facility")
 	cmd.Flags().DurationVar(&every, "every", 0, "group into time buckets of this length")
@@ -109,8 +109,8 @@ func countEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *
 	}
 	if c.JSON {
 		form := countsJSON{answer.GetTotal(), []countJSON{}, answer.GetValues(), answer.GetApproximate(), missingForms(answer.GetMissing()), answer.GetMoreMissing(), answer.GetDamaged()}
-		for _, one := range answer.GetCounts() {
-			form.Counts = append(form.Counts, countForm(one))
+		for _, group := range answer.GetCounts() {
+			form.Counts = append(form.Counts, countForm(group))
 		}
 		return c.PrintJSON(form)
 	}
@@ -128,15 +128,15 @@ func countEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *
 	if answer.GetApproximate() {
 		c.Note("There are too many groups to count exactly, so some counts may be too low. The total is %d events.", answer.GetTotal())
 	}
-	noteLacking(c, &lacking{answer.GetMissing(), answer.GetMoreMissing(), answer.GetDamaged()})
+	noteGaps(c, &resultGaps{answer.GetMissing(), answer.GetMoreMissing(), answer.GetDamaged()})
 	return nil
 }
 
 func printCounts(c *cli.Invocation, q *apiv1.CountRequest, counts []*apiv1.EventCount) error {
 	t := &cli.Table{}
 	t.Add(countRow(q, "COUNT", "TIME", "VALUE", []string{"MIN", "MEDIAN", "90%", "99%", "MAX"})...)
-	for _, one := range counts {
-		t.Add(countRow(q, strconv.FormatUint(one.GetCount(), 10), cli.WholeSeconds(one.GetTime()), cli.OrDash(one.GetValue()), sizesText(one.GetSizes(), 3))...)
+	for _, group := range counts {
+		t.Add(countRow(q, strconv.FormatUint(group.GetCount(), 10), cli.WholeSeconds(group.GetTime()), cli.OrDash(group.GetValue()), sizesText(group.GetSizes(), 3))...)
 	}
 	return t.Write(c.Out)
 }
@@ -162,8 +162,8 @@ func countRow(q *apiv1.CountRequest, count, time, value string, sizes []string) 
 	return row
 }
 
-func countForm(one *apiv1.EventCount) countJSON {
-	return countJSON{one.GetValue(), one.GetTime(), one.GetCount(), sizesForm(one.GetSizes())}
+func countForm(group *apiv1.EventCount) countJSON {
+	return countJSON{group.GetValue(), group.GetTime(), group.GetCount(), sizesForm(group.GetSizes())}
 }
 
 func sizesForm(s *apiv1.Sizes) *sizesJSON {

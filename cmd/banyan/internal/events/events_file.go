@@ -14,7 +14,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// Formats in which results are saved: CSV for spreadsheets, and JSON for programs and notebooks, one object a line.
+// The formats in which results are saved: CSV for spreadsheets, and JSON Lines for programs.
 const (
 	formatCSV   = "csv"
 	formatLines = "jsonl"
@@ -83,16 +83,16 @@ func eventRows(events []*apiv1.Event) [][]string {
 // saveCounts writes counts as a file.
 func saveCounts(c *cli.Invocation, q *apiv1.CountRequest, counts []*apiv1.EventCount, format string) error {
 	if format == formatLines {
-		for _, one := range counts {
-			if err := c.PrintJSON(countForm(one)); err != nil {
+		for _, group := range counts {
+			if err := c.PrintJSON(countForm(group)); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	rows := [][]string{countRow(q, "count", "time", q.GetBy(), []string{"least", "median", "most_of_ten", "most_of_hundred", "most"})}
-	for _, one := range counts {
-		rows = append(rows, countRow(q, strconv.FormatUint(one.GetCount(), 10), sheetTime(one.GetTime()), one.GetValue(), sizesText(one.GetSizes(), -1)))
+	for _, group := range counts {
+		rows = append(rows, countRow(q, strconv.FormatUint(group.GetCount(), 10), sheetTime(group.GetTime()), group.GetValue(), sizesText(group.GetSizes(), -1)))
 	}
 	return cli.WriteSheet(c.Out, rows)
 }
@@ -107,8 +107,8 @@ func sheetBytes(encoded string) string {
 	return "0x" + hex.EncodeToString(raw)
 }
 
-// sheetTime formats a time in UTC for spreadsheets. It drops fractions of a second, with which they
-// would hide the date.
+// sheetTime formats a time in UTC for spreadsheets. It drops fractions of a second, because a
+// spreadsheet would then show only the time of day.
 func sheetTime(instant string) string {
 	at, err := model.ParseTime(instant)
 	if err != nil || at == 0 {

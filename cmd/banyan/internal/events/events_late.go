@@ -11,33 +11,33 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// askAgainEvery is the interval between retries of nodes that did not respond.
-const askAgainEvery = 5 * time.Second
+// retryInterval is the interval between retries of nodes that did not respond.
+const retryInterval = 5 * time.Second
 
 // lateSearch retries a search on nodes that did not respond, and passes on the events that are new.
 type lateSearch struct {
 	client *cli.Client
 	q      *apiv1.SearchRequest
 	flags  *eventFlags
-	found  map[[2]string]bool // events, by node and position
+	seen   map[[2]string]bool // events, by node and position
 }
 
-// note records events as seen, and returns those that are new.
-func (l *lateSearch) note(events []*apiv1.Event) (others []*apiv1.Event) {
+// markSeen records events as seen, and returns those that are new.
+func (l *lateSearch) markSeen(events []*apiv1.Event) (unseen []*apiv1.Event) {
 	for _, e := range events {
-		if id := [2]string{e.GetNode(), e.GetPosition()}; !l.found[id] {
-			l.found[id] = true
-			others = append(others, e)
+		if id := [2]string{e.GetNode(), e.GetPosition()}; !l.seen[id] {
+			l.seen[id] = true
+			unseen = append(unseen, e)
 		}
 	}
-	return others
+	return unseen
 }
 
 // run retries until all nodes have responded or --late has elapsed, and returns those still missing.
 func (l *lateSearch) run(ctx context.Context, missing []*apiv1.MissingNode, take func(*apiv1.MissingNode, []*apiv1.Event) error) ([]*apiv1.MissingNode, error) {
 	for until := time.Now().Add(l.flags.late); len(missing) > 0 && time.Now().Before(until); {
 		select {
-		case <-time.After(min(askAgainEvery, time.Until(until))):
+		case <-time.After(min(retryInterval, time.Until(until))):
 		case <-ctx.Done():
 			return missing, ctx.Err()
 		}
@@ -47,7 +47,7 @@ func (l *lateSearch) run(ctx context.Context, missing []*apiv1.MissingNode, take
 				left = append(left, missing[i:]...)
 				break
 			}
-			still, err := l.ask(ctx, node, take)
+			still, err := l.searchNode(ctx, node, take)
 			switch model.KindOf(err) {
 			case model.KindUnavailable, model.KindTimeout, model.KindNotFound: // the queried node, or the missing one's mount, may return
 				still = node
@@ -65,8 +65,8 @@ func (l *lateSearch) run(ctx context.Context, missing []*apiv1.MissingNode, take
 	return missing, nil
 }
 
-// ask searches one node, and returns it if it is still missing.
-func (l *lateSearch) ask(ctx context.Context, node *apiv1.MissingNode, take func(*apiv1.MissingNode, []*apiv1.Event) error) (*apiv1.MissingNode, error) {
+// searchNode searches one node, and returns it if it is still missing.
+func (l *lateSearch) searchNode(ctx context.Context, node *apiv1.MissingNode, take func(*apiv1.MissingNode, []*apiv1.Event) error) (*apiv1.MissingNode, error) {
 	q := &apiv1.SearchRequest{
 		Filter: &apiv1.EventFilter{
 			Path: node.GetPath(), Severity: l.q.GetFilter().GetSeverity(), Source: l.q.GetFilter().GetSource(), Name: l.q.GetFilter().GetName(), Text: l.q.GetFilter().GetText(),
@@ -75,25 +75,25 @@ func (l *lateSearch) ask(ctx context.Context, node *apiv1.MissingNode, take func
 		From: l.q.GetFrom(), Until: l.q.GetUntil(), Newest: l.q.GetNewest(), Log: l.q.GetLog(), Timeout: l.q.GetTimeout(), Saved: l.q.GetSaved(),
 	}
 	var all []*apiv1.Event
-	lacks, err := searchAll(ctx, l.client, q, l.flags, func(page []*apiv1.Event) error {
+	gaps, err := searchAll(ctx, l.client, q, l.flags, func(page []*apiv1.Event) error {
 		all = append(all, page...)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range lacks.missing {
+	for _, m := range gaps.missing {
 		if m.GetId() == node.GetId() && !hasLostFiles(m) {
 			return m, nil
 		}
 	}
-	return nil, take(node, l.note(all))
+	return nil, take(node, l.markSeen(all))
 }
 
 // showLate prints the events of a node that responded late, newest last.
 func showLate(c *cli.Invocation, f *eventFlags) func(*apiv1.MissingNode, []*apiv1.Event) error {
-	return func(of *apiv1.MissingNode, events []*apiv1.Event) error {
-		c.Note("%s has answered: %d more", of.GetName(), len(events))
+	return func(node *apiv1.MissingNode, events []*apiv1.Event) error {
+		c.Note("%s has answered: %d more", node.GetName(), len(events))
 		slices.SortStableFunc(events, func(a, b *apiv1.Event) int { return cmp.Compare(committedAt(a), committedAt(b)) })
 		if f.format != "" {
 			return saveEvents(c, events, f.format)

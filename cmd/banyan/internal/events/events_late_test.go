@@ -49,7 +49,7 @@ func lateAnswers(t *testing.T) {
 	at := &cli.Client{Target: &cli.Target{What: "the node"}, Events: &recovering{asked: map[string]int{}}, Bearer: "known"}
 	late := lateSearch{at, &apiv1.SearchRequest{Newest: true}, f, map[[2]string]bool{}}
 	lacks, err := searchAll(t.Context(), at, late.q, f, func(page []*apiv1.Event) error {
-		late.note(page)
+		late.markSeen(page)
 		return nil
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ Create one with "banyan create /searches/NAME search severity=error", change it 
 		Example: "  banyan events search --severity error --since 1h\n  banyan events search --path /sites/berlin --text 'link down'\n  banyan events search --oldest --since 2026-01-02T15:04:05Z --limit 0\n  banyan events search --saved night --severity critical\n  banyan events search --since 7d --limit 0 --format csv > week.csv",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q, err := f.searched(c, cmd)
+			q, err := f.searchRequest(c, cmd)
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
@@ -60,7 +60,7 @@ Create one with "banyan create /searches/NAME search severity=error", change it 
 			}, &f)
 		},
 	}
-	f.searching(c, cmd)
+	f.addSearch(c, cmd)
 	cmd.Flags().BoolVar(&oldest, "oldest", false, "list the oldest matches instead of the newest")
 	cmd.Flags().DurationVar(&f.timeout, "timeout", 5*time.Second, "time allowed for nodes to answer, per 1000 events; maximum 60s")
 	cmd.Flags().DurationVar(&f.late, "late", 0, "keep retrying unresponsive nodes for this long, and print results as they arrive")
@@ -78,9 +78,9 @@ func searchEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q 
 	if f.format == formatLines && !q.GetNewest() { // stream them: no line depends on a later one
 		take = func(page []*apiv1.Event) error { return saveEvents(c, page, f.format) }
 	}
-	lacks, err := searchAll(ctx, client, q, f, func(page []*apiv1.Event) error {
+	gaps, err := searchAll(ctx, client, q, f, func(page []*apiv1.Event) error {
 		if f.late > 0 {
-			late.note(page)
+			late.markSeen(page)
 		}
 		return take(page)
 	})
@@ -91,7 +91,7 @@ func searchEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q 
 		slices.Reverse(found)
 	}
 	if c.JSON {
-		form := foundJSON{[]eventJSON{}, missingForms(lacks.missing), lacks.others, lacks.damaged}
+		form := foundJSON{[]eventJSON{}, missingForms(gaps.missing), gaps.others, gaps.damaged}
 		for _, e := range found {
 			form.Events = append(form.Events, eventOf(e))
 		}
@@ -105,11 +105,11 @@ func searchEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q 
 	if err != nil {
 		return err
 	}
-	noteLacking(c, &lacks)
+	noteGaps(c, &gaps)
 	if f.late <= 0 {
 		return nil
 	}
-	missing, err := late.run(ctx, slices.DeleteFunc(lacks.missing, hasLostFiles), showLate(c, f))
+	missing, err := late.run(ctx, slices.DeleteFunc(gaps.missing, hasLostFiles), showLate(c, f))
 	for _, m := range missing {
 		c.Note("%s has not answered", m.GetName())
 	}
@@ -117,41 +117,41 @@ func searchEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q 
 }
 
 // searchAll fetches pages until the limit or the end. Each page has its own timeout.
-func searchAll(ctx context.Context, client *cli.Client, q *apiv1.SearchRequest, f *eventFlags, take func([]*apiv1.Event) error) (lacks lacking, err error) {
+func searchAll(ctx context.Context, client *cli.Client, q *apiv1.SearchRequest, f *eventFlags, take func([]*apiv1.Event) error) (gaps resultGaps, err error) {
 	const page = 1000
 	for found := 0; ; {
 		q.Limit = page
 		if f.limit > 0 {
 			q.Limit = uint32(min(page, f.limit-found))
 		}
-		asking, stop := client.Within(ctx, f.timeout)
-		answer, err := cli.Ask(asking, client, "events search", model.Address{}, client.Events.Search, q)
+		requestCtx, stop := client.Within(ctx, f.timeout)
+		answer, err := cli.Ask(requestCtx, client, "events search", model.Address{}, client.Events.Search, q)
 		stop()
 		if err != nil {
-			return lacks, err
+			return gaps, err
 		}
 		found += len(answer.GetEvents())
 		if err := take(answer.GetEvents()); err != nil {
-			return lacks, err
+			return gaps, err
 		}
 		for _, m := range answer.GetMissing() {
-			lacks.missing = append(slices.DeleteFunc(lacks.missing, func(before *apiv1.MissingNode) bool { return before.GetId() == m.GetId() }), m)
+			gaps.missing = append(slices.DeleteFunc(gaps.missing, func(before *apiv1.MissingNode) bool { return before.GetId() == m.GetId() }), m)
 		}
-		lacks.others, lacks.damaged = max(lacks.others, answer.GetMoreMissing()), lacks.damaged+answer.GetDamaged()
+		gaps.others, gaps.damaged = max(gaps.others, answer.GetMoreMissing()), gaps.damaged+answer.GetDamaged()
 		if q.After = answer.GetCursor(); q.GetAfter() == "" || f.limit > 0 && found >= f.limit {
-			return lacks, nil
+			return gaps, nil
 		}
 	}
 }
 
-// lacking describes what a result is missing.
-type lacking struct {
+// resultGaps describes what a result is missing.
+type resultGaps struct {
 	missing []*apiv1.MissingNode
 	others  uint32 // number of further missing nodes that are not listed by name
 	damaged uint32 // number of damaged events
 }
 
-func noteLacking(c *cli.Invocation, l *lacking) {
+func noteGaps(c *cli.Invocation, l *resultGaps) {
 	for _, m := range l.missing {
 		c.Note("%s", missingText(m))
 	}

@@ -11,8 +11,8 @@ import (
 
 // logPath is where a log is in the tree.
 func logPath(log string) (model.Path, error) {
-	of, err := model.ParseLog(log)
-	if of == model.LogAlert {
+	parsed, err := model.ParseLog(log)
+	if parsed == model.LogAlert {
 		return model.MustPath("/events/alerts"), err
 	}
 	return model.MustPath("/events"), err
@@ -40,10 +40,10 @@ too; they can be shown and dropped.`,
 	show.Long = "Show a quarantined event and its raw bytes. KEY is the first column of the list."
 	show.Example = "  banyan quarantine show 3638784512000000000"
 	cmd.AddCommand(list, show,
-		newSettle(c, &log, "retry", "Decode a quarantined event again",
+		newQuarantineAction(c, &log, "retry", "Decode a quarantined event again",
 			`Decode a quarantined event again, for example after an upgrade. On success it is appended as
 an event of this node that records its origin; otherwise it stays in quarantine.`),
-		newSettle(c, &log, "drop", "Remove an event from quarantine", `Remove an event from quarantine without decoding it. Its raw bytes stay in the log until
+		newQuarantineAction(c, &log, "drop", "Remove an event from quarantine", `Remove an event from quarantine without decoding it. Its raw bytes stay in the log until
 retention deletes them.`))
 	addLogFlag(cmd, &log)
 	addLogFlag(list, &log)
@@ -63,10 +63,10 @@ func listOfLog(c *cli.Invocation, cmd *cobra.Command, log, function, result, non
 	return c.ListAt(cmd, path, function, result, none, columns...)
 }
 
-// newSettle makes the command that retries or drops a quarantined event.
-func newSettle(c *cli.Invocation, log *string, does, short, long string) *cobra.Command {
+// newQuarantineAction makes the command that retries or drops a quarantined event.
+func newQuarantineAction(c *cli.Invocation, log *string, verb, short, long string) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: does + " KEY", Short: short, Long: long, Example: "  banyan quarantine " + does + " 3638784512000000000", Args: cobra.ExactArgs(1),
+		Use: verb + " KEY", Short: short, Long: long, Example: "  banyan quarantine " + verb + " 3638784512000000000", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := logPath(*log)
 			if err != nil {
@@ -80,7 +80,7 @@ func newSettle(c *cli.Invocation, log *string, does, short, long string) *cobra.
 				return err
 			}
 			defer stop()
-			answer, err := client.Call(ctx, model.Address{Path: path, Name: does + "_quarantined"}, cli.Named{Texts: cli.Texts("key", args[0])})
+			answer, err := client.Call(ctx, model.Address{Path: path, Name: verb + "_quarantined"}, cli.Named{Texts: cli.Texts("key", args[0])})
 			if err != nil {
 				return err
 			}
