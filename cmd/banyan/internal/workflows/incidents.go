@@ -82,7 +82,7 @@ func listIncidents(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListIncidents
 	return c.PrintListing(cmd, t)
 }
 
-// incidentNotes sums up what is unusual about an incident.
+// incidentNotes summarises what is unusual about an incident.
 func incidentNotes(in *apiv1.Incident) string {
 	var notes []string
 	note := func(applies bool, text string) {

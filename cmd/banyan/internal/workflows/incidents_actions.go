@@ -42,7 +42,7 @@ so that routes page for it.`,
 			case c.JSON:
 				return c.PrintJSON(rest.IncidentOf(in))
 			default:
-				return c.Printf("opened %s: %s\n", cli.Clean(joinGiven(" at ", in.GetId(), in.GetNode())), cli.Clean(in.GetTitle()))
+				return c.Printf("opened %s: %s\n", cli.Clean(joinNonEmpty(" at ", in.GetId(), in.GetNode())), cli.Clean(in.GetTitle()))
 			}
 		},
 	}
@@ -84,7 +84,7 @@ func (a incidentAction) command(c *cli.Invocation) *cobra.Command {
 	words := strings.Fields(a.use)
 	q := &apiv1.ActOnIncidentRequest{Action: a.action}
 	cmd := &cobra.Command{
-		Use: a.use, Short: a.short, Example: "  " + joinGiven(" ", "banyan incidents", words[0], "q7m2", a.example),
+		Use: a.use, Short: a.short, Example: "  " + joinNonEmpty(" ", "banyan incidents", words[0], "q7m2", a.example),
 		Args: cobra.ExactArgs(len(words) - 1), ValidArgsFunction: completeIncident(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q.Id = args[0]
@@ -113,7 +113,8 @@ func (a incidentAction) command(c *cli.Invocation) *cobra.Command {
 	return cmd
 }
 
-// actOnIncident sends an action once for each value. done says what it did, before the incident's ID.
+// actOnIncident sends an action once for each value. done is the past-tense phrase that is printed
+// before the incident's ID.
 func actOnIncident(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, done string, values ...string) error {
 	if err := checkUTF8(append(values, q.GetText())...); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 )
 
 func newIncidentsReview(c *cli.Invocation) *cobra.Command {
-	var to cli.ReportOutput
+	var output cli.ReportOutput
 	var timezone string
 	cmd := &cobra.Command{
 		Use:   "review ID",
@@ -23,10 +23,10 @@ variables, except CSV, which has only the timeline.` + cli.ReportOutputHelp,
 			if args[0] == "" {
 				return cli.Usagef(cmd, "the incident's ID is empty")
 			}
-			return c.RunReport(cmd, "/api/v1/incidents/"+url.PathEscape(args[0])+"/review", url.Values{"timezone": {timezone}}, to)
+			return c.RunReport(cmd, "/api/v1/incidents/"+url.PathEscape(args[0])+"/review", url.Values{"timezone": {timezone}}, output)
 		},
 	}
-	to.AddFlags(cmd)
+	output.AddFlags(cmd)
 	cmd.Flags().StringVar(&timezone, "timezone", "", "show times in this `ZONE`, like Europe/Berlin (default the node's)")
 	return cmd
 }

@@ -22,7 +22,7 @@ func newIncidentsShow(c *cli.Invocation) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeIncident(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := wholeIncident(c, cmd, args[0])
+			found, err := fetchIncident(c, cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -37,8 +37,8 @@ func newIncidentsShow(c *cli.Invocation) *cobra.Command {
 	}
 }
 
-// wholeIncident returns an incident with its whole timeline.
-func wholeIncident(c *cli.Invocation, cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
+// fetchIncident returns an incident with all pages of its timeline.
+func fetchIncident(c *cli.Invocation, cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
 	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
@@ -109,8 +109,8 @@ func incidentFacts(in *apiv1.Incident) *cli.Table {
 		{"incident", in.GetId()}, {"title", in.GetTitle()}, {"severity", in.GetSeverity()}, {"state", in.GetState()}, {"owner", in.GetOwner()},
 		{"node", in.GetNode()}, {"opened", cli.WholeSeconds(in.GetOpenedAt()) + " by " + in.GetOpenedBy()},
 		{"acknowledged", after(in.GetAcknowledgedAt())}, {"mitigated", after(in.GetMitigatedAt())}, {"resolved", after(in.GetResolvedAt())},
-		{"ticket", joinGiven(", ", ticket.GetNumber(), ticket.GetStatus(), ticket.GetAssignee(), ticket.GetUrl())},
-		{"desk", joinGiven(" at ", ticket.GetDesk(), ticket.GetNode())}, {"notes", incidentNotes(in)},
+		{"ticket", joinNonEmpty(", ", ticket.GetNumber(), ticket.GetStatus(), ticket.GetAssignee(), ticket.GetUrl())},
+		{"desk", joinNonEmpty(" at ", ticket.GetDesk(), ticket.GetNode())}, {"notes", incidentNotes(in)},
 	} {
 		if row[1] != "" {
 			t.Add(row[0], row[1])
@@ -119,14 +119,14 @@ func incidentFacts(in *apiv1.Incident) *cli.Table {
 	return t
 }
 
-// timeBetween subtracts two times of an answer.
+// timeBetween returns the duration between two timestamps of a response.
 func timeBetween(from, until string) time.Duration {
 	start, _ := model.ParseTime(from)
 	end, _ := model.ParseTime(until)
 	return time.Duration(end - start)
 }
 
-func joinGiven(separator string, texts ...string) string {
+func joinNonEmpty(separator string, texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), separator)
 }
 
@@ -145,7 +145,7 @@ func entryArrival(e *apiv1.IncidentEntry) string {
 }
 
 func entryText(e *apiv1.IncidentEntry, shown string) string {
-	text := joinGiven("\n", e.GetSummary(), e.GetText())
+	text := joinNonEmpty("\n", e.GetSummary(), e.GetText())
 	if e.GetIncident() != shown {
 		text = "[" + e.GetIncident() + "] " + text
 	}

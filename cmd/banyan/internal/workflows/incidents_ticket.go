@@ -45,7 +45,8 @@ func handOverIncident(c *cli.Invocation, cmd *cobra.Command, id, desk string) er
 	}
 	defer stop()
 
-	// The desk may be at another node, where a prefix could stand for another incident.
+	// Resolve the full ID first. The desk may be on another node, where a prefix could match another
+	// incident.
 	get := &apiv1.GetIncidentRequest{Id: id, SkipNotified: true}
 	found, err := cli.Ask(ctx, client, op, model.Address{}, client.Incidents.GetIncident, get)
 	if err != nil {

@@ -45,7 +45,7 @@ type queueClient struct {
 	path   model.Path
 }
 
-// onQueue completes a command whose first argument is a queue.
+// onQueue sets up a command whose first argument is a queue.
 func onQueue(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, q *queueClient, rest []string) error) *cobra.Command {
 	cmd.ValidArgsFunction = c.CompletePath
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -53,11 +53,11 @@ func onQueue(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context
 		if err != nil {
 			return err
 		}
-		to, err := c.Resolve()
+		target, err := c.Resolve()
 		if err != nil {
 			return err
 		}
-		client, err := c.Dial(to)
+		client, err := c.Dial(target)
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 func newQueuePut(c *cli.Invocation) *cobra.Command {
-	var keep cli.QueueFlags
+	var queueFlags cli.QueueFlags
 	cmd := &cobra.Command{
 		Use:   "put PATH [BODY]...",
 		Short: "Append messages to a queue",
@@ -33,18 +33,18 @@ is not empty is a message, and is sent as it arrives. A message is UTF-8 text of
 	lines := cmd.Flags().Bool("lines", false, "make a message of each line of standard input")
 	cmd.Flags().Duration("delay", 0, "time before the messages can be taken")
 	dedupID := cmd.Flags().String("dedup-id", "", "store nothing if this `ID` was used within the queue's dedup_window")
-	keep.Register(cmd)
+	queueFlags.Register(cmd)
 	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, bodies []string) error {
-		switch err := keep.Check(cmd); {
+		switch err := queueFlags.Check(cmd); {
 		case err != nil:
 			return err
-		case *lines && (len(bodies) > 0 || keep.Until != ""):
+		case *lines && (len(bodies) > 0 || queueFlags.Until != ""):
 			return cli.Usagef(cmd, "--lines cannot be combined with BODY or --until")
 		case *dedupID != "" && (*lines || len(bodies) > 1):
 			return cli.Usagef(cmd, "--dedup-id names a single message")
 		}
 		put := func(bodies []string) error {
-			return q.put(ctx, bodies, flagTexts(cmd, map[string]string{"delay": "delay", "dedup-id": "dedup_id"}), &keep)
+			return q.put(ctx, bodies, flagTexts(cmd, map[string]string{"delay": "delay", "dedup-id": "dedup_id"}), &queueFlags)
 		}
 		if *lines {
 			return batchLines(c.In, put)
@@ -78,7 +78,7 @@ func checkBody(what, body string) error {
 	return nil
 }
 
-func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string]string, keep *cli.QueueFlags) error {
+func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string]string, queueFlags *cli.QueueFlags) error {
 	given := cli.Named{Texts: texts, Values: map[string]*structpb.Value{"body": structpb.NewStringValue(bodies[0])}}
 	if len(bodies) > 1 {
 		rows := make([]any, len(bodies))
@@ -91,11 +91,11 @@ func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string
 		}
 		given.Values = map[string]*structpb.Value{"messages": messages}
 	}
-	answer, err := q.call(ctx, "put", given, 0, keep.Until)
+	answer, err := q.call(ctx, "put", given, 0, queueFlags.Until)
 	if err != nil {
 		return err
 	}
-	if ended, err := q.Settled(ctx, q.client, keep, answer.GetRequest()); !ended || err != nil {
+	if ended, err := q.Settled(ctx, q.client, queueFlags, answer.GetRequest()); !ended || err != nil {
 		return err
 	}
 	duplicate := cli.Result(answer, "duplicates") == "1"
@@ -124,8 +124,8 @@ func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string
 	return nil
 }
 
-// batchLines sends the lines that are not empty, as soon as no further one has arrived or a batch
-// is full. It sends all lines before an invalid one, and none after it.
+// batchLines sends the non-empty lines in batches, whenever the input pauses or a batch is full. It
+// sends all lines before an invalid one, and none after it.
 func batchLines(from io.Reader, send func(lines []string) error) error {
 	const batchBytes = 512 << 10
 	in := bufio.NewReaderSize(from, queueBodyBytes+len("\uFEFF\r\n"))

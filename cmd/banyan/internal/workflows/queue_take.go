@@ -33,8 +33,8 @@ func queueMessages(answer *apiv1.CallResponse) []queueMessage {
 	for i, row := range t.Rows {
 		cells := row.GetListValue().GetValues()
 		text := func(name string) string {
-			if at := slices.Index(t.Names, name); at >= 0 && at < len(cells) {
-				return cells[at].GetStringValue()
+			if column := slices.Index(t.Names, name); column >= 0 && column < len(cells) {
+				return cells[column].GetStringValue()
 			}
 			return ""
 		}
@@ -86,7 +86,7 @@ in a line break, and are then acknowledged.`,
 	})
 }
 
-// take asks until there are messages or the time has come. One request waits for queueWait at most.
+// take long-polls until there are messages or until has passed. One request waits queueWait at most.
 func (q *queueClient) take(ctx context.Context, texts map[string]string, until time.Time) ([]queueMessage, error) {
 	for {
 		wait := min(max(0, time.Until(until)), queueWait)
@@ -147,7 +147,7 @@ func newQueueExtend(c *cli.Invocation) *cobra.Command {
 	return onReceipts(c, "extended", map[string]string{"reserve": "timeout"}, cmd)
 }
 
-// onReceipts completes a command that passes receipts to the function of its name.
+// onReceipts sets up a command that passes receipts to the queue's function of the same name.
 func onReceipts(c *cli.Invocation, done string, parameters map[string]string, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)
 	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, receipts []string) error {

@@ -154,12 +154,12 @@ func printRun(c *cli.Invocation, results map[string]any) error {
 		return nil
 	case "waiting", "running":
 		c.Note("%s: %s", cli.Clean(what), status)
-		return errRunGoesOn
+		return errStillRunning
 	}
 	return fmt.Errorf("%s: %s: %s", what, status, text("error"))
 }
 
-var errRunGoesOn error = cli.EndedWith{Code: cli.ExitQueued}
+var errStillRunning error = cli.EndedWith{Code: cli.ExitQueued}
 
 func newTasksRun(c *cli.Invocation) *cobra.Command {
 	var async bool
@@ -182,7 +182,7 @@ and 6 if it is still going on at --timeout.`,
 			if err != nil {
 				return err
 			}
-			if err := printRun(c, results); !async || !errors.Is(err, errRunGoesOn) {
+			if err := printRun(c, results); !async || !errors.Is(err, errStillRunning) {
 				return err
 			}
 			return nil
@@ -267,11 +267,11 @@ It needs the right configure on /system and /tasks, or with --task only on that 
 				return err
 			}
 			texts["live"] = strconv.FormatBool(live)
-			at, function := task, "test"
+			path, function := task, "test"
 			if task == "" {
-				at, function = "/system", "test_task"
+				path, function = "/system", "test_task"
 			}
-			results, err := callTask(c, cmd, at, function, texts)
+			results, err := callTask(c, cmd, path, function, texts)
 			if err != nil {
 				return err
 			}
