@@ -22,9 +22,9 @@ const addTimeout = 90 * time.Second
 
 // addFlags holds the flags of add.
 type addFlags struct {
-	at, kind, name, label string
-	dryRun                bool
-	named                 cli.NamedFlags
+	folder, kind, name, label string
+	dryRun                    bool
+	named                     cli.NamedFlags
 }
 
 // proposal is a device that a node proposes, as --json shows it.
@@ -60,7 +60,7 @@ device of any kind without trying it.`,
 			if !cmd.Flags().Changed("timeout") {
 				c.Timeout = addTimeout
 			}
-			folder, err := cli.ParsePath(cmd, []string{f.at})
+			folder, err := cli.ParsePath(cmd, []string{f.folder})
 			if err != nil {
 				return err
 			}
@@ -75,7 +75,7 @@ device of any kind without trying it.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.at, "at", "/devices", "devices folder of the node that monitors the address")
+	flags.StringVar(&f.folder, "at", "/devices", "devices folder of the node that monitors the address")
 	flags.StringVar(&f.kind, "kind", "", "try only this `KIND`: http, ping, prometheus, snmp or tcp")
 	flags.StringVar(&f.name, "name", "", "`NAME` or FOLDER/NAME of the device (default the name that it reports, or its host)")
 	flags.StringVar(&f.label, "label", "", "display name (any Unicode text)")
@@ -87,12 +87,12 @@ device of any kind without trying it.`,
 }
 
 func (f *addFlags) add(ctx context.Context, c *cli.Invocation, folder model.Path, address string, hints map[string]string) error {
-	ctx, node, stop, err := c.Connect(ctx)
+	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	found, err := f.propose(ctx, c, node, folder, address, hints)
+	found, err := f.propose(ctx, c, client, folder, address, hints)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (f *addFlags) add(ctx context.Context, c *cli.Invocation, folder model.Path
 	if p.Created {
 		maps.Copy(hints, p.Settings)
 		request := &apiv1.CreateRequest{Path: p.Path, Kind: p.Kind, Label: p.Label, Texts: hints}
-		if _, err := cli.Ask(ctx, node, "create", model.Address{Path: path}, node.Trees.Create, request); err != nil {
+		if _, err := cli.Ask(ctx, client, "create", model.Address{Path: path}, client.Trees.Create, request); err != nil {
 			return err
 		}
 	}
@@ -132,13 +132,13 @@ func (f *addFlags) add(ctx context.Context, c *cli.Invocation, folder model.Path
 }
 
 // propose returns the node's proposals, and fails if it has none.
-func (f *addFlags) propose(ctx context.Context, c *cli.Invocation, node *cli.Client, folder model.Path, address string, hints map[string]string) (*cli.ResultTable, error) {
+func (f *addFlags) propose(ctx context.Context, c *cli.Invocation, client *cli.Client, folder model.Path, address string, hints map[string]string) (*cli.ResultTable, error) {
 	table, err := hintsTable(hints)
 	if err != nil {
 		return nil, err
 	}
 	given := cli.Named{Texts: cli.Texts("address", address, "kind", f.kind), Values: map[string]*structpb.Value{"hints": table}}
-	answer, err := node.Call(ctx, model.Address{Path: folder, Name: "propose"}, given)
+	answer, err := client.Call(ctx, model.Address{Path: folder, Name: "propose"}, given)
 	if model.KindOf(err) == model.KindNotFound {
 		return nil, fmt.Errorf("%w (--at must be the folder devices of a node, where you may create devices; for a tenant or an older node, use `banyan create`)", err)
 	}

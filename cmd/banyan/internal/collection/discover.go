@@ -21,12 +21,12 @@ const discoverTimeout = 10 * time.Minute
 
 // discoverFlags holds the flags of discover.
 type discoverFlags struct {
-	at     string
-	kinds  string
-	hints  []string
-	stdin  string
-	create string
-	each   time.Duration
+	folder         string
+	kinds          string
+	hints          []string
+	stdin          string
+	create         string
+	addressTimeout time.Duration
 
 	machines bool
 }
@@ -57,7 +57,7 @@ and --create leaves out the machines that a device monitors already.`,
 			if !cmd.Flags().Changed("timeout") {
 				c.Timeout = discoverTimeout
 			}
-			at, err := cli.ParsePath(cmd, []string{d.at})
+			folder, err := cli.ParsePath(cmd, []string{d.folder})
 			if err != nil {
 				return err
 			}
@@ -66,9 +66,9 @@ and --create leaves out the machines that a device monitors already.`,
 				return err
 			}
 			if d.machines {
-				return scanMachines(cmd.Context(), c, at, given)
+				return scanMachines(cmd.Context(), c, folder, given)
 			}
-			err = discover(cmd.Context(), c, model.Address{Path: at, Name: "discover"}, given, printDiscovered)
+			err = discover(cmd.Context(), c, model.Address{Path: folder, Name: "discover"}, given, printDiscovered)
 			if err == nil && d.kinds == "" && !c.JSON {
 				c.Note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
 			}
@@ -76,12 +76,12 @@ and --create leaves out the machines that a device monitors already.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&d.at, "at", "/devices", "devices folder of the node that runs the scan")
+	flags.StringVar(&d.folder, "at", "/devices", "devices folder of the node that runs the scan")
 	flags.StringVar(&d.kinds, "kinds", "", "comma-separated device kinds (default all discoverable kinds except bacnet)")
 	flags.StringArrayVar(&d.hints, "hint", nil, "setting to use for every address, as `NAME=VALUE`")
 	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint to read from standard input")
 	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` on the scanning node")
-	flags.DurationVar(&d.each, "each", 0, "timeout per address (default 2s)")
+	flags.DurationVar(&d.addressTimeout, "each", 0, "timeout per address (default 2s)")
 	flags.BoolVar(&d.machines, "machines", false, "find all that \"banyan add\" recognises, with one row for each machine")
 	return cmd
 }
@@ -97,8 +97,8 @@ func (d *discoverFlags) arguments(c *cli.Invocation, cmd *cobra.Command, subnet 
 	case d.kinds != "":
 		given.Texts["kinds"] = d.kinds
 	}
-	if d.each != 0 {
-		given.Texts["timeout"] = d.each.String()
+	if d.addressTimeout != 0 {
+		given.Texts["timeout"] = d.addressTimeout.String()
 	}
 	if d.create != "" {
 		given.Texts["create"], given.Texts["under"] = "true", d.create
@@ -132,23 +132,23 @@ func hintsTable(texts map[string]string) (*structpb.Value, error) {
 	return structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
 }
 
-// discover calls discover or scan, and shows the answer.
+// discover calls the function discover or scan, and prints its result with show.
 func discover(interrupted context.Context, c *cli.Invocation, address model.Address, given cli.Named, show func(*cli.Invocation, *apiv1.CallResponse) error) error {
 	// The first interrupt cancels the scan but waits for its results; a second one ends the program.
-	ctx, node, stop, err := c.Connect(context.WithoutCancel(interrupted))
+	ctx, client, stop, err := c.Connect(context.WithoutCancel(interrupted))
 	if err != nil {
 		return err
 	}
 	defer stop()
-	at := address.Path
+	folder := address.Path
 	defer context.AfterFunc(interrupted, func() {
-		_, _ = node.Call(ctx, model.Address{Path: at, Name: "cancel_discovery"}, cli.Named{})
+		_, _ = client.Call(ctx, model.Address{Path: folder, Name: "cancel_discovery"}, cli.Named{})
 	})()
-	if err := node.Authenticate(ctx, false); err != nil {
+	if err := client.Authenticate(ctx, false); err != nil {
 		return cli.LoginError("call", address, err)
 	}
-	clear := showProgress(ctx, c, node, at)
-	answer, err := node.Call(ctx, address, given)
+	clear := showProgress(ctx, c, client, folder)
+	answer, err := client.Call(ctx, address, given)
 	clear()
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func discover(interrupted context.Context, c *cli.Invocation, address model.Addr
 }
 
 // showProgress shows a progress line on a terminal. The returned function stops and clears it.
-func showProgress(ctx context.Context, c *cli.Invocation, node *cli.Client, at model.Path) (clear func()) {
+func showProgress(ctx context.Context, c *cli.Invocation, client *cli.Client, folder model.Path) (clear func()) {
 	file, isFile := c.Errs.(*os.File)
 	if !isFile || !term.IsTerminal(int(file.Fd())) {
 		return func() {}
@@ -171,19 +171,19 @@ func showProgress(ctx context.Context, c *cli.Invocation, node *cli.Client, at m
 		defer close(done)
 		var addresses []string
 		for _, name := range []string{"done", "total", "found"} {
-			addresses = append(addresses, model.Address{Path: at, Name: "discovery_" + name}.String())
+			addresses = append(addresses, model.Address{Path: folder, Name: "discovery_" + name}.String())
 		}
-		stream, err := node.Trees.Watch(node.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
+		stream, err := client.Trees.Watch(client.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
 		if err != nil {
 			return
 		}
 		defer stream.Close()
-		now := map[string]string{}
+		latest := map[string]string{}
 		for stream.Receive() {
 			for _, r := range stream.Msg().GetReadings() {
-				now[r.GetName()] = cli.ValueText(r.GetType(), r.GetValue())
+				latest[r.GetName()] = cli.ValueText(r.GetType(), r.GetValue())
 			}
-			_, _ = fmt.Fprintf(file, "\r\x1b[K%s of %s addresses scanned, %s found ", cli.Clean(now["discovery_done"]), cli.Clean(now["discovery_total"]), cli.Clean(now["discovery_found"]))
+			_, _ = fmt.Fprintf(file, "\r\x1b[K%s of %s addresses scanned, %s found ", cli.Clean(latest["discovery_done"]), cli.Clean(latest["discovery_total"]), cli.Clean(latest["discovery_found"]))
 		}
 	}()
 	return func() {

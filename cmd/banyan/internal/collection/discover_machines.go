@@ -11,11 +11,11 @@ import (
 )
 
 // scanMachines is discover with --machines.
-func scanMachines(ctx context.Context, c *cli.Invocation, at model.Path, given cli.Named) error {
-	err := discover(ctx, c, model.Address{Path: at, Name: "scan"}, given, printMachines)
+func scanMachines(ctx context.Context, c *cli.Invocation, folder model.Path, given cli.Named) error {
+	err := discover(ctx, c, model.Address{Path: folder, Name: "scan"}, given, printMachines)
 	if model.KindOf(err) == model.KindNotFound {
 		return &model.Error{
-			Kind: model.KindNotFound, Op: "discover", Path: at,
+			Kind: model.KindNotFound, Op: "discover", Path: folder,
 			Detail: "nothing was scanned: that node runs an older release, or this is not a folder of devices that you may see",
 			Remedy: "upgrade the node, or leave out --machines",
 		}

@@ -84,7 +84,7 @@ func convertRegisters(c *cli.Invocation, file, title string, o registerlist.Opti
 	if err != nil {
 		return nil, err
 	}
-	var open []string
+	var missingFlags []string
 	answers := bufio.NewReader(c.In)
 	o.Ask = func(q registerlist.Question) (string, error) {
 		if file != "-" && c.Typist() != nil {
@@ -94,15 +94,15 @@ func convertRegisters(c *cli.Invocation, file, title string, o registerlist.Opti
 		for _, choice := range q.Choices {
 			c.Note("  %s%s: %s", q.Flag, cli.Clean(choice.Value), choice.Meaning)
 		}
-		open = append(open, strings.Fields(q.Flag)[0])
+		missingFlags = append(missingFlags, strings.Fields(q.Flag)[0])
 		return "", nil
 	}
 	result, err := registerlist.Parse(source, title, o)
 	switch {
 	case err != nil:
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: file, Err: err}
-	case len(open) > 0:
-		return nil, &model.Error{Kind: model.KindInvalid, Detail: file + " is ambiguous", Remedy: "give " + strings.Join(slices.Compact(open), ", ")}
+	case len(missingFlags) > 0:
+		return nil, &model.Error{Kind: model.KindInvalid, Detail: file + " is ambiguous", Remedy: "give " + strings.Join(slices.Compact(missingFlags), ", ")}
 	}
 	return result, nil
 }

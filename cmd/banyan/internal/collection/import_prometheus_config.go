@@ -70,7 +70,8 @@ func importPrometheusConfig(ctx context.Context, c *cli.Invocation, file, secret
 	return err
 }
 
-// createSecretsFile never replaces a file, which may hold other secrets or be readable by others.
+// createSecretsFile writes a new file. It never replaces one, which may hold other secrets or be
+// readable by others.
 func createSecretsFile(name string, content []byte) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

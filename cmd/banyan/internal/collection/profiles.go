@@ -21,16 +21,16 @@ folder of its data directory, which are loaded without a restart.`,
 		Example: "  banyan profiles\n  banyan profiles --at /sites/berlin/devices\n  banyan profiles check pump.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			at, err := cli.ParsePath(cmd, []string{where})
+			folder, err := cli.ParsePath(cmd, []string{where})
 			if err != nil {
 				return err
 			}
-			ctx, node, stop, err := c.Connect(cmd.Context())
+			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return showProfiles(ctx, c, node, at)
+			return showProfiles(ctx, c, client, folder)
 		},
 	}
 	cmd.Flags().StringVar(&where, "at", where, "devices folder of the node to query")
@@ -38,9 +38,9 @@ folder of its data directory, which are loaded without a restart.`,
 	return cmd
 }
 
-func showProfiles(ctx context.Context, c *cli.Invocation, node *cli.Client, at model.Path) error {
-	address := model.Address{Path: at, Name: "profiles"}
-	answer, err := node.Call(ctx, address, cli.Named{})
+func showProfiles(ctx context.Context, c *cli.Invocation, client *cli.Client, folder model.Path) error {
+	address := model.Address{Path: folder, Name: "profiles"}
+	answer, err := client.Call(ctx, address, cli.Named{})
 	if err != nil {
 		return err
 	}
