@@ -118,7 +118,7 @@ func includedBy(root *section) (paths []string) {
 func (c *converter) addJobs(ctx context.Context, root *section, others omissions) error {
 	for _, item := range root.list("scrape_configs") {
 		root.refusals = nil
-		j := &job{section: root.sectionOf(item, "a job"), of: c}
+		j := &job{section: root.sectionOf(item, "a job"), converter: c}
 		j.convert(ctx)
 		c.add(j)
 	}

@@ -32,24 +32,24 @@ func (j *job) contentOf(s secret, at yamlfile.Mark) string {
 		return s.text
 	}
 
-	content, err := j.of.Open(s.file)
+	content, err := j.converter.Open(s.file)
 	if err != nil {
 		j.refuse(at, "%s", err)
 	}
 	return strings.TrimSpace(string(content))
 }
 
-// client is what a scrape and an HTTP service discovery both can have.
-type client struct {
+// httpAuth is the authentication and CA that both a scrape and an HTTP service discovery can have.
+type httpAuth struct {
 	user, ca        string
 	password, token secret
 	tokenType       string // empty for Bearer
 }
 
-func (j *job) clientOf(s, tls *section) client {
+func (j *job) authOf(s, tls *section) httpAuth {
 	basic, authorization := s.section("basic_auth"), s.section("authorization")
 	bearer, credentials := secretOf(s, "bearer_token"), secretOf(authorization, "credentials")
-	c := client{
+	c := httpAuth{
 		user: j.contentOf(secretOf(basic, "username"), basic.start), password: secretOf(basic, "password"),
 		token: cmp.Or(credentials, bearer), ca: j.certificates(tls, "ca"),
 	}
@@ -68,21 +68,21 @@ func (j *job) clientOf(s, tls *section) client {
 	return c
 }
 
-func (j *job) setClient(prefix string, c client) {
+func (j *job) setAuth(prefix string, c httpAuth) {
 	j.set(prefix+"user", c.user)
 	j.setSecret(prefix+"password", c.password)
 	j.setSecret(prefix+"token", c.token)
 	j.set(prefix+"ca", c.ca)
 }
 
-// scrapeCredentials converts authentication and TLS, and reports whether targets get a secret.
+// scrapeCredentials converts authentication and TLS, and reports whether a secret is sent to targets.
 func (j *job) scrapeCredentials() bool {
 	tls := j.section.section("tls_config")
-	c := j.clientOf(j.section, tls)
+	c := j.authOf(j.section, tls)
 	if c.tokenType != "" {
 		j.refuse(j.at("authorization"), "the only type of authorization for scrapes is Bearer")
 	}
-	j.setClient("", c)
+	j.setAuth("", c)
 
 	key := secretOf(tls, "key")
 	if key.given() != secretOf(tls, "cert").given() {
@@ -91,7 +91,7 @@ func (j *job) scrapeCredentials() bool {
 	j.set(devices.SettingClientCertificate, j.certificates(tls, "cert"))
 	j.setSecret(devices.SettingClientKey, key)
 	j.set(devices.SettingServerName, tls.text("server_name"))
-	j.copyTruth(tls, devices.SettingInsecureSkipVerify, false)
+	j.copyBool(tls, devices.SettingInsecureSkipVerify, false)
 	tls.finish(tlsKeys, referenceKeys)
 
 	return c.password.given() || c.token.given() || key.given()
@@ -116,7 +116,8 @@ func (j *job) certificates(tls *section, key string) string {
 // embeddedSecret matches a URL parameter with a name like token, and a password before a host.
 var embeddedSecret = lazyregexp.New(`(?i)([?&]|__param_)([\w.-]*(token|secret|passw(or)?d|community|(api|access|auth)[_-]?key)|key|pass|pwd|sig)\b|:[^\s/@]+@[\w\[]`)
 
-// refuseSecretIn refuses a job that has a secret where a node has no secret setting for it.
+// refuseSecretIn refuses a job if text seems to contain a secret, since it would go into a setting
+// that is not secret.
 func (j *job) refuseSecretIn(key, text string) {
 	if embeddedSecret.MatchString(text) {
 		j.refuse(j.at(key), "%s seems to put a secret into a URL, which viewers would see: remove it, and add it to the list afterwards if that is acceptable", key)

@@ -12,15 +12,15 @@ import (
 	"banyan/yamlfile"
 )
 
-// fileRefresh is the longest time between two readings of a file. Prometheus also watches files, so its
-// own refresh_interval says little about how soon a change counts.
+// fileRefresh is the longest interval at which a file of targets is read. Prometheus also watches
+// files, so its own refresh_interval is no guide to how soon a change takes effect.
 const fileRefresh = 30 * time.Second
 
-// discovery converts file and HTTP service discovery, and reports whether there is any.
-func (j *job) discovery() bool {
+// convertDiscovery converts file and HTTP service discovery, and reports whether there is any.
+func (j *job) convertDiscovery() bool {
 	intervals := slices.Concat(j.fileDiscovery(), j.httpDiscovery())
 	for _, e := range j.entries {
-		other := strings.HasSuffix(e.Name, "_sd_configs") && !slices.Contains(j.asked, e.Name)
+		other := strings.HasSuffix(e.Name, "_sd_configs") && !slices.Contains(j.readKeys, e.Name)
 		if other && len(j.list(e.Name)) > 0 {
 			j.note(j.at(e.Name), "%s is left out: list these targets in a file or at a URL, or let Prometheus scrape them and remote-write to a node", e.Name)
 		}
@@ -70,7 +70,7 @@ func (j *job) fileDiscovery() (intervals []time.Duration) {
 func (j *job) httpDiscovery() (intervals []time.Duration) {
 	const key = "http_sd_configs"
 	var urls []string
-	var shared client
+	var shared httpAuth
 	for i, item := range j.list(key) {
 		s := j.sectionOf(item, "an HTTP discovery")
 		intervals = append(intervals, cmp.Or(s.duration("refresh_interval"), time.Minute))
@@ -87,13 +87,13 @@ func (j *job) httpDiscovery() (intervals []time.Duration) {
 	}
 	j.refuseSecretIn(key, strings.Join(urls, "\n"))
 	j.set("url", strings.Join(urls, "\n"))
-	j.setClient("source_", shared)
+	j.setAuth("source_", shared)
 	return intervals
 }
 
-func (j *job) discoveryServer(s *section) (address string, c client) {
+func (j *job) discoveryServer(s *section) (address string, c httpAuth) {
 	tls := s.section("tls_config")
-	c = j.clientOf(s, tls)
+	c = j.authOf(s, tls)
 	u, err := url.Parse(s.text("url"))
 	tls.finish(tlsKeys, discoveryTLSKeys, referenceKeys)
 	s.finish(clientKeys)

@@ -15,52 +15,52 @@ import (
 	"github.com/prometheus/prometheus/model/relabel"
 )
 
-// job is one entry of scrape_configs, and the list that it becomes. What a node would refuse is refused
-// here, so that one job cannot fail the whole settings file.
+// job is one entry of scrape_configs, and the list of targets that it is converted to. Anything that a
+// node would refuse is refused here, so that one job cannot fail the whole settings file.
 type job struct {
 	*section
 	promtargets.Job
-	of      *converter
-	segment string
+	converter *converter
+	segment   string
 
 	settings, secrets []byte // lines of the two files
 }
 
 func (j *job) convert(ctx context.Context) {
-	j.name()
-	j.request()
-	j.Rules = j.rules("relabel_configs")
-	j.rules("metric_relabel_configs")
+	j.convertName()
+	j.convertRequest()
+	j.Rules = j.convertRules("relabel_configs")
+	j.convertRules("metric_relabel_configs")
 
-	static := j.static(ctx)
-	discovers := j.discovery()
+	static := j.convertStatic(ctx)
+	discovers := j.convertDiscovery()
 	if empty := len(static) == 0 && !discovers; empty && len(j.refusals) == 0 {
 		j.refuse(j.start, "it has no valid static targets, file_sd_configs or http_sd_configs")
 	}
 
 	if j.scrapeCredentials() {
-		j.trust(static, discovers)
+		j.setCredentialHosts(static, discovers)
 	}
 	j.finish(jobKeys, scrapeKeys, clientKeys)
 }
 
-func (j *job) name() {
+func (j *job) convertName() {
 	j.Name = j.text("job_name")
-	switch first, twice := j.of.defined[j.Name]; {
+	switch first, twice := j.converter.defined[j.Name]; {
 	case j.Name == "":
 		j.Add(j.start, "give it one", "a job has no job_name")
 	case twice:
 		j.Add(j.at("job_name"), "rename one of them", "the job %.100q is also at %s", j.Name, first)
 	}
 
-	j.of.defined[j.Name] = fmt.Sprintf("%s:%d", j.File, j.start.Line)
-	j.segment = j.of.namer.Segment(j.Name)
+	j.converter.defined[j.Name] = fmt.Sprintf("%s:%d", j.File, j.start.Line)
+	j.segment = j.converter.namer.Segment(j.Name)
 	j.set("job", j.Name)
 }
 
-// request converts what is asked of each target, and how often.
-func (j *job) request() {
-	j.Interval, j.Timeout = timing(j.section, j.of.interval, j.of.timeout)
+// convertRequest converts the scrape request that is sent to each target, and its interval.
+func (j *job) convertRequest() {
+	j.Interval, j.Timeout = timing(j.section, j.converter.interval, j.converter.timeout)
 	j.Scheme = strings.ToLower(cmp.Or(j.text("scheme"), "http"))
 	j.Path = cmp.Or(j.text("metrics_path"), "/metrics")
 	switch {
@@ -76,8 +76,8 @@ func (j *job) request() {
 	j.setDuration(devices.SettingTimeout, j.Timeout)
 	j.set("scheme", strings.ToLower(j.text("scheme")))
 	j.set("metrics_path", j.text("metrics_path"))
-	j.copyTruth(j.section, "honor_labels", false)
-	j.copyTruth(j.section, "honor_timestamps", true)
+	j.copyBool(j.section, "honor_labels", false)
+	j.copyBool(j.section, "honor_timestamps", true)
 
 	if params := j.section.section("params"); len(params.entries) > 0 {
 		j.Params = promtargets.ReadParams(j.Reader, j.value("params"))
@@ -86,12 +86,12 @@ func (j *job) request() {
 	}
 }
 
-func (j *job) rules(key string) []*relabel.Config {
+func (j *job) convertRules(key string) []*relabel.Config {
 	if j.value(key) == nil {
 		return nil
 	}
 
-	relabeling.Read(j.Reader, j.value(key)) // for problems with their lines
+	relabeling.Read(j.Reader, j.value(key)) // only to report problems with their line numbers
 	rules, err := relabeling.Parse(j.copyList(key))
 	if err != nil {
 		j.refuse(j.at(key), "%s", err)
@@ -99,8 +99,8 @@ func (j *job) rules(key string) []*relabel.Config {
 	return rules
 }
 
-// static converts static_configs, and returns the targets that a node will make of them.
-func (j *job) static(ctx context.Context) []promtargets.Target {
+// convertStatic converts static_configs, and returns the targets that a node will make of them.
+func (j *job) convertStatic(ctx context.Context) []promtargets.Target {
 	const key = "static_configs"
 	if j.value(key) == nil {
 		return nil
@@ -122,9 +122,9 @@ func (j *job) static(ctx context.Context) []promtargets.Target {
 	return result.Targets
 }
 
-// trust names the hosts that get the credentials. Prometheus sends them to whatever is discovered; here
-// the user must say so.
-func (j *job) trust(static []promtargets.Target, discovers bool) {
+// setCredentialHosts lists the hosts that may be sent the credentials. Prometheus sends them to any
+// discovered target, whereas here the user must name the hosts.
+func (j *job) setCredentialHosts(static []promtargets.Target, discovers bool) {
 	var hosts []string
 	for _, t := range static {
 		u, _ := url.Parse(t.URL) // promtargets has made it
@@ -138,10 +138,10 @@ func (j *job) trust(static []promtargets.Target, discovers bool) {
 	}
 
 	if discovers {
-		if len(j.of.CredentialsFor) == 0 {
+		if len(j.converter.CredentialsFor) == 0 {
 			j.refuse(j.start, "it sends credentials to discovered targets: name their hosts with --credentials-for")
 		}
-		hosts = append(hosts, j.of.CredentialsFor...)
+		hosts = append(hosts, j.converter.CredentialsFor...)
 	}
 	slices.Sort(hosts)
 	j.set("credentials_for", strings.Join(slices.Compact(hosts), ", "))

@@ -3,11 +3,11 @@ package promconfig
 // omission says why a key of Prometheus is not converted, or what to do instead.
 type omission struct {
 	reason    string
-	harmless  string // a value that needs no report, since a node behaves so anyway
-	essential bool   // its job would be scraped in a wrong or less secure way without it
+	harmless  string // a value that needs no report, since a node behaves that way anyway
+	essential bool   // without it the job would be scraped wrongly or less securely, so it is refused
 }
 
-// omissions are indexed by keys, several of them separated by spaces.
+// omissions maps Prometheus keys to their omission. A map key may list several, separated by spaces.
 type omissions map[string]omission
 
 var serverKeys = omissions{

@@ -84,13 +84,13 @@ func (f *file) path(n *yaml.Node) string {
 	return filepath.Join(f.folder, name)
 }
 
-// section is a mapping. It remembers which keys were asked for, so that finish reports all others.
+// section is a YAML mapping. It remembers which keys were read, so that finish can report the others.
 type section struct {
 	*file
-	what    string
-	start   yamlfile.Mark
-	entries []yamlfile.Entry
-	asked   []string
+	what     string
+	start    yamlfile.Mark
+	entries  []yamlfile.Entry
+	readKeys []string
 }
 
 // sectionOf returns an empty section for nil.
@@ -121,7 +121,7 @@ func (s *section) at(key string) yamlfile.Mark {
 
 // value returns nil for a key that is missing or null.
 func (s *section) value(key string) *yaml.Node {
-	s.asked = append(s.asked, key)
+	s.readKeys = append(s.readKeys, key)
 	for _, e := range s.entries {
 		if e.Name == key && e.Value.Tag != "!!null" {
 			return e.Value
@@ -146,11 +146,11 @@ func (s *section) text(key string) (text string) {
 	return text
 }
 
-func (s *section) truth(key string, otherwise bool) bool {
+func (s *section) boolean(key string, fallback bool) bool {
 	if n := s.value(key); n != nil {
 		return s.Truth(n, key)
 	}
-	return otherwise
+	return fallback
 }
 
 func (s *section) duration(key string) time.Duration {
@@ -165,7 +165,8 @@ func (s *section) duration(key string) time.Duration {
 // leadingWord is the part of an unknown key that is safe to show: {password:abc} is one key.
 var leadingWord = lazyregexp.New(`^[\w-]{0,64}`)
 
-// finish reports the keys that nobody has asked for. One that Prometheus does not know either is a problem.
+// finish reports the keys that were not read. A key in tables gives a note or a refusal of the job. Any
+// other key is unknown to Prometheus too, and is a problem of the file.
 func (s *section) finish(tables ...omissions) {
 	known := omissions{}
 	for _, table := range tables {
@@ -179,12 +180,12 @@ func (s *section) finish(tables ...omissions) {
 	for _, e := range s.entries {
 		at := yamlfile.MarkOf(e.Key)
 		switch o, isKnown := known[e.Name]; {
-		case slices.Contains(s.asked, e.Name):
+		case slices.Contains(s.readKeys, e.Name):
 		case !isKnown && e.Value.Tag == "!!null" && e.Key.Line == s.start.Line: // {password: a,b} has the key b
 			s.Add(at, "put a space after the colon, and text with a comma in quotes", "%s has an unknown key without a value", s.what)
 		case !isKnown:
 			word := leadingWord.FindString(e.Name)
-			s.Add(at, yamlfile.DidYouMean(word, append(slices.Sorted(maps.Keys(known)), s.asked...)), "%s has no key %q", s.what, word)
+			s.Add(at, yamlfile.DidYouMean(word, append(slices.Sorted(maps.Keys(known)), s.readKeys...)), "%s has no key %q", s.what, word)
 		case len(e.Value.Content) == 0 && e.Value.Value == o.harmless, e.Value.Tag == "!!null":
 		case o.essential:
 			s.refuse(at, "%s is not supported: %s", e.Name, o.reason)

@@ -14,18 +14,18 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-var plain = lazyregexp.New(`^[\w/][\w./-]*$`)
+var unquotedSafe = lazyregexp.New(`^[\w/][\w./-]*$`)
 
 // scalar writes a text as YAML. Its readers take any scalar but null as text, so numbers need no quotes.
 func scalar(text string) string {
-	if plain.MatchString(text) && !strings.EqualFold(text, "null") {
+	if unquotedSafe.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text
 	}
 	return promrules.Quoted(text)
 }
 
-// block matches lines that YAML can hold as they are.
-var block = lazyregexp.New(`^([!-~][^\pC\p{Zl}\p{Zp}]*\n)+$`)
+// blockSafe matches lines that a YAML block scalar can hold unchanged.
+var blockSafe = lazyregexp.New(`^([!-~][^\pC\p{Zl}\p{Zp}]*\n)+$`)
 
 // set writes a setting, unless it is empty.
 func (j *job) set(name, text string) {
@@ -33,7 +33,7 @@ func (j *job) set(name, text string) {
 	case text == "":
 	case len(text) > model.MaxValueBytes:
 		j.refuse(j.at(name), "%s has more than %d bytes", name, model.MaxValueBytes)
-	case block.MatchString(text):
+	case blockSafe.MatchString(text):
 		j.settings = fmt.Appendf(j.settings, "      %s: |\n", name)
 		for line := range strings.Lines(text) {
 			j.settings = fmt.Appendf(j.settings, "        %s", line)
@@ -50,7 +50,7 @@ func (j *job) setSecret(name string, s secret) {
 		return
 	}
 
-	reference := strings.TrimPrefix(j.of.Folder.String(), "/") + "/" + j.segment + "/" + name
+	reference := strings.TrimPrefix(j.converter.Folder.String(), "/") + "/" + j.segment + "/" + name
 	value := promrules.Quoted(s.text)
 	if s.file != "" {
 		value = "{file: " + scalar(s.file) + "}"
@@ -59,9 +59,9 @@ func (j *job) setSecret(name string, s secret) {
 	j.secrets = fmt.Appendf(j.secrets, "%s: %s\n", reference, value)
 }
 
-// copyTruth writes a key as the setting of the same name, unless it has the default.
-func (j *job) copyTruth(from *section, key string, standard bool) {
-	if value := from.truth(key, standard); value != standard {
+// copyBool writes a key as the setting of the same name, unless it has the default.
+func (j *job) copyBool(from *section, key string, fallback bool) {
+	if value := from.boolean(key, fallback); value != fallback {
 		j.set(key, strconv.FormatBool(value))
 	}
 }
