@@ -78,7 +78,7 @@ func showHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, add
 			return err
 		}
 		for _, m := range page.GetMissing() {
-			missing = &model.Error{Kind: model.KindUnavailable, Op: "history", Path: address.Path, Name: address.Name, Detail: absence(m)}
+			missing = &model.Error{Kind: model.KindUnavailable, Op: "history", Path: address.Path, Name: address.Name, Detail: missingReason(m)}
 		}
 		if first {
 			for _, warning := range page.GetWarnings() {
@@ -104,8 +104,8 @@ func showHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, add
 	}
 }
 
-// absence says why a node's history is missing.
-func absence(m *apiv1.MissingNode) string {
+// missingReason says why a node's history is missing.
+func missingReason(m *apiv1.MissingNode) string {
 	why, known := map[string]string{
 		"down": "it cannot be reached", "timeout": "it did not answer in time", "refused": "it, or a node on the way, refused",
 		"version": "it, or a node on the way, runs a version without history",

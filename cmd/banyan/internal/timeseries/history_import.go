@@ -19,8 +19,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// importManner is how the node is to store the samples of a file.
-type importManner struct {
+// importOptions says how the node is to store the samples of a file.
+type importOptions struct {
 	hold            string
 	dryRun, replace bool
 }
@@ -28,7 +28,7 @@ type importManner struct {
 func newHistoryImport(c *cli.Invocation) *cobra.Command {
 	var o historyfile.Options
 	var zone string
-	var how importManner
+	var options importOptions
 	cmd := &cobra.Command{
 		Use:   "import PATH:NAME FILE",
 		Short: "Add past values of a variable from a CSV file or a workbook",
@@ -48,10 +48,10 @@ configure.`,
 		Args: cobra.ExactArgs(2),
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&how.dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
-	flags.BoolVar(&how.replace, "replace", false, "let the rows correct the stored samples of their times")
+	flags.BoolVar(&options.dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
+	flags.BoolVar(&options.replace, "replace", false, "let the rows correct the stored samples of their times")
 	flags.StringVar(&zone, "zone", "UTC", "time `ZONE` of times that name none, like Europe/Berlin or +01:00")
-	flags.StringVar(&how.hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
+	flags.StringVar(&options.hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
 	flags.StringVar(&o.Column, "column", "", "`NAME` or number of the column with the values (default value, the variable's name, or the only one)")
 	flags.StringVar(&o.TimeColumn, "time-column", "", "`NAME` or number of the column with the times, or DATE,TIME for two")
 	flags.StringVar(&o.QualityColumn, "quality-column", "", "`NAME` or number of the column with the qualities, or none")
@@ -91,12 +91,12 @@ configure.`,
 				return cli.Usagef(cmd, "--zone %q: write a time zone like Europe/Berlin, or an offset like +01:00", zone)
 			}
 		}
-		return importFile(cmd.Context(), c, address, args[1], o, how)
+		return importFile(cmd.Context(), c, address, args[1], o, options)
 	}
 	return cmd
 }
 
-func importFile(ctx context.Context, c *cli.Invocation, address model.Address, name string, o historyfile.Options, how importManner) (err error) {
+func importFile(ctx context.Context, c *cli.Invocation, address model.Address, name string, o historyfile.Options, options importOptions) (err error) {
 	var source []byte
 	if name == "-" {
 		source, err = io.ReadAll(c.In)
@@ -123,25 +123,25 @@ func importFile(ctx context.Context, c *cli.Invocation, address model.Address, n
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if how.hold = cmp.Or(how.hold, historyfile.DefaultHold(file.Samples).String()); how.dryRun {
-		return dryImport(ctx, c, client, address, file, how)
+	if options.hold = cmp.Or(options.hold, historyfile.DefaultHold(file.Samples).String()); options.dryRun {
+		return dryImport(ctx, c, client, address, file, options)
 	}
 	for _, note := range file.Notes {
 		c.Note("%s", cli.Clean(note))
 	}
-	return importHistory(ctx, c, client, address, file.Samples, how)
+	return importHistory(ctx, c, client, address, file.Samples, options)
 }
 
 // dryImport shows how a file was read, with its first and last samples, and what the node would do.
-func dryImport(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, file *historyfile.File, how importManner) error {
-	const ends = 5
+func dryImport(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, file *historyfile.File, options importOptions) error {
+	const previewRows = 5
 	type sample struct {
 		Time    string          `json:"time"`
 		Value   json.RawMessage `json:"value"`
 		Quality string          `json:"quality"`
 	}
-	if d, err := model.ParseText(model.TypeDuration, how.hold); err != nil || d.Duration() < time.Millisecond {
-		return model.Errorf(model.KindInvalid, "--hold %q is not a duration like 15m", how.hold)
+	if d, err := model.ParseText(model.TypeDuration, options.hold); err != nil || d.Duration() < time.Millisecond {
+		return model.Errorf(model.KindInvalid, "--hold %q is not a duration like 15m", options.hold)
 	}
 	form := struct {
 		Samples      int            `json:"samples"`
@@ -150,21 +150,21 @@ func dryImport(ctx context.Context, c *cli.Invocation, client *cli.Client, addre
 		Notes        []string       `json:"notes"`
 		Preview      []sample       `json:"preview"`
 		*importTotal                // absent if the node cannot tell
-	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: how.hold, Notes: file.Notes}
+	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: options.hold, Notes: file.Notes}
 	t := &cli.Table{}
 	t.Add("TIME", "VALUE", "QUALITY")
 	for i, s := range file.Samples {
 		value, _ := json.Marshal(s.Wire.GetValue().AsInterface()) // it was made from JSON
 		shown := sample{s.Wire.GetTime(), value, cmp.Or(s.Wire.GetQuality(), "good")}
 		form.Qualities[shown.Quality]++
-		if i < ends || i >= len(file.Samples)-ends {
+		if i < previewRows || i >= len(file.Samples)-previewRows {
 			form.Preview = append(form.Preview, shown)
 			t.Add(shown.Time, cli.Clean(string(value)), shown.Quality)
-		} else if i == ends {
+		} else if i == previewRows {
 			t.Add("...", "", "")
 		}
 	}
-	total, refusal := sendImport(ctx, client, address, file.Samples, how)
+	total, refusal := sendImport(ctx, client, address, file.Samples, options)
 	if refusal == nil && total.checked {
 		form.importTotal = &total
 	} else if refusal == nil {
@@ -182,41 +182,41 @@ func dryImport(ctx context.Context, c *cli.Invocation, client *cli.Client, addre
 		return err
 	}
 	q := form.Qualities
-	err := c.Printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], how.hold)
+	err := c.Printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], options.hold)
 	if err != nil || form.importTotal == nil {
 		return cmp.Or(err, refusal)
 	}
 	noteSkipped(c, total)
-	return c.Printf("%d samples would be added, %s\n", total.Added, total.rest())
+	return c.Printf("%d samples would be added, %s\n", total.Added, total.notAddedText())
 }
 
-// importTotal is what became of the samples of a file.
+// importTotal counts the outcomes of the samples of a file.
 type importTotal struct {
 	Added       int32 `json:"added"`
 	Skipped     int32 `json:"skipped"`
 	Conflicting int32 `json:"conflicting,omitempty"`
 	Replaced    int32 `json:"replaced,omitempty"`
 
-	checked bool // the node knows dry runs
+	checked bool // the node supports dry runs
 }
 
-// rest says what became of the samples that were not added.
-func (t importTotal) rest() string {
+// notAddedText describes the samples that were replaced or skipped.
+func (t importTotal) notAddedText() string {
 	if t.Replaced > 0 {
 		return fmt.Sprintf("%d replaced, %d skipped", t.Replaced, t.Skipped)
 	}
 	return fmt.Sprintf("%d skipped", t.Skipped)
 }
 
-func sendImport(ctx context.Context, client *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
+func sendImport(ctx context.Context, client *cli.Client, address model.Address, samples []historyfile.Sample, options importOptions) (total importTotal, err error) {
 	for len(samples) > 0 {
 		var batch []*apiv1.HistorySample
 		for _, s := range samples[:historyfile.FirstBatch(samples)] {
 			batch = append(batch, s.Wire)
 		}
 		samples = samples[len(batch):]
-		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: how.hold, Replace: how.replace, Samples: batch, Following: int64(len(samples))}
-		if how.dryRun {
+		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: options.hold, Replace: options.replace, Samples: batch, Following: int64(len(samples))}
+		if options.dryRun {
 			q.Samples, q.DryRunSamples = nil, batch
 		}
 		done, err := cli.AskPage(ctx, client, "history import", address, historyClient(client).ImportHistory, q)
@@ -228,15 +228,15 @@ func sendImport(ctx context.Context, client *cli.Client, address model.Address, 
 		total.Conflicting += done.GetConflicting()
 		total.Replaced += done.GetReplaced()
 		total.checked = done.GetDryRun()
-		if how.replace && total.Conflicting > 0 { // the file has no two rows with one time
+		if options.replace && total.Conflicting > 0 { // the file has no duplicate times, so the node has ignored Replace
 			return total, model.Errorf(model.KindUnsupported, "the node is too old to replace samples: upgrade it, or delete that range first")
 		}
 	}
 	return total, nil
 }
 
-func importHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) error {
-	total, err := sendImport(ctx, client, address, samples, how)
+func importHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, address model.Address, samples []historyfile.Sample, options importOptions) error {
+	total, err := sendImport(ctx, client, address, samples, options)
 	if err != nil {
 		if total.Added > 0 {
 			c.Note("%d samples were added before the error. The import can be repeated.", total.Added)
@@ -247,7 +247,7 @@ func importHistory(ctx context.Context, c *cli.Invocation, client *cli.Client, a
 		return c.PrintJSON(total)
 	}
 	noteSkipped(c, total)
-	return c.Printf("%d samples added, %s\n", total.Added, total.rest())
+	return c.Printf("%d samples added, %s\n", total.Added, total.notAddedText())
 }
 
 func noteSkipped(c *cli.Invocation, total importTotal) {

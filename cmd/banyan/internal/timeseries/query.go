@@ -61,7 +61,7 @@ line is one sample.`,
 			var missing []string
 			for _, m := range answer.GetMissing() {
 				missing = append(missing, m.GetName())
-				c.Note("Incomplete result: %s.", absence(m))
+				c.Note("Incomplete result: %s.", missingReason(m))
 			}
 			for _, warning := range answer.GetWarnings() {
 				c.Note("%s", cli.Clean(warning))
@@ -108,7 +108,7 @@ func printQuery(c *cli.Invocation, answer *apiv1.QueryResponse) error {
 	return nil
 }
 
-// queryTable has a column for each label. It leaves out the long node_id where node is there.
+// queryTable has a column for each label. It leaves out the long node_id if there is a label node.
 func queryTable(answer *apiv1.QueryResponse) *cli.Table {
 	present := map[string]string{}
 	for _, s := range answer.GetSeries() {
@@ -118,13 +118,13 @@ func queryTable(answer *apiv1.QueryResponse) *cli.Table {
 		delete(present, "node_id")
 	}
 	names, t := slices.Sorted(maps.Keys(present)), &cli.Table{}
-	row := func(label func(string) string, at, value string) {
+	row := func(label func(string) string, timestamp, value string) {
 		var cells []string
 		for _, name := range names {
 			cells = append(cells, label(name))
 		}
 		if answer.GetType() == "matrix" {
-			cells = append(cells, at)
+			cells = append(cells, timestamp)
 		}
 		t.Add(append(cells, value)...)
 	}
