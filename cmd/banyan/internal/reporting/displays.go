@@ -111,11 +111,11 @@ browser. The display sees what is below its paths, and never more than you may s
 }
 
 // picturesOutside returns the paths of the pictures that a dashboard shows, but that are not stored
-// below it. Only site plans count, so that a dashboard's author cannot open more to a display. A
-// dashboard that cannot be read has none: it need not exist yet.
+// below it. Only site plans count, so that a dashboard's author cannot give a display access to other
+// contexts. It returns none for a dashboard that cannot be read, since that need not exist yet.
 func picturesOutside(ctx context.Context, client *cli.Client, dashboard string) (paths []string) {
-	own, _ := model.ParsePath(dashboard)
-	info, err := client.Describe(ctx, own)
+	dashboardPath, _ := model.ParsePath(dashboard)
+	info, err := client.Describe(ctx, dashboardPath)
 	if err != nil {
 		return nil
 	}
@@ -134,7 +134,7 @@ func picturesOutside(ctx context.Context, client *cli.Client, dashboard string) 
 		if err != nil || w.Type != "plan" {
 			continue
 		}
-		if covered := own.Contains(path) || slices.Contains(paths, path.String()); covered {
+		if covered := dashboardPath.Contains(path) || slices.Contains(paths, path.String()); covered {
 			continue
 		}
 		if found, err := client.Describe(ctx, path); err == nil && found.GetKind() == "site-plan" {

@@ -65,11 +65,11 @@ node, and --stored downloads one, under its own name unless you give --output.` 
 	}))
 }
 
-// reportCommand completes a command whose first argument chooses the report.
+// reportCommand sets up a command whose first argument chooses the report.
 func reportCommand(c *cli.Invocation, cmd *cobra.Command, choose func(first string) url.Values) *cobra.Command {
-	var to cli.ReportOutput
+	var output cli.ReportOutput
 	cmd.Args = cobra.MinimumNArgs(1)
-	to.AddFlags(cmd)
+	output.AddFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := choose(args[0])
 		for _, arg := range args[1:] {
@@ -79,7 +79,7 @@ func reportCommand(c *cli.Invocation, cmd *cobra.Command, choose func(first stri
 			}
 			query.Add(name, value)
 		}
-		return c.RunReport(cmd, "/v1/report", query, to)
+		return c.RunReport(cmd, "/v1/report", query, output)
 	}
 	return cmd
 }

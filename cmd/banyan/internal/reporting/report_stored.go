@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// storedReport is a row of a report's function stored.
+// storedReport is a stored run of a report: one row of the result of its function "stored".
 type storedReport struct {
 	ID       string `json:"id"`
 	Made     string `json:"made"`
@@ -116,7 +116,8 @@ func printStored(c *cli.Invocation, runs []storedReport) error {
 	return t.Write(c.Out)
 }
 
-// saveStored downloads a run. A name that the node chose replaces no file, and leads into no other folder.
+// saveStored downloads a run. If the node chose the file name, it cannot replace an existing file or
+// point into another folder.
 func saveStored(c *cli.Invocation, cmd *cobra.Command, path model.Path, r storedReport) error {
 	name, mode := cmd.Flag("output").Value.String(), os.O_TRUNC
 	if name == "" {
