@@ -60,11 +60,12 @@ func (m Manager) Watchdog(ctx context.Context, alive func(context.Context) bool)
 	}
 }
 
-// feedWatchdog waits for each answer as long as the manager does, because a slow node does not hang.
+// feedWatchdog sends a keep-alive after each successful liveness check. A check may take as long as
+// the manager's timeout, because a node that is only slow is not hung.
 func feedWatchdog(ctx context.Context, timeout time.Duration, alive func(context.Context) bool, notify func(...string) error) {
 	for {
-		look, cancel := context.WithTimeout(ctx, timeout)
-		if alive(look) {
+		checkCtx, cancel := context.WithTimeout(ctx, timeout)
+		if alive(checkCtx) {
 			_ = notify("WATCHDOG=1") // if this notification is lost, the next one may arrive
 		}
 		cancel()

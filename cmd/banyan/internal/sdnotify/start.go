@@ -22,7 +22,8 @@ const (
 )
 
 // WhileStarting extends the manager's timeouts until ctx ends, for as long as the process makes
-// progress. It also feeds the watchdog, which is all that applies when a program has replaced itself.
+// progress. It also feeds the watchdog, the only timeout that applies after the program has replaced
+// itself with exec.
 func (m Manager) WhileStarting(ctx context.Context) {
 	if m.Socket == "" {
 		return
@@ -35,7 +36,7 @@ func (m Manager) WhileStarting(ctx context.Context) {
 }
 
 func reportProgress(ctx context.Context, every time.Duration, work func() uint64, notify func(...string) error) {
-	var done uint64 // when it last progressed
+	var done uint64 // the work done at the last progress
 	var progressed time.Time
 	for {
 		now := work()
