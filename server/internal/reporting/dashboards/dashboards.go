@@ -1,5 +1,5 @@
 // Package dashboards provides the kinds dashboard and site-plan, and validates what is stored in
-// them. It does not read any values: the console does that, with the rights of whoever looks.
+// them. It does not read any values: the console does that, with the viewer's rights.
 package dashboards
 
 import (
@@ -39,7 +39,7 @@ var planSchema = model.Schema{
 	},
 }
 
-// Config is what the module uses.
+// Config holds the dependencies of the module.
 type Config struct {
 	// CheckQuery parses PromQL and returns the type of its result.
 	CheckQuery func(text string) (string, error)
@@ -62,7 +62,7 @@ type dashboard struct {
 	cfg Config
 }
 
-// Check refuses widgets that the console could not draw. What they name need not exist yet.
+// Check refuses widgets that the console could not draw. The paths in them need not exist yet.
 func (d dashboard) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil

@@ -17,7 +17,8 @@ const (
 	maxVariablesBytes = 16 << 10
 )
 
-// variable stands for one context, which the viewer picks among those that match.
+// variable is a dashboard variable: it stands for one context, which the viewer picks among those
+// that match.
 type variable struct {
 	Name     string `json:"name"`
 	Label    string `json:"label"`
@@ -33,7 +34,8 @@ var (
 	variableName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,31}$`)
 	kindName     = regexp.MustCompile(`^[\w.-]{0,128}$`)
 	placeholder  = regexp.MustCompile(`\$\{([^}]*)\}`)
-	// matcherValue finds the strings of label matchers, the only place in a query that takes variables.
+	// matcherValue matches the strings of label matchers, the only part of a query that may have
+	// placeholders.
 	matcherValue = regexp.MustCompile(`[=~]\s*("[^"]*"|'[^']*'|` + "`[^`]*`)")
 )
 
@@ -87,8 +89,9 @@ func (v *variable) decode(raw json.RawMessage) error {
 	return err
 }
 
-// fillVariables replaces the placeholders in a widget's paths with examples, so that the paths can
-// be validated. A query stays as it is: a placeholder outside of a string is a syntax error there.
+// fillVariables replaces the placeholders in a widget's paths with example values, so that the paths
+// can be validated. ${name} stands for a whole path, and ${name.name} for its last segment. A query
+// is only checked, not changed: a placeholder outside a string is a syntax error there.
 func (w *widget) fillVariables(names []string) (err error) {
 	fill := func(text *string) {
 		first := strings.Index(*text, "${")
@@ -97,15 +100,16 @@ func (w *widget) fillVariables(names []string) (err error) {
 			if !slices.Contains(names, name) {
 				err = fmt.Errorf("%.40s is not one of the dashboard's variables", found)
 			}
-			whole := !short && first == 0
-			if first = -1; whole {
+			wholePath := !short && first == 0
+			if first = -1; wholePath {
 				return "/" + name
 			} else if short {
 				return name
 			}
-			return found // a whole path can only begin a path
+			return found // a placeholder for a whole path is valid only at the start
 		})
 	}
+
 	fill(&w.Path)
 	fill(&w.Target)
 	for i := range w.Variables {
@@ -117,7 +121,7 @@ func (w *widget) fillVariables(names []string) (err error) {
 			fill(&w.Pins[i].Controls[j].Target)
 		}
 	}
-	if len(names) > 0 { // otherwise ${ is plain text, as it was before there were variables
+	if len(names) > 0 { // on a dashboard without variables, ${ is plain text
 		for _, value := range matcherValue.FindAllString(w.Query, -1) {
 			fill(&value)
 		}

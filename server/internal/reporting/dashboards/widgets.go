@@ -14,7 +14,8 @@ import (
 const (
 	maxBytes   = 128 << 10
 	maxWidgets = 60
-	// maxSources is how many variables, pins and controls a dashboard has: the console watches them in one stream.
+	// maxSources bounds the variables, pins and controls of a dashboard, because the console
+	// subscribes to all of them in one stream.
 	maxSources = 200
 	maxCharted = 12
 	columns    = 12
@@ -71,6 +72,7 @@ func parseWidgets(text string, variables []string, checkQuery func(string) (stri
 	if len(list) > maxWidgets {
 		return nil, fmt.Errorf("there are %d widgets, at most %d are allowed", len(list), maxWidgets)
 	}
+
 	widgets, sources := make([]widget, len(list)), 0
 	for i, raw := range list {
 		w := &widgets[i]
@@ -78,7 +80,7 @@ func parseWidgets(text string, variables []string, checkQuery func(string) (stri
 			err = w.fillVariables(variables)
 		}
 		if err == nil {
-			err = errors.Join(w.checkNumbers(), w.checkCompare(), w.checkSource(checkQuery), w.checkPlaces())
+			err = errors.Join(w.checkNumbers(), w.checkCompare(), w.checkSource(checkQuery), w.checkReferences())
 		}
 		if err != nil {
 			return nil, fmt.Errorf("widget %d: %s", i+1, strings.ReplaceAll(err.Error(), "\n", "; "))
@@ -104,6 +106,7 @@ func (w *widget) decode(raw json.RawMessage) error {
 	if fields[name] == "" {
 		return fmt.Errorf("the type %.40q is none of %s", name, strings.Join(slices.Sorted(maps.Keys(fields)), ", "))
 	}
+
 	if err := checkKeys(given, "type title width height "+fields[name], "the type "+name); err != nil {
 		return err
 	}
@@ -197,8 +200,8 @@ func (w *widget) checkSource(checkQuery func(string) (string, error)) error {
 	return nil
 }
 
-// checkPlaces validates the other fields that name something.
-func (w *widget) checkPlaces() error {
+// checkReferences validates the target, the path, the severity and the pins of a widget.
+func (w *widget) checkReferences() error {
 	if w.Type == "command" {
 		return checkAddress("target", w.Target)
 	}

@@ -18,8 +18,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// Alerts serves the alerts API, and takes out of a display's answers what an alert quotes of a
-// channel or another destination. Other callers get the answers unchanged.
+// Alerts wraps the alerts API. In the answers to a display, it masks any text that an alert quotes
+// from a channel or another destination. Other callers get the answers unchanged.
 type Alerts struct {
 	rest.Alerts
 	Env controller.Env
@@ -94,20 +94,20 @@ func (a Alerts) maskAll(ctx context.Context, list []*apiv1.Alert) {
 	}
 }
 
-// mask rewrites an alert, which may be nil, if it can quote what the caller may not read. It reports
-// whether it did.
+// mask rewrites an alert whose text may quote something that the caller may not read, and reports
+// whether it did. m may be nil.
 func (a Alerts) mask(ctx context.Context, m *apiv1.Alert) bool {
 	scope := auth.CallerOf(ctx).Principal.Scope
 	if m == nil || !scope.HidesAddresses() {
 		return false
 	}
 
-	// The node has written these paths.
+	// The node itself wrote these paths, so they parse.
 	subject, _ := model.ParsePath(m.GetPath())
 	own, _ := model.ParsePath(m.GetContext())
 	definition, _ := model.ParsePath(m.GetDefinition())
 	about := a.Env.Subjects.Of(own)
-	if about == nil || about.Kind != access.KindOpenAlert { // it is closed
+	if about == nil || about.Kind != access.KindOpenAlert { // the alert is closed
 		about = &access.Subject{Path: subject}
 	}
 	if !scope.HidesTextOf(&access.Entity{Path: own, Subject: about}) {
@@ -115,13 +115,13 @@ func (a Alerts) mask(ctx context.Context, m *apiv1.Alert) bool {
 	}
 
 	template := ""
-	if c, there := a.Env.Tree.Lookup(definition); there {
+	if c, exists := a.Env.Tree.Lookup(definition); exists {
 		if m.GetVariable() == "" && c.SettingNamed("query").Text() != "" {
 			return false // a query reads only numbers
 		}
 		template = c.SettingNamed("message").Text()
 	}
-	if c, there := a.Env.Tree.Lookup(subject); !there || scope.HidesEntry(c.Schema.Kind, m.GetVariable()) {
+	if c, exists := a.Env.Tree.Lookup(subject); !exists || scope.HidesEntry(c.Schema.Kind, m.GetVariable()) {
 		m.Value = ""
 	}
 	m.Labels = nil
@@ -129,10 +129,10 @@ func (a Alerts) mask(ctx context.Context, m *apiv1.Alert) bool {
 	return true
 }
 
-// placeholder matches those of a definition's message, and its escaped braces.
+// placeholder matches the placeholders and the escaped braces in a definition's message.
 var placeholder = regexp.MustCompile(`\{\{|\}\}|\{[^{}]*\}`)
 
-// render fills in a definition's message with what is left of an alert.
+// render fills in a definition's message with the fields of an alert that are not masked.
 func render(template string, m *apiv1.Alert) string {
 	const hidden = "(not shown on a display)"
 	name := m.GetPath()[strings.LastIndexByte(m.GetPath(), '/')+1:]

@@ -17,8 +17,8 @@ import (
 // recordSpace holds the credentials, by the ID of their display.
 const recordSpace = "displays"
 
-// record is a stored credential. IDs tie it to its display and its issuer, so that new ones of the
-// same names inherit nothing.
+// record is a stored credential. It refers to its display and its issuer by ID, so that a new
+// display or user with the same name inherits nothing.
 type record struct {
 	Hash    []byte          `json:"hash"`
 	Path    model.Path      `json:"path"`
@@ -28,6 +28,7 @@ type record struct {
 	Restore string          `json:"restore"` // see auth.LastRestore
 }
 
+// credential is a record with its state in memory.
 type credential struct {
 	record
 	usage auth.Usage
@@ -35,8 +36,8 @@ type credential struct {
 	mu    sync.Mutex // guards the fields below
 	paths string     // the setting that scope was made from
 	scope *access.Scope
-	used  time.Time
-	from  string
+	used  time.Time // when it was last used
+	from  string    // the address that it was last used from
 }
 
 type service struct {
@@ -45,7 +46,7 @@ type service struct {
 	auth *auth.Auth
 	wake chan struct{} // capacity 1: the variables are outdated
 
-	writing sync.Mutex // held across a commit, so that byHash follows the records in order
+	writing sync.Mutex // held across a commit, so that byHash changes in the same order as the records
 
 	mu     sync.RWMutex // guards byHash
 	byHash map[auth.TokenHash]*credential
@@ -59,7 +60,7 @@ func (s *service) load(ctx context.Context) error {
 	err := s.env.Store.Records(ctx, recordSpace, "", func(key string, value []byte) error {
 		c := &credential{}
 		if json.Unmarshal(value, &c.record) == nil && len(c.Hash) == len(auth.TokenHash{}) && c.Restore == restore {
-			if _, there := s.displayOf(c); there {
+			if _, exists := s.displayOf(c); exists {
 				s.byHash[auth.TokenHash(c.Hash)] = c
 				return nil
 			}
@@ -69,19 +70,19 @@ func (s *service) load(ctx context.Context) error {
 	})
 	s.mu.Unlock()
 	if err == nil && len(ended) > 0 {
-		// They grant nothing, so the rest, or all on a full disk, can wait for the next start.
+		// They grant nothing, so any that are not deleted now can wait for the next start.
 		_, _ = s.env.Commits.Do(ctx, store.Commit{Changes: ended[:min(len(ended), 1000)]})
 	}
 	return err
 }
 
 func (s *service) displayOf(c *credential) (tree.Context, bool) {
-	at, there := s.env.Tree.Lookup(c.Path)
-	return at, there && controller.Own(&at) && at.ID == c.Display
+	display, exists := s.env.Tree.Lookup(c.Path)
+	return display, exists && controller.Own(&display) && display.ID == c.Display
 }
 
-// of returns a display's credential, or nil.
-func (s *service) of(display model.ContextID) *credential {
+// credentialOf returns a display's credential, or nil.
+func (s *service) credentialOf(display model.ContextID) *credential {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, c := range s.byHash {
@@ -93,13 +94,13 @@ func (s *service) of(display model.ContextID) *credential {
 }
 
 // issue generates a credential that is limited by the caller's rights, as they are at each request.
-func (s *service) issue(ctx context.Context, at *tree.Context, by access.Principal) (string, error) {
+func (s *service) issue(ctx context.Context, display *tree.Context, by access.Principal) (string, error) {
 	relied := s.auth.Policies.Relied(ctx, by)
 	user, enabled := auth.EnabledUser(s.env.Tree, by.Chain.Person.Name)
 	if !enabled || by.Link != "" {
 		return "", model.Errorf(model.KindDenied, "only a user of this node can issue a display's credential")
 	}
-	scope, err := scopeOf(at.Path, at.SettingNamed(settingPaths).Text())
+	scope, err := scopeOf(display.Path, display.SettingNamed(settingPaths).Text())
 	if err == nil && by.Scope != nil { // the credential does not inherit the scope of an API token
 		err = s.auth.Policies.Decider().CanGrant(by, scope.Rules())
 	}
@@ -107,28 +108,29 @@ func (s *service) issue(ctx context.Context, at *tree.Context, by access.Princip
 		return "", err
 	}
 	token, hash := auth.DrawToken(auth.DisplayPrefix)
-	made := record{Hash: hash[:], Path: at.Path, Display: at.ID, Issuer: user.Path.Base(), Account: user.ID, Restore: auth.LastRestore(s.env.Store)}
-	return token, s.replace(ctx, at, &credential{record: made}, append(relied, store.Condition{Target: store.ByID(at.ID), Revision: at.Version})...)
+	issued := record{Hash: hash[:], Path: display.Path, Display: display.ID, Issuer: user.Path.Base(), Account: user.ID, Restore: auth.LastRestore(s.env.Store)}
+	return token, s.replace(ctx, display, &credential{record: issued}, append(relied, store.Condition{Target: store.ByID(display.ID), Revision: display.Version})...)
 }
 
 // replace stores a display's credential; nil stands for none. If the outcome is unknown, neither
 // the old nor the new one is accepted.
-func (s *service) replace(ctx context.Context, at *tree.Context, c *credential, conditions ...store.Condition) error {
-	var change store.Change = store.DeleteRecord{Space: recordSpace, Key: at.ID.String()}
+func (s *service) replace(ctx context.Context, display *tree.Context, c *credential, conditions ...store.Condition) error {
+	var change store.Change = store.DeleteRecord{Space: recordSpace, Key: display.ID.String()}
 	if c != nil {
 		value, err := json.Marshal(c.record)
 		if err != nil {
 			return err
 		}
-		change = store.PutRecord{Space: recordSpace, Key: at.ID.String(), Value: value}
+		change = store.PutRecord{Space: recordSpace, Key: display.ID.String(), Value: value}
 	}
+
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	_, err := s.env.Commits.Do(ctx, store.Commit{Conditions: conditions, Changes: []store.Change{change}})
 	if err != nil && !controller.Unknown(err) {
 		return err
 	}
-	old := s.of(at.ID)
+	old := s.credentialOf(display.ID)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old != nil {
@@ -152,11 +154,11 @@ func (s *service) current(hash auth.TokenHash) (*credential, *access.Scope) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	at, there := s.displayOf(c)
-	if user, enabled := auth.EnabledUser(s.env.Tree, c.Issuer); !there || !enabled || user.ID != c.Account {
+	display, exists := s.displayOf(c)
+	if user, enabled := auth.EnabledUser(s.env.Tree, c.Issuer); !exists || !enabled || user.ID != c.Account {
 		return c, nil
 	}
-	if paths := at.SettingNamed(settingPaths).Text(); paths != c.paths {
+	if paths := display.SettingNamed(settingPaths).Text(); paths != c.paths {
 		c.paths, c.scope = paths, nil
 		if scope, err := scopeOf(c.Path, paths); err == nil {
 			c.scope = scope.WithoutAddresses(s.env.Subjects)

@@ -59,7 +59,7 @@ var schema = model.Schema{
 	}},
 }
 
-// Module registers the kind and the playlist's route, and lets a accept display credentials.
+// Module registers the kind and the playlist's route, and enables display credentials in a.
 func Module(env controller.Env, a *auth.Auth) controller.Module {
 	s := &service{env: env, auth: a, wake: make(chan struct{}, 1), byHash: map[auth.TokenHash]*credential{}}
 	a.Displays = s.caller
@@ -83,6 +83,7 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 			return err
 		}
 	}
+
 	p.Done = func() { controller.Signal(s.wake) }
 	if p.Op == controller.OpRemove {
 		return nil
@@ -95,14 +96,16 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
+
 	if err := checkVisible(entries, scope); err != nil {
 		return err
 	}
 	if p.Op == controller.OpCreate || p.After(settingPaths).Equal(p.At.SettingNamed(settingPaths)) {
 		return nil
 	}
+
 	// Whoever holds the credential must not widen it to what only its issuer may see.
-	c := s.of(p.At.ID)
+	c := s.credentialOf(p.At.ID)
 	unrestrictedUser := p.By.Scope == nil && p.By.Link == ""
 	if c != nil && unrestrictedUser && c.Issuer == p.By.Chain.Person.Name {
 		return nil
@@ -111,11 +114,11 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 }
 
 // Call issues or revokes a credential.
-func (s *service) Call(ctx context.Context, at *tree.Context, function string, _ []model.Argument, by access.Principal) ([]model.Argument, error) {
+func (s *service) Call(ctx context.Context, display *tree.Context, function string, _ []model.Argument, by access.Principal) ([]model.Argument, error) {
 	if function == functionRevoke {
-		return nil, s.replace(ctx, at, nil)
+		return nil, s.replace(ctx, display, nil)
 	}
-	token, err := s.issue(ctx, at, by)
+	token, err := s.issue(ctx, display, by)
 	if err != nil {
 		return nil, err
 	}

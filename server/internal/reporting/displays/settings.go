@@ -22,7 +22,7 @@ const (
 	maxDwell      = 24 * time.Hour
 )
 
-// views are those of the console that a playlist can name.
+// views lists the views of the console that a playlist can name.
 var views = strings.Fields("situation alerts devices tree explore events network queues")
 
 func split(text string) []string { return controller.SplitList(strings.ReplaceAll(text, "\n", ",")) }
@@ -35,7 +35,7 @@ func scopeOf(display model.Path, paths string) (*access.Scope, error) {
 	}
 	rules := []access.Rule{{Pattern: model.MustPattern("/users/**")}, {Pattern: model.MustPattern("/roles/**")}}
 	for _, text := range list {
-		text = withBelow(text)
+		text = withDescendants(text)
 		pattern, err := model.ParsePattern(text)
 		if err != nil {
 			return nil, invalid.Setting(settingPaths, "", "%v", err)
@@ -51,12 +51,13 @@ func scopeOf(display model.Path, paths string) (*access.Scope, error) {
 	return scope, nil
 }
 
-func withBelow(path string) string {
+// withDescendants returns the pattern for a path and everything below it.
+func withDescendants(path string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(path, "/**"), "/") + "/**"
 }
 
-// alertsAbout returns the patterns of the alerts about what a pattern matches. Without them a
-// display would look calm while its devices are in trouble. An alert is at
+// alertsAbout returns patterns for the alerts about the contexts that a pattern matches. Without
+// them, a display would show no alerts while its devices are in trouble. An alert is at
 // ROOT/alerts/DEFINITION/SUBJECT, and any ancestor of its subject may be the root of a node.
 func alertsAbout(pattern string) (found []model.Pattern) {
 	for i, c := range pattern {
@@ -89,9 +90,9 @@ func parsePlaylist(text string, dwell time.Duration) ([]entry, error) {
 		return nil, invalid.Setting(settingPlaylist, "", "a playlist has 1 to %d entries", maxEntries)
 	}
 	entries := make([]entry, len(list))
-	for i, one := range list {
+	for i, item := range list {
 		var err error
-		if entries[i], err = parseEntry(one, dwell); err != nil {
+		if entries[i], err = parseEntry(item, dwell); err != nil {
 			return nil, invalid.Setting(settingPlaylist, "", "entry %d: %v", i+1, err)
 		}
 	}
@@ -108,6 +109,7 @@ func parseEntry(text string, dwell time.Duration) (e entry, err error) {
 			return e, fmt.Errorf("%.64q is not a duration between 2s and 24h", span)
 		}
 	}
+
 	target, query, _ := strings.Cut(target, "?")
 	values, err := url.ParseQuery(query)
 	if err != nil {

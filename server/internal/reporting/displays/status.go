@@ -41,14 +41,14 @@ func (s *service) run(ctx context.Context) error {
 func (s *service) publish() {
 	var batch tree.Batch
 	now := s.env.Now()
-	for _, at := range controller.DirectlyBelow(s.env.Tree, folder) {
-		if at.Schema.Kind != kind {
+	for _, display := range controller.DirectlyBelow(s.env.Tree, folder) {
+		if display.Schema.Kind != kind {
 			continue
 		}
-		for name, value := range s.variables(&at, now) {
-			last, _ := s.env.Tree.Read(model.Address{Path: at.Path, Name: name})
-			if i := at.Schema.VariableIndex(name); i >= 0 && (last.Sample.Quality.Level != model.Good || !last.Sample.Value.Equal(value)) {
-				batch.Add(at.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: model.TimeOf(now)})
+		for name, value := range s.variables(&display, now) {
+			last, _ := s.env.Tree.Read(model.Address{Path: display.Path, Name: name})
+			if i := display.Schema.VariableIndex(name); i >= 0 && (last.Sample.Quality.Level != model.Good || !last.Sample.Value.Equal(value)) {
+				batch.Add(display.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: model.TimeOf(now)})
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func (s *service) variables(display *tree.Context, now time.Time) map[string]mod
 	issuer := ""
 	connected := false
 	from := ""
-	if c := s.of(display.ID); c != nil {
+	if c := s.credentialOf(display.ID); c != nil {
 		state, issuer = "suspended", c.Issuer
 		if _, scope := s.current(auth.TokenHash(c.Hash)); scope != nil {
 			c.mu.Lock()
@@ -76,27 +76,27 @@ func (s *service) variables(display *tree.Context, now time.Time) map[string]mod
 	}
 }
 
-// problemOf says whether a display lacks something that it is meant to show. It gives no path, since
-// the setting is for administrators only.
+// problemOf describes the first of a display's paths that matches no context, if any. The text does
+// not include the path, because only administrators may read the setting.
 func (s *service) problemOf(display *tree.Context) string {
 	paths := split(display.SettingNamed(settingPaths).Text())
 	for i, text := range paths {
-		if pattern, err := model.ParsePattern(withBelow(text)); err == nil && !references.Exists(s.env.Tree, pattern) {
+		if pattern, err := model.ParsePattern(withDescendants(text)); err == nil && !references.Exists(s.env.Tree, pattern) {
 			return fmt.Sprintf("path %d of %d matches no context: it may have been moved or removed", i+1, len(paths))
 		}
 	}
 	return ""
 }
 
-// playlistRoute tells a display what to show. Its paths need not include its own context.
+// playlistRoute serves a display its playlist, even if its paths do not include its own context.
 func (s *service) playlistRoute() controller.Route {
 	serve := func(w http.ResponseWriter, r *http.Request) {
-		at, there := s.env.Tree.Lookup(auth.CallerOf(r.Context()).Display)
-		if !there || at.Path.IsRoot() {
+		display, exists := s.env.Tree.Lookup(auth.CallerOf(r.Context()).Display)
+		if !exists || display.Path.IsRoot() {
 			rest.Refuse(w, model.Errorf(model.KindUnauthenticated, "the caller is not a display"))
 			return
 		}
-		entries, err := parsePlaylist(at.SettingNamed(settingPlaylist).Text(), at.SettingNamed(settingDwell).Duration())
+		entries, err := parsePlaylist(display.SettingNamed(settingPlaylist).Text(), display.SettingNamed(settingDwell).Duration())
 		if err != nil {
 			rest.Refuse(w, err)
 			return
@@ -104,7 +104,7 @@ func (s *service) playlistRoute() controller.Route {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
 		// A write fails only when the display has gone.
-		_ = json.NewEncoder(w).Encode(map[string]any{"paths": at.SettingNamed(settingPaths).Text(), "playlist": entries, "problem": s.problemOf(&at)})
+		_ = json.NewEncoder(w).Encode(map[string]any{"paths": display.SettingNamed(settingPaths).Text(), "playlist": entries, "problem": s.problemOf(&display)})
 	}
 	return controller.Route{Pattern: "GET /console/display", Requirement: access.Requirement{Who: access.Authenticated}, Handler: http.HandlerFunc(serve)}
 }

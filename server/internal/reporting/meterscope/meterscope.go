@@ -17,8 +17,9 @@ const (
 	SettingPaths = "paths"
 )
 
-// Root returns where the owner of the declaration at a path has its tree. Lower tiers do not report
-// their mount points, so a declaration must be directly in /reports or /devices, or in a tenant's.
+// Root returns the root of the node that owns the declaration at a path. Lower tiers do not report
+// their mount points, so the root is derived from the path: a declaration must be directly in the
+// folder reports or devices of a node or a tenant.
 func Root(path model.Path) (root model.Path, valid bool) {
 	folder := path.Parent()
 	if root = folder.Parent(); root.Parent().Base() == "tenants" {
@@ -42,8 +43,8 @@ func Patterns(c *tree.Context) (patterns []model.Pattern) {
 	return patterns
 }
 
-// Reaches reports whether a meter belongs to the owner of a context, or is mounted through it. A node
-// has no say about other meters.
+// Reaches reports whether a meter belongs to the owner of a context, or is mounted through that
+// owner. A node's declarations do not apply to other meters.
 func Reaches(c, meter *tree.Context) bool {
 	return len(meter.Route) >= len(c.Route) && slices.Equal(meter.Route[:len(c.Route)], c.Route)
 }

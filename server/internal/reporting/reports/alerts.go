@@ -27,7 +27,7 @@ type occurrence struct {
 	definition, subject, node, severity string
 	raised                              time.Time
 	acknowledged                        bool
-	wait                                time.Duration
+	wait                                time.Duration // from being raised until the first acknowledgement
 }
 
 func eventField(e *apiv1.Event, name string) string {
@@ -54,7 +54,7 @@ func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.miss(page.GetMissing()...)
+		r.addMissing(page.GetMissing()...)
 		moreMissing, damaged = max(moreMissing, int64(page.GetMoreMissing())), damaged+int64(page.GetDamaged())
 		for _, e := range page.GetEvents() {
 			if e.GetName() == eventRaised {
@@ -84,8 +84,9 @@ func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
 	return slices.Collect(maps.Values(raised)), nil
 }
 
-// occurrenceOf returns nil for an alert outside the period or the paths. The event has the owner's
-// paths and belongs to the definition, so the difference between the two is the owner's root.
+// occurrenceOf returns nil for an alert outside the period or the selected paths. The event's fields
+// hold paths at the owner, while the event's own path is that of the definition as mounted here. The
+// prefix by which the two definition paths differ is therefore the owner's root.
 func (r *run) occurrenceOf(e *apiv1.Event) *occurrence {
 	at, _ := model.ParseTime(cmp.Or(e.GetTime(), e.GetCommitted()))
 	root, found := strings.CutSuffix(e.GetPath(), eventField(e, "definition"))
@@ -97,8 +98,8 @@ func (r *run) occurrenceOf(e *apiv1.Event) *occurrence {
 		return nil
 	}
 	definition, _ := model.ParsePath(e.GetPath())
-	r.used(definition, "", eventRaised, model.EntryEvent)
-	r.used(subject, "", eventField(e, "variable"), model.EntryVariable)
+	r.addSource(definition, "", eventRaised, model.EntryEvent)
+	r.addSource(subject, "", eventField(e, "variable"), model.EntryVariable)
 	return &occurrence{
 		definition: cmp.Or(e.GetPath(), eventField(e, "definition")), node: eventField(e, "owner"), severity: e.GetSeverity(), raised: at.Std(),
 		subject: model.Address{Path: subject, Name: eventField(e, "variable")}.String(),
@@ -106,7 +107,7 @@ func (r *run) occurrenceOf(e *apiv1.Event) *occurrence {
 }
 
 var alertColumns = []document.Column{
-	bar("raised", ""), number("critical", ""), number("acknowledged", ""), number("median time to acknowledge", ""), number("90th percentile", ""),
+	barColumn("raised", ""), numberColumn("critical", ""), numberColumn("acknowledged", ""), numberColumn("median time to acknowledge", ""), numberColumn("90th percentile", ""),
 }
 
 // alertFigures returns the cells under alertColumns.
@@ -131,6 +132,7 @@ func alertFigures(group []*occurrence) []any {
 	return []any{int64(len(group)), critical, int64(len(waits)), rank(0.5), rank(0.9)}
 }
 
+// alerts fills the document of an alert report.
 func (r *run) alerts(ctx context.Context) error {
 	all, err := r.occurrences(ctx)
 	if err != nil {
@@ -146,22 +148,23 @@ func (r *run) alerts(ctx context.Context) error {
 		perNode[node] = append(perNode[node], o)
 		perSource[source] = append(perSource[source], o)
 	}
+
 	completeFrom := r.explainRetention()
-	t := r.addTable("Alerts by period", append([]document.Column{words("period")}, alertColumns...)...)
+	t := r.addTable("Alerts by period", append([]document.Column{textColumn("period")}, alertColumns...)...)
 	for i, group := range perStep {
 		t.Add(r.steps[i].From.Before(completeFrom), append([]any{r.steps[i].Name(r.step)}, alertFigures(group)...)...)
 	}
-	r.ranking("Alerts by node", perNode, len(perNode), words("node"))
-	r.ranking("Most frequent alerts", perSource, frequentAlerts, words("about"), words("definition"))
+	r.ranking("Alerts by node", perNode, len(perNode), textColumn("node"))
+	r.ranking("Most frequent alerts", perSource, frequentAlerts, textColumn("about"), textColumn("definition"))
 	total := alertFigures(all)
-	r.figure("Raised", total[0])
-	r.figure("Per hour", float64(len(all))/r.period.Length().Hours())
-	r.figure("Critical", total[1])
-	r.figure("Acknowledged", total[2])
-	r.figure("Median time to acknowledge", total[3])
+	r.addFigure("Raised", total[0])
+	r.addFigure("Per hour", float64(len(all))/r.period.Length().Hours())
+	r.addFigure("Critical", total[1])
+	r.addFigure("Acknowledged", total[2])
+	r.addFigure("Median time to acknowledge", total[3])
 	r.doc.Title = "Alert statistics"
 	r.doc.Notes = append(r.doc.Notes, "Counts the alerts raised in the period, as far as other nodes export them. An acknowledgement counts even if it came after the period.")
-	if !r.decider.Covers(r.who, model.Everything, model.RightView) { // whether or not there are any, which would give them away
+	if !r.authorizer.Covers(r.who, model.Everything, model.RightView) { // always noted, so that the note reveals nothing
 		r.doc.Notes = append(r.doc.Notes, "Made with limited rights: alerts whose definition or subject they hide are not counted.")
 	}
 	return nil

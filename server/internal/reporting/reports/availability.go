@@ -20,6 +20,7 @@ func share(part, whole time.Duration) any {
 	return document.Percent(float64(part) / float64(whole) * 100)
 }
 
+// availability fills the document of an availability report.
 func (r *run) availability(ctx context.Context) error {
 	all, err := r.seriesOf(ctx, func(s *model.Schema) []string {
 		// Of a removed device, only the variables that have history are known.
@@ -32,29 +33,31 @@ func (r *run) availability(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	windows, err := r.windows()
 	if err != nil {
 		return err
 	}
 	uptimes := make([]observer, len(all))
 	err = inParallel(ctx, len(all), func(ctx context.Context, i int) error {
-		uptimes[i] = observer{Uptime: tally.Uptime{Period: r.period, Keep: r.outagesEach(len(all))}, of: all[i], condition: r.condition}
+		uptimes[i] = observer{Uptime: tally.Uptime{Period: r.period, Keep: r.outagesEach(len(all))}, series: all[i], condition: r.condition}
 		uptimes[i].Exclude(spansOf(windows, &all[i].Context))
 		return r.observe(ctx, &uptimes[i])
 	})
 	if err != nil {
 		return err
 	}
-	t := r.addTable("Availability", words("path"), words("node"), number("availability", "%"), number("observed", "%"),
-		bar("down", ""), number("unknown", ""), number("outages", ""), number("longest", ""), words("target"))
+
+	t := r.addTable("Availability", textColumn("path"), textColumn("node"), numberColumn("availability", "%"), numberColumn("observed", "%"),
+		barColumn("down", ""), numberColumn("unknown", ""), numberColumn("outages", ""), numberColumn("longest", ""), textColumn("target"))
 	if len(r.maintenance) > 0 {
-		t.Columns = append(t.Columns, number("maintenance", ""))
+		t.Columns = append(t.Columns, numberColumn("maintenance", ""))
 	}
 	if r.outages {
-		t.Columns = append(t.Columns, number("up", ""))
+		t.Columns = append(t.Columns, numberColumn("up", ""))
 		r.listOutages(uptimes)
 	}
-	t.Columns = append(t.Columns, words("from"), words("until"))
+	t.Columns = append(t.Columns, textColumn("from"), textColumn("until"))
 	var up, down, unknown float64 // in seconds: the nanoseconds of many devices overflow
 	var gaps, estimated, skipped []string
 	verdicts := map[string]int64{}
@@ -74,7 +77,7 @@ func (r *run) availability(ctx context.Context) error {
 		if r.outages {
 			cells = append(cells, u.Spent(tally.Up))
 		}
-		t.Add(verdict == "missed" || verdict == "unknown" || u.estimated, append(cells, u.life()...)...)
+		t.Add(verdict == "missed" || verdict == "unknown" || u.estimated, append(cells, u.lifetimeCells()...)...)
 		t.Rows[i].Inexact = u.estimated
 		if u.estimated {
 			estimated = append(estimated, name)
@@ -90,6 +93,7 @@ func (r *run) availability(ctx context.Context) error {
 		unknown += u.Spent(tally.Unknown).Seconds()
 		verdicts[verdict]++
 	}
+
 	slices.SortStableFunc(t.Rows, func(a, b document.Row) int { return compareCells(a.Cells[2], b.Cells[2], false) })
 	if len(gaps) > 0 {
 		r.doc.Warn("Some of the time was not observed, and does not count as available: %s.", document.Some(gaps))
@@ -100,14 +104,15 @@ func (r *run) availability(ctx context.Context) error {
 	if len(skipped) > 0 {
 		r.doc.Warn("The first samples are from a clock that was then set forward, and the time that it skipped is left out: %s.", document.Some(skipped))
 	}
+
 	r.explainGaps(all)
 	if up+down > 0 {
-		r.figure("Availability", document.Text(document.Percent(up/(up+down+unknown)*100))+" %")
-		r.figure("Observed", document.Text(document.Percent((up+down)/(up+down+unknown)*100))+" %")
+		r.addFigure("Availability", document.Text(document.Percent(up/(up+down+unknown)*100))+" %")
+		r.addFigure("Observed", document.Text(document.Percent((up+down)/(up+down+unknown)*100))+" %")
 	}
-	r.figure(fmt.Sprintf("Met %v %%", r.target), verdicts["met"])
-	r.figure("Missed", verdicts["missed"])
-	r.figure("Unknown", verdicts["unknown"])
+	r.addFigure(fmt.Sprintf("Met %v %%", r.target), verdicts["met"])
+	r.addFigure("Missed", verdicts["missed"])
+	r.addFigure("Unknown", verdicts["unknown"])
 	r.doc.Title = "Availability"
 	r.doc.Notes = []string{"Availability is the time known to be up, as a share of the period without the time a device was disabled. " +
 		"The target is met or missed only if that holds whatever happened during the unknown time."}
@@ -120,21 +125,22 @@ func (r *run) availability(ctx context.Context) error {
 	return nil
 }
 
-// name is the path of the device, or the address of the variable that is judged.
+// name returns the path of the device, or the address of the variable that the condition tests.
 func (o *observer) name() string {
 	if o.condition != nil {
-		return o.of.address().String()
+		return o.series.address().String()
 	}
-	return o.of.Path.String()
+	return o.series.Path.String()
 }
 
-// life returns the cells that say when the series began and ended, if that cuts the period short.
-func (o *observer) life() []any {
+// lifetimeCells returns the cells for when the series began and ended. Each is nil unless it lies
+// within the period.
+func (o *observer) lifetimeCells() []any {
 	cells := make([]any, 2)
 	if o.added != 0 {
 		cells[0] = time.UnixMilli(o.added).In(o.Period.From.Location())
 	}
-	if gone := o.of.removed; !gone.IsZero() && gone.Before(o.Period.Until) {
+	if gone := o.series.removed; !gone.IsZero() && gone.Before(o.Period.Until) {
 		cells[1] = gone
 	}
 	return cells

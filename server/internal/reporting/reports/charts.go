@@ -30,7 +30,8 @@ func chartsOf(kind string, tables []*document.Table) []document.Chart {
 	return tableChart(tables[0])
 }
 
-// pivot returns the periods of a table, and a series of a column for each name that rows have.
+// pivot turns one column of a table into a chart series for each distinct result of nameOf, and
+// returns the periods too. It drops the series that lack a period or have no value.
 func pivot(t *document.Table, column string, nameOf func(document.Row) string) (periods []string, all []document.Series) {
 	index := map[string]int{}
 	for _, row := range t.Rows {
@@ -50,7 +51,7 @@ func pivot(t *document.Table, column string, nameOf func(document.Row) string) (
 	})
 }
 
-// overTime draws a column by period, in a chart for each unit. It takes a table with one series a unit.
+// overTime draws a column by period, in one chart per unit. The table must have one series per unit.
 func overTime(t *document.Table, title, column string) (charts []document.Chart) {
 	periods, byUnit := pivot(t, column, func(row document.Row) string { return document.Text(cell(t, row, "unit")) })
 	for _, s := range byUnit[:min(len(byUnit), maxCharts)] {
@@ -82,7 +83,8 @@ func consumptionCharts(tables []*document.Table) []document.Chart {
 	return slices.DeleteFunc(charts, func(c document.Chart) bool { return len(c.Categories) < 2 })
 }
 
-// ranking fills a chart with bars for the rows whose columns add up to the most, named by their first cells.
+// ranking fills a chart with bars for the rows that have the largest sums of some columns. Each bar
+// is named by the first cell of its row, and its values are divided by divisor.
 func ranking(t *document.Table, rows []document.Row, c document.Chart, divisor float64, columns ...string) document.Chart {
 	total := func(row document.Row) (sum float64) {
 		for _, name := range columns {
@@ -97,6 +99,7 @@ func ranking(t *document.Table, rows []document.Row, c document.Chart, divisor f
 	if rows = rows[:min(len(rows), maxBars)]; len(rows) < count {
 		c.Title += fmt.Sprintf(", the largest %d of %d", len(rows), count)
 	}
+
 	for _, row := range rows {
 		c.Categories = append(c.Categories, document.Text(row.Cells[0]))
 	}
@@ -138,6 +141,7 @@ func queryChart(t *document.Table) []document.Chart {
 			distinct = append(distinct, j)
 		}
 	}
+
 	periods, all := pivot(t, "value", func(row document.Row) string {
 		var parts []string
 		for _, j := range distinct {

@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/reporting/reports/tally"
 )
 
-// doubtTexts explain the words of a status.
+// doubtTexts pairs each word of a status with its explanation.
 var doubtTexts = [][2]string{
 	{"no data", "No readings in the period"}, {"partial", "Readings cover only a part of the period"},
 	{"estimated", "Readings are missing, frozen or ignored, or do not line up with the period"},
@@ -23,7 +23,7 @@ var doubtTexts = [][2]string{
 	{"undeclared", "It does not look like a rising counter; set meter_type to " + typeNames},
 }
 
-var readingColumns = []document.Column{words("start time"), number("start reading", ""), words("end time"), number("end reading", "")}
+var readingColumns = []document.Column{textColumn("start time"), numberColumn("start reading", ""), textColumn("end time"), numberColumn("end reading", "")}
 
 func isCounter(t model.Type) bool { return t == model.TypeInt64 || t == model.TypeFloat64 }
 
@@ -34,7 +34,7 @@ func amount(u *tally.Usage) any {
 	return u.Amount
 }
 
-// readingCells are empty where the amount does not rest on a reading.
+// readingCells returns the cells under readingColumns. They are empty for an interpolated reading.
 func readingCells(u *tally.Usage) []any {
 	cells := make([]any, len(readingColumns))
 	for i, reading := range []tally.Reading{u.Start, u.End} {
@@ -45,6 +45,7 @@ func readingCells(u *tally.Usage) []any {
 	return cells
 }
 
+// consumption fills the document of a consumption report.
 func (r *run) consumption(ctx context.Context) error {
 	all, err := r.seriesOf(ctx, func(s *model.Schema) []string { return r.variablesOf(s, isCounter) })
 	if err != nil {
@@ -67,6 +68,7 @@ func (r *run) consumption(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	perCounter := r.listUsage(all, usage)
 	r.explainGaps(all)
 	perStep := r.totals(all, usage)
@@ -74,7 +76,7 @@ func (r *run) consumption(ctx context.Context) error {
 		r.doc.Tables = slices.Insert(r.doc.Tables, 1, perCounter, perStep)
 	}
 	r.listChanges(all, changes)
-	r.figure("Counters", int64(len(all)))
+	r.addFigure("Counters", int64(len(all)))
 	r.doc.Title = "Consumption"
 	if !slices.ContainsFunc(meterings, func(m metering) bool { return !m.Type.IsFlow() }) {
 		return nil
@@ -87,13 +89,13 @@ func (r *run) consumption(ctx context.Context) error {
 // listUsage adds the tables of the steps and of the readings, with their warnings. It returns the
 // totals by counter.
 func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
-	counter := []document.Column{words("counter"), words("node")}
-	result := []document.Column{bar("consumption", ""), words("unit"), words("status")}
-	each := r.addTable("Consumption", slices.Concat(counter, []document.Column{words("period")}, result)...)
+	counter := []document.Column{textColumn("counter"), textColumn("node")}
+	result := []document.Column{barColumn("consumption", ""), textColumn("unit"), textColumn("status")}
+	each := r.addTable("Consumption", slices.Concat(counter, []document.Column{textColumn("period")}, result)...)
 	if r.readings {
 		each.Columns = append(each.Columns, readingColumns...)
 	}
-	readings := r.addTable("Meter readings", slices.Concat(counter, readingColumns, []document.Column{number("consumption", "")}, result[1:])...)
+	readings := r.addTable("Meter readings", slices.Concat(counter, readingColumns, []document.Column{numberColumn("consumption", "")}, result[1:])...)
 	perCounter := &document.Table{Title: "Totals by counter", Rows: []document.Row{}, Columns: slices.Concat(counter, result)}
 	doubts := map[string][]string{}
 	var removed []string
@@ -109,10 +111,10 @@ func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
 			steps.Add(u)
 		}
 		flagged := total.Status() != tally.Complete
-		who := []any{name, s.owner.Name}
-		what := []any{amount(&total), s.Unit, total.Status()}
-		perCounter.Add(flagged, slices.Concat(who, what)...)
-		readings.Add(flagged, slices.Concat(who, readingCells(&total), what)...)
+		identity := []any{name, s.owner.Name}
+		totals := []any{amount(&total), s.Unit, total.Status()}
+		perCounter.Add(flagged, slices.Concat(identity, totals)...)
+		readings.Add(flagged, slices.Concat(identity, readingCells(&total), totals)...)
 		for status := range strings.SplitSeq(steps.Status(), ", ") {
 			doubts[status] = append(doubts[status], name)
 		}
@@ -120,6 +122,7 @@ func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
 			removed = append(removed, name)
 		}
 	}
+
 	for _, doubt := range doubtTexts {
 		if names := doubts[doubt[0]]; len(names) > 0 {
 			r.doc.Warn("%s (%s): %s.", doubt[1], doubt[0], document.Some(names))
@@ -139,23 +142,24 @@ func (r *run) totals(all []*series, usage [][]tally.Usage) *document.Table {
 	}
 	common := units.Common(names...)
 	perUnit := map[string][]tally.Usage{}
-	wholes := map[string]*tally.Usage{}
+	periodTotals := map[string]*tally.Usage{}
 	for i, s := range all {
 		unit := common[s.Unit]
 		if perUnit[unit] == nil {
-			perUnit[unit], wholes[unit] = make([]tally.Usage, len(r.steps)), &tally.Usage{}
+			perUnit[unit], periodTotals[unit] = make([]tally.Usage, len(r.steps)), &tally.Usage{}
 		}
-		whole := tally.Sum(usage[i])
-		whole.Amount, _ = units.Convert(whole.Amount, s.Unit, unit) // Common has chosen one that fits
-		wholes[unit].Add(whole)
+		counterTotal := tally.Sum(usage[i])
+		counterTotal.Amount, _ = units.Convert(counterTotal.Amount, s.Unit, unit) // Common has chosen one that fits
+		periodTotals[unit].Add(counterTotal)
 		for j, u := range usage[i] {
 			u.Amount, _ = units.Convert(u.Amount, s.Unit, unit)
 			perUnit[unit][j].Add(u)
 		}
 	}
-	t := &document.Table{Title: "Totals by period", Rows: []document.Row{}, Columns: []document.Column{words("period"), bar("consumption", ""), words("unit"), words("status")}}
+
+	t := &document.Table{Title: "Totals by period", Rows: []document.Row{}, Columns: []document.Column{textColumn("period"), barColumn("consumption", ""), textColumn("unit"), textColumn("status")}}
 	for _, unit := range slices.Sorted(maps.Keys(perUnit)) {
-		total := wholes[unit]
+		total := periodTotals[unit]
 		if r.lacksSeries {
 			total.Doubts |= tally.Partial
 		}
@@ -172,7 +176,7 @@ func (r *run) totals(all []*series, usage [][]tally.Usage) *document.Table {
 			if total.Status() != tally.Complete {
 				label += " (" + total.Status() + ")"
 			}
-			r.figure(label, strings.TrimSpace(document.Text(total.Amount)+" "+unit))
+			r.addFigure(label, strings.TrimSpace(document.Text(total.Amount)+" "+unit))
 		}
 	}
 	return t

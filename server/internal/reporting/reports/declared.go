@@ -25,11 +25,11 @@ type declaration struct {
 	context   tree.Context
 	patterns  []model.Pattern
 	variables []string
-	unknown   bool // this release cannot read it
+	unknown   bool // this release cannot parse it
 }
 
-// declarations returns those of all tiers. Like meter changes, they count whether or not the user
-// may see them.
+// declarations returns the meter-type declarations of all tiers. Like meter changes, they apply
+// whether or not the user may see them.
 func (r *run) declarations() (all []declaration) {
 	r.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind == meterscope.Kind {
@@ -90,8 +90,8 @@ func (r *run) declarationOf(s *series, all []declaration) (chosen tally.Declarat
 	return chosen, unclear
 }
 
-// meterings decides how each series is counted, and says so in the document. A series of power gets
-// the unit of its consumption.
+// meterings decides how each series is counted, and notes that in the document. It changes the unit
+// of a power series to the unit of its consumption.
 func (r *run) meterings(all []*series) []metering {
 	declarations := r.declarations()
 	meterings, byType := make([]metering, len(all)), map[tally.Type][]string{}

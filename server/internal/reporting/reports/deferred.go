@@ -13,15 +13,16 @@ import (
 // deferFor is how long a deferred recipient is retried. RFC 5321 suggests 4 to 5 days.
 const deferFor = 5 * 24 * time.Hour
 
-// deferral is a run that the mail server has accepted for some recipients only. It is apart from the
-// schedule, so that one full mailbox does not hold up later runs for the others.
+// deferral is a run that the mail server has accepted for some recipients only. It is retried
+// separately from the schedule, so that one full mailbox does not delay later runs for the others.
 type deferral struct {
 	Run        time.Time `json:"run"`
 	Since      time.Time `json:"since"`
 	Recipients []string  `json:"recipients"`
 }
 
-// retryDeferred mails runs to the recipients who lack them. It returns an error for one that it gives up.
+// retryDeferred mails runs to the recipients who have not got them. It returns an error if it gives
+// up on a run.
 func (s *Service) retryDeferred(ctx context.Context, c *tree.Context, j *job) (givenUp error) {
 	var left []deferral
 	for i, d := range j.Deferred {

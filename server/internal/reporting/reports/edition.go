@@ -14,14 +14,15 @@ import (
 	"banyan/tree"
 )
 
-// edition is one run of a saved report, made with its author's rights, to be stored or mailed.
+// edition is the rendered result of one run of a saved report, ready to be stored or mailed. It is
+// made with the rights of the report's author.
 type edition struct {
 	storedRun
 	mail    mailText
 	sources []byte // packed; nil if there are too many
 	content []byte
 
-	whereabouts whereabouts
+	locations sourceLocations
 }
 
 type mailText struct {
@@ -36,23 +37,24 @@ func runID(at time.Time) string { return at.UTC().Format(idLayout) }
 func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree.Context, at time.Time) (*edition, error) {
 	e := &edition{storedRun: storedRun{ID: runID(at), Made: s.cfg.Now(), Format: c.SettingNamed(settingFormat).Text()}}
 	if c.Schema.Kind == kindTable {
-		at = e.Made // a late table has the values of now, and must say so
+		at = e.Made // even a delayed table has current values, so it gets the current time
 	}
 	sp, err := s.specOf(c.Schema.Kind, c.SettingNamed, at)
 	if err != nil {
-		return nil, spelledOut(err)
+		return nil, withSettingInText(err)
 	}
+
 	sp.title, sp.saved, sp.traced = cmp.Or(c.Label, c.Path.Base()), c.Path, true
 	r, content, err := s.render(ctx, who, sp, e.Format)
 	if err != nil {
-		// The error goes to users who may see less than the author, and its text can name what they may not.
+		// The error is shown to users who may see less than the author, so it must not name any context.
 		return nil, &model.Error{
 			Kind: model.KindOf(err), Detail: fmt.Sprintf("the report could not be made (%s)", model.KindOf(err)), Remedy: "`banyan report " + c.Path.String() + "` shows why",
 		}
 	}
 	all := r.sources()
 	if packed, fits := all.pack(); fits {
-		e.sources, e.whereabouts = packed, s.whereaboutsOf(all)
+		e.sources, e.locations = packed, s.locateSources(all)
 	}
 	e.content, e.Bytes, e.mail = content, len(content), mailOf(r.doc)
 	e.Period = r.doc.Subtitle
@@ -65,7 +67,7 @@ func mailOf(doc *document.Document) mailText {
 	subject, lines := doc.Title+": "+doc.Subtitle, []string{doc.Title, doc.Subtitle, ""}
 	if problems := doc.Problems(); len(problems) > 0 {
 		subject += " (incomplete)"
-		lines = append(lines, "This report is incomplete.", doc.Labelled(strings.Join(listed(problems), "\n")), "")
+		lines = append(lines, "This report is incomplete.", doc.Labelled(strings.Join(limitProblems(problems), "\n")), "")
 	}
 	for _, f := range doc.Figures {
 		lines = append(lines, f.Label+": "+f.Value)
@@ -80,7 +82,7 @@ func (s *Service) storedEdition(ctx context.Context, who access.Principal, c *tr
 	if err != nil || json.Unmarshal(described, &e.storedRun) != nil {
 		return nil
 	}
-	packed, _ := s.storedFile(ctx, c, e.ID, resultSources) // what cannot be read fails the checks below
+	packed, _ := s.storedFile(ctx, c, e.ID, resultSources) // if the read fails, so do the checks below
 	if s.isWithheld(packed) {                              // the recipients of its mail need not be administrators
 		return nil
 	}
@@ -108,5 +110,5 @@ func (s *Service) storeRun(ctx context.Context, c *tree.Context, at time.Time) e
 	if err != nil {
 		return err
 	}
-	return s.keep(ctx, c, e)
+	return s.saveEdition(ctx, c, e)
 }

@@ -8,7 +8,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// flowFeed is a replayer that gives readings to a meter whose every reading counts.
+// flowFeed is a replayer that feeds a tally.Flow: a meter whose consumption is summed from all readings.
 type flowFeed struct {
 	*tally.Flow
 	typ   model.Type

@@ -25,8 +25,8 @@ var aggregates = map[string]func(values []float64) float64{
 	"avg": func(values []float64) float64 { return sum(values) / float64(len(values)) },
 }
 
-// groupKey is what an entry is grouped by. A value that is not good says so, or a device that was
-// ok before its site went silent would be counted among those that are.
+// groupKey returns an entry's value for a grouping key. A value that is not good is grouped as
+// unknown. Otherwise a device that was ok before its site went silent would still count as ok.
 func (r *run) groupKey(e *entry, key string) string {
 	switch key {
 	case "all":
@@ -53,9 +53,9 @@ func (r *run) groupKey(e *entry, key string) string {
 func (r *run) groups(entries []entry, fields []field) {
 	t := r.addTable("Groups")
 	for _, key := range r.groupBy {
-		t.Columns = append(t.Columns, words(key))
+		t.Columns = append(t.Columns, textColumn(key))
 	}
-	t.Columns = append(t.Columns, number("count", ""))
+	t.Columns = append(t.Columns, numberColumn("count", ""))
 	durations := map[field]bool{}
 	fields = slices.DeleteFunc(fields, func(f field) bool {
 		return slices.Contains(r.groupBy, f.name) || !slices.ContainsFunc(entries, func(e entry) bool {
@@ -71,10 +71,10 @@ func (r *run) groups(entries []entry, fields []field) {
 			f.unit = "s"
 		}
 		for _, name := range r.aggregates {
-			t.Columns = append(t.Columns, number(name+"_"+f.name, f.unit))
+			t.Columns = append(t.Columns, numberColumn(name+"_"+f.name, f.unit))
 		}
 	}
-	t.Columns = append(t.Columns, words("quality"))
+	t.Columns = append(t.Columns, textColumn("quality"))
 	groups := map[string][]*entry{}
 	for i := range entries {
 		keys := make([]string, len(r.groupBy))
@@ -84,6 +84,7 @@ func (r *run) groups(entries []entry, fields []field) {
 		id := strings.Join(keys, "\x00") // keys have no control characters
 		groups[id] = append(groups[id], &entries[i])
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		var cells []any
 		for key := range strings.SplitSeq(id, "\x00") {
@@ -98,8 +99,8 @@ func (r *run) groups(entries []entry, fields []field) {
 	}
 }
 
-// mergeUnits makes one field of those with the same name and compatible units, and returns what each
-// is made of.
+// mergeUnits merges the fields that have the same name and compatible units. parts lists the
+// original fields of each merged one.
 func (r *run) mergeUnits(fields []field) (merged []field, parts map[field][]field) {
 	parts = map[field][]field{}
 	var apart []string

@@ -23,8 +23,9 @@ import (
 // maxProblemHeaders bounds the problems that are repeated in headers, for clients that save a file.
 const maxProblemHeaders = 12
 
-// ServeHTTP runs a saved or ad-hoc report with the caller's rights. This is not a function of the
-// context: a function runs at the context's owner, which does not know the caller's rights here.
+// ServeHTTP runs a saved or ad-hoc report with the caller's rights. It is a route rather than a
+// function of the context, because a function runs at the context's owner, which does not know the
+// caller's rights at this node.
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Cache-Control", "no-store")
@@ -36,18 +37,20 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
+
 	sp, name, format, err := s.request(who, r.URL.RawQuery)
 	if err != nil {
 		refuse(w, err)
 		return
 	}
-	made, content, err := s.render(r.Context(), who, sp, format)
+	result, content, err := s.render(r.Context(), who, sp, format)
 	if err != nil {
 		refuse(w, err)
 		return
 	}
-	doc := made.doc
-	for _, problem := range listed(doc.Problems()) {
+
+	doc := result.doc
+	for _, problem := range limitProblems(doc.Problems()) {
 		h.Add("Banyan-Incomplete", url.PathEscape(controller.Clip(problem, 600)))
 	}
 	h.Set("Banyan-Missing-Nodes", strconv.Itoa(len(doc.Missing)))
@@ -57,7 +60,8 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(content) // it fails only when the client has gone
 }
 
-func listed(problems []string) []string {
+// limitProblems returns the first maxProblemHeaders problems, and says how many more there are.
+func limitProblems(problems []string) []string {
 	if more := len(problems) - maxProblemHeaders; more > 0 {
 		return append(problems[:maxProblemHeaders:maxProblemHeaders], "The report lists "+strconv.Itoa(more)+" more.")
 	}
@@ -87,6 +91,7 @@ func (s *Service) request(who access.Principal, rawQuery string) (sp *spec, name
 	} else if !known {
 		return nil, "", "", invalid.Setting("type", "use table, availability, alerts, consumption or query, or the path of a saved report", "there is no report %.40q", name)
 	}
+
 	values, err := parseSettings(c.Schema, given)
 	if err != nil {
 		return nil, "", "", err
@@ -149,6 +154,7 @@ func (s *Service) lookup(who access.Principal, text string) (tree.Context, error
 			Remedy: "run it at that node, download one of its stored runs, or call its function send",
 		}
 	}
+
 	for _, setting := range c.Schema.Settings {
 		if setting.Name == settingTo { // a run does not show its recipients
 			continue
@@ -171,7 +177,7 @@ func refuse(w http.ResponseWriter, err error) {
 	problem := map[string]any{
 		"type": "urn:banyan:problem:" + kind.String(), "status": status, "title": http.StatusText(status), "kind": kind.String(), "detail": err.Error(),
 	}
-	if known := (*model.Error)(nil); errors.As(spelledOut(err), &known) {
+	if known := (*model.Error)(nil); errors.As(withSettingInText(err), &known) {
 		bare := model.Error{Kind: kind, Detail: known.Detail, Err: known.Err}
 		problem["detail"], problem["remedy"] = bare.Error(), known.Remedy
 	}

@@ -63,7 +63,7 @@ var (
 	step  = option(settingStep, model.String("day"), "hour, day, week or month; none for the whole period.")
 )
 
-// delivery are the settings that only matter for a schedule.
+// delivery lists the settings that only matter for a schedule.
 var delivery = append([]model.Setting{
 	text(settingSchedule, "When it is stored and mailed, as a cron expression like 0 6 * * mon. Empty is never."),
 	text(settingChannel, "The path of the email channel that sends it. Empty is no mail."),
@@ -95,7 +95,7 @@ func schema(kind, description string, form model.Form, own ...model.Setting) mod
 	}
 }
 
-// schemas are the kinds, by the type that a request names.
+// schemas holds the schema of each kind, by the type that a request names.
 var schemas = map[string]model.Schema{
 	"table": schema(kindTable, "Current values of many contexts, filtered, grouped and sorted.", tableForm, paths,
 		text(settingVariables, "The columns, separated by commas: variables, where * stands for any text, settings, or tags.KEY. Each context that has the first is a row."),

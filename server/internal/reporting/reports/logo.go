@@ -32,7 +32,7 @@ var (
 // logos is the controller of the kind logo.
 type logos struct{ controller.Passive }
 
-// Check refuses what no report could draw.
+// Check refuses an image that reports cannot draw.
 func (logos) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
@@ -49,16 +49,16 @@ func findLogo(view controller.View, rights *access.Decider, who access.Principal
 	if err != nil {
 		return tree.Context{}, invalid.In(settingLogo, err)
 	}
-	c, there := view.Lookup(path)
+	c, exists := view.Lookup(path)
 	image := access.Entity{Path: path, Kind: kindLogo, Name: settingImage, Sort: model.EntrySetting}
-	if !there || c.Schema.Kind != kindLogo || !rights.Decide(access.Question{Principal: who, Entity: image, Need: model.RightView}).Allowed {
+	if !exists || c.Schema.Kind != kindLogo || !rights.Decide(access.Question{Principal: who, Entity: image, Need: model.RightView}).Allowed {
 		return c, invalid.Setting(settingLogo, "name a context of the kind logo, or none", "there is no logo %s", path)
 	}
 	return c, nil
 }
 
 // addLogo puts the chosen logo on the document, or else the default of the node or of the report's
-// tenant. A logo that has gone is not worth losing a report for.
+// tenant. A missing logo does not fail the report.
 func (r *run) addLogo() {
 	if r.logo == noLogo {
 		return
@@ -67,7 +67,7 @@ func (r *run) addLogo() {
 	if tenant, inside := isolation.Above(r.cfg.Tree, r.saved); inside {
 		standard, _ = tenant.Path.Join(defaultLogo)
 	}
-	c, err := findLogo(r.cfg.Tree, r.decider, r.who, cmp.Or(r.logo, standard.String()))
+	c, err := findLogo(r.cfg.Tree, r.authorizer, r.who, cmp.Or(r.logo, standard.String()))
 	if err == nil {
 		r.doc.Logo, err = document.ParseLogo(c.SettingNamed(settingImage).Bytes())
 	}

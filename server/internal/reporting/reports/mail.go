@@ -52,6 +52,7 @@ func checkDelivery(p *controller.Proposal, now time.Time) error {
 			return invalid.Setting(settingSchedule, "write @every 1m or longer", "a report is made at most once a minute")
 		}
 	}
+
 	switch retention := p.After(settingRetention).Duration(); {
 	case retention < 0:
 		return invalid.Setting(settingRetention, "use 0 to store nothing", "it is negative")
@@ -64,8 +65,8 @@ func checkDelivery(p *controller.Proposal, now time.Time) error {
 	return err
 }
 
-// mailChannel finds an own email channel that a user may operate, for a report. Mailing to other
-// addresses than its own needs the right that changing those does.
+// mailChannel returns a report's channel, which must be a local email channel that the user may
+// operate. Mailing to other addresses than the channel's needs the right to administer it.
 func mailChannel(view controller.View, rights *access.Decider, who access.Principal, report model.Path, get settings) (tree.Context, error) {
 	need := model.RightOperate
 	if to := get(settingTo).Text(); to != "" {
@@ -79,11 +80,12 @@ func mailChannel(view controller.View, rights *access.Decider, who access.Princi
 	if err != nil {
 		return tree.Context{}, invalid.Setting(settingChannel, "write the path of an email channel, like /channels/mail", "mail needs a channel")
 	}
-	c, there := view.Lookup(path)
+	c, exists := view.Lookup(path)
 	var decision access.Decision
-	if there {
+	if exists {
 		decision = rights.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: c.Schema.Kind}, Need: need})
 	}
+
 	switch {
 	case !decision.Visible:
 		return c, invalid.Setting(settingChannel, isolation.ChannelRemedy(view, report, path), "there is no channel %s", path)
@@ -109,7 +111,7 @@ func (s *Service) mail(ctx context.Context, c *tree.Context, m mailing) (sent no
 	}
 	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.Path, c.SettingNamed)
 	if err != nil {
-		return sent, spelledOut(err)
+		return sent, withSettingInText(err)
 	}
 	var e *edition
 	if m.scheduled {

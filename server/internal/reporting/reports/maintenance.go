@@ -30,10 +30,11 @@ func (r *run) windows() (all []window, err error) {
 	descend := func(at model.Path) bool {
 		return slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
 	}
+
 	r.cfg.Tree.Walk(model.Root, descend, func(c *tree.Context) bool {
 		switch {
 		case c.Schema.Kind != maintenance.Kind || !slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.Matches(c.Path) }):
-		case !controller.Sees(r.decider, r.who, c) || !r.mayRead(c, settingPaths):
+		case !controller.Sees(r.authorizer, r.who, c) || !r.mayRead(c, settingPaths):
 		case controller.Own(c):
 			found = append(found, *c)
 		default:
@@ -46,6 +47,7 @@ func (r *run) windows() (all []window, err error) {
 	} else if len(found) == 0 {
 		r.doc.Warn("No maintenance window matches the setting %s, so no time is left out.", settingMaintenance)
 	}
+
 	total := 0
 	for i := range found {
 		parsed, err := maintenance.Parse(found[i].Path, found[i].SettingNamed)
@@ -53,7 +55,7 @@ func (r *run) windows() (all []window, err error) {
 			r.doc.Warn("The maintenance window %s is not valid, and is not left out.", found[i].Path)
 			continue
 		}
-		w := window{covers: func(c *tree.Context) bool { return parsed.Covers(r.decider, c) }}
+		w := window{covers: func(c *tree.Context) bool { return parsed.Covers(r.authorizer, c) }}
 		for start, end := range parsed.Spans(r.period.From, r.period.Until) {
 			total++
 			if total > maxSpans {

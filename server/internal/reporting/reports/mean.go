@@ -17,31 +17,31 @@ import (
 // maxMeans bounds the variables times the steps of a query report's means.
 const maxMeans = 2_000_000
 
-// weigher gives a query its means weighted by time. PromQL would average the samples, however long
-// each held.
+// weigher computes time-weighted means for a query. PromQL would average the samples, regardless of
+// how long each was valid.
 type weigher struct {
 	run *run
 
-	mu      sync.Mutex                     // guards the rest
-	ofSteps map[model.Address][]tally.Mean // so that a variable is read once for all steps
-	doubts  map[doubted]tally.Doubts
-	lacking map[string]bool // the variables that should have had a mean, and had none
+	mu        sync.Mutex                     // guards the rest
+	stepMeans map[model.Address][]tally.Mean // the means of all steps, so that a variable is read only once
+	doubts    map[doubtKey]tally.Doubts
+	lacking   map[string]bool // the variables that should have had a mean, and had none
 }
 
-// doubted is the means of one step: all of them, those of a context, or those of a variable.
-type doubted struct {
+// doubtKey selects the means of one step: all of them, those of a context, or those of a variable.
+type doubtKey struct {
 	step       int
 	path, name string
 }
 
 // forStep returns the Weigher for the query at the end of a step.
 func (w *weigher) forStep(step int) query.Weigher {
-	return func(ctx context.Context, of model.Address, ends []int64, length time.Duration) (map[int64]float64, error) {
+	return func(ctx context.Context, address model.Address, ends []int64, length time.Duration) (map[int64]float64, error) {
 		ranges := make([]tally.Period, len(ends))
 		for i, end := range ends {
 			ranges[i] = tally.Period{From: time.UnixMilli(end).Add(-length), Until: time.UnixMilli(end)}
 		}
-		means, err := w.means(ctx, of, step, ranges)
+		means, err := w.means(ctx, address, step, ranges)
 
 		values := map[int64]float64{}
 		var doubts tally.Doubts
@@ -54,47 +54,47 @@ func (w *weigher) forStep(step int) query.Weigher {
 
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		for _, key := range []doubted{{step, "", ""}, {step, of.Path.String(), ""}, {step, of.Path.String(), of.Name}} {
+		for _, key := range []doubtKey{{step, "", ""}, {step, address.Path.String(), ""}, {step, address.Path.String(), address.Name}} {
 			w.doubts[key] |= doubts
 		}
 		if slices.ContainsFunc(means, func(m tally.Mean) bool { return m.Held == 0 && m.Doubts != 0 }) {
-			w.lacking[of.String()] = true
+			w.lacking[address.String()] = true
 		}
 		return values, err
 	}
 }
 
-func (w *weigher) means(ctx context.Context, of model.Address, step int, ranges []tally.Period) (means []tally.Mean, err error) {
+func (w *weigher) means(ctx context.Context, address model.Address, step int, ranges []tally.Period) (means []tally.Mean, err error) {
 	steps := w.run.steps
 	isStep := len(ranges) == 1 && ranges[0].From.Equal(steps[step].From) && ranges[0].Until.Equal(steps[step].Until)
 	if !isStep {
-		return w.run.means(ctx, of, ranges)
+		return w.run.means(ctx, address, ranges)
 	}
 
 	w.mu.Lock()
-	means = w.ofSteps[of]
+	means = w.stepMeans[address]
 	w.mu.Unlock()
 	if means == nil {
-		if means, err = w.run.means(ctx, of, steps); err != nil {
+		if means, err = w.run.means(ctx, address, steps); err != nil {
 			return nil, err
 		}
 	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ofSteps[of] = means; len(w.ofSteps)*len(steps) > maxMeans {
+	if w.stepMeans[address] = means; len(w.stepMeans)*len(steps) > maxMeans {
 		return nil, model.Errorf(model.KindExhausted, "the report needs more than %d means: select fewer series or a longer step", maxMeans)
 	}
 	return means[step : step+1], nil
 }
 
-// mark adds the doubts of a step's means to the results, and forgets them. perSeries means that each
-// result comes from one series.
-func (w *weigher) mark(results map[string]*answers, step int, perSeries bool) {
+// mark adds the doubts of a step's means to the results, and clears w.doubts. perSeries means that
+// each result comes from one series.
+func (w *weigher) mark(results map[string]*resultSeries, step int, perSeries bool) {
 	for _, a := range results {
-		doubts, known := w.doubts[doubted{step, a.labels["path"], a.labels["__name__"]}]
+		doubts, known := w.doubts[doubtKey{step, a.labels["path"], a.labels["__name__"]}]
 		if !known || !perSeries {
-			doubts = w.doubts[doubted{step: step}]
+			doubts = w.doubts[doubtKey{step: step}]
 		}
 		a.doubts[step] |= doubts
 	}
@@ -126,20 +126,20 @@ func (r *run) means(ctx context.Context, at model.Address, ranges []tally.Period
 	m.Gap(time.UnixMilli(end))
 
 	// A selector also matches the variables of /system, which are not meant to be recorded.
-	switchedOff := s.off && !strings.Contains(at.Path.String()+"/", "/system/")
-	unavailable := s.silent || s.unrecorded || switchedOff
+	switchedOff := s.notInPolicy && !strings.Contains(at.Path.String()+"/", "/system/")
+	unavailable := s.unanswered || s.unrecorded || switchedOff
 	means := m.Result()
 	for i := range means {
 		mayLackData := unavailable || s.keptFrom > ranges[i].From.UnixMilli()
-		if !mayLackData && ranges[i].Until.UnixMilli() <= m.begins { // a sum does not lack what did not exist yet
+		if !mayLackData && ranges[i].Until.UnixMilli() <= m.begins { // a series that did not exist yet is not missing
 			means[i].Doubts = 0
 		}
 	}
 	return means, err
 }
 
-// wholeHoursUntil returns until when no range divides an hour. Rollups are exact that far, and much
-// smaller than the samples.
+// wholeHoursUntil returns the time up to which all ranges begin and end on whole hours. Rollups are
+// exact up to there, and much smaller than the samples.
 func wholeHoursUntil(ranges []tally.Period, until int64) int64 {
 	until = min(until, ranges[0].From.UnixMilli()+farDays*archive.Day) // what one read can return
 	for _, p := range ranges {
@@ -175,8 +175,8 @@ func (m *meanFeed) rollups(part rollups) error {
 	}
 	for _, b := range part.filled() {
 		if b.Held > 0 {
-			of := tally.Period{From: time.UnixMilli(b.Time), Until: time.UnixMilli(b.Time + part.step)}
-			m.Summary(of, b.Mean(), time.Duration(b.Held)*time.Millisecond, b.Estimated)
+			period := tally.Period{From: time.UnixMilli(b.Time), Until: time.UnixMilli(b.Time + part.step)}
+			m.Summary(period, b.Mean(), time.Duration(b.Held)*time.Millisecond, b.Estimated)
 		}
 	}
 	return nil

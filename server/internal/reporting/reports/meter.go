@@ -11,8 +11,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// A meter needs readings around its period: to interpolate at the ends, and to tell what is
-// plausible. It gets those of a week on each side, or of farDays where that has too few.
+// A meter needs readings around its period, to interpolate at the ends and to learn what is
+// plausible. It gets those of nearDays on each side, and of farDays more if there are too few.
 const nearDays, farDays, enoughReadings = 7, 400, 6
 
 // usageFeed is a replayer that computes consumption.
@@ -49,24 +49,26 @@ func (r *run) meter(ctx context.Context, s *series, how metering, changes []tall
 
 // readMeter replays the period and the time around it.
 func (r *run) readMeter(ctx context.Context, s *series, m usageFeed) error {
-	// Whole hours, which rollups adjoin. The extra one has the samples next to the period's ends.
+	// Round to whole hours, so that rollups adjoin the samples. The extra hour on each side has the
+	// samples next to the period's ends.
 	from := roundUp(r.period.From.UnixMilli(), archive.Hour) - archive.Hour
 	until := roundUp(r.period.Until.UnixMilli(), archive.Hour) + archive.Hour
 	near := from - from%archive.Day - nearDays*archive.Day
-	if err := r.surround(ctx, s, m, [2]int64{near, from}, [2]int64{near - farDays*archive.Day, near}); err != nil {
+	if err := r.feedSurroundings(ctx, s, m, [2]int64{near, from}, [2]int64{near - farDays*archive.Day, near}); err != nil {
 		return err
 	}
 	now := r.cfg.Now().UnixMilli() + 1
 	end, err := r.replay(ctx, s, from, min(until, now), m)
 	if near = roundUp(until, archive.Day) + nearDays*archive.Day; err == nil && end == until {
-		err = r.surround(ctx, s, m, [2]int64{until, min(near, now)}, [2]int64{near, min(near+farDays*archive.Day, now)})
+		err = r.feedSurroundings(ctx, s, m, [2]int64{until, min(near, now)}, [2]int64{near, min(near+farDays*archive.Day, now)})
 	}
 	m.Gap(time.UnixMilli(end))
 	return err
 }
 
-// surround gives a meter the rollups of a time next to its period, and of one farther off if need be.
-func (r *run) surround(ctx context.Context, s *series, m replayer, near, far [2]int64) error {
+// feedSurroundings gives a meter the rollups of the time range near, next to its period. If those
+// have too few readings, it adds the rollups of far.
+func (r *run) feedSurroundings(ctx context.Context, s *series, m replayer, near, far [2]int64) error {
 	parts, err := r.readRollups(ctx, s, near[0], near[1], archive.Hour)
 	var count int64
 	for _, part := range parts {
@@ -74,7 +76,7 @@ func (r *run) surround(ctx context.Context, s *series, m replayer, near, far [2]
 			count += min(b.Count, 2)
 		}
 	}
-	if err == nil && count < enoughReadings && !s.silent {
+	if err == nil && count < enoughReadings && !s.unanswered {
 		var more []rollups
 		if more, err = r.readRollups(ctx, s, far[0], far[1], archive.Day); far[0] < near[0] {
 			parts, more = more, parts
@@ -119,7 +121,8 @@ func meterBuckets(m *tally.Meter, buckets []archive.Bucket) {
 	}
 }
 
-// meterBucket adds the first and last reading of a rollup. An estimated one knows only its last for sure.
+// meterBucket adds the first and last reading of a rollup. In an estimated rollup, only the last
+// reading is reliable.
 func meterBucket(m *tally.Meter, b *archive.Bucket) {
 	first, last := time.UnixMilli(b.FirstTime), time.UnixMilli(b.ReadTime)
 	if !b.Estimated {
@@ -135,7 +138,8 @@ func meterBucket(m *tally.Meter, b *archive.Bucket) {
 	}
 }
 
-// meterFalls adds the highest and the lowest reading of a rollup, in the order that a reset has them.
+// meterFalls adds the highest and then the lowest reading of a rollup, as they would occur in a
+// reset. It marks the meter as doubtful if at most one reset does not explain the rollup's increase.
 func meterFalls(m *tally.Meter, b *archive.Bucket) {
 	first, last := time.UnixMilli(b.FirstTime), time.UnixMilli(b.ReadTime)
 	third := last.Sub(first) / 3

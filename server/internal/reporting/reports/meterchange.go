@@ -54,6 +54,7 @@ func (meterChanges) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
+
 	root, besideTypes := meterscope.Root(p.Path)
 	reserved := slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) })
 	if reserved && (!besideTypes || !root.IsRoot()) {
@@ -64,9 +65,9 @@ func (meterChanges) Check(_ context.Context, p *controller.Proposal) error {
 		return invalid.Setting(settingMeter, "write it like /devices/main-meter:energy", "it is not the address of a variable")
 	}
 	if p.At == nil || !p.At.SettingNamed(settingMeter).Equal(p.After(settingMeter)) { // the meter may have been removed since
-		c, there := p.Tree.Lookup(meter.Path)
+		c, exists := p.Tree.Lookup(meter.Path)
 		isMeter := func(v model.Variable) bool { return v.Name == meter.Name && isCounter(v.Type) }
-		if !there || !mayConfigure(p, meter) || !slices.ContainsFunc(c.Schema.Variables, isMeter) {
+		if !exists || !mayConfigure(p, meter) || !slices.ContainsFunc(c.Schema.Variables, isMeter) {
 			return invalid.Setting(settingMeter, "name a number that you may configure, by its address at this node", "there is no such counter")
 		}
 	}
@@ -85,14 +86,14 @@ func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 func mayConfigure(p *controller.Proposal, meter model.Address) bool {
 	entity := access.Entity{Path: meter.Path, Name: meter.Name, Sort: model.EntryVariable}
-	if c, there := p.Tree.Lookup(meter.Path); there {
+	if c, exists := p.Tree.Lookup(meter.Path); exists {
 		entity.Kind = c.Schema.Kind
 	}
 	return p.Rights.Decide(access.Question{Principal: p.By, Entity: entity, Need: model.RightConfigure, Acting: true}).Allowed
 }
 
-// meterChanges returns the recorded changes of each counter, in order. They count whether or not
-// the user may see their contexts: they tell no more than readings of a counter that the user reads.
+// meterChanges returns the recorded changes of each counter, in order. They apply whether or not the
+// user may see their contexts, because they reveal only readings of a counter that the user may read.
 func (r *run) meterChanges(all []*series) map[*series][]tally.Change {
 	byAddress, found := map[model.Address]*series{}, map[*series][]tally.Change{}
 	for _, s := range all {
@@ -142,7 +143,7 @@ func meterOf(c *tree.Context, byAddress map[model.Address]*series) *series {
 
 // listChanges adds a table of the changes within the period, if there are any.
 func (r *run) listChanges(all []*series, changes map[*series][]tally.Change) {
-	t := r.addTable("Meter changes", words("counter"), words("time"), number("old reading", ""), number("new reading", ""), words("unit"))
+	t := r.addTable("Meter changes", textColumn("counter"), textColumn("time"), numberColumn("old reading", ""), numberColumn("new reading", ""), textColumn("unit"))
 	for _, s := range all {
 		for _, c := range changes[s] {
 			if !c.At.Before(r.period.From) && !c.At.After(r.period.Until) {

@@ -75,8 +75,8 @@ func parseDeclaration(get settings) (d tally.Declaration, err error) {
 // meterTypes is the controller of the kind meter-type.
 type meterTypes struct{ controller.Passive }
 
-// Check requires the right to configure all that a declaration selects or has selected, since it
-// alters everybody's reports of that.
+// Check requires the right to configure everything that a declaration selects, before and after the
+// change, because a declaration affects everybody's reports of those meters.
 func (meterTypes) Check(_ context.Context, p *controller.Proposal) error {
 	if p.At != nil {
 		if err := mayDeclare(p, meterscope.Patterns(p.At)); err != nil || p.Op == controller.OpRemove {
@@ -98,7 +98,7 @@ func (meterTypes) Check(_ context.Context, p *controller.Proposal) error {
 	d, err := parseDeclaration(p.After)
 	zone := p.After(settingTimezone).Text()
 	switch {
-	case d.Type == tally.Daily && (zone == "" || strings.EqualFold(zone, "Local")): // which differs from tier to tier
+	case d.Type == tally.Daily && (zone == "" || strings.EqualFold(zone, "Local")): // the local zone differs between tiers
 		return invalid.Setting(settingTimezone, "name one like Europe/Berlin or UTC", "a daily meter needs the time zone of its clock")
 	case err != nil:
 		return err

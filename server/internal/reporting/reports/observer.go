@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// startingTime is for how long a new device may be without a state before that counts as unknown.
+	// startingTime is how many milliseconds a new device may lack a state before that counts as unknown.
 	startingTime = 60_000
-	// probes is at how many values between the extremes of a rollup a condition is tried.
+	// probes is the number of steps between the extremes of a rollup at which a condition is tested.
 	probes = 16
 )
 
-// deviceStates leaves out "starting", which is unknown.
+// deviceStates maps the states of a device. "starting" is omitted, so it counts as unknown.
 var deviceStates = map[string]tally.State{
 	"ok": tally.Up, "disabled": tally.Disabled,
 	"no-response": tally.Down, "failed": tally.Down, "misconfigured": tally.Down, "suspended": tally.Down,
@@ -28,21 +28,22 @@ var deviceStates = map[string]tally.State{
 // observer is a replayer that adds up the states of a series.
 type observer struct {
 	tally.Uptime
-	of        *series
+	series    *series
 	condition *condition.OnValue // nil for the state of a device
 
-	begun     bool
+	begun     bool  // the first point has been seen
 	added     int64 // when its history begins, if that is after the period does
 	starting  bool  // no state has been known since then
-	estimated bool  // rollups did not tell all
+	estimated bool  // some of the time is estimated from rollups
 
-	skip     skip
-	findSkip func() (skip, error) // nil once it has been called
+	skip     clockSkip
+	findSkip func() (clockSkip, error) // nil once it has been called
 }
 
+// observe replays the report's period into an observer.
 func (r *run) observe(ctx context.Context, o *observer) error {
-	s, until := o.of, r.period.Until.UnixMilli()
-	o.findSkip = func() (skip, error) { return r.firstSkip(ctx, s) }
+	s, until := o.series, r.period.Until.UnixMilli()
+	o.findSkip = func() (clockSkip, error) { return r.firstSkip(ctx, s) }
 	end, err := r.replay(ctx, s, r.period.From.UnixMilli(), until, o)
 	if err == nil && !o.begun {
 		var later *archive.Result
@@ -50,18 +51,18 @@ func (r *run) observe(ctx context.Context, o *observer) error {
 			o.begin(later.Points[0].Time, later.Points[0].IsGap())
 		}
 	}
-	o.note(end, tally.Unknown)
+	o.record(end, tally.Unknown)
 	o.Observe(r.period.Until, tally.Unknown)
 	return err
 }
 
 // lacksHistory reports whether earlier history of the series is known to be missing.
-func (s *series) lacksHistory() bool { return s.keptFrom != 0 || s.unrecorded || s.silent }
+func (s *series) lacksHistory() bool { return s.keptFrom != 0 || s.unrecorded || s.unanswered }
 
-// begin takes the first point. A series that begins during the period did not exist before, unless
-// something says that history is missing.
+// begin handles the first point. If a series begins during the period, it counts as absent before,
+// unless its earlier history is known to be missing.
 func (o *observer) begin(at int64, isGap bool) {
-	s := o.of
+	s := o.series
 	beginsInPeriod := !o.begun && at > o.Period.From.UnixMilli() && !isGap
 	if beginsInPeriod && !s.lacksHistory() {
 		o.added, o.starting = at, true
@@ -70,14 +71,15 @@ func (o *observer) begin(at int64, isGap bool) {
 	o.begun = true
 }
 
-// note records that a state began.
-func (o *observer) note(at int64, state tally.State) {
+// record records that a state began. It ignores the brief unknown state of a new device, and counts
+// a removed device as absent.
+func (o *observer) record(at int64, state tally.State) {
 	if o.starting && state == tally.Unknown && at < o.added+startingTime {
 		return
 	} else if o.starting && at > o.added+startingTime {
 		o.Observe(time.UnixMilli(o.added), tally.Unknown)
 	}
-	if gone := o.of.removed; !gone.IsZero() && at >= gone.UnixMilli() {
+	if gone := o.series.removed; !gone.IsZero() && at >= gone.UnixMilli() {
 		at, state = gone.UnixMilli(), tally.Absent
 	}
 	o.starting = false
@@ -85,7 +87,7 @@ func (o *observer) note(at int64, state tally.State) {
 }
 
 func (o *observer) point(p archive.Point, since int64) (err error) {
-	if skipped, err := o.skips(p, since); skipped || err != nil {
+	if skipped, err := o.handleSkip(p, since); skipped || err != nil {
 		return err
 	}
 
@@ -93,15 +95,15 @@ func (o *observer) point(p archive.Point, since int64) (err error) {
 	if p.Good() && o.condition == nil {
 		state = deviceStates[p.Text]
 	} else if p.Good() {
-		state, err = o.judge(p.Value(o.of.Type))
+		state, err = o.classify(p.Value(o.series.Type))
 	}
 	o.begin(p.Time, p.IsGap())
-	o.note(since, state)
+	o.record(since, state)
 	return err
 }
 
-func (o *observer) judge(v model.Value) (tally.State, error) {
-	s := o.of
+func (o *observer) classify(v model.Value) (tally.State, error) {
+	s := o.series
 	holds, err := o.condition.Holds(&condition.Input{Value: v, Path: s.Path, Kind: s.Schema.Kind, Device: isDevice(s.Schema)})
 	if err != nil {
 		return 0, invalid.Setting(settingUp, "compare value with something of its type", "it cannot be evaluated for a %s: %v", s.Type, err)
@@ -133,40 +135,40 @@ func (o *observer) rollups(part rollups) error {
 			continue
 		}
 		spans := [][3]float64{{low, high, float64(b.Held)}}
-		if o.of.Type == model.TypeBool {
+		if o.series.Type == model.TypeBool {
 			spans = [][3]float64{{1, 1, b.Area}, {0, 0, float64(b.Held) - b.Area}}
 		}
 		for _, span := range spans {
 			if millis := int64(math.Round(span[2])); millis > 0 {
-				state, err := o.judgeAll(span[0], span[1])
+				state, err := o.classifyRange(span[0], span[1])
 				if err != nil {
 					return err
 				}
-				o.note(at, state)
+				o.record(at, state)
 				at = at + millis
 				inexact := low != high || b.Estimated || b.Held < part.step
 				o.estimated = o.estimated || inexact
 			}
 		}
-		o.note(min(at, b.Time+part.step), tally.Unknown)
+		o.record(min(at, b.Time+part.step), tally.Unknown)
 	}
 	return nil
 }
 
-// judgeAll returns the state of the numbers from low to high, which is unknown if they differ.
-func (o *observer) judgeAll(low, high float64) (state tally.State, err error) {
+// classifyRange returns the state of the numbers from low to high, or Unknown if their states differ.
+func (o *observer) classifyRange(low, high float64) (state tally.State, err error) {
 	for i := 0; i <= probes && (i == 0 || low < high); i++ {
 		number := low + (high-low)*float64(i)/probes
 		if i == probes {
 			number = high
 		}
 		v := model.Float64(number)
-		if t := o.of.Type; t == model.TypeTime || t == model.TypeDuration {
+		if t := o.series.Type; t == model.TypeTime || t == model.TypeDuration {
 			v = model.Scalar(t, uint64(int64(math.Round(number*1e9))))
 		} else if t != model.TypeFloat64 {
 			v = model.Scalar(t, uint64(int64(math.Round(number))))
 		}
-		next, err := o.judge(v)
+		next, err := o.classify(v)
 		if err != nil || i > 0 && next != state {
 			return tally.Unknown, err
 		}

@@ -22,7 +22,7 @@ func (r *run) outagesEach(devices int) int {
 
 // listOutages adds the table of outages, with the newest of each device first.
 func (r *run) listOutages(uptimes []observer) {
-	t := r.addTable("Outages", words("path"), words("from"), words("until"), number("down", ""))
+	t := r.addTable("Outages", textColumn("path"), textColumn("from"), textColumn("until"), numberColumn("down", ""))
 	zone := r.period.From.Location()
 	var cut []string
 	for i := range uptimes {

@@ -19,7 +19,7 @@ import (
 // pathColumns are the columns whose cells are paths or addresses.
 var pathColumns = []string{"path", "counter", "about", "definition", "parent"}
 
-// present adds to the tables what people need: labels, marks, charts and the logo.
+// present adds what human readers need to the document: labels, marks, charts and the logo.
 func (r *run) present(ctx context.Context) {
 	var texts []string
 	for _, t := range r.doc.Tables {
@@ -35,19 +35,19 @@ func (r *run) present(ctx context.Context) {
 		}
 	}
 	removed := r.removedAmong(ctx, texts)
-	r.label(append(texts, document.PathsIn(strings.Join(slices.Concat(r.doc.Warnings, r.doc.Notes), " "))...), removed)
+	r.addLabels(append(texts, document.PathsIn(strings.Join(slices.Concat(r.doc.Warnings, r.doc.Notes), " "))...), removed)
 	r.doc.Charts = chartsOf(r.kind, r.doc.Tables)
 	r.addLogo()
 }
 
-// removedAmong returns the labelled contexts that were at or above some paths and addresses, if the
-// user could see them. Without one, its path will do.
+// removedAmong returns the removed contexts at or above some paths and addresses that had a label and
+// that the user could see. A context without a label is shown by its path.
 func (r *run) removedAmong(ctx context.Context, texts []string) map[model.Path]tree.Context {
 	wanted, found := map[model.Path]bool{}, map[model.Path]tree.Context{}
 	for _, text := range texts {
 		path, _, _ := strings.Cut(text, ":")
 		for at, err := model.ParsePath(path); err == nil && !at.IsRoot(); at = at.Parent() {
-			if _, there := r.cfg.Tree.Lookup(at); there {
+			if _, exists := r.cfg.Tree.Lookup(at); exists {
 				break
 			}
 			wanted[at] = true
@@ -56,6 +56,7 @@ func (r *run) removedAmong(ctx context.Context, texts []string) map[model.Path]t
 	if len(wanted) == 0 {
 		return nil
 	}
+
 	list, _, _ := r.cfg.History.RemovedWhere(ctx, r.who, model.Root, func(gone *history.Removed) bool { return gone.Context.Label != "" && wanted[gone.Context.Path] })
 	for _, gone := range list {
 		c, known := found[gone.Context.Path]
@@ -68,8 +69,9 @@ func (r *run) removedAmong(ctx context.Context, texts []string) map[model.Path]t
 	return found
 }
 
-// label finds the labels of paths and addresses. A variable is named too, if there are several.
-func (r *run) label(texts []string, removed map[model.Path]tree.Context) {
+// addLabels finds the labels of paths and addresses. If there are several variables, the label of an
+// address includes the variable's name.
+func (r *run) addLabels(texts []string, removed map[model.Path]tree.Context) {
 	addresses, variables := map[string]model.Address{}, map[string]bool{}
 	for _, text := range texts {
 		path, name, _ := strings.Cut(text, ":")
@@ -89,27 +91,28 @@ func (r *run) label(texts []string, removed map[model.Path]tree.Context) {
 	}
 }
 
-// labelOf is the label of a context, after that of the device that it is a part of.
+// labelOf returns the label of a context, prefixed with the label of the device that contains it.
 func (r *run) labelOf(path model.Path, removed map[model.Path]tree.Context) string {
 	visible := func(at model.Path) (tree.Context, bool) {
 		if c, was := removed[at]; was {
 			return c, true
 		}
-		c, there := r.cfg.Tree.Lookup(at)
-		return c, there && controller.Sees(r.decider, r.who, &c)
+		c, exists := r.cfg.Tree.Lookup(at)
+		return c, exists && controller.Sees(r.authorizer, r.who, &c)
 	}
 	label := ""
 	if c, seen := visible(path); seen {
 		if label = c.Label; label != "" {
-			r.used(path, c.Schema.Kind, "", model.EntryUnknown)
+			r.addSource(path, c.Schema.Kind, "", model.EntryUnknown)
 		}
 		if isDevice(c.Schema) {
 			return label
 		}
 	}
+
 	for above := path.Parent(); !above.IsRoot(); above = above.Parent() {
 		if c, seen := visible(above); seen && isDevice(c.Schema) && c.Label != "" {
-			r.used(above, c.Schema.Kind, "", model.EntryUnknown)
+			r.addSource(above, c.Schema.Kind, "", model.EntryUnknown)
 			rest, _ := above.Below(path)
 			return c.Label + " / " + cmp.Or(label, rest.String()[1:])
 		}

@@ -16,13 +16,14 @@ import (
 // maxQueryWarnings bounds the warnings that a report repeats. Each step may have its own.
 const maxQueryWarnings = 10
 
-// answers are the values of one series of a query, by step.
-type answers struct {
+// resultSeries holds the values of one series of a query's result, by step.
+type resultSeries struct {
 	labels map[string]string
 	values []any // nil where the series has none
 	doubts []tally.Doubts
 }
 
+// promQL fills the document of a query report.
 func (r *run) promQL(ctx context.Context) error {
 	results, err := r.evaluate(ctx)
 	if err != nil {
@@ -38,30 +39,30 @@ func (r *run) promQL(ctx context.Context) error {
 		dropSoleName(results)
 	}
 
-	r.listAnswers(results)
+	r.listResults(results)
 	r.doc.Title = "Query"
 	return nil
 }
 
 // capped returns the first of a query's distinct warnings, and says how many more there are.
-func capped(texts []string) (kept []string) {
+func capped(texts []string) (shown []string) {
 	seen := map[string]bool{}
 	for _, text := range texts {
-		if !seen[text] && len(kept) < maxQueryWarnings {
-			kept = append(kept, text)
+		if !seen[text] && len(shown) < maxQueryWarnings {
+			shown = append(shown, text)
 		}
 		seen[text] = true
 	}
 
-	if more := len(seen) - len(kept); more > 0 {
-		kept = append(kept, fmt.Sprintf("The query has %d more warnings; a shorter period or fewer series shows them.", more))
+	if more := len(seen) - len(shown); more > 0 {
+		shown = append(shown, fmt.Sprintf("The query has %d more warnings; a shorter period or fewer series shows them.", more))
 	}
-	return kept
+	return shown
 }
 
-// dropSoleName drops the name of means, as avg_over_time does, unless it tells them apart.
-func dropSoleName(results []*answers) {
-	if slices.ContainsFunc(results, func(a *answers) bool { return a.labels["__name__"] != results[0].labels["__name__"] }) {
+// dropSoleName removes the metric name, as avg_over_time does, unless the results differ in it.
+func dropSoleName(results []*resultSeries) {
+	if slices.ContainsFunc(results, func(a *resultSeries) bool { return a.labels["__name__"] != results[0].labels["__name__"] }) {
 		return
 	}
 	for _, a := range results {
@@ -71,9 +72,9 @@ func dropSoleName(results []*answers) {
 
 // evaluate runs the query at the end of each step, and returns its series in order. A range query
 // would not do: days and months differ in length.
-func (r *run) evaluate(ctx context.Context) (all []*answers, err error) {
-	results := map[string]*answers{}
-	means := &weigher{run: r, ofSteps: map[model.Address][]tally.Mean{}, doubts: map[doubted]tally.Doubts{}, lacking: map[string]bool{}}
+func (r *run) evaluate(ctx context.Context) (all []*resultSeries, err error) {
+	results := map[string]*resultSeries{}
+	means := &weigher{run: r, stepMeans: map[model.Address][]tally.Mean{}, doubts: map[doubtKey]tally.Doubts{}, lacking: map[string]bool{}}
 	perSeries := r.cfg.Query.PerSeries(r.queryOver(r.period.Length()))
 
 	for i, step := range r.steps {
@@ -82,11 +83,11 @@ func (r *run) evaluate(ctx context.Context) (all []*answers, err error) {
 			return nil, err
 		}
 
-		doubts := r.noteShortfall(answer)
+		doubts := r.recordWarnings(answer)
 		for _, series := range answer.GetSeries() {
 			key := fmt.Sprintf("%q", series.GetLabels()) // maps are printed in the order of their keys
 			if results[key] == nil {
-				results[key] = &answers{series.GetLabels(), make([]any, len(r.steps)), make([]tally.Doubts, len(r.steps))}
+				results[key] = &resultSeries{series.GetLabels(), make([]any, len(r.steps)), make([]tally.Doubts, len(r.steps))}
 			}
 			results[key].values[i] = series.GetValues()[0]
 			results[key].doubts[i] = doubts
@@ -106,9 +107,10 @@ func (r *run) evaluate(ctx context.Context) (all []*answers, err error) {
 	return all, nil
 }
 
-// noteShortfall adds what an answer lacks to the document, and returns the doubts about its values.
-func (r *run) noteShortfall(answer *apiv1.QueryResponse) (doubts tally.Doubts) {
-	r.miss(answer.GetMissing()...)
+// recordWarnings adds an answer's missing nodes and warnings to the document, and returns the doubts
+// about its values.
+func (r *run) recordWarnings(answer *apiv1.QueryResponse) (doubts tally.Doubts) {
+	r.addMissing(answer.GetMissing()...)
 	into := &r.doc.Notes
 	if answer.GetIncomplete() {
 		into = &r.doc.Warnings
@@ -122,7 +124,7 @@ func (r *run) noteShortfall(answer *apiv1.QueryResponse) (doubts tally.Doubts) {
 	return doubts
 }
 
-func (r *run) listAnswers(results []*answers) {
+func (r *run) listResults(results []*resultSeries) {
 	present := map[string]string{}
 	for _, a := range results {
 		maps.Copy(present, a.labels)
@@ -134,9 +136,9 @@ func (r *run) listAnswers(results []*answers) {
 	labels := slices.Sorted(maps.Keys(present))
 	gaps := 0
 	for _, label := range labels {
-		t.Columns = append(t.Columns, words(label))
+		t.Columns = append(t.Columns, textColumn(label))
 	}
-	t.Columns = append(t.Columns, words("period"), bar("value", ""))
+	t.Columns = append(t.Columns, textColumn("period"), barColumn("value", ""))
 	var partial, estimated []string
 	for _, a := range results {
 		for i, value := range a.values {

@@ -1,6 +1,6 @@
-// Package reports makes tables over the tree and reports over history and alerts, serves them over
-// HTTP with the asker's rights, and stores and mails them on a schedule with their author's.
-// It does not own the arithmetic, which is in package tally, nor the file formats, in package document.
+// Package reports makes tables over the tree, and reports over history and alerts. It serves them
+// over HTTP with the caller's rights, and stores and mails them on a schedule with their author's
+// rights. It has neither the arithmetic (package tally) nor the file formats (package document).
 package reports
 
 import (
@@ -28,7 +28,7 @@ import (
 // Root is the usual place of saved tables and reports.
 var Root = model.MustPath("/reports")
 
-// Config is what the module needs.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Router  *router.Router
@@ -44,11 +44,11 @@ type Config struct {
 // Service is the module, and the controller of its kinds.
 type Service struct {
 	controller.Passive
-	cfg     Config
-	running chan struct{} // one element for each report that is being made
-	guard   *memguard.Guard
-	wake    chan struct{}
-	shelf   shelf
+	cfg      Config
+	running  chan struct{} // one element for each report that is being made
+	guard    *memguard.Guard
+	wake     chan struct{}
+	runIndex runIndex
 	// withheld marks the stored runs that only administrators may read.
 	withheld *withdrawal.Holds
 	authors  *runas.Monitor
@@ -62,7 +62,7 @@ func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("reports")
 	s := &Service{
 		cfg: cfg, running: make(chan struct{}, maxRunning), wake: make(chan struct{}, 1), saved: map[model.ContextID]model.Path{},
-		shelf: shelf{dropped: map[string]int64{}}, withheld: withdrawal.NewHolds(spaceWithheld),
+		runIndex: runIndex{dropped: map[string]int64{}}, withheld: withdrawal.NewHolds(spaceWithheld),
 	}
 	s.guard = memguard.New(memguard.Process, "the report", "select fewer contexts or a shorter period")
 	s.authors = runas.NewMonitor(cfg.Env, isReport, s.authorProblem)
@@ -116,6 +116,7 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	if err := runas.RefuseGiven(p); err != nil {
 		return err
 	}
+
 	pausing := len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled && !p.After(settingEnabled).Bool()
 	if p.Op == controller.OpSet && (pausing || len(p.Settings) == 0) {
 		return nil
@@ -147,7 +148,8 @@ func (s *Service) specOf(kind string, get settings, now time.Time) (*spec, error
 	return sp, invalid.In(settingQuery, err)
 }
 
-// Call runs a function. Only those for stored runs return data, since Relay checks them at each node.
+// Call runs a function of a report. Only the functions for stored runs return data, because Relay
+// checks their results at each node.
 func (s *Service) Call(ctx context.Context, at *tree.Context, function string, given []model.Argument, who access.Principal) ([]model.Argument, error) {
 	switch now := s.cfg.Now(); function {
 	case functionStored, functionDownload:

@@ -49,14 +49,14 @@ func (r *run) explainRetention() (completeFrom time.Time) {
 // the user sees, and where each node has its event log.
 func (r *run) alertingNodes() (names map[model.NodeID]string, logs map[model.NodeID]model.Path) {
 	names, logs = map[model.NodeID]string{r.cfg.ID: r.cfg.Name}, map[model.NodeID]model.Path{}
-	const unnamed = "an intermediate node" // of which the user may see nothing
+	const unnamed = "an intermediate node" // the user may not be allowed to see its name
 
 	r.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		owner := r.cfg.History.Owner(c)
 		if c.Schema.Kind == controller.KindEvents && c.Path.Base() == controller.EventsPath.Base() {
 			logs[owner.Node] = c.Path
 		}
-		if names[owner.Node] == owner.Name || !r.covers(c.Path) || !controller.Sees(r.decider, r.who, c) {
+		if names[owner.Node] == owner.Name || !r.covers(c.Path) || !controller.Sees(r.authorizer, r.who, c) {
 			return true
 		}
 

@@ -20,24 +20,24 @@ import (
 
 // Limits of making a report.
 const (
-	maxRunning  = 2 // others wait, and that counts against their time
+	maxRunning  = 2 // others wait, which counts against maxDuration
 	maxDuration = 2 * time.Minute
 	maxContexts = 200_000
 )
 
-// run is the making of one document, with one user's rights.
+// run holds the state of making one document with one user's rights.
 type run struct {
 	*spec
-	cfg     *Config
-	who     access.Principal
-	decider *access.Decider
-	doc     *document.Document
+	cfg        *Config
+	who        access.Principal
+	authorizer *access.Decider
+	doc        *document.Document
 
-	lacksSeries bool // some that belong in the report could not be found
+	lacksSeries bool // some series that belong in the report could not be read
 
 	mu      sync.Mutex                          // guards the rest
 	missing map[string]*apiv1.MissingNode       // by ID
-	read    map[sourceEntry]map[model.Path]bool // nil unless it is traced
+	read    map[sourceEntry]map[model.Path]bool // the sources of the document; nil unless spec.traced
 }
 
 // render makes a document and writes it in a format.
@@ -71,7 +71,7 @@ func (s *Service) render(ctx context.Context, who access.Principal, sp *spec, fo
 
 // compose makes a document.
 func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (*run, error) {
-	r := &run{spec: sp, cfg: &s.cfg, who: who, decider: s.cfg.Router.Decider(), missing: map[string]*apiv1.MissingNode{}}
+	r := &run{spec: sp, cfg: &s.cfg, who: who, authorizer: s.cfg.Router.Decider(), missing: map[string]*apiv1.MissingNode{}}
 	if sp.traced {
 		r.read = map[sourceEntry]map[model.Path]bool{}
 	}
@@ -79,6 +79,7 @@ func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (
 		From: sp.period.From, Until: sp.period.Until, Subtitle: sp.period.String() + ", " + zoneName(sp.period.Until),
 		Origin: fmt.Sprintf("Made by Banyan at %s on %s, with the rights of %s.", s.cfg.Name, s.cfg.Now().In(sp.at.Location()).Format("2006-01-02 15:04 MST"), who.Chain),
 	}
+
 	fill := map[string]func(context.Context) error{
 		kindTable: r.table, kindAvailability: r.availability, kindAlerts: r.alerts, kindConsumption: r.consumption, kindQuery: r.promQL,
 	}[sp.kind]
@@ -91,11 +92,12 @@ func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (
 	for _, m := range slices.SortedFunc(maps.Values(r.missing), func(a, b *apiv1.MissingNode) int { return cmp.Compare(a.GetName(), b.GetName()) }) {
 		r.doc.Missing = append(r.doc.Missing, describeMissing(m))
 		at, _ := model.ParsePath(m.GetPath())
-		r.used(at, "", "", model.EntryUnknown)
+		r.addSource(at, "", "", model.EntryUnknown)
 	}
+
 	r.present(ctx)
 	if sp.traced && sp.kind == kindQuery {
-		if err := r.usedByQuery(ctx); err != nil {
+		if err := r.addQuerySources(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -109,7 +111,7 @@ func zoneName(t time.Time) string {
 	return t.Location().String()
 }
 
-func (r *run) miss(nodes ...*apiv1.MissingNode) {
+func (r *run) addMissing(nodes ...*apiv1.MissingNode) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, m := range nodes {
@@ -117,7 +119,7 @@ func (r *run) miss(nodes ...*apiv1.MissingNode) {
 	}
 }
 
-func (r *run) figure(label string, value any) {
+func (r *run) addFigure(label string, value any) {
 	r.doc.Figures = append(r.doc.Figures, document.Figure{Label: label, Value: cmp.Or(document.Text(value), "-")})
 }
 
@@ -127,13 +129,13 @@ func (r *run) addTable(title string, columns ...document.Column) *document.Table
 	return t
 }
 
-func words(name string) document.Column { return document.Column{Name: name} }
+func textColumn(name string) document.Column { return document.Column{Name: name} }
 
-func number(name, unit string) document.Column {
+func numberColumn(name, unit string) document.Column {
 	return document.Column{Name: name, Unit: unit, Numeric: true}
 }
 
-func bar(name, unit string) document.Column {
+func barColumn(name, unit string) document.Column {
 	return document.Column{Name: name, Unit: unit, Numeric: true, Bar: true}
 }
 
@@ -147,10 +149,10 @@ func (r *run) mayRead(c *tree.Context, name string) bool {
 		}
 		entity.Sort, entity.Local = model.EntrySetting, c.Schema.Settings[i].Local
 	}
-	return r.decider.Decide(access.Question{Principal: r.who, Entity: entity, Need: model.RightView}).Allowed
+	return r.authorizer.Decide(access.Question{Principal: r.who, Entity: entity, Need: model.RightView}).Allowed
 }
 
-// subject is a context with those of its entries that are selected and that the user may read.
+// subject is a context, with the names of its selected entries that the user may read.
 type subject struct {
 	tree.Context
 	names []string
@@ -163,7 +165,7 @@ func (r *run) subjects(entries func(*model.Schema) []string) ([]subject, error) 
 	var found []subject
 	named, seen := map[*model.Schema][]string{}, map[model.ContextID]int{}
 	descend := func(at model.Path) bool {
-		return r.decider.MayMatchBelow(r.who, at) && slices.ContainsFunc(r.paths, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
+		return r.authorizer.MayMatchBelow(r.who, at) && slices.ContainsFunc(r.paths, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
 	}
 	r.cfg.Tree.Walk(model.Root, descend, func(c *tree.Context) bool {
 		names, known := named[c.Schema]
@@ -171,7 +173,7 @@ func (r *run) subjects(entries func(*model.Schema) []string) ([]subject, error) 
 			names = entries(c.Schema)
 			named[c.Schema] = names
 		}
-		if len(names) == 0 || !r.covers(c.Path) || !controller.Sees(r.decider, r.who, c) {
+		if len(names) == 0 || !r.covers(c.Path) || !controller.Sees(r.authorizer, r.who, c) {
 			return true
 		}
 		s := subject{*c, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !r.mayRead(c, name) }), r.cfg.History.Owner(c)}
@@ -191,10 +193,11 @@ func (r *run) subjects(entries func(*model.Schema) []string) ([]subject, error) 
 	if len(found) == 0 {
 		r.doc.Warn("Nothing that you may see matches paths and variables. To include what is in a folder, write /** after its path.")
 	}
+
 	slices.SortFunc(found, func(a, b subject) int { return a.Path.Compare(b.Path) })
 	for i := range found {
 		for _, name := range found[i].names {
-			r.usedEntry(&found[i], name)
+			r.addEntrySource(&found[i], name)
 		}
 	}
 	return found, nil

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	space = "reports" // of the store's records: a job for each report that has a schedule, by its ID
-	// maxBacklog is how many runs are made up for after an outage. Older ones are skipped.
+	space = "reports" // the record space: a job for each scheduled report, by its ID
+	// maxBacklog is how many missed runs are made after an outage. Older ones are skipped.
 	maxBacklog = 7
 	firstRetry = time.Minute
 	lastRetry  = time.Hour
@@ -38,10 +38,10 @@ type job struct {
 	Failing  bool       `json:"failing,omitempty"`
 	Deferred []deferral `json:"deferred,omitempty"`
 
-	change       uint64 // of the context, when next was calculated
+	change       uint64 // the context's Change when next was calculated
 	next         time.Time
-	retry        time.Time // of what has failed, or is still due
-	held         int       // how many runs are stored
+	retry        time.Time // when to retry a failure, or to continue a backlog
+	storedCount  int       // how many runs are stored
 	failures     int
 	onlyDeferred bool // the retry is only for some recipients, so a new run does not wait for it
 	unsaved      bool
@@ -62,7 +62,7 @@ func (s *Service) runSchedules(ctx context.Context) error {
 		return fmt.Errorf("reading schedules: %w", err)
 	}
 	for {
-		wait := s.tendAll(ctx, jobs)
+		wait := s.serveSchedules(ctx, jobs)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -72,26 +72,27 @@ func (s *Service) runSchedules(ctx context.Context) error {
 	}
 }
 
-// tendAll returns how long to wait: at most a minute, since the wall clock may be set.
-func (s *Service) tendAll(ctx context.Context, jobs map[string]*job) time.Duration {
+// serveSchedules processes all reports, and returns how long to wait until the next call. That is at
+// most a minute, since the wall clock may be changed.
+func (s *Service) serveSchedules(ctx context.Context, jobs map[string]*job) time.Duration {
 	s.mu.Lock()
 	saved := maps.Clone(s.saved)
 	s.mu.Unlock()
 	gone, next := maps.Clone(jobs), s.cfg.Now().Add(time.Minute)
-	if err := s.withShelf(ctx, func() error { return s.prune(ctx) }); err != nil && ctx.Err() == nil {
+	if err := s.withRunIndex(ctx, func() error { return s.prune(ctx) }); err != nil && ctx.Err() == nil {
 		s.cfg.Log.Warn("old stored reports were not deleted", "error", err)
 	}
 	for id, path := range saved {
 		delete(gone, id.String())
-		c, there := s.cfg.Tree.Lookup(path)
-		if !there || c.ID != id || ctx.Err() != nil {
+		c, exists := s.cfg.Tree.Lookup(path)
+		if !exists || c.ID != id || ctx.Err() != nil {
 			continue
 		}
 		if jobs[id.String()] == nil {
 			jobs[id.String()] = &job{}
 		}
 		j := jobs[id.String()]
-		s.tend(ctx, &c, j)
+		s.serveSchedule(ctx, &c, j)
 		s.countStored(id.String(), j)
 		if j.unsaved {
 			value, _ := json.Marshal(j) // it has only texts and times
@@ -111,14 +112,14 @@ func (s *Service) tendAll(ctx context.Context, jobs map[string]*job) time.Durati
 }
 
 func (s *Service) countStored(report string, j *job) {
-	s.shelf.mu.Lock()
-	defer s.shelf.mu.Unlock()
-	if dropped := s.shelf.dropped[report]; dropped > 0 {
+	s.runIndex.mu.Lock()
+	defer s.runIndex.mu.Unlock()
+	if dropped := s.runIndex.dropped[report]; dropped > 0 {
 		j.Dropped, j.unsaved = j.Dropped+dropped, true
-		delete(s.shelf.dropped, report)
+		delete(s.runIndex.dropped, report)
 	}
-	if s.shelf.runs != nil {
-		j.held = len(s.shelf.runs[report])
+	if s.runIndex.runs != nil {
+		j.storedCount = len(s.runIndex.runs[report])
 	}
 }
 
@@ -130,8 +131,8 @@ func (s *Service) commit(ctx context.Context, change store.Change) bool {
 	return err == nil
 }
 
-// tend handles the runs of a report that are due, and calculates when to look again.
-func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
+// serveSchedule handles the due runs of a report, and sets j.next.
+func (s *Service) serveSchedule(ctx context.Context, c *tree.Context, j *job) {
 	now := s.cfg.Now()
 	schedule := c.SettingNamed(settingSchedule).Text()
 	key := ""
@@ -141,6 +142,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 	if j.change == c.Change && (j.next.IsZero() || j.next.After(now)) {
 		return
 	}
+
 	zone, err := zoneOf(c.SettingNamed)
 	if err == nil && schedule != "" && c.SettingNamed(settingEnabled).Bool() {
 		key = schedule + " " + zone.String()
@@ -153,6 +155,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 		j.unsaved = true
 		j.Deferred = nil
 	}
+
 	changed := j.change != c.Change
 	if j.change, j.next = c.Change, (time.Time{}); key == "" {
 		return
@@ -166,7 +169,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 			due, skipped, _ := backlog(schedule, done.In(zone), now)
 			return due, skipped
 		})
-	} else if due, _, _ := backlog(schedule, j.Stored.In(zone), now); len(due) > 0 { // the mail waits, and new runs do not
+	} else if due, _, _ := backlog(schedule, j.Stored.In(zone), now); len(due) > 0 { // a mail retry must not delay storing new runs
 		_, _ = s.storeDue(ctx, c, j, due) // the retry reports an error
 	}
 	if !j.retry.IsZero() && (j.next.IsZero() || j.retry.Before(j.next)) {
@@ -174,7 +177,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 	}
 }
 
-// storeDue stores runs in order. One that is too large is left out, since it would be so again.
+// storeDue stores runs in order. It skips a run that is too large, since a retry would fail too.
 func (s *Service) storeDue(ctx context.Context, c *tree.Context, j *job, due []time.Time) (tooLarge, err error) {
 	for _, at := range due {
 		if c.SettingNamed(settingRetention).Duration() > 0 {
@@ -190,7 +193,8 @@ func (s *Service) storeDue(ctx context.Context, c *tree.Context, j *job, due []t
 	return tooLarge, nil
 }
 
-// deliver stores the runs that are due, and mails the oldest that is. Neither depends on the other.
+// deliver stores the runs that are due, and mails the oldest unsent one. A failure of one does not
+// prevent the other.
 func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time.Time, since func(time.Time) (due []time.Time, skipped int)) {
 	unstored, lost := since(j.Stored)
 	due, skipped := since(j.Done)
@@ -277,15 +281,17 @@ func (s *Service) publish(c *tree.Context, j *job) {
 	case j.Failing:
 		state = "failing"
 	}
-	values := []model.Value{model.String(state), model.String(j.Detail), {}, {}, model.Int64(int64(j.held)), model.Int64(j.Dropped)}
+
+	values := []model.Value{model.String(state), model.String(j.Detail), {}, {}, model.Int64(int64(j.storedCount)), model.Int64(j.Dropped)}
 	for i, t := range []time.Time{j.Sent, j.next} {
 		if !t.IsZero() {
 			values[2+i] = controller.InstantOrNone(model.TimeOf(t))
 		}
 	}
-	// Mailing takes time, and the slots of a report that was removed meanwhile are another's.
-	now, there := s.cfg.Tree.Lookup(c.Path)
-	stillExists := there && now.ID == c.ID && int(now.Slots.Count) >= len(values)
+
+	// Mailing takes time. If the report was removed meanwhile, its slots may belong to another context.
+	now, exists := s.cfg.Tree.Lookup(c.Path)
+	stillExists := exists && now.ID == c.ID && int(now.Slots.Count) >= len(values)
 	if !stillExists || slices.EqualFunc(j.published, values, model.Value.Equal) {
 		return
 	}

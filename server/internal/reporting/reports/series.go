@@ -14,19 +14,19 @@ import (
 
 const maxSeries = 10_000
 
-// series is a variable whose past is read.
+// series is a variable whose history is read.
 type series struct {
 	*subject
 	*model.Variable
 	removed time.Time // when its history ends; zero if it still exists
 
-	// What reading it has shown:
-	silent     bool // its owner did not answer
-	unrecorded bool
-	off        bool // no policy records it
-	keptFrom   int64
-	sameTime   bool // as in archive.Result
-	summed     bool // its readings are amounts
+	// The fields below are set while it is read.
+	unanswered  bool // its owner did not answer
+	unrecorded  bool
+	notInPolicy bool  // no policy records it
+	keptFrom    int64 // history before this time was deleted; 0 if none was
+	sameTime    bool  // as in archive.Result
+	summed      bool  // its readings are amounts
 }
 
 func (s *series) address() model.Address { return model.Address{Path: s.Path, Name: s.Name} }
@@ -44,15 +44,16 @@ func (r *run) seriesOf(ctx context.Context, entries func(*model.Schema) []string
 			all = append(all, &series{subject: s, Variable: &s.Schema.Variables[s.Schema.VariableIndex(name)]})
 		}
 	}
+
 	removed, partial, err := r.removedSeries(ctx, entries)
 	if err != nil {
 		return nil, err
 	}
 	for _, s := range removed {
-		r.usedEntry(s.subject, s.Name)
+		r.addEntrySource(s.subject, s.Name)
 	}
 	if len(removed) > 0 {
-		r.doc.Warnings = r.doc.Warnings[:warned] // that nothing matches
+		r.doc.Warnings = r.doc.Warnings[:warned] // drop the warning that nothing matches
 	}
 	if partial {
 		r.doc.Warn("Not all nodes have listed their removed devices, so some may be left out.")
@@ -63,8 +64,8 @@ func (r *run) seriesOf(ctx context.Context, entries func(*model.Schema) []string
 	return all, nil
 }
 
-// withRemoved adds removed series in the order of their paths. History is read by address, so one
-// whose address another has taken cannot be.
+// withRemoved adds removed series, and sorts the result by path. History is read by address, so a
+// removed series cannot be read if another one now has its address.
 func (r *run) withRemoved(all, removed []*series) []*series {
 	type identity struct {
 		model.ContextID
@@ -74,6 +75,7 @@ func (r *run) withRemoved(all, removed []*series) []*series {
 	for _, s := range all {
 		seen[identity{s.ID, s.Name}], taken[s.address()] = true, true
 	}
+
 	var hidden []string
 	for _, s := range removed {
 		switch id := (identity{s.ID, s.Name}); {
@@ -115,6 +117,7 @@ func (r *run) removedSeries(ctx context.Context, entries func(*model.Schema) []s
 			}
 		}
 	}
+
 	for _, at := range order {
 		list := byContext[at]
 		s := &subject{Context: *list[0].Context, owner: r.cfg.History.Owner(list[0].Context)}

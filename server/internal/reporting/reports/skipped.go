@@ -10,37 +10,38 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// skip is the times of the two gaps around what a clock has skipped, or zeros.
-type skip struct{ from, until int64 }
+// clockSkip holds the times of the two gaps around a forward jump of the clock, or zeros.
+type clockSkip struct{ from, until int64 }
 
-// firstSkip returns the time that a clock skipped after it had dated the first samples of a series too
-// early. The series did not exist then. Any later skip stands for time that really passed, and whose
-// samples are elsewhere.
-func (r *run) firstSkip(ctx context.Context, s *series) (skip, error) {
+// firstSkip returns the time that was skipped when a clock, which had dated the first samples of a
+// series too early, was set forward. The series did not exist during that time. Any later skip
+// covers time that really passed, and whose samples have other timestamps.
+func (r *run) firstSkip(ctx context.Context, s *series) (clockSkip, error) {
 	page, err := r.fetch(ctx, s, 1, r.cfg.Now().UnixMilli()+1, 0, history.MaxSamples)
 	if err != nil || s.keptFrom != 0 || page.SamplesFrom != 0 {
-		return skip{}, err
+		return clockSkip{}, err
 	}
 	return firstSkipOf(page.Points), nil
 }
 
-func firstSkipOf(points []archive.Point) skip {
+func firstSkipOf(points []archive.Point) clockSkip {
 	first := slices.IndexFunc(points, archive.Point.IsGap)
 	if first < 1 || points[first].Code != archive.GapClock {
-		return skip{}
+		return clockSkip{}
 	}
 	for _, p := range points[first+1:] {
 		if p.Code == archive.GapClock {
-			return skip{points[first].Time, p.Time}
+			return clockSkip{points[first].Time, p.Time}
 		} else if !p.IsGap() {
 			break
 		}
 	}
-	return skip{}
+	return clockSkip{}
 }
 
-// skips takes a point that lies within the series' first skip, and reports whether it does.
-func (o *observer) skips(p archive.Point, since int64) (bool, error) {
+// handleSkip reports whether a point lies within the series' first skip, and if so records the
+// series as absent.
+func (o *observer) handleSkip(p archive.Point, since int64) (bool, error) {
 	mayBeSkip := p.IsGap() && (p.Code == archive.GapClock || !o.begun)
 	if mayBeSkip && o.findSkip != nil {
 		var err error

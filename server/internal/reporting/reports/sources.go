@@ -27,8 +27,8 @@ type sourceEntry struct {
 	Sort model.EntrySort `json:"sort,omitempty"`
 }
 
-// sources lists what a document was made from, by the paths of the node that made it. A stored
-// document cannot be filtered any more, so it is only for those who may see all of them.
+// sources lists what a document was made from, with the paths of the node that made it. A stored
+// document cannot be filtered afterwards, so only users who may see all of its sources may read it.
 type sources []source
 
 type source struct {
@@ -36,13 +36,13 @@ type source struct {
 	Paths []model.Path `json:"paths"`
 }
 
-// used notes that the document shows or depends on an entry. An empty kind is looked up.
-func (r *run) used(path model.Path, kind, name string, sort model.EntrySort) {
+// addSource records that the document shows or depends on an entry. An empty kind is looked up.
+func (r *run) addSource(path model.Path, kind, name string, sort model.EntrySort) {
 	if r.read == nil {
 		return
 	}
 	if kind == "" {
-		if c, there := r.cfg.Tree.Lookup(path); there {
+		if c, exists := r.cfg.Tree.Lookup(path); exists {
 			kind = c.Schema.Kind
 		}
 	}
@@ -58,17 +58,17 @@ func (r *run) used(path model.Path, kind, name string, sort model.EntrySort) {
 	r.read[key][path] = true
 }
 
-// usedEntry notes a variable or a setting of a subject.
-func (r *run) usedEntry(s *subject, name string) {
+// addEntrySource records a variable or a setting of a subject.
+func (r *run) addEntrySource(s *subject, name string) {
 	if s.Schema.VariableIndex(name) >= 0 {
-		r.used(s.Path, s.Schema.Kind, name, model.EntryVariable)
+		r.addSource(s.Path, s.Schema.Kind, name, model.EntryVariable)
 	} else {
-		r.used(s.Path, s.Schema.Kind, name, model.EntrySetting)
+		r.addSource(s.Path, s.Schema.Kind, name, model.EntrySetting)
 	}
 }
 
-// usedByQuery notes the variables that a query selects, since its result may not name them.
-func (r *run) usedByQuery(ctx context.Context) error {
+// addQuerySources records the variables that a query selects, since its result may not name them.
+func (r *run) addQuerySources(ctx context.Context) error {
 	selectors, err := r.cfg.Query.Selectors(r.queryOver(time.Hour))
 	if err != nil {
 		return err
@@ -77,39 +77,40 @@ func (r *run) usedByQuery(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	removed, _, err := r.cfg.History.RemovedWhere(ctx, r.who, model.Root, func(gone *history.Removed) bool {
 		return r.cfg.Query.MaySelectRemoved(selectors, gone)
 	})
 	for _, gone := range removed {
-		r.used(gone.Context.Path, gone.Context.Schema.Kind, gone.Variable.Name, model.EntryVariable)
+		r.addSource(gone.Context.Path, gone.Context.Schema.Kind, gone.Variable.Name, model.EntryVariable)
 	}
-	reader := tags.NewReader(r.cfg.Tree, r.decider, r.who)
+	reader := tags.NewReader(r.cfg.Tree, r.authorizer, r.who)
 	for _, in := range inputs {
-		r.used(in.Address.Path, in.Kind, in.Address.Name, model.EntryVariable)
-		r.usedTags(reader, in.Address.Path, func(key string) bool {
+		r.addSource(in.Address.Path, in.Kind, in.Address.Name, model.EntryVariable)
+		r.addTagSources(reader, in.Address.Path, func(key string) bool {
 			return strings.Contains(r.query, key) || slices.ContainsFunc(r.doc.Tables[0].Columns, func(c document.Column) bool { return c.Name == key })
 		})
 	}
-	r.used(r.saved, kindQuery, settingQuery, model.EntrySetting)
+	r.addSource(r.saved, kindQuery, settingQuery, model.EntrySetting)
 	return err
 }
 
-// usedTags notes the contexts from which a path has the tags that matter.
-func (r *run) usedTags(reader *tags.Reader, path model.Path, matters func(key string) bool) {
+// addTagSources records the contexts from which a path gets the tags that matter.
+func (r *run) addTagSources(reader *tags.Reader, path model.Path, matters func(key string) bool) {
 	for key, from := range reader.Sources(path) {
 		if at, err := model.ParsePath(from); err == nil && matters(key) {
-			r.used(at, "", "", model.EntryUnknown)
+			r.addSource(at, "", "", model.EntryUnknown)
 		}
 	}
 }
 
-// sources returns what was noted, in a fixed order. It leaves out what the author may not see either,
-// such as the mount point by which a missing node is known.
+// sources returns the recorded sources, in a fixed order. It omits those that even the author may not
+// see, such as the mount point of a missing node.
 func (r *run) sources() (all sources) {
 	for key, paths := range r.read {
 		s := source{sourceEntry: key}
 		for path := range paths {
-			if key.visible(r.decider, r.who, path) {
+			if key.visible(r.authorizer, r.who, path) {
 				s.Paths = append(s.Paths, path)
 			}
 		}
@@ -143,7 +144,7 @@ func maySee(d *access.Decider, who access.Principal, root model.Path, packed []b
 	return true
 }
 
-// pack compresses the sources, and reports whether they are few enough to be checked again.
+// pack compresses the sources, and reports whether they are within the size limits.
 func (s sources) pack() (packed []byte, fits bool) {
 	var out bytes.Buffer
 	text, _ := json.Marshal(s) // it has only texts and numbers

@@ -26,11 +26,11 @@ const (
 // settings looks up a setting, and returns no value for one that the kind does not have.
 type settings func(name string) model.Value
 
-// spec is the validated settings of a table or a report, as of one time.
+// spec holds the validated settings of a table or a report, as of one time.
 type spec struct {
 	kind, title string
 	saved       model.Path // of the report; the root for one that is not saved
-	traced      bool       // its sources are noted
+	traced      bool       // its sources are recorded
 	logo        string
 	at          time.Time // in the report's zone
 	paths       []model.Pattern
@@ -51,8 +51,9 @@ type spec struct {
 	maintenance      []model.Pattern
 }
 
-// spelledOut moves the name of the setting into the text, for an error that no form shows.
-func spelledOut(err error) error {
+// withSettingInText moves the name of the invalid setting into an error's text, for an error that is
+// not shown in a form.
+func withSettingInText(err error) error {
 	var known *model.Error
 	isInvalid := errors.As(err, &known) && known.Kind == model.KindInvalid
 	if isInvalid && known.Name != "" && known.Path.IsRoot() {
@@ -76,6 +77,7 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 		target: get(settingTarget).Float64(), rollover: get(settingRollover).Float64(), readings: get(settingReadings).Bool(), logo: get(settingLogo).Text(),
 		outages: get(settingOutages).Bool(),
 	}
+
 	if err := s.parseLists(get); err != nil {
 		return nil, err
 	}
@@ -105,6 +107,7 @@ func (s *spec) parseLists(get settings) error {
 			return invalid.Setting(name, "remove some", "%d entries, at most %d are allowed", len(*list), maxListed)
 		}
 	}
+
 	for _, text := range patterns {
 		pattern, err := model.ParsePattern(text)
 		if err != nil {
@@ -131,7 +134,7 @@ func (s *spec) parsePeriod(get settings) (err error) {
 	} else if s.step != "" && !tally.IsStep(s.step) {
 		return invalid.Setting(settingStep, "use hour, day, week, month or none", "there is no step %.40q", s.step)
 	}
-	if _, err := s.period.Split(s.step); err != nil { // of the whole period, or it would fail later in the month
+	if _, err := s.period.Split(s.step); err != nil { // check the whole period, or the report would fail later in the month
 		return invalid.In(settingStep, err)
 	}
 	if s.period.Until.After(s.at) {
@@ -152,6 +155,7 @@ func (s *spec) check() error {
 			return invalid.Setting(settingAggregate, "use sum, avg, min or max", "there is no aggregate %.40q", name)
 		}
 	}
+
 	for _, key := range s.groupBy {
 		if !slices.Contains([]string{"all", "node", "kind", "parent"}, key) && !strings.HasPrefix(key, tagPrefix) && !s.selects(key) {
 			return invalid.Setting(settingGroupBy, "use all, node, kind, parent, tags.KEY or one of variables", "%.60q is not a column", key)
@@ -191,8 +195,8 @@ func (s *spec) selects(name string) bool {
 	return slices.ContainsFunc(s.variables, func(pattern string) bool { return matches(pattern, name) })
 }
 
-// isFirst reports whether a name belongs to the first column that is not a tag. That column decides
-// which contexts a table has, or a second one such as state would add every link and alert.
+// isFirst reports whether a name belongs to the first column that is not a tag. Only that column
+// selects a table's contexts. Otherwise a second column such as state would add every link and alert.
 func (s *spec) isFirst(name string) bool {
 	i := slices.IndexFunc(s.variables, func(pattern string) bool { return !strings.HasPrefix(pattern, tagPrefix) })
 	return matches(s.variables[max(i, 0)], name)

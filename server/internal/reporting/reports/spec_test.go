@@ -48,8 +48,8 @@ func TestMistakesNameTheirSetting(t *testing.T) {
 		"type=consumption&variables=a&meter_type=net&rollover=9": "rollover: only a rising",
 		"type=availability&target=NaN":                           "target:",
 	} {
-		if _, err := specOfQuery(text); model.KindOf(err) != model.KindInvalid || !strings.HasPrefix(spelledOut(err).Error(), want) {
-			t.Errorf("%s: got %v, want %s", text, spelledOut(err), want)
+		if _, err := specOfQuery(text); model.KindOf(err) != model.KindInvalid || !strings.HasPrefix(withSettingInText(err).Error(), want) {
+			t.Errorf("%s: got %v, want %s", text, withSettingInText(err), want)
 		}
 	}
 }

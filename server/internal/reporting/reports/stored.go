@@ -19,7 +19,7 @@ import (
 )
 
 // The functions for stored runs. Their results carry the sources of each run from node to node, and
-// every node on the way checks them: the owner knows only its export, not who asks.
+// every node on the route checks them, because the owner knows only its export, not the user.
 const (
 	functionStore    = "store"
 	functionStored   = "stored"
@@ -29,8 +29,8 @@ const (
 	resultSources  = "sources"
 	resultOrigin   = "origin"
 	resultWithheld = "withheld"
-	// relayed is an argument that only a node can add, and that an older one refuses. So a request
-	// that has it has passed no node that would skip the check.
+	// relayed is an argument that only a node can add, and that an older node refuses. A request that
+	// has it has therefore passed no node that would skip the check.
 	relayed = "relayed"
 )
 
@@ -39,7 +39,7 @@ var (
 		{Name: "id", Type: model.TypeString}, {Name: "made", Type: model.TypeTime}, {Name: "period", Type: model.TypeString},
 		{Name: "file", Type: model.TypeString}, {Name: "bytes", Type: model.TypeInt64}, {Name: "complete", Type: model.TypeBool},
 	}
-	proofFields = []model.Field{
+	sourceFields = []model.Field{
 		{Name: resultSources, Type: model.TypeTable, Optional: true, Description: "Only between nodes: what the runs were made from."},
 		{Name: resultOrigin, Type: model.TypeString, Optional: true, Description: "Only between nodes: the report's path at its owner."},
 	}
@@ -53,7 +53,7 @@ var (
 			{Name: resultRuns, Type: model.TypeTable, Description: "One row for each run."},
 			{Name: "next", Type: model.TypeString, Description: "Empty on the last page."},
 			{Name: resultWithheld, Type: model.TypeString, Optional: true, Description: "The IDs of the runs that hold withdrawn data, separated by spaces. Only this node's administrators can read those."},
-		}, proofFields...),
+		}, sourceFields...),
 	}, {
 		Name: functionDownload, Right: model.RightView, Idempotent: true, Description: "Returns a part of a stored run, if you may see all of its content.",
 		Parameters: []model.Field{
@@ -63,7 +63,7 @@ var (
 		Results: append([]model.Field{
 			{Name: resultRuns, Type: model.TypeTable, Description: "The run's row."},
 			{Name: "content", Type: model.TypeBytes, Description: "The part."},
-		}, proofFields...),
+		}, sourceFields...),
 	}}
 )
 
@@ -71,13 +71,13 @@ func errNoRun() error {
 	return &model.Error{Kind: model.KindInvalid, Detail: "there is no such stored run, or it has content that you may not see", Remedy: "`banyan report PATH --list` shows those that you may"}
 }
 
-// proofs are the distinct sources of the runs in an answer, each with the IDs of its runs.
-type proofs struct {
+// answerSources holds the distinct sources of the runs in an answer, each with the IDs of its runs.
+type answerSources struct {
 	ids   map[string][]string // by packed sources
 	bytes int
 }
 
-func (p *proofs) table() model.Value {
+func (p *answerSources) table() model.Value {
 	t := &model.Table{Columns: []model.Column{{Name: "ids", Type: model.TypeString}, {Name: resultSources, Type: model.TypeBytes}}}
 	for packed, ids := range p.ids {
 		t.Rows = append(t.Rows, []model.Value{model.String(strings.Join(ids, " ")), model.Bytes([]byte(packed))})
@@ -95,7 +95,7 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 		return nil, err
 	}
 	rows := &model.Table{Columns: runColumns}
-	known := &proofs{ids: map[string][]string{}}
+	known := &answerSources{ids: map[string][]string{}}
 	last := ""
 	other := model.Argument{Name: "next", Value: model.String("")}
 	var withheld []string
@@ -113,7 +113,7 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 			return nil, err
 		}
 		if s.isWithheld(packed) {
-			if !s.readsWithheld(who) {
+			if !s.mayReadWithheld(who) {
 				continue
 			}
 			withheld = append(withheld, r.ID)
@@ -136,6 +136,7 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 		}
 		other = model.Argument{Name: "content", Value: model.Bytes(part)}
 	}
+
 	results, err := s.filter(who, c.Path, function, []model.Argument{
 		{Name: resultRuns, Value: model.TableValue(rows)}, other,
 		{Name: resultSources, Value: known.table()}, {Name: resultOrigin, Value: model.String(c.Path.String())},
@@ -146,20 +147,21 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 	return results, err
 }
 
-// filter leaves in an answer only the runs whose sources a principal may see at this node.
+// filter removes from an answer the runs whose sources a principal may not see at this node.
 func (s *Service) filter(who access.Principal, report model.Path, function string, results []model.Argument) ([]model.Argument, error) {
 	g := controller.ArgumentsOf(results)
 	above, found := strings.CutSuffix(report.String(), g[resultOrigin].Text())
 	root, err := model.ParsePath("/" + strings.TrimPrefix(above, "/"))
-	runs, proof := g[resultRuns].Table(), g[resultSources].Table()
+	runs, sourceTable := g[resultRuns].Table(), g[resultSources].Table()
 	validOrigin := found && err == nil && g[resultOrigin].Text() != ""
 	validRuns := runs != nil && slices.Equal(runs.Columns, runColumns)
-	validProof := proof != nil && len(proof.Columns) == 2
-	if !validOrigin || !validRuns || !validProof {
+	validSources := sourceTable != nil && len(sourceTable.Columns) == 2
+	if !validOrigin || !validRuns || !validSources {
 		return nil, model.Errorf(model.KindCorrupt, "the answer does not say what the stored reports were made from")
 	}
+
 	allowed := map[string]bool{}
-	proven := slices.DeleteFunc(slices.Clone(proof.Rows), func(row []model.Value) bool {
+	visibleSources := slices.DeleteFunc(slices.Clone(sourceTable.Rows), func(row []model.Value) bool {
 		visible := maySee(s.cfg.Router.Decider(), who, root, row[1].Bytes())
 		for id := range strings.FieldsSeq(row[0].Text()) {
 			allowed[id] = visible
@@ -175,7 +177,7 @@ func (s *Service) filter(who access.Principal, report model.Path, function strin
 	}
 	if who.Link != "" {
 		out = append(out,
-			model.Argument{Name: resultSources, Value: model.TableValue(&model.Table{Columns: proof.Columns, Rows: proven})},
+			model.Argument{Name: resultSources, Value: model.TableValue(&model.Table{Columns: sourceTable.Columns, Rows: visibleSources})},
 			model.Argument{Name: resultOrigin, Value: g[resultOrigin]})
 	}
 	return out, nil
@@ -202,7 +204,7 @@ func (s *Service) Relay(who access.Principal, q *router.Request, forward func() 
 	return response, err
 }
 
-// serveStored sends a stored run of an own or a mounted report as one file.
+// serveStored sends a stored run of a local or a mounted report as one file.
 func (s *Service) serveStored(w http.ResponseWriter, r *http.Request, who access.Principal, given url.Values) error {
 	path, err := model.ParsePath(given.Get("saved"))
 	if err != nil || len(given) != 2 {
@@ -213,6 +215,7 @@ func (s *Service) serveStored(w http.ResponseWriter, r *http.Request, who access
 	} else if !isReport(c.Schema.Kind) || c.Schema.FunctionIndex(functionDownload) < 0 {
 		return model.Errorf(model.KindInvalid, "%s is not a report that stores its runs", path)
 	}
+
 	var content []byte
 	var row []model.Value
 	for part := int64(0); part == 0 || int64(len(content)) < row[4].Int64(); part++ {
@@ -227,6 +230,7 @@ func (s *Service) serveStored(w http.ResponseWriter, r *http.Request, who access
 			return model.Errorf(model.KindCorrupt, "the stored report is larger than any can be")
 		}
 	}
+
 	name, h := row[3].Text(), w.Header()
 	mediaType, known := document.MediaTypes[name[strings.LastIndexByte(name, '.')+1:]]
 	if !known {

@@ -40,6 +40,7 @@ func isDevice(s *model.Schema) bool {
 
 func fitsCell(t model.Type) bool { return t != model.TypeTable && t != model.TypeBytes }
 
+// table fills the document of a table of current values.
 func (r *run) table(ctx context.Context) error {
 	if err := r.cfg.Tree.AwaitLoaded(ctx); err != nil {
 		return err
@@ -60,6 +61,7 @@ func (r *run) table(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	entries, fields, err := r.entries(ctx, subjects)
 	if err != nil {
 		return err
@@ -76,14 +78,14 @@ func (r *run) table(ctx context.Context) error {
 func (r *run) entries(ctx context.Context, subjects []subject) (entries []entry, fields []field, err error) {
 	var doubtful, undecided []string
 	var reason error
-	tagsOf, cells := tags.NewReader(r.cfg.Tree, r.decider, r.who), 0
+	tagsOf, cells := tags.NewReader(r.cfg.Tree, r.authorizer, r.who), 0
 	for i := range subjects {
 		e := entry{subject: &subjects[i], tags: tagsOf.At(subjects[i].Path)}
-		r.usedTags(tagsOf, e.Path, func(key string) bool {
+		r.addTagSources(tagsOf, e.Path, func(key string) bool {
 			return slices.Contains(r.variables, tagPrefix+key) || slices.Contains(r.groupBy, tagPrefix+key)
 		})
 		if overlay, stale := r.cfg.Tree.Staleness(e.Path); stale && overlay.Before == 0 {
-			r.miss(history.Missing(e.owner, e.Path, "down"))
+			r.addMissing(history.Missing(e.owner, e.Path, "down"))
 		}
 		for _, name := range e.names {
 			v := r.current(e.subject, name)
@@ -115,6 +117,7 @@ func (r *run) entries(ctx context.Context, subjects []subject) (entries []entry,
 	if len(undecided) > 0 {
 		r.doc.Warn("Left out, because the condition cannot be evaluated (%v): %s.", reason, document.Some(undecided))
 	}
+
 	position := func(f field) int {
 		return slices.IndexFunc(r.variables, func(pattern string) bool { return matches(pattern, f.name) })
 	}
@@ -130,19 +133,19 @@ func (r *run) entries(ctx context.Context, subjects []subject) (entries []entry,
 }
 
 func (r *run) current(s *subject, name string) reading {
-	now, there := r.cfg.Tree.Read(model.Address{Path: s.Path, Name: name})
-	if !there { // it has just been removed
+	now, exists := r.cfg.Tree.Read(model.Address{Path: s.Path, Name: name})
+	if !exists { // it has just been removed
 		now.Sample.Quality.Level = model.Bad
 	}
 	value := r.cfg.Router.ShownAt(r.who, model.Address{Path: s.Path, Name: name}, now.Sample.Value)
 	if to, inside := value.Ref(); inside {
-		r.used(to.Path, "", "", model.EntryUnknown)
+		r.addSource(to.Path, "", "", model.EntryUnknown)
 	}
-	r.usedEntry(s, name)
+	r.addEntrySource(s, name)
 	return reading{field{name, now.Unit}, value, now.Sample.Quality}
 }
 
-// filter evaluates where. The answer is certain if all that it may read is of good quality.
+// filter evaluates the condition where. The answer is certain if all inputs are of good quality.
 func (r *run) filter(e *entry) (holds, certain bool, err error) {
 	if r.condition == nil {
 		return true, true, nil
@@ -158,6 +161,7 @@ func (r *run) filter(e *entry) (holds, certain bool, err error) {
 		}
 		return values
 	}
+
 	in := &condition.Input{
 		Path: e.Path, Kind: e.Schema.Kind, Device: isDevice(e.Schema), Now: model.TimeOf(r.at),
 		Vars: input(r.condition.Vars), Settings: input(r.condition.Settings),
@@ -213,7 +217,7 @@ func (r *run) cell(e *entry, f field) (cell any, isGood bool) {
 }
 
 func (r *run) list(entries []entry, fields []field) {
-	t := r.addTable("Values", words("path"), words("node"))
+	t := r.addTable("Values", textColumn("path"), textColumn("node"))
 	for _, f := range fields {
 		t.Columns = append(t.Columns, document.Column{Name: f.name, Unit: f.unit})
 	}
@@ -229,5 +233,5 @@ func (r *run) list(entries []entry, fields []field) {
 		}
 		t.Add(e.quality() != good, append(cells, e.quality())...)
 	}
-	t.Columns = append(t.Columns, words("quality"))
+	t.Columns = append(t.Columns, textColumn("quality"))
 }

@@ -21,27 +21,27 @@ func StateOf(sample model.Sample) tally.State {
 }
 
 // Timeline returns the states of a device during a period, as an availability report counts them for
-// a user. The device is absent for the time of which history is no longer kept.
+// a user. The device counts as absent for the time whose history was deleted.
 func (s *Service) Timeline(ctx context.Context, who access.Principal, device *tree.Context, period tally.Period) (tally.Timeline, error) {
 	at := device.Schema.VariableIndex(devices.VariableState)
 	if at < 0 {
 		return nil, model.Errorf(model.KindInvalid, "%s has no state", device.Path)
 	}
-	of := &series{subject: &subject{Context: *device, owner: s.cfg.History.Owner(device)}, Variable: &device.Schema.Variables[at]}
+	states := &series{subject: &subject{Context: *device, owner: s.cfg.History.Owner(device)}, Variable: &device.Schema.Variables[at]}
 
-	var line tally.Timeline
+	var timeline tally.Timeline
 	trace := func(span tally.Period, state tally.State) {
-		if keptFrom := time.UnixMilli(of.keptFrom); state == tally.Unknown && span.From.Before(keptFrom) {
-			line = line.Add(span.From, tally.Absent)
+		if keptFrom := time.UnixMilli(states.keptFrom); state == tally.Unknown && span.From.Before(keptFrom) {
+			timeline = timeline.Add(span.From, tally.Absent)
 			if !span.Until.After(keptFrom) {
 				return
 			}
 			span.From = keptFrom
 		}
-		line = line.Add(span.From, state)
+		timeline = timeline.Add(span.From, state)
 	}
 
 	r := &run{spec: &spec{period: period}, cfg: &s.cfg, who: who, missing: map[string]*apiv1.MissingNode{}}
-	err := r.observe(ctx, &observer{Uptime: tally.Uptime{Period: period, Trace: trace}, of: of})
-	return line, err
+	err := r.observe(ctx, &observer{Uptime: tally.Uptime{Period: period, Trace: trace}, series: states})
+	return timeline, err
 }

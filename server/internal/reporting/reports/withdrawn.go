@@ -14,8 +14,9 @@ import (
 	"banyan/server/internal/federation/withdrawal"
 )
 
-// spaceWithheld has a hold for each list of sources that has withdrawn ones, by sourcesKey. Most runs
-// of a report have the same sources. The note is a withholders in JSON.
+// spaceWithheld is the record space with a hold for each list of sources that includes withdrawn
+// ones, by sourcesKey. Most runs of a report have the same sources. A hold's note is a withholders
+// value in JSON.
 const spaceWithheld = "report-withheld"
 
 // withholders says who withholds some of a run's sources, by the provider's ID and the export's name.
@@ -31,13 +32,13 @@ func (s *Service) isWithheld(packed []byte) bool {
 	return s.withheld.Of(sourcesKey(packed)).Distance != 0
 }
 
-// readsWithheld reports whether a principal is an unconfined administrator of this node. A document
-// cannot be filtered, and a stored run is the node's own record, so it stays for them.
-func (s *Service) readsWithheld(who access.Principal) bool {
+// mayReadWithheld reports whether a principal is an unconfined administrator of this node. A document
+// cannot be filtered, but a stored run is the node's own record, so they may still read it.
+func (s *Service) mayReadWithheld(who access.Principal) bool {
 	return who.Link == "" && s.cfg.Router.Decider().Covers(who, model.Everything, model.RightAdminister)
 }
 
-// FollowWithdrawals is the withdrawal.Store of stored runs. It deletes none, not even after a purge.
+// FollowWithdrawals implements withdrawal.Store for stored runs. It deletes no run, even after a purge.
 func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round) error {
 	all, err := s.storedRuns(ctx, "")
 	if err != nil {
@@ -45,7 +46,7 @@ func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round
 	}
 
 	holds := map[string]withdrawal.Hold{}
-	var notFollowed error
+	var locateErr error
 	for report, runs := range all {
 		for _, r := range runs {
 			packed, _, err := s.cfg.Store.Record(ctx, spaceFiles, report+"/"+r.ID+"/sources")
@@ -55,9 +56,9 @@ func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round
 			key := sourcesKey(packed)
 			if _, judged := holds[key]; !judged {
 				sources, _ := unpackSources(packed) // nobody may see a run whose sources cannot be read
-				places, err := s.followSources(ctx, round, key, sources)
-				notFollowed = cmp.Or(notFollowed, err)
-				holds[key] = judgeSources(ctx, round, sources, places, s.withheld.Of(key))
+				places, err := s.updateLocations(ctx, round, key, sources)
+				locateErr = cmp.Or(locateErr, err)
+				holds[key] = holdFor(ctx, round, sources, places, s.withheld.Of(key))
 			}
 			if holds[key].Distance != 0 && s.withheld.Of(key).Distance == 0 {
 				s.cfg.Log.Warn("only administrators can read a stored report, because it has data that is no longer exported to this node", "file", r.File)
@@ -73,14 +74,14 @@ func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round
 	if err := s.withheld.Update(ctx, s.cfg.Commits, holds); err != nil {
 		return err
 	}
-	if notFollowed != nil {
-		return notFollowed
+	if locateErr != nil {
+		return locateErr
 	}
-	return s.withShelf(ctx, func() error {
-		if !maps.EqualFunc(all, s.shelf.runs, sameRuns) {
-			return nil // a run has just been stored, and may need whereabouts that none of the others does
+	return s.withRunIndex(ctx, func() error {
+		if !maps.EqualFunc(all, s.runIndex.runs, sameRuns) {
+			return nil // a run has just been stored, and may need locations that no other run does
 		}
-		return s.dropWhereabouts(ctx, func(key string) bool {
+		return s.dropLocations(ctx, func(key string) bool {
 			_, inUse := holds[key]
 			return inUse
 		})
@@ -91,9 +92,9 @@ func sameRuns(a, b []storedRun) bool {
 	return slices.EqualFunc(a, b, func(x, y storedRun) bool { return x.ID == y.ID })
 }
 
-// judgeSources returns the hold of some sources after a round. A provider's part of it ends once all
-// the sources below its mount are covered again.
-func judgeSources(ctx context.Context, round *withdrawal.Round, all sources, places whereabouts, before withdrawal.Hold) withdrawal.Hold {
+// holdFor returns the hold of some sources after a round. A provider's part of the hold ends once all
+// sources below its mount are exported again.
+func holdFor(ctx context.Context, round *withdrawal.Round, all sources, places sourceLocations, before withdrawal.Hold) withdrawal.Hold {
 	held := withholders{}
 	_ = json.Unmarshal([]byte(before.Note), &held) // it is empty if there is no hold
 
@@ -101,9 +102,9 @@ func judgeSources(ctx context.Context, round *withdrawal.Round, all sources, pla
 	var mounts []string
 	for _, s := range all {
 		for _, path := range s.Paths {
-			at := cmp.Or(places[path], place{Path: path})
+			at := cmp.Or(places[path], location{Path: path})
 			m := round.MountOf(at.Path)
-			if m == nil || s.Kind == "" { // without a kind it was no context, but the place of a missing node
+			if m == nil || s.Kind == "" { // a source without a kind is the mount point of a missing node
 				continue
 			}
 			mount := m.Peer().String() + " " + m.Export

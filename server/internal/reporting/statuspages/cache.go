@@ -16,25 +16,25 @@ import (
 	"banyan/tree"
 )
 
-// Nothing that is served is older than pastLasts plus pageLasts, which must stay under 60 s.
+// Nothing that is served is older than uptimeTTL plus pageTTL, which must stay under 60 s.
 const (
-	pageLasts = 5 * time.Second
-	// pastRenewed is the age at which uptime is read again, so that it is there before it expires.
-	pastRenewed = 30 * time.Second
-	pastLasts   = 50 * time.Second
-	// pastWait is how long visitors wait for uptime before they get the page without it.
-	pastWait = 2 * time.Second
+	pageTTL = 5 * time.Second
+	// uptimeRefresh is the age at which uptime is read again, so that the new value is ready in time.
+	uptimeRefresh = 30 * time.Second
+	uptimeTTL     = 50 * time.Second
+	// uptimeWait is how long visitors wait for uptime before they get the page without it.
+	uptimeWait = 2 * time.Second
 )
 
-// cache has what was last rendered for a page. Visitors cause work only when it has expired, and a
-// page without visitors causes none.
+// cache holds the last rendering of a page. Visitors cause work only when it has expired, and a page
+// without visitors causes none.
 type cache struct {
-	changes atomic.Uint64 // counts those of the page and its notices
+	changes atomic.Uint64 // counts the changes of the page and its notices
 
 	mu       sync.Mutex // guards the rest, and is held while the page is rendered
 	rendered *rendering
-	past     *pastRequest // the latest that is done, or nil
-	reading  *pastRequest // the one under way, or nil
+	uptime   *uptimeRequest // the latest completed request, or nil
+	reading  *uptimeRequest // the request in progress, or nil
 	logoFile model.Value
 	logo     []byte
 }
@@ -47,8 +47,8 @@ type rendering struct {
 	logo          []byte
 }
 
-// isYounger reports whether something is younger than an age. What a clock that was set back puts
-// in the future is not.
+// isYounger reports whether something is younger than an age. It is false for a time in the future,
+// which occurs after the clock was set back.
 func isYounger(made, now time.Time, age time.Duration) bool {
 	return !now.Before(made) && now.Sub(made) < age
 }
@@ -68,12 +68,12 @@ func (s *Service) renderingOf(path model.Path) (*rendering, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now, changes := s.cfg.Now(), c.changes.Load()
-	if r := c.rendered; r != nil && r.changes == changes && isYounger(r.at, now, pageLasts) {
+	if r := c.rendered; r != nil && r.changes == changes && isYounger(r.at, now, pageTTL) {
 		return r, nil
 	}
 
-	page, there := s.cfg.Tree.Lookup(path) // after reading changes, so that none is missed
-	if !there || s.visibilityOf(&page) != published {
+	page, exists := s.cfg.Tree.Lookup(path) // after reading changes, so that none is missed
+	if !exists || s.visibilityOf(&page) != published {
 		return nil, model.Errorf(model.KindNotFound, "the page has just been withdrawn")
 	}
 	zone, err := schedule.ParseZone(page.SettingNamed(settingTimezone).Text())
@@ -94,18 +94,18 @@ func (s *Service) renderingOf(path model.Path) (*rendering, error) {
 
 // factsOf reads what a page shows, with its author's rights. c.mu must be held.
 func (s *Service) factsOf(page *tree.Context, c *cache, now time.Time) *facts {
-	seen := s.sight(page)
-	past := s.pastOf(c, seen, now)
+	visible := s.visibleServicesOf(page)
+	uptime := s.uptimeOf(c, visible, now)
 
 	f := &facts{title: page.SettingNamed(settingTitle).Text(), now: now}
-	for i := range seen.services {
-		one := &seen.services[i]
-		states := make([]tally.State, one.lacks) // which are unknown
-		for j := range one.devices {
-			reading, _ := s.cfg.Tree.Read(model.Address{Path: one.devices[j].Path, Name: devices.VariableState})
+	for i := range visible.services {
+		svc := &visible.services[i]
+		states := make([]tally.State, svc.missing) // a missing device has the zero state, Unknown
+		for j := range svc.devices {
+			reading, _ := s.cfg.Tree.Read(model.Address{Path: svc.devices[j].Path, Name: devices.VariableState})
 			states = append(states, reports.StateOf(reading.Sample))
 		}
-		f.services = append(f.services, serviceFacts{name: one.name, states: states, days: past[one.key()]})
+		f.services = append(f.services, serviceFacts{name: svc.name, states: states, days: uptime[svc.key()]})
 	}
 	for _, below := range noticesBelow(s.cfg.Tree, page.Path) {
 		f.notices = append(f.notices, noticeOf(below.SettingNamed))
@@ -113,39 +113,40 @@ func (s *Service) factsOf(page *tree.Context, c *cache, now time.Time) *facts {
 	return f
 }
 
-// pastOf returns the days of the services by their keys, as far as they have been read lately.
+// uptimeOf returns the daily uptime of the services by their keys, or nil if no recent result exists.
 // c.mu must be held.
-func (s *Service) pastOf(c *cache, seen sight, now time.Time) map[string][]day {
+func (s *Service) uptimeOf(c *cache, visible visibleServices, now time.Time) map[string][]day {
 	serves := func(age time.Duration) bool {
 		if c.reading != nil && c.reading.isDone() {
-			c.past, c.reading = c.reading, nil
+			c.uptime, c.reading = c.reading, nil
 		}
-		return c.past != nil && isYounger(c.past.at, now, age) && c.past.covers(seen, now.Location())
+		return c.uptime != nil && isYounger(c.uptime.at, now, age) && c.uptime.covers(visible, now.Location())
 	}
 
-	if !serves(pastRenewed) && c.reading == nil {
-		q := newPastRequest(seen, now)
+	if !serves(uptimeRefresh) && c.reading == nil {
+		q := newUptimeRequest(visible, now)
 		select {
 		case s.reads <- q:
 			c.reading = q
 		default: // the next rendering tries again
 		}
 	}
+
 	// Only the visitor who has started a read waits for it, so a slow one delays the page once.
-	if !serves(pastLasts) && c.reading != nil && c.reading.at.Equal(now) {
+	if !serves(uptimeTTL) && c.reading != nil && c.reading.at.Equal(now) {
 		select {
 		case <-c.reading.done:
-		case <-time.After(pastWait):
+		case <-time.After(uptimeWait):
 		}
 	}
 
-	if !serves(pastLasts) {
+	if !serves(uptimeTTL) {
 		return nil
 	}
-	return c.past.days
+	return c.uptime.days
 }
 
-// logoOf returns the page's logo, encoded anew, or nil. c.mu must be held.
+// logoOf returns the page's re-encoded logo, or nil. c.mu must be held.
 func (c *cache) logoOf(page *tree.Context) []byte {
 	if file := page.SettingNamed(settingLogo); !file.Equal(c.logoFile) {
 		c.logoFile, c.logo = file, nil

@@ -31,25 +31,25 @@ func TestUptimeIsNotCachedForAMinute(t *testing.T) {
 		})
 		go s.runReads(t.Context()) //nolint:errcheck // it always returns nil
 
-		c, seen := &cache{}, sight{services: []seenService{{name: "Shop", devices: make([]tree.Context, 1)}}}
+		c, seen := &cache{}, visibleServices{services: []visibleService{{name: "Shop", devices: make([]tree.Context, 1)}}}
 		isShown := func() bool {
 			defer synctest.Wait()
-			return s.pastOf(c, seen, time.Now())[seen.services[0].key()] != nil
+			return s.uptimeOf(c, seen, time.Now())[seen.services[0].key()] != nil
 		}
 		for range 20 {
 			if !isShown() {
 				t.Fatal("the uptime is missing while history answers")
 			}
-			time.Sleep(pageLasts)
+			time.Sleep(pageTTL)
 		}
 		if reads.Load() != 4 {
 			t.Errorf("history was read %d times in 100 s, want 4", reads.Load())
 		}
 
 		hangs.Store(true)
-		lastRead := c.past.at
+		lastRead := c.uptime.at
 		for isShown() {
-			if servedUntil := time.Since(lastRead) + pageLasts; servedUntil >= time.Minute {
+			if servedUntil := time.Since(lastRead) + pageTTL; servedUntil >= time.Minute {
 				t.Fatalf("uptime is served for %s", servedUntil)
 			}
 			time.Sleep(time.Second)

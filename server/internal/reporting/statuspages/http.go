@@ -26,8 +26,8 @@ var (
 	styleHash = sha256.Sum256([]byte(style))
 )
 
-// headers are sent with every answer. Nothing may be stored on the way, so that what is withdrawn
-// is gone everywhere.
+// headers are sent with every response. They forbid caching, so that an unpublished page disappears
+// everywhere.
 var headers = map[string]string{
 	"Content-Security-Policy": "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(styleHash[:]) +
 		"'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -46,8 +46,9 @@ func render(v *view) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// ServeHTTP serves a published page, or its logo for the query "logo". The page then needs no URL in
-// it, and works at any address that a proxy gives it. Whatever is not published gets the same answer.
+// ServeHTTP serves a published page, or its logo for the query "logo". The page therefore contains no
+// absolute URL, and works at any address that a proxy gives it. Unpublished and unknown pages get
+// the same response.
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range headers {
 		w.Header().Set(name, value)
@@ -108,7 +109,7 @@ func send(w http.ResponseWriter, mediaType string, content []byte) {
 // refuse answers with nothing but the name of a status.
 func refuse(w http.ResponseWriter, status int) {
 	if status != http.StatusNotFound {
-		w.Header().Set("Refresh", refreshSeconds) // an open page comes back by itself
+		w.Header().Set("Refresh", refreshSeconds) // a page that is open in a browser retries by itself
 	}
 	http.Error(w, http.StatusText(status), status)
 }

@@ -52,7 +52,7 @@ var noticeSchema = model.Schema{
 	},
 }
 
-// notice is the settings of a context of that kind.
+// notice holds the settings of a notice's context.
 type notice struct {
 	kind, title, text string
 	from, until       time.Time // until is zero while it has no end
@@ -95,8 +95,8 @@ func (c notices) Check(_ context.Context, p *controller.Proposal) error {
 	if err := refuseLink(p.By); err != nil || p.Op == controller.OpRemove {
 		return err
 	}
-	page, there := p.Tree.Lookup(p.Path.Parent())
-	if !there || page.Schema.Kind != kindPage {
+	page, exists := p.Tree.Lookup(p.Path.Parent())
+	if !exists || page.Schema.Kind != kindPage {
 		return model.Errorf(model.KindInvalid, "a %s must be directly below a status page", kindNotice)
 	}
 	if p.Op == controller.OpCreate && len(noticesBelow(p.Tree, page.Path)) >= maxNotices {
@@ -113,7 +113,7 @@ func (c notices) Check(_ context.Context, p *controller.Proposal) error {
 	}
 
 	if _, given := p.Given(settingServices); !given {
-		return nil // one that has been renamed since must not keep the notice from being ended
+		return nil // a service that was renamed since must not prevent ending the notice
 	}
 	services, _ := parseServices(page.SettingNamed(settingServices)) // the page's controller has accepted it
 	for _, name := range n.services {

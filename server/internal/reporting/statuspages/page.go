@@ -116,7 +116,7 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	if err := checkServices(p); err != nil {
 		return err
 	}
-	choose(p)
+	recordDeviceIDs(p)
 	return runas.Sign(p)
 }
 

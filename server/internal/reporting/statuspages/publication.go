@@ -26,9 +26,9 @@ const (
 	tenantPrefix = "tenants/"
 )
 
-// publicationOf returns what the setting publication holds while a page is published. It fits no other
-// context, so no copy is published. It ends with a restore, since the page may have been withdrawn
-// after the backup.
+// publicationOf returns the value that the setting publication has while a page is published. It
+// includes the page's ID, so that a copy of the page is not published. It also includes the last
+// restore, so that a restore unpublishes the page, which may have been withdrawn after the backup.
 func (s *Service) publicationOf(page *tree.Context) string {
 	return page.ID.String() + " " + auth.LastRestore(s.cfg.Store)
 }
@@ -89,7 +89,7 @@ func (s *Service) publishedAt(urlPath string) (tree.Context, bool) {
 		return tree.Context{}, false
 	}
 
-	page, there := s.cfg.Tree.Lookup(path)
-	isOwnPage := there && controller.Own(&page) && page.Schema.Kind == kindPage
+	page, exists := s.cfg.Tree.Lookup(path)
+	isOwnPage := exists && controller.Own(&page) && page.Schema.Kind == kindPage
 	return page, isOwnPage && s.visibilityOf(&page) == published
 }

@@ -21,7 +21,8 @@ const maxRows = 200
 
 var serviceColumns = []model.Column{{Name: "name", Type: model.TypeString}, {Name: "device", Type: model.TypeString}}
 
-// pathInText finds a path in a name. A move of that context would rewrite it, and publish the new one.
+// pathInText finds a path in a name. Moving that context would rewrite the name, and so publish the
+// new path.
 var pathInText = regexp.MustCompile(`(^|[\s,="'])/\w`)
 
 // service is a public name for one or more devices.
@@ -83,8 +84,8 @@ func checkServices(p *controller.Proposal) error {
 	if p.At != nil {
 		before, _ = parseServices(p.At.SettingNamed(settingServices)) // if it is invalid, every device is new
 	}
-	for _, one := range all {
-		for _, path := range one.paths {
+	for _, svc := range all {
+		for _, path := range svc.paths {
 			wasThere := slices.ContainsFunc(before, func(s service) bool { return slices.Contains(s.paths, path) })
 			if _, readable := findDevice(p.Tree, p.Rights, p.By, path); !readable && !wasThere {
 				return invalid.Setting(settingServices, "", "there is no device %s that this page can show", path)
@@ -96,36 +97,37 @@ func checkServices(p *controller.Proposal) error {
 
 // findDevice returns the device at a path, if a user may read its state.
 func findDevice(in controller.View, rights *access.Decider, who access.Principal, path model.Path) (tree.Context, bool) {
-	c, there := in.Lookup(path)
-	if !there || !subjects.IsDevice(c.Schema) || !controller.Sees(rights, who, &c) {
+	c, exists := in.Lookup(path)
+	if !exists || !subjects.IsDevice(c.Schema) || !controller.Sees(rights, who, &c) {
 		return tree.Context{}, false
 	}
 	state := access.Entity{Path: path, Kind: c.Schema.Kind, Name: devices.VariableState, Sort: model.EntryVariable}
 	return c, rights.Decide(access.Question{Principal: who, Entity: state, Need: model.RightView}).Allowed
 }
 
-// sight is what a page's author may see of its services at one time.
-type sight struct {
+// visibleServices holds the devices of a page's services that its author may see at one time.
+type visibleServices struct {
 	author   access.Principal
-	services []seenService
+	services []visibleService
 }
 
-type seenService struct {
+type visibleService struct {
 	name    string
 	devices []tree.Context
-	lacks   int // devices that are gone or hidden
+	missing int // devices that are gone or hidden
 }
 
-// key identifies the devices. Uptime is cached by it, so it is not shown once one of them is withdrawn.
-func (s *seenService) key() string {
-	parts := []string{fmt.Sprint(s.lacks)}
+// key identifies the service's devices. It is the cache key for uptime, so cached uptime is not shown
+// once one of the devices is withdrawn.
+func (s *visibleService) key() string {
+	parts := []string{fmt.Sprint(s.missing)}
 	for i := range s.devices {
 		parts = append(parts, s.devices[i].ID.String())
 	}
 	return strings.Join(parts, " ")
 }
 
-// authorOf returns the author of a page. That of a tenant's page was stored with the tenant as its scope.
+// authorOf returns the author of a page. The author of a tenant's page is scoped to the tenant.
 func (s *Service) authorOf(page *tree.Context) (who access.Principal, present bool) {
 	author, err := runas.Parse(page.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil {
@@ -134,20 +136,20 @@ func (s *Service) authorOf(page *tree.Context) (who access.Principal, present bo
 	return author.Principal, author.Present(s.cfg.Tree, s.cfg.Decider(), page.Path, kindPage)
 }
 
-func (s *Service) sight(page *tree.Context) sight {
+func (s *Service) visibleServicesOf(page *tree.Context) visibleServices {
 	author, present := s.authorOf(page)
 	all, _ := parseServices(page.SettingNamed(settingServices)) // Check has accepted it
-	seen, rights, ids := sight{author: author}, s.cfg.Decider(), chosenOf(page)
-	for _, one := range all {
-		found := seenService{name: one.name}
-		for _, path := range one.paths {
+	visible, rights, ids := visibleServices{author: author}, s.cfg.Decider(), deviceIDsOf(page)
+	for _, svc := range all {
+		found := visibleService{name: svc.name}
+		for _, path := range svc.paths {
 			if device, readable := s.locate(ids, rights, author, path); readable && present {
 				found.devices = append(found.devices, device)
 			} else {
-				found.lacks++
+				found.missing++
 			}
 		}
-		seen.services = append(seen.services, found)
+		visible.services = append(visible.services, found)
 	}
-	return seen
+	return visible
 }

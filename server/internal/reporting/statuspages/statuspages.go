@@ -22,10 +22,10 @@ import (
 	"banyan/tree"
 )
 
-// describeEvery is how soon the variables of a page follow a change elsewhere.
-const describeEvery = 10 * time.Second
+// refreshEvery is how often the rows and the variables of the pages are updated.
+const refreshEvery = 10 * time.Second
 
-// Config is what the module needs.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Decider func() *access.Decider
@@ -41,8 +41,8 @@ type Service struct {
 	cfg     Config
 	authors *runas.Monitor
 	admits  func(address string) bool
-	wake    chan struct{}     // capacity 1: the variables are outdated
-	reads   chan *pastRequest // for the goroutines that read history
+	wake    chan struct{}       // capacity 1: the variables are outdated
+	reads   chan *uptimeRequest // for the goroutines that read history
 
 	mu     sync.Mutex // guards caches
 	caches map[model.Path]*cache
@@ -52,7 +52,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("statuspages")
 	s := &Service{
-		cfg: cfg, admits: auth.NewAddressLimit(cfg.Now), wake: make(chan struct{}, 1), reads: make(chan *pastRequest, maxWaitingReads),
+		cfg: cfg, admits: auth.NewAddressLimit(cfg.Now), wake: make(chan struct{}, 1), reads: make(chan *uptimeRequest, maxWaitingReads),
 		caches: map[model.Path]*cache{},
 	}
 	s.authors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == kindPage }, s.authorProblem)
@@ -74,7 +74,7 @@ func (s *Service) Module() controller.Module {
 	}
 }
 
-// observe has a page rendered anew after it or one of its notices has changed.
+// observe invalidates a page's cache when the page or one of its notices has changed.
 func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	s.authors.Observe(changed, removed)
 
@@ -89,6 +89,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 		delete(s.caches, removed[i].Path)
 		outdate(removed[i].Path.Parent())
 	}
+
 	for i := range changed {
 		switch c := &changed[i]; c.Schema.Kind {
 		case kindPage:
@@ -104,10 +105,10 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 
 // run keeps the rows and the variables of the pages current until ctx ends.
 func (s *Service) run(ctx context.Context) error {
-	for ticks := time.Tick(describeEvery); ; {
+	for ticks := time.Tick(refreshEvery); ; {
 		s.authors.Each(func(page *tree.Context, _ string) {
-			s.follow(ctx, page)
-			s.describe(page)
+			s.updatePaths(ctx, page)
+			s.publishVariables(page)
 		})
 		select {
 		case <-s.wake:
@@ -118,7 +119,7 @@ func (s *Service) run(ctx context.Context) error {
 	}
 }
 
-func (s *Service) describe(page *tree.Context) {
+func (s *Service) publishVariables(page *tree.Context) {
 	s.cfg.PublishText(page, variableVisibility, s.visibilityOf(page))
 	s.cfg.PublishText(page, variableURL, s.urlOf(page.Path))
 	s.cfg.PublishText(page, variableProblem, s.problemOf(page))
@@ -126,9 +127,9 @@ func (s *Service) describe(page *tree.Context) {
 
 // problemOf names the first service that has a device which cannot be read.
 func (s *Service) problemOf(page *tree.Context) string {
-	for _, one := range s.sight(page).services {
-		if one.lacks > 0 {
-			return fmt.Sprintf("a device of the service %q is gone, or the page's author may not see it", one.name)
+	for _, svc := range s.visibleServicesOf(page).services {
+		if svc.missing > 0 {
+			return fmt.Sprintf("a device of the service %q is gone, or the page's author may not see it", svc.name)
 		}
 	}
 	return ""

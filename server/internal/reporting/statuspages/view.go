@@ -11,7 +11,7 @@ import (
 	"banyan/server/internal/reporting/reports/tally"
 )
 
-// facts is what is known for a page, without anything that identifies a device.
+// facts holds the data of a page, without anything that identifies a device.
 type facts struct {
 	title    string
 	hasLogo  bool
@@ -58,9 +58,9 @@ const timeLayout = "2 Jan 2006, 15:04 MST"
 
 func viewOf(f *facts) *view {
 	v := &view{Title: f.title, HasLogo: f.hasLogo, Updated: f.now.Format(timeLayout)}
-	for _, one := range f.services {
-		shown := serviceView{Name: one.name, Status: statusOf(one.states, f.hasActive(typeMaintenance, one.name))}
-		shown.Uptime, shown.Days = pastView(one.days)
+	for _, svc := range f.services {
+		shown := serviceView{Name: svc.name, Status: statusOf(svc.states, f.hasActive(typeMaintenance, svc.name))}
+		shown.Uptime, shown.Days = uptimeView(svc.days)
 		v.Services = append(v.Services, shown)
 	}
 	v.Summary = summaryOf(v.Services, f.hasActive(typeIncident, ""))
@@ -108,8 +108,8 @@ func statusOf(states []tally.State, inMaintenance bool) status {
 
 func summaryOf(services []serviceView, hasIncident bool) status {
 	count := map[status]int{}
-	for _, one := range services {
-		count[one.Status]++
+	for _, svc := range services {
+		count[svc.Status]++
 	}
 	switch {
 	case count[statusUnknown] == len(services):
@@ -130,8 +130,8 @@ func summaryOf(services []serviceView, hasIncident bool) status {
 	return status{statusUp.Class, "All services are operational"}
 }
 
-// pastView returns a service's uptime in words, and a bar for each day.
-func pastView(days []day) (uptime string, bars []status) {
+// uptimeView returns a service's uptime in words, and a bar for each day.
+func uptimeView(days []day) (uptime string, bars []status) {
 	if days == nil {
 		return "Uptime unknown", slices.Repeat([]status{{"none", "Unknown"}}, daysShown)
 	}
@@ -168,7 +168,7 @@ func (d day) share(part time.Duration) float64 { return float64(part) / float64(
 // longOutage is the share of a day from which its downtime is drawn red instead of amber.
 const longOutage = 0.01
 
-// bar draws a day. The classes u1 to u9 make so many tenths of it grey, for the time that is unknown.
+// bar returns the bar of a day. The classes u1 to u9 make so many tenths of it grey, for unknown time.
 func (d day) bar() status {
 	date := d.date.Format("2 Jan 2006") + ": "
 	switch {
@@ -219,9 +219,9 @@ func (f *facts) noticeView(n *notice) noticeView {
 	}
 
 	var names []string // only those that are still on the page
-	for _, one := range f.services {
-		if slices.Contains(n.services, one.name) {
-			names = append(names, one.name)
+	for _, svc := range f.services {
+		if slices.Contains(n.services, svc.name) {
+			names = append(names, svc.name)
 		}
 	}
 	label := noticeLabels[n.kind]

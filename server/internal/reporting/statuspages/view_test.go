@@ -63,7 +63,7 @@ func TestUnknownTimeIsNeverUptime(t *testing.T) {
 		"one is younger":  {always.And(young()), "100% uptime", "up"},
 		"outages overlap": {young(ago(4*h, tally.Down), ago(2*h, tally.Up)).And(young(ago(3*h, tally.Down), ago(h, tally.Up))), "70% uptime since 10 Nov", "down"},
 	} {
-		uptime, bars := pastView(tallyDays(c.line, daysUntil(noon)))
+		uptime, bars := uptimeView(tallyDays(c.line, daysUntil(noon)))
 		if today := bars[daysShown-1].Class; uptime != c.uptime || today != c.today {
 			t.Errorf("%s: %q and %q, want %q and %q", name, uptime, today, c.uptime, c.today)
 		}

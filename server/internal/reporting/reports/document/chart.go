@@ -93,6 +93,7 @@ func (c Chart) ticks() (ticks []float64) {
 	if max(high, -low) > 1e300 { // rounding up would overflow
 		return []float64{low, high}
 	}
+
 	step := math.Pow(10, math.Floor(math.Log10((high-low)/5)))
 	for _, factor := range []float64{1, 2, 5, 10} {
 		if (high-low)/(step*factor) <= 5 || factor == 10 {

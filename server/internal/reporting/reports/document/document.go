@@ -41,8 +41,8 @@ type Document struct {
 	// Notes explain how the figures are calculated.
 	Notes  []string `json:"notes,omitempty"`
 	Charts []Chart  `json:"charts,omitempty"`
-	// Labels has the names for people, by path or address. They are no column, so that the
-	// columns that programs read stay as they are.
+	// Labels holds the display names, by path or address. They are not a column, so that the columns
+	// that programs read stay the same.
 	Labels map[string]string `json:"labels,omitempty"`
 	Logo   *Logo             `json:"-"`
 }
@@ -74,7 +74,7 @@ type Column struct {
 	Paths bool `json:"-"`
 	// Main says that its numbers get the mark of a row that is Inexact.
 	Main bool `json:"-"`
-	// Prose gives it the width of a PDF page that the other columns leave.
+	// Prose gives the column the width of a PDF page that the other columns leave.
 	Prose bool `json:"-"`
 }
 
@@ -82,7 +82,7 @@ type Column struct {
 // time.Time. Times are shown in their own zone.
 type Row struct {
 	Cells []any
-	// Flagged marks a row that is abnormal or rests on incomplete data. One of its cells says why.
+	// Flagged marks a row that is abnormal or based on incomplete data. One of its cells says why.
 	Flagged bool
 	// Inexact marks a row whose main number is an estimate, or lacks a part.
 	Inexact bool
@@ -114,14 +114,14 @@ func (d *Document) Problems() []string {
 	return append(append([]string{}, d.Missing...), d.Warnings...)
 }
 
-// Text is a cell as people read it.
+// Text formats a cell for human readers.
 func Text(cell any) string {
 	switch v := cell.(type) {
 	case nil:
 		return ""
 	case string:
 		return printable(v)
-	case named:
+	case labelledPath:
 		return v.label
 	case formatted:
 		return v.text
@@ -185,7 +185,7 @@ func Number(cell any) (value float64, ok bool) {
 	return 0, false
 }
 
-// exact is a cell for programs: numbers are not rounded.
+// exact returns a cell's value for programs: numbers are not rounded.
 func exact(cell any) any {
 	switch v := cell.(type) {
 	case nil, string, bool, int64:
@@ -248,6 +248,7 @@ func (d *Document) Render(format string) ([]byte, error) {
 	case format == "pdf" && rows > maxPDFRows:
 		return nil, model.Errorf(model.KindExhausted, "the result has %d rows, and a PDF takes %d: select less, or use xlsx", rows, maxPDFRows)
 	}
+
 	switch format {
 	case "json":
 		shown := *d
@@ -273,14 +274,14 @@ func (d *Document) csv() ([]byte, error) {
 	w.UseCRLF = true
 	records := make([][]string, 1, len(t.Rows)+1)
 	for _, c := range t.Columns {
-		records[0] = append(records[0], inert(c.Heading()))
+		records[0] = append(records[0], escapeFormula(c.Heading()))
 	}
 	for _, row := range t.Rows {
 		record := make([]string, len(row.Cells))
 		for i, cell := range row.Cells {
 			switch v := exact(cell).(type) {
 			case string:
-				record[i] = inert(v)
+				record[i] = escapeFormula(v)
 			case float64:
 				record[i] = strconv.FormatFloat(v, 'f', -1, 64)
 			default:
@@ -289,18 +290,19 @@ func (d *Document) csv() ([]byte, error) {
 		}
 		records = append(records, record)
 	}
+
 	for _, problem := range d.Problems() {
 		record := make([]string, len(t.Columns))
-		record[0] = inert("# Incomplete: " + problem)
+		record[0] = escapeFormula("# Incomplete: " + problem)
 		records = append(records, record)
 	}
 	err := w.WriteAll(records)
 	return out.Bytes(), err
 }
 
-// inert puts an apostrophe before text that a spreadsheet would run as a formula. It also does so
-// after a semicolon, where a spreadsheet in a locale with decimal commas starts a new cell.
-func inert(text string) string {
+// escapeFormula puts an apostrophe before text that a spreadsheet would run as a formula. It also
+// does so after a semicolon, where a spreadsheet in a locale with decimal commas starts a new cell.
+func escapeFormula(text string) string {
 	parts := strings.Split(printable(text), ";")
 	for i, part := range parts {
 		if rest := strings.TrimLeftFunc(part, func(r rune) bool { return unicode.IsSpace(r) || r == '"' }); strings.IndexAny(rest, "=+-@＝＋－＠") == 0 {

@@ -12,7 +12,7 @@ const (
 	plotHeight  = 44.0
 	barPitch    = 5.4
 	chartText   = 2.7  // the size of its letters
-	letterWidth = 1.55 // on average, with some to spare
+	letterWidth = 1.55 // the average, with a safety margin
 	nameLetters = 58   // of a category beside a bar, or of a series in the legend
 )
 
@@ -27,7 +27,7 @@ var (
 // String is the colour as CSS writes it.
 func (c colour) String() string { return fmt.Sprintf("#%02x%02x%02x", c[0], c[1], c[2]) }
 
-// shape is a box, a line to the opposite corner of one, or a text at its corner.
+// shape is a box, a line from (X, Y) to the opposite corner of its box, or a text at (X, Y).
 type shape struct {
 	Kind                string
 	X, Y, Width, Height float64
@@ -54,14 +54,14 @@ func (d *drawing) text(x, y float64, anchor, text string) {
 	d.Shapes = append(d.Shapes, shape{Kind: "text", X: x, Y: y, Colour: muted, Text: text, Anchor: anchor})
 }
 
-func (d *drawing) explain(name string, c colour, inexact bool) {
+func (d *drawing) addToLegend(name string, c colour, inexact bool) {
 	if entry := (shape{Text: shortened(name), Colour: c, Inexact: inexact}); !slices.Contains(d.legend, entry) {
 		d.legend = append(d.legend, entry)
 	}
 }
 
-// letters is the width of a text in average letters. Those of East Asia count twice.
-func letters(text string) (count float64) {
+// textWidth returns the width of a text in average letters. East Asian characters count twice.
+func textWidth(text string) (count float64) {
 	for _, r := range text {
 		count++
 		if r >= 0x2e80 {
@@ -75,7 +75,7 @@ func letters(text string) (count float64) {
 func shortened(name string) string {
 	name = printable(name)
 	runes := []rune(name)
-	for keep := nameLetters / 2; letters(name) > nameLetters; keep-- {
+	for keep := nameLetters / 2; textWidth(name) > nameLetters; keep-- {
 		if 2*keep < len(runes) {
 			name = string(runes[:keep]) + "…" + string(runes[len(runes)-keep:])
 		}
@@ -92,7 +92,7 @@ func (c Chart) draw() *drawing {
 	}
 	x := chartWidth
 	for _, entry := range d.legend {
-		width := letters(entry.Text)*letterWidth + 10
+		width := textWidth(entry.Text)*letterWidth + 10
 		if x+width > chartWidth {
 			x, d.Height = 0.5, d.Height+4.5
 		}
@@ -103,18 +103,20 @@ func (c Chart) draw() *drawing {
 	return d
 }
 
+// drawBars draws a chart of the form Bars.
 func (c Chart) drawBars(d *drawing) {
 	ticks := c.ticks()
 	left := 0.0
 	bottom := barPitch * float64(len(c.Categories))
 	for _, name := range c.Categories {
-		left = max(left, letters(shortened(name))*letterWidth+3)
+		left = max(left, textWidth(shortened(name))*letterWidth+3)
 	}
 	scale := (chartWidth - left - 8) / ticks[len(ticks)-1]
 	for _, tick := range ticks {
 		d.box(left+tick*scale, 0, 0.15, bottom, rule, false)
 		d.text(left+tick*scale, bottom+3.5, "middle", grouped(tick, 0))
 	}
+
 	for i, name := range c.Categories {
 		x, y := left, barPitch*float64(i)
 		d.text(left-2, y+3.6, "end", shortened(name))
@@ -122,9 +124,9 @@ func (c Chart) drawBars(d *drawing) {
 			if p := s.Points[i]; p.Value != nil && *p.Value > 0 {
 				d.box(x, y+1, *p.Value*scale, barPitch-2, palette[j], p.Inexact)
 				if p.Inexact {
-					d.explain(inexactLegend, pale, true)
+					d.addToLegend(inexactLegend, pale, true)
 				} else if len(c.Series) > 1 {
-					d.explain(s.Name, palette[j], false)
+					d.addToLegend(s.Name, palette[j], false)
 				}
 				x += *p.Value * scale
 			}
@@ -133,10 +135,11 @@ func (c Chart) drawBars(d *drawing) {
 	d.Height = bottom + 5.5
 }
 
+// drawOverTime draws a chart of the form Columns or Lines.
 func (c Chart) drawOverTime(d *drawing) {
 	top := 2.0
 	if len(c.Marks) > 0 {
-		top += 3 // for their names; with more, a first page has room for only one chart
+		top += 3 // for their names; any more, and only one chart would fit on the first page
 	}
 	ticks := c.ticks()
 	left := 0.0
@@ -144,36 +147,38 @@ func (c Chart) drawOverTime(d *drawing) {
 	low, high := ticks[0], ticks[len(ticks)-1]
 	y := func(v float64) float64 { return top + (high/2-v/2)/(high/2-low/2)*plotHeight } // halves do not overflow
 	for _, tick := range ticks {
-		left = max(left, letters(grouped(tick, 0))*letterWidth+3)
+		left = max(left, textWidth(grouped(tick, 0))*letterWidth+3)
 	}
+
 	for _, name := range c.Categories {
-		widest = max(widest, letters(name)*letterWidth+4)
+		widest = max(widest, textWidth(name)*letterWidth+4)
 	}
 	pitch := (chartWidth - left) / float64(len(c.Categories))
 	x := func(i int) float64 { return left + (float64(i)+0.5)*pitch }
 	for i, name := range c.Categories {
 		if !slices.ContainsFunc(c.Series, func(s Series) bool { return s.Points[i].Value != nil }) {
 			d.box(x(i)-pitch/2, top, pitch, plotHeight, grey, false)
-			d.explain("No data", grey, false)
+			d.addToLegend("No data", grey, false)
 		}
 		if i%int(math.Ceil(widest/pitch)) == 0 && x(i)+widest/2 <= chartWidth+2 {
 			d.text(max(x(i), widest/2-2), top+plotHeight+4, "middle", name)
 		}
 	}
+
 	for _, tick := range ticks {
 		d.box(left, y(tick), chartWidth-left, 0.15, rule, false)
 		d.text(left-2, y(tick)+1, "end", grouped(tick, 0))
 	}
 	for j, s := range c.Series {
 		if len(c.Series) > 1 {
-			d.explain(s.Name, palette[j], false)
+			d.addToLegend(s.Name, palette[j], false)
 		}
 		for i, p := range s.Points {
 			if p.Value == nil {
 				continue
 			}
 			if p.Inexact {
-				d.explain(inexactLegend, pale, true)
+				d.addToLegend(inexactLegend, pale, true)
 			}
 			if width := min(pitch*0.72, 22); c.Form == Columns {
 				d.box(x(i)-width/2, min(y(*p.Value), y(0)), width, max(math.Abs(y(*p.Value)-y(0)), 0.3), palette[j], p.Inexact)
@@ -198,7 +203,7 @@ func (c Chart) drawMarks(d *drawing, left, top, pitch float64) {
 		x := left + mark.At*pitch
 		d.box(x-0.15, top, 0.3, plotHeight, muted, false)
 
-		width := letters(mark.Name) * letterWidth
+		width := textWidth(mark.Name) * letterWidth
 		end := max(min(x+1, free), width)
 		d.text(end, top-3, "end", mark.Name)
 		d.Shapes = append(d.Shapes, shape{Kind: "line", X: x, Y: top, Width: end - 1 - x, Height: -2.3, Colour: muted})

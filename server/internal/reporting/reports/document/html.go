@@ -16,7 +16,7 @@ var pageSource string
 var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"text": Text, "rows": htmlRows, "draw": Chart.draw, "source": logoSource,
-		"short": func(text string) bool { return letters(text) <= 20 },
+		"short": func(text string) bool { return textWidth(text) <= 20 },
 		"mm":    func(v float64) float64 { return math.Round(v*100) / 100 },
 	}).Parse(pageSource))
 })
@@ -40,7 +40,7 @@ func htmlRows(t *Table) []htmlRow {
 		bars := t.bars(j)
 		for i, row := range t.Rows {
 			rows[i].Flagged, rows[i].Inexact = row.Flagged, row.Inexact
-			name, _ := row.Cells[j].(named)
+			name, _ := row.Cells[j].(labelledPath)
 			rows[i].Cells = append(rows[i].Cells, htmlCell{column, Text(row.Cells[j]), name.path, int(bars[i] * barPixels)})
 		}
 	}

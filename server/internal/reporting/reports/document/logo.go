@@ -24,8 +24,8 @@ type Logo struct {
 	width, height int
 }
 
-// ParseLogo reads a PNG or JPEG file. It encodes the pixels anew, so that every format can embed
-// them and nothing else of the file reaches a reader. SVG is refused: it can carry scripts.
+// ParseLogo reads a PNG or JPEG file. It re-encodes the pixels, so that every format can embed them
+// and no other part of the file reaches a reader. SVG is refused: it can carry scripts.
 func ParseLogo(file []byte) (*Logo, error) {
 	if len(file) > maxLogoBytes {
 		return nil, fmt.Errorf("the image has %d bytes, and the limit is %d KiB", len(file), maxLogoBytes>>10)
@@ -41,6 +41,7 @@ func ParseLogo(file []byte) (*Logo, error) {
 	if max(size.Width, size.Height) > maxLogoSide {
 		return nil, fmt.Errorf("the image has %d by %d pixels, and the limit is %d each way", size.Width, size.Height, maxLogoSide)
 	}
+
 	source, err := decode(bytes.NewReader(file))
 	if err != nil {
 		return nil, fmt.Errorf("the image is damaged: %w", err)
@@ -58,7 +59,7 @@ func ParseLogo(file []byte) (*Logo, error) {
 	return l, err
 }
 
-// PNG returns the picture as it was encoded anew.
+// PNG returns the re-encoded picture.
 func (l *Logo) PNG() []byte { return l.png }
 
 // fit returns the largest size within a box that keeps the proportions.

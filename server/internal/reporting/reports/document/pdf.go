@@ -42,7 +42,7 @@ var (
 )
 
 // printer draws from the top of a page to its bottom. The embedded fonts cover Latin, Greek and
-// Cyrillic; it draws any other character as a box, and remembers it.
+// Cyrillic. Any other character is drawn as a box, and recorded in covered as false.
 type printer struct {
 	*fpdf.Fpdf
 	glyphs  *sfnt.Font
@@ -77,6 +77,7 @@ func (d *Document) pdf() ([]byte, error) {
 	for _, c := range d.Charts {
 		p.chart(c)
 	}
+
 	for _, t := range d.Tables {
 		p.table(t)
 	}
@@ -89,7 +90,8 @@ func (d *Document) pdf() ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// prepare returns the document as it is drawn. A label that the font cannot draw gives way to its path.
+// prepare returns the document as it is drawn. A label that the font cannot draw is replaced by its
+// path.
 func (p *printer) prepare(d *Document) *Document {
 	replaced := false
 	shown := d.readable(func(label string) bool {
@@ -107,7 +109,8 @@ func (p *printer) prepare(d *Document) *Document {
 	return shown
 }
 
-// warnOfBoxes looks at all text before anything is drawn, since the warning is on the first page.
+// warnOfBoxes warns if the font lacks any character of the document. It runs before anything is
+// drawn, since the warning is on the first page.
 func (p *printer) warnOfBoxes(d *Document) {
 	p.drawable(d.Title + d.Subtitle + d.Origin)
 	for _, text := range append(d.Problems(), d.Notes...) {
@@ -121,11 +124,12 @@ func (p *printer) warnOfBoxes(d *Document) {
 		for i, c := range t.Columns {
 			p.drawable(c.Heading())
 			for _, row := range t.Rows {
-				name, _ := row.Cells[i].(named)
+				name, _ := row.Cells[i].(labelledPath)
 				p.drawable(Text(row.Cells[i]) + name.path)
 			}
 		}
 	}
+
 	var lacking []string
 	for _, r := range slices.Sorted(maps.Keys(p.covered)) {
 		if !p.covered[r] {
@@ -146,6 +150,7 @@ func Some(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:listed], ", "), len(names)-listed)
 }
 
+// drawable replaces the characters that the font lacks with the placeholder.
 func (p *printer) drawable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if _, known := p.covered[r]; !known {
@@ -230,6 +235,7 @@ func (p *printer) heading(d *Document) {
 			p.paragraph(problem, "", 9, ink, true)
 		}
 	}
+
 	x := margin + pageWidth
 	for _, f := range d.Figures {
 		label, value := p.drawable(f.Label), p.drawable(f.Value)

@@ -2,7 +2,7 @@ package document
 
 import "slices"
 
-// band is the columns of a table that fit across one page.
+// band is a group of a table's columns that fits across one page.
 type band struct {
 	table   *Table
 	columns []int
@@ -34,6 +34,7 @@ func (p *printer) table(t *Table) {
 	}
 }
 
+// bands measures the columns of a table, and divides them into bands that fill the page's width.
 func (p *printer) bands(t *Table) []*band {
 	widths := make([]float64, len(t.Columns))
 	bars := map[int][]float64{}
@@ -43,7 +44,7 @@ func (p *printer) bands(t *Table) []*band {
 		widths[i] = p.GetStringWidth(p.drawable(c.Heading()))
 		p.font("", tableSize, ink)
 		for _, row := range t.Rows {
-			name, _ := row.Cells[i].(named)
+			name, _ := row.Cells[i].(labelledPath)
 			widths[i] = max(widths[i], p.GetStringWidth(p.drawable(Text(row.Cells[i]))), p.GetStringWidth(p.drawable(name.path))*pathSize/tableSize)
 		}
 		if widths[i] = min(widths[i]+2*padding, maxColumn); c.Bar {
@@ -51,6 +52,7 @@ func (p *printer) bands(t *Table) []*band {
 		}
 		total += widths[i]
 	}
+
 	narrowText(t, widths, total-pageWidth)
 	if i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Prose }); i >= 0 {
 		widths[i] += max(pageWidth-total, 0)
@@ -90,8 +92,8 @@ func narrowText(t *Table, widths []float64, excess float64) {
 	}
 }
 
-// row draws a row, or the headings for -1. It moves to the next page whole, unless it is taller
-// than a page.
+// row draws a row, or the headings if index is -1. A row is not split across pages, unless it is
+// very tall.
 func (p *printer) row(b *band, index int) {
 	style, c, flagged := "B", muted, false
 	if index >= 0 {
@@ -108,7 +110,7 @@ func (p *printer) row(b *band, index int) {
 		}
 		cells[i] = p.wrap(text, b.textWidth(i))
 		if pathFrom[i] = len(cells[i]); index >= 0 {
-			name, _ := b.table.Rows[index].Cells[column].(named)
+			name, _ := b.table.Rows[index].Cells[column].(labelledPath)
 			cells[i] = append(cells[i], p.wrap(name.path, b.textWidth(i)*tableSize/pathSize)...)
 		}
 		lines = max(lines, len(cells[i]))
@@ -117,6 +119,7 @@ func (p *printer) row(b *band, index int) {
 		p.row(b, -1)
 		p.font(style, tableSize, c)
 	}
+
 	for line := range lines {
 		p.reserve(rowLine + padding)
 		if flagged {

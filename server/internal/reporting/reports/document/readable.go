@@ -13,8 +13,8 @@ const (
 	inexactNote = "* Not exact: estimated, or based on incomplete data. The rest of the row says why."
 )
 
-// named is a cell that shows a label, with the path that it stands for below it.
-type named struct{ label, path string }
+// labelledPath is a cell that shows a label, with the path that it stands for below it.
+type labelledPath struct{ label, path string }
 
 // formatted is a number with the text that it has in its column.
 type formatted struct {
@@ -41,8 +41,8 @@ func (d *Document) labelled(text string, usable func(label string) bool) string 
 	})
 }
 
-// readable returns a copy for people rather than programs: labels take the place of paths where they
-// are usable, the numbers of a column have the same decimals, and those that are not exact are marked.
+// readable returns a copy for human readers: usable labels replace paths, the numbers of a column
+// have the same decimals, and inexact numbers are marked.
 func (d *Document) readable(usable func(label string) bool) *Document {
 	out := *d
 	out.Warnings = nil
@@ -53,6 +53,7 @@ func (d *Document) readable(usable func(label string) bool) *Document {
 	for _, note := range d.Notes {
 		out.Notes = append(out.Notes, d.labelled(note, usable))
 	}
+
 	for _, f := range d.Figures {
 		number, unit, _ := strings.Cut(f.Value, " ")
 		out.Figures = append(out.Figures, Figure{f.Label, strings.TrimSpace(grouped(number, 0) + " " + unit)})
@@ -85,7 +86,7 @@ func (t *Table) readable(labels map[string]string, usable func(label string) boo
 			cell := row.Cells[j]
 			if c.Paths {
 				if label := labels[Text(cell)]; label != "" && usable(label) {
-					cell = named{label, Text(cell)}
+					cell = labelledPath{label, Text(cell)}
 				}
 			} else if _, numeric := Number(cell); numeric && c.Numeric {
 				f := formatted{cell, grouped(cell, decimals)}
@@ -117,7 +118,7 @@ func (t *Table) sections(byPath bool) (all []*Table) {
 	for i, row := range t.Rows {
 		if i == 0 || row.Cells[0] != t.Rows[i-1].Cells[0] {
 			title := t.Title + ": " + Text(row.Cells[0])
-			if name, is := row.Cells[0].(named); is {
+			if name, is := row.Cells[0].(labelledPath); is {
 				title += " · " + name.path
 			}
 			all = append(all, &Table{Title: title, Columns: t.Columns[1:]})
@@ -153,21 +154,21 @@ func (t *Table) Footnote() string {
 	return ""
 }
 
-// decimals is how many the most precise number of a column shows.
-func (t *Table) decimals(column int) (most int) {
+// decimals returns the number of decimals that the most precise number of a column shows.
+func (t *Table) decimals(column int) (count int) {
 	for _, row := range t.Rows {
 		if v, is := row.Cells[column].(float64); is {
 			if _, fraction, _ := strings.Cut(Text(v), "."); len(fraction) <= 3 && !strings.Contains(fraction, "e") {
-				most = max(most, len(fraction))
+				count = max(count, len(fraction))
 			}
 		}
 	}
-	return most
+	return count
 }
 
 var plainNumber = regexp.MustCompile(`^(-?)(\d+)(?:\.(\d+))?$`)
 
-// grouped is the text of a cell with at least so many decimals, and thousands separated by commas.
+// grouped formats a cell with at least so many decimals, and with commas between thousands.
 func grouped(cell any, decimals int) string {
 	parts := plainNumber.FindStringSubmatch(Text(cell))
 	if parts == nil {

@@ -22,8 +22,8 @@ type workbook struct {
 	styles map[cellStyle]int
 }
 
-// xlsx writes a sheet for each table, and one about the document, which an incomplete workbook
-// opens with. Text is stored as text, never as a formula.
+// xlsx writes a sheet for each table, and a sheet About, which comes first if the document is
+// incomplete. Text is stored as text, never as a formula.
 func (d *Document) xlsx() (content []byte, err error) {
 	book := workbook{excelize.NewFile(), map[cellStyle]int{}}
 	defer func() { err = errors.Join(err, book.Close()) }()
@@ -38,6 +38,7 @@ func (d *Document) xlsx() (content []byte, err error) {
 	if slices.ContainsFunc(d.Tables, func(t *Table) bool { return t.Footnote() != "" }) {
 		about.Add(false, "Note", inexactNote)
 	}
+
 	for _, note := range append(slices.Clone(d.Notes), d.Origin) {
 		about.Add(false, "Note", d.Labelled(note))
 	}
@@ -48,6 +49,7 @@ func (d *Document) xlsx() (content []byte, err error) {
 	if err := book.SetSheetName("Sheet1", sheets[0].Title); err != nil {
 		return nil, err
 	}
+
 	for _, t := range sheets {
 		var logo *Logo
 		if t == about {
@@ -57,6 +59,7 @@ func (d *Document) xlsx() (content []byte, err error) {
 			return nil, err
 		}
 	}
+
 	if err := book.charts(d.withLabels()); err != nil {
 		return nil, err
 	}
@@ -80,19 +83,21 @@ func (b workbook) sheet(t *Table, draw func() error) error {
 	if err != nil {
 		return err
 	}
+
 	var headings Row
 	decimals := make([]int, len(t.Columns))
 	for i, c := range t.Columns {
 		width := len(c.Heading())
 		decimals[i] = t.decimals(i)
 		for _, row := range t.Rows[:min(len(t.Rows), 200)] {
-			width = max(width, int(letters(Text(row.Cells[i]))))
+			width = max(width, int(textWidth(Text(row.Cells[i]))))
 		}
 		if err := w.SetColWidth(i+1, i+1, float64(min(max(width+4, 12), widest))); err != nil {
 			return err
 		}
 		headings.Cells = append(headings.Cells, c.Heading())
 	}
+
 	if err := w.SetPanes(&excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}); err != nil {
 		return err
 	}
@@ -104,10 +109,10 @@ func (b workbook) sheet(t *Table, draw func() error) error {
 				format = numberFormat(cell, decimals[j], row.Inexact && t.Columns[j].Main)
 			}
 			text, _ := value.(string)
-			if letters(text) > widest {
-				lines = max(lines, math.Ceil(letters(text)*1.15/widest))
+			if textWidth(text) > widest {
+				lines = max(lines, math.Ceil(textWidth(text)*1.15/widest))
 			}
-			style, err := b.style(cellStyle{format, row.Flagged, i == 0, letters(text) > widest})
+			style, err := b.style(cellStyle{format, row.Flagged, i == 0, textWidth(text) > widest})
 			if err != nil {
 				return err
 			}
@@ -140,7 +145,7 @@ func numberFormat(cell any, decimals int, inexact bool) (format string) {
 	return format
 }
 
-// fitPage has a sheet printed across the width of one landscape page.
+// fitPage sets a sheet to be printed across the width of one landscape page.
 func (b workbook) fitPage(sheet string) error {
 	return errors.Join(
 		b.SetSheetProps(sheet, &excelize.SheetPropsOptions{FitToPage: new(true)}),
@@ -176,7 +181,7 @@ func (b workbook) style(s cellStyle) (id int, err error) {
 		return id, nil
 	}
 	style := &excelize.Style{Font: &excelize.Font{Family: "Calibri", Size: 11, Bold: s.heading}}
-	if style.Alignment = (&excelize.Alignment{WrapText: s.wrapped, Vertical: "top"}); s.format == "@" { // apart from the number before it
+	if style.Alignment = (&excelize.Alignment{WrapText: s.wrapped, Vertical: "top"}); s.format == "@" { // indent text to separate it from a number on its left
 		style.Alignment.Horizontal, style.Alignment.Indent = "left", 1
 	}
 	if s.format != "" {

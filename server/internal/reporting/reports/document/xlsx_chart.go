@@ -11,8 +11,8 @@ const (
 	chartRows  = 20 // that a chart covers
 )
 
-// charts adds a sheet with the charts, each above its numbers. Those that are not exact are a series
-// of their own, so that they have another colour and the legend names them.
+// charts adds a sheet with the charts, each above its numbers. Inexact numbers form a series of their
+// own, so that they have another colour and the legend names them.
 func (b workbook) charts(charts []Chart) error {
 	if len(charts) == 0 {
 		return nil

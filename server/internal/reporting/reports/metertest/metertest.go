@@ -1,5 +1,5 @@
-// Package metertest simulates meters for property tests: what each really consumed, and the readings
-// that it shows of that. It shares no code with the reports that it checks.
+// Package metertest simulates meters for property tests: the true consumption of each, and the
+// readings that it reports. It shares no code with the reports that it checks.
 package metertest
 
 import (

@@ -12,64 +12,66 @@ const (
 	// dipShare is the share of its reading that a counter must lose to count as reset. Rounding and
 	// corrections lose less, and would otherwise add the whole reading to the consumption.
 	dipShare = 0.1
-	// A rise is a jump if it is jumpSize times a usual one, and jumpSpeed times as fast as all others
-	// but maxJumps, of which there must be minRises. It is not counted if it is leftOutSpeed times as
-	// fast and dipShare of the reading, or jumpSize times as fast and among wrong readings.
+	// A rise is a jump if it is jumpSize times as large as a usual rise, and jumpSpeed times as fast
+	// as all other rises except the fastest maxJumps. There must be at least minRises other rises.
+	// A jump is left out of the consumption if it is leftOutSpeed times as fast and at least dipShare
+	// of the reading, or jumpSize times as fast and next to wrong readings.
 	jumpSize, jumpSpeed, leftOutSpeed = 30, 3, 100
 	maxJumps, minRises                = 3, 5
-	// A counter is steady if it has steadyRises, and none is jumpSpeed times as fast as a usual one. Of
-	// such a counter, a rise is a jump already if it is jumpSpeed times as large and as fast.
+	// A counter is steady if it has at least steadyRises rises, and none is jumpSpeed times as fast as
+	// a usual one. For such a counter, a rise that is jumpSpeed times as large and as fast is a jump.
 	steadyRises = 200
 	// changeSlack is how far the recorded time of a meter change may be from where the readings show it.
 	changeSlack = 24 * time.Hour
 )
 
 // clean removes wrong readings, adds those of recorded changes, and sets the offsets and doubts.
-// like is the declared type, or else the one that the meter resembles.
-func (m *Meter) clean(like Type) []reading {
+// meterType is the declared type, or else the one that the meter resembles.
+func (m *Meter) clean(meterType Type) []reading {
 	all := slices.Clone(m.readings)
-	c := cleaner{pace: paceOf(all), rollover: m.Rollover, budget: searchBudget, declared: m.Type != Auto, restarts: like == Session}
+	c := cleaner{pace: paceOf(all), rollover: m.Rollover, budget: searchBudget, declared: m.Type != Auto, restarts: meterType == Session}
 
 	switch {
-	case like == Net:
-		return joined(split(all, m.Changes), markLeaps)
-	case like == Daily && len(all) > 0:
-		return joined(m.days(all, c.pace), c.prepare)
-	case len(m.Changes) == 0: // across a change, the readings of one meter could pass for wrong ones of the other
+	case meterType == Net:
+		return joinMeters(split(all, m.Changes), markJumps)
+	case meterType == Daily && len(all) > 0:
+		return joinMeters(m.days(all, c.pace), c.prepare)
+	case len(m.Changes) == 0: // across a change, one meter's readings could look like outliers of the other
 		all = c.dropExcursions(c.dropStrays(all), false)
-		c.pace = paceOf(all) // which they have distorted
+		c.pace = paceOf(all) // the dropped readings had distorted it
 	}
-	return joined(split(c.dropUnread(all), m.Changes), c.prepare)
+	return joinMeters(split(c.dropLeadingZeros(all), m.Changes), c.prepare)
 }
 
 // prepare cleans the readings of one rising counter.
 func (c *cleaner) prepare(meter []reading) []reading {
 	meter = c.dropExcursions(c.dropStrays(meter), false)
 	meter = c.dropFrozen(c.dropExcursions(meter, true))
-	c.bridge(meter)
+	c.setOffsets(meter)
 	return meter
 }
 
-// joined prepares the readings of each meter alone, and lets each count on from the one before.
-func joined(meters [][]reading, prepare func([]reading) []reading) (whole []reading) {
+// joinMeters prepares the readings of each meter separately, and offsets each meter so that it
+// continues from the previous one.
+func joinMeters(meters [][]reading, prepare func([]reading) []reading) (all []reading) {
 	for _, meter := range meters {
 		meter = prepare(meter)
-		if n := len(whole); n > 0 {
-			offset := whole[n-1].value + whole[n-1].offset - meter[0].value
+		if n := len(all); n > 0 {
+			offset := all[n-1].value + all[n-1].offset - meter[0].value
 			for i := range meter {
 				meter[i].offset += offset
 			}
 		}
-		whole = append(whole, meter...)
+		all = append(all, meter...)
 	}
-	return whole
+	return all
 }
 
-// dropUnread removes the zeros that a gateway reports until it has first read its meter. A few are
-// left to count as a jump.
-func (c *cleaner) dropUnread(all []reading) []reading {
+// dropLeadingZeros removes the zeros that a gateway reports until it has first read its meter. If
+// there are only a few, they stay, and the rise after them counts as a jump.
+func (c *cleaner) dropLeadingZeros(all []reading) []reading {
 	first := slices.IndexFunc(all, func(r reading) bool { return r.value != 0 })
-	if first < 1 || brief(all[:first]) {
+	if first < 1 || isBrief(all[:first]) {
 		return all
 	}
 	if _, jumped := c.jumps(all)[first]; !jumped || rate(all[first-1], all[first]) <= leftOutSpeed*c.rate {
@@ -78,9 +80,9 @@ func (c *cleaner) dropUnread(all []reading) []reading {
 	return all[first:]
 }
 
-// setBack reports whether a counter fell once, by more than a usual rise, and counted on from there.
-// After rounding or a wrong reading it is back at once.
-func (c *cleaner) setBack(top reading, rest []reading) bool {
+// wasSetBack reports whether a counter fell once, by more than a usual rise, and kept counting from
+// there. After rounding or a wrong reading, it would return to its old value at once.
+func (c *cleaner) wasSetBack(top reading, rest []reading) bool {
 	rises := 0
 	for i := 1; i < len(rest) && rest[i].value < top.value && c.budget > 0; i++ {
 		c.budget--
@@ -97,7 +99,7 @@ func (c *cleaner) setBack(top reading, rest []reading) bool {
 // split returns the readings of each meter, with the recorded ones at its ends.
 func split(all []reading, changes []Change) (meters [][]reading) {
 	for _, change := range changes {
-		i, at := place(all, change)
+		i, at := locateChange(all, change)
 		if len(meters) > 0 { // the previous change may have been moved past this one
 			i, at = max(i, 1), max(at, all[0].at)
 		}
@@ -116,9 +118,9 @@ func split(all []reading, changes []Change) (meters [][]reading) {
 	return meters
 }
 
-// place returns the index of the new meter's first reading, and the time of the change. People note
-// that time roughly, so it is moved to where the readings pass from the old meter to the new one.
-func place(all []reading, change Change) (index int, at time.Duration) {
+// locateChange returns the index of the new meter's first reading, and the time of the change. Users
+// record that time only roughly, so it is moved to where the readings switch to the new meter.
+func locateChange(all []reading, change Change) (index int, at time.Duration) {
 	at = since1970(change.At)
 	index = sort.Search(len(all), func(i int) bool { return all[i].at >= at })
 	if index < len(all) && all[index].at == at {
@@ -140,9 +142,9 @@ func place(all []reading, change Change) (index int, at time.Duration) {
 	return index, at
 }
 
-// bridge sets the offsets of one meter's readings, so that they count on across resets, wrap-arounds
-// and jumps.
-func (c *cleaner) bridge(all []reading) {
+// setOffsets sets the offsets of one meter's readings, so that value + offset keeps counting across
+// resets, wrap-arounds and jumps.
+func (c *cleaner) setOffsets(all []reading) {
 	jumps := c.jumps(all)
 	for i := 1; i < len(all); i++ {
 		a, b := all[i-1], &all[i]
@@ -154,12 +156,12 @@ func (c *cleaner) bridge(all []reading) {
 		wrapped, wraps := c.wrapped(a, *b)
 		switch leftOut, jumped := jumps[i]; {
 		case leftOut:
-			count(likeNeighbours(all, i), Jump|Estimated)
+			count(estimateRise(all, i), Jump|Estimated)
 		case jumped:
 			b.doubts |= Jump
 		case fall <= 0:
-		case fall <= math.Abs(a.value)*dipShare && !c.implausible(fall, max(elapsed, time.Hour)) && !c.setBack(a, all[i:]):
-			b.value, b.rough, b.doubts = a.value, true, b.doubts|Dip // it counts again once it is back
+		case fall <= math.Abs(a.value)*dipShare && !c.implausible(fall, max(elapsed, time.Hour)) && !c.wasSetBack(a, all[i:]):
+			b.value, b.rough, b.doubts = a.value, true, b.doubts|Dip // hold the old value until the counter is back
 		case wraps && c.known && wrapped > max(jumpSize*c.rise, jumpSpeed*c.rate*elapsed.Seconds()):
 			count(wrapped, Jump)
 		case wraps:
@@ -167,16 +169,16 @@ func (c *cleaner) bridge(all []reading) {
 		case b.value >= 0 && fall > math.Abs(a.value)*dipShare && !c.implausible(b.value, elapsed):
 			count(b.value, Reset)
 		default:
-			count(likeNeighbours(all, i), Jump|Estimated)
+			count(estimateRise(all, i), Jump|Estimated)
 		}
 		if c.rollover > 0 && c.rate*elapsed.Seconds() >= c.rollover {
-			b.doubts |= Estimated // a whole turn may be missing
+			b.doubts |= Estimated // a whole wrap-around may be missing
 		}
 	}
 }
 
-// likeNeighbours estimates the consumption before a reading from the rates just before and after.
-func likeNeighbours(all []reading, i int) float64 {
+// estimateRise estimates the consumption before a reading from the rates just before and after.
+func estimateRise(all []reading, i int) float64 {
 	var rates []float64
 	for _, j := range []int{i - 1, i + 1} {
 		if j > 0 && j < len(all) && all[j].value >= all[j-1].value {
@@ -189,9 +191,10 @@ func likeNeighbours(all []reading, i int) float64 {
 	return slices.Min(rates) * (all[i].at - all[i-1].at).Seconds() // the other may be a jump too
 }
 
-// jumps finds the readings that rose far faster than the counter ever did otherwise, and says for
-// each whether that is beyond belief. A rise has had the time since the value last changed: some
-// devices repeat a reading for hours, and then catch up.
+// jumps finds the readings that rose far faster than the counter ever did otherwise. The result maps
+// their indexes to whether the rise is too implausible to be counted. The speed of a rise is measured
+// from the last change of the value, because some devices repeat a reading for hours, and then
+// catch up.
 func (c *cleaner) jumps(all []reading) map[int]bool {
 	type rise struct {
 		index      int
@@ -211,9 +214,9 @@ func (c *cleaner) jumps(all []reading) map[int]bool {
 	idle := 2*len(rises) < len(all)
 	found := map[int]bool{}
 	for n := 1; n <= min(maxJumps, len(rises)-minRises); n++ {
-		peak, least := rises[n].fast, jumpSize*c.rise
+		peak, minSize := rises[n].fast, jumpSize*c.rise
 		if len(rises) >= steadyRises && peak <= jumpSpeed*c.rate {
-			least = jumpSpeed * c.rise
+			minSize = jumpSpeed * c.rise
 		}
 		for _, r := range rises[:n] {
 			previous := all[r.index-1].value
@@ -222,9 +225,9 @@ func (c *cleaner) jumps(all []reading) map[int]bool {
 			confirmed := previous != 0 && r.index < len(all)-1 && !amidWrong
 
 			switch {
-			case r.slow <= jumpSpeed*peak || size <= least:
-			case confirmed && c.declared: // a rising meter is believed
-			case confirmed && idle: // its other rises say little about what it can count
+			case r.slow <= jumpSpeed*peak || size <= minSize:
+			case confirmed && c.declared: // a meter that is declared as rising is trusted
+			case confirmed && idle: // a mostly idle meter's other rises say little about its maximum rate
 				found[r.index] = false
 			case amidWrong && r.slow > jumpSize*peak:
 				found[r.index] = true

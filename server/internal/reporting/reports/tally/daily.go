@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-// sparse is a time between readings in which a daily counter may well pass the previous day's total.
-const sparse = 6 * time.Hour
+// sparseInterval is a time between readings in which a daily counter may reset and then exceed the
+// previous day's total.
+const sparseInterval = 6 * time.Hour
 
-// finalWithin is how long before its reset a moving counter may be last read. Unlike at the boundary
-// of a step, what it counts meanwhile does not go to the next day, but is lost.
-const finalWithin = time.Minute
+// finalReadingWindow is how long before its reset a moving counter's last reading may be. What it
+// counts after that reading is lost, rather than added to the next day as at the boundary of a step.
+const finalReadingWindow = time.Minute
 
 // resets returns the times of a daily meter's resets, from the last one at or before from.
 func (d *Declaration) resets(from, until time.Duration) (times []time.Duration) {
@@ -98,7 +99,7 @@ func firstAfterReset(all []reading, reset time.Duration) int {
 // missedReset reports whether a counter evidently kept its total across the time of its reset.
 func missedReset(last, next reading, usual pace) bool {
 	elapsed := next.at - last.at
-	if last.value == 0 || next.value < last.value || elapsed >= sparse {
+	if last.value == 0 || next.value < last.value || elapsed >= sparseInterval {
 		return false
 	}
 	return next.value == last.value || usual.implausible(next.value, elapsed)
@@ -111,9 +112,9 @@ func followsHole(day []reading, interval time.Duration) bool {
 }
 
 // hasFinalReading reports whether a day's last reading is its total: it was taken at about the time
-// of the reset, or it was the last one due and the counter had come to rest.
+// of the reset, or it was the last one due and the counter had stopped moving.
 func hasFinalReading(day []reading, reset, interval time.Duration) bool {
 	last := day[len(day)-1]
 	atRest := len(day) > 1 && day[len(day)-2].value == last.value
-	return reset-last.at <= finalWithin || atRest && reset-last.at <= interval+interval/2
+	return reset-last.at <= finalReadingWindow || atRest && reset-last.at <= interval+interval/2
 }

@@ -24,7 +24,8 @@ const (
 // Types are the types that can be declared.
 var Types = []Type{Rising, Daily, Session, Net, IntervalEnd, IntervalStart, Power}
 
-// IsFlow reports whether consumption is added up from every reading, so that a hole loses some.
+// IsFlow reports whether consumption is summed from all readings, so that a missing reading loses
+// some of it.
 func (t Type) IsFlow() bool {
 	return slices.Contains([]Type{Session, IntervalEnd, IntervalStart, Power}, t)
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// flowBatch is how many runs a Flow books at a time. It learns from up to twice as many.
+// flowBatch is how many runs a Flow adds to its steps at a time. It learns the readings' cadence
+// from up to twice as many.
 const flowBatch = 4096
 
 // Run summarises consecutive good readings: a rollup, or a single reading.
@@ -26,15 +27,16 @@ type Run struct {
 
 func (r *Run) span() Period { return Period{r.First.At, r.Last.At} }
 
-// Flow adds up the consumption of a meter whose every reading counts. It takes any number of
-// readings in constant memory, and marks each step that lacks one.
+// Flow adds up the consumption of a meter whose readings all contribute to it (see Type.IsFlow). It
+// takes any number of readings in constant memory, and marks each step that lacks one. To book an
+// amount means to add it to the steps that its time overlaps.
 type Flow struct {
 	Declaration
 	Steps []Period // without time between them
 
 	runs  []Run // the first has been booked, once usage is set
 	usage []Usage
-	rhythm
+	cadence
 }
 
 // Reading adds a good reading.
@@ -59,7 +61,8 @@ func (f *Flow) Add(r Run) {
 // Gap records a failure: nothing is known from a time until the next reading.
 func (f *Flow) Gap(at time.Time) { f.end(at, false) }
 
-// Expire records that history holds the last reading no longer. That is no hole if the next is on time.
+// Expire records that the last reading's validity has run out. If the next reading is on time, that
+// does not count as a gap.
 func (f *Flow) Expire(at time.Time) { f.end(at, true) }
 
 func (f *Flow) end(at time.Time, expired bool) {
@@ -95,7 +98,7 @@ func (f *Flow) Usage() []Usage {
 
 // bookRuns books the runs up to an index, and forgets those before it.
 func (f *Flow) bookRuns(last int) {
-	f.rhythm = f.learn()
+	f.cadence = f.learnCadence()
 	if f.usage == nil {
 		f.usage = make([]Usage, len(f.Steps))
 		f.bookBefore(&f.runs[0])
@@ -116,27 +119,28 @@ func (f *Flow) bookRuns(last int) {
 	f.runs = slices.Delete(f.runs, 0, last)
 }
 
-// book spreads an amount evenly over a time. A step that gets only a share also gets ifCut.
-func (f *Flow) book(of Period, amount float64, doubts, ifCut Doubts) {
-	if snapped := (Period{f.snap(of.From), f.snap(of.Until)}); snapped.Length() > 0 {
-		of = snapped
+// book spreads an amount evenly over a period. Each step that it overlaps gets doubts, and a step
+// that gets only a share of the amount also gets ifCut.
+func (f *Flow) book(period Period, amount float64, doubts, ifCut Doubts) {
+	if snapped := (Period{f.snap(period.From), f.snap(period.Until)}); snapped.Length() > 0 {
+		period = snapped
 	}
-	if of.Length() <= 0 {
+	if period.Length() <= 0 {
 		return
 	}
 
-	for i, overlap := range overlaps(f.Steps, of) {
+	for i, overlap := range overlaps(f.Steps, period) {
 		u := &f.usage[i]
-		u.Amount += amount * (float64(overlap) / float64(of.Length()))
+		u.Amount += amount * (float64(overlap) / float64(period.Length()))
 		u.Covered = min(u.Covered+overlap, f.Steps[i].Length())
 		u.Doubts |= doubts
-		if overlap < of.Length() {
+		if overlap < period.Length() {
 			u.Doubts |= ifCut
 		}
 	}
 }
 
-// snap moves the time of a reading to the boundary of a step that it stands for, if there is one.
+// snap moves the time of a reading to a step boundary, if one is near enough.
 func (f *Flow) snap(at time.Time) time.Time {
 	i := sort.Search(len(f.Steps)-1, func(i int) bool { return f.Steps[i].Until.After(at) })
 	for _, boundary := range [...]time.Time{f.Steps[i].From, f.Steps[i].Until} {

@@ -2,7 +2,7 @@ package tally
 
 import "time"
 
-// This file says what each type of Flow consumes before, within, between and after its runs.
+// This file computes the consumption before, within, between and after runs, for each type of Flow.
 
 // bookBefore books the time before a run that follows a hole.
 func (f *Flow) bookBefore(r *Run) {
@@ -11,7 +11,7 @@ func (f *Flow) bookBefore(r *Run) {
 	}
 }
 
-// bookAfter books the time after a run that a hole follows, which lasts until next.
+// bookAfter books the time from the end of a run to next, when readings are missing in between.
 func (f *Flow) bookAfter(r *Run, next time.Time) {
 	due := r.Last.At.Add(f.interval)
 	valid := next
@@ -45,6 +45,7 @@ func (f *Flow) hold(r *Run, during Period, doubts Doubts) {
 	f.book(during, r.Last.Value*during.Length().Hours(), r.Doubts|doubts, 0)
 }
 
+// bookPower books the time between two runs of a Power meter.
 func (f *Flow) bookPower(a, b *Run) {
 	between := Period{a.Last.At, b.First.At}
 	switch {
@@ -57,6 +58,7 @@ func (f *Flow) bookPower(a, b *Run) {
 	}
 }
 
+// bookInterval books the time between two runs of an IntervalEnd or IntervalStart meter.
 func (f *Flow) bookInterval(a, b *Run) {
 	between := Period{a.Last.At, b.First.At}
 	missing := f.missing(between, 1)
@@ -103,8 +105,8 @@ func (f *Flow) bookSession(a, b, previous *Run) {
 }
 
 // sessionHole returns Partial if missing readings may hide the end of a session, or a whole one.
-func (f *Flow) sessionHole(of Period, intervals int64, restarted, interrupted bool) Doubts {
-	missing := f.missing(of, intervals)
+func (f *Flow) sessionHole(period Period, intervals int64, restarted, interrupted bool) Doubts {
+	missing := f.missing(period, intervals)
 	hides := missing > 1 || missing == 1 && restarted
 	if hides && (f.periodic || interrupted) {
 		return Partial

@@ -2,14 +2,14 @@ package tally
 
 import "time"
 
-// Mean is the mean weighted by time of one step.
+// Mean is the time-weighted mean of one step.
 type Mean struct {
 	Value  float64
 	Held   time.Duration // for how long a value was known; without any there is no mean
 	Doubts Doubts        // Partial or Estimated
 }
 
-// Means weighs each value by how long it held. Times must not go back.
+// Means computes the time-weighted mean of each step. The times of its calls must not decrease.
 type Means struct {
 	Steps []Period
 
@@ -32,23 +32,23 @@ func (m *Means) Gap(at time.Time) {
 	m.since = time.Time{}
 }
 
-// Summary adds the mean of a period during a part of which values held. A step that has only some
-// of the period gets its share, as an estimate.
-func (m *Means) Summary(of Period, mean float64, held time.Duration, estimated bool) {
+// Summary adds a rollup: the mean of a period in which values were known for the duration held. A
+// step that covers only a part of the period gets its share, marked as an estimate.
+func (m *Means) Summary(period Period, mean float64, held time.Duration, estimated bool) {
 	var doubts Doubts
 	if estimated {
 		doubts = Estimated
 	}
-	m.add(of, mean, float64(held)/float64(of.Length()), doubts, Estimated)
+	m.add(period, mean, float64(held)/float64(period.Length()), doubts, Estimated)
 }
 
-func (m *Means) add(of Period, value, share float64, doubts, ifCut Doubts) {
+func (m *Means) add(period Period, value, share float64, doubts, ifCut Doubts) {
 	if m.sums == nil {
 		m.sums = make([]Mean, len(m.Steps))
 	}
-	for i, overlap := range overlaps(m.Steps, of) {
+	for i, overlap := range overlaps(m.Steps, period) {
 		sum := &m.sums[i]
-		if sum.Doubts |= doubts; overlap < of.Length() {
+		if sum.Doubts |= doubts; overlap < period.Length() {
 			sum.Doubts |= ifCut
 		}
 		if share < 1 {

@@ -10,7 +10,8 @@ const (
 	// A reading stands for the start or end of a step if it is within a fiftieth of the step, and
 	// within five minutes. No meter is read at midnight to the millisecond.
 	nearShare, maxNear = 50, 5 * time.Minute
-	// Of a steady rise, a Meter keeps about this many readings, besides those next to a boundary.
+	// While a counter rises steadily, a Meter keeps about this many readings, plus those next to a
+	// step boundary.
 	steadyReadings = 50_000
 	// MaxReadings bounds what a Meter holds. Only a variable that keeps falling gets there.
 	MaxReadings = 1_000_000
@@ -58,7 +59,7 @@ func (m *Meter) Reading(at time.Time, value float64) {
 	m.add(reading{at: since1970(at), value: value})
 }
 
-// Rough adds a reading whose time is a guess.
+// Rough adds a reading whose time is only approximate.
 func (m *Meter) Rough(at time.Time, value float64) {
 	m.add(reading{at: since1970(at), value: value, rough: true})
 }
@@ -108,15 +109,15 @@ func (m *Meter) redundant(a, b, c reading) bool {
 
 // Usage returns the consumption of each step. Call Gap first, at the time where the data ends.
 func (m *Meter) Usage() []Usage {
-	like := m.Type
+	meterType := m.Type
 	var guess Doubts
-	if like == Auto && m.Rollover == 0 {
-		like = resemblance(m.readings)
-		guess = map[Type]Doubts{Net: Falling, Session: Undeclared}[like]
+	if meterType == Auto && m.Rollover == 0 {
+		meterType = guessType(m.readings)
+		guess = map[Type]Doubts{Net: Falling, Session: Undeclared}[meterType]
 	}
 
-	c := curve{readings: m.clean(like), near: nearness(m.Steps), falling: like == Net}
-	if like != Daily && like != Session {
+	c := curve{readings: m.clean(meterType), near: nearness(m.Steps), falling: meterType == Net}
+	if meterType != Daily && meterType != Session {
 		doubtZeros(c.readings)
 	}
 	// A counter that stood still is taken to do so while its reading is valid. One that was moving is not.
@@ -143,7 +144,7 @@ func nearness(steps []Period) (near time.Duration) {
 type curve struct {
 	readings        []reading
 	near, heldUntil time.Duration
-	falling         bool // they may fall, and were not cleaned
+	falling         bool // the readings may fall, and were not cleaned
 }
 
 // position is the state of a counter at the start or end of a step.
@@ -197,6 +198,7 @@ func (c *curve) usage(step Period) Usage {
 	if start.rough || end.rough {
 		u.Doubts |= Estimated
 	}
+
 	for _, r := range c.readings[start.before+1 : end.after+1] {
 		u.Doubts |= r.doubts
 		if r.doubts&(Estimated|Dip|Spike) != 0 { // a reading that was dropped may have been right
@@ -213,12 +215,12 @@ func (c *curve) usage(step Period) Usage {
 	if last := end.after - 1; last >= 0 && c.readings[last].at == end.at && !end.rough {
 		end.reading = c.readings[last]
 	}
-	u.Start, u.End = start.shown(step.From), end.shown(step.Until)
+	u.Start, u.End = start.displayed(step.From), end.displayed(step.Until)
 	return u
 }
 
-// shown is the reading that a position rests on. There is none if it is interpolated.
-func (p position) shown(boundary time.Time) Reading {
+// displayed returns the reading that a position is based on, or none if it is interpolated.
+func (p position) displayed(boundary time.Time) Reading {
 	if p.rough {
 		return Reading{}
 	}

@@ -2,6 +2,9 @@ package tally
 
 import "time"
 
+// An excursion is a series of wrong readings, too high or too low, after which the counter continues
+// from where it was.
+
 const (
 	// A rise is implausible if it is this many times what the counter usually counts in such a time.
 	implausibleFactor = 10
@@ -17,7 +20,7 @@ const (
 // pace is how fast a counter usually counts while it counts: the 90th percentile of its rises.
 type pace struct {
 	known      bool
-	rate, rise float64 // a second, and from one reading to the next
+	rate, rise float64 // per second, and from one reading to the next
 }
 
 func rate(a, b reading) float64 { return (b.value - a.value) / max(b.at-a.at, time.Second).Seconds() }
@@ -48,7 +51,8 @@ type cleaner struct {
 	restarts bool // it is reset routinely
 }
 
-// wrapped returns what the counter counted from a to a lower b if it wrapped around, and whether it can have.
+// wrapped returns what the counter counted from a to a lower b if it wrapped around, and whether a
+// wrap-around is plausible.
 func (c *cleaner) wrapped(a, b reading) (amount float64, ok bool) {
 	amount = b.value - a.value + c.rollover
 	canWrap := c.rollover > 0 && a.value <= c.rollover
@@ -66,28 +70,28 @@ func (c *cleaner) continuesWrapped(top reading, rest []reading) bool {
 	return len(rest) == 1 || !c.implausible(rest[1].value-rest[0].value, rest[1].at-rest[0].at)
 }
 
-// dropExcursions removes, in place, the readings after which the counter continued where it had
-// been. Each excursion has a fall: at its start if it is too low, at its end if it is too high.
+// dropExcursions removes excursions in place. Each excursion has a fall: at its start if it is too
+// low, and at its end if it is too high. Unless long is set, only brief excursions are removed.
 func (c *cleaner) dropExcursions(all []reading, long bool) []reading {
-	kept := all[:0]
+	retained := all[:0]
 	for i := 0; i < len(all); i++ {
-		if n := len(kept); n > 0 && all[i].value < kept[n-1].value && !c.continuesWrapped(kept[n-1], all[i:]) {
-			high, low := c.excursion(kept, all[i:], long)
+		if n := len(retained); n > 0 && all[i].value < retained[n-1].value && !c.continuesWrapped(retained[n-1], all[i:]) {
+			high, low := c.excursion(retained, all[i:], long)
 			next := &all[i+low]
-			for _, r := range kept[n-high:] {
+			for _, r := range retained[n-high:] {
 				next.doubts |= r.doubts | Spike
 			}
 			for _, r := range all[i : i+low] {
 				next.doubts |= r.doubts | Dip
 			}
-			kept, i = kept[:n-high], i+low
+			retained, i = retained[:n-high], i+low
 		}
-		kept = append(kept, all[i])
+		retained = append(retained, all[i])
 	}
-	return kept
+	return retained
 }
 
-func brief(wrong []reading) bool {
+func isBrief(wrong []reading) bool {
 	return len(wrong) <= briefReadings || wrong[len(wrong)-1].at-wrong[0].at <= briefTime
 }
 
@@ -96,26 +100,27 @@ func brief(wrong []reading) bool {
 func (c *cleaner) excursion(before, after []reading, long bool) (high, low int) {
 	top, bottom := before[len(before)-1], after[0]
 	fall, steepest := top.value-bottom.value, 0.0
-	mayTry := func(suspects []reading) bool { return c.budget > 0 && (long || brief(suspects)) }
+	mayTry := func(suspects []reading) bool { return c.budget > 0 && (long || isBrief(suspects)) }
 	for n := 1; n < len(before) && mayTry(before[len(before)-n:]); n++ {
 		c.budget--
 		if base := len(before) - n - 1; before[base].value <= bottom.value {
-			// A first reading, or 0, is more likely to be wrong than all that follow it for long.
-			weak := !brief(before[base+1:]) && (before[base].value == 0 || base < briefReadings)
-			steep, ok := c.wrong(before[base:], before[base+1:], fall)
+			// If the base is a first reading or 0, it is more likely wrong than many readings after it.
+			weak := !isBrief(before[base+1:]) && (before[base].value == 0 || base < briefReadings)
+			steep, ok := c.isExcursion(before[base:], before[base+1:], fall)
 			returns := ok && !weak && c.continues(before[base], bottom, fall)
-			if returns && c.settled(before[:base+1], n) {
+			if returns && c.isStable(before[:base+1], n) {
 				high, steepest = n, steep
 			}
 			break
 		}
 	}
+
 	for n := 1; n < len(after) && mayTry(after[:n]); n++ {
 		c.budget--
 		if after[n].value >= top.value {
-			steep, ok := c.wrong(after[:n+1], after[:n], fall)
+			steep, ok := c.isExcursion(after[:n+1], after[:n], fall)
 			returns := ok && c.continues(top, after[n], fall)
-			if returns && steep >= steepest && c.settled(before, n) {
+			if returns && steep >= steepest && c.isStable(before, n) {
 				return 0, n
 			}
 			break
@@ -129,10 +134,11 @@ func (c *cleaner) continues(a, b reading, size float64) bool {
 	return b.value-a.value <= size/2 || !c.implausible(b.value-a.value, b.at-a.at)
 }
 
-// wrong reports whether some suspects are an excursion, given the readings that lead up to its top
-// or back from its bottom. A counter that is reset each day returns to its old readings too, but by
-// counting. Two of three signs are needed: it is brief, it is sharp, it rises implausibly.
-func (c *cleaner) wrong(climb, suspects []reading, fall float64) (steepness float64, ok bool) {
+// isExcursion reports whether the suspect readings are an excursion. climb holds the readings that
+// lead up to its top, or back up from its bottom. A counter that is reset each day also returns to
+// its old readings, but gradually. So two of three signs are needed: the excursion is brief, it is
+// sharp, or it rises implausibly.
+func (c *cleaner) isExcursion(climb, suspects []reading, fall float64) (steepness float64, ok bool) {
 	a, b := climb[0], climb[1]
 	for i := 2; i < len(climb); i++ {
 		if climb[i].value-climb[i-1].value > b.value-a.value {
@@ -145,6 +151,6 @@ func (c *cleaner) wrong(climb, suspects []reading, fall float64) (steepness floa
 		return 0, false
 	}
 	sharpAndSuspicious := sharp && (implausible || !c.known)
-	briefAndSuspicious := (sharp || implausible) && brief(suspects)
+	briefAndSuspicious := (sharp || implausible) && isBrief(suspects)
 	return rate(a, b), sharpAndSuspicious || briefAndSuspicious
 }

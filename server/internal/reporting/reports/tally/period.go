@@ -26,11 +26,11 @@ type Period struct{ From, Until time.Time }
 func (p Period) Length() time.Duration { return p.Until.Sub(p.From) }
 
 // overlaps yields the index of each step that shares time with a period, and that time.
-func overlaps(steps []Period, of Period) iter.Seq2[int, time.Duration] {
+func overlaps(steps []Period, period Period) iter.Seq2[int, time.Duration] {
 	return func(yield func(int, time.Duration) bool) {
-		first := sort.Search(len(steps), func(i int) bool { return steps[i].Until.After(of.From) })
-		for i := first; i < len(steps) && steps[i].From.Before(of.Until); i++ {
-			if !yield(i, min(of.Until.Sub(steps[i].From), steps[i].Until.Sub(of.From), of.Length(), steps[i].Length())) {
+		first := sort.Search(len(steps), func(i int) bool { return steps[i].Until.After(period.From) })
+		for i := first; i < len(steps) && steps[i].From.Before(period.Until); i++ {
+			if !yield(i, min(period.Until.Sub(steps[i].From), steps[i].Until.Sub(period.From), period.Length(), steps[i].Length())) {
 				return
 			}
 		}
@@ -64,7 +64,7 @@ func boundary(t time.Time, unit string, moved int) time.Time {
 	return midnight(year, month, day, t.Location())
 }
 
-// ParsePeriod reads a period as of now, and in now's zone. The result may reach into the future.
+// ParsePeriod reads a period relative to now, in now's zone. The result may reach into the future.
 func ParsePeriod(text string, now time.Time) (Period, error) {
 	switch text = strings.ToLower(strings.TrimSpace(text)); text {
 	case "today":
@@ -88,6 +88,7 @@ func ParsePeriod(text string, now time.Time) (Period, error) {
 		}
 		p = Period{dated(first, now.Location()).From, dated(last, now.Location()).Until}
 	}
+
 	switch {
 	case p.From.Year() < 1971 || p.Until.Year() > 2200 || p.Length() < time.Millisecond:
 		return p, &model.Error{

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// strayReadings is how many readings in a row can be strays, or more within briefTime.
+// Strays are wrong readings that do not connect to the readings around them. strayReadings is the
+// maximum number of consecutive strays, unless they all lie within briefTime.
 const strayReadings = 12
 
 func byValue(a, b reading) int { return cmp.Compare(a.value, b.value) }
@@ -28,18 +29,18 @@ func (c *cleaner) inexplicable(a, b reading) bool {
 // dropStrays removes, in place, short runs of readings that do not connect to those around them.
 // Unlike an excursion they may have any shape, and may lie across a wrap-around or a meter change.
 func (c *cleaner) dropStrays(all []reading) []reading {
-	kept := all[:0]
+	retained := all[:0]
 	breaksOff := func(a, b reading) bool { return b.value < a.value || !c.follows(a, b) }
 	for i := 0; i < len(all); i++ {
-		if n := len(kept); n > 0 && c.known && breaksOff(kept[n-1], all[i]) {
-			count := c.strays(kept[n-1], all[i:])
-			if all[i].value >= kept[n-1].value && slices.IsSortedFunc(all[i:i+count+1], byValue) {
-				count = 0 // bursts, since nothing fell
+		if n := len(retained); n > 0 && c.known && breaksOff(retained[n-1], all[i]) {
+			count := c.strays(retained[n-1], all[i:])
+			if all[i].value >= retained[n-1].value && slices.IsSortedFunc(all[i:i+count+1], byValue) {
+				count = 0 // nothing fell, so these are bursts of real consumption
 			}
 
 			next := &all[i+count]
 			for _, r := range all[i : i+count] {
-				if next.doubts |= r.doubts; r.value > max(kept[n-1].value, next.value) {
+				if next.doubts |= r.doubts; r.value > max(retained[n-1].value, next.value) {
 					next.doubts |= Spike
 				} else {
 					next.doubts |= Dip
@@ -47,16 +48,17 @@ func (c *cleaner) dropStrays(all []reading) []reading {
 			}
 			i += count
 		}
-		kept = append(kept, all[i])
+		retained = append(retained, all[i])
 	}
-	return kept
+	return retained
 }
 
-// strays returns how many readings after a trusted one are strays: those until the counter leaps
-// back and stays, or else until the last leap nearby, if the counter fell inexplicably on the way.
+// strays returns how many readings after a trusted one are strays. They last until the counter jumps
+// back and stays there. Failing that, if the counter fell inexplicably on the way, they last until
+// the last jump nearby.
 func (c *cleaner) strays(trusted reading, rest []reading) (count int) {
 	fell := c.inexplicable(trusted, rest[0])
-	nearby := func(n int) bool { return n <= strayReadings || brief(rest[:n]) }
+	nearby := func(n int) bool { return n <= strayReadings || isBrief(rest[:n]) }
 	for n := 1; n < len(rest) && c.budget > 0 && nearby(n); n++ {
 		c.budget--
 		a, b := rest[n-1], rest[n]
@@ -72,9 +74,9 @@ func (c *cleaner) strays(trusted reading, rest []reading) (count int) {
 	return count
 }
 
-// settled reports whether the last of some readings can outweigh a number of suspects. It cannot if
-// the counter has only just leapt there.
-func (c *cleaner) settled(readings []reading, suspects int) bool {
+// isStable reports whether the last of some readings is more credible than a number of suspect
+// readings. It is not if the counter has only just jumped to it.
+func (c *cleaner) isStable(readings []reading, suspects int) bool {
 	recent := readings[max(0, len(readings)-1-min(suspects-1, strayReadings)):]
 	for i, b := range slices.Backward(recent[1:]) {
 		if a := recent[i]; !c.follows(a, b) && c.implausible(math.Abs(b.value-a.value), b.at-a.at) {

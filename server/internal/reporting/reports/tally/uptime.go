@@ -33,7 +33,7 @@ type Uptime struct {
 	Keep   int      // how many outages Latest holds at most
 	Latest []Outage // oldest first
 
-	// Trace, if set, is told of each stretch of time and its state, in order.
+	// Trace, if set, is called for each stretch of time with its state, in order.
 	Trace func(Period, State)
 
 	spent  [Absent + 1]time.Duration
@@ -64,8 +64,8 @@ func (u *Uptime) Exclude(parts []Period) {
 // Excluded is the time that was left out.
 func (u *Uptime) Excluded() time.Duration { return u.excluded }
 
-// pass returns how much is excluded between the previous call and a time.
-func (u *Uptime) pass(at time.Time) (d time.Duration) {
+// consumeExcluded returns how much time is excluded between the previous call and at.
+func (u *Uptime) consumeExcluded(at time.Time) (d time.Duration) {
 	for ; len(u.ahead) > 0 && u.ahead[0].From.Before(at); u.ahead = u.ahead[1:] {
 		next := &u.ahead[0]
 		if next.Until.After(at) {
@@ -94,11 +94,11 @@ func (u *Uptime) Observe(at time.Time, state State) {
 		if u.Trace != nil {
 			u.Trace(span, u.state)
 		}
-		d -= u.pass(at)
+		d -= u.consumeExcluded(at)
 		u.spent[u.state], u.since = u.spent[u.state]+d, at
 		switch u.state {
 		case Down:
-			u.list(span, d)
+			u.recordOutage(span, d)
 			if u.outage == 0 && d > 0 {
 				u.Outages++
 			}
@@ -109,14 +109,14 @@ func (u *Uptime) Observe(at time.Time, state State) {
 			if n := len(u.Latest); n > 0 {
 				u.Latest[n-1].Ended = true
 			}
-		case Unknown: // a restart of the node does not make two outages of one
+		case Unknown: // a restart of the node does not split an outage in two
 		}
 	}
 	u.state = state
 }
 
-// list adds downtime to the current outage in Latest, or begins one.
-func (u *Uptime) list(span Period, down time.Duration) {
+// recordOutage adds downtime to the current outage in Latest, or begins one.
+func (u *Uptime) recordOutage(span Period, down time.Duration) {
 	if u.Keep == 0 || down == 0 {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 // Doubts are the reasons why an amount is not exact.
 type Doubts uint8
 
-// The doubts, in the order of their words.
+// The doubts, in the order of doubtWords.
 const (
 	Partial    Doubts = 1 << iota // readings cover only a part of the time
 	Estimated                     // a part of the amount is interpolated
@@ -39,8 +39,8 @@ type Usage struct {
 	guessed bool // it is Estimated for another reason than its start or its end
 }
 
-// Sum is the consumption of one meter in consecutive steps. What was interpolated between two of them
-// does not change it, so that leaves it exact.
+// Sum returns the consumption of one meter in consecutive steps. Interpolation at a boundary between
+// two steps does not affect the sum, so it does not make the sum an estimate.
 func Sum(steps []Usage) (total Usage) {
 	for _, u := range steps {
 		total.Add(u)

@@ -3,8 +3,8 @@ package tally
 import "math"
 
 const (
-	// A meter looks like a net meter after minDeclines gradual falls, or if minFalls of its changes,
-	// and one in fallShare, are falls after a fall.
+	// A meter looks like a net meter after minDeclines gradual falls. It also does if at least minFalls
+	// of its changes, and one in fallShare, are falls that follow another fall.
 	minDeclines, minFalls, fallShare = 3, 20, 10
 	// A meter looks like one that is reset routinely after minRestarts.
 	minRestarts = 2
@@ -12,9 +12,9 @@ const (
 	continuedShare = 0.01
 )
 
-// resemblance returns what an undeclared meter looks like: Net, which stands for all that keep
-// falling, Session for all that keep restarting, or else Auto.
-func resemblance(all []reading) Type {
+// guessType returns the type that an undeclared meter looks like: Net for any meter that keeps
+// falling, Session for any that keeps restarting, or else Auto.
+func guessType(all []reading) Type {
 	var rises []float64
 	for i := 1; i < len(all); i++ {
 		if rise := all[i].value - all[i-1].value; rise > 0 {
@@ -72,8 +72,8 @@ func restarted(top float64, rest []reading, maxRise float64) bool {
 	return true
 }
 
-// markLeaps marks the changes of a net meter that look like a wrong reading or a meter change.
-func markLeaps(all []reading) []reading {
+// markJumps marks the changes of a net meter that look like a wrong reading or a meter change.
+func markJumps(all []reading) []reading {
 	var sizes []float64
 	for i := 1; i < len(all); i++ {
 		if size := math.Abs(rate(all[i-1], all[i])); size > 0 {

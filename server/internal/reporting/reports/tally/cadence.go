@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// rhythm is what is usual for the readings of a Flow.
-type rhythm struct {
+// cadence describes the usual spacing and size of the readings of a Flow.
+type cadence struct {
 	interval time.Duration // declared, or else the median
 	periodic bool          // readings are due at that interval, rather than sent on change
 	near     time.Duration // how far from a boundary a reading may be to stand for it
 	rise     float64       // the 90th percentile of the rises from one reading to the next
 }
 
-func (f *Flow) learn() rhythm {
+// learnCadence estimates the cadence from the runs in memory.
+func (f *Flow) learnCadence() cadence {
 	var spacings []time.Duration
 	var rises []float64
 	note := func(spacing time.Duration, rise float64) {
@@ -22,6 +23,7 @@ func (f *Flow) learn() rhythm {
 			rises = append(rises, rise)
 		}
 	}
+
 	for i := range f.runs {
 		r := &f.runs[i]
 		if i > 0 {
@@ -33,7 +35,7 @@ func (f *Flow) learn() rhythm {
 		}
 	}
 
-	r := rhythm{interval: cmp.Or(f.Interval, percentile(spacings, 50), time.Millisecond), rise: percentile(rises, 90)}
+	r := cadence{interval: cmp.Or(f.Interval, percentile(spacings, 50), time.Millisecond), rise: percentile(rises, 90)}
 	onTime := 0
 	for _, spacing := range spacings {
 		if (spacing - r.interval).Abs() <= r.interval/4 {
@@ -41,7 +43,7 @@ func (f *Flow) learn() rhythm {
 		}
 	}
 	r.periodic = f.Interval != 0 || 2*onTime > len(spacings)
-	if f.Type != Power { // which can be divided at any time
+	if f.Type != Power { // power can be divided at any time, so it needs no snapping
 		r.near = min(nearness(f.Steps), r.interval/2)
 	}
 	return r
@@ -49,6 +51,6 @@ func (f *Flow) learn() rhythm {
 
 // missing returns how many readings are missing from a time that has a number of intervals. It is
 // negative if there are too many. Rounding allows for jitter, and for days and months of any length.
-func (r *rhythm) missing(of Period, intervals int64) int64 {
-	return int64((of.Length()+r.interval/2)/r.interval) - intervals
+func (r *cadence) missing(period Period, intervals int64) int64 {
+	return int64((period.Length()+r.interval/2)/r.interval) - intervals
 }

@@ -29,17 +29,18 @@ func (r *run) fetch(ctx context.Context, s *series, from, until, step int64, lim
 	if from = max(from, 1); from >= until {
 		return &archive.Result{}, nil
 	} else if r.timedOut(s) {
-		s.silent = true
+		s.unanswered = true
 		return &archive.Result{}, nil
 	}
 	all, err := r.cfg.History.Fetch(ctx, r.who, &history.Request{Addresses: []model.Address{s.address()}, From: []int64{from}, Until: until, Step: step, Limit: limit})
 	if err != nil {
 		return nil, err
 	}
+
 	got := &all[0]
 	if got.Failure != "" {
-		if s.silent = true; got.Failure != history.NotFound { // or it has just been hidden
-			r.miss(history.Missing(s.owner, s.Path, got.Failure))
+		if s.unanswered = true; got.Failure != history.NotFound { // NotFound means that it has just been hidden
+			r.addMissing(history.Missing(s.owner, s.Path, got.Failure))
 		}
 		if !got.Copied {
 			return &archive.Result{}, nil
@@ -47,24 +48,25 @@ func (r *run) fetch(ctx context.Context, s *series, from, until, step int64, lim
 	}
 	s.keptFrom, s.unrecorded = max(s.keptFrom, got.KeptFrom), s.unrecorded || got.Unrecorded
 	s.sameTime = s.sameTime || got.SameTime != 0
-	s.off = !got.Recording && !got.Removed
+	s.notInPolicy = !got.Recording && !got.Removed
 	return &got.Result, nil
 }
 
-// rollups are the buckets of a time. The first may be the last one before it.
+// rollups holds the buckets of a time range. The first bucket may be the last one before the range.
 type rollups struct {
 	buckets           []archive.Bucket
 	step, from, until int64
 }
 
-// filled has a bucket for each period.
+// filled returns a bucket for each period, including the empty ones.
 func (p rollups) filled() []archive.Bucket {
 	return archive.Fill(p.buckets, archive.Periods{Step: p.step}, p.from, p.until)
 }
 
 func roundUp(at, step int64) int64 { return (at + step - 1) / step * step }
 
-// readRollups returns the buckets of a time: daily ones where those of the step are gone.
+// readRollups returns the buckets of a time range. It uses daily ones where those of the step have
+// expired.
 func (r *run) readRollups(ctx context.Context, s *series, from, until, step int64) (parts []rollups, err error) {
 	for from < until && archive.Numeric(s.Type) {
 		got, err := r.fetch(ctx, s, from, until, step, history.MaxSamples)
@@ -83,16 +85,16 @@ func (r *run) readRollups(ctx context.Context, s *series, from, until, step int6
 	return parts, nil
 }
 
-// replayer takes the past of a series in order.
+// replayer receives the history of a series in time order.
 type replayer interface {
 	rollups(part rollups) error
-	// point takes a sample or a gap, which counts from since on: the first may be older.
+	// point receives a sample or a gap that applies from since on. The first point may be older.
 	point(p archive.Point, since int64) error
 }
 
-// replay visits a time: its rollups where the samples are gone, and then its samples. It returns
-// when the data ends, which is before until if the owner stops answering. A copy may answer instead;
-// it ends in a gap of its own.
+// replay passes a time range of a series to a replayer: first rollups, where the samples have expired,
+// and then samples. It returns the time at which the data ends, which is before until if the owner
+// stops answering. If a copy answers instead of the owner, its data ends with a gap.
 func (r *run) replay(ctx context.Context, s *series, from, until int64, to replayer) (end int64, err error) {
 	page, err := r.fetch(ctx, s, from, until, 0, history.MaxSamples)
 	if err != nil {
@@ -102,6 +104,7 @@ func (r *run) replay(ctx context.Context, s *series, from, until int64, to repla
 	if len(page.Points) > 0 {
 		samplesFrom = page.Points[0].Time - page.Points[0].Time%archive.Hour
 	}
+
 	parts, err := r.readRollups(ctx, s, from, min(max(samplesFrom, page.SamplesFrom), until), archive.Hour)
 	for i := 0; i < len(parts) && err == nil; i++ {
 		from, err = parts[i].until, to.rollups(parts[i])
@@ -110,7 +113,7 @@ func (r *run) replay(ctx context.Context, s *series, from, until int64, to repla
 		page, err = r.fetch(ctx, s, from, until, 0, history.MaxSamples)
 	}
 	for last := int64(0); err == nil; page, err = r.fetch(ctx, s, from, until, 0, history.MaxSamples) {
-		if s.silent && len(page.Points) == 0 {
+		if s.unanswered && len(page.Points) == 0 {
 			return min(from, until), nil
 		}
 		for _, p := range page.Points {
@@ -128,7 +131,7 @@ func (r *run) replay(ctx context.Context, s *series, from, until int64, to repla
 	return 0, err
 }
 
-// timedOut reports whether the owner has already made the report wait in vain.
+// timedOut reports whether a request to the series' owner has already timed out in this report.
 func (r *run) timedOut(s *series) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

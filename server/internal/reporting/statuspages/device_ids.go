@@ -15,42 +15,43 @@ import (
 	"banyan/tree"
 )
 
-// chosen has the ID of the device that each row of a page stands for. A move at a lower tier rewrites
-// no setting here, and another device can then take the row's path.
-type chosen map[string]model.ContextID
+// deviceIDs holds the ID of the device in each row of a page, by rowKey. Paths are not enough: a move
+// at a lower tier rewrites no setting here, and another device can then take the row's path.
+type deviceIDs map[string]model.ContextID
 
-// rowKey stands for a row's path. The path itself would show in the list of changes, which masks only
-// the settings that a move rewrites.
+// rowKey returns a hash of a row's path. The path itself would be visible in the list of changes,
+// which masks only the settings that a move rewrites.
 func rowKey(path model.Path) string {
 	sum := sha256.Sum256([]byte(path.String()))
 	return hex.EncodeToString(sum[:8])
 }
 
-func chosenOf(page *tree.Context) chosen {
-	ids := chosen{}
-	_ = json.Unmarshal([]byte(page.SettingNamed(settingChosen).Text()), &ids) // a row without an ID goes by its path
+func deviceIDsOf(page *tree.Context) deviceIDs {
+	ids := deviceIDs{}
+	_ = json.Unmarshal([]byte(page.SettingNamed(settingChosen).Text()), &ids) // a row without an ID uses its path
 	return ids
 }
 
-func (ids chosen) value() model.Value {
+func (ids deviceIDs) value() model.Value {
 	text, _ := json.Marshal(ids) // IDs can always be encoded
 	return model.String(string(text))
 }
 
-// choose records the devices that are at the paths of the given rows now. A row whose path is vacant keeps its device.
-func choose(p *controller.Proposal) {
+// recordDeviceIDs records the IDs of the devices that are now at the paths of the proposed rows. A
+// row with no device at its path keeps its old ID.
+func recordDeviceIDs(p *controller.Proposal) {
 	rows, given := p.Given(settingServices)
 	if !given {
 		return
 	}
-	before, ids := chosen{}, chosen{}
+	before, ids := deviceIDs{}, deviceIDs{}
 	if p.At != nil {
-		before = chosenOf(p.At)
+		before = deviceIDsOf(p.At)
 	}
 
 	all, _ := parseServices(rows) // checkServices has accepted them
-	for _, one := range all {
-		for _, path := range one.paths {
+	for _, svc := range all {
+		for _, path := range svc.paths {
 			key := rowKey(path)
 			if device, readable := findDevice(p.Tree, p.Rights, p.By, path); readable {
 				ids[key] = device.ID
@@ -63,7 +64,7 @@ func choose(p *controller.Proposal) {
 }
 
 // locate returns the device of a row wherever it is now, if the author may read it there.
-func (s *Service) locate(ids chosen, rights *access.Decider, author access.Principal, row model.Path) (tree.Context, bool) {
+func (s *Service) locate(ids deviceIDs, rights *access.Decider, author access.Principal, row model.Path) (tree.Context, bool) {
 	id, known := ids[rowKey(row)]
 	if !known { // a move or a handover through this node has just rewritten the row
 		return findDevice(s.cfg.Tree, rights, author, row)
@@ -76,19 +77,20 @@ func (s *Service) locate(ids chosen, rights *access.Decider, author access.Princ
 	return tree.Context{}, false
 }
 
-// follow gives the rows of a page the paths that their devices have now. What the page shows does not wait for it.
-func (s *Service) follow(ctx context.Context, page *tree.Context) {
+// updatePaths stores the current paths of a page's devices in its rows. Rendering does not depend on
+// it, because it finds devices by ID.
+func (s *Service) updatePaths(ctx context.Context, page *tree.Context) {
 	author, present := s.authorOf(page)
 	table := page.SettingNamed(settingServices).Table()
 	if !present || table == nil {
 		return
 	}
 
-	before := chosenOf(page)
-	ids := chosen{}
+	before := deviceIDsOf(page)
+	ids := deviceIDs{}
 	rights := s.cfg.Decider()
 	deviceAt := slices.Index(table.Columns, serviceColumns[1])
-	followed := &model.Table{Columns: table.Columns}
+	updated := &model.Table{Columns: table.Columns}
 	for _, row := range table.Rows {
 		path, _ := model.ParsePath(strings.TrimSpace(row[deviceAt].Text())) // Check has accepted it
 		device, found := s.locate(before, rights, author, path)
@@ -101,9 +103,9 @@ func (s *Service) follow(ctx context.Context, page *tree.Context) {
 			row = slices.Clone(row)
 			row[deviceAt] = model.String(device.Path.String())
 		}
-		followed.Rows = append(followed.Rows, row)
+		updated.Rows = append(updated.Rows, row)
 	}
-	rows := model.TableValue(followed)
+	rows := model.TableValue(updated)
 	if ids.value().Equal(before.value()) && rows.Equal(page.SettingNamed(settingServices)) {
 		return
 	}

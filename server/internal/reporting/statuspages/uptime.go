@@ -19,15 +19,16 @@ const (
 	readTimeout     = 20 * time.Second
 )
 
-// day is how long a service was in each state on one day. The rest of the day is before its history.
+// day holds how long a service was in each state on one day. Any remaining time is before its
+// history begins.
 type day struct {
 	date              time.Time
 	up, down, unknown time.Duration
 }
 
-// pastRequest is one reading of the uptime of a page's services.
-type pastRequest struct {
-	sight
+// uptimeRequest asks the background readers for the uptime of a page's services.
+type uptimeRequest struct {
+	visibleServices
 	at   time.Time // in the page's zone
 	keys map[string]bool
 
@@ -35,15 +36,15 @@ type pastRequest struct {
 	days map[string][]day // by key; to be read once done is closed
 }
 
-func newPastRequest(seen sight, at time.Time) *pastRequest {
-	q := &pastRequest{sight: seen, at: at, keys: map[string]bool{}, done: make(chan struct{}), days: map[string][]day{}}
-	for i := range seen.services {
-		q.keys[seen.services[i].key()] = true
+func newUptimeRequest(visible visibleServices, at time.Time) *uptimeRequest {
+	q := &uptimeRequest{visibleServices: visible, at: at, keys: map[string]bool{}, done: make(chan struct{}), days: map[string][]day{}}
+	for i := range visible.services {
+		q.keys[visible.services[i].key()] = true
 	}
 	return q
 }
 
-func (q *pastRequest) isDone() bool {
+func (q *uptimeRequest) isDone() bool {
 	select {
 	case <-q.done:
 		return true
@@ -52,10 +53,10 @@ func (q *pastRequest) isDone() bool {
 	}
 }
 
-// covers reports whether the request is for all the services of a sight, in a time zone.
-func (q *pastRequest) covers(seen sight, zone *time.Location) bool {
-	for i := range seen.services {
-		if !q.keys[seen.services[i].key()] {
+// covers reports whether the request includes all of some services, in a time zone.
+func (q *uptimeRequest) covers(visible visibleServices, zone *time.Location) bool {
+	for i := range visible.services {
+		if !q.keys[visible.services[i].key()] {
 			return false
 		}
 	}
@@ -70,7 +71,7 @@ func (s *Service) runReads(ctx context.Context) error {
 			for {
 				select {
 				case q := <-s.reads:
-					s.readPast(ctx, q)
+					s.readUptime(ctx, q)
 				case <-ctx.Done():
 					return
 				}
@@ -81,23 +82,23 @@ func (s *Service) runReads(ctx context.Context) error {
 	return nil
 }
 
-func (s *Service) readPast(ctx context.Context, q *pastRequest) {
+func (s *Service) readUptime(ctx context.Context, q *uptimeRequest) {
 	defer close(q.done)
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
 	periods := daysUntil(q.at)
 	whole := tally.Period{From: periods[0].From, Until: q.at}
-	lines := make([][]tally.Timeline, len(q.services))
+	timelines := make([][]tally.Timeline, len(q.services))
 	var reading errgroup.Group
 	reading.SetLimit(devicesAtOnce)
-	for i, one := range q.services {
-		lines[i] = make([]tally.Timeline, len(one.devices)+one.lacks) // an empty one is unknown throughout
-		for j := range one.devices {
+	for i, svc := range q.services {
+		timelines[i] = make([]tally.Timeline, len(svc.devices)+svc.missing) // an empty one is unknown throughout
+		for j := range svc.devices {
 			reading.Go(func() error {
-				line, err := s.cfg.Timeline(ctx, q.author, &one.devices[j], whole)
+				timeline, err := s.cfg.Timeline(ctx, q.author, &svc.devices[j], whole)
 				if err == nil {
-					lines[i][j] = line
+					timelines[i][j] = timeline
 				}
 				return err
 			})
@@ -109,8 +110,8 @@ func (s *Service) readPast(ctx context.Context, q *pastRequest) {
 
 	for i := range q.services {
 		all := tally.Timeline{{At: whole.From, State: tally.Absent}}
-		for _, line := range lines[i] {
-			all = all.And(line)
+		for _, timeline := range timelines[i] {
+			all = all.And(timeline)
 		}
 		q.days[q.services[i].key()] = tallyDays(all, periods)
 	}
@@ -132,10 +133,10 @@ func daysUntil(now time.Time) []tally.Period {
 }
 
 // tallyDays adds up a timeline for each day. Nothing is known of a disabled device.
-func tallyDays(line tally.Timeline, periods []tally.Period) []day {
+func tallyDays(timeline tally.Timeline, periods []tally.Period) []day {
 	days := make([]day, len(periods))
 	for i, period := range periods {
-		u := line.During(period)
+		u := timeline.During(period)
 		// Where the clocks change at midnight, a day's first instant can have the date before.
 		date := period.From.Add(2 * time.Hour)
 		days[i] = day{date: date, up: u.Spent(tally.Up), down: u.Spent(tally.Down), unknown: u.Spent(tally.Unknown) + u.Spent(tally.Disabled)}

@@ -18,8 +18,8 @@ import (
 	"banyan/tree"
 )
 
-// Stored runs are records, so that backups and the members of a cluster have them. A run's key is
-// REPORT/ID, and its files are at that key followed by /sources, /mail and the numbers of its parts.
+// Stored runs are records in the store, so that backups and the members of a cluster have them. A
+// run's key is REPORT/ID. Its files are at that key followed by /sources, /mail or a part number.
 const (
 	spaceRuns  = "report-runs"
 	spaceFiles = "report-files"
@@ -56,11 +56,11 @@ type storedRun struct {
 
 func (r *storedRun) parts() int { return (r.Bytes + partBytes - 1) / partBytes }
 
-// shelf knows the stored runs of all reports, to keep them within their retention and the limits.
-type shelf struct {
+// runIndex lists the stored runs of all reports, to enforce their retention and the size limits.
+type runIndex struct {
 	mu      sync.Mutex             // guards the rest, and is held while runs are stored or deleted
 	runs    map[string][]storedRun // by the report's ID, oldest first; nil until it is loaded
-	dropped map[string]int64       // runs deleted before their time that the report's job has yet to count
+	dropped map[string]int64       // runs deleted early, which the report's job has yet to count
 }
 
 // storedRuns reads the runs whose keys have a prefix, oldest first.
@@ -85,24 +85,25 @@ func (s *Service) storedFile(ctx context.Context, report *tree.Context, id strin
 	return value, err
 }
 
-// withShelf runs a change of the shelf. After an error it is read anew, since a commit may have counted.
-func (s *Service) withShelf(ctx context.Context, change func() error) (err error) {
-	s.shelf.mu.Lock()
-	defer s.shelf.mu.Unlock()
-	if s.shelf.runs == nil {
-		s.shelf.runs, err = s.storedRuns(ctx, "")
+// withRunIndex calls change with the index loaded and locked. After an error the index is reloaded,
+// because a failed commit may still have been applied.
+func (s *Service) withRunIndex(ctx context.Context, change func() error) (err error) {
+	s.runIndex.mu.Lock()
+	defer s.runIndex.mu.Unlock()
+	if s.runIndex.runs == nil {
+		s.runIndex.runs, err = s.storedRuns(ctx, "")
 	}
 	if err == nil {
 		err = change()
 	}
 	if err != nil {
-		s.shelf.runs = nil
+		s.runIndex.runs = nil
 	}
 	return err
 }
 
-// keep stores a document in one commit. A run that is there already stays as it is.
-func (s *Service) keep(ctx context.Context, c *tree.Context, e *edition) error {
+// saveEdition stores a document in one commit. An existing run with the same ID is not replaced.
+func (s *Service) saveEdition(ctx context.Context, c *tree.Context, e *edition) error {
 	if len(e.content) > maxFileBytes || e.sources == nil {
 		return errTooLarge
 	}
@@ -116,32 +117,33 @@ func (s *Service) keep(ctx context.Context, c *tree.Context, e *edition) error {
 			return err
 		}
 	}
+
 	described, _ := json.Marshal(e.storedRun) // it has only texts, numbers and a time
 	changes := []store.Change{
 		store.PutRecord{Space: spaceRuns, Key: key, Value: described},
 		store.PutRecord{Space: spaceFiles, Key: key + "/sources", Value: e.sources}, store.PutRecord{Space: spaceFiles, Key: key + "/mail", Value: mail},
 	}
-	changes = append(changes, e.whereabouts.put(sourcesKey(e.sources))...)
+	changes = append(changes, e.locations.put(sourcesKey(e.sources))...)
 	for i, part := range slices.Collect(slices.Chunk(e.content, partBytes)) {
 		changes = append(changes, store.PutRecord{Space: spaceFiles, Key: fmt.Sprint(key, "/", i), Value: part})
 	}
-	return s.withShelf(ctx, func() error {
-		i, there := slices.BinarySearchFunc(s.shelf.runs[report], e.ID, func(r storedRun, id string) int { return cmp.Compare(r.ID, id) })
-		if there {
+	return s.withRunIndex(ctx, func() error {
+		i, exists := slices.BinarySearchFunc(s.runIndex.runs[report], e.ID, func(r storedRun, id string) int { return cmp.Compare(r.ID, id) })
+		if exists {
 			return nil
 		}
 		if _, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes}); err != nil {
 			return err
 		}
-		s.shelf.runs[report] = slices.Insert(s.shelf.runs[report], i, e.storedRun)
+		s.runIndex.runs[report] = slices.Insert(s.runIndex.runs[report], i, e.storedRun)
 		return s.prune(ctx)
 	})
 }
 
-// holding is what one report has stored.
-type holding struct {
+// reportRuns holds the stored runs of one report, for surplus.
+type reportRuns struct {
 	tenant string    // empty for the node's own
-	from   time.Time // what was made before it has expired
+	from   time.Time // runs made up to this time have expired
 	runs   []storedRun
 }
 
@@ -150,36 +152,37 @@ func (s *Service) prune(ctx context.Context) error {
 	s.mu.Lock()
 	saved := maps.Clone(s.saved)
 	s.mu.Unlock()
-	holdings, never := map[string]holding{}, s.cfg.Now().AddDate(1000, 0, 0)
-	for report, runs := range s.shelf.runs {
-		holdings[report] = holding{from: never, runs: runs}
+	byReport, never := map[string]reportRuns{}, s.cfg.Now().AddDate(1000, 0, 0)
+	for report, runs := range s.runIndex.runs {
+		byReport[report] = reportRuns{from: never, runs: runs}
 	}
 	for id, path := range saved {
-		h, has := holdings[id.String()]
+		h, has := byReport[id.String()]
 		if !has {
 			continue
 		}
 		h.from = time.Time{}
-		if c, there := s.cfg.Tree.Lookup(path); there && c.ID == id {
+		if c, exists := s.cfg.Tree.Lookup(path); exists && c.ID == id {
 			h.from = s.cfg.Cutoff(c.SettingNamed(settingRetention).Duration())
 		}
 		if tenant, inside := isolation.Above(s.cfg.Tree, path); inside {
 			h.tenant = tenant.Path.String()
 		}
-		holdings[id.String()] = h
+		byReport[id.String()] = h
 	}
-	for report, count := range surplus(holdings) {
+
+	for report, count := range surplus(byReport) {
 		for range count {
-			r := s.shelf.runs[report][0]
+			r := s.runIndex.runs[report][0]
 			if err := s.deleteRun(ctx, report, r); err != nil {
 				return err
 			}
-			if s.shelf.runs[report] = s.shelf.runs[report][1:]; r.Made.After(holdings[report].from) {
-				s.shelf.dropped[report]++
+			if s.runIndex.runs[report] = s.runIndex.runs[report][1:]; r.Made.After(byReport[report].from) {
+				s.runIndex.dropped[report]++
 			}
 		}
 	}
-	maps.DeleteFunc(s.shelf.runs, func(_ string, runs []storedRun) bool { return len(runs) == 0 })
+	maps.DeleteFunc(s.runIndex.runs, func(_ string, runs []storedRun) bool { return len(runs) == 0 })
 	return nil
 }
 
@@ -196,22 +199,24 @@ func (s *Service) deleteRun(ctx context.Context, report string, r storedRun) err
 	return err
 }
 
-// surplus returns how many of its oldest runs each report has to give up. When the node is full, the
-// largest report of the largest tenant does, so that nobody can push out what others need.
-func surplus(holdings map[string]holding) map[string]int {
-	gone := map[string]int{}
+// surplus returns how many of its oldest runs each report has to delete. When the node's limit is
+// exceeded, the largest report of the largest tenant loses runs, so that nobody can evict the runs
+// of others.
+func surplus(byReport map[string]reportRuns) map[string]int {
+	excess := map[string]int{}
 	ofReport := map[string]int{}
 	ofTenant := map[string]int{}
 	total := 0
 	count := func(report string, cost int) {
 		ofReport[report], total = ofReport[report]+cost, total+cost
-		ofTenant[holdings[report].tenant] += cost
+		ofTenant[byReport[report].tenant] += cost
 	}
+
 	drop := func(report string) {
-		count(report, -holdings[report].runs[gone[report]].Cost)
-		gone[report]++
+		count(report, -byReport[report].runs[excess[report]].Cost)
+		excess[report]++
 	}
-	for report, h := range holdings {
+	for report, h := range byReport {
 		for _, r := range h.runs {
 			count(report, r.Cost)
 		}
@@ -225,9 +230,9 @@ func surplus(holdings map[string]holding) map[string]int {
 		}
 	}
 	for total > maxNodeBytes {
-		drop(slices.MaxFunc(slices.Collect(maps.Keys(holdings)), func(a, b string) int {
-			return cmp.Or(ofTenant[holdings[a].tenant]-ofTenant[holdings[b].tenant], ofReport[a]-ofReport[b], cmp.Compare(a, b))
+		drop(slices.MaxFunc(slices.Collect(maps.Keys(byReport)), func(a, b string) int {
+			return cmp.Or(ofTenant[byReport[a].tenant]-ofTenant[byReport[b].tenant], ofReport[a]-ofReport[b], cmp.Compare(a, b))
 		}))
 	}
-	return gone
+	return excess
 }

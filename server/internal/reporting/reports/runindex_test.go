@@ -17,7 +17,7 @@ import (
 func TestWhoGivesUpStoredRuns(t *testing.T) {
 	now := time.Now()
 	runs := func(count, cost int) []storedRun { return slices.Repeat([]storedRun{{Made: now, Cost: cost}}, count) }
-	holdings := map[string]holding{
+	holdings := map[string]reportRuns{
 		"expired": {from: now.Add(-time.Hour), runs: append([]storedRun{{Made: now.Add(-2 * time.Hour)}}, runs(1, 0)...)},
 		"many":    {runs: runs(maxReportRuns+2, 0)},
 		"large":   {runs: runs(9, maxFileBytes)},
@@ -28,7 +28,7 @@ func TestWhoGivesUpStoredRuns(t *testing.T) {
 	}
 	// A tenant with many reports, each smaller than the node's largest, pushes out only its own.
 	for i := range 13 {
-		holdings[fmt.Sprintf("greedy-%02d", i)] = holding{tenant: "/tenants/greedy", runs: runs(2, maxFileBytes)}
+		holdings[fmt.Sprintf("greedy-%02d", i)] = reportRuns{tenant: "/tenants/greedy", runs: runs(2, maxFileBytes)}
 	}
 	want["greedy-12"], want["greedy-11"] = 1, 1
 	if got := surplus(holdings); !maps.Equal(got, want) {
