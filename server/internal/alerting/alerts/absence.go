@@ -13,11 +13,13 @@ import (
 	"banyan/server/internal/timeseries/query/lineage"
 )
 
-// causeWithin is how long the result of absent() waits for the alert of the link or device that is down.
-const causeWithin = time.Minute
+// causeWaitTimeout is how long a series from absent() waits for the alert of the link or device
+// whose outage caused it.
+const causeWaitTimeout = time.Minute
 
-// outageOf returns the mount point or the device whose outage is why a series is in the result, as
-// with absent(). It is the root if there is none, or if a link is not yet known to be down.
+// outageOf returns the mount point or device whose outage put a series into the result, as happens
+// with absent(). outage is the root if there is none. explained is also true if a node did not
+// answer but its link is not yet known to be down.
 func (e *engine) outageOf(s *series.Sample) (outage model.Path, explained bool) {
 	for _, lack := range s.Absences {
 		if overlay, stale := e.Tree.Staleness(lack.Path); stale && overlay.Before == 0 {
@@ -31,10 +33,11 @@ func (e *engine) outageOf(s *series.Sample) (outage model.Path, explained bool) 
 	return model.Root, explained
 }
 
-// downDevice returns the device that a context is part of if it is down, or the parent that is.
+// downDevice reports whether the device that contains path is down. It returns that device or, if
+// the device is suspended, its ancestor that is down.
 func (e *engine) downDevice(path model.Path) (model.Path, bool) {
 	device, there := e.deviceOf(path)
-	if !there || !slices.Contains(downStates, e.latest(device.Path, devices.VariableState).Value.Text()) {
+	if !there || !slices.Contains(deviceDownStates, e.latest(device.Path, devices.VariableState).Value.Text()) {
 		return model.Root, false
 	}
 	if !controller.Own(&device) { // its parent is a path of another tree
@@ -43,10 +46,10 @@ func (e *engine) downDevice(path model.Path) (model.Path, bool) {
 	return e.downAncestor(device.Path), true
 }
 
-var downStates = []string{devices.StateNoResponse, devices.StateFailed, devices.StateMisconfigured, devices.StateSuspended}
+var deviceDownStates = []string{devices.StateNoResponse, devices.StateFailed, devices.StateMisconfigured, devices.StateSuspended}
 
-// deferUntilCause takes the new series out of a result that are in it because of an outage whose own
-// alert is yet to come. Otherwise they would be announced first.
+// deferUntilCause removes new series from a result if an outage explains them and the outage's own
+// alert has not been raised yet. Otherwise they would be notified before their root cause.
 func (e *engine) deferUntilCause(d *definition, p *poll, o *series.Outcome) {
 	waiting := map[string]model.Time{}
 	o.Samples = slices.DeleteFunc(o.Samples, func(s series.Sample) bool {
@@ -55,12 +58,12 @@ func (e *engine) deferUntilCause(d *definition, p *poll, o *series.Outcome) {
 			return false
 		}
 		key := lifecycle.Digest(s.Name)
-		if in := d.instances[key]; in != nil && in.followed() || e.hasCause(outage) {
+		if in := d.instances[key]; in != nil && in.activeOrPending() || e.hasCause(outage) {
 			return false
 		}
 
 		since := cmp.Or(p.waiting[key], e.now)
-		if !e.within(since, causeWithin) {
+		if !e.within(since, causeWaitTimeout) {
 			return false
 		}
 		waiting[key] = since
@@ -73,15 +76,15 @@ func (e *engine) deferUntilCause(d *definition, p *poll, o *series.Outcome) {
 	}
 }
 
-// followOutage keeps an active alert behind the outage that explains it. It stays there when that
-// ends: a site is back before its devices are polled, and notifications wait a while for such an
-// alert. The query then runs often enough to clear it in that time.
-func (e *engine) followOutage(in *instance, p *poll, s *series.Sample) {
+// updateOutageCause records the outage that explains an active alert on a query. The cause is kept
+// after the outage ends, because a site reconnects before its devices are polled, and notifications
+// wait a while for such an alert. The query is rerun often enough to clear the alert in that time.
+func (e *engine) updateOutageCause(in *instance, p *poll, s *series.Sample) {
 	switch outage, _ := e.outageOf(s); {
 	case !outage.IsRoot():
-		e.setBehind(in, outage)
-	case in.Record.Behind == in.path: // it was unknown
-		e.setBehind(in, model.Root)
+		e.setCause(in, outage)
+	case in.Record.Behind == in.path: // the alert was in the unknown state
+		e.setCause(in, model.Root)
 	}
 
 	if !in.Record.Behind.IsRoot() && len(s.Absences) > 0 {

@@ -26,10 +26,11 @@ const (
 	summarizedFor = 20 * time.Minute
 )
 
-// novelty says since when an alert can be raised. The zero value means that it always could.
+// novelty records when an upgrade made an alert possible. The zero value means that the alert could
+// always be raised.
 type novelty struct {
 	since  time.Time
-	urgent bool // it does not wait for the summary
+	urgent bool // notify at once, not in the summary
 }
 
 // mark returns the value of LabelAfterUpgrade for an alert that is raised now, or "" for none.
@@ -45,6 +46,7 @@ func (n novelty) mark(now time.Time) string {
 	return markSummary
 }
 
+// noveltyOfChange returns the novelty of a change in a release, or the zero value if !found.
 func (c *Config) noveltyOfChange(change releases.Change, found bool) novelty {
 	if !found {
 		return novelty{}
@@ -69,7 +71,8 @@ func (e *engine) upgradeMark(in *instance, value string) string {
 	return e.noveltyOf(in).mark(e.Now())
 }
 
-// externalMark is upgradeMark for an alert that is handed to a built-in definition, and has had a mark or "".
+// externalMark is upgradeMark for an alert that another module passes to a built-in definition. had
+// is the alert's previous mark, or "".
 func (c *Config) externalMark(definition, had string) string {
 	mark := c.noveltyOfChange(releases.OfAlert(definition, "")).mark(c.Now())
 	if mark != "" && had != "" {
@@ -96,6 +99,8 @@ func (e *engine) noveltyOf(in *instance) novelty {
 		}
 	}
 
+	// A condition stored before the upgrade may only now be able to hold, because durations can now
+	// be compared as seconds.
 	seconds := novelty{since: e.Releases.NewSince(releases.DurationsInSeconds)}
 	when := in.def.when
 	mayHaveWoken := in.def.loaded && when != nil && seconds.mark(e.Now()) != ""

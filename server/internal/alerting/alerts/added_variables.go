@@ -17,8 +17,9 @@ import (
 // variableProfilesUsed lists the profiles that an SNMP device has detected.
 const variableProfilesUsed = "profiles_used"
 
-// addedVariables returns a function that says when a recent upgrade of its owner has added a variable,
-// or returns zero. The function remembers the owners, so it is for one evaluation. It needs no lock.
+// addedVariables returns a function that gives the time at which a recent upgrade of the owning
+// node added a variable, or zero. The function caches each owner's release history, so use it for
+// one evaluation only. It needs no lock.
 func (e *engine) addedVariables() func(model.Address) time.Time {
 	histories := map[model.NodeID]releases.History{}
 	recent := e.Now().Add(-newFor)

@@ -56,7 +56,7 @@ func (x *AlarmEditor) All() (all []AlarmAlert) {
 	return all
 }
 
-// Of returns those of one device, by the keys of their alarms.
+// Of returns the alerts of one device, by alarm key.
 func (x *AlarmEditor) Of(device model.ContextID) map[string]AlarmAlert {
 	found := map[string]AlarmAlert{}
 	for _, in := range x.def.instances {
@@ -91,7 +91,7 @@ func (a AlarmAlert) Change(apply func(*lifecycle.Machine, lifecycle.Step)) {
 	r := in.Record
 	restated := r.Message != before.Message || r.Severity != before.Severity || r.Recovered != before.Recovered
 	if restated || r.Alarm != before.Alarm || !slices.Equal(r.Named, before.Named) {
-		e.touch(in)
+		e.markDirty(in)
 	}
 	e.schedule(in)
 	if in.dirty {
@@ -100,7 +100,7 @@ func (a AlarmAlert) Change(apply func(*lifecycle.Machine, lifecycle.Step)) {
 	a.editor.unsaved = a.editor.unsaved || in.dirty || e.backlog() > 0
 }
 
-// Follow keeps the alert with its subject, which need not exist yet.
+// Follow updates the alert's subject path, ID and label. The subject need not exist yet.
 func (a AlarmAlert) Follow(subject model.Path) {
 	e, in := a.editor.engine, a.in
 	if in.Record == nil {
@@ -112,6 +112,6 @@ func (a AlarmAlert) Follow(subject model.Path) {
 	if c, _ := e.Tree.Lookup(in.path); c.ID != in.Record.Subject {
 		in.Record.Subject = c.ID
 		in.Record.Label = e.labelOf(in.path)
-		e.touch(in)
+		e.markDirty(in)
 	}
 }

@@ -42,13 +42,13 @@ func (a *author) sees(d *access.Decider, path model.Path, kind string, sort mode
 	return a.may(d, access.Entity{Path: path, Kind: kind, Sort: sort, Name: name}, model.RightView)
 }
 
-// present reports whether the author still has an account, and can see what they wrote.
+// present reports whether the author still has an account and may see the context at path.
 func (a *author) present(t *tree.Tree, d *access.Decider, path model.Path, kind string) bool {
 	return a == nil || (*runas.Author)(a).Present(t, d, path, kind)
 }
 
-// seesEvent reports whether the author may read an event. As in the event log, one whose context
-// is gone is for administrators, and what users do here is not for other nodes.
+// seesEvent reports whether the author may read an event. As in the event log, only administrators
+// see events whose context no longer exists, and other nodes do not see local users' actions.
 func (a *author) seesEvent(d *access.Decider, event access.Entity, there bool) bool {
 	switch {
 	case a == nil:

@@ -22,14 +22,14 @@ const maxCachedSchemas = 10_000
 // bindings maps variables to the instances that watch them. Patterns and rights are evaluated when
 // a context or a definition changes, never for a sample.
 type bindings struct {
-	cursor   tree.Cursor // up to which the tree is known
+	cursor   tree.Cursor // how far the tree's changes have been applied
 	overlays uint64      // the generation of staleness markers
 
 	bySlot     []*instance // heads of lists linked by input.sibling
 	byPath     map[model.Path][]*instance
 	candidates map[model.SchemaHash][]candidate
-	unbound    []*instance // lost their variable during this pass
-	watched    int
+	unbound    []*instance         // instances that lost their variable during this pass
+	watched    int                 // number of bound instances
 	parents    dependents.Children // nil after the tree changed
 }
 
@@ -61,6 +61,8 @@ func (e *engine) sync() {
 	}
 }
 
+// applyChanges applies the tree's changes since the last call: it reloads the changed definitions
+// and windows, and rebinds the affected variables.
 func (e *engine) applyChanges(rightsChanged bool) {
 	delta, missed := e.cursor.Next(e.Tree,
 		func(c *tree.Context) bool { return c.Schema.Kind != KindOpen }, func(t *tree.Tombstone) bool { return t.Kind != KindOpen })
@@ -91,9 +93,9 @@ func (e *engine) applyChanges(rightsChanged bool) {
 	e.syncChecks(&delta, missed, redo)
 	e.updateWindows(rightsChanged) // before anything is raised
 	for d := range redo {
-		e.check(d)
+		e.checkRunnable(d)
 		for _, in := range d.instances {
-			e.restate(in)
+			e.applyDefinitionChange(in)
 		}
 		e.candidates = nil
 	}
@@ -109,13 +111,13 @@ func (e *engine) applyChanges(rightsChanged bool) {
 		}
 	}
 
-	e.refreshOwnDelays()
+	e.refreshDelayOverrides()
 	e.releaseUnbound()
 	e.publish()
 	controller.Signal(e.reschedule)
 }
 
-// forgetMissing handles removals of which the tree no longer has tombstones.
+// forgetMissing handles removals whose tombstones have already left the tree.
 func (e *engine) forgetMissing() {
 	for path := range e.definitions {
 		e.forget(path)
@@ -125,7 +127,7 @@ func (e *engine) forgetMissing() {
 	}
 }
 
-// forget drops what was at a path, unless it is still there.
+// forget drops the bindings, window or definition at a path, unless its context still exists.
 func (e *engine) forget(path model.Path) {
 	c, there := e.Tree.Lookup(path)
 	if !there {
@@ -140,6 +142,7 @@ func (e *engine) forget(path model.Path) {
 	}
 }
 
+// remove deletes a definition and withdraws its alerts.
 func (e *engine) remove(d *definition) {
 	d.removed = true
 	e.candidates = nil
@@ -154,7 +157,8 @@ func (e *engine) remove(d *definition) {
 	clear(d.instances)
 }
 
-// configure reads an own definition or window. It returns a definition that changed.
+// configure loads a definition or maintenance window that this node owns. It returns the
+// definition, or nil for any other context.
 func (e *engine) configure(c *tree.Context) *definition {
 	if !controller.Own(c) {
 		return nil
@@ -187,7 +191,7 @@ func (e *engine) configure(c *tree.Context) *definition {
 	d.failure = ""
 	d.reported = nil
 	d.selected = 0
-	d.stock = changedInBuiltin(c.SettingNamed) == ""
+	d.unmodified = changedInBuiltin(c.SettingNamed) == ""
 	if d.spec, err = parseSpec(c.SettingNamed); err != nil { // another version may have accepted it
 		d.spec = &spec{enabled: c.SettingNamed(settingEnabled).Bool(), builtin: c.SettingNamed(settingBuiltin).Text()}
 		d.invalid = err.Error()
@@ -197,8 +201,8 @@ func (e *engine) configure(c *tree.Context) *definition {
 	return d
 }
 
-// check finds out whether a definition can run.
-func (e *engine) check(d *definition) {
+// checkRunnable sets d.broken to the reason why a definition cannot run, if any.
+func (e *engine) checkRunnable(d *definition) {
 	d.broken = d.invalid
 	d.failing = nil
 	d.limited = false
@@ -235,6 +239,7 @@ func (e *engine) rebindContext(c *tree.Context, skip map[*definition]bool) {
 	}
 }
 
+// rebindDefinition unbinds all instances of a definition, and binds the variables it now selects.
 func (e *engine) rebindDefinition(d *definition) {
 	if d.poll != nil && d.poll.spec == d.spec && d.running() {
 		return // its next query applies the new rights
@@ -283,7 +288,7 @@ func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
 }
 
 // attach binds the instance with a key to the variable with index i, unless it is bound already.
-func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check *checked) {
+func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check *checkState) {
 	v, in := &c.Schema.Variables[i], d.instances[key]
 	switch {
 	case in != nil && in.bound, endsAtGateway[c.Schema.Kind] != "":
@@ -297,7 +302,7 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	}
 
 	if check != nil && in.check != nil && check.Check == in.check.Check {
-		check.reading = in.check.reading // for a device that is down
+		check.reading = in.check.reading // keep the last reading in case the device is down
 		check.lastCount = in.check.lastCount
 	}
 
@@ -309,7 +314,7 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	in.mounted = !controller.Own(c)
 	in.device = isDevice(c.Schema) || in.kind == devices.KindAvailability && d.path.Base() == builtin.DeviceDown
 
-	e.applyOwnDelay(in)
+	e.applyDelayOverride(in)
 
 	if grow := int(in.slot) + 1 - len(e.bySlot); grow > 0 {
 		e.bySlot = append(e.bySlot, make([]*instance, grow)...)
@@ -322,18 +327,18 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	d.watched++
 
 	if why := d.mismatchOn(c.Schema, v.Name); why != "" {
-		in.unfit = true
-		d.unfit++
+		in.typeMismatch = true
+		d.mismatchCount++
 		d.mismatch = why
 	}
-	if in.held != "" {
-		in.previous, _ = model.ParseText(in.typ, in.held) // if its type has changed, the delay begins anew
-		in.held = ""
+	if in.storedPrevious != "" {
+		in.previous, _ = model.ParseText(in.typ, in.storedPrevious) // if its type has changed, the delay begins anew
+		in.storedPrevious = ""
 	}
 
 	if check != nil && in.Active() && in.Record.Labels[labelCheck] == "" { // it takes over from a built-in definition
 		in.Record.Labels = map[string]string{labelCheck: check.Name}
-		e.touch(in)
+		e.markDirty(in)
 	}
 	if check != nil && in.Record.Open() && !in.Record.Maintenance.IsRoot() {
 		e.windowsApplied = false // it is known now whether the check is a new one
@@ -389,9 +394,9 @@ func (e *engine) unbind(in *instance) {
 
 	e.watched--
 	in.def.watched--
-	if in.unfit {
-		in.unfit = false
-		in.def.unfit--
+	if in.typeMismatch {
+		in.typeMismatch = false
+		in.def.mismatchCount--
 	}
 	e.unbound = append(e.unbound, in)
 }
@@ -406,24 +411,24 @@ func (e *engine) releaseUnbound() {
 	e.unbound = nil
 }
 
-// release closes the alert of an instance that has no variable any more. If the variable may only
-// be out of sight, the alert becomes unknown instead.
+// release closes the alert of an instance that has lost its variable. If the variable may be only
+// temporarily unavailable, the alert becomes unknown instead.
 func (e *engine) release(in *instance) {
 	d, step := in.def, e.step(in, nil)
 	if d.failing == in {
 		d.failing = nil
 	}
 	if in.onVariable() && e.isMoving(in) {
-		return // the sweep comes back to it
+		return // the next sweep checks it again
 	}
-	if in.ofCheck() && e.releaseCheck(in) {
+	if in.belongsToCheck() && e.releaseCheck(in) {
 		return
 	}
 
 	_, stale := e.Tree.Staleness(in.path)
 	switch {
-	// It was never raised, but its delay runs. That pauses until the variable is back.
-	case in.Record == nil && in.followed() && e.awaitsVariable(in):
+	// The alert is pending. Pause its delay until the variable is back.
+	case in.Record == nil && in.activeOrPending() && e.awaitsVariable(in):
 		in.Observe(step, lifecycle.Unknown, "")
 	case in.Record == nil:
 		delete(d.instances, in.key)
@@ -434,17 +439,17 @@ func (e *engine) release(in *instance) {
 	case d.broken != "":
 		in.Observe(step, lifecycle.Unknown, "its definition cannot be evaluated")
 
-	// It is on a query, whose next run decides.
+	// The alert is on a query, whose next run decides.
 	case !in.onVariable() && d.rule != nil:
 
-	// It is on events.
+	// The alert is on events.
 	case !in.onVariable() && len(d.watches) == 0:
-		e.listen(in)
+		e.updateEventReachability(in)
 
-	// The definition still selects its variable, which may only be out of sight.
+	// The definition still selects the variable, which may come back.
 	case stale && in.onVariable() && d.selects(in):
 		in.Observe(step, lifecycle.Unknown, "its variable is behind a link that is down")
-		e.setBehind(in, in.path)
+		e.setCause(in, in.path)
 	case e.endAtGateway(in.path) != "":
 		in.Retire(step, e.endAtGateway(in.path))
 	case in.onVariable() && d.selects(in) && e.mayReappear(in):

@@ -11,8 +11,12 @@ import (
 	"banyan/server/internal/alerting/checks"
 )
 
-// ofMany ends the identity of the root cause for MQTT devices that became blind at once.
-const ofMany = " many"
+// A limit is "blind" when a value that it watches has become bad, missing or silent, so that it can
+// no longer raise an alert. Package blind detects this; this file turns its findings into alerts.
+//
+// groupOutageSuffix ends the identity of the root-cause alert for several MQTT devices that became
+// blind at the same time.
+const groupOutageSuffix = " many"
 
 const blindDescription = "A value that a limit or a check watches was good, and can no longer be judged. " +
 	"Repair its sensor; for a model, the coverage shows which one has stopped. If the value is gone for good, clear this alert: it returns only after the value has been good again."
@@ -32,13 +36,13 @@ func (e *engine) blindAlerts() (all []*instance) {
 	return all
 }
 
-// acceptCleared accepts the loss of the values whose alert a user has cleared. It goes by the records,
-// which are committed before the user gets an answer.
+// acceptCleared tells the monitor to accept the loss of the values whose alert a user has cleared.
+// It reads the records, because they are committed before the user gets an answer.
 func (e *engine) acceptCleared() {
 	for _, in := range e.blindAlerts() {
 		if r := in.Record; in.accepted != r.ID && !r.Active && r.Latest(lifecycle.Cleared).By != "" {
 			in.accepted = r.ID
-			e.blind.Accept(checks.Scope(in.def.path), in.path, strings.HasSuffix(in.identity, ofMany))
+			e.blind.Accept(checks.Scope(in.def.path), in.path, strings.HasSuffix(in.identity, groupOutageSuffix))
 		}
 	}
 }
@@ -54,7 +58,7 @@ func (e *engine) applyFindings(findings []blind.Finding) {
 		}
 		identity := f.Subject.String()
 		if f.OfMany {
-			identity += ofMany
+			identity += groupOutageSuffix
 		}
 
 		switch in := d.group(identity, f.Subject, f.Text != ""); {
@@ -79,6 +83,8 @@ func (e *engine) applyFindings(findings []blind.Finding) {
 	}
 }
 
+// raiseBlind raises or updates the alert for one finding. Its severity is that of the most severe
+// blind limit, capped at the definition's.
 func (e *engine) raiseBlind(in *instance, f *blind.Finding) {
 	var severity model.Severity
 	for _, limit := range f.Limits {
@@ -119,12 +125,12 @@ func (e *engine) raiseBlind(in *instance, f *blind.Finding) {
 	r, before := in.Record, *in.Record
 	describe(r)
 	e.regrade(in, severity)
-	e.setBehind(in, f.Behind)
+	e.setCause(in, f.Behind)
 	if f.Worse && r.Worsened == before.Worsened {
 		in.Worsen(step, r.Message)
 	}
 	if r.Message != before.Message || !slices.Equal(r.Blinded, before.Blinded) {
-		e.touch(in)
+		e.markDirty(in)
 	}
 	e.schedule(in)
 }

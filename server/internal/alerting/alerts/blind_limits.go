@@ -20,8 +20,8 @@ const listInputsEvery = 5 * time.Minute
 
 // queryInput is a variable that a definition's query selects.
 type queryInput struct {
-	kind string
-	life blind.Handle
+	kind        string
+	blindHandle blind.Handle
 }
 
 // blindDefinition returns the definition for the blind limits of the node or a tenant, if that runs.
@@ -33,13 +33,14 @@ func (e *engine) blindDefinition(within model.Path) *definition {
 	return d
 }
 
-// mayGoBlind reports whether the values of a definition are followed. Of the built-in ones, those are
-// only the ones that checks decide.
+// mayGoBlind reports whether the values of a definition are monitored for blind limits. Among the
+// built-in definitions, this applies only to values that checks evaluate.
 func (e *engine) mayGoBlind(d *definition) bool {
 	return d.asksForBlindLimit() && e.blindDefinition(d.path) != nil
 }
 
-// asksForBlindLimit is false for a Prometheus rule and for a query with absent(), which expect series to end.
+// asksForBlindLimit is false for a Prometheus rule and for a query with absent(), which expect
+// series to end.
 func (d *definition) asksForBlindLimit() bool {
 	switch {
 	case !d.running(), !d.reportBlind, d.onEvents:
@@ -50,23 +51,24 @@ func (d *definition) asksForBlindLimit() bool {
 	return true
 }
 
-// lookForBlindLimits shows the monitor every watched value, and applies its findings.
-func (e *engine) lookForBlindLimits() {
-	e.lookedForBlind = e.now
+// scanBlindLimits passes every watched value to the blind-limit monitor, and applies its findings.
+func (e *engine) scanBlindLimits() {
+	e.lastBlindScan = e.now
 	e.acceptCleared()
 	e.blind.Begin(e.now)
 	for _, d := range e.definitions {
 		switch {
 		case !e.mayGoBlind(d):
 		case d.rule != nil:
-			e.showQuery(d)
+			e.scanQuery(d)
 		default:
-			e.showVariables(d)
+			e.scanVariables(d)
 		}
 	}
 	e.applyFindings(e.blind.Conclude())
 }
 
+// limitOf describes a definition to the blind-limit monitor.
 func (d *definition) limitOf() blind.Limit {
 	l := blind.Limit{Blinded: lifecycle.Blinded{Definition: d.path, Severity: d.severity}, Local: d.local}
 	if d.author != nil {
@@ -85,7 +87,8 @@ func highestSeverity(hasCritical bool) model.Severity {
 	return model.SeverityWarning
 }
 
-func (e *engine) showVariables(d *definition) {
+// scanVariables passes the variables of a definition to the blind-limit monitor.
+func (e *engine) scanVariables(d *definition) {
 	limit := d.limitOf()
 	for _, in := range d.instances {
 		watchesReachability := in.device && slices.Contains(reachability, in.variable)
@@ -96,7 +99,7 @@ func (e *engine) showVariables(d *definition) {
 
 		input := blind.Input{
 			Limit: limit, At: model.Address{Path: in.path, Name: in.variable}, Kind: in.kind, Quality: in.quality,
-			Fault: in.fault(), Unfit: in.unfit, Wildcard: in.check != nil || !d.namesExactly(in),
+			Fault: in.fault(), Unfit: in.typeMismatch, Wildcard: in.check != nil || !d.namesExactly(in),
 		}
 		for other := e.bySlot[in.slot]; other != nil; other = other.sibling {
 			input.MissingFor = input.MissingFor || other.def.missingFor > 0
@@ -107,23 +110,24 @@ func (e *engine) showVariables(d *definition) {
 			input.Severity = cmp.Or(c.Severity, highestSeverity(c.Critical.When != "" || !math.IsNaN(limits.Critical)))
 			input.WasGood = true
 		}
-		e.show(d, &in.life, &input)
+		e.scanInput(d, &in.blindHandle, &input)
 	}
 }
 
-// checkMayBeBlind reports whether a check that has applied to its part needs to be followed now. The
-// alert of a lost part tells of those that are gone or unreadable.
+// checkMayBeBlind reports whether the value of a check must be passed to the monitor now. Parts
+// that are gone or unreadable are left out, because the part-lost check reports them.
 func (e *engine) checkMayBeBlind(in *instance) bool {
 	c := in.check
 	applies := c != nil && c.Enabled && c.memo.Expected
-	if !applies || c.presence == lost || c.yields != nil {
+	if !applies || c.presence == lost || c.supersededBy != nil {
 		return false
 	}
 	pushed := strings.HasPrefix(in.kind, "mqtt.") || slices.Contains(blind.PushingKinds, in.kind)
-	needsLook := pushed || in.life.Tracked() || c.state == checks.StateUnknown
-	return needsLook && e.Checks.QuietFor(in.path, c.Added).IsRoot()
+	needsScan := pushed || in.blindHandle.Tracked() || c.state == checks.StateUnknown
+	return needsScan && e.Checks.QuietFor(in.path, c.Added).IsRoot()
 }
 
+// namesExactly reports whether the definition names the instance's variable without a wildcard.
 func (d *definition) namesExactly(in *instance) bool {
 	return slices.ContainsFunc(d.watches, func(w watch) bool { return w.exact == model.Address{Path: in.path, Name: in.variable} })
 }
@@ -137,15 +141,16 @@ func (in *instance) fault() string {
 		return "has no value"
 	case in.typ == model.TypeFloat64 && math.IsNaN(in.value.Float64()):
 		return "is not a number"
-	case in.unfit:
+	case in.typeMismatch:
 		return "has changed its type"
-	case in.lacking:
+	case in.lacksOtherInput:
 		return "is judged with another value that is not good"
 	}
 	return ""
 }
 
-func (e *engine) showQuery(d *definition) {
+// scanQuery passes the variables that a definition's query selects to the blind-limit monitor.
+func (e *engine) scanQuery(d *definition) {
 	if d.poll == nil {
 		return
 	}
@@ -156,8 +161,8 @@ func (e *engine) showQuery(d *definition) {
 			continue
 		}
 
-		e.show(d, &in.life, &blind.Input{Limit: limit, At: at, Kind: in.kind, Quality: r.Sample.Quality, Wildcard: true})
-		e.blind.Sample(&in.life, e.now, r.Sample)
+		e.scanInput(d, &in.blindHandle, &blind.Input{Limit: limit, At: at, Kind: in.kind, Quality: r.Sample.Quality, Wildcard: true})
+		e.blind.Sample(&in.blindHandle, e.now, r.Sample)
 	}
 }
 
@@ -171,6 +176,7 @@ func (e *engine) listInputs(p *poll) []query.Input {
 	return inputs
 }
 
+// setInputs replaces the variables that the query selects, keeping the state of known ones.
 func (p *poll) setInputs(inputs []query.Input) {
 	known := p.inputs
 	p.inputs = make(map[model.Address]*queryInput, len(inputs))

@@ -15,25 +15,27 @@ import (
 // listSourcesEvery is how often the sources of a watched result are listed, if contexts have changed.
 const listSourcesEvery = time.Minute
 
-// modelResult is a result of a model that a definition watches. Its limit is as blind as its sources are.
+// modelResult is a model's output that a definition watches. A limit on it is blind if the model's
+// sources are.
 type modelResult struct {
-	sources map[model.Address]*modelSource // nil until they are listed
-	shown   model.Time
-	listed  model.Time
-	change  uint64 // the head of the tree's changes when they were listed
-	decider *access.Decider
+	sources   map[model.Address]*modelSource // nil until they are listed
+	scannedAt model.Time
+	listedAt  model.Time
+	change    uint64 // the head of the tree's changes when they were listed
+	decider   *access.Decider
 }
 
 type modelSource struct {
 	series.ModelSource
-	Pushed bool
-	life   blind.Handle // of one that is pushed
+	Pushed      bool
+	blindHandle blind.Handle // used only if Pushed
 }
 
-// show shows the monitor a watched value, and its sources if it is the result of a model.
-func (e *engine) show(d *definition, h *blind.Handle, in *blind.Input) {
+// scanInput passes a watched value to the blind-limit monitor, and its sources too if it is the
+// result of a model.
+func (e *engine) scanInput(d *definition, h *blind.Handle, in *blind.Input) {
 	if in.Kind == blind.KindModel && d.author != nil {
-		e.showSources(d.resultAt(in.At), in)
+		e.scanSources(d.resultAt(in.At), in)
 	}
 	e.blind.See(h, in)
 }
@@ -48,11 +50,12 @@ func (d *definition) resultAt(at model.Address) *modelResult {
 	return d.results[at]
 }
 
-// showSources adds to a result what its quality does not show. The alert is about the model and names no
-// source, since those whom its limit would page may not see them.
-func (e *engine) showSources(result *modelResult, of *blind.Input) {
-	result.shown = e.now
-	of.Pending = result.sources == nil
+// scanSources checks the sources of a model result, and adds to input the faults that the result's
+// own quality does not reveal. The alert is about the model and names no source, because the users
+// whom it pages may not be allowed to see the sources.
+func (e *engine) scanSources(result *modelResult, input *blind.Input) {
+	result.scannedAt = e.now
+	input.Pending = result.sources == nil
 	optional, optionalGood := 0, 0
 	for at, source := range result.sources {
 		r, there := e.Tree.Read(at)
@@ -61,11 +64,11 @@ func (e *engine) showSources(result *modelResult, of *blind.Input) {
 		}
 		isGood := r.Sample.Quality.Level == model.Good
 		if source.Pushed {
-			e.blind.See(&source.life, &blind.Input{
-				Limit: of.Limit, At: at, IsSource: true, Kind: source.Kind, Quality: r.Sample.Quality, Wildcard: source.Wildcard,
-				MissingFor: !isGood && (source.Optional || of.MissingFor),
+			e.blind.See(&source.blindHandle, &blind.Input{
+				Limit: input.Limit, At: at, IsSource: true, Kind: source.Kind, Quality: r.Sample.Quality, Wildcard: source.Wildcard,
+				MissingFor: !isGood && (source.Optional || input.MissingFor),
 			})
-			e.blind.Sample(&source.life, e.now, r.Sample)
+			e.blind.Sample(&source.blindHandle, e.now, r.Sample)
 		}
 
 		if source.Optional {
@@ -74,27 +77,28 @@ func (e *engine) showSources(result *modelResult, of *blind.Input) {
 		switch {
 		case source.Optional && isGood:
 			optionalGood++
-		case !isGood && of.Behind.IsRoot():
-			of.Behind = e.outageAt(at.Path)
+		case !isGood && input.Behind.IsRoot():
+			input.Behind = e.outageAt(at.Path)
 		}
-		if source.life.Silent() && (isGood || !source.Optional) {
-			of.Fault = "is computed from a value that has stopped reporting"
+		if source.blindHandle.Silent() && (isGood || !source.Optional) {
+			input.Fault = "is computed from a value that has stopped reporting"
 		}
-		of.Pending = of.Pending || source.life.Waiting()
+		input.Pending = input.Pending || source.blindHandle.Waiting()
 	}
 
-	switch isGood := of.Quality.Level == model.Good; {
+	switch isGood := input.Quality.Level == model.Good; {
 	case isGood && optional > 0 && optionalGood == 0:
-		of.Fault = "is computed from values of which none is good"
+		input.Fault = "is computed from values of which none is good"
 	case isGood:
-		of.Behind = model.Root
-	case !of.Behind.IsRoot() && !of.MissingFor:
-		of.Fault = "is computed from a value whose device or site is down"
+		input.Behind = model.Root
+	case !input.Behind.IsRoot() && !input.MissingFor:
+		input.Fault = "is computed from a value whose device or site is down"
 	}
-	of.Pending = of.Pending && of.Fault == ""
+	input.Pending = input.Pending && input.Fault == ""
 }
 
-// readsThroughModel reports whether a result that a definition watches is, or may be, computed from a variable.
+// readsThroughModel reports whether a result that a definition watches is, or may be, computed from
+// a variable.
 func (d *definition) readsThroughModel(at model.Address) bool {
 	for _, result := range d.results {
 		if result.sources == nil || result.sources[at] != nil {
@@ -115,6 +119,8 @@ func (e *engine) runSourceListing(ctx context.Context) error {
 	return nil
 }
 
+// dueListings drops the results that are no longer watched, and returns a function for each result
+// whose sources must be listed. Call those functions without the lock.
 func (e *engine) dueListings() (due []func()) {
 	e.lock()
 	defer e.mu.Unlock()
@@ -123,12 +129,12 @@ func (e *engine) dueListings() (due []func()) {
 		for at, result := range d.results {
 			isCurrent := result.change == change && result.decider == decider
 			switch {
-			case result.shown != e.lookedForBlind, d.author == nil:
+			case result.scannedAt != e.lastBlindScan, d.author == nil:
 				delete(d.results, at)
-			case result.sources == nil, !isCurrent && !e.within(result.listed, listSourcesEvery):
+			case result.sources == nil, !isCurrent && !e.within(result.listedAt, listSourcesEvery):
 				result.change = change
 				result.decider = decider
-				result.listed = e.now
+				result.listedAt = e.now
 				who := d.author.Principal
 				due = append(due, func() { e.setSources(result, e.Records.Sources(who, at)) })
 			}
@@ -143,9 +149,9 @@ func (e *engine) setSources(result *modelResult, sources []series.ModelSource) {
 	known := result.sources
 	result.sources = make(map[model.Address]*modelSource, len(sources))
 	for _, source := range sources {
-		if kept := cmp.Or(known[source.Address], &modelSource{}); !isReachability(source.Address) {
-			kept.ModelSource, kept.Pushed = source, e.blind.IsPushed(source.Address)
-			result.sources[source.Address] = kept
+		if entry := cmp.Or(known[source.Address], &modelSource{}); !isReachability(source.Address) {
+			entry.ModelSource, entry.Pushed = source, e.blind.IsPushed(source.Address)
+			result.sources[source.Address] = entry
 		}
 	}
 }

@@ -24,7 +24,8 @@ var decidedByChecks = []string{
 	"root_cause", settingWarningAt, settingCriticalAt,
 }
 
-// changedInBuiltin returns one of those settings that is not as the node made it, or "".
+// changedInBuiltin returns the first setting of decidedByChecks that differs from its built-in
+// value, or "".
 func changedInBuiltin(get func(string) model.Value) string {
 	for _, name := range decidedByChecks {
 		usual, given := builtin.Value(get(settingBuiltin).Text(), name)

@@ -20,8 +20,8 @@ const (
 	parentTimeout = 2 * time.Minute
 )
 
-// dependents returns the subtrees that go dark with a link or a device, and how many other devices
-// depend on it.
+// dependents returns the subtrees that become unreachable when a link or device is down, and how
+// many other devices depend on it.
 func (e *engine) dependents(c *tree.Context) (covers []model.Path, affected int) {
 	if controller.Own(c) && c.Path.Parent() == controller.LinksPath {
 		return dependents.MountedOver(e.Tree, c.Path.Base())
@@ -47,43 +47,44 @@ func (e *engine) leftToTenant(d *definition, link *tree.Context) bool {
 	return is && shown
 }
 
+// latest returns the current sample of a variable, or the zero sample if there is none.
 func (e *engine) latest(path model.Path, name string) model.Sample {
 	r, _ := e.Tree.Read(model.Address{Path: path, Name: name})
 	return r.Sample
 }
 
-// behind names the path whose outage explains why an instance has no usable input. An active
-// root-cause alert that covers this path suppresses the instance's alert.
-func (e *engine) behind(in *instance, verdict lifecycle.Verdict) model.Path {
-	if cause, explained := e.behindByCables(in, verdict); explained {
+// causeOf returns the path whose outage explains an instance's fault or lack of usable input. An
+// active root-cause alert that covers this path suppresses the instance's alert.
+func (e *engine) causeOf(in *instance, verdict lifecycle.Verdict) model.Path {
+	if cause, explained := e.causeFromTopology(in, verdict); explained {
 		return cause
 	}
 	switch {
 	case verdict != lifecycle.Unknown && !in.missing:
 		return model.Root
-	case !in.cut && in.quality == model.QualityNoReply && strings.HasPrefix(in.kind, "mqtt."):
+	case !in.linkDown && in.quality == model.QualityNoReply && strings.HasPrefix(in.kind, "mqtt."):
 		return e.offlinePart(in.path)
-	case in.cut || !in.suspended():
+	case in.linkDown || !in.suspended():
 		return in.path
 	}
 	return e.downAncestor(in.path)
 }
 
 // offlinePart returns the context that reports a path's MQTT device or gateway as down, or else the path.
-func (e *engine) offlinePart(of model.Path) model.Path {
-	for path := of; !path.IsRoot(); path = path.Parent() {
+func (e *engine) offlinePart(start model.Path) model.Path {
+	for path := start; !path.IsRoot(); path = path.Parent() {
 		status, _ := path.Child(devices.SegmentAvailability) // too long a path gives the root, which has no state
 		if state := e.latest(status, devices.VariableState); state.Value.Text() == devices.StateNoResponse && state.Quality == model.QualityGood {
 			return status
 		}
 	}
-	return of
+	return start
 }
 
 // downAncestor returns the device that a path is part of or, if that is suspended, the parent that is down.
-func (e *engine) downAncestor(of model.Path) model.Path {
-	c, there := e.Tree.Lookup(of)
-	for path := of; !path.IsRoot() && (!there || !isDevice(c.Schema)); {
+func (e *engine) downAncestor(start model.Path) model.Path {
+	c, there := e.Tree.Lookup(start)
+	for path := start; !path.IsRoot() && (!there || !isDevice(c.Schema)); {
 		path = path.Parent()
 		c, there = e.Tree.Lookup(path)
 	}
@@ -97,13 +98,13 @@ func (e *engine) downAncestor(of model.Path) model.Path {
 		}
 		c, there = e.Tree.Lookup(parent)
 	}
-	return of
+	return start
 }
 
-// parentInDoubt reports whether a device that stopped answering has a parent that was not polled
-// since. The parent may be the real cause, and its children must not be reported one by one first.
-// Without a parent, the same goes for its neighbours on the way to it.
-func (e *engine) parentInDoubt(in *instance) bool {
+// awaitsParentPoll reports whether a device has stopped answering and its parent has not been
+// polled since. The parent may be the root cause, and its children must not be reported one by one
+// first. For a device without a parent, the same applies to the devices on the network path to it.
+func (e *engine) awaitsParentPoll(in *instance) bool {
 	c, there := e.Tree.Lookup(in.path)
 	if !there {
 		return false
@@ -120,10 +121,11 @@ func (e *engine) parentInDoubt(in *instance) bool {
 	return awaitsPoll && e.within(since, parentTimeout)
 }
 
-func (e *engine) setBehind(in *instance, behind model.Path) {
+// setCause records in an active alert the path whose outage explains it. The root means none.
+func (e *engine) setCause(in *instance, behind model.Path) {
 	if in.Active() && behind != in.Record.Behind {
 		in.Record.Behind = behind
-		e.touch(in)
+		e.markDirty(in)
 		if e.windowsApplied {
 			e.applyWindows(in)
 		}

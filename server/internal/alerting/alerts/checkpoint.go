@@ -15,16 +15,17 @@ import (
 	"banyan/store"
 )
 
-// Running timers are stored as records, so that a restart or a failover pauses them. A record holds
-// when its timer began, so it is written once; the record keyAlive says until when they all ran.
+// Running timers are stored as records, so that a restart or a failover pauses them instead of
+// resetting them. A record holds the start of its timer, so it is written only once. The record
+// keyAlive holds the last time at which all timers were known to be running.
 const (
 	timerSpace = "alert-timers"
 	keyAlive   = "alive"
 
-	// checkpointEvery is the most observed time that a crash takes from a timer.
+	// checkpointEvery is the maximum progress that a timer loses in a crash.
 	checkpointEvery = 10 * time.Second
-	// checkpointLook is how soon a stored timer that was reset is removed.
-	checkpointLook = time.Second
+	// checkpointCheckEvery is how soon a stored timer that was reset is deleted.
+	checkpointCheckEvery = time.Second
 )
 
 // savedTimer is the stored form of the timers of one instance.
@@ -53,9 +54,9 @@ type checkpoint struct {
 // runCheckpoints stores the running timers until ctx ends, and once more then.
 func (e *engine) runCheckpoints(ctx context.Context) error {
 	for stopping := false; !stopping; {
-		backoff.Sleep(ctx, checkpointLook)
+		backoff.Sleep(ctx, checkpointCheckEvery)
 		stopping = ctx.Err() != nil
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommit)
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownCommitTimeout)
 		if err := e.saveTimers(last, stopping); err != nil {
 			e.Log.Debug("the timers of alerts cannot be stored now", "error", err)
 			backoff.Sleep(ctx, checkpointEvery)
@@ -67,17 +68,17 @@ func (e *engine) runCheckpoints(ctx context.Context) error {
 
 // timerState returns the state to store for an instance, or the zero value.
 func (e *engine) timerState(in *instance, stopping, stored bool) (t timerState) {
-	resumable := in.timing() && e.mayResume(in)
+	resumable := in.hasRunningTimer() && e.mayResume(in)
 	if resumable && (stopping || !e.changedLately(in)) {
 		t.Timer = in.Timer
 		t.Critical = in.critical
-		t.Previous = in.held
+		t.Previous = in.storedPrevious
 		if in.Pending() && !in.previous.IsNone() && in.comparesSamples() {
 			t.Previous = in.previous.String()
 		}
 	}
 	if e.storesSilence(in, stopping, stored) {
-		t.Heard = in.heard
+		t.Heard = in.lastGoodAt
 	}
 	return t
 }
@@ -87,14 +88,14 @@ func (e *engine) mayResume(in *instance) bool {
 	if !in.lacksVariable() || in.Record != nil {
 		return true
 	}
-	return in.ofCheck() && e.within(e.started, rediscoverWithin) // its device may not have answered yet
+	return in.belongsToCheck() && e.within(e.started, rediscoverWithin) // its device may not have answered yet
 }
 
 // storesSilence reports whether to store when an instance last had data. Silence is stored only once
 // it is unusual, or every variable with missing_for would be written at each of its samples.
 func (e *engine) storesSilence(in *instance, stopping, stored bool) bool {
 	counting := in.def.missingFor > 0 && in.bound && !in.missing
-	silence := time.Duration(e.now - in.heard)
+	silence := time.Duration(e.now - in.lastGoodAt)
 
 	switch {
 	case !counting:
@@ -110,24 +111,25 @@ func (t timerState) sameVerdicts(other timerState) bool {
 	return t.Verdict == other.Verdict && t.Critical.Verdict == other.Critical.Verdict
 }
 
-// timing reports whether a timer of the instance counts towards a transition.
-func (in *instance) timing() bool {
+// hasRunningTimer reports whether a timer of the instance counts towards a transition.
+func (in *instance) hasRunningTimer() bool {
 	return in.Timing(in.policy()) || in.Pending() || in.turningCritical()
 }
 
 // turningCritical reports whether the delay of the critical level runs.
 func (in *instance) turningCritical() bool {
-	return in.critical.Verdict == lifecycle.Raise && in.counted() != rule.Critical
+	return in.critical.Verdict == lifecycle.Raise && in.alertLevel() != rule.Critical
 }
 
 // changedTimers compares the running timers with the stored ones. A nil timer is to be deleted.
-// urgent means that a stored timer would now claim more than was observed.
+// urgent means that a stored timer was reset, so that restoring it could raise or clear an alert
+// too early.
 func (e *engine) changedTimers(stopping bool) (changed map[string]*savedTimer, running int, urgent bool) {
 	changed = map[string]*savedTimer{}
 	gone := maps.Clone(e.checkpoint.stored)
 	for _, d := range e.definitions {
 		for _, in := range d.instances {
-			if d.missingFor == 0 && !in.timing() {
+			if d.missingFor == 0 && !in.hasRunningTimer() {
 				continue
 			}
 			key := d.path.String() + " " + in.key
@@ -155,6 +157,7 @@ func (e *engine) changedTimers(stopping bool) (changed map[string]*savedTimer, r
 	return changed, running, urgent
 }
 
+// saveTimers commits the changed timers in batches, if a checkpoint is due or urgent.
 func (e *engine) saveTimers(ctx context.Context, stopping bool) error {
 	c := &e.checkpoint
 	e.lock()
@@ -218,6 +221,7 @@ func (e *engine) loadTimers(ctx context.Context) error {
 		}
 		return nil
 	})
+
 	for _, t := range saved {
 		e.checkpoint.stored[t.Definition.String()+" "+t.Key] = t.timerState
 		d := e.definitions[t.Definition]
@@ -235,12 +239,12 @@ func (e *engine) loadTimers(ctx context.Context) error {
 		if t.Verdict != 0 {
 			in.Timer = lifecycle.Timer{Verdict: t.Verdict, Since: t.Since, Paused: cmp.Or(t.Paused, alive)}
 		}
-		in.held = t.Previous
+		in.storedPrevious = t.Previous
 		if t.Critical.Verdict != 0 {
 			in.critical = lifecycle.Timer{Verdict: t.Critical.Verdict, Since: t.Critical.Since, Paused: cmp.Or(t.Critical.Paused, alive)}
 		}
 		if t.Heard != 0 {
-			in.heard = e.now - max(alive-t.Heard, 0)
+			in.lastGoodAt = e.now - max(alive-t.Heard, 0)
 		}
 	}
 	return err

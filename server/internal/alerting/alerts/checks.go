@@ -27,34 +27,35 @@ var (
 	certificatePath = model.MustPath("/alerts/certificate-expiring")
 )
 
-// checked is what an instance has in addition if a check decides it, rather than its definition.
-type checked struct {
+// checkState is the extra state of an instance that a check evaluates instead of its definition.
+type checkState struct {
 	*rule.Rule
-	policy   lifecycle.Policy
-	part     checks.Part
-	memo     checks.Memo
-	presence presence
-	yields   *definition // raises the alerts for this variable instead
+	policy       lifecycle.Policy
+	part         checks.Part
+	memo         checks.Memo // what the check has learned about its part; stored
+	presence     presence
+	supersededBy *definition // an older built-in definition that raises this variable's alerts instead
 
 	reading       rule.Reading
 	state, detail string
-	judged        model.Time
+	judgedAt      model.Time
 	bootSeen      model.Time // since when it has been failing while its device starts
 	memory        *rule.Memory
 	lastCount     float64 // for a check with a Window: its previous measure during an alert
 	loss          loss    // for PartLost
 }
 
-// remembers reports whether the check learns anything of its part.
-func (c *checked) remembers() bool { return c.Learn != "" || c.Peak || c.Transient != "true" }
+// remembers reports whether the check stores anything about its part.
+func (c *checkState) remembers() bool { return c.Learn != "" || c.Peak || c.Transient != "true" }
 
-func (c *checked) countsLosses() bool { return c.DeviceCheck == &checks.PartLost }
+// countsLosses reports whether this is the part-lost check of a device.
+func (c *checkState) countsLosses() bool { return c.DeviceCheck == &checks.PartLost }
 
 // measuresAge reports whether the check fails while an event is recent, and measures its age in minutes.
-func (c *checked) measuresAge() bool { return c.Age && c.Below && c.Unit == "min" }
+func (c *checkState) measuresAge() bool { return c.Age && c.Below && c.Unit == "min" }
 
 // listed reports whether lists of checks have a row for this one.
-func (c *checked) listed() bool {
+func (c *checkState) listed() bool {
 	if c.countsLosses() && c.loss.count == "" {
 		return false
 	}
@@ -62,7 +63,7 @@ func (c *checked) listed() bool {
 }
 
 // unused reports whether the check waits for its part to be in use.
-func (c *checked) unused() bool { return c.Learn != "" && !c.memo.InUse }
+func (c *checkState) unused() bool { return c.Learn != "" && !c.memo.InUse }
 
 // checksDefinition returns the definition of all checks in the scope of a path, or nil if there is none.
 func (e *engine) checksDefinition(path model.Path) *definition {
@@ -80,9 +81,9 @@ func (e *engine) runningChecks(path model.Path) *definition {
 	return nil
 }
 
-// olderBuiltin returns the built-in definition from before checks that watches a variable, if it
-// runs. One fault must be one alert, and routes may name that definition. So the check decides its
-// alerts where it can take over, and raises none itself where it cannot.
+// olderBuiltin returns the running built-in definition, from before checks existed, that watches a
+// variable. One fault must raise only one alert, and routes may refer to that definition. So if
+// takesOver is true, the check evaluates that definition's alerts; otherwise the check raises none.
 func (e *engine) olderBuiltin(c *tree.Context, variable string) (d *definition, takesOver bool) {
 	switch {
 	case variable == "used_percent" && c.Schema.Kind == "host.disk":
@@ -95,7 +96,7 @@ func (e *engine) olderBuiltin(c *tree.Context, variable string) (d *definition, 
 	if !runs || !d.watchesVariable(c.Path, variable) || !checks.Scope(c.Path).IsRoot() {
 		return nil, false
 	}
-	return d, d.stock && e.Checks.Quiet(c.Path).IsRoot() && e.runningChecks(c.Path) != nil
+	return d, d.unmodified && e.Checks.Quiet(c.Path).IsRoot() && e.runningChecks(c.Path) != nil
 }
 
 // leftToCheck reports whether a check decides, or soon may, what d raises for a variable.
@@ -107,7 +108,8 @@ func (e *engine) leftToCheck(d *definition, c *tree.Context, variable string) bo
 	return availability == checks.Awaited || slices.ContainsFunc(rules, func(r *rule.Rule) bool { return r.Variable == variable })
 }
 
-// syncChecks passes changes of the tree on, and adds to redo the definitions whose checks may differ.
+// syncChecks passes tree changes to the checks service, and adds to redo the definitions whose
+// checks may have changed.
 func (e *engine) syncChecks(delta *tree.Delta, missed bool, redo map[*definition]bool) {
 	for _, scope := range e.Checks.Sync(delta, missed) {
 		if d := e.checksDefinition(scope); d != nil {
@@ -123,13 +125,13 @@ func (e *engine) syncChecks(delta *tree.Delta, missed bool, redo map[*definition
 	}
 }
 
-// refreshChecks binds anew the devices that report other checks than before.
+// refreshChecks rebinds the devices whose set of checks has changed.
 func (e *engine) refreshChecks(all bool) {
 	changed := e.Checks.Changed(all)
 	if len(changed) == 0 {
 		return
 	}
-	e.refreshOwnDelays()
+	e.refreshDelayOverrides()
 	others := map[*definition]bool{} // binding them anew would skip samples
 	for path, d := range e.definitions {
 		others[d] = d.builtin != builtinChecks && path != diskFullPath && path != certificatePath
@@ -166,12 +168,12 @@ func (e *engine) bindChecks(c *tree.Context) {
 		}
 		d := all
 		key := r.Key(c.Path)
-		k := &checked{Rule: r, reading: rule.Unread, memory: e.Checks.Memory(c.Path, r)}
+		k := &checkState{Rule: r, reading: rule.Unread, memory: e.Checks.Memory(c.Path, r)}
 		if older, takesOver := e.olderBuiltin(c, r.Variable); takesOver {
 			d = older
 			key = model.Address{Path: c.Path, Name: r.Variable}.String()
 		} else {
-			k.yields = older
+			k.supersededBy = older
 		}
 
 		k.policy = d.policy
@@ -187,8 +189,8 @@ func (e *engine) bindChecks(c *tree.Context) {
 	}
 }
 
-// ofCheck reports whether a check decides the instance, or did before a restart.
-func (in *instance) ofCheck() bool {
+// belongsToCheck reports whether a check decides the instance, or did before a restart.
+func (in *instance) belongsToCheck() bool {
 	switch {
 	case in.check != nil, in.def.builtin == builtinChecks:
 		return true
@@ -200,13 +202,14 @@ func (in *instance) ofCheck() bool {
 	return false
 }
 
-// releaseCheck deals with an instance of a check that has no variable, unless it can be disposed of.
+// releaseCheck pauses or withdraws the alert of a check that has lost its variable. It returns
+// false if the caller should release the instance in the usual way.
 func (e *engine) releaseCheck(in *instance) (done bool) {
 	_, there := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
 	if in.check != nil && !there {
-		e.lapse(in.check)
+		e.markPartMissing(in.check)
 	}
-	if !in.def.running() || !in.Record.Open() && !in.followed() {
+	if !in.def.running() || !in.Record.Open() && !in.activeOrPending() {
 		return false
 	}
 
@@ -230,13 +233,14 @@ func (e *engine) releaseCheck(in *instance) (done bool) {
 		in.Retire(step, "it is no longer watched")
 	}
 	e.schedule(in)
-	return in.Record != nil || in.followed()
+	return in.Record != nil || in.activeOrPending()
 }
 
+// pause makes an instance unknown, which stops its timers.
 func (e *engine) pause(in *instance, reason string) {
 	in.critical.See(e.now, lifecycle.Unknown)
 	in.Observe(e.step(in, nil), lifecycle.Unknown, reason)
-	e.setBehind(in, e.behind(in, lifecycle.Unknown))
+	e.setCause(in, e.causeOf(in, lifecycle.Unknown))
 }
 
 // CheckStates returns the state of each check at or below a path.
@@ -262,11 +266,12 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 		if in.Active() {
 			state.Alert = in.Record.ID
 		}
-		states = append(states, state.Listed(in.quality, in.level > in.counted()))
+		states = append(states, state.Listed(in.quality, in.level > in.alertLevel()))
 	})
-	return slices.Concat(states, e.goneStates(below), e.ownDelayStates(below))
+	return slices.Concat(states, e.goneStates(below), e.delayOverrideStates(below))
 }
 
+// eachCheck brings the bindings up to date, and visits each check instance at or below a path.
 func (e *engine) eachCheck(below model.Path, visit func(*instance)) {
 	e.sync()
 	e.refreshChecks(true)

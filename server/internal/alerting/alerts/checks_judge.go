@@ -15,7 +15,7 @@ import (
 	"banyan/tree"
 )
 
-// inapplicable is the verdict of a check that has nothing to say about its row. It withdraws an alert.
+// inapplicable is the verdict of a check that does not apply to its row. It withdraws an alert.
 const inapplicable lifecycle.Verdict = 0
 
 // lossesEvery is how often the lost parts of a device are counted.
@@ -25,7 +25,7 @@ const lossesEvery = 5 * time.Second
 func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason string) {
 	c := in.check
 	in.level = rule.OK
-	c.judged = e.now
+	c.judgedAt = e.now
 	verdict, reason = e.readCheck(in)
 
 	c.state = checks.StateName(in.level, verdict == lifecycle.Unknown, c.unused())
@@ -36,8 +36,8 @@ func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason s
 		c.detail = ""
 		return inapplicable, "its check was disabled"
 	}
-	if c.yields != nil {
-		c.detail = c.yields.path.String() + " raises its alerts"
+	if c.supersededBy != nil {
+		c.detail = c.supersededBy.path.String() + " raises its alerts"
 		return inapplicable, c.detail
 	}
 	return verdict, reason
@@ -53,9 +53,9 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	if in.quality.Reason == model.ReasonUnsupported {
 		const reason = "its device no longer reports the value"
 		if c.memo.Expected && c.Suspended(e.inputOf(in, c.Vars, c.Settings)) {
-			e.excuse(c)
+			e.stopExpecting(c)
 		}
-		switch isLoss := e.lapse(c); {
+		switch isLoss := e.markPartMissing(c); {
 		case isLoss:
 			return lifecycle.Unknown, reason
 		case !c.KeepAlert || !in.Active():
@@ -92,7 +92,7 @@ func (e *engine) readRow(in *instance) (lifecycle.Verdict, string) {
 	c := in.check
 	input := e.inputOf(in, c.Vars, c.Settings)
 	var err error
-	c.reading, err = c.Evaluate(c.memory, in.heard, input, in.Active())
+	c.reading, err = c.Evaluate(c.memory, in.lastGoodAt, input, in.Active())
 	if err == nil && !c.reading.Excluded && c.unused() {
 		var inUse bool
 		if inUse, err = c.InUse(input); inUse || in.Active() { // a crash may have come before it was stored
@@ -101,8 +101,8 @@ func (e *engine) readRow(in *instance) (lifecycle.Verdict, string) {
 	}
 
 	switch undecided := rule.Undecided(err, input); {
-	case err != nil && in.lacking:
-		in.recheck = in.followed()
+	case err != nil && in.lacksOtherInput:
+		in.recheck = in.activeOrPending()
 		return lifecycle.Unknown, "another variable that it needs is not good"
 	case in.value.IsNone() && (!c.reading.Excluded || in.Active()):
 		return lifecycle.Unknown, "its variable has no value"
@@ -115,28 +115,28 @@ func (e *engine) readRow(in *instance) (lifecycle.Verdict, string) {
 		return lifecycle.Unknown, lifecycle.Shorten("its check cannot be evaluated: "+err.Error(), lifecycle.MaxValueBytes)
 
 	// A part that is expected counts as lost when the check stops selecting it.
-	case c.reading.Excluded && !c.reading.Suspended && e.lapse(c):
+	case c.reading.Excluded && !c.reading.Suspended && e.markPartMissing(c):
 		return lifecycle.Unknown, lifecycle.Shorten("its check no longer applies to it; its value is "+template.Text(in.value), lifecycle.MaxValueBytes)
 	case c.reading.Excluded:
-		e.excuse(c)
+		e.stopExpecting(c)
 		return inapplicable, "its check no longer applies to it"
 	case c.unused():
 		return inapplicable, ""
 	}
 
-	e.expect(in)
+	e.expectPart(in)
 	if c.Peak {
 		e.learnPeak(c)
 	}
 
-	if level := c.Level(&c.reading, in.counted()); level > rule.OK {
+	if level := c.Level(&c.reading, in.alertLevel()); level > rule.OK {
 		return e.failingVerdict(in, level)
 	}
 	c.bootSeen = 0
 	return e.passingVerdict(in)
 }
 
-// failingVerdict is for a check whose row is at the level of a warning, or worse.
+// failingVerdict returns the verdict for a row at the warning level or above.
 func (e *engine) failingVerdict(in *instance, level rule.Level) (lifecycle.Verdict, string) {
 	c := in.check
 	if e.deviceIsDown(c.Rule) {
@@ -158,7 +158,8 @@ func (e *engine) failingVerdict(in *instance, level rule.Level) (lifecycle.Verdi
 	return lifecycle.Raise, ""
 }
 
-// passingVerdict is for a check whose row is at no level. That is not always a recovery.
+// passingVerdict returns the verdict for a row that reaches no level, which is not always a
+// recovery.
 func (e *engine) passingVerdict(in *instance) (lifecycle.Verdict, string) {
 	switch c := in.check; {
 	case in.Active() && math.IsNaN(c.reading.Measure) && c.Warning.When+c.Critical.When == "":
@@ -178,9 +179,9 @@ func (e *engine) passingVerdict(in *instance) (lifecycle.Verdict, string) {
 
 // booting reports whether a failing part may yet come up after a start of its device. It stops waiting
 // for a device whose uptime does not advance.
-func (e *engine) booting(c *checked) bool {
+func (e *engine) booting(c *checkState) bool {
 	uptime := time.Duration(-1)
-	for _, name := range []string{"uptime", "system_uptime"} { // the second tells a boot from a restart of the agent alone
+	for _, name := range []string{"uptime", "system_uptime"} { // system_uptime tells a boot from an agent restart
 		if s := e.latest(c.Device, name); s.Quality.Level == model.Good && s.Value.Type() == model.TypeDuration {
 			uptime = max(uptime, s.Value.Duration())
 		}
@@ -193,8 +194,9 @@ func (e *engine) booting(c *checked) bool {
 	return e.within(c.bootSeen, c.AfterBoot)
 }
 
-// checkBeside returns a check of an instance's row or device, or nil, and whether it fails. For a
-// check of the device itself, one of any row counts too, if it is at least as bad.
+// checkBeside finds the check with a name on an instance's row or device, and reports whether it
+// fails. If the instance is on the device itself, a check on any of its rows counts too, provided
+// that its level is at least as high.
 func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails bool) {
 	for _, other := range slices.Concat(e.byPath[in.path], e.byPath[in.check.Device]) {
 		if other.check != nil && other.check.Name == name {
@@ -256,12 +258,12 @@ func (e *engine) periodic(in *instance) bool {
 	case c == nil:
 		return in.def.periodic
 	case c.countsLosses():
-		if e.within(c.judged, lossesEvery) {
+		if e.within(c.judgedAt, lossesEvery) {
 			return false
 		}
 		return c.loss.count != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil
 	default:
-		return c.Due(time.Duration(e.now - c.judged))
+		return c.Due(time.Duration(e.now - c.judgedAt))
 	}
 }
 
@@ -269,13 +271,14 @@ func (in *instance) policy() *lifecycle.Policy {
 	switch {
 	case in.check != nil:
 		return &in.check.policy
-	case in.own != nil:
-		return &in.own.policy
+	case in.delayOverride != nil:
+		return &in.delayOverride.policy
 	}
 	return &in.def.policy
 }
 
-// basis changes with whatever, other than its input, could end the instance's alert.
+// basis is a digest of the conditions and thresholds. It changes when an edit, rather than a change
+// of input, could end the instance's alert.
 func (in *instance) basis() string {
 	if c := in.check; c != nil {
 		return lifecycle.Digest(c.Basis(&c.reading))
@@ -283,7 +286,7 @@ func (in *instance) basis() string {
 	return in.def.basis
 }
 
-// limit is the condition that raises the alert, for its readers.
+// limit returns the condition that raises the alert, as text for display.
 func (in *instance) limit() string {
 	operators, threshold := map[bool]string{false: ">= ", true: "<= "}, in.threshold()
 	switch c := in.check; {

@@ -26,8 +26,8 @@ const (
 	lost
 )
 
-// expect notes that a check applies to its row, so that it cannot stop without a word.
-func (e *engine) expect(in *instance) {
+// expectPart records that a check applies to its row, so that the row's disappearance is reported.
+func (e *engine) expectPart(in *instance) {
 	c := in.check
 	if c.presence == present || !c.remembers() {
 		return
@@ -47,18 +47,19 @@ func (e *engine) expect(in *instance) {
 	e.Checks.Learned.SetLapsed(c.part, false)
 }
 
-// excuse notes that a check has a reason to say nothing about its row.
-func (e *engine) excuse(c *checked) {
+// stopExpecting records that a check legitimately no longer applies to its row, so that this is not
+// reported as a loss.
+func (e *engine) stopExpecting(c *checkState) {
 	c.presence = unsettled
 	if c.memo.Expected {
 		c.memo = e.Checks.Learned.Change(c.part, checks.Unexpect)
 	}
 }
 
-// lapse notes that a check does not find its part, and reports whether that is a loss.
-func (e *engine) lapse(c *checked) bool {
+// markPartMissing records that a check cannot find its part, and reports whether it was expected.
+func (e *engine) markPartMissing(c *checkState) bool {
 	if !c.Enabled {
-		e.excuse(c)
+		e.stopExpecting(c)
 	}
 	if c.memo.Expected && c.presence != lost {
 		c.memo = e.Checks.Lapse(c.part, c.Rule)
@@ -70,7 +71,7 @@ func (e *engine) lapse(c *checked) bool {
 	return c.memo.Expected
 }
 
-// noteUnreadable counts a part as lost while its device answers, but not with its value.
+// noteUnreadable counts a part as lost while its device answers but its value cannot be read.
 func (e *engine) noteUnreadable(in *instance) {
 	c := in.check
 	if c.memo.Expected && in.quality == (model.Quality{Level: model.Bad, Reason: model.ReasonFailed}) {
@@ -80,7 +81,7 @@ func (e *engine) noteUnreadable(in *instance) {
 }
 
 // learnPeak makes the highest measure of a row its warning threshold.
-func (e *engine) learnPeak(c *checked) {
+func (e *engine) learnPeak(c *checkState) {
 	if measure := c.reading.Measure; measure > c.memo.Peak && !math.IsInf(measure, 0) {
 		c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { m.Peak = measure })
 	}
@@ -94,7 +95,7 @@ func (e *engine) instanceOf(path model.Path, r *rule.Rule) *instance {
 	}
 	for _, older := range []model.Path{diskFullPath, certificatePath} {
 		if d := e.definitions[older]; d != nil {
-			if in := d.instances[model.Address{Path: path, Name: r.Variable}.String()]; in != nil && in.ofCheck() {
+			if in := d.instances[model.Address{Path: path, Name: r.Variable}.String()]; in != nil && in.belongsToCheck() {
 				return in
 			}
 		}
@@ -124,8 +125,8 @@ func (e *engine) goneStates(below model.Path) (states []checks.State) {
 // sourceChecks fail when a device's source of values does, which explains the loss of any part.
 var sourceChecks = []string{"unreadable", "exporter-collector"}
 
-// losses returns the lost checks of a device. One does not count while another check fails whose alert
-// tells of it: one of the same row, or one of sourceChecks.
+// losses returns the checks of a device whose parts are lost. It omits a loss that another failing
+// check already reports: one on the same row, or one of sourceChecks.
 func (e *engine) losses(in *instance) []checks.State {
 	all := slices.DeleteFunc(e.Checks.Lapsed(in.path), func(state checks.State) bool {
 		other := e.instanceOf(state.Path, state.Rule)
@@ -146,15 +147,16 @@ func (e *engine) losses(in *instance) []checks.State {
 	return all
 }
 
-// loss is what a device has lost, in words.
+// loss describes the lost parts of a device.
 type loss struct {
 	count   string     // names no part, so that all who see the device may read it
 	message string     // of the alert
 	named   model.Path // the part in the message, or the root
 }
 
-// lossOf names a single part, with which the alert is then hidden. It only counts several: naming them
-// would hide the loss of all from a user who may not see one.
+// lossOf describes lost parts. A single part is named, so the alert is hidden from users who may
+// not see that part. Several parts are only counted, because naming them would hide the whole alert
+// from a user who may not see one of them.
 func lossOf(losses []checks.State) (l loss) {
 	parts, names := map[model.Address]string{}, map[string]bool{}
 	for _, state := range losses {
@@ -181,7 +183,8 @@ func lossOf(losses []checks.State) (l loss) {
 	return l
 }
 
-// hide hides a device's alert with the part that it now names, in place of one that it named before.
+// hide replaces the part in r.Named, so that only users who may see the part now named in the
+// message see the alert.
 func (l loss) hide(r *lifecycle.Record, device model.Path) {
 	r.Named = slices.DeleteFunc(slices.Clone(r.Named), device.Contains)
 	if !l.named.IsRoot() {
@@ -207,18 +210,18 @@ func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
 	in.level = c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
 	e.refreshMessage(in)
 	if in.Active() {
-		e.tellLosses(in, losses)
+		e.reportNewLosses(in, losses)
 	}
 	return lifecycle.Raise, ""
 }
 
-// tellLosses makes an active alert worse when a further part has been lost for the delay. Otherwise an
-// old loss that someone has acknowledged would hide all later ones.
-func (e *engine) tellLosses(in *instance, losses []checks.State) {
-	told, further := max(in.Record.Since, in.Record.WorseAt), false
+// reportNewLosses marks an active alert as worsened once another part has been lost for the delay.
+// Otherwise an acknowledged old loss would hide all later ones.
+func (e *engine) reportNewLosses(in *instance, losses []checks.State) {
+	reportedAt, further := max(in.Record.Since, in.Record.WorseAt), false
 	for _, state := range losses {
 		part := e.Checks.Learned.Part(state.Path, state.Rule)
-		isNew := state.LostSince > told
+		isNew := state.LostSince > reportedAt
 		delayRuns := isNew && e.within(state.LostSince, in.check.Wait)
 		if e.Checks.Learned.Of(part).Told || delayRuns {
 			continue
@@ -238,8 +241,10 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 	e := s.engine
 	e.lock()
 	entry := lifecycle.Entry{Text: "accepted as the expected state"}
+	// done holds the paths that are accepted, and left those whose state is unknown.
 	entry.By, entry.Via = controller.Actor(by, e.Name)
 	done, left := map[model.Path]bool{}, map[model.Path]bool{}
+
 	e.eachCheck(below, func(in *instance) {
 		c := in.check
 		if c.memo == (checks.Memo{}) {
@@ -259,6 +264,8 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 			e.judge(in)
 		}
 	})
+
+	// Forget the parts whose rows or variables are gone.
 	for _, state := range e.goneStates(below) {
 		if !state.Lost {
 			left[state.Path] = true
@@ -273,6 +280,8 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 			in.Dismiss(e.step(in, nil), entry)
 		}
 	}
+
+	// Clear the part-lost alert of each device that has no lost part left.
 	if device, there := e.deviceOf(below); there {
 		below = device.Path
 	}
@@ -284,12 +293,13 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 			e.judge(in)
 		}
 	})
+
 	maps.DeleteFunc(left, func(path model.Path, _ bool) bool { return done[path] })
 	return slices.SortedFunc(maps.Keys(done), model.Path.Compare), len(left), e.unlockAndFlush(ctx)
 }
 
-// accepted returns what a check knows of its row once the present state is the expected one. It is not
-// sure if that depends on a value that is not good.
+// accepted returns the memo that a check would have if the current state of its row were accepted
+// as expected. sure is false if that depends on a value that is not good.
 func (e *engine) accepted(in *instance) (m checks.Memo, sure bool) {
 	c := in.check
 	m = c.memo

@@ -9,7 +9,8 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 )
 
-// Topology knows the cables between this node's devices. Its methods do not block.
+// Topology explains outages from the physical connections between this node's devices. Its methods
+// do not block.
 type Topology interface {
 	// Explain returns the dead device that explains a fault first observed at since, or the root.
 	// doubt means that the answer needs polls that are yet to come.
@@ -18,11 +19,12 @@ type Topology interface {
 	Affected(device model.Path) int
 }
 
-// consequences are the alerts that cables explain. They are raised like any other, so that a route
-// which is not told of the cause still gets them, but never before the cause: their delay runs, and
-// then they wait for it and are raised in the same pass.
+// consequences tracks the alerts that the topology attributes to another device's outage. They are
+// raised like any other, so that a route that does not get the root cause still gets them, but
+// never before the root cause: once their delay has passed, they wait for it and are raised in the
+// same pass.
 type consequences struct {
-	waiting        map[*instance]model.Time // since when
+	waiting        map[*instance]model.Time // when each began to wait for its root cause
 	reviewed       model.Time
 	reviewedSerial uint64
 }
@@ -39,7 +41,7 @@ func (e *engine) explain(in *instance, since model.Time) (cause model.Path, doub
 	cause, doubt = e.Topology.Explain(model.Address{Path: in.path, Name: in.variable}, since)
 	if (doubt || !cause.IsRoot()) && in.device {
 		if c, there := e.Tree.Lookup(in.path); there {
-			if _, named := dependents.ParentOf(&c); named { // it goes before the cables
+			if _, named := dependents.ParentOf(&c); named { // a configured parent overrides the topology
 				return model.Root, false
 			}
 		}
@@ -47,7 +49,8 @@ func (e *engine) explain(in *instance, since model.Time) (cause model.Path, doub
 	return cause, doubt
 }
 
-// causeAt returns the active root-cause alert of a device, and whether one is on its way.
+// causeAt returns the active root-cause alert of a device. If there is none, coming reports whether
+// a definition could still raise one.
 func (e *engine) causeAt(device model.Path) (active *lifecycle.Record, coming bool) {
 	for _, in := range e.byPath[device] {
 		if in.def.rootCause && in.Active() {
@@ -72,7 +75,7 @@ func (h host) Waits() bool {
 	if e.waiting[in] == 0 {
 		e.waiting[in] = e.now
 	}
-	// A device that is in doubt has had this time already, before its delay.
+	// A device has already waited for its neighbours' polls, before its delay began.
 	from := e.waiting[in]
 	if doubt && in.device && in.def.rootCause {
 		from = e.latest(in.path, devices.VariableStateSince).Value.Time()
@@ -80,9 +83,9 @@ func (h host) Waits() bool {
 	return unconfirmed || e.within(from, parentTimeout)
 }
 
-// behindByCables returns the device whose outage explains an active alert. While that cannot be
-// told, as after a start or just after the device has come back, the alert stays where it is.
-func (e *engine) behindByCables(in *instance, verdict lifecycle.Verdict) (model.Path, bool) {
+// causeFromTopology returns the device whose outage explains an active alert. While that is
+// undecided, as after a start or just after the device has recovered, the alert keeps its cause.
+func (e *engine) causeFromTopology(in *instance, verdict lifecycle.Verdict) (model.Path, bool) {
 	r := in.Record
 	if r == nil {
 		return model.Root, false
@@ -107,8 +110,8 @@ func (e *engine) behindByCables(in *instance, verdict lifecycle.Verdict) (model.
 	return cause, !cause.IsRoot()
 }
 
-// keepsCause reports whether the alert of an own port stays behind another device, because that is
-// still down or the node has just started.
+// keepsCause reports whether the alert of a local port keeps another device as its cause, because
+// that device is still down or the node has just started.
 func (e *engine) keepsCause(in *instance) bool {
 	behind := in.Record.Behind
 	if in.mounted || in.suspended() || behind.Contains(in.path) {
@@ -124,7 +127,8 @@ func (e *engine) wasDownAt(device model.Path, at model.Time) bool {
 	return active != nil && active.Since <= at
 }
 
-// reviewCauses raises what has waited for a cause, and follows changes of the outage.
+// reviewCauses raises the alerts that have waited for a root cause. Once per sweep it also updates
+// the causes of active alerts.
 func (e *engine) reviewCauses() {
 	due := !e.within(e.reviewed, sweepEvery)
 	if !due && e.serial == e.reviewedSerial {
@@ -154,11 +158,11 @@ func (e *engine) reviewCauses() {
 		}
 
 		if in.device || !in.Record.Behind.IsRoot() {
-			e.setBehind(in, e.behind(in, in.Verdict()))
+			e.setCause(in, e.causeOf(in, in.Verdict()))
 		}
 		if n := e.Topology.Affected(in.path); in.def.rootCause && n > in.Record.Affected {
 			in.Record.Affected = n
-			e.touch(in)
+			e.markDirty(in)
 		}
 	}
 }

@@ -36,6 +36,7 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 		}
 		return nil
 	}
+
 	if err := cmp.Or(CheckPlace(p), refuseWritten(p)); err != nil {
 		return err
 	}
@@ -44,6 +45,7 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 			p.Settings[i].Value = v
 		}
 	}
+
 	if name := changedInBuiltin(p.After); which == builtinChecks && name != "" {
 		return invalid.Setting(name, "use `banyan checks set`", "each check has its own value for this setting")
 	}
@@ -54,13 +56,14 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 			return invalid.Setting(series.SettingQuery, "write PromQL like avg_over_time(temperature[1h]) > 80", "%s", err.Error())
 		}
 	}
+
 	if p.Op == controller.OpCreate || changesAuthor(p.Settings, p.After) {
 		return runas.Sign(p)
 	}
 	return nil
 }
 
-// CheckPlace refuses the folders that other modules interpret, and paths with no room below them.
+// CheckPlace refuses the folders that other modules interpret, and paths too long to have a child.
 func CheckPlace(p *controller.Proposal) error {
 	_, tooLong := p.Path.Child(lifecycle.Digest(""))
 	if tooLong != nil || slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) }) {

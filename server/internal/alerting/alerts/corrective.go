@@ -21,7 +21,7 @@ const actionTimeout = 30 * time.Second
 type dueAction struct {
 	lifecycle.Due
 	in      *instance
-	serial  uint64
+	serial  uint64 // of the transition, which must be committed first
 	skipped string // why it must not run
 }
 
@@ -58,10 +58,11 @@ func (e *engine) runActions(ctx context.Context) error {
 	busy := map[*instance]bool{} // guarded by e.mu
 	for {
 		select {
-		case <-e.correct:
+		case <-e.actionDue:
 		case <-ctx.Done():
 			return nil
 		}
+
 		e.lock()
 		due := e.due
 		e.due = nil
@@ -113,6 +114,7 @@ func (e *engine) execute(ctx context.Context, who access.Principal, action *corr
 			return err
 		}
 	}
+
 	c, there := e.Tree.Lookup(q.Path)
 	if !there || !(&author{Principal: who}).may(e.Router.Decider(), access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView) {
 		return access.NotFound(action.Op.String(), model.Address{Path: q.Path, Name: q.Name})
@@ -120,6 +122,7 @@ func (e *engine) execute(ctx context.Context, who access.Principal, action *corr
 	if q.Value, q.Arguments, err = action.Typed(c.Schema); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
 	defer cancel()
 	_, err = e.Router.Execute(ctx, who, q)

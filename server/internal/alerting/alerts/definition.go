@@ -33,7 +33,7 @@ const (
 
 // spec is the parsed settings of a definition. It is immutable.
 type spec struct {
-	onSuspended bool // its condition names that state of a device, which otherwise makes an alert unknown
+	onSuspended bool // its condition names the device state "suspended", which otherwise makes an alert unknown
 
 	enabled, mounted, local, rootCause bool
 	builtin                            string
@@ -51,7 +51,7 @@ type spec struct {
 	levels      *rule.Limits // nil without thresholds
 	missingFor  time.Duration
 	againAfter  time.Duration // notify_again_after
-	frozen      bool          // its condition and delay are those of unchanged_for
+	onUnchanged bool          // its condition and delay are those of unchanged_for
 	reportBlind bool
 	// everySample means that an unchanged value can change the verdict, and periodic that the
 	// verdict can change without a sample.
@@ -59,7 +59,7 @@ type spec struct {
 	expectsNull           bool // a condition deals with the lack of a value
 
 	rule       *series.Rule // nil unless it is on a query
-	ownMessage bool         // it comes before the annotations of an alerting rule
+	ownMessage bool         // its message overrides the annotations of an alerting rule
 
 	onEvents              bool
 	log                   model.Log
@@ -79,6 +79,7 @@ type watch struct {
 	exact    model.Address // what it names, if it has no wildcard
 }
 
+// names reports whether the watch selects a variable name.
 func (w *watch) names(variable string) bool {
 	matches, _ := path.Match(w.variable, variable) // the pattern was checked
 	return matches
@@ -92,6 +93,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 			return nil, invalid.Setting(name, "use 0 to 8784h", "the duration is out of range")
 		}
 	}
+
 	s := &spec{
 		onSuspended: strings.Contains(get(settingWhen).Text(), devices.StateSuspended),
 		enabled:     get(settingEnabled).Bool(), mounted: get("mounted").Bool(), local: get("local").Bool(), rootCause: get("root_cause").Bool(),
@@ -105,6 +107,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	if n := s.policy.FlapCount; n != 0 && (n < 2 || n > maxFlapCount) {
 		return nil, invalid.Setting("flap_count", "use 2 to 100, or 0 to turn flap detection off", "the count is out of range")
 	}
+
 	get, err := s.parseFrozen(get)
 	if err != nil {
 		return nil, err
@@ -116,6 +119,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch onVariables, onEvents := get(settingWatch).Text() != "", get(settingLog).Text() != ""; {
 	case get(settingText).Text() != "" && !onEvents:
 		err = invalid.Setting(settingText, "set log=event too", "only a definition on events looks for words")
@@ -138,6 +142,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := s.parseAgainAfter(get); err != nil {
 		return nil, err
 	}
@@ -155,7 +160,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	return s, s.parseActions(get)
 }
 
-// parseTexts reads what a definition tells the readers of its alerts.
+// parseTexts reads the description and the runbook, and derives basis and limit.
 func (s *spec) parseTexts(get func(string) model.Value) error {
 	for name, into := range map[string]*string{settingDescription: &s.description, settingRunbook: &s.runbook} {
 		*into = strings.TrimSpace(get(name).Text())
@@ -169,10 +174,10 @@ func (s *spec) parseTexts(get func(string) model.Value) error {
 		return nil
 	}
 	s.basis = lifecycle.Digest(fmt.Sprintf("%q", []any{when, get(settingClear).Text(), query, s.missingFor.String(), get(series.SettingBaseline).String(), get("tolerance").String()}))
-	if s.builtin == "" { // their conditions would tell a reader nothing
+	if s.builtin == "" { // built-in conditions would tell a reader nothing
 		s.limit = lifecycle.Shorten(cmp.Or(when, query), lifecycle.MaxValueBytes)
 	}
-	if s.frozen {
+	if s.onUnchanged {
 		s.limit = "unchanged for " + s.policy.Delay.String()
 	}
 	return nil
@@ -208,6 +213,7 @@ func (s *spec) leavesOut(at model.Address) bool {
 	return slices.ContainsFunc(s.except, func(w watch) bool { return w.names(at.Name) && w.pattern.Matches(at.Path) })
 }
 
+// parseVariables reads the settings of a definition on variables.
 func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 	if s.watches, err = parseWatches(settingWatch, get(settingWatch).Text()); err != nil {
 		return err
@@ -221,6 +227,7 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 	if n := len(s.except); n > maxExceptions {
 		return invalid.Setting(settingExcept, "use patterns", "it has %d items; the limit is %d", n, maxExceptions)
 	}
+
 	if get(settingWhen).Equal(builtin.Definitions[s.builtin][settingWhen]) {
 		s.kinds = builtin.Kinds[s.builtin]
 	}
@@ -247,10 +254,12 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 			s.periodic = s.periodic || c.Clock || len(c.Vars) > 0
 		}
 	}
+
 	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), usual), variableNames)
 	return invalid.In(settingMessage, err)
 }
 
+// parseQuery reads the settings of a definition on a PromQL query.
 func (s *spec) parseQuery(get func(string) model.Value) (err error) {
 	otherInput := get(settingWatch).Text() != "" || get(settingLog).Text() != ""
 	otherOptions := s.missingFor != 0 || s.rootCause || !s.mounted
@@ -264,6 +273,7 @@ func (s *spec) parseQuery(get func(string) model.Value) (err error) {
 			}
 		}
 	}
+
 	if s.rule, err = series.NewRule(get, s.when, s.clear); err != nil {
 		return err
 	}
@@ -273,6 +283,7 @@ func (s *spec) parseQuery(get func(string) model.Value) (err error) {
 	return invalid.In(settingMessage, err)
 }
 
+// parseEvents reads the settings of a definition on events.
 func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 	s.onEvents = true
 	if s.log, err = model.ParseLog(get(settingLog).Text()); err != nil {
@@ -286,6 +297,7 @@ func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 	if get(settingWhen).Text() == "" && get(settingText).Text() == "" {
 		return invalid.Setting(settingWhen, `set it like when='name == "incident"'`, "the definition has no condition")
 	}
+
 	if s.words, err = store.ParseWords(get(settingText).Text()); err != nil {
 		return invalid.In(settingText, err)
 	}
@@ -295,12 +307,14 @@ func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 	if s.clearEvent, err = condition.Optional(get(settingClear).Text()); err != nil {
 		return invalid.In(settingClear, err)
 	}
+
 	s.by = controller.SplitList(get("by").Text())
 	for i, part := range s.by {
 		if !template.Known(part, eventNames) {
 			return invalid.Setting("by", "use path, source, name, message, node or fields.NAME", "item %d, %.64q, is not a part of an event", i+1, part)
 		}
 	}
+
 	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), "{message}"), eventNames)
 	return invalid.In(settingMessage, err)
 }
@@ -330,9 +344,9 @@ func (s *spec) parseActions(get func(string) model.Value) error {
 	return nil
 }
 
-// readsAnew lists the settings that decide what a definition reads or does. Whoever changes one
-// becomes its author.
-var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingExcept, settingLog, settingWhen, settingText, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
+// authorSettings lists the settings that decide what a definition reads or does. A user who changes
+// one becomes its author.
+var authorSettings = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingExcept, settingLog, settingWhen, settingText, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
 
 // changesAuthor reports whether setting these values makes a user the author. With corrective
 // actions, anything but disabling does: any setting could make an action run.
@@ -340,6 +354,6 @@ func changesAuthor(changed []model.Argument, get func(string) model.Value) bool 
 	acts := slices.ContainsFunc(actionSettings, func(pair [2]string) bool { return get(pair[0]).Text() != "" })
 	return slices.ContainsFunc(changed, func(a model.Argument) bool {
 		disables := a.Name == settingEnabled && !get(settingEnabled).Bool()
-		return slices.Contains(readsAnew, a.Name) || acts && !disables
+		return slices.Contains(authorSettings, a.Name) || acts && !disables
 	})
 }

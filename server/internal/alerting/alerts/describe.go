@@ -23,7 +23,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	if in.def.rootCause && there {
 		r.Covers, r.Affected = e.dependents(&c)
 	}
-	r.Behind = e.behind(in, lifecycle.Raise)
+	r.Behind = e.causeOf(in, lifecycle.Raise)
 	r.Missing = in.missing
 	reading, _ := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
 	r.Unit = reading.Unit
@@ -78,9 +78,9 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 			return unit
 		case "vars":
 			quote(member)
-			return template.Text(e.neighbours(in, model.EntryVariable, []string{member})[member])
+			return template.Text(e.siblingValues(in, model.EntryVariable, []string{member})[member])
 		default:
-			return template.Text(e.neighbours(in, model.EntrySetting, []string{member})[member])
+			return template.Text(e.siblingValues(in, model.EntrySetting, []string{member})[member])
 		}
 	}
 
@@ -104,7 +104,8 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	}
 }
 
-// placeOfFailedUpgrade names the site that has stopped a roll-out, with which the alert is hidden, or else this node.
+// placeOfFailedUpgrade returns the name of the site that has stopped a roll-out, or else of this
+// node. named is the context that a user must be allowed to see in order to see the alert.
 func (e *engine) placeOfFailedUpgrade() (label string, named []model.Path) {
 	if system, found := e.FailedUpgrade(); found {
 		return system.Parent().String(), []model.Path{system}
@@ -112,10 +113,10 @@ func (e *engine) placeOfFailedUpgrade() (label string, named []model.Path) {
 	return e.Name, nil
 }
 
-// refreshMessage renders the message of a check's alert anew, without a notification. It does not
-// while the value is at another level than the alert, or while the tree has a newer one.
+// refreshMessage renders the message of a check's alert again, without a notification. It does
+// nothing while the value is at another level than the alert, or while the tree has a newer value.
 func (e *engine) refreshMessage(in *instance) {
-	if !in.Active() || in.level != in.counted() || !e.latest(in.path, in.variable).Value.Equal(in.value) {
+	if !in.Active() || in.level != in.alertLevel() || !e.latest(in.path, in.variable).Value.Equal(in.value) {
 		return
 	}
 	e.renderAgain(in)
@@ -136,10 +137,11 @@ func (e *engine) renderAgain(in *instance) {
 		if in.check != nil && in.check.countsLosses() {
 			r.Named = now.Named
 		}
-		e.touch(in)
+		e.markDirty(in)
 	}
 }
 
+// ownerName returns the name of the node that owns a context; self is this node's name.
 func ownerName(c *tree.Context, self string) string {
 	if len(c.Route) == 0 {
 		return self
@@ -167,8 +169,8 @@ func (e *engine) labelOf(subject model.Path) string {
 	return lifecycle.Shorten(label, lifecycle.MaxValueBytes)
 }
 
-// restate applies a changed definition to an active alert.
-func (e *engine) restate(in *instance) {
+// applyDefinitionChange updates an active alert after its definition was edited.
+func (e *engine) applyDefinitionChange(in *instance) {
 	d, r := in.def, in.Record
 	if !in.Active() || !d.running() || builtin.Received(d.builtin) {
 		return
@@ -179,36 +181,37 @@ func (e *engine) restate(in *instance) {
 	}
 
 	description, runbook := series.Guidance(r.Annotations, d.description, d.runbook)
-	if in.ofCheck() {
+	if in.belongsToCheck() {
 		description = cmp.Or(description, r.Description)
 	}
 	if r.Description != description || r.Runbook != runbook {
 		r.Description = description
 		r.Runbook = runbook
-		e.touch(in)
+		e.markDirty(in)
 	}
-	if t := in.thresholds(); !in.ofCheck() && t != r.Thresholds {
+	if t := in.thresholds(); !in.belongsToCheck() && t != r.Thresholds {
 		r.Thresholds = t
-		e.touch(in)
+		e.markDirty(in)
 	}
 	if in.hasFixedSeverity() {
 		e.regrade(in, d.severity)
-		r.Peak = lifecycle.Peak{} // an edit is no oscillation
+		r.Peak = lifecycle.Peak{} // an edit does not count as flapping
 	}
 }
 
-// hasFixedSeverity reports whether the setting severity alone decides that of an instance's alerts.
+// hasFixedSeverity reports whether the definition's severity setting alone decides the severity of
+// an instance's alerts.
 func (in *instance) hasFixedSeverity() bool {
 	switch d := in.def; {
-	// It takes that of the event.
+	// The severity is that of the event.
 	case d.severity == 0:
 		return false
 
-	// It follows the thresholds.
-	case d.levels != nil, in.ofCheck():
+	// The severity follows the thresholds.
+	case d.levels != nil, in.belongsToCheck():
 		return false
 
-	// An alerting rule can give each series its own.
+	// An alerting rule can give each series its own severity.
 	case d.rule != nil:
 		return !d.rule.Alerting.Grades()
 	}
@@ -223,7 +226,7 @@ func (e *engine) regrade(in *instance, severity model.Severity) {
 
 	// The message of one level is wrong for the other.
 	setByRule := in.sample != nil && in.sample.Texts != nil && in.sample.Texts.Severity == severity
-	if in.graded() || setByRule {
+	if in.hasLevels() || setByRule {
 		r.Limit = in.limit()
 		switch {
 		case in.describe != nil:
@@ -236,6 +239,6 @@ func (e *engine) regrade(in *instance, severity model.Severity) {
 
 	if severity != was {
 		in.Regrade(e.step(in, nil), was)
-		e.touch(in)
+		e.markDirty(in)
 	}
 }

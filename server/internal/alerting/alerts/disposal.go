@@ -9,11 +9,11 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// maxUnseenEnd limits how long every closed alert is retained for a consumer that is away.
+// maxUnseenEnd limits how long closed alerts are retained for a consumer that is disconnected.
 const maxUnseenEnd = 24 * time.Hour
 
-// dispose removes closed records that this node no longer needs, unless a tier above may have yet to
-// see how they ended.
+// dispose removes the closed records that this node no longer needs. It retains those whose end a
+// higher tier may not have seen yet.
 func (e *engine) dispose(closed []*instance) {
 	for _, d := range e.definitions {
 		d.retained = 0
@@ -40,11 +40,12 @@ func (e *engine) dispose(closed []*instance) {
 	}
 }
 
+// discard deletes the record of an instance, and the instance too unless it is bound.
 func (e *engine) discard(in *instance) {
 	in.Record = nil
 	in.def.retained--
 	delete(e.records, in.context())
-	e.touch(in)
+	e.markDirty(in)
 	if !in.bound {
 		delete(in.def.instances, in.key)
 	}
@@ -52,7 +53,7 @@ func (e *engine) discard(in *instance) {
 
 // consumers reports whether the node has a link to a consumer, and whether one is down or has only
 // just come up.
-func (e *engine) consumers() (exist, away bool) {
+func (e *engine) consumers() (exist, anyAway bool) {
 	for _, link := range controller.DirectlyBelow(e.Tree, controller.LinksPath) {
 		state := e.latest(link.Path, "state").Value.Text()
 		if link.SettingNamed("role").Text() != "provider" || state == "invited" {
@@ -61,7 +62,7 @@ func (e *engine) consumers() (exist, away bool) {
 
 		exist = true
 		justUp := state != "disabled" && e.within(e.latest(link.Path, "since").Value.Time(), time.Minute)
-		away = away || justUp || slices.Contains(builtin.LinkDownStates, state)
+		anyAway = anyAway || justUp || slices.Contains(builtin.LinkDownStates, state)
 	}
-	return exist, away
+	return exist, anyAway
 }

@@ -10,27 +10,28 @@ import (
 	"banyan/server/internal/alerting/checks/rule"
 )
 
-// ownDelay is what an instance of device-down has in addition if an override gives its device a delay.
-type ownDelay struct {
+// delayOverride is the delay that an override sets for device-down on one device.
+type delayOverride struct {
 	rule   *rule.Rule
 	policy lifecycle.Policy
 }
 
-// applyOwnDelay looks the override of an instance up, if that is one of device-down on an own device.
-func (e *engine) applyOwnDelay(in *instance) {
-	in.own = nil
+// applyDelayOverride looks up the override for an instance of device-down on a local device.
+func (e *engine) applyDelayOverride(in *instance) {
+	in.delayOverride = nil
 	isDeviceDown := in.def.path.Base() == builtin.DeviceDown && in.def.path == checks.Beside(in.path, deviceDownPath)
 	if in.mounted || !isDeviceDown {
 		return
 	}
 	if r := e.Checks.DownRule(in.path); r != nil {
-		in.own = &ownDelay{rule: r, policy: in.def.policy}
-		in.own.policy.Delay = r.Wait
+		in.delayOverride = &delayOverride{rule: r, policy: in.def.policy}
+		in.delayOverride.policy.Delay = r.Wait
 	}
 }
 
-// refreshOwnDelays follows changes of overrides and tags. A delay that is running keeps its start.
-func (e *engine) refreshOwnDelays() {
+// refreshDelayOverrides applies changes of overrides and tags. A running delay keeps its start
+// time.
+func (e *engine) refreshDelayOverrides() {
 	if !e.Checks.DownRulesChanged() {
 		return
 	}
@@ -39,30 +40,31 @@ func (e *engine) refreshOwnDelays() {
 			continue
 		}
 		for _, in := range d.instances {
-			e.applyOwnDelay(in)
+			e.applyDelayOverride(in)
 			e.schedule(in)
 		}
 	}
 }
 
-// ownDelayAt is blind.Config.DownDelay.
-func (e *engine) ownDelayAt(device model.Path) time.Duration {
+// delayOverrideAt implements blind.Config.DownDelay.
+func (e *engine) delayOverrideAt(device model.Path) time.Duration {
 	for _, in := range e.byPath[device] {
-		if in.own != nil {
-			return in.own.policy.Delay
+		if in.delayOverride != nil {
+			return in.delayOverride.policy.Delay
 		}
 	}
 	return 0
 }
 
-// ownDelayStates returns a row for each device with a delay of its own, so that lists show the override.
-func (e *engine) ownDelayStates(below model.Path) (states []checks.State) {
+// delayOverrideStates returns a row for each device with an overridden delay, so that lists of
+// checks show the override.
+func (e *engine) delayOverrideStates(below model.Path) (states []checks.State) {
 	for path, d := range e.definitions {
 		if path.Base() != builtin.DeviceDown {
 			continue
 		}
 		for _, in := range d.instances {
-			if in.own == nil || !in.bound || !below.Contains(in.path) {
+			if in.delayOverride == nil || !in.bound || !below.Contains(in.path) {
 				continue
 			}
 
@@ -71,7 +73,7 @@ func (e *engine) ownDelayStates(below model.Path) (states []checks.State) {
 				level = rule.Critical
 			}
 			state := checks.State{
-				Rule: in.own.rule, Reading: rule.Unread, Path: in.path, Kind: in.kind, Value: in.value,
+				Rule: in.delayOverride.rule, Reading: rule.Unread, Path: in.path, Kind: in.kind, Value: in.value,
 				State: checks.StateName(level, in.Verdict() == lifecycle.Unknown, false),
 			}
 			if in.Active() {

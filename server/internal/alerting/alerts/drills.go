@@ -11,8 +11,8 @@ import (
 	"banyan/server/internal/alerting/checks"
 )
 
-// StartDrill raises a test alert that is routed as a device's failure would be. The warning says what
-// the drill's success must not be taken for.
+// StartDrill raises a test alert that is routed like the failure of a device. It returns a warning
+// if a successful drill would be misleading, because a limit on the device is blind.
 func (s *Service) StartDrill(ctx context.Context, device model.Path, length time.Duration, cutOff bool, by access.Principal) (id, warning string, err error) {
 	r, err := s.engine.failureOf(device)
 	if err != nil {
@@ -27,7 +27,8 @@ func (s *Service) StartDrill(ctx context.Context, device model.Path, length time
 	return r.ID, warning, nil
 }
 
-// failureOf returns what decides where the alert device-down about a device goes.
+// failureOf returns a record with the fields that decide how a device's device-down alert is
+// routed.
 func (e *engine) failureOf(device model.Path) (*lifecycle.Record, error) {
 	e.lock()
 	defer e.mu.Unlock()

@@ -29,20 +29,20 @@ import (
 // therefore never waits for the disk, and a storm becomes a few large commits.
 type engine struct {
 	*Config
-	changed     func()                // tells the index to look again
-	hasCause    func(model.Path) bool // asks the index whether a root cause covers a path
-	drills      *drill.Keeper
-	openWindows atomic.Pointer[maintenance.Set]
-	write       chan struct{} // capacity 1: there is something to commit
-	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop
-	correct     chan struct{} // capacity 1: a corrective action is due
-	start       uint64        // the position in the ring of samples when the alerts were loaded
-	storage     storage
-	blind       *blind.Monitor // guarded by mu
+	changed      func()                // wakes the index
+	hasCause     func(model.Path) bool // asks the index whether a root cause covers a path
+	drills       *drill.Keeper
+	openWindows  atomic.Pointer[maintenance.Set]
+	write        chan struct{}  // capacity 1: there is something to commit
+	reschedule   chan struct{}  // capacity 1: a timer was added from outside the evaluation loop
+	actionDue    chan struct{}  // capacity 1: a corrective action is due
+	start        uint64         // the position in the ring of samples when the alerts were loaded
+	commitHealth commitHealth   // has its own lock
+	blind        *blind.Monitor // guarded by mu
 
 	mu       sync.Mutex // guards everything below
 	now      model.Time
-	observed model.Time // while the result of an alerting rule is applied: the time that it is of
+	observed model.Time // evaluation time of the alerting rule result that is being applied, or 0
 	decider  *access.Decider
 
 	definitions map[model.Path]*definition
@@ -53,48 +53,48 @@ type engine struct {
 	bindings
 	consequences
 
-	dirty     []*instance
-	journal   []transition // not yet in the event log
-	serial    uint64       // of the latest transition
-	committed uint64       // of the latest one whose state is committed
-	logged    uint64       // of the latest one in the event log
-	cursors   [model.Logs]model.EventKey
-	marked    bool // the cursors are to be stored
-	next      *flush
-	due       []dueAction
+	dirty        []*instance
+	journal      []transition               // transitions not yet in the event log
+	serial       uint64                     // of the latest transition
+	committed    uint64                     // of the latest one whose state is committed
+	logged       uint64                     // of the latest one in the event log
+	cursors      [model.Logs]model.EventKey // how far each event log has been evaluated
+	cursorsDirty bool                       // cursors must be stored
+	next         *flushRound                // the writer's next round
+	due          []dueAction                // corrective actions that wait to run
 
 	windowsApplied bool
 	started, swept model.Time
-	lookedForBlind model.Time
-	pulse          pulse
+	lastBlindScan  model.Time
+	stalls         stallDetector
 	checkpoint     checkpoint
 }
 
-// definition is a definition while the node runs.
+// definition is the runtime state of an alert definition.
 type definition struct {
 	*spec
 	id        model.ContextID
 	path      model.Path
 	instances map[string]*instance // by key
 	removed   bool
-	loaded    bool // it is from before the start
+	loaded    bool // it existed before the node started
 	retained  int  // instances whose closed records are there only for other tiers
-	moves     int  // how often an instance has followed its subject
+	moves     int  // how often an instance was relocated after its subject moved
 
-	invalid  string    // what is wrong with its settings
-	broken   string    // why it cannot be evaluated at all
-	failing  *instance // whose latest evaluation failed, with failure
-	failure  string
-	watched  int
-	unfit    int                            // watched variables whose type does not fit its conditions
-	mismatch string                         // why, for one of them
-	stock    bool                           // it is built in, and nobody has changed what it raises
-	poll     *poll                          // of a definition on a query
-	results  map[model.Address]*modelResult // those of models that it watches
-	selected int                            // variables that its query selects; -1 before it has run
-	limited  bool                           // there were more variables than may be watched
-	reported *report
-	actedAt  []model.Time // when corrective actions ran
+	invalid       string    // what is wrong with its settings
+	broken        string    // why it cannot be evaluated at all
+	failing       *instance // the instance whose latest evaluation failed; failure says why
+	failure       string
+	watched       int                            // number of bound variables
+	mismatchCount int                            // watched variables whose type does not fit its conditions
+	mismatch      string                         // describes one of those mismatches
+	unmodified    bool                           // it is built in, and nobody has changed what it raises
+	poll          *poll                          // of a definition on a query
+	results       map[model.Address]*modelResult // the model results that it watches
+	selected      int                            // variables that its query selects; -1 before it has run
+	limited       bool                           // there were more variables than may be watched
+	reported      *definitionStatus              // last published status, or nil
+	actedAt       []model.Time                   // when corrective actions ran
 }
 
 func (d *definition) running() bool { return d.enabled && d.broken == "" && !d.removed }
@@ -112,32 +112,32 @@ func (d *definition) awaitsFirstQuery() bool { return d.running() && d.selected 
 // instance is one alert of a definition: for a variable, or for a group of events.
 type instance struct {
 	lifecycle.Machine
-	def         *definition
-	key         string
-	identity    string     // see lifecycle.Record
-	path        model.Path // of the subject
-	storedAt    model.Path // where its context was last committed; used only by the writer
-	variable    string
-	deadline    model.Time // for which it is in the timers
-	dirty       bool
-	restored    bool                    // it is from before the start, and has had no good input since
-	noted       model.Time              // when its record last got the current value of its series
-	lost        model.Time              // since when it waits for its variable to reappear
-	moving      model.Time              // when its subject began to move
-	describe    func(*lifecycle.Record) // the latest result of a query
-	labels      map[string]string       // of that result
-	inputs      int                     // good variables that fed the series when it went over the limit
-	sample      *series.Sample          // that result
-	sources     []model.Path            // of that result, if it is about no single context
-	ended       series.Names            // the inputs that were not good when it went over the limit
-	began       model.Time              // when that was; zero after a restart
-	inputsAdded time.Time               // when an upgrade added all those inputs; zero if any is older
-	check       *checked                // nil unless a check decides it
-	own         *ownDelay               // nil unless it is of device-down, and an override applies
-	level       rule.Level              // of its latest input, if it has levels
-	critical    lifecycle.Timer         // for how long that has been critical
-	life        blind.Handle
-	accepted    string // of an alert about blind limits: the occurrence whose clearing by a user was applied
+	def            *definition
+	key            string
+	identity       string     // see lifecycle.Record
+	path           model.Path // of the subject
+	storedAt       model.Path // where its context was last committed; used only by the writer
+	variable       string
+	deadline       model.Time // the time of its entry in engine.timers, or 0
+	dirty          bool
+	restored       bool                    // loaded at startup, and without good input since
+	currentNotedAt model.Time              // when its record last got the current value of its series
+	lostAt         model.Time              // since when it waits for its variable to reappear
+	movingSince    model.Time              // when its subject began to move
+	describe       func(*lifecycle.Record) // fills in a record from the latest query result
+	labels         map[string]string       // of that result
+	inputs         int                     // number of good variables that fed the series when it crossed the limit
+	sample         *series.Sample          // that result
+	sources        []model.Path            // of that result, if it is about no single context
+	ended          series.Names            // the inputs that were not good when it went over the limit
+	began          model.Time              // when that was; zero after a restart
+	inputsAdded    time.Time               // times the delay of the critical level
+	check          *checkState             // nil unless a check decides it
+	delayOverride  *delayOverride          // nil unless it is of device-down, and an override applies
+	level          rule.Level              // of its latest input, if it has levels
+	critical       lifecycle.Timer         // for how long that has been critical
+	blindHandle    blind.Handle
+	accepted       string // of an alert about blind limits: the occurrence whose clearing by a user was applied
 	input
 }
 
@@ -154,11 +154,11 @@ func (in *instance) lacksVariable() bool { return in.onVariable() && !in.bound }
 // transition is an entry together with the state that the event log needs.
 type transition struct {
 	lifecycle.Entry
-	of     model.ContextID // the definition
-	record lifecycle.Record
+	definitionID model.ContextID // the definition
+	record       lifecycle.Record
 }
 
-// lock begins a series of inputs.
+// lock takes the engine's lock and sets e.now, which stays fixed until the unlock.
 func (e *engine) lock() {
 	e.mu.Lock()
 	before := e.now
@@ -179,8 +179,8 @@ func (e *engine) wakeAll() {
 	}
 }
 
-// within reports whether less than d has passed since a time. One that the clock has since been set
-// back from is not recent for good.
+// within reports whether e.now is less than d away from since. The distance is absolute, so that a
+// time does not stay recent indefinitely after the clock is set back.
 func (e *engine) within(since model.Time, d time.Duration) bool {
 	return time.Duration(e.now-since).Abs() < d
 }
@@ -192,6 +192,7 @@ type host struct {
 	describe func(*lifecycle.Record) // nil for an alert on a variable
 }
 
+// step returns the arguments for one input to an instance's state machine.
 func (e *engine) step(in *instance, describe func(*lifecycle.Record)) lifecycle.Step {
 	return lifecycle.Step{Now: e.now, Observed: e.observed, Policy: in.policy(), Host: host{e, in, describe}}
 }
@@ -238,25 +239,27 @@ func (h host) Transition(r *lifecycle.Record, entry lifecycle.Entry) (serial, lo
 	e.serial++
 	entry.Serial = e.serial
 	e.journal = append(e.journal, transition{entry, h.in.def.id, *r})
-	e.touch(h.in)
+	e.markDirty(h.in)
 	e.planAction(h.in, entry.Kind)
 	return e.serial, e.logged
 }
 
-// touch has an instance committed at once.
-func (e *engine) touch(in *instance) {
-	e.touchLater(in)
+// markDirty queues an instance for the next commit, and wakes the writer.
+func (e *engine) markDirty(in *instance) {
+	e.markDirtyDeferred(in)
 	controller.Signal(e.write)
 }
 
-// touchLater has an instance committed with the next one, or by the next sweep.
-func (e *engine) touchLater(in *instance) {
+// markDirtyDeferred queues an instance without waking the writer. The next commit or sweep stores
+// it.
+func (e *engine) markDirtyDeferred(in *instance) {
 	if !in.dirty {
 		in.dirty = true
 		e.dirty = append(e.dirty, in)
 	}
 }
 
+// setMaintenance records that an alert has entered a window, or left it if window is the root.
 func (e *engine) setMaintenance(in *instance, window model.Path) {
 	text := "ended"
 	if !window.IsRoot() {
@@ -336,8 +339,8 @@ func (t *timers) Pop() any {
 	return last
 }
 
-// report is what a definition's variables say.
-type report struct {
+// definitionStatus holds the values of a definition's status variables.
+type definitionStatus struct {
 	watched          int
 	problem, warning string
 	at               model.Address // not in problem, whose readers may not see it
@@ -347,7 +350,7 @@ type report struct {
 func (e *engine) publish() {
 	var batch tree.Batch
 	for _, d := range e.definitions {
-		now := report{watched: d.watched + max(d.selected, 0), problem: d.problem()}
+		now := definitionStatus{watched: d.watched + max(d.selected, 0), problem: d.problem()}
 		if d.matchesNothing() {
 			now.warning = "it matches no variable that its author may see"
 		}
@@ -380,8 +383,8 @@ func (e *engine) publish() {
 	}
 }
 
-// fail notes that what was evaluated for an instance has failed. The definition's readers may not
-// see the instance, so the text has neither its path nor its value.
+// fail records that an evaluation for an instance has failed. Users who can read the definition may
+// not be allowed to see the instance, so the text has neither its path nor its value.
 func (d *definition) fail(in *instance, what string, err error) {
 	reason := err.Error()
 	if in.value.Type() == model.TypeString {
@@ -391,6 +394,7 @@ func (d *definition) fail(in *instance, what string, err error) {
 	d.failure = lifecycle.Shorten(fmt.Sprintf("%s fails on the %s that problem_at names: %s", what, in.typ, reason), lifecycle.MaxValueBytes)
 }
 
+// problem says why an enabled definition cannot be evaluated, or is empty.
 func (d *definition) problem() string {
 	switch {
 	case !d.enabled:
@@ -401,7 +405,7 @@ func (d *definition) problem() string {
 		return "some variables are not watched: a node watches at most 1,000,000"
 	case d.failing != nil || d.rule != nil:
 		return d.failure
-	case d.unfit > 0 && d.unfit == d.watched:
+	case d.mismatchCount > 0 && d.mismatchCount == d.watched:
 		return d.mismatch
 	}
 	return ""

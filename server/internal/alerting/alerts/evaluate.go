@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// evaluationRest is the pause after a pass, in which samples collect. It bounds the cost of
-	// being woken for each batch that anybody publishes.
-	evaluationRest = 5 * time.Millisecond
-	sweepEvery     = time.Second
+	// evaluationPause is the pause after a pass, during which samples accumulate. It bounds the
+	// cost of being woken for every published batch.
+	evaluationPause = 5 * time.Millisecond
+	sweepEvery      = time.Second
 	// runsPerPass bounds how long one pass holds the lock.
 	runsPerPass = 64
 )
@@ -29,17 +29,17 @@ type input struct {
 	kind    string
 
 	bound, mounted, device bool
-	cut                    bool // behind a link that is down
+	linkDown               bool // the variable is behind a link that is down
 	recheck                bool // the verdict depends on something else, and is repeated by the sweep
 	missing                bool // no good sample has arrived for missing_for
-	unfit                  bool // its type does not fit the conditions
-	lacking                bool // the latest evaluation lacked another variable that is not good
+	typeMismatch           bool // its type does not fit the conditions
+	lacksOtherInput        bool // the latest evaluation needed another variable that is not good
 
 	from            uint64 // ring positions below this are older than value
 	value, previous model.Value
-	held            string // previous as it was stored, until the type is known
+	storedPrevious  string // previous as it was stored, until the type is known
 	quality         model.Quality
-	heard           model.Time // when the latest good sample arrived
+	lastGoodAt      model.Time // when the latest good sample arrived
 }
 
 // evaluate reads the ring of samples as one reader, until ctx ends.
@@ -52,9 +52,10 @@ func (e *engine) evaluate(ctx context.Context) error {
 	defer rest.Stop()
 	for swept := time.Now(); ctx.Err() == nil; {
 		e.lock()
-		e.skipStandstill()
+		e.skipStall()
 		e.sync()
 		e.refreshChecks(time.Since(swept) >= sweepEvery)
+
 		// While the disk does not keep up, samples are left in the ring. They conflate there.
 		blocked := e.backlog() >= maxBacklog
 		more := !blocked && e.consumeRing(reader)
@@ -64,6 +65,7 @@ func (e *engine) evaluate(ctx context.Context) error {
 			e.sweep()
 			swept = time.Now()
 		}
+
 		pause := sweepEvery - time.Since(swept)
 		if len(e.timers) > 0 {
 			pause = min(pause, time.Duration(e.timers[0].at-e.now))
@@ -72,8 +74,9 @@ func (e *engine) evaluate(ctx context.Context) error {
 		if more {
 			continue
 		}
+
 		wait.Reset(pause)
-		rest.Reset(evaluationRest)
+		rest.Reset(evaluationPause)
 		select {
 		case <-rest.C:
 		case <-ctx.Done():
@@ -105,10 +108,10 @@ func (e *engine) consumeRing(reader *tree.Reader) bool {
 			for in := e.bySlot[slot]; in != nil; in = in.sibling {
 				if run.Lapped {
 					e.read(in)
-				} else if run.First+uint64(i) >= in.from && !in.cut {
+				} else if run.First+uint64(i) >= in.from && !in.linkDown {
 					e.sample(in, valueAt(&run, i, in.typ), model.QualityFromCode(run.Quality[i]&^tree.NoValue))
-					if in.life.Tracked() {
-						e.blind.Sample(&in.life, e.now, model.Sample{Value: in.value, Quality: in.quality, Source: run.Source[i]})
+					if in.blindHandle.Tracked() {
+						e.blind.Sample(&in.blindHandle, e.now, model.Sample{Value: in.value, Quality: in.quality, Source: run.Source[i]})
 					}
 				}
 			}
@@ -139,14 +142,14 @@ func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 	in.value = v
 	in.quality = q
 	if q.Level == model.Good {
-		in.heard = e.now
+		in.lastGoodAt = e.now
 		in.missing = false
 	}
 
 	if !same || in.everySample() {
 		e.judge(in)
 	}
-	if in.def.frozen {
+	if in.def.onUnchanged {
 		e.awaitChange(in)
 	}
 	if in.def.againAfter > 0 {
@@ -160,11 +163,11 @@ func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 	}
 }
 
-// baseline is what previous becomes when v arrives. While a delay runs, it stays the value from
-// before the change, or the next sample would always end the delay.
+// baseline returns the new in.previous for when v arrives. While a delay runs, that stays the value
+// from before the change; otherwise the next sample would always end the delay.
 func (in *instance) baseline(v model.Value) model.Value {
 	switch {
-	case (in.Pending() || in.def.frozen) && !in.previous.IsNone():
+	case (in.Pending() || in.def.onUnchanged) && !in.previous.IsNone():
 		return in.previous
 	case in.value.IsNone():
 		return v
@@ -181,10 +184,10 @@ func (e *engine) read(in *instance) {
 	}
 
 	in.from = from
-	in.cut = false
+	in.linkDown = false
 	if in.mounted {
 		overlay, stale := e.Tree.Staleness(in.path)
-		in.cut = stale && overlay.Before == 0
+		in.linkDown = stale && overlay.Before == 0
 	}
 	if v := r.Sample.Value; !v.Equal(in.value) {
 		in.previous = in.baseline(v)
@@ -192,22 +195,22 @@ func (e *engine) read(in *instance) {
 	}
 	in.quality = r.Sample.Quality
 
-	if in.heard == 0 { // the time without data counts from when it could have arrived
-		in.heard = e.now
+	if in.lastGoodAt == 0 { // the time without data counts from when it could have arrived
+		in.lastGoodAt = e.now
 	}
 	if in.quality.Level == model.Good && e.within(r.Received, in.def.missingFor) {
-		in.heard = max(in.heard, r.Received)
+		in.lastGoodAt = max(in.lastGoodAt, r.Received)
 		in.missing = false
 	}
 	e.judge(in)
 
-	if in.def.frozen {
+	if in.def.onUnchanged {
 		e.awaitChange(in)
 	}
 	if in.def.againAfter > 0 && in.Active() && template.Text(in.value) != in.Record.Value {
 		e.repeatFailure(in)
 	}
-	e.blind.Sample(&in.life, e.now, r.Sample)
+	e.blind.Sample(&in.blindHandle, e.now, r.Sample)
 }
 
 // sweep does what no sample triggers: missing data, conditions on time or on other variables,
@@ -219,11 +222,11 @@ func (e *engine) sweep() {
 	for _, list := range e.byPath {
 		for _, in := range list {
 			d, missing := in.def, in.missing
-			in.heard = min(in.heard, e.now) // in case the clock was set back
-			if d.missingFor > 0 && (in.cut || e.paused(in)) {
-				in.heard = min(in.heard+elapsed, e.now) // nothing could have arrived
+			in.lastGoodAt = min(in.lastGoodAt, e.now) // in case the clock was set back
+			if d.missingFor > 0 && (in.linkDown || e.paused(in)) {
+				in.lastGoodAt = min(in.lastGoodAt+elapsed, e.now) // nothing could have arrived
 			} else {
-				in.missing = d.missingFor > 0 && (missing || time.Duration(e.now-in.heard) >= d.missingFor)
+				in.missing = d.missingFor > 0 && (missing || time.Duration(e.now-in.lastGoodAt) >= d.missingFor)
 			}
 			if e.periodic(in) || in.recheck || missing != in.missing {
 				e.judge(in)
@@ -231,24 +234,24 @@ func (e *engine) sweep() {
 		}
 	}
 
-	if !e.within(e.lookedForBlind, blind.LookEvery) {
-		e.lookForBlindLimits()
+	if !e.within(e.lastBlindScan, blind.LookEvery) {
+		e.scanBlindLimits()
 	}
 
 	var closed []*instance
 	for _, in := range e.records {
 		if in.NoteSetBack(e.now) {
-			e.touchLater(in)
+			e.markDirtyDeferred(in)
 			e.schedule(in)
 		}
 		if in.ExpirePeak(e.now) {
-			e.touchLater(in)
+			e.markDirtyDeferred(in)
 		}
 		switch {
 		case in.lacksVariable() && in.Record.Open():
 			e.release(in)
 		case in.def.onEvents && in.def.running() && in.Active():
-			e.listen(in)
+			e.updateEventReachability(in)
 		}
 		if in.Record.Open() && !in.Active() {
 			e.setExpectedIn(in, model.Root)

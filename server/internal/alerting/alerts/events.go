@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	eventsRest = 20 * time.Millisecond
+	eventsPause = 20 * time.Millisecond
 	// markEvery is how often the position in a log is stored while no event matches.
 	markEvery = 30 * time.Second
 	// maxGroups limits the alerts of one definition on events or from other systems. Further ones
@@ -47,12 +47,12 @@ func (e *engine) readEvents(ctx context.Context, log model.Log) error {
 		if used && time.Since(marked) > markEvery {
 			marked = time.Now()
 			e.lock()
-			e.marked = true
+			e.cursorsDirty = true
 			e.mu.Unlock()
 			controller.Signal(e.write)
 		}
 		if !more {
-			backoff.Sleep(ctx, eventsRest)
+			backoff.Sleep(ctx, eventsPause)
 			select {
 			case <-appended:
 			case <-ctx.Done():
@@ -73,7 +73,7 @@ type match struct {
 
 // readPage handles the next events. used is false if no definition reads the log.
 func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, err error) {
-	last := e.Logs.All[log].Kept.Last() // before the definitions are looked at: none may miss a later event
+	last := e.Logs.All[log].Kept.Last() // read before the definitions, so that none misses a later event
 	e.lock()
 	e.sync()
 	specs := map[*definition]*spec{}
@@ -90,7 +90,7 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 	blocked := e.backlog() >= maxBacklog
 	e.mu.Unlock()
 	if blocked {
-		backoff.Sleep(ctx, eventsRest)
+		backoff.Sleep(ctx, eventsPause)
 		return true, true, nil
 	}
 	if after >= last {
@@ -124,6 +124,7 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 			}
 		}
 	}
+
 	e.lock()
 	defer e.mu.Unlock()
 	for _, m := range matches {
@@ -140,6 +141,7 @@ func (s *spec) isRaisedBy(event *condition.Subject) bool {
 	return hasWords && s.whenEvent.Holds(event)
 }
 
+// part returns the text of one placeholder, such as "source" or "fields.NAME", for the event.
 func (m *match) part(name string) string {
 	switch group, member, _ := strings.Cut(name, "."); group {
 	case "path":
@@ -183,8 +185,9 @@ func (m *match) describe(in *instance, r *lifecycle.Record) {
 	r.Named = append(r.Named, quoted...)
 }
 
-// group returns the instance that the event belongs to. The identity of one with a path is stored, so
-// that it can follow a move. Its readers need not see the content of events, so that is a digest there.
+// group returns the instance that the event belongs to. The identity of an instance with a path is
+// stored, so that the instance can follow a move. Users who see the alert may not be allowed to see
+// event content, so the message and fields are stored as digests.
 func (m *match) group() *instance {
 	d := m.def
 	parts, stored := make([]string, len(d.by)), make([]string, len(d.by))
@@ -211,6 +214,7 @@ func (in *instance) hasApplied(log model.Log, event model.EventKey) bool {
 	return in.Record != nil && log == in.Record.Log && event <= in.Record.Event
 }
 
+// applyEvent raises, repeats or clears the alert that a matching event belongs to.
 func (e *engine) applyEvent(m match) {
 	d, event := m.def, m.subject.KeptEvent
 	in := m.group()
@@ -235,7 +239,7 @@ func (e *engine) applyEvent(m match) {
 			}
 		}
 		if recovering {
-			e.touch(in)
+			e.markDirty(in)
 		}
 		in.Record.Count = count
 		if d.policy.ClearAfter > 0 {
@@ -252,13 +256,14 @@ func (e *engine) applyEvent(m match) {
 
 	in.Record.Event = event.Key
 	in.Record.Log = d.log
-	e.touchLater(in) // a repetition only counts, and is replayed after a crash
+	e.markDirtyDeferred(in) // a repetition only counts, and is replayed after a crash
 	e.settle(in)
 }
 
-// listen marks an alert on events as unknown while its subject is behind a link that is down, since
-// neither a repetition nor the clearing event could arrive. That also pauses clear_after.
-func (e *engine) listen(in *instance) {
+// updateEventReachability marks an alert on events as unknown while its subject is behind a link
+// that is down, since neither a repetition nor the clearing event could arrive. That also pauses
+// clear_after.
+func (e *engine) updateEventReachability(in *instance) {
 	if in.def.builtin == builtin.DeviceAlarm || in.def.builtin == builtin.BlindLimit { // no events decide these
 		return
 	}
@@ -267,12 +272,12 @@ func (e *engine) listen(in *instance) {
 	switch cut, v := stale && overlay.Before == 0, in.Verdict(); {
 	case cut && v != lifecycle.Unknown:
 		in.Observe(e.step(in, nil), lifecycle.Unknown, "its events come over a link that is down")
-		e.setBehind(in, in.path)
+		e.setCause(in, in.path)
 	case !cut && (v == lifecycle.Unknown || v == 0):
 		in.Listen(e.step(in, nil))
-		e.setBehind(in, model.Root)
+		e.setCause(in, model.Root)
 		if in.Active() && in.Record.Expires != 0 {
-			e.touchLater(in)
+			e.markDirtyDeferred(in)
 		}
 	default:
 		return
@@ -315,6 +320,7 @@ func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path,
 			return model.Errorf(model.KindInvalid, "alert %d has %d labels; the limit is %d", i+1, n, maxLabels)
 		}
 	}
+
 	e := s.engine
 	path, _ := Root.Child(name)
 	e.lock()
@@ -324,6 +330,7 @@ func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path,
 		e.mu.Unlock()
 		return &model.Error{Kind: model.KindUnavailable, Detail: "alerts from other systems are not accepted", Remedy: "enable " + path.String()}
 	}
+
 	for i := range alerts {
 		if in := d.group(source.String()+" "+alerts[i].Key, source, alerts[i].Active); in != nil {
 			e.applyExternal(in, &alerts[i])
@@ -332,6 +339,7 @@ func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path,
 	return e.unlockAndFlush(ctx)
 }
 
+// applyExternal raises, updates or clears an alert from the state that another system reports.
 func (e *engine) applyExternal(in *instance, a *External) {
 	describe := func(r *lifecycle.Record) {
 		r.Severity = cmp.Or(a.Severity, in.def.severity)
@@ -367,7 +375,7 @@ func (e *engine) applyExternal(in *instance, a *External) {
 	case !a.Active:
 		in.Resolve(step, "")
 		if in.Active() {
-			e.touch(in)
+			e.markDirty(in)
 		}
 	case !in.Occur(step):
 		r := in.Record
@@ -382,7 +390,7 @@ func (e *engine) applyExternal(in *instance, a *External) {
 		reworded := r.Message != before.Message || !maps.Equal(r.Labels, before.Labels)
 		endMoved := r.Recovered != before.Recovered || r.Expires != before.Expires
 		if reworded || endMoved {
-			e.touch(in)
+			e.markDirty(in)
 		}
 	}
 	e.settle(in)

@@ -19,8 +19,9 @@ func (s *spec) parseAgainAfter(get func(string) model.Value) error {
 	return nil
 }
 
-// repeatFailure makes an active alert worse for a sample that reports another failure, or the same one
-// after notify_again_after. An acknowledgement then covers only the failure that its user saw.
+// repeatFailure marks an active alert as worsened when a sample reports a different failure, or the
+// same one after notify_again_after. An acknowledgement therefore covers only the failure that the
+// user saw.
 func (e *engine) repeatFailure(in *instance) {
 	r := in.Record
 	if !in.Active() || in.Verdict() != lifecycle.Raise || r.Missing {

@@ -39,7 +39,8 @@ type External struct {
 	// Description and Runbook replace those of the definition, unless they are empty.
 	Description, Runbook string
 	Expires              model.Time // it clears then unless it is received again; zero means never
-	// Named are further contexts that its message is about. It is hidden with any of them.
+	// Named are other contexts that the message is about. The alert is hidden from users who may
+	// not see all of them.
 	Named []model.Path
 	Label string // replaces that of its subject, unless it is empty
 	// Renewal says why an alert that is already active needs attention again, as if it had got worse.
@@ -52,7 +53,7 @@ type Feed interface {
 	Open() []*Alert
 	// Lookup returns the open alert with exactly this ID.
 	Lookup(id string) (*Alert, bool)
-	// End returns how an alert that is no longer open ended, if a record still tells.
+	// End returns how an alert that is no longer open ended, if a record of it remains.
 	End(id string) (End, bool)
 	// EndAt is End for an alert whose context is known, even if it has recurred several times since.
 	EndAt(id string, context model.Path) (End, bool)

@@ -13,7 +13,8 @@ import (
 
 const settingUnchangedFor = "unchanged_for"
 
-// parseFrozen returns the settings of a definition with unchanged_for written as a condition and a delay.
+// parseFrozen rewrites the setting unchanged_for as a condition and a delay. It returns a getter
+// for the rewritten settings.
 func (s *spec) parseFrozen(get func(string) model.Value) (func(string) model.Value, error) {
 	length := get(settingUnchangedFor).Duration()
 	if length == 0 {
@@ -28,12 +29,12 @@ func (s *spec) parseFrozen(get func(string) model.Value) (func(string) model.Val
 
 	when := "value == previous"
 	if selects := get(settingWhen).Text(); selects != "" {
-		if _, err := condition.ParseOnValue(selects); err != nil { // so that the position is right
+		if _, err := condition.ParseOnValue(selects); err != nil { // parsed alone, for the right error position
 			return nil, invalid.In(settingWhen, err)
 		}
 		when = "(" + selects + ") && " + when
 	}
-	s.frozen = true
+	s.onUnchanged = true
 	s.policy.Delay = length
 
 	message := cmp.Or(get(settingMessage).Text(), "{path}:{variable} has not changed for "+length.String()+"; it is still {value} {unit}")
@@ -52,6 +53,6 @@ func (e *engine) awaitChange(in *instance) {
 // changedLately reports whether the delay of unchanged_for has only begun. Storing it then would write
 // to the disk at each change of a healthy value.
 func (e *engine) changedLately(in *instance) bool {
-	waits := in.def.frozen && in.Timer.Verdict == lifecycle.Raise
+	waits := in.def.onUnchanged && in.Timer.Verdict == lifecycle.Raise
 	return waits && time.Duration(cmp.Or(in.Timer.Paused, e.now)-in.Timer.Since) < in.def.policy.Delay/2
 }

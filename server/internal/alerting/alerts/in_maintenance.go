@@ -11,11 +11,11 @@ import (
 	"banyan/tree"
 )
 
-// windowOf returns the window that covers an alert. Checks that notify nobody name their switch as
-// one, because nodes of every release leave an alert in maintenance alone; hidden says whether that
-// hides a real one.
+// windowOf returns the maintenance window that covers an alert. For a check that must not notify,
+// it returns the context whose setting silences the check as a pseudo-window, because nodes of
+// every release suppress alerts in maintenance. hidden reports whether this masks a real window.
 func (e *engine) windowOf(in *instance, open *maintenance.Set) (window model.Path, hidden bool) {
-	if in.def.builtin == builtin.IncidentWaiting { // maintenance is for equipment, and this is a user's call
+	if in.def.builtin == builtin.IncidentWaiting { // maintenance covers equipment, not a user's page
 		return model.Root, false
 	}
 
@@ -45,7 +45,8 @@ func (e *engine) updateWindows(rightsChanged bool) {
 	open := *e.findWindows(e.now)
 	e.publishWindows(open)
 	switch {
-	// The first pass also ends the windows that stored alerts name, and that closed while the node was down.
+	// The first pass also ends the windows that stored alerts name, and that closed while the node
+	// was down.
 	case !e.windowsApplied:
 
 	// A window covers only what its author may operate.
@@ -99,6 +100,7 @@ func (e *engine) publishWindows(open maintenance.Set) {
 	}
 }
 
+// applyWindows updates the maintenance window of an open alert, and that window's end.
 func (e *engine) applyWindows(in *instance) {
 	r := in.Record
 	by, hidden := e.windowOf(in, e.openWindows.Load())
@@ -109,7 +111,7 @@ func (e *engine) applyWindows(in *instance) {
 	if end != r.MaintenanceEnd || hidden != r.QuietInWindow {
 		r.MaintenanceEnd = end
 		r.QuietInWindow = hidden
-		e.touch(in)
+		e.markDirty(in)
 	}
 	if by != r.Maintenance {
 		e.setMaintenance(in, by)
@@ -124,6 +126,7 @@ func (e *engine) windowsAt(at model.Time) *maintenance.Set {
 	return e.findWindows(at)
 }
 
+// findWindows computes the windows in effect at a time whose authors still have access, by path.
 func (e *engine) findWindows(at model.Time) *maintenance.Set {
 	var open maintenance.Set
 	for _, w := range e.windows {

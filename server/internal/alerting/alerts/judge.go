@@ -59,15 +59,16 @@ func (e *engine) judge(in *instance) {
 	e.observe(in, verdict, reason)
 	// An alert that is about to clear stays behind its root cause, or it would be announced first.
 	if in.Active() && verdict != lifecycle.Clear {
-		e.setBehind(in, e.behind(in, verdict))
+		e.setCause(in, e.causeOf(in, verdict))
 	}
 	e.schedule(in)
 }
 
-// restsOnLastReport reports whether an active alert is as certain as it was before a restart, like that of
-// a nightly job. The restored value may be older than the last report, so it can raise or clear nothing.
+// restsOnLastReport reports whether an active alert still stands on the last report from before a
+// restart, like the alert of a nightly job. The restored value may be older than that report, so it
+// can neither raise nor clear an alert.
 func (e *engine) restsOnLastReport(in *instance) bool {
-	inputReachable := !in.cut && !in.missing
+	inputReachable := !in.linkDown && !in.missing
 	return in.Active() && inputReachable && e.AwaitsReport(model.Address{Path: in.path, Name: in.variable}, e.now)
 }
 
@@ -108,12 +109,12 @@ func (e *engine) observe(in *instance, verdict lifecycle.Verdict, reason string)
 			r.Basis = in.basis()
 			r.Limit = in.limit()
 			r.Thresholds = in.thresholds()
-			e.touch(in)
+			e.markDirty(in)
 		}
 	}
 	if verdict != lifecycle.Unknown {
 		in.restored = false
-		in.lost = 0
+		in.lostAt = 0
 	}
 	in.Observe(e.step(in, nil), verdict, reason)
 }
@@ -135,7 +136,7 @@ func (in *instance) switchedOff() bool {
 
 var statefulKinds = slices.Concat([]string{"link", "route"}, builtin.ChannelKinds)
 
-// noEvidence says why a good sample does not show that things are in order, or is empty.
+// noEvidence returns the reason why a good sample does not prove a recovery, or "".
 func (e *engine) noEvidence(in *instance) string {
 	state := in.value.Text()
 	switch {
@@ -168,7 +169,7 @@ func (in *instance) hasInitialValue() bool {
 	case in.path == controller.SystemPath, in.kind == KindDefinition, in.kind == "model":
 		return true
 
-	// The state of a link says for itself that it is starting.
+	// A link has an explicit "starting" state.
 	case in.kind == "link":
 		return !in.hasState()
 	}
@@ -185,7 +186,7 @@ func (in *instance) isEstimate() bool {
 // unusable says why the latest sample cannot be judged, or is empty.
 func (e *engine) unusable(in *instance) string {
 	switch {
-	case in.cut:
+	case in.linkDown:
 		return "its variable is behind a link that is down"
 	case in.suspended():
 		in.recheck = in.Active() // which ancestor is down can change
@@ -214,7 +215,7 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 		return e.checkVerdict(in)
 	}
 
-	current := !in.cut && in.quality.Level == model.Good
+	current := !in.linkDown && in.quality.Level == model.Good
 	if d.onSuspended && current && in.suspended() {
 		if raise, err := e.holds(in, d.when); err == nil && raise {
 			return lifecycle.Raise, ""
@@ -252,13 +253,13 @@ func (e *engine) conditionVerdict(in *instance) (lifecycle.Verdict, string) {
 	case err != nil && in.value.IsNone():
 		return lifecycle.Unknown, "its variable has no value"
 	case err != nil:
-		if !in.lacking && in.path != d.path {
+		if !in.lacksOtherInput && in.path != d.path {
 			d.fail(in, "its condition", err)
 		}
 		return lifecycle.Unknown, "its condition cannot be evaluated"
 
 	// The device's parent may be the real cause.
-	case raise && in.isNewDeviceOutage() && e.parentInDoubt(in):
+	case raise && in.isNewDeviceOutage() && e.awaitsParentPoll(in):
 		in.recheck = true
 		return lifecycle.Hold, ""
 	case raise:
@@ -290,11 +291,13 @@ func (in *instance) suspended() bool {
 	return in.device && in.variable == devices.VariableState && in.value.Text() == devices.StateSuspended
 }
 
-// paused is suspended, for variables such as polls that keep a good quality meanwhile.
+// paused is like instance.suspended, but also true for variables such as polls, which keep a good
+// quality while their device is suspended.
 func (e *engine) paused(in *instance) bool {
 	return in.suspended() || in.device && e.latest(in.path, devices.VariableState).Value.Text() == devices.StateSuspended
 }
 
+// holds evaluates a condition on the instance's latest value.
 func (e *engine) holds(in *instance, c *condition.OnValue) (bool, error) {
 	if holds, decided := c.Quick(in.value); decided {
 		return holds, nil
@@ -302,17 +305,18 @@ func (e *engine) holds(in *instance, c *condition.OnValue) (bool, error) {
 	return c.Holds(e.inputOf(in, c.Vars, c.Settings))
 }
 
+// inputOf builds the input of a condition that reads the given other variables and settings.
 func (e *engine) inputOf(in *instance, vars, settings []string) *condition.Input {
-	in.lacking = false
+	in.lacksOtherInput = false
 	return &condition.Input{
 		Value: template.Opaque(in.value), Previous: template.Opaque(in.previous), Path: in.path, Kind: in.kind, Device: in.device, Now: e.now,
-		Vars: e.neighbours(in, model.EntryVariable, vars), Settings: e.neighbours(in, model.EntrySetting, settings),
+		Vars: e.siblingValues(in, model.EntryVariable, vars), Settings: e.siblingValues(in, model.EntrySetting, settings),
 	}
 }
 
-// neighbours reads other variables or settings of the watched context. Those that are not good, or
-// that the author may not see, are left out. For a check, what the device does not have is null.
-func (e *engine) neighbours(in *instance, sort model.EntrySort, names []string) values {
+// siblingValues reads other variables or settings of the watched context. It omits those that are
+// not good, or that the author may not see. For a check, one that the device does not have is null.
+func (e *engine) siblingValues(in *instance, sort model.EntrySort, names []string) values {
 	if len(names) == 0 {
 		return nil
 	}
@@ -324,7 +328,7 @@ func (e *engine) neighbours(in *instance, sort model.EntrySort, names []string) 
 			found[name] = model.Value{}
 		case !there || r.Setting != (sort == model.EntrySetting) || !in.def.author.sees(e.decider, in.path, in.kind, sort, name):
 		case r.Sample.Quality.Level != model.Good:
-			in.lacking = true
+			in.lacksOtherInput = true
 		default:
 			found[name] = template.Opaque(r.Sample.Value)
 		}

@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/alerting/checks/rule"
 )
 
-// Settings that give a definition levels. A variable has the name warning.
+// Settings that give a definition levels. The name "warning" is taken by one of its variables.
 const (
 	settingWarningAt  = "warning_at"
 	settingCriticalAt = "critical_at"
@@ -44,6 +44,7 @@ func (s *spec) parseLevels(get func(string) model.Value) (func(string) model.Val
 			return nil, invalid.Setting(name, "give a finite number, and 0 or more for the hysteresis", "the number is out of range")
 		}
 	}
+
 	lowest := cmp.Or(get(settingWarningAt), get(settingCriticalAt))
 	switch {
 	case !l.Below && direction != "above":
@@ -58,6 +59,7 @@ func (s *spec) parseLevels(get func(string) model.Value) (func(string) model.Val
 		return nil, invalid.Setting(settingWarningAt, "if low values are the bad ones, set direction=below, otherwise above",
 			"the warning threshold %g is beyond the critical threshold %g", l.Warning, l.Critical)
 	}
+
 	at := lowest.Float64()
 	when, ends := fmt.Sprintf("value >= %g", at), fmt.Sprintf("value < %g", at-l.Hysteresis)
 	if l.Below {
@@ -65,22 +67,24 @@ func (s *spec) parseLevels(get func(string) model.Value) (func(string) model.Val
 		ends = fmt.Sprintf("value > %g", at+l.Hysteresis)
 	}
 	if selects := get(settingWhen).Text(); selects != "" {
-		if _, err := condition.ParseOnValue(selects); err != nil { // so that the position is right
+		if _, err := condition.ParseOnValue(selects); err != nil { // parsed alone, for the right error position
 			return nil, invalid.In(settingWhen, err)
 		}
 		when = "(" + selects + ") && " + when
 		ends = "!(" + selects + ") || " + ends
 	}
+
 	s.levels = l
 	written := values{settingWhen: model.String(when), settingClear: model.String(ends)}
 	return func(name string) model.Value { return cmp.Or(written[name], get(name)) }, nil
 }
 
-// graded reports whether the severity of the instance's alert follows its level.
-func (in *instance) graded() bool { return in.check != nil || in.def.levels != nil && !in.missing }
+// hasLevels reports whether the severity of the instance's alert follows its level.
+func (in *instance) hasLevels() bool { return in.check != nil || in.def.levels != nil && !in.missing }
 
-// counted is the level that the instance's alert is at. Hysteresis applies only to that.
-func (in *instance) counted() rule.Level {
+// alertLevel returns the current level of the instance's alert. Hysteresis applies only to this
+// level.
+func (in *instance) alertLevel() rule.Level {
 	switch {
 	case !in.Active() || in.Record.Missing:
 		return rule.OK
@@ -90,14 +94,14 @@ func (in *instance) counted() rule.Level {
 	return rule.Warning
 }
 
-// severity is that of the highest level that has held for the delay.
+// severity returns the severity of the highest level that has held for the delay.
 func (e *engine) severity(in *instance) model.Severity {
 	switch {
-	case !in.graded():
+	case !in.hasLevels():
 		return in.def.severity
 	case in.check != nil && in.check.Severity != 0:
 		return in.check.Severity
-	case in.level == rule.Critical && (in.counted() == rule.Critical || time.Duration(e.now-in.critical.Since) >= in.policy().Delay):
+	case in.level == rule.Critical && (in.alertLevel() == rule.Critical || time.Duration(e.now-in.critical.Since) >= in.policy().Delay):
 		return model.SeverityCritical
 	}
 	return model.SeverityWarning
@@ -107,7 +111,7 @@ func (e *engine) severity(in *instance) model.Severity {
 // is the value that the thresholds of a definition apply to.
 func (e *engine) grade(in *instance, verdict lifecycle.Verdict, measure float64) {
 	switch {
-	case !in.graded():
+	case !in.hasLevels():
 		return
 	case verdict == lifecycle.Unknown:
 		in.critical.See(e.now, verdict)
@@ -118,7 +122,7 @@ func (e *engine) grade(in *instance, verdict lifecycle.Verdict, measure float64)
 	case verdict == lifecycle.Clear:
 		in.level = rule.OK
 	default:
-		in.level = in.def.levels.Level(measure, in.counted())
+		in.level = in.def.levels.Level(measure, in.alertLevel())
 	}
 
 	if in.level == rule.Critical {
@@ -127,19 +131,20 @@ func (e *engine) grade(in *instance, verdict lifecycle.Verdict, measure float64)
 		in.critical = lifecycle.Timer{}
 	}
 
-	if in.level > rule.OK && in.counted() > rule.OK {
+	if in.level > rule.OK && in.alertLevel() > rule.OK {
 		if severity := e.severity(in); severity != in.Record.Severity {
 			e.regrade(in, severity)
 		}
 	}
-	if in.level == rule.Critical && in.counted() < rule.Critical { // no sample may come when its delay ends
+	if in.level == rule.Critical && in.alertLevel() < rule.Critical { // no sample may come when its delay ends
 		in.recheck = true
 	}
 }
 
-// threshold is that of the level which the instance's alert is at, if the value has reached it.
+// threshold returns the threshold of the alert's current level, or "" if there is none or the value
+// has not reached it.
 func (in *instance) threshold() string {
-	l, level := in.def.levels, max(in.counted(), rule.Warning)
+	l, level := in.def.levels, max(in.alertLevel(), rule.Warning)
 	if c := in.check; c != nil {
 		limits, _, _ := c.Limits(&c.reading)
 		if c.Severity != 0 {

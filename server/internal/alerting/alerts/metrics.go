@@ -2,6 +2,7 @@ package alerts
 
 import "banyan/server/internal/alerting/alerts/metrics"
 
+// figures collects the module's Prometheus metrics.
 func (s *Service) figures() metrics.Figures {
 	f, e := metrics.Figures{Open: map[metrics.Class]int{}}, s.engine
 	for _, a := range s.Open() {

@@ -11,7 +11,7 @@ import (
 // happened in a maintenance window, the alert stays in maintenance when the window ends, until the
 // event happens again.
 
-// uptimeJitter is how far the start that an uptime gives may move from poll to poll.
+// uptimeJitter is how much the boot time computed from an uptime may vary between polls.
 const uptimeJitter = model.Time(30 * time.Second)
 
 // isMomentary reports whether a definition's alerts on events stand for no lasting state.
@@ -25,7 +25,8 @@ func (e *engine) followEvent(in *instance) {
 	e.setHappened(in, e.timeOfEvent(in))
 }
 
-// timeOfEvent returns that time, or 0 if the alert stands for a state that may last.
+// timeOfEvent returns when the event of a momentary alert last happened, or 0 if the alert stands
+// for a lasting state.
 func (e *engine) timeOfEvent(in *instance) model.Time {
 	c, known := in.check, in.Record.Happened
 	holds := in.Verdict() == lifecycle.Raise
@@ -35,7 +36,7 @@ func (e *engine) timeOfEvent(in *instance) model.Time {
 		return 0
 	// The measure is the age of the event.
 	case c != nil && c.measuresAge() && c.reading.Measure >= 0:
-		if at := in.heard - model.Time(c.reading.Measure*float64(time.Minute)); known == 0 || at > known+uptimeJitter {
+		if at := in.lastGoodAt - model.Time(c.reading.Measure*float64(time.Minute)); known == 0 || at > known+uptimeJitter {
 			return at
 		}
 		return known
@@ -44,14 +45,14 @@ func (e *engine) timeOfEvent(in *instance) model.Time {
 		rose := c.reading.Measure > c.lastCount
 		c.lastCount = c.reading.Measure
 		if known == 0 || rose || !e.within(known, c.Window+c.Window/4) {
-			return in.heard
+			return in.lastGoodAt
 		}
 		return known
 	case in.policy().ClearAfter == 0:
 		return 0
 	// Each sample for which the condition holds is a change.
 	case holds && in.comparesSamples():
-		return in.heard
+		return in.lastGoodAt
 	case holds:
 		return 0
 	// The condition has just stopped holding, and clear_after begins.
@@ -69,7 +70,7 @@ func (e *engine) setHappened(in *instance, at model.Time) {
 	}
 
 	r.Happened = at
-	e.touchLater(in)
+	e.markDirtyDeferred(in)
 	window := model.Root
 	if at != 0 {
 		window = e.windowsAt(at).Covering(e.decider, in.context(), in.path, r.Related())
@@ -80,7 +81,7 @@ func (e *engine) setHappened(in *instance, at model.Time) {
 func (e *engine) setExpectedIn(in *instance, window model.Path) {
 	if window != in.Record.ExpectedIn {
 		in.Record.ExpectedIn = window
-		e.touch(in)
+		e.markDirty(in)
 		e.applyWindows(in)
 	}
 }

@@ -31,6 +31,7 @@ func (e *engine) followMoves(delta *tree.Delta, always bool) {
 	}
 }
 
+// followSubjects relocates each alert whose subject is now at another path.
 func (e *engine) followSubjects() {
 	for _, in := range slices.Collect(maps.Values(e.records)) {
 		if in.Record == nil || in.Record.Subject.IsZero() {
@@ -57,7 +58,8 @@ func (e *engine) pathsOf(id model.ContextID) []model.Path {
 }
 
 // relocate gives an instance its subject's new path, and the key that its inputs will have there.
-// It leaves one that its definition does not watch there, which then ends as it would after a removal.
+// If the definition does not watch the new path, the instance stays, and ends as it would after a
+// removal.
 func (e *engine) relocate(in *instance, to model.Path) {
 	d := in.def
 	r := in.Record
@@ -67,7 +69,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 		key = lifecycle.Digest(identity)
 	}
 
-	watched := !in.onVariable() || in.ofCheck() || d.watchesVariable(to, in.variable)
+	watched := !in.onVariable() || in.belongsToCheck() || d.watchesVariable(to, in.variable)
 	other := d.instances[key]
 	taken := other != nil && other.Record.Open()
 	if !watched || key == in.key || taken {
@@ -83,7 +85,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	delete(e.records, in.context())
 
 	in.path = to
-	in.life = blind.Handle{}
+	in.blindHandle = blind.Handle{}
 	in.key = key
 	in.identity = identity
 	in.labels = relabel(in.labels, move)
@@ -97,7 +99,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 
 	d.instances[key] = in
 	e.records[in.context()] = in
-	in.moving = e.now
+	in.movingSince = e.now
 	d.moves++
 
 	if c, there := e.Tree.Lookup(to); there && len(r.Covers) > 0 {
@@ -107,14 +109,14 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	if in.onVariable() {
 		e.unbound = append(e.unbound, in)
 	}
-	e.touch(in)
+	e.markDirty(in)
 }
 
-// hideWith hides an alert from those who may not see a further context.
+// hideWith adds a path to an alert's Named, which hides the alert from users who may not see it.
 func (e *engine) hideWith(in *instance, path model.Path) {
 	if r := in.Record; !slices.Contains(r.Named, path) {
 		r.Named = append(slices.Clip(r.Named), path)
-		e.touch(in)
+		e.markDirty(in)
 	}
 }
 
@@ -131,19 +133,20 @@ func moveNamed(named []model.Path, move *references.Move) (moved []model.Path) {
 	return moved
 }
 
-// isMoving reports whether an alert that has lost its input should wait, because its subject is being moved.
+// isMoving reports whether an alert that has lost its input should wait, because its subject is
+// being moved.
 func (e *engine) isMoving(in *instance) bool {
 	if !in.Record.Open() || !in.def.running() {
 		return false
 	}
 
 	switch displaced := e.isDisplaced(in); {
-	case time.Duration(e.now-in.moving).Abs() < moveWithin:
+	case time.Duration(e.now-in.movingSince).Abs() < moveWithin:
 		return true
 	case !displaced:
-		in.moving = 0
-	case in.moving == 0:
-		in.moving = e.now
+		in.movingSince = 0
+	case in.movingSince == 0:
+		in.movingSince = e.now
 		return true
 	}
 	return false
@@ -171,7 +174,7 @@ func relabel(labels map[string]string, move *references.Move) map[string]string 
 	return labels
 }
 
-// followMounts updates what the alert of a link that is down is the root cause for.
+// followMounts updates the mount points that each active root-cause alert of a link covers.
 func (e *engine) followMounts() {
 	for _, in := range e.records {
 		if !in.Active() || !in.def.rootCause || in.path.Parent() != controller.LinksPath {
@@ -179,7 +182,7 @@ func (e *engine) followMounts() {
 		}
 		if points, _ := dependents.MountedOver(e.Tree, in.path.Base()); !slices.Equal(points, in.Record.Covers) {
 			in.Record.Covers = points
-			e.touch(in)
+			e.markDirty(in)
 		}
 	}
 }

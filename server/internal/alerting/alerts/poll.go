@@ -23,7 +23,8 @@ import (
 	"banyan/server/internal/timeseries/query"
 )
 
-// maxPolls is how many definitions run their queries at a time, and again those of tenants.
+// maxPolls is how many queries of definitions run concurrently. Tenants share a second pool of the
+// same size.
 const maxPolls = 2
 
 // retrySoon is how soon a query runs again while a series of its result is deferred.
@@ -44,6 +45,7 @@ type poll struct {
 	listed model.Time
 }
 
+// rangeOf returns a function that runs a range query with a principal's rights.
 func (c *Config) rangeOf(who access.Principal, text string) series.Range {
 	return func(ctx context.Context, start, end time.Time, step time.Duration) (*apiv1.QueryResponse, error) {
 		return c.Query.Range(ctx, who, text, start, end, step)
@@ -62,7 +64,7 @@ func (d *definition) mayQuery() bool {
 func (e *engine) runQueries(ctx context.Context) error {
 	var wait sync.WaitGroup
 	defer wait.Wait()
-	places := map[bool]chan struct{}{false: make(chan struct{}, maxPolls), true: make(chan struct{}, maxPolls)}
+	slots := map[bool]chan struct{}{false: make(chan struct{}, maxPolls), true: make(chan struct{}, maxPolls)}
 	for ; ctx.Err() == nil; backoff.Sleep(ctx, sweepEvery/2) {
 		e.lock()
 		for _, d := range e.definitions {
@@ -87,8 +89,8 @@ func (e *engine) runQueries(ctx context.Context) error {
 				wait.Go(func() {
 					p.Await(ctx, now)
 					_, tenant := isolation.Above(e.Tree, path)
-					places[tenant] <- struct{}{}
-					defer func() { <-places[tenant] }()
+					slots[tenant] <- struct{}{}
+					defer func() { <-slots[tenant] }()
 					e.runQuery(e.Query.ForAlert(ctx, path), d, p, clock)
 				})
 			}
@@ -98,12 +100,13 @@ func (e *engine) runQueries(ctx context.Context) error {
 	return nil
 }
 
+// runQuery evaluates a definition's query without the lock, and then applies the result.
 func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock func() time.Time) {
 	followed := map[string]bool{}
 	e.lock()
 	moves := d.moves
 	for key, in := range d.instances {
-		if in.followed() {
+		if in.activeOrPending() {
 			followed[key] = true
 		}
 	}
@@ -149,6 +152,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		d.failure = lifecycle.Shorten(series.WithoutLabels(err), lifecycle.MaxValueBytes)
 	}
 
+	// Match each series of the result to its instance.
 	judged := map[*instance]*series.Sample{}
 	deferred := e.deferPremature(d, p, &o)
 	e.deferDuringRestart(d, p, &o)
@@ -161,7 +165,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		}
 		if in := d.group(s.Name, cmp.Or(subject, d.path), s.Verdict == lifecycle.Raise); in != nil {
 			judged[in] = s
-			if o.Good != nil && s.Verdict == lifecycle.Raise && !in.followed() {
+			if o.Good != nil && s.Verdict == lifecycle.Raise && !in.activeOrPending() {
 				in.inputs = o.Good.Agreeing(s.Labels)
 				in.ended = o.Ended
 				in.inputsAdded = o.InputsAdded(s.Labels)
@@ -178,6 +182,8 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			}
 		}
 	}
+
+	// Judge all instances, including those whose series is not in the result.
 	for key, in := range d.instances {
 		if err != nil {
 			e.grade(in, lifecycle.Unknown, 0)
@@ -186,14 +192,15 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			e.judgeSeries(in, p, &o, judged[in])
 		}
 		e.settle(in)
-		if in.Record == nil && !in.followed() {
+		if in.Record == nil && !in.activeOrPending() {
 			delete(d.instances, key)
 		}
 	}
 }
 
-// followSources notes the contexts whose values an alert shows, if it is about no single one, like that
-// on max(). It is hidden with any of them. An active alert keeps those that it has had.
+// followSources records the contexts whose values an alert shows, if it is about no single context,
+// like an alert on max(). The alert is hidden from users who may not see all of them. An active
+// alert also keeps its earlier sources.
 func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample) {
 	if in.path != in.def.path || !s.Verdict.Persists() {
 		return
@@ -213,7 +220,7 @@ func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample
 	in.sources = series.Condense(slices.Concat(in.Record.Named, sources), seesWhole)
 	if !slices.Equal(in.sources, in.Record.Named) {
 		in.Record.Named = in.sources
-		e.touch(in)
+		e.markDirty(in)
 	}
 }
 
@@ -228,7 +235,7 @@ func (e *engine) deferPremature(d *definition, p *poll, o *series.Outcome) map[s
 	o.Samples = slices.DeleteFunc(o.Samples, func(s series.Sample) bool {
 		key := lifecycle.Digest(s.Name)
 		in := d.instances[key]
-		premature := p.Premature(&s, uptime, in != nil && in.followed())
+		premature := p.Premature(&s, uptime, in != nil && in.activeOrPending())
 		if premature {
 			deferred[key] = true
 		}
@@ -241,8 +248,8 @@ func (e *engine) deferPremature(d *definition, p *poll, o *series.Outcome) map[s
 	return deferred
 }
 
-// followed reports whether the series has an active alert, or a delay that runs towards one.
-func (in *instance) followed() bool { return in.Active() || in.Timer.Verdict == lifecycle.Raise }
+// activeOrPending reports whether the instance has an active alert, or a delay running towards one.
+func (in *instance) activeOrPending() bool { return in.Active() || in.Timer.Verdict == lifecycle.Raise }
 
 // judgeSeries applies the result of a query to one series; s is nil if the result lacks it. The
 // series has recovered only if all that it was computed from is still there and good.
@@ -252,7 +259,7 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 		verdict = s.Verdict
 		reason = s.Reason
 	}
-	if verdict == lifecycle.Clear && in.followed() && in.key != overflowKey {
+	if verdict == lifecycle.Clear && in.activeOrPending() && in.key != overflowKey {
 		reason = e.doubtRecovery(in, p, o, s != nil)
 		if reason != "" {
 			verdict = lifecycle.Unknown
@@ -277,16 +284,16 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 	switch {
 	case !in.Active(), verdict == lifecycle.Clear:
 	case verdict == lifecycle.Unknown:
-		e.setBehind(in, in.path)
+		e.setCause(in, in.path)
 	case in.key == overflowKey: // it stands for series with different causes
-		e.setBehind(in, model.Root)
+		e.setCause(in, model.Root)
 	default:
-		e.followOutage(in, p, s)
+		e.updateOutageCause(in, p, s)
 	}
 }
 
-// doubtRecovery says why a series that is no longer over the limit may not have recovered, or is
-// empty. It withdraws the alert if an input is gone for good.
+// doubtRecovery returns the reason why a series that is no longer over the limit may not have
+// recovered, or "". It withdraws the alert if an input is permanently gone.
 func (e *engine) doubtRecovery(in *instance, p *poll, o *series.Outcome, inResult bool) string {
 	needed, edited := in.inputs, false
 	if in.Active() {
@@ -333,21 +340,23 @@ func (e *engine) scrapedInFull(in *instance) bool {
 	return answers && !mirrorLags
 }
 
-// noteCurrent keeps a series' latest value for notifications: at its end, and at most once a minute.
+// noteCurrent stores a series' latest value for notifications, when the alert ends and otherwise at
+// most once a minute.
 func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 	r, text := in.Record, ""
 	if known {
 		text = template.Text(model.Float64(value))
 	}
 
-	recent := e.within(in.noted, time.Minute) || e.within(r.Since, time.Minute)
+	recent := e.within(in.currentNotedAt, time.Minute) || e.within(r.Since, time.Minute)
 	if text != r.Current && (ending || !recent) {
 		r.Current = text
-		in.noted = e.now
-		e.touchLater(in)
+		in.currentNotedAt = e.now
+		e.markDirtyDeferred(in)
 	}
 }
 
+// describeSeries returns a function that fills in an alert's record from a series.
 func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path, sources []model.Path) func(*lifecycle.Record) {
 	return func(r *lifecycle.Record) {
 		sample.Describe(r, s.message, s.ownMessage, s.description, s.runbook)

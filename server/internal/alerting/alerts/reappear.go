@@ -13,7 +13,7 @@ import (
 
 const (
 	// reappearWithin is how long after a start a missing context may still come back, since mirrors
-	// are written behind.
+	// are stored asynchronously.
 	reappearWithin = 2 * time.Minute
 	// rediscoverWithin is how long a device that was restarted may take to show a variable again. One
 	// that learns its variables from messages, as over MQTT, has none until the next message.
@@ -47,19 +47,21 @@ func (e *engine) mayReappear(in *instance) bool {
 	state := e.latest(device.Path, devices.VariableState)
 	since := e.latest(device.Path, devices.VariableStateSince).Value.Time()
 	restarted := in.restored || state.Quality.Level != model.Good || e.within(since, time.Minute)
-	if in.lost == 0 && restarted {
-		in.lost = e.now
+	if in.lostAt == 0 && restarted {
+		in.lostAt = e.now
 	}
-	return in.lost != 0 && e.within(in.lost, rediscoverWithin)
+	return in.lostAt != 0 && e.within(in.lostAt, rediscoverWithin)
 }
 
-// endsAtGateway are the reasons for withdrawing the alerts of an MQTT device, by the kind of what is left of it.
+// endsAtGateway maps the kind of a removed or renamed MQTT device's placeholder context to the
+// reason for withdrawing its alerts.
 var endsAtGateway = map[string]string{
 	mqtt.KindRemoved: "a user removed its device at the gateway",
 	mqtt.KindRenamed: "a user renamed its device at the gateway",
 }
 
-// endAtGateway says what a user has done at a gateway to the MQTT device that a path is or was a part of, or is empty.
+// endAtGateway returns the reason from endsAtGateway for the MQTT device that contains or contained
+// a path, or "".
 func (e *engine) endAtGateway(path model.Path) string {
 	for ; !path.IsRoot(); path = path.Parent() {
 		if c, there := e.Tree.Lookup(path); there {
@@ -69,12 +71,12 @@ func (e *engine) endAtGateway(path model.Path) string {
 	return ""
 }
 
-// staysDown reports whether an MQTT device was down before its broker was restarted, and has not been
-// heard since. Nothing polls such a device, so its silence is no news.
+// staysDown reports whether an MQTT device was down before its broker was restarted, and has sent
+// nothing since. Such a device is not polled, so it still counts as down.
 func (in *instance) staysDown() bool {
 	if in.kind != devices.KindAvailability || !in.hasState() || !in.Active() {
 		return false
 	}
-	unreachable := in.cut || in.suspended() || in.quality == model.QualityNoReply
+	unreachable := in.linkDown || in.suspended() || in.quality == model.QualityNoReply
 	return !unreachable && in.quality.Level != model.Good
 }

@@ -25,7 +25,7 @@ func TestAnMQTTDeviceStaysDownUntilItIsHeard(t *testing.T) {
 		in.kind = c.kind
 		in.device = true
 		in.quality = c.quality
-		in.cut = c.cut
+		in.linkDown = c.cut
 		in.Record = &lifecycle.Record{}
 		in.Record.ID = "a"
 		in.Record.Active = true

@@ -15,7 +15,7 @@ import (
 	"banyan/tree"
 )
 
-// testedChecks prepares the function test of the definition that holds the alerts of checks.
+// testedChecks builds the replay for a call of the function "test" on the definition of checks.
 func (r *replayer) testedChecks(at *tree.Context, given controller.Arguments) (*replay.Definition, error) {
 	name := given.Text("check", "")
 	var proposed *checks.Proposed
@@ -46,7 +46,7 @@ func (r *replayer) testedChecks(at *tree.Context, given controller.Arguments) (*
 	return d, nil
 }
 
-// proposeForTest makes an override of the changes of a call.
+// proposeForTest builds a temporary override from the changes given in a call.
 func (r *replayer) proposeForTest(scope model.Path, name string, given controller.Arguments) (*checks.Proposed, error) {
 	override, err := replay.Changed(&tree.Context{Path: checks.Beside(scope, checks.Path), Schema: r.engine.Kinds[checks.KindOverride].Schema}, given)
 	if err != nil {
@@ -58,8 +58,8 @@ func (r *replayer) proposeForTest(scope model.Path, name string, given controlle
 	return r.engine.Checks.ProposeFirst(override)
 }
 
-// changedChecks returns a change for each check that some overrides, or the definition of checks,
-// would change. It has only the devices and rows at which they would.
+// changedChecks returns a change for each check that the proposed overrides, or the proposed
+// definition of checks, would alter. Each includes only the affected devices and rows.
 func (r *replayer) changedChecks(changed []*tree.Context) (changes []replay.Change, err error) {
 	isDefinition := func(c *tree.Context) bool { return c.Schema.Kind == KindDefinition }
 	proposed, err := r.engine.Checks.Propose(slices.DeleteFunc(slices.Clone(changed), isDefinition))
@@ -131,9 +131,11 @@ func (r *replayer) changedInScope(stored, changed *tree.Context, proposed *check
 	return changes, nil
 }
 
+// ofChecks returns an empty replay definition for checks.
 func ofChecks() *replay.Definition { return &replay.Definition{OfChecks: true, IsDevice: isDevice} }
 
-// addCheck leaves out part-lost, since history does not say which parts were expected.
+// addCheck adds a check on a row to a replay. It skips part-lost, since history does not record
+// which parts were expected.
 func addCheck(d *replay.Definition, row *tree.Context, c *rule.Rule, policy lifecycle.Policy) {
 	if c.DeviceCheck == &checks.PartLost {
 		return
@@ -143,7 +145,8 @@ func addCheck(d *replay.Definition, row *tree.Context, c *rule.Rule, policy life
 	d.Checks = append(d.Checks, replay.Check{Rule: c, Row: row, Policy: policy})
 }
 
-// eachCheck visits the checks in the scope of a path that the caller may see, and says what it lacks.
+// eachCheck visits the checks in the scope of a path that the caller may see. It returns a caveat
+// if some are not known yet.
 func (r *replayer) eachCheck(scope model.Path, visit func(row *tree.Context, c *rule.Rule)) (caveats []string) {
 	all, _ := r.Tree.Snapshot(checks.Beside(scope, controller.DevicesPath))
 	for i := range all {
@@ -165,7 +168,8 @@ func (r *replayer) eachCheck(scope model.Path, visit func(row *tree.Context, c *
 	return caveats
 }
 
-// yields reports whether an older built-in definition raises the alerts of a variable, instead of its checks.
+// yields reports whether an older built-in definition raises the alerts of a variable, instead of
+// its checks.
 func (e *engine) yields(row *tree.Context, variable string) bool {
 	e.lock()
 	defer e.mu.Unlock()

@@ -18,7 +18,8 @@ import (
 // maxReplayed is how many definitions and overrides one call may change.
 const maxReplayed = 500
 
-// replayer prepares replays with the caller's rights, so that they reveal nothing of an author's.
+// replayer prepares replays with the caller's rights, so that they reveal nothing that only a
+// definition's author may see.
 type replayer struct {
 	replay.Source
 	engine *engine
@@ -34,7 +35,8 @@ func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, argum
 	var replayed *replay.Definition
 	var err error
 
-	// The form for a new definition tries its settings on any that exists, and clears builtin for that.
+	// The form for a new definition tests its settings by calling any existing definition with
+	// those settings as changes, and with builtin cleared.
 	namesCheck := given.Text("check", "") != ""
 	if !namesCheck {
 		if at, err = replay.Changed(at, given); err != nil {
@@ -58,6 +60,7 @@ func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, argum
 	return r.Run(ctx, replayed, given, d.Now())
 }
 
+// definition converts a definition's settings into the input of a replay.
 func (r *replayer) definition(c *tree.Context) (*replay.Definition, error) {
 	s, err := parseSpec(c.SettingNamed)
 	if err != nil {
@@ -194,6 +197,7 @@ func (r *replayer) sees(e access.Entity) bool {
 	return r.Decider.Decide(access.Question{Principal: r.Who, Entity: e, Need: model.RightView}).Allowed
 }
 
+// setDraft parses text into a setting of a draft. No value restores the built-in or default one.
 func setDraft(c *tree.Context, setting string, text model.Value) (err error) {
 	i := c.Schema.SettingIndex(setting)
 	switch {

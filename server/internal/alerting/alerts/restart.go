@@ -53,8 +53,8 @@ func (e *engine) linkOf(in *instance) string {
 	return ""
 }
 
-// deferDuringRestart takes the new series out of a result that are in it because a site has stopped
-// for a planned restart. They stay out for a while after it is back, until its devices are polled.
+// deferDuringRestart removes new series from a result if a site's planned restart explains them.
+// They stay out for a while after the site is back, until its devices have been polled.
 func (e *engine) deferDuringRestart(d *definition, p *poll, o *series.Outcome) {
 	restarting := map[string]model.Time{}
 	o.Samples = slices.DeleteFunc(o.Samples, func(s series.Sample) bool {
@@ -67,12 +67,12 @@ func (e *engine) deferDuringRestart(d *definition, p *poll, o *series.Outcome) {
 		if !planned && p.restarting[key] == 0 {
 			return false
 		}
-		if in := d.instances[key]; in != nil && in.followed() || e.hasCause(outage) {
+		if in := d.instances[key]; in != nil && in.activeOrPending() || e.hasCause(outage) {
 			return false
 		}
 
 		restarting[key] = cmp.Or(p.restarting[key], e.now)
-		return e.within(restarting[key], peering.RestartGrace+causeWithin)
+		return e.within(restarting[key], peering.RestartGrace+causeWaitTimeout)
 	})
 
 	p.restarting = restarting

@@ -21,7 +21,7 @@ func (s *Service) Rules(who access.Principal) (all []series.Status) {
 		}
 		rule.Problem = d.problem()
 		for _, in := range d.instances {
-			if in.followed() && series.Readable(decider, who, in.context(), KindOpen) {
+			if in.activeOrPending() && series.Readable(decider, who, in.context(), KindOpen) {
 				rule.Alerts = append(rule.Alerts, series.AlertOf(rule.Name, &in.Machine, in.began, in.labels, in.sample))
 			}
 		}

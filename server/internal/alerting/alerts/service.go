@@ -40,7 +40,7 @@ type Config struct {
 	Query   *query.Engine
 	Checks  *checks.Service
 	Records series.Records
-	// Topology explains outages by the cables between devices.
+	// Topology explains outages by the physical connections between devices.
 	Topology Topology
 	// Unconfirmed reports whether a device is down by a single failed poll, and is soon polled again.
 	Unconfirmed func(model.ContextID) bool
@@ -80,13 +80,13 @@ func New(cfg Config) *Service {
 	s := &Service{Config: cfg}
 	s.engine = &engine{
 		Config: &s.Config, changed: func() { s.index.Wake() }, hasCause: func(path model.Path) bool { return s.index.HasCause(path) },
-		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), correct: make(chan struct{}, 1),
+		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), actionDue: make(chan struct{}, 1),
 		definitions: map[model.Path]*definition{}, windows: map[model.Path]*maintenance.Window{}, records: map[model.Path]*instance{},
-		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})}, phases: map[model.Path]phase{},
+		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flushRound{done: make(chan struct{})}, phases: map[model.Path]phase{},
 	}
 	s.engine.blind = blind.New(blind.Config{
 		Env: &s.Config.Env, History: cfg.History, Selects: s.engine.selectsForBlind, Outage: s.engine.outageAt,
-		AwaitsReport: cfg.AwaitsReport, DownDelay: s.engine.ownDelayAt,
+		AwaitsReport: cfg.AwaitsReport, DownDelay: s.engine.delayOverrideAt,
 	}, &s.engine.mu)
 	s.engine.drills = drill.New(cfg.Env)
 	s.engine.openWindows.Store(new(maintenance.Set))
@@ -122,7 +122,7 @@ func (s *Service) Module() controller.Module {
 			{Name: "alert timers", Run: e.runCheckpoints},
 			{Name: "alerts on queries", Run: e.runQueries},
 			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
-			{Name: "alert pulse", Run: e.pulse.run},
+			{Name: "alert pulse", Run: e.stalls.run},
 			{Name: "alert index", Run: s.index.Run}, {Name: "corrective actions", Run: e.runActions},
 			{Name: "alerts on events", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogEvent) }},
 			{Name: "alerts on the alert log", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogAlert) }},
@@ -167,7 +167,7 @@ func (s *Service) OwnForTrials() (own []sitetrial.Alert) {
 // Lookup returns the open alert with exactly this ID.
 func (s *Service) Lookup(id string) (*Alert, bool) { return s.index.Lookup(context.Background(), id) }
 
-// End returns how an alert that is no longer open ended, if a record still tells.
+// End returns how an alert that is no longer open ended, if a record of it remains.
 func (s *Service) End(id string) (End, bool) { return s.index.End(id) }
 
 // EndAt is End for an alert whose context is known, even if it has recurred several times since.

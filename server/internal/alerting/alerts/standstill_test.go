@@ -9,7 +9,7 @@ import (
 
 func TestOnlyAStandstillOfTheProcessIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p pulse
+		var p stallDetector
 		running, stop := context.WithCancel(t.Context())
 		go func() { _ = p.run(running) }()
 		time.Sleep(time.Minute)
@@ -19,7 +19,7 @@ func TestOnlyAStandstillOfTheProcessIsSkipped(t *testing.T) {
 
 		stop()
 		time.Sleep(time.Minute)
-		if first, second := p.take(), p.take(); first != time.Minute-maxBeatGap || second != 0 {
+		if first, second := p.take(), p.take(); first != time.Minute-maxHeartbeatGap || second != 0 {
 			t.Errorf("a standstill of a minute counts as %s, and then as %s", first, second)
 		}
 	})

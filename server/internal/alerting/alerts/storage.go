@@ -7,17 +7,18 @@ import (
 	"banyan/model"
 )
 
-// storeWithin is how long a commit of alerts may hang, or fail for another reason than a lack of space.
-const storeWithin = 15 * time.Second
+// commitStuckAfter is how long commits of alerts may hang or fail before CannotStore reports it. A
+// full disk is reported at once.
+const commitStuckAfter = 15 * time.Second
 
-// storage is how the writer's commits fare.
-type storage struct {
+// commitHealth tracks whether the writer's commits succeed.
+type commitHealth struct {
 	mu      sync.Mutex // guards the rest
 	pending time.Time  // since when a commit has been tried; zero after a success
 	full    bool       // the latest commit found no space
 }
 
-func (s *storage) begin() {
+func (s *commitHealth) begin() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.pending.IsZero() {
@@ -25,7 +26,7 @@ func (s *storage) begin() {
 	}
 }
 
-func (s *storage) end(err error) {
+func (s *commitHealth) end(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.full = model.KindOf(err) == model.KindExhausted
@@ -37,8 +38,8 @@ func (s *storage) end(err error) {
 // CannotStore reports whether changes of alerts are stuck in memory, where no route and no user sees them.
 // It does not wait for the engine or the disk.
 func (s *Service) CannotStore() bool {
-	state := &s.engine.storage
+	state := &s.engine.commitHealth
 	state.mu.Lock()
 	defer state.mu.Unlock()
-	return state.full || !state.pending.IsZero() && time.Since(state.pending) >= storeWithin
+	return state.full || !state.pending.IsZero() && time.Since(state.pending) >= commitStuckAfter
 }

@@ -26,10 +26,11 @@ type Supposed struct {
 	Uncertain  bool           `json:"uncertain,omitempty"` // its condition cannot be evaluated in advance
 }
 
-// Watch is what this node's checks and definitions do about one device or link.
+// Watch describes how this node's checks and definitions cover one device or link.
 type Watch struct {
 	OnFailure []Supposed
-	// Checks counts those that notify, and Definitions those on more than its reachability.
+	// Checks counts the checks that notify. Definitions lists those that watch more than its
+	// reachability.
 	Checks      int
 	Definitions []model.Path
 	// QuietBy is the context whose switch keeps some of its checks from notifying, or the root.
@@ -38,7 +39,7 @@ type Watch struct {
 	Unnoticed model.Path
 	// Blind is a definition that cannot judge one of its values now, or the root.
 	Blind model.Path
-	// Limits are those of the Definitions that ask to be told when they are blind.
+	// Limits lists those of the Definitions that have report_blind set.
 	Limits []SupposedLimit
 	// Topics has the same for the contexts of a broker's MQTT devices, if anything watches them.
 	Topics map[model.Path]*Watch
@@ -53,7 +54,8 @@ var reachability = []string{
 // Watches maps devices and links to what watches them.
 type Watches map[model.Path]*Watch
 
-// above returns the entry that a path is or is a part of, or nil.
+// above returns the entry for a path or its nearest ancestor, or nil. itself is true for the
+// former.
 func (all Watches) above(path model.Path) (w *Watch, itself bool) {
 	for at := path; !at.IsRoot(); at = at.Parent() {
 		if w := all[at]; w != nil {
@@ -89,8 +91,8 @@ func (w *Watch) addAlert(a Supposed) {
 	}
 }
 
-// Suppose fills in what watches each device and link, and raises nothing. It counts only the
-// variables that who may see; the caller filters the definitions.
+// Suppose fills in the monitoring coverage of each device and link, and raises nothing. It counts
+// only the variables that who may see; the caller filters the definitions.
 func (s *Service) Suppose(who access.Principal, all Watches) {
 	e, viewer := s.engine, &author{Principal: who}
 	queries := map[model.Path]*spec{}
@@ -124,13 +126,15 @@ func (s *Service) Suppose(who access.Principal, all Watches) {
 	}
 }
 
+// suppose adds one instance to w. itself means that the instance is on the device or link itself,
+// not on one of its parts.
 func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
 	d := in.def
 	visible := func() bool { return viewer.sees(e.decider, in.path, in.kind, model.EntryVariable, in.variable) }
 	if c := in.check; c != nil {
 		switch quiet := e.Checks.QuietFor(in.path, c.Added); {
 		case !in.watchesDevice() || !visible():
-		case quiet.IsRoot() || c.yields != nil:
+		case quiet.IsRoot() || c.supersededBy != nil:
 			w.Checks++
 		default:
 			w.QuietBy = quiet
@@ -142,7 +146,7 @@ func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
 	ofReachability := itself && slices.Contains(reachability, in.variable)
 	a := Supposed{Definition: d.path, Severity: d.severity, RootCause: d.rootCause, Local: d.local}
 	switch {
-	case in.unfit:
+	case in.typeMismatch:
 		return
 	case ofState && e.raisedByFailure(in):
 		a.Silenced = e.wouldBeSilenced(in)
@@ -183,6 +187,7 @@ func (e *engine) raisedByFailure(in *instance) bool {
 	return err == nil && raise
 }
 
+// wouldBeSilenced reports whether shelving or maintenance would suppress the instance's alert now.
 func (e *engine) wouldBeSilenced(in *instance) bool {
 	if in.Record != nil && max(in.Record.ShelvedUntil, in.Record.Shelf.Until) > e.now {
 		return true
@@ -209,7 +214,8 @@ func (e *engine) wouldBeSilenced(in *instance) bool {
 	return !open.Covering(e.decider, in.context(), in.path, covers).IsRoot()
 }
 
-// supposeQuery goes by the variables that a query selects. One that cannot run watches nothing.
+// supposeQuery adds a definition on a query to the entries whose variables the query selects. A
+// query that cannot run adds nothing.
 func (s *Service) supposeQuery(path model.Path, d *spec, all Watches, viewer *author) {
 	selectors, err := s.Query.Selectors(d.rule.Query)
 	if err != nil {

@@ -13,10 +13,10 @@ type SupposedLimit struct {
 	Blind Supposed `json:"blind,omitzero"` // zero if blind-limit does not run
 }
 
-// supposeBlindness finds the limits that are blind now, and those whose values could stop without a
-// word. One that has opted out is neither.
+// supposeBlindness finds the limits that are blind now, and those whose values could stop
+// unnoticed. It skips definitions that have turned report_blind off.
 func (e *engine) supposeBlindness(all Watches, viewer *author) {
-	e.lookForBlindLimits()
+	e.scanBlindLimits()
 	note := func(values []blind.Watched, field func(*Watch) *model.Path) {
 		for _, value := range values {
 			for _, w := range e.watchesOf(value.At, all, viewer) {

@@ -22,8 +22,8 @@ func (e *engine) eventOf(t *transition) model.Event {
 	return event
 }
 
-// anchorOf ties an alert to its device rather than to a part, whose ID may not last. It is empty for a
-// subject that is neither.
+// anchorOf returns the anchor that ties an alert to its device rather than to a part, whose ID may
+// change. It is empty if the subject belongs to no device.
 func (e *engine) anchorOf(r *lifecycle.Record) string {
 	subject := r.Path
 	if paths := e.pathsOf(r.Subject); len(paths) == 1 {
@@ -40,7 +40,7 @@ func (e *engine) anchorOf(r *lifecycle.Record) string {
 func (t *transition) event(node string) model.Event {
 	r := &t.record
 	e := model.Event{
-		Time: t.Time, Context: t.of, Source: t.Alert, Name: lifecycle.EventPrefix + t.Kind, Severity: model.SeverityInfo, Message: t.Kind + ": " + r.Message,
+		Time: t.Time, Context: t.definitionID, Source: t.Alert, Name: lifecycle.EventPrefix + t.Kind, Severity: model.SeverityInfo, Message: t.Kind + ": " + r.Message,
 		Fields: lifecycle.TextFields(lifecycle.FieldPath, r.Path.String(), lifecycle.FieldVariable, r.Variable, lifecycle.FieldBy, t.By, lifecycle.FieldVia, strings.Join(t.Via, ","), lifecycle.FieldText, t.Text),
 	}
 	e.Fields = append(e.Fields, model.Argument{Name: lifecycle.FieldSerial, Value: model.Int64(int64(t.Serial))})

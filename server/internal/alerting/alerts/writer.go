@@ -24,19 +24,20 @@ const (
 	batchCount = 1000
 	batchBytes = 4 << 20
 	retryPause = time.Second
-	// lastCommit is how long a node that is stopping tries to commit what is left.
-	lastCommit = 2 * time.Second
+	// shutdownCommitTimeout is how long a stopping node tries to commit what is left.
+	shutdownCommitTimeout = 2 * time.Second
 )
 
-// mark is stored with the transitions in the event log. State and events are in different files,
-// so after a crash the mark tells which transitions of the stored timelines are still to be logged.
-type mark struct {
+// logPosition is stored with the transitions in the event log. State and events are in different
+// files, so after a crash it tells which transitions of the stored timelines still have to be
+// logged.
+type logPosition struct {
 	Serial  uint64                     `json:"serial"`
 	Cursors [model.Logs]model.EventKey `json:"cursors"`
 }
 
-// flush is one round of the writer.
-type flush struct {
+// flushRound is one round of the writer. done is closed once its commit has succeeded or failed.
+type flushRound struct {
 	done chan struct{}
 	err  error
 }
@@ -66,7 +67,7 @@ func (e *engine) runWriter(ctx context.Context) error {
 		select {
 		case <-e.write:
 		case <-ctx.Done():
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommit)
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownCommitTimeout)
 			defer cancel()
 			if err := e.flush(last); err != nil {
 				e.Log.Warn("the latest changes of alerts were not stored", "error", err)
@@ -77,7 +78,7 @@ func (e *engine) runWriter(ctx context.Context) error {
 		// A definition that was removed meanwhile fails a commit once; that is no reason to wait.
 		if kind := model.KindOf(err); err != nil && ctx.Err() == nil {
 			if kind == model.KindConflict || kind == model.KindNotFound {
-				backoff.Sleep(ctx, evaluationRest)
+				backoff.Sleep(ctx, evaluationPause)
 			} else {
 				if !failing {
 					e.Log.Error("alerts cannot be stored now", "error", err)
@@ -107,14 +108,15 @@ func (in *instance) superseded() bool {
 	return current.Record != nil && current.path == in.path
 }
 
+// flush commits all dirty instances, and then appends their transitions to the event log.
 func (e *engine) flush(ctx context.Context) error {
 	e.lock()
 	e.sync()
 	f := e.next
-	position := mark{e.serial, e.cursors}
-	marked := e.marked
-	e.next = &flush{done: make(chan struct{})}
-	e.marked = false
+	position := logPosition{e.serial, e.cursors}
+	marked := e.cursorsDirty
+	e.next = &flushRound{done: make(chan struct{})}
+	e.cursorsDirty = false
 
 	batch := make([]snapshot, 0, len(e.dirty))
 	for _, in := range e.dirty {
@@ -132,14 +134,15 @@ func (e *engine) flush(ctx context.Context) error {
 	journal := e.journal
 	e.mu.Unlock()
 
-	e.storage.begin()
+	e.commitHealth.begin()
 	failed, err := e.commit(ctx, batch)
-	e.storage.end(err)
+	e.commitHealth.end(err)
 	f.err = err
 	close(f.done)
+
 	e.lock()
 	for _, s := range failed {
-		e.touch(s.in)
+		e.markDirty(s.in)
 	}
 	if err == nil {
 		e.committed = position.Serial
@@ -148,7 +151,8 @@ func (e *engine) flush(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	controller.Signal(e.correct)
+
+	controller.Signal(e.actionDue)
 	if len(journal) == 0 && !marked {
 		return nil
 	}
@@ -172,9 +176,9 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 		if p == &creations {
 			p.Changes = slices.Insert(p.Changes, 0, store.Change(store.PutSchema{Schema: schema}))
 		}
-		if _, problem := e.Commits.Do(ctx, p.Commit); problem != nil {
+		if _, commitErr := e.Commits.Do(ctx, p.Commit); commitErr != nil {
 			failed = append(failed, p.of...)
-			err = problem
+			err = commitErr
 		} else {
 			for _, s := range p.of {
 				s.in.storedAt = s.at
@@ -182,9 +186,11 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 		}
 		*p = part{}
 	}
+
 	for _, s := range batch {
 		at, to := s.at, &updates
 		c, there := e.Tree.Lookup(at)
+		// If the alert has followed its subject to a new path, move its context first.
 		if former, left := e.Tree.Lookup(s.in.storedAt); left && s.in.storedAt != at && former.Schema.Kind == KindOpen {
 			if there {
 				to.Changes = append(to.Changes, store.Remove{Target: store.ByID(c.ID)})
@@ -193,6 +199,7 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 			c = former
 			there = true
 		}
+
 		state, _ := json.Marshal(s.record) // a record always encodes
 		settings := []store.Setting{{Name: lifecycle.SettingState, Value: model.String(string(state))}}
 		switch {
@@ -209,19 +216,21 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 				to.Conditions = append(to.Conditions, parent)
 			}
 		}
+
 		to.of = append(to.of, s)
 		to.bytes += len(state)
 		if len(to.of) >= batchCount || to.bytes >= batchBytes {
 			send(to)
 		}
 	}
+
 	send(&updates)
 	send(&creations)
 	return failed, err
 }
 
 // log writes committed transitions to the event log.
-func (e *engine) log(ctx context.Context, journal []transition, position mark) error {
+func (e *engine) log(ctx context.Context, journal []transition, position logPosition) error {
 	system, _ := e.Tree.Lookup(controller.SystemPath)
 	for first := true; first || len(journal) > 0; first = false {
 		n := min(len(journal), batchCount)
@@ -241,6 +250,7 @@ func (e *engine) log(ctx context.Context, journal []transition, position mark) e
 		if err != nil {
 			e.Log.Error("transitions of alerts are missing in the event log", "count", n, "error", err)
 		}
+
 		journal = journal[n:]
 		e.lock()
 		e.journal = e.journal[n:]
@@ -260,14 +270,15 @@ func (e *engine) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	e.lock()
 	defer e.mu.Unlock()
-	var position mark
+	var position logPosition
 	if json.Unmarshal(stored, &position) != nil { // the first start: the past raises no alerts
 		for log := range position.Cursors {
 			position.Cursors[log] = e.Logs.All[log].Before
 		}
-		e.marked = true
+		e.cursorsDirty = true
 		controller.Signal(e.write)
 	}
 
@@ -298,6 +309,7 @@ func (e *engine) load(ctx context.Context) error {
 	if err := e.blind.Load(ctx, e.now); err != nil {
 		return err
 	}
+
 	slices.SortFunc(e.journal, func(a, b transition) int { return cmp.Compare(a.Serial, b.Serial) })
 	e.committed = e.serial
 	e.start = e.Tree.Head()
@@ -307,6 +319,7 @@ func (e *engine) load(ctx context.Context) error {
 	return nil
 }
 
+// restore loads one stored alert or drill, and queues its unlogged transitions and due actions.
 func (e *engine) restore(c *tree.Context) {
 	r := &lifecycle.Record{}
 	err := json.Unmarshal([]byte(c.SettingNamed(lifecycle.SettingState).Text()), r)

@@ -9,20 +9,22 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// minTogether is how many MQTT devices of one source make one outage if they become blind at once.
-const minTogether = 5
+// minGroupOutage is how many MQTT devices of one source must become blind at once to count as a
+// single outage.
+const minGroupOutage = 5
 
-// review is what one look finds of a piece of equipment.
+// review is the result of one scan for a piece of equipment.
 type review struct {
 	*equipment
-	due      map[*tracker]string // the values that are newly blind, with their causes
-	nearly   []*tracker          // those whose silence will soon be too long
-	isFresh  bool                // a further value has become blind
-	released bool                // it no longer counts among many that became blind at once
-	back     bool                // one that was blind can be judged again
+	due       map[*tracker]string // the values that are newly blind, with their causes
+	nearlyDue []*tracker          // silent values that will soon be blind
+	worsened  bool                // a further value has become blind
+	released  bool                // it has left a group outage
+	recovered bool                // one that was blind can be judged again
 }
 
-// Conclude ends a look. It returns a finding for each piece of equipment that has or had a blind limit.
+// Conclude ends a scan. It returns a finding for each piece of equipment that has or had a blind
+// limit.
 func (m *Monitor) Conclude() []Finding {
 	bySource := map[equipmentKey][]*review{}
 	for _, q := range m.equipment {
@@ -34,7 +36,7 @@ func (m *Monitor) Conclude() []Finding {
 
 	var found []Finding
 	for source, reviews := range bySource {
-		m.tell(reviews)
+		m.markNewlyBlind(reviews)
 		m.releaseStragglers(reviews)
 		found = append(found, m.findings(source, reviews)...)
 	}
@@ -47,7 +49,8 @@ func (m *Monitor) Conclude() []Finding {
 	return found
 }
 
-// review counts the time of a piece of equipment. It returns nil if there is nothing to say of it.
+// review advances the trackers of a piece of equipment. It returns nil if there is nothing to
+// report.
 func (m *Monitor) review(q *equipment) *review {
 	since := q.condition.since
 	c := m.conditionOf(q)
@@ -62,10 +65,10 @@ func (m *Monitor) review(q *equipment) *review {
 			if !c.answers || c.since != since {
 				t.present = false
 			}
-			m.follow(r, t, m.sight(t, c))
+			m.applyObservation(r, t, m.observe(t, c))
 			isBlind = isBlind || t.isReported() && !t.dropped
 		}
-		if len(g.trackers) == 0 && g.alive != m.look && g.overflow != m.look {
+		if len(g.trackers) == 0 && g.aliveScan != m.scan && g.overflowScan != m.scan {
 			m.dropGroup(g)
 		}
 	}
@@ -74,34 +77,35 @@ func (m *Monitor) review(q *equipment) *review {
 		return nil
 	}
 
-	m.followOutage(r, c)
-	hasNews := r.back || len(r.due)+len(r.nearly) > 0
+	m.trackOutage(r, c)
+	hasNews := r.recovered || len(r.due)+len(r.nearlyDue) > 0
 	if !isBlind && q.outage.Told == "" && !hasNews {
-		q.together = false
+		q.inGroupOutage = false
 		return nil
 	}
 	return r
 }
 
-// follow applies a sighting to a tracker.
-func (m *Monitor) follow(r *review, t *tracker, s sighting) {
+// applyObservation advances a tracker, and notes in r whether its value is due, nearly due or
+// recovered.
+func (m *Monitor) applyObservation(r *review, t *tracker, s observation) {
 	if s.forget {
 		m.drop(t)
 		return
 	}
 	t.unseen += t.advance(m.now)
-	if t.seen == m.look || !r.condition.answers {
+	if t.seenScan == m.scan || !r.condition.answers {
 		t.unseen = 0
 	}
-	s = t.settle(s, m.now)
+	s = t.debounce(s, m.now)
 	t.state = s.state
 	t.Pass(0, s.state)
 	if s.ended {
 		t.accept()
 	}
-	if t.Told != "" && t.isBack() {
+	if t.Told != "" && t.hasRecovered() {
 		t.Told = ""
-		r.back = r.back || !t.group.ofModel
+		r.recovered = r.recovered || !t.group.ofModel
 	}
 
 	length, allowed, cause := t.allowance(s, &r.condition)
@@ -123,30 +127,30 @@ func (m *Monitor) follow(r *review, t *tracker, s sighting) {
 		}
 		r.due[t] = cause
 	case cause == causeSilent && length >= allowed*3/4:
-		r.nearly = append(r.nearly, t)
+		r.nearlyDue = append(r.nearlyDue, t)
 	}
 
-	if t.isSpare() {
+	if t.isUnneeded() {
 		m.drop(t)
 	} else {
 		m.noteProgress(t, length, allowed)
 	}
 }
 
-// isSpare reports whether a value needs no tracker any more.
-func (t *tracker) isSpare() bool {
+// isUnneeded reports whether a value no longer needs a tracker.
+func (t *tracker) isUnneeded() bool {
 	g := t.group
 	needsItsRhythm := t.Rhythm != nil && !g.comesAndGoes()
 	if t.isOutage() || t.state != liveness.Alive || needsItsRhythm {
 		return false
 	}
-	return g.wildcard && t != g.standIn && !t.HasPauses()
+	return g.wildcard && t != g.representative && !t.HasPauses()
 }
 
-// followOutage counts the time in which the equipment is down. That blinds its limits too, and their
-// routes need not take the alert of the outage.
-func (m *Monitor) followOutage(r *review, c *condition) {
-	t, s := r.outage, sighting{}
+// trackOutage counts the time in which the equipment is down. An outage blinds its limits too, and
+// the routes of those limits may not match the outage's own alert.
+func (m *Monitor) trackOutage(r *review, c *condition) {
+	t, s := r.outage, observation{}
 	watched := r.watchedThroughOutage()
 	switch {
 	case len(watched) == 0:
@@ -164,15 +168,15 @@ func (m *Monitor) followOutage(r *review, c *condition) {
 		s.state = liveness.Alive
 	}
 
-	wasBack := r.back
-	m.follow(r, t, s)
+	wasBack := r.recovered
+	m.applyObservation(r, t, s)
 	for _, value := range watched { // the outage can be over before its values are back
-		r.back = r.back && (wasBack || value.state == liveness.Alive)
+		r.recovered = r.recovered && (wasBack || value.state == liveness.Alive)
 	}
 }
 
-// watchedThroughOutage returns the values whose limits rely on the outage of their equipment being told.
-// A check has device-down for that.
+// watchedThroughOutage returns the values whose limits need an alert when their equipment is down.
+// Checks are left out, because device-down covers them.
 func (q *equipment) watchedThroughOutage() (watched []*tracker) {
 	for _, g := range q.groups {
 		for _, t := range g.trackers {
@@ -185,17 +189,18 @@ func (q *equipment) watchedThroughOutage() (watched []*tracker) {
 	return watched
 }
 
-// needsHistory reports whether a tracker should now learn from the past of its value. A rhythm does at
-// once, unless that would copy weeks of samples over a link. Anything else waits until it matters.
+// needsHistory reports whether a tracker should now be seeded from its value's history. A pushed
+// value is seeded at once, unless that would copy weeks of samples over a link. Any other is seeded
+// only once it has a fault.
 func (m *Monitor) needsHistory(t *tracker, length, allowed time.Duration) bool {
 	if t.Seeded || t.seeding || t.group.Author == nil {
 		return false
 	}
-	source, there := m.Tree.Lookup(t.group.of.source)
+	source, there := m.Tree.Lookup(t.group.equipment.source)
 	own := there && controller.Own(&source)
 
 	switch {
-	case !own && !t.group.of.condition.answers:
+	case !own && !t.group.equipment.condition.answers:
 		return false
 	case own && t.Rhythm != nil:
 		return true
@@ -205,9 +210,10 @@ func (m *Monitor) needsHistory(t *tracker, length, allowed time.Duration) bool {
 	return t.state == liveness.Broken && length >= allowed/2
 }
 
-// tell marks the values of one source that are newly blind. Sensors that fell silent together reach
-// their limits one by one, so those that are nearly there are told with the first.
-func (m *Monitor) tell(reviews []*review) {
+// markNewlyBlind marks the values of one source that have just become blind. Sensors that fell
+// silent together reach their limits one by one, so those that are nearly due are marked with the
+// first.
+func (m *Monitor) markNewlyBlind(reviews []*review) {
 	anySilent := false
 	var affected []*review
 	for _, r := range reviews {
@@ -215,17 +221,17 @@ func (m *Monitor) tell(reviews []*review) {
 			anySilent = anySilent || cause == causeSilent
 		}
 		_, isDown := r.due[r.outage]
-		if !isDown && len(r.due)+len(r.nearly) > 0 && r.subject != r.source {
+		if !isDown && len(r.due)+len(r.nearlyDue) > 0 && r.subject != r.source {
 			affected = append(affected, r)
 		}
 	}
 	if !anySilent {
 		affected = keepDue(affected)
 	}
-	together := len(affected) >= minTogether
+	together := len(affected) >= minGroupOutage
 	for _, r := range affected {
 		if together {
-			r.together, r.fewSince = true, 0
+			r.inGroupOutage, r.fewSince = true, 0
 		}
 	}
 
@@ -233,41 +239,42 @@ func (m *Monitor) tell(reviews []*review) {
 		if len(r.due) == 0 && !(together && anySilent) {
 			continue
 		}
-		for _, t := range r.nearly {
-			m.markTold(r, t, causeSilent)
+		for _, t := range r.nearlyDue {
+			m.markBlind(r, t, causeSilent)
 		}
 		for t, cause := range r.due {
-			m.markTold(r, t, cause)
+			m.markBlind(r, t, cause)
 		}
 	}
 }
 
-// releaseStragglers gives the few devices that have not returned with the others an alert of their own,
-// once they have had the time to report.
+// releaseStragglers takes devices out of a group outage once most others have recovered and they
+// have had time to report. Each then gets an alert of its own.
 func (m *Monitor) releaseStragglers(reviews []*review) {
-	members := slices.DeleteFunc(slices.Clone(reviews), func(r *review) bool { return !r.together })
+	members := slices.DeleteFunc(slices.Clone(reviews), func(r *review) bool { return !r.inGroupOutage })
 	for _, r := range members {
-		if len(members) >= minTogether || r.fewSince == 0 {
+		if len(members) >= minGroupOutage || r.fewSince == 0 {
 			r.fewSince = m.now
 		}
 		wait := Grace
-		for _, t := range r.told() {
+		for _, t := range r.blindValues() {
 			if t.Rhythm != nil {
 				wait = max(wait, 2*t.Rhythm.Period())
 			}
 		}
 		if time.Duration(m.now-r.fewSince) >= wait {
-			r.together = false
+			r.inGroupOutage = false
 			r.released = true
-			r.isFresh = true
+			r.worsened = true
 			r.fewSince = 0
-			for _, t := range r.told() {
+			for _, t := range r.blindValues() {
 				m.store(t)
 			}
 		}
 	}
 }
 
+// keepDue returns the reviews that have a newly blind value.
 func keepDue(all []*review) (due []*review) {
 	for _, r := range all {
 		if len(r.due) > 0 {
@@ -277,9 +284,9 @@ func keepDue(all []*review) (due []*review) {
 	return due
 }
 
-func (m *Monitor) markTold(r *review, t *tracker, cause string) {
+func (m *Monitor) markBlind(r *review, t *tracker, cause string) {
 	t.Told = cause
-	r.isFresh = r.isFresh || !t.isOutage()
+	r.worsened = r.worsened || !t.isOutage()
 	m.store(t)
 }
 
@@ -289,13 +296,13 @@ func (m *Monitor) Accept(scope, subject model.Path, ofMany bool) {
 	for _, q := range m.equipment {
 		named := q.subject == subject
 		if ofMany {
-			named = q.source == subject && q.together
+			named = q.source == subject && q.inGroupOutage
 		}
 		if !named || q.scope != scope {
 			continue
 		}
 
-		accepted := q.told()
+		accepted := q.blindValues()
 		if len(accepted) == 0 && q.outage.Told != "" {
 			accepted = q.watchedThroughOutage()
 		}
@@ -303,12 +310,12 @@ func (m *Monitor) Accept(scope, subject model.Path, ofMany bool) {
 			t.accept()
 			m.store(t)
 		}
-		q.together = false
+		q.inGroupOutage = false
 	}
 }
 
-// told returns the blind values.
-func (q *equipment) told() (blind []*tracker) {
+// blindValues returns the values that a finding reports as blind.
+func (q *equipment) blindValues() (blind []*tracker) {
 	for _, g := range q.groups {
 		for _, t := range g.trackers {
 			if t.isReported() {

@@ -27,7 +27,7 @@ const (
 	reappearWithin = 2 * time.Minute
 )
 
-// PushingKinds are the sources whose values arrive unasked, and stay as they are when nothing does.
+// PushingKinds are the sources whose values are pushed, and so stay unchanged when nothing arrives.
 var PushingKinds = []string{"amqp", "mqtt", "mqtt-broker", "push", kindReceiver}
 
 // equipment is what one alert is about: a device, one of the many MQTT devices of a broker, a metrics
@@ -37,13 +37,13 @@ type equipment struct {
 	source   model.Path // the device, receiver or model at or above the subject
 	sourceID model.ContextID
 	groups   map[groupKey]*group
-	outage   *tracker // is bad while the equipment is down
+	outage   *tracker // tracks the equipment's own outages as a pseudo-value
 
-	condition condition
-	looked    uint64 // the look that condition is of
-	// together marks one of many MQTT devices that became blind at once.
-	together bool
-	fewSince model.Time // when too few of those remained
+	condition     condition
+	conditionScan uint64 // the scan in which condition was read
+	// inGroupOutage marks one of many MQTT devices that became blind at once.
+	inGroupOutage bool
+	fewSince      model.Time // when the group fell below minGroupOutage members
 }
 
 type equipmentKey struct {
@@ -52,7 +52,7 @@ type equipmentKey struct {
 	pushes  bool
 }
 
-// condition is the state of a piece of equipment during one look.
+// condition is the state of a piece of equipment during one scan.
 type condition struct {
 	answers  bool       // its values are expected to be good
 	outage   model.Path // the site or device that is down, or the root
@@ -60,20 +60,20 @@ type condition struct {
 	since    model.Time    // when its source got its state
 	grace    time.Duration // how long a value may be bad
 	expiry   time.Duration // after which a value turns stale, if a user has chosen that
-	hold     time.Duration // the same for a receiver's series, chosen or not
+	hold     time.Duration // a receiver's stale_after, even if it is the default
 }
 
 // group is the values of one limit at one piece of equipment.
 type group struct {
 	Limit
 	groupKey
-	of       *equipment
-	trackers map[model.Address]*tracker
-	standIn  *tracker // a value that was good, so that the loss of all those below a wildcard shows
+	equipment      *equipment
+	trackers       map[model.Address]*tracker
+	representative *tracker // a good value, tracked to detect the loss of all values below a wildcard
 
-	alive, overflow uint64 // the last look in which a value was alive, or was beyond maxValues
-	several         bool   // more than one value was alive in that look
-	dropped         bool
+	aliveScan, overflowScan uint64 // the last scan with a good value, and the last that exceeded maxValues
+	several                 bool   // more than one value was good in aliveScan
+	dropped                 bool
 }
 
 type groupKey struct {
@@ -88,10 +88,10 @@ type groupKey struct {
 // comesAndGoes reports whether single values of the group may end without notice.
 func (g *group) comesAndGoes() bool { return g.series && g.wildcard }
 
-// needsStandIn reports whether the group has no stand-in. The trackers of values that were never good,
-// or whose loss was accepted, cannot tell of a loss.
-func (g *group) needsStandIn() bool {
-	hasOne := g.standIn != nil && !g.standIn.dropped && g.standIn.WasGood
+// needsRepresentative reports whether the group lacks a usable representative. The tracker of a
+// value that was never good, or whose loss was accepted, cannot detect a loss.
+func (g *group) needsRepresentative() bool {
+	hasOne := g.representative != nil && !g.representative.dropped && g.representative.WasGood
 	return g.check == "" && !hasOne
 }
 
@@ -147,7 +147,8 @@ func (m *Monitor) deviceOfTopic(broker, topic model.Path, kind string) model.Pat
 	return device
 }
 
-// groupOf returns nil for a value that belongs to no equipment.
+// groupOf finds or creates the group of a value. It returns nil for one that belongs to no
+// equipment.
 func (m *Monitor) groupOf(in *Input) *group {
 	source, there := sourceOf(m.Tree, in.At.Path)
 	if !there || in.Kind == devices.KindAvailability {
@@ -171,7 +172,7 @@ func (m *Monitor) equipmentAt(key equipmentKey, source model.Path, id model.Cont
 	q := m.equipment[key]
 	if q == nil {
 		q = &equipment{equipmentKey: key, source: source, sourceID: id, groups: map[groupKey]*group{}}
-		q.outage = &tracker{group: &group{of: q}, advanced: m.now}
+		q.outage = &tracker{group: &group{equipment: q}, advanced: m.now}
 		m.equipment[key] = q
 	}
 	return q
@@ -180,7 +181,7 @@ func (m *Monitor) equipmentAt(key equipmentKey, source model.Path, id model.Cont
 func (q *equipment) group(key groupKey) *group {
 	g := q.groups[key]
 	if g == nil {
-		g = &group{groupKey: key, of: q, trackers: map[model.Address]*tracker{}}
+		g = &group{groupKey: key, equipment: q, trackers: map[model.Address]*tracker{}}
 		g.Definition = key.definition
 		g.Check = key.check
 		q.groups[key] = g
@@ -188,13 +189,13 @@ func (q *equipment) group(key groupKey) *group {
 	return g
 }
 
-// conditionOf reads the state of a piece of equipment once in each look.
+// conditionOf reads the state of a piece of equipment once per scan.
 func (m *Monitor) conditionOf(q *equipment) *condition {
 	c := &q.condition
-	if q.looked == m.look {
+	if q.conditionScan == m.scan {
 		return c
 	}
-	q.looked = m.look
+	q.conditionScan = m.scan
 
 	*c = condition{outage: m.Outage(q.subject), grace: Grace, since: c.since}
 	if m.DownDelay != nil && !c.outage.IsRoot() {
@@ -253,6 +254,8 @@ func (m *Monitor) followDevices() {
 	}
 }
 
+// move updates the paths of a piece of equipment and its trackers, or drops it if the new path is
+// tracked already.
 func (m *Monitor) move(q *equipment, move *references.Move) {
 	key := q.equipmentKey
 	key.subject, _ = move.NewPath(q.subject)
@@ -265,13 +268,13 @@ func (m *Monitor) move(q *equipment, move *references.Move) {
 	m.equipment[key] = q
 	q.equipmentKey = key
 	q.source = move.To
-	m.storeAnew(q.outage)
+	m.rekey(q.outage)
 	for _, g := range q.groups {
 		moved := make(map[model.Address]*tracker, len(g.trackers))
 		for _, t := range g.trackers {
 			t.at.Path, _ = move.NewPath(t.at.Path)
 			moved[t.at] = t
-			m.storeAnew(t)
+			m.rekey(t)
 		}
 		g.trackers = moved
 	}
@@ -290,5 +293,5 @@ func (m *Monitor) dropGroup(g *group) {
 		m.drop(t)
 	}
 	g.dropped = true
-	delete(g.of.groups, g.groupKey)
+	delete(g.equipment.groups, g.groupKey)
 }

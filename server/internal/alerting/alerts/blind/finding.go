@@ -22,7 +22,7 @@ type Finding struct {
 
 	// Text follows the subject's label in the message. It is empty if no limit is blind any more.
 	Text      string
-	Recovered bool // that is because the values can be judged again
+	Recovered bool // Text is empty because the values can be judged again
 	Worse     bool // a further value is blind
 
 	Limits []lifecycle.Blinded
@@ -31,7 +31,7 @@ type Finding struct {
 	Behind model.Path // the outage that explains it, or the root
 }
 
-// findings words the reviews of one source.
+// findings turns the reviews of one source into findings.
 func (m *Monitor) findings(source equipmentKey, reviews []*review) (found []Finding) {
 	bySubject := map[model.Path][]*review{} // a device can have both pushed and polled values
 	for _, r := range reviews {
@@ -44,11 +44,11 @@ func (m *Monitor) findings(source equipmentKey, reviews []*review) (found []Find
 	for subject, parts := range bySubject {
 		f, blind := m.findingOf(parts)
 		many.Recovered = many.Recovered || parts[0].released
-		if r := parts[0]; r.together {
-			r.together = len(blind) > 0
+		if r := parts[0]; r.inGroupOutage {
+			r.inGroupOutage = len(blind) > 0
 			many.Recovered = many.Recovered || f.Recovered
 		}
-		if parts[0].together {
+		if parts[0].inGroupOutage {
 			f.Behind = cmp.Or(f.Behind, source.subject)
 			many.Worse = many.Worse || f.Worse
 			members = append(members, blind...)
@@ -70,16 +70,17 @@ func (m *Monitor) findings(source equipmentKey, reviews []*review) (found []Find
 	return found
 }
 
-// findingOf also returns the values that are blind for a reason of their own.
+// findingOf returns the finding for one subject, and the values that are blind for another reason
+// than the subject's outage.
 func (m *Monitor) findingOf(parts []*review) (f Finding, blind []*tracker) {
 	first := parts[0]
 	f = Finding{Scope: first.scope, Subject: first.subject, Behind: first.condition.outage}
 	var cutOff []*tracker
 	var outage string
 	for _, r := range parts {
-		blind = append(blind, r.told()...)
-		f.Worse = f.Worse || r.isFresh
-		f.Recovered = f.Recovered || r.back
+		blind = append(blind, r.blindValues()...)
+		f.Worse = f.Worse || r.worsened
+		f.Recovered = f.Recovered || r.recovered
 		if r.outage.Told != "" {
 			outage = r.outage.Told
 			cutOff = append(cutOff, r.watchedThroughOutage()...)
@@ -129,12 +130,13 @@ func (m *Monitor) nameOf(subject model.Path, t *tracker) string {
 		label = metric
 	case at.Name == "value" && t.group.series:
 		return metric + " of " + label
-	case at.Name == "value" && subject != t.group.of.source: // a topic with a plain payload
+	case at.Name == "value" && subject != t.group.equipment.source: // a topic with a plain payload
 		return label
 	}
 	return at.Name + " of " + label
 }
 
+// enumerate joins texts as "a, b and c", naming at most maxNamed. texts must not be empty.
 func enumerate(texts []string) string {
 	if len(texts) > maxNamed {
 		return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxNamed], ", "), len(texts)-maxNamed)
@@ -145,8 +147,9 @@ func enumerate(texts []string) string {
 	return texts[0]
 }
 
-// describe sets whom a finding concerns. With too many paths, the limits are listed for the subject
-// instead, and a reader must see all of it.
+// describe sets Limits, Named and Local, which decide who gets and sees the alert. With too many
+// paths, the limits are listed for the subject instead, and a user must be allowed to see
+// everything below it.
 func (f *Finding) describe(values []*tracker) {
 	f.Local = true
 	limits, paths := map[lifecycle.Blinded]bool{}, map[model.Path]bool{}

@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// LookEvery is how often the watched values are to be shown to the monitor.
+	// LookEvery is the interval between scans of the watched values.
 	LookEvery = 10 * time.Second
-	// maxStep is the most time that one look counts. More means that the node stood still, or its clock jumped.
+	// maxStep is the maximum time that one scan counts. A longer gap means that the node was
+	// stalled or its clock jumped.
 	maxStep = 3 * LookEvery
 	// Grace is how long a value is bad before its limit is blind.
 	Grace = 5 * time.Minute
@@ -37,16 +38,16 @@ type Config struct {
 	AwaitsReport func(model.Address, model.Time) bool
 }
 
-// Monitor follows the values that limits watch. One look is Begin, See for each value, and Conclude.
+// Monitor tracks the values that limits watch. One scan is Begin, See for each value, and Conclude.
 type Monitor struct {
 	Config
 	lock sync.Locker // guards all below
 
 	now       model.Time
 	started   model.Time
-	look      uint64 // counts the looks
+	scan      uint64 // number of the current scan
 	equipment map[equipmentKey]*equipment
-	values    int
+	values    int // number of trackers
 
 	unsaved  map[string]*tracker // by the keys of their records; nil deletes one
 	unseeded []*tracker
@@ -85,7 +86,8 @@ type Input struct {
 	// WasGood means that the caller knows of an earlier good value.
 	WasGood bool
 
-	// IsSource marks a pushed value that a watched model reads. Only its silence is judged, and makes no finding.
+	// IsSource marks a pushed value that a watched model reads. Only its silence is judged, and
+	// makes no finding.
 	IsSource bool
 	// Pending marks the result of a model whose sources are not known yet, or await their next report.
 	Pending bool
@@ -96,12 +98,12 @@ type Input struct {
 // Handle connects a watched value with what the monitor knows of it. The zero value is ready for See.
 type Handle struct {
 	group   *group
-	tracker *tracker // nil for most of the polled values that are in order
+	tracker *tracker // nil for most healthy polled values
 	wasGood bool
 	ignored bool // it is no part of any equipment
 }
 
-// Tracked reports whether the monitor follows the value by itself, and so needs to see it in each look.
+// Tracked reports whether the value has its own tracker, and so must be passed to See in each scan.
 func (h *Handle) Tracked() bool { return h.tracker != nil && !h.tracker.dropped }
 
 // Silent reports whether the value has stopped for longer than is normal.
@@ -123,17 +125,17 @@ func (m *Monitor) Sample(h *Handle, now model.Time, s model.Sample) {
 	}
 }
 
-// Begin starts a look.
+// Begin starts a scan.
 func (m *Monitor) Begin(now model.Time) {
 	m.now = now
-	m.look++
+	m.scan++
 	if m.started == 0 {
 		m.started = now
 	}
 	m.followDevices()
 }
 
-// See shows the monitor a watched value.
+// See passes a watched value to the current scan.
 func (m *Monitor) See(h *Handle, in *Input) {
 	if h.ignored {
 		return
@@ -151,8 +153,8 @@ func (m *Monitor) See(h *Handle, in *Input) {
 	g.Limit = in.Limit
 	alive := in.Quality.Level == model.Good && in.Fault == ""
 	if alive {
-		g.several = g.alive == m.look
-		g.alive = m.look
+		g.several = g.aliveScan == m.scan
+		g.aliveScan = m.scan
 		h.wasGood = true
 	}
 
@@ -160,7 +162,7 @@ func (m *Monitor) See(h *Handle, in *Input) {
 		h.tracker = m.trackerFor(g, in, alive, h.wasGood || in.WasGood)
 	}
 	if t := h.tracker; t != nil {
-		t.seen = m.look
+		t.seenScan = m.scan
 		t.quality = in.Quality
 		t.fault = in.Fault
 		t.unfit = in.Unfit
@@ -168,8 +170,8 @@ func (m *Monitor) See(h *Handle, in *Input) {
 		t.pending = in.Pending
 		m.noteOutageOfSource(t, in.Behind)
 		t.present = true
-		if alive && g.needsStandIn() {
-			g.standIn = t
+		if alive && g.needsRepresentative() {
+			g.representative = t
 		}
 	}
 }
@@ -184,31 +186,32 @@ func (m *Monitor) noteOutageOfSource(t *tracker, outage model.Path) {
 	}
 }
 
-// trackerFor returns the tracker of a value, and makes one if it needs one. Of the values below a
-// wildcard that are in order, one stands for its group, so that the loss of all of them shows.
+// trackerFor returns the tracker of a value, creating it if needed, or nil. Of the healthy polled
+// values below a wildcard, only one is tracked, as the representative whose loss reveals the loss
+// of all.
 func (m *Monitor) trackerFor(g *group, in *Input, alive, wasGood bool) *tracker {
 	t := g.trackers[in.At]
 	if t == nil {
-		needed := !in.Wildcard || alive && g.needsStandIn()
+		needed := !in.Wildcard || alive && g.needsRepresentative()
 		switch {
 		case in.Unfit && !wasGood: // like a text below a wildcard, whose good samples the limit never judged
 			needed = false
 		case g.comesAndGoes():
 			needed = needed || in.Quality.Level == model.Good && !alive
-		case g.of.pushes:
+		case g.equipment.pushes:
 			needed = true
 		case !alive && !needed:
-			needed = m.conditionOf(g.of).answers
+			needed = m.conditionOf(g.equipment).answers
 		}
 		if !needed {
 			return nil
 		}
 		if m.values >= maxValues {
-			g.overflow = m.look
+			g.overflowScan = m.scan
 			return nil
 		}
 		t = m.newTracker(g, in.At)
-		t.WasGood = wasGood && !(alive && g.of.pushes) // the sample below is the first report
+		t.WasGood = wasGood && !(alive && g.equipment.pushes) // the sample below is the first report
 	}
 
 	if r, there := m.Tree.Read(in.At); there && t.Rhythm != nil {
@@ -219,7 +222,7 @@ func (m *Monitor) trackerFor(g *group, in *Input, alive, wasGood bool) *tracker 
 
 func (m *Monitor) newTracker(g *group, at model.Address) *tracker {
 	t := &tracker{group: g, at: at, advanced: m.now}
-	if g.of.pushes {
+	if g.equipment.pushes {
 		t.Rhythm = &liveness.Rhythm{}
 	}
 	g.trackers[at] = t

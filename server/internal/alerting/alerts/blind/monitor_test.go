@@ -115,7 +115,7 @@ func (s *site) run(d time.Duration) (told []string) {
 			switch {
 			case f.Worse && f.Behind.IsRoot():
 				told = append(told, f.Subject.Base()+": "+f.Text)
-			case f.Text == "" && f.Recovered && (f.OfMany || len(s.sensors) < minTogether):
+			case f.Text == "" && f.Recovered && (f.OfMany || len(s.sensors) < minGroupOutage):
 				told = append(told, f.Subject.Base()+" recovered")
 			}
 		}

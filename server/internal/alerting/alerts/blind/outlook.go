@@ -15,7 +15,7 @@ type Watched struct {
 func (m *Monitor) Unnoticed() (all []Watched) {
 	for _, q := range m.equipment {
 		for _, g := range q.groups {
-			if g.overflow == m.look {
+			if g.overflowScan == m.scan {
 				all = append(all, Watched{g.definition, model.Address{Path: q.subject}})
 			}
 			if !q.pushes || q.condition.expiry > 0 {
@@ -31,8 +31,8 @@ func (m *Monitor) Unnoticed() (all []Watched) {
 	return all
 }
 
-// Broken lists the values that cannot be judged now, however briefly, unless that is a pause which recurs. Below a
-// wildcard, it leaves out those that were never good or whose loss was accepted.
+// Broken lists the values that cannot be judged now, however briefly, except during a pause that is
+// known to recur. Below a wildcard, it omits those that were never good or whose loss was accepted.
 func (m *Monitor) Broken() (all []Watched) {
 	for _, q := range m.equipment {
 		for _, g := range q.groups {

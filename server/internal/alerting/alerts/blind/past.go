@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// pastLength is how much history a value learns from: two weekends.
-	pastLength = 15 * 24 * time.Hour
-	// pastSlice is how much of it is in memory at a time.
-	pastSlice   = 24 * time.Hour
-	pastTimeout = time.Minute
+	// historyLength is how much history a value learns from: two weekends.
+	historyLength = 15 * 24 * time.Hour
+	// historyChunk is how much of it is in memory at a time.
+	historyChunk   = 24 * time.Hour
+	historyTimeout = time.Minute
 )
 
-// past replays the history of one value.
-type past struct {
+// historyReplay learns the normal behaviour of one value from its history.
+type historyReplay struct {
 	value, outage liveness.Value
 	pushes        bool
 	received      bool // it is a series, which its sender can end
@@ -31,7 +31,8 @@ type past struct {
 	last               archive.Point // the latest report
 }
 
-func (p *past) passUntil(at int64) {
+// passUntil counts the time up to at, in milliseconds, in the current states.
+func (p *historyReplay) passUntil(at int64) {
 	if p.at != 0 {
 		d := time.Duration(at-p.at) * time.Millisecond
 		p.value.Pass(d, p.state)
@@ -40,7 +41,8 @@ func (p *past) passUntil(at int64) {
 	p.at = at
 }
 
-func (p *past) add(point archive.Point, of model.Type) {
+// add applies the next point of the history.
+func (p *historyReplay) add(point archive.Point, valueType model.Type) {
 	if point.Time <= p.at { // each slice begins with the point before it
 		return
 	}
@@ -51,7 +53,7 @@ func (p *past) add(point archive.Point, of model.Type) {
 	p.state = liveness.Unobserved
 	p.outageState = liveness.Alive
 	switch {
-	case point.Good() && isNaN(of, point.Bits):
+	case point.Good() && isNaN(valueType, point.Bits):
 		p.state = liveness.Broken
 	case point.Good():
 		p.state = liveness.Alive
@@ -74,11 +76,11 @@ func (p *past) add(point archive.Point, of model.Type) {
 	}
 }
 
-// readPast replays the history of a value until now.
-func (m *Monitor) readPast(ctx context.Context, who access.Principal, at model.Address, pushes bool) (*past, error) {
-	ctx, cancel := context.WithTimeout(ctx, pastTimeout)
+// replayHistory replays the history of a value until now.
+func (m *Monitor) replayHistory(ctx context.Context, who access.Principal, at model.Address, pushes bool) (*historyReplay, error) {
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
-	p, now := &past{pushes: pushes}, m.Now()
+	p, now := &historyReplay{pushes: pushes}, m.Now()
 	if c, there := m.Tree.Lookup(at.Path); there {
 		p.received = c.Schema.Kind == archive.KindReceived
 	}
@@ -86,8 +88,8 @@ func (m *Monitor) readPast(ctx context.Context, who access.Principal, at model.A
 		p.value.Rhythm = &liveness.Rhythm{}
 	}
 
-	for from := now.Add(-pastLength); from.Before(now); from = from.Add(pastSlice) {
-		slice, err := m.History.Read(ctx, who, at, from, from.Add(pastSlice), 0)
+	for from := now.Add(-historyLength); from.Before(now); from = from.Add(historyChunk) {
+		slice, err := m.History.Read(ctx, who, at, from, from.Add(historyChunk), 0)
 		if err != nil {
 			return nil, err
 		}
@@ -127,17 +129,18 @@ func (m *Monitor) RunSeeding(ctx context.Context) error {
 	}
 }
 
-// seedOne replaces what a tracker knows, if history knows more. Without history it goes on by itself.
+// seedOne replaces what a tracker has learned if the history covers a longer time. Without history,
+// the tracker continues to learn from live samples.
 func (m *Monitor) seedOne(ctx context.Context, t *tracker) {
 	m.lock.Lock()
 	author := t.group.Author
 	at := t.at
-	pushes := t.group.of.pushes
+	pushes := t.group.equipment.pushes
 	m.lock.Unlock()
 
-	var p *past
+	var p *historyReplay
 	if author != nil {
-		p, _ = m.readPast(ctx, *author, at, pushes) // a variable need not be recorded
+		p, _ = m.replayHistory(ctx, *author, at, pushes) // a variable need not be recorded
 	}
 
 	m.lock.Lock()
@@ -170,6 +173,6 @@ func (m *Monitor) SilenceIsUnnoticed(ctx context.Context, who access.Principal, 
 	if !there || !m.isPushed(&source, at) || chosenExpiry(&source) > 0 {
 		return false
 	}
-	p, err := m.readPast(ctx, who, at, true)
+	p, err := m.replayHistory(ctx, who, at, true)
 	return err != nil || !p.value.KnowsRhythm()
 }

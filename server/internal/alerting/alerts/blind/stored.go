@@ -14,11 +14,12 @@ import (
 
 const (
 	space = "blind-limits"
-	// saveEvery is the most learning that a crash loses. A record is written sooner only at a new stage.
+	// saveEvery is the maximum learning time that a crash loses. A record is written sooner only
+	// when its stage changes.
 	saveEvery = 6 * time.Hour
 	perCommit = 1000
-	// lastCommit is how long a node that is stopping tries to store what it has learned.
-	lastCommit = 2 * time.Second
+	// shutdownCommitTimeout is how long a stopping node tries to store what it has learned.
+	shutdownCommitTimeout = 2 * time.Second
 )
 
 // record is the stored form of a tracker. That of an outage has no Limit.
@@ -40,12 +41,13 @@ type record struct {
 	memo
 }
 
-// stage is what must not be lost in a crash. Between its changes, a record is rarely written.
+// stage is the coarse state of a tracker that must survive a crash. The record is written when it
+// changes.
 type stage struct {
 	wasGood, seeded, learned bool
-	told                     string
-	quarters                 int           // of the time that its present episode may last
-	periods                  time.Duration // of saveEvery, while it has something to learn or to forget
+	blindCause               string
+	quarters                 int           // elapsed quarters of the time that the current fault or silence may last
+	periods                  time.Duration // the tracker's age in units of saveEvery, while it is learning
 }
 
 // noteProgress has a tracker stored if it has reached a new stage.
@@ -53,7 +55,7 @@ func (m *Monitor) noteProgress(t *tracker, length, allowed time.Duration) {
 	now := t.stage()
 	if allowed > 0 {
 		now.quarters = int(min(4*length/allowed, 4))
-	} else if !t.group.of.condition.answers {
+	} else if !t.group.equipment.condition.answers {
 		now.quarters = t.saved.quarters
 	}
 
@@ -63,9 +65,9 @@ func (m *Monitor) noteProgress(t *tracker, length, allowed time.Duration) {
 	}
 }
 
-// stage leaves out the present episode.
+// stage returns the tracker's stage without quarters, which noteProgress sets.
 func (t *tracker) stage() stage {
-	s := stage{seeded: t.Seeded, learned: t.Rhythm != nil && t.Rhythm.Learned, told: t.Told}
+	s := stage{seeded: t.Seeded, learned: t.Rhythm != nil && t.Rhythm.Learned, blindCause: t.Told}
 	s.wasGood = t.WasGood && !t.isOutage() && t.group.check == "" // a check knows that by itself
 	if t.learns() {
 		s.periods = t.Age/saveEvery + 1
@@ -75,19 +77,20 @@ func (t *tracker) stage() stage {
 
 func (t *tracker) learns() bool { return t.Rhythm != nil || t.HasPauses() }
 
+// store queues a tracker for saving, and assigns its key if it has none.
 func (m *Monitor) store(t *tracker) {
 	if t.key == "" {
 		g, at := t.group, t.at
 		if t.isOutage() {
 			at = model.Address{}
 		}
-		t.key = lifecycle.Digest(fmt.Sprintf("%q", []any{g.of.scope, g.of.subject, fmt.Sprint(g.of.pushes), g.definition, g.check, fmt.Sprint(g.wildcard, g.ofModel), at}))
+		t.key = lifecycle.Digest(fmt.Sprintf("%q", []any{g.equipment.scope, g.equipment.subject, fmt.Sprint(g.equipment.pushes), g.definition, g.check, fmt.Sprint(g.wildcard, g.ofModel), at}))
 	}
 	m.unsaved[t.key] = t
 }
 
-// storeAnew replaces the record of a tracker whose paths have changed.
-func (m *Monitor) storeAnew(t *tracker) {
+// rekey replaces the record of a tracker whose paths have changed.
+func (m *Monitor) rekey(t *tracker) {
 	if t.key != "" {
 		m.unsaved[t.key] = nil
 		t.key = ""
@@ -96,8 +99,8 @@ func (m *Monitor) storeAnew(t *tracker) {
 }
 
 func (t *tracker) encode() []byte {
-	g, q := t.group, t.group.of
-	r := record{Scope: q.scope, Subject: q.subject, Pushes: q.pushes, Device: q.source, DeviceID: q.sourceID, Together: q.together, memo: t.memo}
+	g, q := t.group, t.group.equipment
+	r := record{Scope: q.scope, Subject: q.subject, Pushes: q.pushes, Device: q.source, DeviceID: q.sourceID, Together: q.inGroupOutage, memo: t.memo}
 	if !t.isOutage() {
 		r.Limit = g.Blinded
 		r.Limit.Path = t.at.Path
@@ -112,7 +115,7 @@ func (t *tracker) encode() []byte {
 	return encoded
 }
 
-// Load reads what was stored, before the first look.
+// Load reads the stored trackers, before the first scan.
 func (m *Monitor) Load(ctx context.Context, now model.Time) error {
 	m.now = now
 	return m.Store.Records(ctx, space, "", func(key string, value []byte) error {
@@ -134,7 +137,7 @@ func (m *Monitor) restore(key string, value []byte) (readable bool) {
 	}
 
 	q := m.equipmentAt(equipmentKey{r.Scope, r.Subject, r.Pushes}, r.Device, r.DeviceID)
-	q.together = q.together || r.Together && r.Told != ""
+	q.inGroupOutage = q.inGroupOutage || r.Together && r.Told != ""
 	t := q.outage
 	if !isOutage {
 		g := q.group(groupKey{r.Limit.Definition, r.Limit.Check, r.Wildcard, r.OfModel, r.Series, r.Sender})
@@ -178,7 +181,7 @@ func (m *Monitor) RunSaves(ctx context.Context) error {
 	}
 	m.lock.Unlock()
 
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommit)
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownCommitTimeout)
 	defer cancel()
 	if err := m.flush(last); err != nil {
 		m.Log.Debug("the latest rhythms of watched values were not stored", "error", err)
@@ -218,6 +221,7 @@ func (m *Monitor) takeUnsaved() (taken map[string]*tracker, changes []store.Chan
 	return taken, changes
 }
 
+// putBack requeues the trackers of a failed commit, unless they were queued again meanwhile.
 func (m *Monitor) putBack(taken map[string]*tracker) {
 	m.lock.Lock()
 	defer m.lock.Unlock()

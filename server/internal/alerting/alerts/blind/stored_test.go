@@ -18,7 +18,7 @@ func FuzzRestore(f *testing.F) {
 			for _, q := range m.equipment {
 				for _, g := range q.groups {
 					for _, value := range g.trackers {
-						value.allowance(sighting{}, &q.condition)
+						value.allowance(observation{}, &q.condition)
 						return value.encode()
 					}
 				}

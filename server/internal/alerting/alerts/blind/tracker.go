@@ -12,16 +12,18 @@ import (
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// unwatchedAfter is how long a variable that exists may go unseen before its limit counts as having let go of it.
+// unwatchedAfter is how long an existing variable may be left out of scans before it counts as no
+// longer watched.
 const unwatchedAfter = 2 * time.Minute
 
 // replayWithin is how soon after connecting a broker has sent its retained messages.
 const replayWithin = 15 * time.Second
 
-// settleFor is how long a value that was bad must be good again. A loose probe is so for moments.
+// settleFor is how long a value that was bad must stay good to count as recovered. A loose probe
+// can be good for moments.
 const settleFor = 15 * time.Second
 
-// The causes that no quality gives.
+// Causes of blindness that do not come from a quality.
 const (
 	causeGone    = "is gone"
 	causeAllGone = "is gone, as are the others that the limit watches there"
@@ -45,18 +47,18 @@ type tracker struct {
 	group *group
 	at    model.Address
 
-	seen       uint64 // the last look that showed it
+	seenScan   uint64 // the last scan that included it
 	quality    model.Quality
 	fault      string
 	unfit      bool
 	missingFor bool
 	pending    bool
 	behindAt   model.Time // when Behind was last down
-	goodSince  model.Time // 0 unless the latest look found it good
+	goodSince  model.Time // 0 unless the latest scan found it good
 
 	state    liveness.State
 	advanced model.Time    // up to when its time is counted
-	unseen   time.Duration // for how long no look has shown it, although it exists
+	unseen   time.Duration // how long it has been left out of scans, although it exists
 	present  bool          // it has existed since its source last changed its state
 	seeding  bool
 	dropped  bool
@@ -72,16 +74,17 @@ type memo struct {
 	Last   uint64     `json:"last,omitempty"`   // a digest of that report's value
 	Behind model.Path `json:"behind,omitzero"`  // as in Input
 	Seeded bool       `json:"seeded,omitempty"` // its history has been read
-	// Told is why its limit is blind, from the finding until the value is back or its loss is accepted.
+	// Told is the reported cause of blindness. It is set until the value recovers or its loss is
+	// accepted.
 	Told string `json:"told,omitempty"`
 }
 
-func (t *tracker) isOutage() bool { return t == t.group.of.outage }
+func (t *tracker) isOutage() bool { return t == t.group.equipment.outage }
 
 // isReported reports whether a finding names the value. A model's source shows through that model.
 func (t *tracker) isReported() bool { return t.Told != "" && !t.group.ofModel }
 
-// advance counts the time since the last call, in the state that the latest look found.
+// advance counts the time since the last call, in the state that the latest scan found.
 func (t *tracker) advance(now model.Time) time.Duration {
 	passed := min(max(time.Duration(now-t.advanced), 0), maxStep)
 	t.Pass(passed, t.state)
@@ -89,7 +92,8 @@ func (t *tracker) advance(now model.Time) time.Duration {
 	return passed
 }
 
-// sample counts a good sample as a report, unless it is the last one again, as after a link's return.
+// sample counts a good sample as a report, unless it repeats the last one, as after a link
+// reconnects.
 func (m *Monitor) sample(t *tracker, now model.Time, s model.Sample) {
 	if t.Rhythm == nil || s.Quality.Level != model.Good || s.Source == t.Source {
 		return
@@ -102,7 +106,7 @@ func (m *Monitor) sample(t *tracker, now model.Time, s model.Sample) {
 	t.Source = s.Source
 	digest := s.Value.Bits() ^ uint64(crc32.ChecksumIEEE([]byte(s.Value.Text())))
 	unchanged := digest == t.Last
-	if unchanged && t.Silence.Length >= replayWithin && m.mayReplay(t.group.of, now) {
+	if unchanged && t.Silence.Length >= replayWithin && m.mayReplay(t.group.equipment, now) {
 		return
 	}
 	t.Rhythm.Numeric = isNumber(s.Value.Type())
@@ -110,7 +114,8 @@ func (m *Monitor) sample(t *tracker, now model.Time, s model.Sample) {
 	t.Last = digest
 }
 
-// mayReplay reports whether a source is connecting to its broker, which then sends the retained message of a dead sensor too.
+// mayReplay reports whether a source is connecting to its broker, which then sends the retained
+// message of a dead sensor too.
 func (m *Monitor) mayReplay(q *equipment, now model.Time) bool {
 	if source, there := m.Tree.Lookup(q.source); !there || source.Schema.Kind != "mqtt" {
 		return false
@@ -125,66 +130,66 @@ func isNaN(t model.Type, bits uint64) bool {
 	return t == model.TypeFloat64 && math.IsNaN(math.Float64frombits(bits))
 }
 
-// sighting is what one look finds of a value.
-type sighting struct {
+// observation is the state of a value in one scan. The zero value means that it was not observed.
+type observation struct {
 	state  liveness.State
 	cause  string // why it is Broken
 	forget bool
 	ended  bool // by its sender
 }
 
-var forget = sighting{forget: true}
+var forget = observation{forget: true}
 
-func broken(cause string) sighting { return sighting{state: liveness.Broken, cause: cause} }
+func broken(cause string) observation { return observation{state: liveness.Broken, cause: cause} }
 
-// sight classifies a tracked value.
-func (m *Monitor) sight(t *tracker, c *condition) sighting {
-	g, seen := t.group, t.seen == m.look
+// observe classifies a tracked value.
+func (m *Monitor) observe(t *tracker, c *condition) observation {
+	g, seen := t.group, t.seenScan == m.scan
 	isAbsent := g.series && t.quality == devices.QualityAbsent
-	isReceived := g.series && g.of.pushes
+	isReceived := g.series && g.equipment.pushes
 	switch {
 	case !seen && !m.Selects(g.definition, t.at):
 		return forget
 	case !c.answers:
-		return sighting{}
+		return observation{}
 	case !seen:
-		return m.sightUnseen(t)
+		return m.observeUnseen(t)
 
 	case t.pending:
-		return sighting{}
+		return observation{}
 	case t.fault != "":
 		return broken(t.fault)
 	case t.quality.Level == model.Good:
-		return sighting{state: liveness.Alive}
+		return observation{state: liveness.Alive}
 
 	// The other series of a wildcard go on.
-	case g.comesAndGoes() && g.alive == m.look:
+	case g.comesAndGoes() && g.aliveScan == m.scan:
 		return forget
 	case isReceived && (isAbsent || m.wasEnded(t, c)):
-		return sighting{ended: true}
+		return observation{ended: true}
 	case isAbsent:
 		return g.gone()
 
 	case t.missingFor, c.expiry > 0 && m.AwaitsReport(t.at, m.now):
-		return sighting{}
+		return observation{}
 	}
-	return m.sightOfQuality(t)
+	return m.observeQuality(t)
 }
 
-// sightOfQuality classifies a value that is not good.
-func (m *Monitor) sightOfQuality(t *tracker) sighting {
-	q, quality := t.group.of, t.quality
+// observeQuality classifies a value that is not good.
+func (m *Monitor) observeQuality(t *tracker) observation {
+	q, quality := t.group.equipment, t.quality
 	awaitsReport := quality == model.QualityStale || quality == model.QualityNotRead && !m.wasReported(t.at)
 
 	switch {
 	case q.pushes && awaitsReport:
-		return sighting{state: liveness.Waiting}
+		return observation{state: liveness.Waiting}
 	case quality.Reason == model.ReasonParent && !m.isModel(q.source):
-		return sighting{}
+		return observation{}
 
 	// A limit still judges the result of a model that only lacks some of its data.
 	case quality == model.Quality{Level: model.Uncertain} && m.isModel(q.source):
-		return sighting{}
+		return observation{}
 	}
 	return broken(cmp.Or(causeOfReason[quality.Reason], "is "+quality.String()))
 }
@@ -204,8 +209,8 @@ func (m *Monitor) wasEnded(t *tracker, c *condition) bool {
 	return t.state == liveness.Alive && t.quality == model.QualityStale && age < c.hold
 }
 
-// sightUnseen classifies a value that its limit selects, but that this look has not shown.
-func (m *Monitor) sightUnseen(t *tracker) sighting {
+// observeUnseen classifies a value that its limit selects, but that this scan did not include.
+func (m *Monitor) observeUnseen(t *tracker) observation {
 	g := t.group
 	r, exists := m.Tree.Read(t.at)
 	c, hasContext := m.Tree.Lookup(t.at.Path)
@@ -215,47 +220,47 @@ func (m *Monitor) sightUnseen(t *tracker) sighting {
 
 	switch {
 	case exists && !isAbsent:
-		return sighting{forget: t.unseen > unwatchedAfter}
+		return observation{forget: t.unseen > unwatchedAfter}
 
 	// The loss of a check's part has an alert of its own.
 	case g.check != "", !t.WasGood:
 		return forget
-	case g.wildcard && g.alive == m.look:
+	case g.wildcard && g.aliveScan == m.scan:
 		return forget
 
 		// Only a user or a retention removes what a running source has received.
-	case g.of.pushes && wasRemoved:
+	case g.equipment.pushes && wasRemoved:
 		return forget
-	case g.of.pushes && !t.present:
-		return sighting{state: liveness.Waiting}
+	case g.equipment.pushes && !t.present:
+		return observation{state: liveness.Waiting}
 	}
 	return g.gone()
 }
 
-// gone is the sighting of a vanished value, which may stand for all below a wildcard.
-func (g *group) gone() sighting {
+// gone returns the observation for a vanished value, which may represent all below a wildcard.
+func (g *group) gone() observation {
 	if g.wildcard && g.several {
 		return broken(causeAllGone)
 	}
 	return broken(causeGone)
 }
 
-// settle holds back the end of a bad episode until the value has stayed good.
-func (t *tracker) settle(s sighting, now model.Time) sighting {
+// debounce delays the end of a bad episode until the value has stayed good for settleFor.
+func (t *tracker) debounce(s observation, now model.Time) observation {
 	if s.state != liveness.Alive || t.isOutage() {
 		t.goodSince = 0
 		return s
 	}
 	t.goodSince = cmp.Or(t.goodSince, now)
 	if t.Bad.Length > 0 && time.Duration(now-t.goodSince) < settleFor {
-		return sighting{}
+		return observation{}
 	}
 	return s
 }
 
-// allowance returns how long the tracker's present episode has lasted, how long it may, and its cause.
-// It may last for ever if that is 0.
-func (t *tracker) allowance(s sighting, c *condition) (length, allowed time.Duration, cause string) {
+// allowance returns how long the tracker's current fault or silence has lasted, how long it is
+// allowed to last, and its cause. allowed is 0 if there is no limit.
+func (t *tracker) allowance(s observation, c *condition) (length, allowed time.Duration, cause string) {
 	switch {
 	case s.state == liveness.Broken && t.Rhythm != nil:
 		return t.Bad.Length, t.AllowedBad(max(c.grace, t.Rhythm.Period()*5/2)), s.cause
@@ -278,8 +283,8 @@ func (t *tracker) accept() {
 	t.Seeded = true // or its history would bring it back
 }
 
-// isBack reports whether a value that was found blind can be judged again.
-func (t *tracker) isBack() bool {
+// hasRecovered reports whether a value that was found blind can be judged again.
+func (t *tracker) hasRecovered() bool {
 	hasReported := t.Rhythm == nil || t.Told != causeSilent || t.Silence.Length < Grace
 	return t.state == liveness.Alive && hasReported
 }

@@ -37,7 +37,7 @@ const NodeCloned = "node-cloned"
 // failed, or else the node.
 const UpgradeFailed = "upgrade-failed"
 
-// rolloutHeld is the definition for a staged assignment that waits for a person.
+// rolloutHeld is the definition for a staged assignment that waits for a user's decision.
 const rolloutHeld = "rollout-held"
 
 // Definitions for a node that is short of memory, and for one that was killed for it.
@@ -46,13 +46,14 @@ const (
 	outOfMemory = "node-out-of-memory"
 )
 
-// Received reports whether a definition's alerts are handed to it, with their own texts.
+// Received reports whether a definition gets its alerts, including their texts, from another module
+// instead of evaluating a condition.
 func Received(name string) bool {
 	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem, BlindLimit}, name)
 }
 
-// linkDown holds for a link that should be up and is not. States such as invited and disabled are
-// intended, and a link that is starting has not proved itself yet.
+// linkDown is true for a link that should be up and is not. It excludes intended states such as
+// invited and disabled. It includes starting, because such a link is not yet known to work.
 const linkDown = `value in ["connecting", "starting", "stale", "stalled", "refused"]`
 
 // LinkDownStates are the states in linkDown.
@@ -64,14 +65,16 @@ var ChannelKinds = []string{"webhook", "email", "alertmanager", "xmpp", "heartbe
 // ReportKinds are the kinds of package reports that have a schedule.
 var ReportKinds = []string{"table", "availability-report", "alert-report", "consumption-report", "query-report"}
 
-// Kinds are the only kinds for which the condition of a built-in definition can hold. The
-// state of every other context need not be watched.
+// Kinds lists, by built-in definition, the only kinds for which its condition can hold. Other
+// contexts need not be watched.
 var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
 
-// Definitions are the definitions that every node has. They apply to own contexts only, since a
-// mounted node raises these alerts itself. Their delays outlast a restart of the other end.
-// They use only settings that the first release with alerts has: its member may lead a cluster that is being
-// upgraded, and would stop at a setting that it does not know. Each needs an entry in RaisedWhen.
+// Definitions are the definitions that every node has. They apply only to the node's own contexts,
+// since a mounted node raises these alerts itself. Their delays outlast a restart of the peer.
+//
+// They use only settings that the first release with alerts has: a member on that release may lead
+// a cluster that is being upgraded, and would stop at an unknown setting. Each needs an entry in
+// RaisedWhen.
 var Definitions = map[string]map[string]model.Value{
 	"link-down": {
 		"watch": model.String("/links/*:state"), "when": model.String(`settings.role == "consumer" && ` + linkDown),
@@ -254,7 +257,7 @@ func QuotesProblem(name string) bool {
 	return slices.Contains([]string{"cluster-degraded", "cluster-diverged", NodeCloned, memoryLow, outOfMemory, rolloutHeld}, name)
 }
 
-// Setting names the built-in definition that a definition is. Only the node writes it.
+// Setting is the setting that holds the name of a built-in definition. Only the node writes it.
 const Setting = "builtin"
 
 // Settings returns what a built-in definition is created with.
@@ -266,7 +269,7 @@ func Settings(name string) []store.Setting {
 	return settings
 }
 
-// Value is what a setting of a built-in definition has in place of the schema's default.
+// Value returns a built-in definition's value for a setting, if it overrides the schema's default.
 func Value(name, setting string) (model.Value, bool) {
 	b, known := Definitions[name]
 	switch {

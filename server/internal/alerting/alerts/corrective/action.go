@@ -37,6 +37,7 @@ func Parse(text string) (*Action, error) {
 	if len(lines) != 1 || len(lines[0]) < 2 {
 		return nil, invalid.Input(hint, "an action is one line with a verb and an address")
 	}
+
 	words := lines[0]
 	a := &Action{Text: strings.TrimSpace(text), Op: controller.OpCall, operands: words[2:]}
 	address, relative := strings.CutPrefix(words[1], subjectPlaceholder)
@@ -47,6 +48,7 @@ func Parse(text string) (*Action, error) {
 	if a.Address, err = model.ParseAddress(address); err != nil || a.Address.Name == "" {
 		return nil, invalid.Input(hint, "word 2, %.64q, is not PATH:NAME", words[1])
 	}
+
 	switch wrong := slices.IndexFunc(a.operands, func(o string) bool { return !strings.Contains(o, "=") }); {
 	case words[0] == "set" && len(a.operands) == 1:
 		a.Op = controller.OpSet
@@ -86,6 +88,7 @@ func (a *Action) Typed(s *model.Schema) (value model.Value, arguments []model.Ar
 		value, err = model.ParseText(t, a.operands[0])
 		return value, nil, err
 	}
+
 	var parameters []model.Field
 	if i := s.FunctionIndex(a.Address.Name); i >= 0 {
 		parameters = s.Functions[i].Parameters

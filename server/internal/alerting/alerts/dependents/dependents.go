@@ -1,5 +1,5 @@
-// Package dependents finds what goes dark with a link or with a parent device. It does not know
-// about cables, which the module topology owns.
+// Package dependents finds the devices that become unreachable when a link or a parent device is
+// down. It does not know about physical connections, which the topology module owns.
 package dependents
 
 import (
@@ -10,7 +10,8 @@ import (
 	"banyan/tree"
 )
 
-// IsDevice goes by the schema, because a mounted context may be of a driver that this node lacks.
+// IsDevice reports whether a schema is that of a device. It does not use the kind, because a
+// mounted context may come from a driver that this node lacks.
 func IsDevice(s *model.Schema) bool {
 	return subjects.IsDevice(s)
 }
@@ -24,7 +25,7 @@ func ParentOf(c *tree.Context) (model.Path, bool) {
 // Children maps each device to the devices that name it as their parent.
 type Children map[model.Path][]model.Path
 
-// FindChildren walks the whole tree.
+// FindChildren builds the Children of all devices by walking the whole tree.
 func FindChildren(t *tree.Tree) Children {
 	found := Children{}
 	t.Walk(model.Root, nil, func(child *tree.Context) bool {

@@ -25,7 +25,8 @@ const (
 	retention  = 24 * time.Hour
 )
 
-// Keeper holds the drills of a node. Each is the context of an alert, so it travels like one.
+// Keeper holds the drills of a node. Each is stored as an alert context, so it is mirrored like
+// one.
 type Keeper struct {
 	env  controller.Env
 	wake chan struct{} // capacity 1
@@ -39,14 +40,14 @@ func New(env controller.Env) *Keeper {
 	return &Keeper{env: env, wake: make(chan struct{}, 1), drills: map[model.Path]*lifecycle.Record{}}
 }
 
-// Restore takes a drill that was stored before the start.
+// Restore loads a stored drill at startup.
 func (k *Keeper) Restore(at model.Path, r *lifecycle.Record) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.drills[at] = r
 }
 
-// unlogged numbers the transitions of a drill, and passes them to nobody.
+// unlogged is a lifecycle.Host that numbers the transitions of a drill without logging them.
 type unlogged struct{}
 
 func (unlogged) Describe(*lifecycle.Record) {}
@@ -60,7 +61,7 @@ func (k *Keeper) step() lifecycle.Step {
 	return lifecycle.Step{Now: model.TimeOf(k.env.Now()), Policy: &lifecycle.Policy{}, Host: unlogged{}}
 }
 
-// Start raises a drill that stands for the alert r, and completes r.
+// Start raises a drill that simulates the alert r, and fills in the rest of r.
 func (k *Keeper) Start(ctx context.Context, r *lifecycle.Record, length time.Duration, cutOff bool, by access.Principal) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -144,7 +145,7 @@ func (k *Keeper) Act(ctx context.Context, at model.Path, action lifecycle.Action
 	if err := m.Act(k.step(), action); err != nil {
 		return err
 	}
-	if !m.Active() { // it need not wait for a reader
+	if !m.Active() { // close it without waiting for an acknowledgement
 		m.Dismiss(k.step(), lifecycle.Entry{})
 	}
 	return k.save(ctx, at, m.Record)
@@ -186,7 +187,8 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// sweep returns how many drills are left. The next one repeats a commit that has failed.
+// sweep ends expired drills, removes old ones, and returns how many are left. A failed commit is
+// retried by the next sweep.
 func (k *Keeper) sweep(ctx context.Context) int {
 	k.mu.Lock()
 	defer k.mu.Unlock()

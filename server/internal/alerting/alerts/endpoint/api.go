@@ -32,14 +32,14 @@ import (
 
 // Limits of the API.
 const (
-	defaultPage = 1000
-	maxPage     = 10_000
-	pageBytes   = 2 << 20
-	streamPart  = 500
-	streamRest  = 100 * time.Millisecond
+	defaultPage    = 1000
+	maxPage        = 10_000
+	pageBytes      = 2 << 20
+	maxStreamBatch = 500
+	streamPause    = 100 * time.Millisecond
 	// retryFor is how long an action is retried: a little less than the queue's maximum.
 	retryFor = 7*24*time.Hour - time.Minute
-	// mirrorWait is how long an answer waits for this node to show what the owner did.
+	// mirrorWait is how long a response waits for the local mirror to show the owner's change.
 	mirrorWait = time.Second
 )
 
@@ -75,9 +75,10 @@ func (f *filter) inScope(a *index.Alert) bool {
 	return f.below.Contains(a.Path) || f.below.Contains(a.Context) || a.CutsOff(f.below)
 }
 
+// sight returns the filter that masks paths which the caller may not see.
 func (f *filter) sight() subjects.Sight { return subjects.SightOf(f.tree, f.decider, f.who) }
 
-// message shows an alert to the caller.
+// message converts an alert for the API, masking what the caller may not see.
 func (f *filter) message(a *index.Alert) *apiv1.Alert {
 	m := messageOf(a)
 	m.Affected = int64(a.AffectedFor(f.tree, f.decider, f.who))
@@ -94,12 +95,13 @@ func (f *filter) message(a *index.Alert) *apiv1.Alert {
 			m.Device = path.String()
 		}
 	}
-	m.Behind = f.behind(a.Path)
+	m.Behind = f.mountPointOf(a.Path)
 	return m
 }
 
-// behind returns the mount point of a link or of a tenant's probe, if the caller sees anything there.
-func (f *filter) behind(subject model.Path) string {
+// mountPointOf returns the mount point of a link or of a tenant's probe, if the caller sees
+// anything there.
+func (f *filter) mountPointOf(subject model.Path) string {
 	var points []model.Path
 	switch subject.Parent().Base() {
 	case controller.LinksPath.Base():
@@ -117,6 +119,7 @@ func (f *filter) behind(subject model.Path) string {
 	return ""
 }
 
+// seesBelow reports whether the caller may see any context at or below point.
 func (f *filter) seesBelow(point model.Path) (sees bool) {
 	f.tree.Walk(point, func(at model.Path) bool { return f.decider.MayMatchBelow(f.who, at) }, func(c *tree.Context) bool {
 		sees = controller.Sees(f.decider, f.who, c)
@@ -184,12 +187,14 @@ func (s *Server) ListAlerts(ctx context.Context, q *apiv1.ListAlertsRequest) (*a
 	if err != nil {
 		return nil, err
 	}
+
 	// The cursor is a position in the order, so it stays valid when its alert closes.
 	const cursorForm = "%d_%d_%s"
 	var after index.Alert
 	if _, err := fmt.Sscanf(q.GetAfter(), cursorForm, &after.Severity, &after.Since, &after.ID); err != nil && q.GetAfter() != "" {
 		return nil, errCursor()
 	}
+
 	page, size := &apiv1.ListAlertsResponse{}, 0
 	if q.GetAfter() == "" {
 		page.LeftOut = s.Index.LeftOut(f.decider, f.who, f.below)
@@ -243,8 +248,8 @@ func (s *Server) Find(ctx context.Context, id string) (*index.Alert, error) {
 	return found, nil
 }
 
-// instant reads a time, or a duration from now in the given direction.
-func instant(name, text string, now time.Time, direction time.Duration) (model.Time, error) {
+// parseTimeOrDuration parses a time, or a duration from now: forward if direction is 1, back if -1.
+func parseTimeOrDuration(name, text string, now time.Time, direction time.Duration) (model.Time, error) {
 	if d, err := model.ParseDuration(text); err == nil {
 		return model.TimeOf(now.Add(direction * d)), nil
 	}
@@ -277,7 +282,7 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 	action := lifecycle.Action{Name: q.GetAction(), Token: rand.Text(), Comment: q.GetComment(), Assignee: q.GetAssignee()}
 	var err error
 	if q.GetUntil() != "" {
-		action.Until, err = instant("until", q.GetUntil(), now, 1)
+		action.Until, err = parseTimeOrDuration("until", q.GetUntil(), now, 1)
 	}
 	if err == nil {
 		err = action.Validate(model.TimeOf(now))
@@ -285,6 +290,7 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 	if err != nil {
 		return nil, err
 	}
+
 	a, open, err := s.findWithDrills(ctx, q.GetId())
 	if !open {
 		return nil, cmp.Or(err, noAlert(q.GetId()))
@@ -296,6 +302,7 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 		request.Until = model.TimeOf(now.Add(retryFor))
 		request.Async = stale && overlay.Before == 0
 	}
+
 	who := auth.CallerOf(ctx).Principal
 	done, err := s.Router.Execute(ctx, who, request)
 	if model.KindOf(err) == model.KindDenied && a.CutsOff(model.Root) && !s.Router.Decider().MayMatchBelow(who, a.Context) {
@@ -309,6 +316,8 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 	} else if err != nil {
 		return nil, err
 	}
+
+	// Wait briefly for the mirror, so that the response shows the action.
 	pending := request.Until != 0 && done.Fate != model.FateDone
 	wait, cancel := context.WithTimeout(ctx, mirrorWait)
 	defer cancel()
@@ -336,6 +345,7 @@ func (s *Server) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, 
 		return err
 	}
 	defer leave()
+
 	changes := s.Index.Subscribe(ctx)
 	defer changes.Close()
 	shown := map[string]bool{}
@@ -349,9 +359,10 @@ func (s *Server) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, 
 				batch = append(batch, index.Change{After: a})
 			}
 		}
+
 		part, size := &apiv1.WatchAlertsResponse{Synced: synced}, 0
 		for _, c := range batch {
-			if size >= pageBytes || len(part.Alerts)+len(part.Closed) >= streamPart {
+			if size >= pageBytes || len(part.Alerts)+len(part.Closed) >= maxStreamBatch {
 				if err := send(part); err != nil {
 					return err
 				}
@@ -367,13 +378,15 @@ func (s *Server) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, 
 				delete(shown, a.ID)
 			}
 		}
+
 		part.Synced = true
 		if !synced || len(part.Alerts)+len(part.Closed) > 0 {
 			if err := send(part); err != nil {
 				return err
 			}
-			backoff.Sleep(ctx, streamRest)
+			backoff.Sleep(ctx, streamPause)
 		}
+
 		select {
 		case <-changes.Wake():
 		case <-rights:

@@ -19,7 +19,7 @@ type Episode struct {
 	Until model.Time // zero while it lasts
 }
 
-// Doubt is a time for which the episodes of a node may be incomplete.
+// Doubt is a warning that the episodes of a node may be incomplete for a period.
 type Doubt struct {
 	Node        string // empty if it may be any
 	Reason      string
@@ -55,7 +55,7 @@ func (s *Server) Episodes(ctx context.Context, from model.Time) ([]Episode, []Do
 		return all, doubts, nil
 	}
 
-	ends := &apiv1.EventFilter{Where: named([]string{lifecycle.Cleared, lifecycle.Withdrawn})}
+	ends := &apiv1.EventFilter{Where: kindsCondition([]string{lifecycle.Cleared, lifecycle.Withdrawn})}
 	h, err := s.search(ctx, ends, from, 0, maxStatsEvents, 5*time.Second)
 	if err != nil {
 		return nil, nil, err
@@ -68,8 +68,9 @@ func (s *Server) Episodes(ctx context.Context, from model.Time) ([]Episode, []Do
 	return all, slices.Concat(doubts, unlabelled, s.pastDoubts(&f, nodes, p, &h)), nil
 }
 
-// addEnded adds the alerts whose end a search has found. An end in the log also outranks a mirror that lags.
-func (s *Server) addEnded(ctx context.Context, all []Episode, h *history, nodes owners) ([]Episode, []Doubt, error) {
+// addEnded adds the alerts whose end a search has found. An end in the log also overrides a mirror
+// that still shows the alert as active.
+func (s *Server) addEnded(ctx context.Context, all []Episode, h *searchResult, nodes owners) ([]Episode, []Doubt, error) {
 	open := map[string]int{}
 	for i := range all {
 		open[all[i].ID] = i
@@ -120,7 +121,7 @@ func readEnd(a *index.Alert, e *apiv1.Event) bool {
 	return true
 }
 
-// presentDoubts names the nodes whose alerts the caller does not get at present.
+// presentDoubts returns a Doubt for each node whose current alerts are restricted or stale.
 func (s *Server) presentDoubts(f *filter, nodes owners, now model.Time) (doubts []Doubt) {
 	for _, node := range s.Index.LeftOut(f.decider, f.who, model.Root) {
 		text := "an export or your rights leave out the alerts of some devices of node " + node
@@ -139,8 +140,8 @@ func (s *Server) presentDoubts(f *filter, nodes owners, now model.Time) (doubts 
 	return doubts
 }
 
-// pastDoubts names the times for which a search may lack the ends of alerts.
-func (s *Server) pastDoubts(f *filter, nodes owners, p period, h *history) (doubts []Doubt) {
+// pastDoubts returns a Doubt for each period in which a search may have missed the ends of alerts.
+func (s *Server) pastDoubts(f *filter, nodes owners, p period, h *searchResult) (doubts []Doubt) {
 	add := func(node, reason string, until model.Time, format string, arguments ...any) {
 		doubts = append(doubts, Doubt{Node: node, Reason: reason, Text: fmt.Sprintf(format, arguments...), Until: until})
 	}

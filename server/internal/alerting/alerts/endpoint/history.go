@@ -22,15 +22,15 @@ const (
 	clockSlack = 5 * time.Minute
 )
 
-// history is what a search of the event logs found, newest first.
-type history struct {
+// searchResult is what a search of the event logs found, newest first.
+type searchResult struct {
 	events      []*apiv1.Event
-	missing     []string
+	missing     []string // nodes whose events are missing
 	moreMissing uint32
 	truncated   bool
 }
 
-func (h *history) lacks(nodes ...string) {
+func (h *searchResult) addMissing(nodes ...string) {
 	for _, node := range nodes {
 		if !slices.Contains(h.missing, node) {
 			h.missing = append(h.missing, node)
@@ -40,8 +40,8 @@ func (h *history) lacks(nodes ...string) {
 
 // search collects up to limit events of all tiers, as the caller may see them. A zero until is
 // no limit.
-func (s *Server) search(ctx context.Context, filter *apiv1.EventFilter, from, until model.Time, limit int, timeout time.Duration) (history, error) {
-	var h history
+func (s *Server) search(ctx context.Context, filter *apiv1.EventFilter, from, until model.Time, limit int, timeout time.Duration) (searchResult, error) {
+	var h searchResult
 	q := &apiv1.SearchRequest{Filter: filter, From: from.String(), Until: until.String(), Newest: true, Limit: searchPage, Timeout: timeout.String()}
 	for began := time.Now(); ; {
 		page, err := s.API().Search(ctx, q)
@@ -50,10 +50,10 @@ func (s *Server) search(ctx context.Context, filter *apiv1.EventFilter, from, un
 		}
 		h.events = append(h.events, page.GetEvents()...)
 		for _, node := range page.GetMissing() {
-			h.lacks(node.GetName())
+			h.addMissing(node.GetName())
 		}
 		if page.GetDamaged() > 0 {
-			h.lacks(s.Name)
+			h.addMissing(s.Name)
 		}
 		h.moreMissing = max(h.moreMissing, page.GetMoreMissing())
 		q.After = page.GetCursor()
@@ -81,8 +81,9 @@ func timeOf(e *apiv1.Event) model.Time {
 	return t
 }
 
-// subjectOf returns the path here of what a transition is about. The event has the owner's paths,
-// and belongs to the definition, so the difference between the two is the owner's root.
+// subjectOf returns the local path of a transition's subject. The event's fields hold the owner's
+// paths, while the event's own path is the local path of the definition. The prefix by which the
+// two definition paths differ is the owner's root.
 func subjectOf(e *apiv1.Event) model.Path {
 	root, found := strings.CutSuffix(e.GetPath(), field(e, lifecycle.FieldDefinition))
 	if !found {
@@ -107,13 +108,15 @@ func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse
 	} else if model.KindOf(err) != model.KindNotFound {
 		return nil, nil, err
 	}
-	var h history
+
+	var h searchResult
 	if raised, valid := lifecycle.TimeOfID(id); valid {
 		filter := &apiv1.EventFilter{Source: id, Where: fmt.Sprintf("name.startsWith(%q)", lifecycle.EventPrefix)}
 		if h, err = s.search(ctx, filter, model.TimeOf(raised.Add(-clockSlack)), 0, maxTimeline, 2*time.Second); err != nil {
 			return nil, nil, err
 		}
 	}
+
 	answer := &apiv1.GetAlertResponse{Closed: !open, Missing: h.missing, Truncated: h.truncated}
 	f, _ := s.filter(ctx, "", "")
 	timeline := mergeTimeline(h.events, f.timeline(a))
@@ -123,6 +126,7 @@ func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse
 	if a == nil {
 		return nil, nil, noAlert(id)
 	}
+
 	answer.Alert = f.message(a)
 	for _, e := range timeline {
 		answer.Timeline = append(answer.Timeline, &apiv1.AlertEntry{Time: e.Time.String(), Kind: e.Kind, By: e.By, Via: e.Via, Text: e.Text})

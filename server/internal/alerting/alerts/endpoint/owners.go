@@ -20,9 +20,10 @@ type owner struct {
 	visible bool       // the caller may see alerts of one of its definitions
 }
 
-// owners has the nodes by their ID, as events name it.
+// owners maps the node IDs in events to nodes.
 type owners map[string]*owner
 
+// owners finds this node and all nodes whose definitions are mounted here.
 func (s *Server) owners(f *filter) owners {
 	all := owners{s.ID.String(): {name: s.Name}}
 	s.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
@@ -46,14 +47,15 @@ func (s *Server) owners(f *filter) owners {
 	return all
 }
 
-// hides reports whether a rule hides a context, rather than none applying to it.
+// hides reports whether an access rule explicitly hides a context, as opposed to no rule applying.
 func (f *filter) hides(c *tree.Context) bool {
 	d := f.decider.Decide(access.Question{Principal: f.who, Entity: access.Entity{Path: c.Path, Kind: c.Schema.Kind}, Need: model.RightView})
 	return !d.Allowed && d.Rule != 0
 }
 
-// rootOf returns the path above the folder alerts that a definition is in. For a definition
-// elsewhere it returns the definition, which is longer than the root that the built-in ones give.
+// rootOf returns the parent of the "alerts" folder that contains a definition. For a definition
+// elsewhere it returns the definition's own path. That is longer than the true root, which the
+// built-in definitions give, so it loses in Server.owners.
 func rootOf(definition model.Path) model.Path {
 	for path := definition.Parent(); !path.IsRoot(); path = path.Parent() {
 		if path.Base() == "alerts" {
@@ -63,7 +65,7 @@ func rootOf(definition model.Path) model.Path {
 	return definition
 }
 
-// locate returns the owner of a transition, and the paths here of its subject and its definition.
+// locate returns the owner of a transition, and the local paths of its subject and its definition.
 // The definition is the root if it was removed and the event does not name it.
 func (all owners) locate(e *apiv1.Event) (node string, subject, definition model.Path) {
 	o := cmp.Or(all[e.GetNode()], &owner{name: e.GetNode()})

@@ -50,15 +50,17 @@ func (s *Server) GetAlertStats(ctx context.Context, q *apiv1.GetAlertStatsReques
 	if err != nil {
 		return nil, err
 	} else if page.list != "" {
-		kinds = lifeKinds
+		kinds = lifecycleKinds
 	}
-	h, err := s.search(ctx, &apiv1.EventFilter{Where: named(kinds)}, period.from, period.committedBefore(), maxStatsEvents, 5*time.Second)
+
+	h, err := s.search(ctx, &apiv1.EventFilter{Where: kindsCondition(kinds)}, period.from, period.committedBefore(), maxStatsEvents, 5*time.Second)
 	if err != nil {
 		return nil, err
 	}
 	if h.truncated && len(h.events) > 0 {
 		period.from = min(max(period.from, timeOf(h.events[len(h.events)-1])), period.until)
 	}
+
 	nodes := s.owners(&f)
 	stats := statsOf(slices.DeleteFunc(slices.Clone(h.events), func(e *apiv1.Event) bool {
 		counted := kindOf(e) == lifecycle.Raised || kindOf(e) == lifecycle.Acknowledged
@@ -75,10 +77,12 @@ func (s *Server) GetAlertStats(ctx context.Context, q *apiv1.GetAlertStatsReques
 		}
 		stats.Summary = summarize(&f, all, page)
 	}
+
 	stats.Missing = h.missing
 	stats.MoreMissing = h.moreMissing
 	stats.Truncated = h.truncated
 	s.noteCoverage(stats, &f, period, nodes)
+
 	var stale []*index.Alert
 	for _, a := range s.Index.List(ctx) {
 		if !f.selects(a) {
@@ -103,10 +107,10 @@ type period struct {
 }
 
 func periodOf(q *apiv1.GetAlertStatsRequest, now time.Time) (p period, err error) {
-	if p.from, err = instant("since", cmp.Or(q.GetSince(), "24h"), now, -1); err != nil {
+	if p.from, err = parseTimeOrDuration("since", cmp.Or(q.GetSince(), "24h"), now, -1); err != nil {
 		return p, err
 	}
-	if p.until, err = instant("until", cmp.Or(q.GetUntil(), "0s"), now, -1); err != nil {
+	if p.until, err = parseTimeOrDuration("until", cmp.Or(q.GetUntil(), "0s"), now, -1); err != nil {
 		return p, err
 	}
 	p.current = !p.until.Std().Before(now)
@@ -133,8 +137,8 @@ func (p period) committedBefore() model.Time {
 	return p.until + model.Time(clockSlack)
 }
 
-// named returns a condition that selects the events of some kinds of transitions.
-func named(kinds []string) string {
+// kindsCondition returns a condition that selects the events of some kinds of transitions.
+func kindsCondition(kinds []string) string {
 	terms := make([]string, len(kinds))
 	for i, kind := range kinds {
 		terms[i] = fmt.Sprintf("name == %q", lifecycle.EventPrefix+kind)
@@ -142,8 +146,11 @@ func named(kinds []string) string {
 	return strings.Join(terms, " || ")
 }
 
+// source identifies what an alert is raised on.
 type source struct{ definition, path, variable string }
 
+// statsOf computes rates, floods, times to acknowledge and the noisiest sources from raised and
+// acknowledged events.
 func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 	stats := &apiv1.AlertStats{From: from.String(), Until: until.String()}
 	raises, intervals := map[source][]model.Time{}, map[int64]int64{}
@@ -156,12 +163,13 @@ func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 			}
 			continue
 		}
-		of := source{cmp.Or(e.GetPath(), field(e, lifecycle.FieldDefinition)), subjectOf(e).String(), field(e, lifecycle.FieldVariable)}
+		src := source{cmp.Or(e.GetPath(), field(e, lifecycle.FieldDefinition)), subjectOf(e).String(), field(e, lifecycle.FieldVariable)}
 		at := timeOf(e)
-		raises[of] = append(raises[of], at)
+		raises[src] = append(raises[src], at)
 		intervals[int64(at)/int64(floodInterval)]++
 		stats.Raised++
 	}
+
 	stats.PerHour = float64(stats.GetRaised()) / max(time.Duration(until-from), time.Second).Hours()
 	stats.Floods, stats.PeakPerTenMinutes = floodsOf(intervals)
 	slices.Sort(waits)
@@ -170,20 +178,22 @@ func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 		stats.AcknowledgeMedianSeconds = rank(0.5)
 		stats.AcknowledgeP90Seconds = rank(0.9)
 	}
-	for _, of := range slices.SortedFunc(maps.Keys(raises), func(a, b source) int {
+
+	for _, src := range slices.SortedFunc(maps.Keys(raises), func(a, b source) int {
 		return cmp.Or(len(raises[b])-len(raises[a]), cmp.Compare(a.path, b.path), cmp.Compare(a.variable, b.variable), cmp.Compare(a.definition, b.definition))
 	}) {
-		m := &apiv1.AlertSource{Definition: of.definition, Path: of.path, Variable: of.variable, Raised: int64(len(raises[of]))}
+		m := &apiv1.AlertSource{Definition: src.definition, Path: src.path, Variable: src.variable, Raised: int64(len(raises[src]))}
 		if len(stats.Top) < topCount {
 			stats.Top = append(stats.Top, m)
 		}
-		if len(stats.Chattering) < maxListed && chatters(raises[of]) {
+		if len(stats.Chattering) < maxListed && chatters(raises[src]) {
 			stats.Chattering = append(stats.Chattering, m)
 		}
 	}
 	return stats
 }
 
+// chatters reports whether chatterCount of the times fall within chatterWithin. It sorts times.
 func chatters(times []model.Time) bool {
 	slices.Sort(times)
 	for i := chatterCount - 1; i < len(times); i++ {

@@ -32,8 +32,8 @@ const (
 var (
 	// summaryKinds are the transitions that a summary counts.
 	summaryKinds = []string{lifecycle.Raised, lifecycle.Cleared, lifecycle.Withdrawn, lifecycle.Shelved, lifecycle.Closed}
-	// lifeKinds are the transitions from which it reconstructs an alert.
-	lifeKinds = slices.Concat(summaryKinds, []string{lifecycle.Acknowledged, lifecycle.Unacknowledged, lifecycle.Worsened})
+	// lifecycleKinds are the transitions from which it reconstructs an alert.
+	lifecycleKinds = slices.Concat(summaryKinds, []string{lifecycle.Acknowledged, lifecycle.Unacknowledged, lifecycle.Worsened})
 )
 
 // occurrence is an alert that changed in a period, or is still open.
@@ -54,11 +54,11 @@ func (o *occurrence) at(kind string) model.Time {
 }
 
 // occurrences combines the transitions that a search found with the open alerts. The timelines of
-// those count too, since they are known even if the owner did not answer. Nodes that further
-// searches miss are added to h.
-func (s *Server) occurrences(ctx context.Context, f *filter, p period, h *history, nodes owners) ([]*occurrence, error) {
+// open alerts count too, since they are known even if the owner did not answer. Nodes that fail to
+// answer further searches are added to h.
+func (s *Server) occurrences(ctx context.Context, f *filter, p period, h *searchResult, nodes owners) ([]*occurrence, error) {
 	byID := map[string]*occurrence{}
-	of := func(id string) *occurrence {
+	occurrenceOf := func(id string) *occurrence {
 		if byID[id] == nil {
 			byID[id] = &occurrence{id: id, happened: map[string]bool{}}
 		}
@@ -69,16 +69,17 @@ func (s *Server) occurrences(ctx context.Context, f *filter, p period, h *histor
 			o.happened[kind] = true
 		}
 	}
+
 	for _, e := range h.events {
 		if _, valid := lifecycle.TimeOfID(e.GetSource()); valid {
-			o := of(e.GetSource())
+			o := occurrenceOf(e.GetSource())
 			o.events = append(o.events, e)
 			note(o, kindOf(e), timeOf(e))
 		}
 	}
 	for _, a := range s.Index.List(ctx) {
 		if f.selects(a) && (p.current || a.Since < p.until) {
-			o := of(a.ID)
+			o := occurrenceOf(a.ID)
 			o.alert = a
 			o.open = true
 			note(o, lifecycle.Raised, a.Since)
@@ -87,16 +88,19 @@ func (s *Server) occurrences(ctx context.Context, f *filter, p period, h *histor
 			}
 		}
 	}
+
 	all := slices.DeleteFunc(slices.Collect(maps.Values(byID)), func(o *occurrence) bool { return !o.open && len(o.happened) == 0 })
+	// partial holds the alerts that are not open and may have events outside the period.
 	partial := slices.DeleteFunc(slices.Clone(all), func(o *occurrence) bool {
 		if o.open || o.at(lifecycle.Raised) == 0 {
 			return o.open
 		}
 		return p.current || o.at(lifecycle.Closed) != 0
 	})
-	if err := s.complete(ctx, partial, h); err != nil {
+	if err := s.fetchAllEvents(ctx, partial, h); err != nil {
 		return nil, err
 	}
+
 	return slices.DeleteFunc(all, func(o *occurrence) bool {
 		if o.open {
 			return false
@@ -106,9 +110,9 @@ func (s *Server) occurrences(ctx context.Context, f *filter, p period, h *histor
 	}), nil
 }
 
-// complete fetches the whole life of alerts that were raised before a period or closed after it.
-// Those for which the time runs out stay as the period's own events show them.
-func (s *Server) complete(ctx context.Context, partial []*occurrence, h *history) error {
+// fetchAllEvents fetches all events of alerts that were raised before a period or closed after it.
+// Once lookupTime is up, the remaining alerts keep only their events from the period.
+func (s *Server) fetchAllEvents(ctx context.Context, partial []*occurrence, h *searchResult) error {
 	raised := func(o *occurrence) time.Time { t, _ := lifecycle.TimeOfID(o.id); return t }
 	slices.SortFunc(partial, func(a, b *occurrence) int { return raised(b).Compare(raised(a)) })
 	began := time.Now()
@@ -120,19 +124,20 @@ func (s *Server) complete(ctx context.Context, partial []*occurrence, h *history
 		for i, o := range chunk {
 			ids[i] = strconv.Quote(o.id)
 		}
-		filter := &apiv1.EventFilter{Where: fmt.Sprintf("(%s) && source in [%s]", named(lifeKinds), strings.Join(ids, ","))}
+		filter := &apiv1.EventFilter{Where: fmt.Sprintf("(%s) && source in [%s]", kindsCondition(lifecycleKinds), strings.Join(ids, ","))}
 		found, err := s.search(ctx, filter, model.TimeOf(raised(chunk[len(chunk)-1]).Add(-clockSlack)), 0, maxStatsEvents, 5*time.Second)
 		if err != nil {
 			return err
 		}
-		h.lacks(found.missing...)
-		lives := map[string][]*apiv1.Event{}
+
+		h.addMissing(found.missing...)
+		byAlert := map[string][]*apiv1.Event{}
 		for _, e := range found.events {
-			lives[e.GetSource()] = append(lives[e.GetSource()], e)
+			byAlert[e.GetSource()] = append(byAlert[e.GetSource()], e)
 		}
 		for _, o := range chunk {
-			if len(lives[o.id]) > len(o.events) {
-				o.events = lives[o.id]
+			if len(byAlert[o.id]) > len(o.events) {
+				o.events = byAlert[o.id]
 			}
 		}
 	}
@@ -174,7 +179,7 @@ func pageOf(q *apiv1.GetAlertStatsRequest) (p summaryPage, err error) {
 func summarize(f *filter, all []*occurrence, page summaryPage) *apiv1.AlertSummary {
 	summary := &apiv1.AlertSummary{Total: &apiv1.AlertCounts{}}
 	nodes := map[string]*apiv1.AlertCounts{}
-	places := make(map[*occurrence]position, len(all))
+	positions := make(map[*occurrence]position, len(all))
 	for _, o := range all {
 		node := o.alert.Node
 		if nodes[node] == nil {
@@ -183,19 +188,20 @@ func summarize(f *filter, all []*occurrence, page summaryPage) *apiv1.AlertSumma
 		o.count(summary.GetTotal())
 		o.count(nodes[node])
 		if page.list == listAll {
-			places[o] = position{o.alert.Since, o.id}
+			positions[o] = position{o.alert.Since, o.id}
 		} else if o.happened[lifecycle.Closed] {
-			places[o] = position{o.at(lifecycle.Closed), o.id}
+			positions[o] = position{o.at(lifecycle.Closed), o.id}
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		summary.Nodes = append(summary.Nodes, nodes[name])
 	}
-	summary.Listed = int64(len(places))
+	summary.Listed = int64(len(positions))
 	var last position
 	size := 0
-	for _, o := range slices.SortedFunc(maps.Keys(places), func(a, b *occurrence) int { return places[a].compare(places[b]) }) {
-		if page.after.id != "" && places[o].compare(page.after) <= 0 {
+	for _, o := range slices.SortedFunc(maps.Keys(positions), func(a, b *occurrence) int { return positions[a].compare(positions[b]) }) {
+		if page.after.id != "" && positions[o].compare(page.after) <= 0 {
 			continue
 		}
 		if len(summary.Alerts) >= page.limit || size >= pageBytes {
@@ -203,7 +209,7 @@ func summarize(f *filter, all []*occurrence, page summaryPage) *apiv1.AlertSumma
 			break
 		}
 		summary.Alerts = append(summary.Alerts, o.message(f))
-		last = places[o]
+		last = positions[o]
 		size += sizeOf(o.alert)
 	}
 	return summary

@@ -43,13 +43,13 @@ type Alert struct {
 	Covers               []model.Path        // the subtrees for which it is the root cause
 	Named                []model.Path        // further contexts in its message
 	Blinded              []lifecycle.Blinded // the limits that it is about, if they can no longer be judged
-	unwatched            []model.Pattern     // of an alert about a failing definition
+	unwatched            []model.Pattern     // for an alert about a failing definition: the patterns that it watches
 
 	Current   string            // the latest value of a series, at most a minute old
 	Missing   bool              // it was raised because no data arrived
 	Serial    uint64            // of its latest transition; it grows at the owner
 	Worsened  int               // how often it got worse
-	Peak      model.Severity    // its severity, or a higher one that it left so recently that a return is not worse
+	Peak      model.Severity    // its severity, or a higher one that it had so recently that a return does not count as worse
 	Levels    []lifecycle.Level // the severities that it had before, oldest first
 	EndReason string            // why it was withdrawn, or was cleared by anything but its input
 	Quiet     bool              // it cleared while it was shelved or in maintenance
@@ -62,7 +62,7 @@ type Alert struct {
 	// the last known state.
 	Unknown       bool
 	UnknownReason string
-	Unreachable   bool // the owner is, so this is what a mirror holds, which can lag after a restart
+	Unreachable   bool // the owner is unreachable; this is the mirror's state, which can lag after a restart
 	Blind         bool // it has no input because a device or a link is down
 
 	AcknowledgedBy string // "alice@hq"
@@ -78,10 +78,10 @@ type Alert struct {
 	Pending  []Pending // actions taken on this node that have not reached the owner
 	Timeline []Entry   // the latest transitions of this occurrence, oldest first
 
-	record, cause *stored
+	record, cause *alertEntry
 }
 
-// End is how an occurrence ended, as the record in a context tells.
+// End is how an occurrence ended, according to the record in Context.
 type End struct {
 	lifecycle.End
 	Context model.Path
@@ -113,19 +113,21 @@ func (a *Alert) Silenced() bool {
 	return a.Suppressed != "" || slices.ContainsFunc(a.Pending, func(p Pending) bool { return p.Action == lifecycle.Shelve })
 }
 
-// InMaintenance reports whether a maintenance window covers the alert. Checks that notify nobody
-// also suppress their alerts as maintenance, with their switch as the cause, which does not count.
+// InMaintenance reports whether a real maintenance window covers the alert. Checks that are set not
+// to notify also suppress their alerts as maintenance; that does not count.
 func (a *Alert) InMaintenance() bool {
 	cause, _ := model.ParsePath(a.Cause)
 	return a.Suppressed == SuppressedMaintenance && !a.isQuietSwitch(cause)
 }
 
+// isQuietSwitch reports whether cause is not a window, but the context whose setting keeps checks
+// from notifying.
 func (a *Alert) isQuietSwitch(cause model.Path) bool {
 	definitions, _ := cause.Parent().Child("alerts")
 	return (cause.Base() == "checks" || cause.Base() == "device-checks") && definitions.Contains(a.Definition)
 }
 
-// IsCall reports whether the alert calls someone to an incident.
+// IsCall reports whether the alert pages someone for an incident.
 func (a *Alert) IsCall() bool {
 	return a.Definition.Base() == builtin.IncidentWaiting && a.Definition.Parent().Parent() == a.Root
 }
@@ -135,13 +137,14 @@ func (a *Alert) IsBlindLimit() bool {
 	return len(a.Blinded) > 0 && a.Definition.Base() == builtin.BlindLimit
 }
 
-// IDAtOwner is the ID that actions must name. It differs from ID only if two nodes claim the same.
+// IDAtOwner is the ID that actions must name. It differs from ID only if two nodes use the same ID.
 func (a *Alert) IDAtOwner() string { return a.record.ID }
 
-// Annotations returns those of a Prometheus alerting rule. They are read-only.
+// Annotations returns the annotations of a Prometheus alerting rule. They are read-only.
 func (a *Alert) Annotations() map[string]string { return a.record.Annotations }
 
-// Shows reports whether the owner's record has an action, or is already as that would leave it.
+// Shows reports whether the owner's record contains an action, or is already in the resulting
+// state.
 func (a *Alert) Shows(action *lifecycle.Action) bool {
 	return a.record.shows(action.Token) || a.record.satisfies(action.Name)
 }
@@ -153,7 +156,8 @@ type Change struct {
 	// Closed means that the alert is no longer open: it was cleared and acknowledged, a new
 	// occurrence replaced it, or it was withdrawn (After.Active is then still true).
 	Closed bool
-	// Unseen marks an alert that was raised and cleared while its owner was unreachable. It may be closed too.
+	// Unseen marks an alert that was raised and cleared while its owner was unreachable. It may be
+	// closed too.
 	Unseen bool
 }
 

@@ -13,13 +13,13 @@ import (
 	"banyan/tree"
 )
 
-// LeftOut returns the nodes that have devices at or below a path which a user sees, but whose alerts
-// an export or the user's rules leave out. An empty list of alerts says nothing about those. The
-// answer does not depend on whether there are any alerts.
+// LeftOut returns the nodes that have devices at or below a path which a user may see, but whose
+// alerts an export or the user's access rules exclude. For those devices, an empty list of alerts
+// does not mean that all is well. The result does not depend on whether any alerts exist.
 func (x *Index) LeftOut(d *access.Decider, who access.Principal, path model.Path) []string {
 	for at := path; !at.IsRoot(); at = at.Parent() {
 		if c, there := x.Tree.Lookup(at); there && dependents.IsDevice(c.Schema) {
-			path = at // of a part of a device
+			path = at // path was a part of this device
 		}
 	}
 	coverage, nodes := x.Subjects.Coverage(d, who), map[string]bool{}

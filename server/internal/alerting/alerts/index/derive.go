@@ -8,13 +8,14 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 )
 
-// derive combines a record with what this node knows.
-func (x *Index) derive(s *stored, now model.Time) *Alert {
+// derive builds an Alert from a record and from local state: staleness, maintenance windows, root
+// causes and pending actions.
+func (x *Index) derive(s *alertEntry, now model.Time) *Alert {
 	a := &Alert{
 		ID: s.id, Path: s.Path, Variable: s.Variable, Definition: s.Definition, Context: s.context, Node: x.Name, Via: s.route.Names(),
 		Severity: s.Severity, Message: s.Message, Value: s.Value, Labels: s.Labels, Since: s.Since, Updated: s.Updated, Count: s.Count,
 		Affected: s.Affected, Active: s.Active, ClearedAt: s.ClearedAt, Flapping: s.Flapping, Escalated: s.Escalated, UnknownReason: s.Unknown,
-		AcknowledgedBy: s.AcknowledgedBy, AcknowledgedAt: s.AcknowledgedAt, AssignedTo: s.AssignedTo, Pending: x.queued.of(s), record: s,
+		AcknowledgedBy: s.AcknowledgedBy, AcknowledgedAt: s.AcknowledgedAt, AssignedTo: s.AssignedTo, Pending: x.queued.pendingFor(s), record: s,
 		Root: s.root, Label: s.Label, Unit: s.Unit, Limit: s.Limit, Description: s.Description, Runbook: s.Runbook,
 		Covers: s.Covers, Worsened: s.Worsened, Levels: s.Levels, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
 		Thresholds: s.Thresholds, Named: s.Named, Blinded: s.Blinded, Peak: min(max(s.Severity, s.Peak.Severity), model.SeverityCritical),
@@ -47,7 +48,7 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 			a.Unreachable = true
 			if end := s.MaintenanceEnd; end > now {
 				x.expiry = min(cmp.Or(x.expiry, end), end)
-			} else if end != 0 { // the owner cannot say that its window is over
+			} else if end != 0 { // the window has ended, which the unreachable owner cannot report
 				window = model.Root
 			}
 		}
@@ -79,22 +80,22 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 	return a
 }
 
-// ownWindowOf returns the window of this node that covers a mounted alert. One that only remembers an
-// event stays in the window in which that happened.
-func (x *Index) ownWindowOf(s *stored) model.Path {
-	window := x.basis.windows.Covering(x.basis.decider, s.context, s.Path, s.Related())
+// ownWindowOf returns the local maintenance window that covers a mounted alert. A momentary alert
+// stays in the window in which its event happened.
+func (x *Index) ownWindowOf(s *alertEntry) model.Path {
+	window := x.inputs.windows.Covering(x.inputs.decider, s.context, s.Path, s.Related())
 	if !s.Active || s.Happened == 0 {
 		return window
 	}
 
 	if s.event.happened != s.Happened {
-		s.event = sighting{s.Happened, window}
+		s.event = momentaryEvent{s.Happened, window}
 	}
 	return cmp.Or(window, s.event.window)
 }
 
-// causeOf returns the active alert that explains why the subtree at behind is dark.
-func (x *Index) causeOf(s *stored, behind model.Path) *stored {
+// causeOf returns the active root-cause alert that covers the path behind, or nil.
+func (x *Index) causeOf(s *alertEntry, behind model.Path) *alertEntry {
 	for ; !behind.IsRoot(); behind = behind.Parent() {
 		for _, cause := range x.covering[behind] {
 			if cause.mayExplain(s) {
@@ -106,7 +107,7 @@ func (x *Index) causeOf(s *stored, behind model.Path) *stored {
 }
 
 // mayExplain reports whether a root cause can suppress another alert.
-func (s *stored) mayExplain(other *stored) bool {
+func (s *alertEntry) mayExplain(other *alertEntry) bool {
 	switch {
 	case s.id == other.id:
 		return false
@@ -118,7 +119,7 @@ func (s *stored) mayExplain(other *stored) bool {
 	return true
 }
 
-// HasCause reports whether an active alert, of this node or a mounted one, explains why a path is dark.
+// HasCause reports whether an active root-cause alert, local or mounted, covers a path.
 func (x *Index) HasCause(path model.Path) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -130,8 +131,8 @@ func (x *Index) HasCause(path model.Path) bool {
 	return false
 }
 
-// noteEnds records which occurrences the record at a path knows to have ended.
-func (x *Index) noteEnds(path model.Path, s *stored) {
+// noteEnds indexes the ended occurrences in the record at a path.
+func (x *Index) noteEnds(path model.Path, s *alertEntry) {
 	if s == nil {
 		return
 	}
@@ -144,6 +145,7 @@ func (x *Index) noteEnds(path model.Path, s *stored) {
 	}
 }
 
+// forgetEnds undoes noteEnds for the record at a path.
 func (x *Index) forgetEnds(path model.Path) {
 	if s := cmp.Or(x.entries[path], x.closed[path]); s != nil {
 		for _, id := range []string{s.ID, s.Previous.ID} {
@@ -155,19 +157,19 @@ func (x *Index) forgetEnds(path model.Path) {
 	delete(x.closed, path)
 }
 
-// End returns how an alert that is no longer open ended, if a record still tells.
+// End returns how an alert that is no longer open ended, if a record of it remains.
 func (x *Index) End(id string) (End, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.endOf(id)
 }
 
-// EndAt is End for an alert whose context is known. That also tells of an occurrence which several
-// later ones have followed.
+// EndAt is End for an alert whose context is known. It also finds an occurrence that several later
+// ones have followed.
 func (x *Index) EndAt(id string, context model.Path) (End, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if end, told := x.endOf(id); told {
+	if end, known := x.endOf(id); known {
 		return end, true
 	}
 
@@ -175,11 +177,11 @@ func (x *Index) EndAt(id string, context model.Path) (End, bool) {
 	if later == nil {
 		return End{}, false
 	}
-	end, told := later.EndOfEarlier(id)
-	return End{end, context}, told
+	end, known := later.EndOfEarlier(id)
+	return End{end, context}, known
 }
 
-// endOf returns how an occurrence ended, if a record tells.
+// endOf is End without locking.
 func (x *Index) endOf(id string) (End, bool) {
 	s := x.ends[id]
 	if s == nil {
@@ -193,20 +195,20 @@ func (x *Index) endOf(id string) (End, bool) {
 	return End{end, s.context}, true
 }
 
-// final is the last state of an alert that is no longer open. It has recovered only if its own
-// context says so; otherwise it is withdrawn.
-func (x *Index) final(last *Alert, now model.Time) *Alert {
+// finalState returns the last state of an alert that is no longer open. The alert counts as
+// recovered only if its own context says so; otherwise it is withdrawn.
+func (x *Index) finalState(last *Alert, now model.Time) *Alert {
 	id, contextID := last.record.ID, last.record.contextID
-	end, told := x.endOf(id)
-	told = told && x.ends[id].contextID == contextID
-	if told && x.ends[id].ID == id { // its own closed record is there
+	end, known := x.endOf(id)
+	known = known && x.ends[id].contextID == contextID
+	if known && x.ends[id].ID == id { // its own closed record is there
 		a := x.derive(x.ends[id], now)
 		a.ID = last.ID
 		return a
 	}
 
-	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !told && later != nil && later.contextID == contextID {
-		end.End, told = later.EndOfEarlier(id)
+	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !known && later != nil && later.contextID == contextID {
+		end.End, known = later.EndOfEarlier(id)
 	}
 
 	final := *last
@@ -215,16 +217,16 @@ func (x *Index) final(last *Alert, now model.Time) *Alert {
 	case !last.Active:
 
 	// A later occurrence says how it ended.
-	case told && !end.Withdrawn:
+	case known && !end.Withdrawn:
 		final.Active = false
 		final.Unknown = false
 		final.UnknownReason = ""
 		final.ClearedAt = end.At
 		final.EndReason = end.Reason
-	case told:
+	case known:
 		final.EndReason = end.Reason
 
-	// No record tells, so it is withdrawn.
+	// No record has its end, so it counts as withdrawn.
 	case !defined && len(last.Via) == 0:
 		final.EndReason = "its definition was removed"
 	case !defined:

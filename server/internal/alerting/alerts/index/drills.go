@@ -22,18 +22,19 @@ func (x *Index) Drill(ctx context.Context, id string) (drill *Alert, running boo
 	return x.open[id], x.open[id] != nil
 }
 
-// isOverdue reports whether a drill's time is up, and its owner is unreachable or cannot store the end.
-// In the second case it counts from when this node read the record, since the clocks may differ.
-func (x *Index) isOverdue(s *stored, now model.Time) bool {
+// isOverdue reports whether a drill has expired while its owner is unreachable or cannot store the
+// end. In the second case the time counts from when this node loaded the record, since the clocks
+// may differ.
+func (x *Index) isOverdue(s *alertEntry, now model.Time) bool {
 	overlay, stale := x.Tree.Staleness(s.context)
 	if unreachable := stale && overlay.Before == 0; unreachable && now >= s.Expires {
 		return true
 	}
-	return now-s.read >= s.Expires-s.Since+catchUp
+	return now-s.loadedAt >= s.Expires-s.Since+catchUpTime
 }
 
-// ended returns a drill as its owner ends it.
-func (s *stored) ended(now model.Time) *stored {
+// ended returns a copy of a drill's entry that is cleared and closed.
+func (s *alertEntry) ended(now model.Time) *alertEntry {
 	over := *s
 	over.Status = lifecycle.Status{ClearedAt: now, ClosedAt: now}
 	return &over

@@ -7,10 +7,10 @@ import (
 	"banyan/model"
 )
 
-// catchUp is how long after an outage the records of its site may still be arriving.
-const catchUp = model.Time(2 * time.Minute)
+// catchUpTime is how long after an outage the records of its site may still be arriving.
+const catchUpTime = model.Time(2 * time.Minute)
 
-// gap is a time in which this node could not see a subtree.
+// gap is a period in which a mounted subtree was unreachable.
 type gap struct {
 	since model.Time // when its data was last confirmed
 	ended model.Time // zero while it lasts
@@ -18,8 +18,8 @@ type gap struct {
 
 // noteGaps follows the tree's staleness markers. mu is held.
 func (x *Index) noteGaps(now model.Time) {
-	overlays, generation, _, _ := x.Tree.OverlaysSince(x.basis.overlays)
-	if generation != x.basis.overlays {
+	overlays, generation, _, _ := x.Tree.OverlaysSince(x.inputs.overlays)
+	if generation != x.inputs.overlays {
 		stale := map[model.Path]model.Time{}
 		for _, o := range overlays {
 			if o.Before == 0 {
@@ -39,13 +39,13 @@ func (x *Index) noteGaps(now model.Time) {
 			x.gaps[path] = gap{since: since}
 		}
 	}
-	maps.DeleteFunc(x.gaps, func(_ model.Path, g gap) bool { return g.ended != 0 && now-g.ended > catchUp })
+	maps.DeleteFunc(x.gaps, func(_ model.Path, g gap) bool { return g.ended != 0 && now-g.ended > catchUpTime })
 }
 
-// reportUnseen tells the subscribers of an alert that was raised, cleared and closed in a gap. known
-// is the record that was at its path before, or nil. Any other closed record that is new here is
-// from before this node could see its site.
-func (x *Index) reportUnseen(known, s *stored, now model.Time) {
+// reportUnseen notifies the subscribers of an alert that was raised, cleared and closed during a
+// gap. known is the previous record at its path, or nil. Other newly seen closed records are
+// ignored: they date from before this node could see their site.
+func (x *Index) reportUnseen(known, s *alertEntry, now model.Time) {
 	unseen := s != nil && (known == nil || known.ID != s.ID)
 	clearedAndClosed := unseen && !s.Open() && !s.Active
 	if !clearedAndClosed || !x.inGap(s.context, s.Since) {

@@ -32,14 +32,14 @@ type Index struct {
 
 	mu          sync.Mutex // guards the rest
 	cursor      tree.Cursor
-	basis       basis
-	expiry      model.Time // when time alone changes an alert next
-	entries     map[model.Path]*stored
-	byID        map[string][]*stored // several if an alert is mounted more than once
-	covering    map[model.Path][]*stored
-	closed      map[model.Path]*stored // records that are not open
-	ends        map[string]*stored     // by the ID of an occurrence whose end the record tells
-	drills      map[model.Path]*stored // the entries that are
+	inputs      derivationInputs
+	expiry      model.Time                   // when the next shelving or window ends, or 0
+	entries     map[model.Path]*alertEntry   // open alerts, by context path
+	byID        map[string][]*alertEntry     // several if an alert is mounted more than once
+	covering    map[model.Path][]*alertEntry // active root causes, by covered path
+	closed      map[model.Path]*alertEntry   // records that are not open
+	ends        map[string]*alertEntry       // by the ID of an occurrence whose end the record holds
+	drills      map[model.Path]*alertEntry   // the entries that are drills
 	gaps        map[model.Path]gap
 	queued      queuedActions
 	open        map[string]*Alert
@@ -51,9 +51,10 @@ type Index struct {
 type Config struct {
 	controller.Env
 	Router *router.Router
-	// Windows returns this node's maintenance windows that are in effect: an equal value until they change.
+	// Windows returns this node's maintenance windows that are in effect. Results compare equal
+	// until the windows change.
 	Windows func() Windows
-	// KnowsDrills reports whether every member of a cluster does.
+	// KnowsDrills reports whether every member of the cluster supports drills.
 	KnowsDrills func() bool
 }
 
@@ -66,9 +67,9 @@ type Windows interface {
 // New makes an index.
 func New(cfg Config) *Index {
 	return &Index{
-		Config: cfg, wake: make(chan struct{}, 1), drills: map[model.Path]*stored{},
-		entries: map[model.Path]*stored{}, byID: map[string][]*stored{}, covering: map[model.Path][]*stored{},
-		ends: map[string]*stored{}, closed: map[model.Path]*stored{}, open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
+		Config: cfg, wake: make(chan struct{}, 1), drills: map[model.Path]*alertEntry{},
+		entries: map[model.Path]*alertEntry{}, byID: map[string][]*alertEntry{}, covering: map[model.Path][]*alertEntry{},
+		ends: map[string]*alertEntry{}, closed: map[model.Path]*alertEntry{}, open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
 		gaps: map[model.Path]gap{}, queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
 	}
 }
@@ -76,28 +77,28 @@ func New(cfg Config) *Index {
 // Wake tells the index that the maintenance windows have changed.
 func (x *Index) Wake() { controller.Signal(x.wake) }
 
-// basis is what all alerts are derived from, besides their own records.
-type basis struct {
+// derivationInputs is what all alerts are derived from, besides their own records.
+type derivationInputs struct {
 	overlays uint64
 	windows  Windows
 	decider  *access.Decider
 }
 
-// stored is the context of an alert.
-type stored struct {
+// alertEntry is the parsed context of an alert.
+type alertEntry struct {
 	lifecycle.Record // with paths translated to this node's tree
 	id               string
 	context          model.Path
 	contextID        model.ContextID
 	route            tree.Route
 	root             model.Path // where its owner's tree is
-	event            sighting
-	read             model.Time // of a drill
+	event            momentaryEvent
+	loadedAt         model.Time // set only for drills
 }
 
-// sighting is the event of a mounted alert that only remembers one, with the window of this node that
-// covered the alert when the event was first seen. It needs no agreement between the two clocks.
-type sighting struct {
+// momentaryEvent is the latest event of a mounted momentary alert, with the local window that
+// covered the alert when this node first saw the event. This works even if the two clocks differ.
+type momentaryEvent struct {
 	happened model.Time
 	window   model.Path
 }
@@ -125,14 +126,15 @@ func (x *Index) Run(ctx context.Context) error {
 // refresh catches up with the tree and the request queue. mu is held.
 func (x *Index) refresh(ctx context.Context) {
 	now := model.TimeOf(x.Now())
-	current := basis{x.Tree.OverlayGeneration(), x.Windows(), x.Router.Decider()}
+	current := derivationInputs{x.Tree.OverlayGeneration(), x.Windows(), x.Router.Decider()}
 	x.noteGaps(now)
-	all := current != x.basis || x.expiry != 0 && now >= x.expiry
-	x.basis = current
+	// Derive all alerts again if a shared input has changed, or (below) a root cause.
+	all := current != x.inputs || x.expiry != 0 && now >= x.expiry
+	x.inputs = current
 
 	touched := map[string]bool{}
-	replace := func(path model.Path, next *stored) {
-		for _, s := range []*stored{x.entries[path], next} {
+	replace := func(path model.Path, next *alertEntry) {
+		for _, s := range []*alertEntry{x.entries[path], next} {
 			if s != nil {
 				all = all || len(s.Covers) > 0
 			}
@@ -188,8 +190,8 @@ func (x *Index) refresh(ctx context.Context) {
 }
 
 // load reads an alert's context. It returns nil for one that is unreadable or not for this tier.
-func (x *Index) load(c *tree.Context) *stored {
-	s := &stored{context: c.Path, contextID: c.ID, route: c.Route}
+func (x *Index) load(c *tree.Context) *alertEntry {
+	s := &alertEntry{context: c.Path, contextID: c.ID, route: c.Route}
 	state := c.SettingNamed(lifecycle.SettingState).Text()
 	if json.Unmarshal([]byte(state), &s.Record) != nil {
 		return nil
@@ -209,10 +211,12 @@ func (x *Index) load(c *tree.Context) *stored {
 	s.Label = lifecycle.Shorten(s.Label, lifecycle.MaxValueBytes)
 	s.Unit = lifecycle.Shorten(s.Unit, lifecycle.MaxValueBytes)
 	s.Limit = lifecycle.Shorten(s.Limit, lifecycle.MaxValueBytes)
+
 	if controller.Own(c) || fault.Planted(fault.AlertKeepsOwnersPath) && x.Now().Sub(x.Started) < time.Second {
 		return s
 	}
-	// The settings tell the mount point. The running links do not: they start after the mirrors are loaded.
+	// Take the mount point from the settings, not from the running links, which start only after
+	// the mirrors are loaded.
 	point := x.Subjects.PointOf(c.Path)
 	if point.IsRoot() {
 		return nil // its mount was removed, and the mirror is about to go
@@ -224,19 +228,21 @@ func (x *Index) load(c *tree.Context) *stored {
 // translate converts the owner's paths. The owner's root is found by comparing where the context is
 // here with where its owner has it. Whatever the record says, all paths end up below the mount
 // point: a provider cannot suppress the alerts of another site.
-func (s *stored) translate(point model.Path) {
+func (s *alertEntry) translate(point model.Path) {
 	original := lifecycle.ContextPath(s.Definition, s.Path, s.Key)
 	definition := s.context
 	for range original.Depth() - s.Definition.Depth() {
 		definition = definition.Parent()
 	}
+
 	root := point
-	if prefix, whole := strings.CutSuffix(s.context.String(), original.String()); whole {
+	if prefix, found := strings.CutSuffix(s.context.String(), original.String()); found {
 		if path, err := model.ParsePath(prefix); err == nil && point.Contains(path) {
 			root = path
 		}
 	}
 	s.root = root
+
 	below := func(path model.Path) model.Path {
 		if joined, err := root.Join(path); err == nil {
 			return joined
@@ -265,14 +271,15 @@ func (s *stored) translate(point model.Path) {
 	}
 }
 
-func (x *Index) link(s *stored) {
+// link adds an open alert to the lookup maps.
+func (x *Index) link(s *alertEntry) {
 	// IDs are random, so only a faulty or hostile node repeats one. Neither alert may hide the other.
 	if others := x.byID[s.id]; len(others) > 0 && others[0].contextID != s.contextID {
 		s.id += "-" + lifecycle.Digest(s.context.String())
 	}
 	x.entries[s.context] = s
 	if lifecycle.IsDrill(s.id) {
-		s.read = model.TimeOf(x.Now())
+		s.loadedAt = model.TimeOf(x.Now())
 		x.drills[s.context] = s
 	}
 	x.byID[s.id] = append(x.byID[s.id], s)
@@ -281,7 +288,8 @@ func (x *Index) link(s *stored) {
 	}
 }
 
-func (x *Index) unlink(path model.Path) *stored {
+// unlink removes the open alert at a path from the lookup maps, and returns it or nil.
+func (x *Index) unlink(path model.Path) *alertEntry {
 	s := x.entries[path]
 	if s == nil {
 		return nil
@@ -295,6 +303,7 @@ func (x *Index) unlink(path model.Path) *stored {
 	return s
 }
 
+// drop removes v from the list at key, and deletes the list if that leaves it empty.
 func drop[K, V comparable](lists map[K][]V, key K, v V) {
 	lists[key] = slices.DeleteFunc(lists[key], func(other V) bool { return other == v })
 	if len(lists[key]) == 0 {
@@ -302,7 +311,7 @@ func drop[K, V comparable](lists map[K][]V, key K, v V) {
 	}
 }
 
-// update derives an alert anew and tells the subscribers.
+// update derives an alert again and notifies the subscribers if it has changed.
 func (x *Index) update(id string, now model.Time) {
 	before := x.open[id]
 	var after *Alert
@@ -317,7 +326,7 @@ func (x *Index) update(id string, now model.Time) {
 	case closed && before == nil:
 		return
 	case closed:
-		after = x.final(before, now)
+		after = x.finalState(before, now)
 		delete(x.open, id)
 	case before != nil && same(before, after):
 		return
@@ -332,8 +341,8 @@ func (x *Index) update(id string, now model.Time) {
 	}
 }
 
-// preferred reports whether a is the better of two mounts of one alert: that over a route that is
-// up, then over a short one.
+// preferred reports whether a is the better of two mounts of one alert. A known state wins, and
+// then the shorter route.
 func preferred(a, b *Alert) bool {
 	if a.Unknown != b.Unknown {
 		return b.Unknown

@@ -17,7 +17,7 @@ func TestMountedPathsAreConfined(t *testing.T) {
 		{"/alerts/hot", "/sites/berlin/hot", "/sites/berlin/hamburg/pump"},
 		{"/berlin/alerts/hot", "/sites/berlin/alerts/hot", "/sites/berlin/hamburg/pump"},
 	} {
-		s := &stored{}
+		s := &alertEntry{}
 		record := `{"definition":"` + c.definition + `","path":"/hamburg/pump","covers":["/hamburg/pump"],"key":"k"}`
 		if err := json.Unmarshal([]byte(record), &s.Record); err != nil {
 			t.Fatal(err)

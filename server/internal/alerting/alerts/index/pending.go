@@ -13,8 +13,8 @@ import (
 	"banyan/store"
 )
 
-// mirrorLag is how long an action that its owner has done still counts as pending while the mirror
-// does not show it. Without this an alert would look unacknowledged for a moment.
+// mirrorLag is how long an action that the owner has applied still counts as pending while the
+// mirror does not show it. Without this, an alert would look unacknowledged for a moment.
 const mirrorLag = 5 * time.Second
 
 // queuedActions are this node's actions in the durable request queue, by request.
@@ -30,7 +30,7 @@ type queuedAction struct {
 	ended        model.Time
 }
 
-// update compares with the queue, and adds the IDs of the alerts that are affected to touched.
+// update synchronizes q with the request queue, and adds the IDs of affected alerts to touched.
 func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.Time, touched map[string]bool) {
 	waiting := map[store.RequestID]bool{}
 	for _, row := range r.QueuedCalls(lifecycle.Actions) {
@@ -51,6 +51,7 @@ func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.
 		q.byAlert[a.alert] = append(q.byAlert[a.alert], a)
 		touched[a.alert] = true
 	}
+
 	for id, a := range q.requests {
 		if waiting[id] {
 			continue
@@ -68,8 +69,8 @@ func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.
 	}
 }
 
-// of returns the actions on an alert that its record does not show yet.
-func (q *queuedActions) of(s *stored) (pending []Pending) {
+// pendingFor returns the actions on an alert that its record does not show yet.
+func (q *queuedActions) pendingFor(s *alertEntry) (pending []Pending) {
 	for _, a := range q.byAlert[s.ID] {
 		switch action := (lifecycle.Action{Name: a.Action, Stage: a.stage}); {
 		// The alert has got worse since, so its owner will refuse it.
@@ -88,13 +89,14 @@ func (q *queuedActions) of(s *stored) (pending []Pending) {
 	return pending
 }
 
-func (s *stored) shows(token string) bool {
+// shows reports whether the timeline has the action with this token.
+func (s *alertEntry) shows(token string) bool {
 	return token != "" && slices.ContainsFunc(s.Timeline, func(e lifecycle.Entry) bool { return e.Token == token })
 }
 
 // satisfies reports whether the record is as the action leaves it. An action that changed nothing
 // has no entry in the timeline.
-func (s *stored) satisfies(action string) bool {
+func (s *alertEntry) satisfies(action string) bool {
 	switch action {
 	case lifecycle.Acknowledge:
 		return s.AcknowledgedBy != ""

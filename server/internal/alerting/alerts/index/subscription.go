@@ -14,7 +14,7 @@ type subscription struct {
 	index   *Index
 	wake    chan struct{} // capacity 1
 	changes map[string]Change
-	drills  bool // it gets those too
+	drills  bool // include drills
 }
 
 // Subscribe returns a subscription whose first changes are all open alerts. It has no drills.
@@ -39,6 +39,7 @@ func (x *Index) subscribe(ctx context.Context, drills bool) Subscription {
 // dropped. The event log has them.
 const maxUnseen = 100_000
 
+// add queues a change, merging it with one that is already queued for the same alert.
 func (s *subscription) add(id string, c Change) {
 	if lifecycle.IsDrill(id) && !s.drills {
 		return

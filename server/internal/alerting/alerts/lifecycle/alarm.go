@@ -16,7 +16,7 @@ type Alarm struct {
 
 // Answer is a device's latest answer to an acknowledgement.
 type Answer struct {
-	To      uint8      `json:"to"`    // what it was Awaiting
+	To      uint8      `json:"to"`    // the Awaiting value that it answers
 	Given   model.Time `json:"given"` // when the user acknowledged
 	Refused bool       `json:"refused,omitempty"`
 	Tried   model.Time `json:"tried,omitempty"`

@@ -9,8 +9,8 @@ import (
 // clockStep is how far the clock can be set back without restarting the timers.
 const clockStep = model.Time(time.Minute)
 
-// followClock restarts the timers that began in what is now the future. They would not end until the
-// clock had caught up.
+// followClock restarts the timers whose start is in the future because the clock was set back.
+// Otherwise they would not end until the clock had caught up.
 func (m *Machine) followClock(s Step) {
 	m.now = s.Now
 	if t := &m.Timer; m.isAhead(t.Since) {
@@ -23,8 +23,9 @@ func (m *Machine) followClock(s Step) {
 	}
 }
 
-// NoteSetBack does the same for the timers that run from the times in the record, and reports whether
-// that has changed the record. Those times stay: they are right if it is the clock that is wrong now.
+// NoteSetBack is like followClock for the timers that run from times in the record, and reports
+// whether it changed the record. It only sets SetBack and leaves those times alone, since they are
+// right if the clock is wrong now.
 func (m *Machine) NoteSetBack(now model.Time) bool {
 	r := m.Record
 	m.now = now
@@ -44,7 +45,8 @@ func (m *Machine) NoteSetBack(now model.Time) bool {
 
 func (m *Machine) isAhead(t model.Time) bool { return t > m.now+clockStep }
 
-// start returns from when a timer runs that began at a time of the record.
+// start returns the effective start of a timer that began at a time in the record: SetBack if that
+// time is in the future.
 func (m *Machine) start(began model.Time) model.Time {
 	if m.Record.SetBack != 0 && m.isAhead(began) {
 		return m.Record.SetBack
@@ -52,7 +54,8 @@ func (m *Machine) start(began model.Time) model.Time {
 	return began
 }
 
-// shelvedUntil returns when the shelving ends, or 0. It may be that of a lesser state.
+// shelvedUntil returns when the shelving ends, or 0. The shelving may be that of a less severe
+// state.
 func (m *Machine) shelvedUntil() model.Time {
 	r := m.Record
 	until := r.shelf(r.Severity).Until

@@ -12,7 +12,7 @@ const DrillOver = "the drill is over"
 // IsDrill reports whether an ID is that of a drill.
 func IsDrill(id string) bool { return strings.HasPrefix(id, DrillPrefix) }
 
-// LabelCutOff marks a drill that supposes its node to be cut off from those above.
+// LabelCutOff marks a drill that simulates its node being disconnected from the tiers above.
 const LabelCutOff = "cut_off"
 
 // IsCutOffDrill reports whether an alert is such a drill.

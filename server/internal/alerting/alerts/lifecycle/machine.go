@@ -42,7 +42,7 @@ type Machine struct {
 
 	verdict Verdict
 	seen    model.Time // the time of that verdict
-	now     model.Time // when the clock was last looked at
+	now     model.Time // the time of the latest Tick or NoteSetBack
 }
 
 // Gate is a Host that can put off raising an alert whose delay is over.
@@ -65,7 +65,7 @@ func (m *Machine) see(now model.Time, v Verdict) {
 	}
 }
 
-// Skip takes a time in which nothing was observed out of a running timer.
+// Skip excludes a period without observations from a running timer.
 func (t *Timer) Skip(length, now model.Time) {
 	if t.Verdict != 0 && t.Paused == 0 && t.Since < now {
 		t.Since = min(t.Since+length, now)
@@ -142,7 +142,7 @@ func (m *Machine) Resolve(s Step, why string) {
 	}
 }
 
-// Listen tells an alert on events that they can arrive again: the last one decides its state.
+// Listen resumes an alert on events once events can arrive again. The last event decides its state.
 func (m *Machine) Listen(s Step) {
 	if m.Active() && m.Record.Recovered != "" {
 		m.Observe(s, Clear, "")

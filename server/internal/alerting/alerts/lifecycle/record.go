@@ -75,11 +75,11 @@ type Identification struct {
 	Definition model.Path   `json:"definition"`
 	Path       model.Path   `json:"path"`
 	Variable   string       `json:"variable,omitempty"`
-	Named      []model.Path `json:"named,omitempty"` // further contexts in its message or value; package subjects reads only up to the key
+	Named      []model.Path `json:"named,omitempty"` // other contexts in its message or value; package subjects parses only up to Key
 	Key        string       `json:"key"`             // identifies the alert within its definition
 
-	// Subject is the ID of the context at Path, and Identity the text whose digest is the key, if that
-	// has the path. With these, the alert follows a move.
+	// Subject is the ID of the context at Path. Identity is the text whose digest is Key, if that
+	// text contains the path. Together they let the alert follow a move.
 	Subject  model.ContextID `json:"subject,omitzero"`
 	Identity string          `json:"identity,omitempty"`
 }
@@ -100,7 +100,8 @@ type Causality struct {
 	Affected int          `json:"affected,omitempty"`
 	Covers   []model.Path `json:"covers,omitempty"` // it is the root cause for these subtrees
 	Behind   model.Path   `json:"behind,omitzero"`  // the device or mount that hides its input
-	// Blinded are the limits that an alert of blind-limit is about. Routes that would take their alerts take it.
+	// Blinded lists the limits that a blind-limit alert is about. Routes that would match their
+	// alerts match this one too.
 	Blinded []Blinded `json:"blinded,omitempty"`
 }
 
@@ -178,9 +179,9 @@ type Handling struct {
 type MaintenanceState struct {
 	Maintenance    model.Path `json:"maintenance,omitzero"`
 	MaintenanceEnd model.Time `json:"maintenance_end,omitempty"` // for a tier that cannot reach the owner then
-	QuietInWindow  bool       `json:"quiet_in_window,omitempty"` // a window covers it, though Maintenance is the switch of quiet checks
+	QuietInWindow  bool       `json:"quiet_in_window,omitempty"` // a real window covers it, though Maintenance names the context that silences its check
 
-	// Of an alert that only remembers an event: when that last happened, and the window that covered it then.
+	// For a momentary alert: when its event last happened, and the window that covered it then.
 	Happened   model.Time `json:"happened,omitempty"`
 	ExpectedIn model.Path `json:"expected_in,omitzero"`
 }
@@ -276,11 +277,11 @@ type Policy struct {
 	Sampled bool
 }
 
-// Host is what surrounds a machine.
+// Host is the environment of a Machine.
 type Host interface {
 	// Describe fills in the ID, the subject, the severity and the message of a new occurrence.
 	Describe(r *Record)
-	// Transition is told of each transition after the record was changed. It returns the serial
+	// Transition is called for each transition, after the record was changed. It returns the serial
 	// number of the transition, and the highest one that is safely in the event log.
 	Transition(r *Record, e Entry) (serial, logged uint64)
 }
@@ -288,7 +289,7 @@ type Host interface {
 // Step is the context of one input.
 type Step struct {
 	Now model.Time
-	// Observed is the time that a verdict is of, if it is earlier than Now.
+	// Observed is the evaluation time of a verdict, if that is earlier than Now.
 	Observed model.Time
 	Policy   *Policy
 	Host     Host

@@ -9,8 +9,9 @@ import (
 	"banyan/model"
 )
 
-// Limits of the closed records that a node retains for the tiers above. It cannot see whether a link
-// further up is down, and a tier that finds a record gone can only report the alert as withdrawn.
+// Limits on the closed records that a node retains for the tiers above. The node cannot see whether
+// a link further up is down, and a tier that finds a record gone can only report the alert as
+// withdrawn.
 const (
 	RetainFor   = 14 * 24 * time.Hour
 	MaxRetained = 2000
@@ -32,10 +33,11 @@ func (r *Record) recoveries() Recoveries {
 	return Recoveries{Since: cmp.Or(r.Earlier.Since, r.Since), Until: end.At}
 }
 
-// EndOfEarlier returns the end of an earlier occurrence of the same alert, if that is known to have cleared.
+// EndOfEarlier returns the end of an earlier occurrence of the same alert, if that is known to have
+// cleared.
 func (r *Record) EndOfEarlier(id string) (End, bool) {
 	second, valid := TimeOfID(id)
-	raised, run := model.TimeOf(second.Add(time.Second))-1, r.Earlier // at the latest
+	raised, run := model.TimeOf(second.Add(time.Second))-1, r.Earlier // raised is an upper bound
 	inRun := run.Since != 0 && run.Since <= raised && raised <= run.Until
 	if !valid || !inRun {
 		return End{}, false
@@ -43,7 +45,8 @@ func (r *Record) EndOfEarlier(id string) (End, bool) {
 	return End{ID: id, At: run.Until, Reason: "it cleared while this node was cut off, and has recurred since"}, true
 }
 
-// TellsOfRecovery reports whether a closed record is worth retaining for other tiers.
+// TellsOfRecovery reports whether a closed record shows a recent recovery, and so is worth
+// retaining for other tiers.
 func (r *Record) TellsOfRecovery(now model.Time) bool {
 	recovered := !r.Active || r.Previous.ID != "" && !r.Previous.Withdrawn
 	return recovered && !r.Local && time.Duration(now-r.ClosedAt).Abs() < RetainFor
@@ -55,8 +58,9 @@ func IsOpen(state string) bool {
 	return json.Unmarshal([]byte(state), &r) == nil && r.Open()
 }
 
-// Surplus returns those of the closed records that exceed MaxRetained. A tier waits for an end only
-// if its outage began while the alert was active, so those go first that were short and long ago.
+// Surplus returns the closed records to drop in order to stay within MaxRetained. A tier needs an
+// alert's end only if it was disconnected while the alert was active, so short and old alerts are
+// dropped first.
 func Surplus[T any](closed []T, record func(T) *Record, now model.Time) []T {
 	if len(closed) <= MaxRetained {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"banyan/model"
 )
 
-// timer names something that happens by itself.
+// timer identifies a timed transition.
 type timer uint8
 
 const (
@@ -37,7 +37,7 @@ func (m *Machine) Timing(p *Policy) bool {
 	return false
 }
 
-// next returns the timer that ends first. Of those that end together, it is the first one here.
+// next returns the timer that ends first. Ties go to the one that is considered first below.
 func (m *Machine) next(p *Policy) (first timer, at model.Time) {
 	consider := func(t timer, from model.Time, d time.Duration) {
 		if end := after(from, d); first == noTimer || end < at {

@@ -17,8 +17,8 @@ type Peak struct {
 	Left     model.Time     `json:"left"`
 }
 
-// Shelf is the state that a user has shelved. It stays in the record while a worse state is not
-// shelved, so that it covers later occurrences again.
+// Shelf is the state that a user has shelved. It stays in the record while the alert is worse and
+// therefore unshelved, so that it can cover later occurrences again.
 type Shelf struct {
 	Severity model.Severity `json:"severity"`
 	Missing  bool           `json:"missing,omitempty"`
@@ -52,7 +52,8 @@ func (m *Machine) Regrade(s Step, was model.Severity) {
 
 	switch {
 	case r.Severity == was:
-	// It has improved. A level that maintenance has hidden from everybody is news if it returns.
+	// The alert has improved. If maintenance hid the higher level from everybody, no peak is
+	// recorded, so that a return to that level notifies.
 	case r.Severity < was:
 		known := r.Maintenance.IsRoot() || r.AcknowledgedBy != ""
 		if known && was >= r.Peak.Severity {
@@ -82,13 +83,14 @@ func (m *Machine) ExpirePeak(now model.Time) bool {
 // caller has changed its message.
 func (m *Machine) Worsen(s Step, text string) {
 	r := m.Record
-	if r.Shelf.covers(r) { // it cannot tell the two states apart
+	if r.Shelf.covers(r) { // the shelf cannot tell the new state from the shelved one, so drop it
 		r.Shelf = Shelf{}
 	}
 	m.worsen(s, text)
 }
 
-// worsen takes back what users did about the lesser state.
+// worsen records a worsening, and resets the acknowledgement, escalation and shelving that applied
+// to the less severe state.
 func (m *Machine) worsen(s Step, text string) {
 	r := m.Record
 	r.Worsened++

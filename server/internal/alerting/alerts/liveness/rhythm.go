@@ -15,16 +15,19 @@ const (
 )
 
 const (
-	// A timer shows as at least minCluster gaps of about one length, which outnumber all longer ones.
+	// A fixed interval shows as at least minCluster gaps of about the same length, which outnumber
+	// all longer gaps by the factor outnumberBy.
 	minCluster  = 20
 	outnumberBy = 4
-	// shortestNight keeps nights from being taken for the period of a sensor that has a shorter one.
+	// shortestNight keeps a nightly pause from being mistaken for the period of a sensor that has a
+	// shorter one.
 	shortestNight = 4 * time.Hour
 	// minRepeatGap keeps a message that was delivered twice from counting as a repeated reading.
 	minRepeatGap = 500 * time.Millisecond
 )
 
-// Rhythm is the distribution of the gaps between the reports of a value.
+// Rhythm is the distribution of the gaps between the reports of a value: its learned reporting
+// interval.
 type Rhythm struct {
 	// Numeric is false for a state, such as that of a contact, which has a rhythm only if it is repeated.
 	Numeric bool            `json:"numeric,omitempty"`
@@ -35,6 +38,7 @@ type Rhythm struct {
 	Repeats int             `json:"repeats,omitempty"` // reports of an unchanged value
 }
 
+// edgeOf returns the upper bound of a bucket.
 func edgeOf(bucket int) time.Duration {
 	return time.Duration(float64(firstEdge) * math.Exp2(float64(bucket)/bucketsPerDoubling))
 }
@@ -64,10 +68,12 @@ func (r *Rhythm) add(gap time.Duration, unchanged bool) {
 	}
 }
 
-// Period returns the time within which the value is reported again, or 0 if it has no steady rhythm.
+// Period returns the time within which the value is reported again, or 0 if it has no steady
+// rhythm.
 //
-// It looks for an upper edge in the gaps, which a fixed interval has, and also a heartbeat between
-// reports of changes. Reports at random have one only so far out that several times as much never occurs.
+// It looks for a sharp upper edge in the distribution of gaps. A fixed interval has such an edge,
+// and so does a heartbeat between reports of changes. With random reports, an edge appears only so
+// far out that a gap several times as long never occurs.
 func (r *Rhythm) Period() time.Duration {
 	var period time.Duration
 	longer, widest, atEdge := 0, 0, 0
@@ -86,7 +92,8 @@ func (r *Rhythm) Period() time.Duration {
 		}
 	}
 
-	// A contact that reports only changes follows its users, however regular they have been.
+	// A contact that reports only changes depends on its users, so it has no rhythm, however
+	// regular they have been.
 	repeatsItself := outnumberBy*r.Repeats >= atEdge
 	runsOnATimer := r.Numeric && 3*widest >= 2*r.Reports
 	if !repeatsItself && !runsOnATimer {

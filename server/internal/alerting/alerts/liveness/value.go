@@ -16,7 +16,8 @@ const (
 	LearningTime = 7 * day
 	// memoryDays is for how long a pause is remembered: three weekends.
 	memoryDays = 22
-	// trustDays is how long a pause of the LearningTime is normal without recurring. A weekly one has done so by then.
+	// trustDays is how long a pause seen during LearningTime counts as normal without recurring. A
+	// weekly pause recurs within that time.
 	trustDays = 9
 	// minPause is the shortest pause that is remembered.
 	minPause = time.Minute
@@ -48,7 +49,7 @@ type Value struct {
 	Rhythm  *Rhythm       `json:"rhythm,omitempty"` // nil unless its device pushes it
 }
 
-// Episode is the present pause of one kind, and the earlier ones.
+// Episode holds the current pause of one kind (bad or silent), and the earlier ones.
 type Episode struct {
 	Length  time.Duration `json:"length,omitempty"`
 	Earlier []Pause       `json:"earlier,omitempty"` // the longest of each day, oldest first
@@ -94,11 +95,12 @@ func (v *Value) Report(unchanged bool) {
 	v.WasGood = true
 	v.Silence.end(Pause{Day: v.today(), Learning: !r.Learned})
 
-	// Only a report ends the learning, so that the pause in which the week ends is seen whole.
+	// Only a report ends the learning, so that a pause that spans the end of LearningTime is
+	// measured in full.
 	r.Learned = r.Watched >= LearningTime
 }
 
-// Accept declares that the value is gone. It counts again once it has been good.
+// Accept declares that the value is gone for good. It is judged again once it has been good.
 func (v *Value) Accept() {
 	v.WasGood = false
 	v.Bad.Length = 0
@@ -127,8 +129,8 @@ func (v *Value) AllowedSilence(expiry time.Duration) time.Duration {
 	}
 }
 
-// KnowsRhythm reports whether silence is judged by a rhythm. It is not while a long pause, which may have been
-// an outage, still has to show whether it recurs.
+// KnowsRhythm reports whether silence can be judged by a rhythm. It is false while a long pause,
+// which may have been an outage, has not yet shown whether it recurs.
 func (v *Value) KnowsRhythm() bool {
 	if v.Rhythm == nil || !v.Rhythm.Learned || v.Rhythm.Period() == 0 {
 		return false
@@ -159,8 +161,8 @@ func (e *Episode) end(p Pause) {
 	}
 }
 
-// normal returns the length of a pause that has recurred on another day, and half as much again. That
-// margin covers nights that grow longer, and a holiday beside a weekend.
+// normal returns 1.5 times the longest pause that has occurred on at least two days. The margin
+// covers nights that grow longer, and a holiday next to a weekend.
 func (e *Episode) normal(today int, trustLearning bool) time.Duration {
 	var longest, recurred time.Duration
 	for _, p := range e.Earlier {

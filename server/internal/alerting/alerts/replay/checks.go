@@ -22,8 +22,8 @@ type Check struct {
 	Policy lifecycle.Policy
 }
 
-// checked is a check with what it has learned so far in the period.
-type checked struct {
+// checkState is a check with what it has learned so far in the period.
+type checkState struct {
 	Check
 	memory rule.Memory
 	level  rule.Level
@@ -31,10 +31,11 @@ type checked struct {
 	peak   float64
 }
 
+// checks replays all of r.Checks.
 func (r *run) checks(ctx context.Context, s *Source) error {
 	var all []*watched
 	for _, c := range r.Checks {
-		all = append(all, &watched{at: model.Address{Path: c.Row.Path, Name: c.Rule.Variable}, context: *c.Row, check: &checked{Check: c}})
+		all = append(all, &watched{at: model.Address{Path: c.Row.Path, Name: c.Rule.Variable}, context: *c.Row, check: &checkState{Check: c}})
 		if caveat := caveatOf(c.Rule); caveat != "" && c.Rule.Enabled {
 			r.notes[c.Rule.Name+": "+caveat] = true
 		}
@@ -45,7 +46,7 @@ func (r *run) checks(ctx context.Context, s *Source) error {
 	return r.playAll(ctx, all, func(w *watched) error { return r.load(ctx, s, w, w.check.Rule.Vars, w.check.Rule.Settings) })
 }
 
-// caveatOf says what the node knows when it evaluates a check, and a replay does not.
+// caveatOf returns the reason why a replay of a check may differ from live evaluation, or "".
 func caveatOf(c *rule.Rule) string {
 	switch {
 	case c.Learn != "", c.Peak:
@@ -66,7 +67,7 @@ func isUnsupported(past *history.Past, at int64) bool {
 }
 
 // checkVerdict evaluates a check as the engine does, on an input whose value is from the time sampled.
-func (r *run) checkVerdict(c *checked, in *condition.Input, sampled model.Time, active bool) lifecycle.Verdict {
+func (r *run) checkVerdict(c *checkState, in *condition.Input, sampled model.Time, active bool) lifecycle.Verdict {
 	if !c.Rule.Enabled {
 		return inapplicable
 	}

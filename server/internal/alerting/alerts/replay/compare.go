@@ -11,10 +11,11 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// compareWithin limits a whole comparison. What is left then is partial or unknown.
+// compareWithin limits the duration of a whole comparison. Changes not finished by then are partial
+// or unknown.
 const compareWithin = 20 * time.Second
 
-// Change is a definition or a check as it is stored, and as it would be. nil raises no alerts.
+// Change is a definition or a check as it is stored, and as proposed. A nil side raises no alerts.
 type Change struct {
 	Subject       string
 	Before, After *Definition
@@ -27,7 +28,7 @@ type count struct {
 	notes  map[string]bool
 }
 
-// Compare counts the alerts that each change would have raised, and those without it.
+// Compare counts the alerts that would have been raised with and without each change.
 func (s *Source) Compare(ctx context.Context, changes []Change, given controller.Arguments, now time.Time) ([]model.Argument, error) {
 	from, until, err := periodOf(given, now)
 	if err != nil {

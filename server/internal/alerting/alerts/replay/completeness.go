@@ -29,9 +29,9 @@ func (r *run) state() string {
 	return complete
 }
 
-// cover notes whether a variable lacks history in the period, and reports whether it has any. Bad
-// samples are history too: the node could not judge them either.
-func (r *run) cover(past *history.Past) bool {
+// checkCoverage adds a note if a variable lacks history in the period, and reports whether it has
+// any. Bad samples count as history: the node could not judge them either.
+func (r *run) checkCoverage(past *history.Past) bool {
 	from, until := r.from.UnixMilli(), r.until.UnixMilli()
 	var covered int64
 	for i, p := range past.Points {
@@ -51,9 +51,9 @@ func (r *run) cover(past *history.Past) bool {
 	return covered > 0
 }
 
-// coverInputs looks at the history that a query reads. A query such as x > 80 gives no series both
-// if all is well and if nothing was recorded.
-func (r *run) coverInputs(ctx context.Context, s *Source) {
+// checkInputCoverage checks the history that a query reads for gaps. A query such as x > 80 returns
+// no series both if all is well and if nothing was recorded.
+func (r *run) checkInputCoverage(ctx context.Context, s *Source) {
 	inputs, err := r.Inputs()
 	if err == nil && len(inputs) == 0 {
 		r.notes["the query selects no variable that you may see"] = true
@@ -69,7 +69,7 @@ func (r *run) coverInputs(ctx context.Context, s *Source) {
 			break
 		}
 		r.samples += len(past.Points)
-		r.hasHistory = r.cover(past) || r.hasHistory
+		r.hasHistory = r.checkCoverage(past) || r.hasHistory
 	}
 	if err != nil {
 		r.notes["the history that the query reads could not be checked for gaps"] = true

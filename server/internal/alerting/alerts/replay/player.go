@@ -28,6 +28,7 @@ type player struct {
 	serial uint64
 }
 
+// track is the state machine of one subject, and its lifecycle.Host.
 type track struct {
 	lifecycle.Machine
 	player  *player

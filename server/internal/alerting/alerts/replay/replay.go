@@ -62,7 +62,7 @@ type Definition struct {
 	SilenceIsUnnoticed func(model.Address) bool
 }
 
-// Source is the past as one user may see it.
+// Source gives access to history with one user's rights.
 type Source struct {
 	Tree    *tree.Tree
 	History *history.History
@@ -140,7 +140,7 @@ func (r *run) replay(ctx context.Context, s *Source) ([]occurrence, error) {
 		err = r.query(ctx)
 		r.hasHistory = len(r.tracks) > 0
 		if err == nil {
-			r.coverInputs(ctx, s)
+			r.checkInputCoverage(ctx, s)
 		}
 	case r.Watch != "":
 		err = r.variables(ctx, s)
@@ -216,17 +216,20 @@ func (r *run) missing(node string) {
 	r.notes["the node "+node+" did not answer, so its history is incomplete"] = true
 }
 
+// query replays a definition on a query.
 func (r *run) query(ctx context.Context) error {
 	step := r.Rule.Every
 	if coarse := (r.until.Sub(r.from) / series.MaxSteps).Truncate(time.Second) + time.Second; coarse > step {
 		step = coarse
 		r.notes[fmt.Sprintf("the period is long, so the query ran every %s instead of every %s", coarse, r.Rule.Every)] = true
 	}
+
 	e, learning := series.NewEvaluator(r.Rule, r.Query), map[string]bool{}
 	err := e.Replay(ctx, r.from, r.until, step, func(at time.Time, s *series.Sample) {
 		learning[s.Name] = learning[s.Name] || s.Reason == series.Learning
 		r.observe(s.Name, model.TimeOf(at), s.Verdict, model.Float64(s.Value))
 	})
+
 	maps.DeleteFunc(learning, func(_ string, is bool) bool { return !is })
 	if len(learning) > 0 {
 		r.notes[fmt.Sprintf("%d series could not be judged at times: a baseline needs three seasons of history", len(learning))] = true

@@ -123,7 +123,7 @@ func TestLimitFailsATestAndMakesAComparisonPartial(t *testing.T) {
 		for i := range maxVariables + 1 {
 			all = append(all, &watched{at: model.Address{Name: fmt.Sprint("v", i)}, past: past, context: tree.Context{Schema: &model.Schema{}}})
 		}
-		r.hasHistory = r.cover(past)
+		r.hasHistory = r.checkCoverage(past)
 
 		err := r.playAll(t.Context(), all, func(*watched) error { return nil })
 		if !tolerant && model.KindOf(err) != model.KindExhausted {
@@ -148,7 +148,7 @@ func TestChecksLearnAndAreWithdrawn(t *testing.T) {
 	} {
 		r := newRun(&Definition{IsDevice: func(*model.Schema) bool { return true }}, origin, origin.Add(time.Minute))
 		check := Check{Rule: rule.New(new(rule.Compiler).Compile(declared), model.Root, nil)}
-		r.play(&watched{past: past, context: tree.Context{Schema: &model.Schema{}}, check: &checked{Check: check}})
+		r.play(&watched{past: past, context: tree.Context{Schema: &model.Schema{}}, check: &checkState{Check: check}})
 		if got := outcome(t, r); got != want {
 			t.Errorf("got %q, want %q; notes: %v", got, want, r.notes)
 		}

@@ -21,7 +21,8 @@ import (
 const (
 	maxVariables = 1000
 	maxSamples   = 5_000_000
-	// maxRhythms is for how many variables weeks of history are read, to see whether they have a rhythm.
+	// maxRhythms is the number of variables for which weeks of history are read to detect a
+	// reporting interval.
 	maxRhythms = 10
 
 	clockNote = "the condition reads the time, but is evaluated only where there are samples"
@@ -34,9 +35,10 @@ type watched struct {
 	past     *history.Past
 	vars     map[string]*history.Past
 	settings map[string]model.Value
-	check    *checked // nil for a definition
+	check    *checkState // nil for a definition
 }
 
+// variables replays a definition on variables.
 func (r *run) variables(ctx context.Context, s *Source) error {
 	var all []*watched
 	seen := map[model.Address]bool{}
@@ -112,14 +114,14 @@ func (r *run) load(ctx context.Context, s *Source, w *watched, vars, settings []
 	if w.past.Missing != nil {
 		r.missing(w.past.Missing.GetName())
 	}
-	r.hasHistory = r.cover(w.past) || r.hasHistory
+	r.hasHistory = r.checkCoverage(w.past) || r.hasHistory
 
 	w.vars = map[string]*history.Past{}
 	for _, name := range vars {
 		past, err := s.History.Read(ctx, s.Who, model.Address{Path: w.at.Path, Name: name}, r.from, r.until, 0)
 		if err == nil {
 			w.vars[name] = past
-			r.cover(past)
+			r.checkCoverage(past)
 		} else if model.KindOf(err) != model.KindNotFound {
 			return err
 		}
@@ -150,6 +152,7 @@ func (r *run) play(w *watched) {
 	if len(w.past.Points) == 0 {
 		return
 	}
+
 	var times []int64
 	for _, past := range append(slices.Collect(maps.Values(w.vars)), w.past) {
 		for _, p := range past.Points {
@@ -157,21 +160,26 @@ func (r *run) play(w *watched) {
 		}
 	}
 	slices.Sort(times)
+
 	subject := w.at.String()
 	if w.check != nil {
 		subject = w.check.Rule.Key(w.at.Path)
 		r.policy = w.check.Policy
 	}
+
 	in := condition.Input{Path: w.at.Path, Kind: w.context.Schema.Kind, Device: r.IsDevice(w.context.Schema), Settings: w.settings}
 	var current int64
-	heard := model.TimeOf(time.UnixMilli(times[0]))
+	lastGoodAt := model.TimeOf(time.UnixMilli(times[0]))
+	// silent reports whether missing_for has passed at a time, and raises the alert when it first
+	// has.
 	silent := func(now model.Time) bool {
-		due := heard + model.Time(r.MissingFor)
+		due := lastGoodAt + model.Time(r.MissingFor)
 		if r.MissingFor > 0 && due < now && due > in.Now {
 			r.observe(subject, due, lifecycle.Raise, model.Value{})
 		}
 		return r.MissingFor > 0 && due < now
 	}
+
 	for _, at := range slices.Compact(times) {
 		now := model.TimeOf(time.UnixMilli(at))
 		missing := silent(now)
@@ -186,14 +194,14 @@ func (r *run) play(w *watched) {
 			if in.Previous.IsNone() {
 				in.Previous = in.Value
 			}
-			heard = now
+			lastGoodAt = now
 			missing = false
 		}
 		switch {
 		case missing:
 		case good && w.check != nil:
 			in.Vars = w.varsAt(at)
-			r.observe(subject, now, r.checkVerdict(w.check, &in, heard, r.machine(subject, now).Active()), in.Value)
+			r.observe(subject, now, r.checkVerdict(w.check, &in, lastGoodAt, r.machine(subject, now).Active()), in.Value)
 		case good:
 			in.Vars = w.varsAt(at)
 			r.observe(subject, now, r.verdict(&in), in.Value)

@@ -35,11 +35,11 @@ func (v *Observer) findAdded(o *Outcome, inputs []query.Input, selectors query.S
 	}
 }
 
-// InputsAdded returns when an upgrade added all the good inputs of a series. It returns zero if any of them is
-// older, because the alert may then be one that people rely on.
-func (o *Outcome) InputsAdded(of map[string]string) time.Time {
-	added := o.added.Agreeing(of)
-	if added == 0 || added < o.Good.Agreeing(of) {
+// InputsAdded returns when an upgrade added all the good inputs of a series. It returns zero if any
+// of them is older, because users may then already rely on the alert.
+func (o *Outcome) InputsAdded(seriesLabels map[string]string) time.Time {
+	added := o.added.Agreeing(seriesLabels)
+	if added == 0 || added < o.Good.Agreeing(seriesLabels) {
 		return time.Time{}
 	}
 	return o.addedAt

@@ -129,8 +129,8 @@ type Texts struct {
 	Severity            model.Severity // zero unless the rule Grades
 }
 
-// Describe fills in the record of the sample's alert. What is set in the definition comes before an
-// annotation; own says whether the message is.
+// Describe fills in the record of the sample's alert. Texts set in the definition take precedence
+// over annotations; own reports whether the definition sets the message.
 func (s *Sample) Describe(r *lifecycle.Record, message template.Template, own bool, description, runbook string) {
 	r.Value = template.Text(model.Float64(s.Value))
 	r.Labels = s.Labels
@@ -160,9 +160,9 @@ func Guidance(annotations map[string]string, description, runbook string) (_, _ 
 	return cmp.Or(description, annotations["description"], annotations["message"]), cmp.Or(runbook, annotations["runbook_url"], annotations["runbook"])
 }
 
-// name identifies the alerts by their labels without the name of the metric, as Prometheus does.
-// A result that is not a number raises one too, if being in the result is all that it takes.
-func (a *Alerting) name(samples []Sample, filter bool) error {
+// nameSamples names the samples by their labels without the metric name, as Prometheus does. If the
+// query is a filter, a NaN in the result raises an alert too.
+func (a *Alerting) nameSamples(samples []Sample, filter bool) error {
 	seen := map[string]bool{}
 	for i := range samples {
 		s := &samples[i]
@@ -179,10 +179,11 @@ func (a *Alerting) name(samples []Sample, filter bool) error {
 	return nil
 }
 
-func identity(of map[string]string) string {
-	of = maps.Clone(of)
-	delete(of, labelName)
-	return fullName(of)
+// identity returns the name of a series from all its labels except the metric name.
+func identity(seriesLabels map[string]string) string {
+	seriesLabels = maps.Clone(seriesLabels)
+	delete(seriesLabels, labelName)
+	return fullName(seriesLabels)
 }
 
 // expand renders the templates for each series that raises an alert. A label that is empty is removed.

@@ -8,11 +8,11 @@ import (
 
 // The shape of a seasonal baseline.
 const (
-	seasons    = 14 // how many past seasons it remembers
-	minSeasons = 3  // how many of them must have data
-	reach      = 4  // slots before and after the same phase that count as the same time
-	minSlots   = 96 // of a season
-	maxSlot    = 15 * time.Minute
+	seasons     = 14 // how many past seasons it remembers
+	minSeasons  = 3  // how many of them must have data
+	phaseRadius = 4  // slots before and after the same phase that count as the same time
+	minSlots    = 96 // of a season
+	maxSlot     = 15 * time.Minute
 	// spreadOfNormal is the distance between the 5th and 95th percentiles, in standard deviations.
 	spreadOfNormal = 3.29
 )
@@ -30,9 +30,9 @@ func gridOf(season time.Duration) grid {
 
 func (g grid) index(t time.Time) int64 { return t.UnixMilli() / g.slot.Milliseconds() }
 
-func (g grid) length() int64 { return seasons*g.slots + reach + 1 }
+func (g grid) length() int64 { return seasons*g.slots + phaseRadius + 1 }
 
-// baseline is what one series usually is at each phase of a season. It uses the median and
+// baseline holds the usual value of one series at each phase of a season. It uses the median and
 // percentiles, so that an earlier anomaly does not become normal.
 type baseline struct {
 	grid
@@ -60,12 +60,12 @@ func (b *baseline) add(t time.Time, v float64) {
 
 // compare returns the usual value at a time, and how many standard deviations v is away from it.
 func (b *baseline) compare(t time.Time, v float64) (expected, deviation float64, known bool) {
-	usual := make([]float64, 0, seasons*(2*reach+1))
+	usual := make([]float64, 0, seasons*(2*phaseRadius+1))
 	n := b.length()
 	have := 0
 	for season := int64(1); season <= seasons; season++ {
 		before, centre := len(usual), b.index(t)-season*b.slots
-		for i := max(centre-reach, b.newest-n+1, 0); i <= min(centre+reach, b.newest); i++ {
+		for i := max(centre-phaseRadius, b.newest-n+1, 0); i <= min(centre+phaseRadius, b.newest); i++ {
 			if !math.IsNaN(b.ring[i%n]) {
 				usual = append(usual, b.ring[i%n])
 			}

@@ -26,24 +26,24 @@ const (
 // Evaluator applies a rule over time. It holds the baselines, which it reads from history once and
 // then extends with each evaluation. It is not safe for concurrent use.
 type Evaluator struct {
-	rule      *Rule
-	query     Range
-	baselines map[string]*baseline
-	learned   time.Time
-	gaps      bool // history may have more than the baselines do
+	rule         *Rule
+	query        Range
+	baselines    map[string]*baseline
+	learned      time.Time
+	needsHistory bool // history may hold data that the baselines lack
 	// Missing names the nodes that did not answer while history was last read, by ID.
 	Missing map[string]string
 	// Lacks has the reasons for which history was incomplete then.
 	Lacks map[string]bool
 	// At is the time of the latest evaluation.
-	At       time.Time
-	gapsNow  []*apiv1.QueryGap // of that evaluation
-	lacksNow *lineage.Lacks    // likewise
+	At        time.Time
+	lastGaps  []*apiv1.QueryGap // of that evaluation
+	lastLacks *lineage.Lacks    // of that evaluation
 }
 
 // NewEvaluator returns an evaluator without baselines.
 func NewEvaluator(r *Rule, run Range) *Evaluator {
-	return &Evaluator{rule: r, query: run, baselines: map[string]*baseline{}, gaps: true}
+	return &Evaluator{rule: r, query: run, baselines: map[string]*baseline{}, needsHistory: true}
 }
 
 // exceedsLimits reports whether a query has failed in a way that a shorter period may avoid.
@@ -82,6 +82,7 @@ func (e *Evaluator) scan(ctx context.Context, from, until time.Time, step time.D
 	return nil
 }
 
+// bySteps regroups the series of a range query into the samples of each of its n steps.
 func bySteps(all []*apiv1.QuerySeries, from time.Time, step time.Duration, n int) [][]Sample {
 	steps, names := make([][]Sample, n), NamesOf(all)
 	for i, s := range all {
@@ -94,14 +95,14 @@ func bySteps(all []*apiv1.QuerySeries, from time.Time, step time.Duration, n int
 	return steps
 }
 
-// baselineOf returns nil if the rule has no baseline.
+// baselineOf finds or creates the baseline of a series. It returns nil if the rule has none.
 func (e *Evaluator) baselineOf(name string) (*baseline, error) {
 	if e.rule.season != 0 && e.baselines[name] == nil {
 		if len(e.baselines) >= maxBaselines {
 			return nil, model.Errorf(model.KindExhausted, "a baseline covers at most %d series: narrow the query", maxBaselines)
 		}
 		e.baselines[name] = newBaseline(gridOf(e.rule.season))
-		e.gaps = true
+		e.needsHistory = true
 	}
 	return e.baselines[name], nil
 }
@@ -110,7 +111,7 @@ func (e *Evaluator) baselineOf(name string) (*baseline, error) {
 func (e *Evaluator) learn(ctx context.Context, now time.Time) error {
 	e.Missing = map[string]string{}
 	e.Lacks = map[string]bool{}
-	if e.rule.season == 0 || !e.gaps || now.Sub(e.learned) < relearnAfter {
+	if e.rule.season == 0 || !e.needsHistory || now.Sub(e.learned) < relearnAfter {
 		return nil
 	}
 	g := gridOf(e.rule.season)
@@ -128,7 +129,7 @@ func (e *Evaluator) learn(ctx context.Context, now time.Time) error {
 	})
 	if err == nil {
 		e.learned = now
-		e.gaps = len(e.Missing) > 0
+		e.needsHistory = len(e.Missing) > 0
 	}
 	return err
 }
@@ -157,8 +158,8 @@ func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time, trace 
 
 	e.At = clock().Truncate(time.Millisecond) // learning can take minutes
 	answer, lacks, err := trace(ctx, e.At)
-	e.gapsNow = answer.GetGaps()
-	e.lacksNow = lacks
+	e.lastGaps = answer.GetGaps()
+	e.lastLacks = lacks
 	if err := cmp.Or(err, CheckSize(answer)); err != nil {
 		return nil, err
 	}
@@ -170,9 +171,9 @@ func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time, trace 
 	return samples, e.judge(e.At, samples)
 }
 
-// qualify notes in a series of the latest evaluation what it lacks.
+// qualify records in a sample of the latest evaluation which of its inputs were missing.
 func (e *Evaluator) qualify(s *Sample, estimated bool) {
-	lacks := e.lacksNow.Of(s.Labels)
+	lacks := e.lastLacks.Of(s.Labels)
 	incomplete := len(lacks) > 0
 	for _, lack := range lacks {
 		s.lacking = s.lacking || lack.Kind != lineage.Gap
@@ -181,8 +182,9 @@ func (e *Evaluator) qualify(s *Sample, estimated bool) {
 		}
 	}
 
-	excludes := strings.Contains(strings.ToLower(e.rule.Query), "unless") // by series whose labels may differ from the result's
-	for _, gap := range e.gapsNow {
+	// The operator unless excludes by series whose labels may differ from the result's.
+	excludes := strings.Contains(strings.ToLower(e.rule.Query), "unless")
+	for _, gap := range e.lastGaps {
 		own := agree(s.Labels, gap.GetLabels())
 		incomplete = incomplete || own
 		ongoing := gap.GetUntil() >= e.At.UnixMilli()
@@ -238,7 +240,7 @@ func (e *Evaluator) Replay(ctx context.Context, from, until time.Time, step time
 // Doubt says why the latest evaluation must not clear an alert with these labels, or is empty.
 // PromQL leaves out what it cannot read, which would look like recovery.
 func (e *Evaluator) Doubt(labels map[string]string) string {
-	lacks := slices.DeleteFunc(e.lacksNow.Of(labels), func(l lineage.Lack) bool { return l.OnlyAdds })
+	lacks := slices.DeleteFunc(e.lastLacks.Of(labels), func(l lineage.Lack) bool { return l.OnlyAdds })
 	switch {
 	// A device that has recovered must clear an alert such as absent_over_time at once, so
 	// Outcome.Missed judges failed inputs by their present quality.

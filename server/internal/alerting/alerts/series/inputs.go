@@ -13,34 +13,37 @@ import (
 	"banyan/server/internal/timeseries/query/lineage"
 )
 
-// maxFeeds bounds the ways on which one input is followed through recording rules.
+// maxFeeds limits the paths along which one input is traced through recording rules.
 const maxFeeds = 64
 
-// missed is an input that is not good.
-type missed struct {
+// badInput is an input whose quality is not good.
+type badInput struct {
 	labels map[string]string
-	failed bool              // it has not just ended
+	failed bool              // it has failed, as opposed to merely ended
 	feeds  []lineage.Pattern // the series of the result that it can affect
 }
 
-// affects reports whether the input can have fed a series. That of an operator such as topk, or of
-// a join, can have other labels. Prometheus's series come and go, so only a failure counts for those.
-func (m *missed) affects(of map[string]string) bool {
-	return (m.failed || agree(of, m.labels)) && m.reaches(of)
+// affects reports whether the input can have fed a series. With an operator such as topk, or a
+// join, the input's labels can differ from the series'. Prometheus series come and go, so such an
+// input counts only if it has failed.
+func (m *badInput) affects(seriesLabels map[string]string) bool {
+	return (m.failed || agree(seriesLabels, m.labels)) && m.reaches(seriesLabels)
 }
 
-func (m *missed) reaches(of map[string]string) bool {
-	return slices.ContainsFunc(m.feeds, func(p lineage.Pattern) bool { return p.Agrees(of) })
+// reaches reports whether the structure of the query lets the input affect a series.
+func (m *badInput) reaches(seriesLabels map[string]string) bool {
+	return slices.ContainsFunc(m.feeds, func(p lineage.Pattern) bool { return p.Agrees(seriesLabels) })
 }
 
-// feeder follows inputs to the result of a query, also through recording rules.
-type feeder struct {
+// inputTracer traces inputs to the result of a query, also through recording rules.
+type inputTracer struct {
 	routes lineage.Routes
 	rules  []Recording
 }
 
-// feeds returns the series of the result that an input can affect: all, if that cannot be told.
-func (f *feeder) feeds(input map[string]string) (found []lineage.Pattern) {
+// feeds returns patterns for the series of the result that an input can affect. If that cannot be
+// determined, they match all series.
+func (f *inputTracer) feeds(input map[string]string) (found []lineage.Pattern) {
 	type series struct {
 		name string
 		lineage.Pattern
@@ -65,8 +68,8 @@ func (f *feeder) feeds(input map[string]string) (found []lineage.Pattern) {
 	return found
 }
 
-// findInputs lists the variables that the query selects. For an alerting rule they include those
-// behind recorded series, which go on without a member that has ended.
+// findInputs lists the variables that the query selects. For an alerting rule they include the
+// inputs of recorded series, since a recorded series continues when one of its inputs ends.
 func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.Selectors) error {
 	routes, err := v.Query.Routes(v.rule.Query)
 	if err != nil {
@@ -80,15 +83,15 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 	o.Inputs = Set{}
 	o.Good = Set{}
 	o.Measured = Set{}
-	o.left = Set{}
-	f, rules := feeder{routes: routes}, v.Records.Behind(selectors)
+	o.dropped = Set{}
+	f, rules := inputTracer{routes: routes}, v.Records.Behind(selectors)
 	if v.rule.Alerting != nil {
 		f.rules = rules
-		if inputs, err = v.lookBehind(ctx, o, inputs, rules); err != nil {
+		if inputs, err = v.addRecordedInputs(ctx, o, inputs, rules); err != nil {
 			return err
 		}
-	} else if left := v.findLeft(ctx, inputs, rules); len(left) > 0 {
-		o.notGood = slices.DeleteFunc(o.notGood, func(m missed) bool { return left[fullName(m.labels)] })
+	} else if left := v.findDropped(ctx, inputs, rules); len(left) > 0 {
+		o.notGood = slices.DeleteFunc(o.notGood, func(m badInput) bool { return left[fullName(m.labels)] })
 	}
 
 	for i := range inputs {
@@ -97,8 +100,8 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 		switch {
 		case in.Quality.Level == model.Good:
 			o.Good.Add(in.Labels)
-		case hasLeft(in):
-			o.left.Add(in.Labels)
+		case isDropped(in):
+			o.dropped.Add(in.Labels)
 		}
 	}
 	v.findAdded(o, inputs, selectors)
@@ -108,10 +111,13 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 	return nil
 }
 
-func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.Input, rules []Recording) ([]query.Input, error) {
+// addRecordedInputs adds the inputs of the recording rules that an alerting rule reads, and
+// recomputes o.notGood and o.Ended from the whole list. A recorded series that is absent only
+// because its rule's comparison filters it out counts as good.
+func (v *Observer) addRecordedInputs(ctx context.Context, o *Outcome, inputs []query.Input, rules []Recording) ([]query.Input, error) {
 	filtered := map[string]Set{} // by name: the series that a rule would record but for its comparisons
 	recorded := map[string]bool{}
-	gaps := slices.Clone(v.gapsNow)
+	gaps := slices.Clone(v.lastGaps)
 	for _, r := range rules {
 		more, _ := v.Query.AllInputs(v.Who, r.Selectors) // an aggregate of too many is taken as it is
 		inputs = append(inputs, more...)
@@ -130,19 +136,19 @@ func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.In
 		}
 	}
 
-	lately := Set{} // the evaluation is of a time just past, at which they were not good
+	recentlyBad := Set{} // inputs that were bad at the evaluation time, which is slightly in the past
 	for _, gap := range gaps {
 		if gap.GetReason() == query.ReasonBad && gap.GetUntil() > v.At.UnixMilli() {
-			lately.Add(gap.GetLabels())
+			recentlyBad.Add(gap.GetLabels())
 		}
 	}
 
-	v.findLeft(ctx, inputs, rules)
+	v.findDropped(ctx, inputs, rules)
 	left, staying := Set{}, Set{} // of the inputs that are not recorded
 	for i := range inputs {
 		switch in := &inputs[i]; {
 		case recorded[in.Labels[labelName]]:
-		case hasLeft(in):
+		case isDropped(in):
 			left.Add(withoutOrigin(in.Labels))
 		default:
 			staying.Add(withoutOrigin(in.Labels))
@@ -155,16 +161,16 @@ func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.In
 		in := &inputs[i]
 		name, own := in.Labels[labelName], withoutOrigin(in.Labels)
 		switch {
-		case in.Quality.Level == model.Good && !lately.has(in.Labels), in.Quality.Reason == model.ReasonUnsupported:
+		case in.Quality.Level == model.Good && !recentlyBad.has(in.Labels), in.Quality.Reason == model.ReasonUnsupported:
 		case !in.Failed() && filtered[name].Agreeing(own) > 0:
 			in.Quality = model.QualityGood
 			o.Measured.Add(own)
 		case recorded[name] && in.Quality.Reason == model.ReasonStale && staying.Agreeing(own) == 0:
 			if left.Agreeing(own) > 0 { // otherwise its inputs were removed, and their number says so
-				in.Quality = qualityLeft
+				in.Quality = qualityDropped
 			}
 		default:
-			o.notGood = append(o.notGood, missed{labels: in.Labels, failed: in.Failed()})
+			o.notGood = append(o.notGood, badInput{labels: in.Labels, failed: in.Failed()})
 			o.Ended[fullName(in.Labels)] = true
 		}
 	}
@@ -172,38 +178,46 @@ func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.In
 }
 
 // Missed reports whether an input that is not good keeps the alert on a series from clearing.
-// Prometheus's series come and go, so for an alerting rule these are only those that ended after the
-// alert began. before has the others; it is nil after a restart, and then Usable decides alone.
-func (o *Outcome) Missed(of map[string]string, before Names) bool {
+// Prometheus series come and go, so for an alerting rule only inputs that ended after the alert
+// began count. before holds those that had ended earlier. It is nil after a restart, and then
+// Usable alone decides.
+func (o *Outcome) Missed(seriesLabels map[string]string, before Names) bool {
 	if o.Ended != nil && before == nil {
 		return false
 	}
-	return slices.ContainsFunc(o.notGood, func(m missed) bool { return m.affects(of) && (len(before) == 0 || !before[fullName(m.labels)]) })
+	return slices.ContainsFunc(o.notGood, func(m badInput) bool {
+		return m.affects(seriesLabels) && (len(before) == 0 || !before[fullName(m.labels)])
+	})
+	// Usable counts the good inputs that agree with a series, plus the agreeing ones that are not good
+	// but cannot affect it. The latter are included because the count taken when the alert began
+	// included them too.
 }
 
 // Usable is Good.Agreeing, with the inputs added that are not good but cannot affect the series.
 // They were counted when its alert began, if its labels do not tell them from its own.
-func (o *Outcome) Usable(of map[string]string, before Names) int {
+func (o *Outcome) Usable(seriesLabels map[string]string, before Names) int {
 	unrelated := Names{}
 	for i := range o.notGood {
-		if m := &o.notGood[i]; agree(of, m.labels) && !m.reaches(of) {
+		if m := &o.notGood[i]; agree(seriesLabels, m.labels) && !m.reaches(seriesLabels) {
 			unrelated[fullName(m.labels)] = true
 		}
 	}
 	maps.DeleteFunc(unrelated, func(name string, _ bool) bool { return before[name] })
-	return o.Good.Agreeing(of) + len(unrelated)
+	return o.Good.Agreeing(seriesLabels) + len(unrelated)
+	// Left reports whether a series has fewer than the needed inputs only because their sources, which
+	// still answer, have dropped them.
 }
 
 // Left reports whether a series lacks some of the inputs that it needed only because their sources,
 // which answer, no longer have them.
-func (o *Outcome) Left(of map[string]string, before Names, needed int) bool {
-	left := o.left.Agreeing(of)
+func (o *Outcome) Left(seriesLabels map[string]string, before Names, needed int) bool {
+	left := o.dropped.Agreeing(seriesLabels)
 	if left == 0 {
 		return false
 	}
 
 	needed = max(needed, 1) // a range outlasts its target, so an alert can begin without a good input
-	usable := o.Usable(of, before)
-	otherCause := slices.ContainsFunc(o.notGood, func(m missed) bool { return m.affects(of) && !before[fullName(m.labels)] })
+	usable := o.Usable(seriesLabels, before)
+	otherCause := slices.ContainsFunc(o.notGood, func(m badInput) bool { return m.affects(seriesLabels) && !before[fullName(m.labels)] })
 	return usable < needed && usable+left >= needed && !otherCause
 }

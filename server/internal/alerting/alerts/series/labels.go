@@ -15,7 +15,7 @@ const (
 	labelSource = "banyan_source" // the device or receiver of a scraped or pushed series
 )
 
-// pathOf returns the label path, unless it is one that an exporter gave the series, such as a URL's.
+// pathOf returns the label "path", unless an exporter set it to something else, such as a URL path.
 func pathOf(labels map[string]string) string {
 	path := labels["path"]
 	foreign := labels["node_id"] == "" && labels["job"]+labels["instance"] != ""
@@ -60,10 +60,11 @@ func agree(a, b map[string]string) bool {
 	return true
 }
 
-// Set holds the labels of series by each of the labels path and instance, so that most look-ups
-// visit only a few.
+// Set is a set of series, indexed by the labels path and instance so that most lookups visit only a
+// few.
 type Set map[[2]string][]map[string]string
 
+// indexed lists the labels that a Set is indexed by. The entry for "" holds all series.
 var indexed = []string{"path", "instance", ""}
 
 // Add adds a series.
@@ -79,12 +80,13 @@ func (s Set) with(all []*apiv1.QuerySeries) Set {
 	if s == nil {
 		s = Set{}
 	}
-	for _, one := range all {
-		s.Add(one.GetLabels())
+	for _, result := range all {
+		s.Add(result.GetLabels())
 	}
 	return s
 }
 
+// each visits the series that agree with labels.
 func (s Set) each(labels map[string]string, visit func(map[string]string)) {
 	lists := [2][]map[string]string{s[[2]string{}]}
 	if i := slices.IndexFunc(indexed, func(name string) bool { return labels[name] != "" }); i >= 0 {

@@ -22,7 +22,7 @@ import (
 type Records interface {
 	// Await returns when the rules that a query reads are evaluated for a time, or after a timeout.
 	Await(ctx context.Context, s query.Selectors, at time.Time)
-	// Behind returns the rules that a query reads, directly or through others.
+	// Behind returns the recording rules that a query reads, directly or through others.
 	Behind(s query.Selectors) []Recording
 	// Lacking returns what the rules that a query reads lacked when they were last evaluated.
 	Lacking(who access.Principal, s query.Selectors) []lineage.Recorded
@@ -69,7 +69,7 @@ type Observer struct {
 type Outcome struct {
 	Samples  []Sample
 	Selected int
-	notGood  []missed
+	notGood  []badInput
 	sources  Set // the inputs; nil unless findSources has listed them
 	// The sets are filled only when an alert begins or may end.
 	Inputs, Good Set                // the variables that the query selects
@@ -77,7 +77,7 @@ type Outcome struct {
 	Measured     Set                // the series that have data, whether or not the query's filter passes them
 	added        Set                // the good inputs that an upgrade has added
 	addedAt      time.Time          // the latest of those upgrades
-	left         Set                // the inputs that their sources no longer have
+	dropped      Set                // the inputs that their sources have dropped
 	Ended        Names              // of an alerting rule: the inputs that are not good
 }
 
@@ -90,8 +90,8 @@ func Tick(now time.Time, every time.Duration) time.Time {
 	return time.UnixMilli(now.UnixMilli() - now.UnixMilli()%every.Milliseconds())
 }
 
-// Clock returns the clock for the next observation. That of an alerting rule is of the latest Tick,
-// apart from the first, which would else be of a time long past.
+// Clock returns the clock for the next observation. For an alerting rule it is fixed at the latest
+// Tick, except for the first observation, whose Tick may be long past.
 func (v *Observer) Clock(now func() time.Time) func() time.Time {
 	if tick := Tick(now(), v.rule.Every); v.rule.Alerting != nil && !v.Time.IsZero() && tick.After(v.Time) {
 		return func() time.Time { return tick }
@@ -106,7 +106,8 @@ func (v *Observer) Await(ctx context.Context, now time.Time) {
 	}
 }
 
-// Observe runs the query. followed has the keys of the series that were over the limit.
+// Observe runs the query. followed holds the keys of the series whose alerts are active or pending;
+// Observe deletes those that are in the result.
 func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed map[string]bool) (o Outcome, err error) {
 	v.Time = clock().Truncate(time.Millisecond)
 	v.Await(ctx, v.Time) // they may have become due again while this one waited for its turn
@@ -115,7 +116,7 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 	for round := 0; round < 2 && err == nil; round++ {
 		n, inputs, failed := v.Query.AlertInputs(v.Who, selectors)
 		for i := range inputs {
-			o.notGood = append(o.notGood, missed{labels: inputs[i].Labels, failed: inputs[i].Failed()})
+			o.notGood = append(o.notGood, badInput{labels: inputs[i].Labels, failed: inputs[i].Failed()})
 		}
 		o.Selected = n
 		err = failed
@@ -123,6 +124,8 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 			o.Samples, err = v.evaluate(ctx, clock, selectors)
 		}
 	}
+
+	// Find out whether any alert begins or may end. Only then are the inputs examined.
 	changes, alerting := false, v.rule.Alerting != nil
 	for i := range o.Samples {
 		key, verdict := lifecycle.Digest(o.Samples[i].Name), o.Samples[i].Verdict
@@ -137,8 +140,9 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 	if err != nil || !changes && len(followed) == 0 {
 		return o, err
 	}
+
 	text, sameValues, err := v.Query.Unfiltered(v.rule.Query)
-	if err == nil && alerting { // what only absent() or unless reads cannot clear an alert by missing
+	if err == nil && alerting { // inputs that only absent() or unless reads cannot clear an alert by going missing
 		selectors, err = v.Query.Selectors(text)
 	}
 	if err == nil {
@@ -150,6 +154,7 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 	return o, v.measure(ctx, &o, text, sameValues, selectors)
 }
 
+// evaluate runs the query once, and renders the templates of an alerting rule.
 func (v *Observer) evaluate(ctx context.Context, clock func() time.Time, selectors query.Selectors) ([]Sample, error) {
 	trace := func(ctx context.Context, at time.Time) (*apiv1.QueryResponse, *lineage.Lacks, error) {
 		return v.Query.Trace(ctx, v.Who, v.rule.Query, at, v.Records.Lacking(v.Who, selectors))
@@ -160,11 +165,12 @@ func (v *Observer) evaluate(ctx context.Context, clock func() time.Time, selecto
 	}
 	samples, err := v.Evaluate(ctx, func() time.Time { return v.Time.Add(-a.Offset) }, trace)
 	if err == nil {
-		err = a.name(samples, v.rule.isFilter())
+		err = a.nameSamples(samples, v.rule.isFilter())
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	a.expand(ctx, samples, v.At, func(text string) (vector promql.Vector, err error) {
@@ -177,6 +183,7 @@ func (v *Observer) evaluate(ctx context.Context, clock func() time.Time, selecto
 	return samples, ctx.Err()
 }
 
+// instant runs an instant query at the time of the latest evaluation.
 func (v *Observer) instant(ctx context.Context, text string) ([]*apiv1.QuerySeries, error) {
 	answer, err := v.Query.Range(ctx, v.Who, text, v.At, v.At, time.Second)
 	return slices.DeleteFunc(answer.GetSeries(), func(s *apiv1.QuerySeries) bool { return len(s.GetValues()) == 0 }), err
@@ -186,7 +193,7 @@ func (v *Observer) instant(ctx context.Context, text string) ([]*apiv1.QuerySeri
 func (v *Observer) measure(ctx context.Context, o *Outcome, text string, sameValues bool, selectors query.Selectors) error {
 	found, err := v.instant(ctx, text)
 	names, alerting := NamesOf(found), v.rule.Alerting != nil
-	var meaningless Set
+	var nanSeries Set
 	o.Values = map[string]float64{}
 	for i, s := range found {
 		value := s.GetValues()[0]
@@ -196,10 +203,10 @@ func (v *Observer) measure(ctx context.Context, o *Outcome, text string, sameVal
 		// In Prometheus 0/0, as in the error ratio of an idle service, ends an alert. That is an
 		// observation, unless an input is itself not a number.
 		mayBeIdle := alerting && math.IsNaN(value)
-		if mayBeIdle && meaningless == nil && err == nil {
-			meaningless, err = v.notNumbers(ctx, selectors)
+		if mayBeIdle && nanSeries == nil && err == nil {
+			nanSeries, err = v.nanInputs(ctx, selectors)
 		}
-		if !math.IsNaN(value) || alerting && meaningless.Agreeing(s.GetLabels()) == 0 {
+		if !math.IsNaN(value) || alerting && nanSeries.Agreeing(s.GetLabels()) == 0 {
 			o.Measured.Add(s.GetLabels())
 			if sameValues {
 				o.Values[lifecycle.Digest(names[i])] = value
@@ -209,7 +216,8 @@ func (v *Observer) measure(ctx context.Context, o *Outcome, text string, sameVal
 	return err
 }
 
-func (v *Observer) notNumbers(ctx context.Context, selectors query.Selectors) (Set, error) {
+// nanInputs returns the selected series whose value is NaN.
+func (v *Observer) nanInputs(ctx context.Context, selectors query.Selectors) (Set, error) {
 	all := Set{}
 	for _, matchers := range selectors {
 		var texts []string
@@ -225,17 +233,17 @@ func (v *Observer) notNumbers(ctx context.Context, selectors query.Selectors) (S
 	return all, nil
 }
 
-// Subject returns the context that a series is about: that of its label path, or for a series with
-// an instance the one device that its inputs are scraped by. It is the root if there is none.
-func (o *Outcome) Subject(of map[string]string, isDevice func(model.Path) bool) model.Path {
-	subject, _ := model.ParsePath(pathOf(of))
-	if !subject.IsRoot() || of["instance"] == "" {
+// Subject returns the context that a series is about: the one in its label "path", or, for a series
+// with an instance, the single device that scrapes its inputs. It is the root if there is none.
+func (o *Outcome) Subject(seriesLabels map[string]string, isDevice func(model.Path) bool) model.Path {
+	subject, _ := model.ParsePath(pathOf(seriesLabels))
+	if !subject.IsRoot() || seriesLabels["instance"] == "" {
 		return subject
 	}
 	sources := map[model.Path]bool{}
 	// A range outlasts its target, so an alert can begin when none of its inputs is good.
 	for _, inputs := range []Set{o.Good, o.Inputs} {
-		inputs.each(of, func(input map[string]string) {
+		inputs.each(seriesLabels, func(input map[string]string) {
 			if source, _ := model.ParsePath(input[labelSource]); input["instance"] != "" && !sources[source] && isDevice(source) {
 				subject = source
 				sources[source] = true

@@ -10,20 +10,22 @@ import (
 )
 
 // healthyTargets gives the time of the latest scrape of each target that has been up for a while. A
-// sender delivers the series of one scrape at different times, so one that has just recovered does not count.
+// sender delivers the series of one scrape at different times, so one that has just recovered does
+// not count.
 const healthyTargets = `timestamp(up{banyan_source!=""}) and min_over_time(up[2m]) == 1 and up offset 2m`
 
-var qualityLeft = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+var qualityDropped = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 
-// hasLeft reports whether its receiver or findLeft has marked an input. For a device's variable the
-// same quality says only that there is no reading now.
-func hasLeft(in *query.Input) bool {
-	return in.Kind == archive.KindReceived && in.Quality == qualityLeft
+// isDropped reports whether its receiver or findDropped has marked an input as dropped by its
+// source. For a device's variable, the same quality only means that there is no reading now.
+func isDropped(in *query.Input) bool {
+	return in.Kind == archive.KindReceived && in.Quality == qualityDropped
 }
 
-// findLeft finds the pushed series that have ended although their targets were scraped since. It
-// marks them as not supported, and returns them. A series of one of the rules ends for other reasons.
-func (v *Observer) findLeft(ctx context.Context, inputs []query.Input, rules []Recording) Names {
+// findDropped finds the pushed series that have ended although their targets were scraped since. It
+// gives them qualityDropped and returns them. It skips the series of recording rules, which end for
+// other reasons.
+func (v *Observer) findDropped(ctx context.Context, inputs []query.Input, rules []Recording) Names {
 	var ended []*query.Input
 	for i := range inputs {
 		in := &inputs[i]
@@ -49,7 +51,7 @@ func (v *Observer) findLeft(ctx context.Context, inputs []query.Input, rules []R
 	for _, in := range ended {
 		const rounding = 0.5 // seconds
 		if scraped[targetOf(in.Labels)] > float64(in.Time)/1e9+rounding {
-			in.Quality = qualityLeft
+			in.Quality = qualityDropped
 			left[fullName(in.Labels)] = true
 		}
 	}

@@ -152,6 +152,7 @@ func nameOf(labels map[string]string) string {
 	return fullName(labels)
 }
 
+// fullName names a series by all its labels.
 func fullName(labels map[string]string) string {
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -187,6 +188,7 @@ func (r *Rule) judge(s *Sample, at time.Time, b *baseline) error {
 	if math.IsNaN(s.Value) {
 		return nil
 	}
+
 	raise := true
 	if b != nil {
 		expected, deviation, known := b.compare(at, s.Value)
@@ -199,6 +201,7 @@ func (r *Rule) judge(s *Sample, at time.Time, b *baseline) error {
 		raise = math.Abs(deviation) > r.tolerance
 		in.Vars = map[string]model.Value{"expected": model.Float64(expected), "deviation": model.Float64(deviation)}
 	}
+
 	var err error
 	if raise && r.when != nil {
 		raise, err = r.when.Holds(in)

@@ -12,10 +12,10 @@ import (
 )
 
 func TestOnlyItsOwnInputsKeepAnAlertFromClearing(t *testing.T) {
-	e := &Evaluator{lacksNow: &lineage.Lacks{}}
-	e.lacksNow.Add(lineage.AtLeast(map[string]string{"node": "oslo"}), lineage.Lack{Kind: lineage.Unanswered})
+	e := &Evaluator{lastLacks: &lineage.Lacks{}}
+	e.lastLacks.Add(lineage.AtLeast(map[string]string{"node": "oslo"}), lineage.Lack{Kind: lineage.Unanswered})
 	input := map[string]string{"__name__": "power", "path": "/devices/a", "node": "berlin", "floor": "2"}
-	o := Outcome{notGood: []missed{{labels: input, feeds: new(feeder).feeds(input)}}}
+	o := Outcome{notGood: []badInput{{labels: input, feeds: new(inputTracer).feeds(input)}}}
 	for _, test := range []struct {
 		labels   map[string]string
 		doubtful bool

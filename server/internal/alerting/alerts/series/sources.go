@@ -10,8 +10,9 @@ import (
 	"banyan/server/internal/timeseries/query"
 )
 
-// Limits of the contexts that an alert lists as the sources of its value. Beyond the first, folders
-// that the definition's author sees whole stand for what is in them. Beyond the second, any folders do.
+// Limits on the contexts that an alert lists as the sources of its value. Above fewSources,
+// contexts are replaced by folders in which the definition's author may see everything. Above
+// maxSources, they are replaced by any folders.
 const (
 	fewSources = 16
 	maxSources = 256
@@ -49,13 +50,13 @@ const labelContext = "\x00context"
 // Sources returns the contexts from which a series can be computed, as access.Subject.Named lists them.
 // seesWhole reports whether the definition's author sees everything below a path. The list is
 // empty if the inputs were not listed this time.
-func (o *Outcome) Sources(of map[string]string, seesWhole func(model.Path) bool) []model.Path {
+func (o *Outcome) Sources(seriesLabels map[string]string, seesWhole func(model.Path) bool) []model.Path {
 	named := map[model.Path]bool{}
 	add := func(input map[string]string) {
 		path, _ := model.ParsePath(input[labelContext]) // findSources wrote it
 		named[path] = true
 	}
-	o.sources.each(of, add)
+	o.sources.each(seriesLabels, add)
 	if len(named) == 0 { // the query has rewritten its labels
 		o.sources.each(nil, add)
 	}
@@ -65,11 +66,13 @@ func (o *Outcome) Sources(of map[string]string, seesWhole func(model.Path) bool)
 // Condense sorts a list of sources, and shortens a long one by naming folders instead, the deepest first.
 // The alert is then hidden from more readers, never from fewer.
 func Condense(named []model.Path, seesWhole func(model.Path) bool) []model.Path {
-	named = lift(named, fewSources, seesWhole)
-	return lift(named, maxSources, func(model.Path) bool { return true })
+	named = replaceWithFolders(named, fewSources, seesWhole)
+	return replaceWithFolders(named, maxSources, func(model.Path) bool { return true })
 }
 
-func lift(named []model.Path, limit int, allowed func(model.Path) bool) []model.Path {
+// replaceWithFolders replaces paths with their allowed folders, deepest first, until at most limit
+// are left or no folder remains.
+func replaceWithFolders(named []model.Path, limit int, allowed func(model.Path) bool) []model.Path {
 	named, depth := withoutCovered(named), 0
 	for _, path := range named {
 		depth = max(depth, path.Depth())

@@ -9,16 +9,16 @@ import (
 	"banyan/server/internal/timeseries/query/lineage"
 )
 
-// How long after a start a missing input is put down to the start itself.
+// How long after a start a missing input is attributed to the start itself.
 const (
 	FirstPollWithin = time.Minute
 	ReconnectWithin = 2 * time.Minute
 )
 
-// AwaitsNodes reports whether the latest observation, made so long after the start, lacks a node
-// that may not have reconnected yet.
+// AwaitsNodes reports whether the latest observation lacks a node that, at this uptime, may not
+// have reconnected yet.
 func (v *Observer) AwaitsNodes(uptime time.Duration) bool {
-	return uptime < ReconnectWithin && v.lacksNow.Has(lineage.Unanswered)
+	return uptime < ReconnectWithin && v.lastLacks.Has(lineage.Unanswered)
 }
 
 // Premature reports whether a series of the latest observation may be in the result only because
@@ -28,7 +28,7 @@ func (v *Observer) Premature(s *Sample, uptime time.Duration, followed bool) boo
 	switch {
 	case s.Verdict != lifecycle.Raise:
 		return false
-	case v.AwaitsNodes(uptime) && slices.ContainsFunc(v.lacksNow.Of(s.Labels), isUnread):
+	case v.AwaitsNodes(uptime) && slices.ContainsFunc(v.lastLacks.Of(s.Labels), isUnread):
 		return true
 	case uptime >= FirstPollWithin:
 		return false

@@ -49,7 +49,7 @@ func (r *Rule) Status(path model.Path, p *lifecycle.Policy) Status {
 	return s
 }
 
-// AlertOf describes an alert of the rule with a name. After a restart, began is zero and latest nil.
+// AlertOf describes an alert of the named rule. After a restart, began is zero and latest is nil.
 func AlertOf(name string, m *lifecycle.Machine, began model.Time, labels map[string]string, latest *Sample) Alert {
 	a := Alert{Firing: m.Active(), Since: cmp.Or(began, m.Timer.Since).Std(), Texts: Texts{Labels: labels}}
 	if r := m.Record; a.Firing {
