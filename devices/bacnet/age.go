@@ -9,15 +9,15 @@ import (
 	"banyan/devices"
 )
 
-// A value is overdue after so many intervals, but never before minAge.
+// A value is overdue after overdueIntervals poll intervals, but never before minAge.
 const (
 	overdueIntervals = 3
 	minAge           = 30 * time.Second
 )
 
-// markOverdue makes values stale that have not been confirmed in time. A poll has no time limit, since it
-// may wait for a busy network or a silent object, so it cannot do that itself.
-func (d *device) markOverdue(ctx context.Context, out outlet) time.Duration {
+// markOverdue marks the values as stale that have not been confirmed in time. A poll cannot do that
+// itself: it has no time limit, since it may wait for a busy network or a silent object.
+func (d *device) markOverdue(ctx context.Context, out publisher) time.Duration {
 	overdue, next := 0, time.Now().Add(minAge)
 	d.locked(func() {
 		defer func() { d.nextAgeCheck = next }()
@@ -33,8 +33,8 @@ func (d *device) markOverdue(ctx context.Context, out outlet) time.Duration {
 			case !time.Now().Before(expiry):
 				o.stale = true
 				overdue++
-				_ = d.show(out, o)    // the next poll reports it
-				devices.PollSoon(ctx) // the interval may have been raised
+				_ = d.publishObject(out, o) // the next poll reports it
+				devices.PollSoon(ctx)       // the interval may have been raised
 			case expiry.Before(next):
 				next = expiry
 			}
@@ -52,11 +52,12 @@ func (d *device) markOverdue(ctx context.Context, out outlet) time.Duration {
 	return max(time.Until(next), time.Second)
 }
 
-// noteFresh follows a read or a notification, whose value may have waited long for the rest. The caller holds mu.
+// noteFresh is called after a read or a notification. The value may be stale already, if it has
+// waited long for the rest of its batch. The caller holds mu.
 func (d *device) noteFresh(o *object) {
-	d.heard = time.Now()
+	d.lastHeard = time.Now()
 	if expiry := d.expiry(o); !expiry.IsZero() && expiry.Before(d.nextAgeCheck) {
-		o.stale = d.heard.After(expiry)
+		o.stale = d.lastHeard.After(expiry)
 		d.wake(jobAges)
 	}
 }
@@ -79,17 +80,18 @@ func (d *device) announceExpiry() {
 
 // expiry returns when an object's value becomes stale, or zero if it shows none. The caller holds mu.
 func (d *device) expiry(o *object) time.Time {
-	if !o.isReadable() || o.mute || o.firstRead.IsZero() {
+	if !o.isReadable() || o.unresponsive || o.firstRead.IsZero() {
 		return time.Time{}
 	}
 
 	limit := max(overdueIntervals*d.interval, minAge)
-	if !o.cov.isLive() || len(o.about.extra) > 0 {
+	if !o.cov.isLive() || len(o.desc.extra) > 0 {
 		return o.confirmed.Add(limit)
 	}
 
-	// A subscription vouches for it while the device is heard from, until it is long due to be verified.
-	unheard, unverified := d.heard.Add(limit), o.confirmed.Add(limit+2*verifyEvery)
+	// With a subscription, the value stays fresh while the node hears from the device, unless the read
+	// that verifies it is long overdue.
+	unheard, unverified := d.lastHeard.Add(limit), o.confirmed.Add(limit+2*verifyEvery)
 	if unheard.Before(unverified) {
 		return unheard
 	}

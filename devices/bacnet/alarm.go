@@ -47,11 +47,11 @@ func transitionTo(state uint64) int {
 	return toOffNormal
 }
 
-// alarmBook has the objects that are not normal, or await an acknowledgement.
-type alarmBook struct {
+// alarmTable holds the objects that are not in the normal state, or await an acknowledgement.
+type alarmTable struct {
 	byObject map[wire.Object]*alarm
-	complete bool            // the device has been asked for all
-	ended    []devices.Alarm // of commands, which are yet to be reported as over
+	complete bool            // the device has been asked for all its alarms
+	ended    []devices.Alarm // alarms about commands that are yet to be reported as over
 
 	enrollments map[wire.Object]enrollment
 
@@ -64,7 +64,7 @@ type alarm struct {
 	name        string // of an object without a context
 	state       uint64
 	transitions [3]transition
-	changed     time.Time // by a notification or an acknowledgement, which an answer under way may lack
+	changed     time.Time // when a notification or an acknowledgement changed it; a reply in flight may be older
 }
 
 type transition struct {
@@ -76,8 +76,8 @@ type transition struct {
 	text     string
 }
 
-// usualPriority is for alarms that are known only by their event state.
-const usualPriority = 128
+// defaultAlarmPriority is for alarms that are known only by their event state.
+const defaultAlarmPriority = 128
 
 // severityOf follows the groups of Annex M: life safety, property safety, supervisory and other.
 func severityOf(priority, state uint64) model.Severity {
@@ -113,8 +113,8 @@ func (t *transition) message(title string, kind int) string {
 	return title + ": " + what
 }
 
-// reportAlarms gives the node all alarms.
-func (d *device) reportAlarms(ctx context.Context, out outlet) error {
+// reportAlarms passes the whole list of alarms to the node, which works out what has changed.
+func (d *device) reportAlarms(ctx context.Context, out publisher) error {
 	if err := d.reporting.Take(ctx); err != nil {
 		return err
 	}
@@ -157,7 +157,8 @@ func (d *device) listAlarms() []devices.Alarm {
 	return list
 }
 
-// childOf names an object even if it has no context now, so that a rule which hides its path hides its alarms.
+// childOf returns the path segment of an object, or "" if its type is not supported. It does so even
+// if the object has no context now, so that a rule which hides its path also hides its alarms.
 func childOf(id wire.Object) string {
 	if objectTypes[id.Type()] == nil {
 		return ""
@@ -201,6 +202,7 @@ func (d *device) Acknowledge(ctx context.Context, key, occurrence, by string) er
 	return nil
 }
 
+// alarmOf returns the current session and a copy of an object's alarm, which is empty if it has none.
 func (d *device) alarmOf(id wire.Object) (*session, alarm, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -211,9 +213,11 @@ func (d *device) alarmOf(id wire.Object) (*session, alarm, error) {
 	return d.session, *cmp.Or(a, &alarm{}), nil
 }
 
-// maxSource is how much of a user's name is sent. Small devices have no room for more.
+// maxSource is how many bytes of a user's name are sent. Small devices cannot store more.
 const maxSource = 60
 
+// acknowledge sends AcknowledgeAlarm for a transition. If the state that the transition led to is
+// not known, it tries each possible one.
 func (s *session) acknowledge(ctx context.Context, id wire.Object, kind int, t transition, by string) (err error) {
 	states := []uint64{t.state}
 	switch {
@@ -234,7 +238,7 @@ func (s *session) acknowledge(ctx context.Context, id wire.Object, kind int, t t
 		case client.IsBusy(err):
 			return model.Errorf(model.KindUnavailable, "the device is busy")
 		case !refused:
-			return s.failure(err)
+			return s.classify(err)
 		}
 	}
 	return model.Errorf(model.KindConflict, "%w", err)

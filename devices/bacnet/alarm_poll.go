@@ -13,7 +13,7 @@ import (
 )
 
 // maintainAlarms asks for the device's alarms after each poll, since notifications may be lost, or not set up.
-func (d *device) maintainAlarms(ctx context.Context, out outlet) time.Duration {
+func (d *device) maintainAlarms(ctx context.Context, out publisher) time.Duration {
 	var s *session
 	d.locked(func() {
 		if d.listing != nil {
@@ -27,13 +27,15 @@ func (d *device) maintainAlarms(ctx context.Context, out outlet) time.Duration {
 	d.warn("reading event enrollments", d.readEnrollments(ctx, s))
 	d.register(ctx, out, s)
 	if d.alarmMode != alarmsOff {
-		d.warn("reading alarms", d.askAlarms(ctx, s))
+		d.warn("reading alarms", d.pollAlarms(ctx, s))
 	}
 	_ = d.reportAlarms(ctx, out) // it sets the warning, and the next poll repeats it
 	return idle
 }
 
-func (d *device) askAlarms(ctx context.Context, s *session) error {
+// pollAlarms reads the alarms with GetEventInformation, or from the objects' event states if the
+// device does not support that service or the request fails.
+func (d *device) pollAlarms(ctx context.Context, s *session) error {
 	began := time.Now()
 	var usable bool
 	d.locked(func() { usable = s.offers(bitEventInformation) && began.Sub(d.alarms.unsupported) > describeEvery })
@@ -49,7 +51,7 @@ func (d *device) askAlarms(ctx context.Context, s *session) error {
 		}
 
 		d.locked(func() {
-			if !s.informed && !client.IsBusy(failure) {
+			if !s.hasEventInfo && !client.IsBusy(failure) {
 				d.alarms.unsupported, failure = began, nil
 			}
 		})
@@ -98,7 +100,7 @@ func (s *session) eventInformation(ctx context.Context) (map[wire.Object]*alarm,
 		}
 
 		if !more {
-			s.informed = true
+			s.hasEventInfo = true
 			return found, nil
 		}
 		if len(seen) == before {
@@ -117,7 +119,7 @@ func alarmOfSummary(summary wire.List) (wire.Object, *alarm) {
 	}
 
 	a := &alarm{state: state}
-	a.takeStamps(acked, summary.Field(3).List)
+	a.applyStamps(acked, summary.Field(3).List)
 	for kind := range a.transitions {
 		if priority, given := summary.Field(6).List.At(kind).Unsigned(); given {
 			a.transitions[kind].priority = priority
@@ -126,12 +128,12 @@ func alarmOfSummary(summary wire.List) (wire.Object, *alarm) {
 	return id, a
 }
 
-// takeStamps applies the time of each kind's last transition, and which of them are acknowledged.
-func (a *alarm) takeStamps(acked uint64, stamps wire.List) {
+// applyStamps sets the time stamp of each kind's last transition, and whether it is acknowledged.
+func (a *alarm) applyStamps(acked uint64, stamps wire.List) {
 	for kind := range a.transitions {
 		t := &a.transitions[kind]
 		if stamp := string(wire.Encode(stamps.At(kind))); stamp != t.stamp || stamp == "" {
-			*t = transition{stamp: stamp, priority: usualPriority}
+			*t = transition{stamp: stamp, priority: defaultAlarmPriority}
 		}
 
 		// Some devices start with nothing acknowledged, though nothing has happened.
@@ -155,7 +157,8 @@ func isNever(stamp wire.Element) bool {
 
 var stateProperties = []wire.Property{wire.EventState, wire.AckedTransitions, wire.EventTimeStamps}
 
-// eventStates stands in for GetEventInformation: it asks the objects that may be in alarm for their state.
+// eventStates is the fallback for GetEventInformation: it reads the event state of each object that
+// may be in alarm.
 func (d *device) eventStates(ctx context.Context, s *session) (found map[wire.Object]*alarm, complete bool, err error) {
 	found, complete = d.alarmCandidates()
 	var refs []client.Ref
@@ -163,7 +166,7 @@ func (d *device) eventStates(ctx context.Context, s *session) (found map[wire.Ob
 		refs = append(refs, client.Refs(id, stateProperties...)...)
 	}
 
-	results, err := s.texts.All(ctx, refs)
+	results, err := s.textReader.All(ctx, refs)
 	for i := 0; i < len(results); i += len(stateProperties) {
 		id, r := refs[i].Object, results[i]
 		a := found[id]
@@ -171,7 +174,7 @@ func (d *device) eventStates(ctx context.Context, s *session) (found map[wire.Ob
 			a.enter(state)
 		}
 		if acked, ok := results[i+1].Value.At(0).Bits(); ok && len(results[i+2].Value) == len(a.transitions) {
-			a.takeStamps(acked, results[i+2].Value)
+			a.applyStamps(acked, results[i+2].Value)
 		}
 
 		settled := a.state == stateNormal && !slices.ContainsFunc(a.transitions[:], func(t transition) bool { return t.unacked })
@@ -182,14 +185,16 @@ func (d *device) eventStates(ctx context.Context, s *session) (found map[wire.Ob
 	return found, complete, err
 }
 
-// enter follows a transition of which nothing but the state is known.
+// enter records a transition of which only the new state is known.
 func (a *alarm) enter(state uint64) {
 	if a.state != state {
 		a.state = state
-		a.transitions[transitionTo(state)] = transition{priority: usualPriority, state: state}
+		a.transitions[transitionTo(state)] = transition{priority: defaultAlarmPriority, state: state}
 	}
 }
 
+// alarmCandidates returns the objects that may be in alarm: event enrollments, objects with the alarm
+// flag, and known alarms. The set is complete once no object is pending.
 func (d *device) alarmCandidates() (candidates map[wire.Object]*alarm, complete bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -208,7 +213,8 @@ func (d *device) alarmCandidates() (candidates map[wire.Object]*alarm, complete 
 	return candidates, !slices.ContainsFunc(d.order, (*object).isPending)
 }
 
-// mergeAlarms replaces the book with what the device has answered since a time.
+// mergeAlarms replaces the table with the alarms found by a read that began at since. An alarm that
+// has changed in the meantime keeps its newer state.
 func (d *device) mergeAlarms(ctx context.Context, s *session, found map[wire.Object]*alarm, since time.Time, complete bool) error {
 	if err := d.nameAlarms(ctx, s, found); err != nil {
 		return err
@@ -229,7 +235,7 @@ func (d *device) mergeAlarms(ctx context.Context, s *session, found map[wire.Obj
 	return nil
 }
 
-// inherit keeps what only a notification says.
+// inherit copies from the old alarm the details that only notifications carry.
 func (a *alarm) inherit(old *alarm) {
 	for kind, before := range old.transitions {
 		if t := &a.transitions[kind]; t.stamp == before.stamp {
@@ -254,7 +260,7 @@ func (d *device) nameAlarms(ctx context.Context, s *session, found map[wire.Obje
 		}
 	})
 
-	results, err := s.texts.All(ctx, refs)
+	results, err := s.textReader.All(ctx, refs)
 	for i, r := range results {
 		found[refs[i].Object].name = cmp.Or(textOf(r.Value.At(0)), refs[i].Object.String())
 	}

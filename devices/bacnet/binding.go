@@ -18,19 +18,19 @@ import (
 	"banyan/model"
 )
 
-// searchBackoff spaces the broadcasts for a device that stays away.
+// searchBackoff spaces the Who-Is broadcasts for a device that does not answer.
 var searchBackoff = backoff.Policy{First: 2 * time.Second, Max: 2 * time.Minute}
 
-// binding is the state of finding a device.
+// binding is the state of the search for a device's address, which BACnet calls binding.
 type binding struct {
 	socket  *client.Socket
 	unwatch func()
 
-	blocked   atomic.Int32 // commands that wait in takeUrgently
-	announced atomic.Bool  // an I-Am has come since the last search
-	searches  int          // that have failed in a row
-	searchDue time.Time
-	outcome   error // of the last search
+	blocked        atomic.Int32 // how many commands wait in takeUrgently
+	announced      atomic.Bool  // an I-Am has come since the last search
+	failedSearches int          // how many have failed in a row
+	searchDue      time.Time
+	searchErr      error // of the last search
 }
 
 func (b *binding) release() {
@@ -42,12 +42,12 @@ func (b *binding) release() {
 }
 
 // connect returns the session, and finds the device if there is none.
-func (d *device) connect(ctx context.Context, out outlet) (*session, error) {
+func (d *device) connect(ctx context.Context, out publisher) (*session, error) {
 	if err := d.takeUrgently(ctx, d.connecting); err != nil {
 		return nil, err
 	}
 	defer d.connecting.Free()
-	if s := d.current(); s != nil {
+	if s := d.currentSession(); s != nil {
 		return s, nil
 	}
 	if err := d.restore(ctx, out); err != nil {
@@ -66,13 +66,14 @@ func (d *device) connect(ctx context.Context, out outlet) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.binding.searches, d.binding.searchDue = 0, time.Time{}
+	d.binding.failedSearches, d.binding.searchDue = 0, time.Time{}
 	d.binding.announced.Store(false)
-	d.begin(s)
+	d.beginSession(s)
 	return s, nil
 }
 
-// takeUrgently takes a lock that is held across requests. Those go first while a command waits for it.
+// takeUrgently takes a lock that is held across requests. While a command waits for the lock, the
+// device's other requests go first in the network's queue, so that the holder finishes sooner.
 func (d *device) takeUrgently(ctx context.Context, lock client.Lock) error {
 	if client.ClassOf(ctx) == client.Commanding && len(lock) > 0 {
 		d.binding.blocked.Add(1)
@@ -101,7 +102,7 @@ func (d *device) openSocket(ctx context.Context, configured netip.AddrPort) erro
 // locate tries the last known address, the configured one, and Who-Is.
 func (d *device) locate(ctx context.Context, configured client.Address) (*session, error) {
 	var last client.Address
-	d.locked(func() { last = d.memory.Place.address() })
+	d.locked(func() { last = d.state.Place.address() })
 
 	var failures []string
 	attempt := func(s *session, err error) *session {
@@ -112,21 +113,21 @@ func (d *device) locate(ctx context.Context, configured client.Address) (*sessio
 	}
 	var s *session
 	if last.IP.IsValid() {
-		s = attempt(d.try(ctx, last, configured.IP))
+		s = attempt(d.tryAddress(ctx, last, configured.IP))
 	}
 
 	// A router need not be a device itself, so its silence must not hold up the search.
 	untried := configured.IP.IsValid() && configured != last
-	if s == nil && untried && d.answers(ctx, configured, d.requestTimeout()/9) {
-		s, untried = attempt(d.try(ctx, configured, configured.IP)), false
+	if s == nil && untried && d.responds(ctx, configured, d.requestTimeout()/9) {
+		s, untried = attempt(d.tryAddress(ctx, configured, configured.IP)), false
 	}
 	if s == nil {
 		s = attempt(d.searchIfDue(ctx, configured.IP))
 	}
 
 	if s == nil && untried && last.IP != configured.IP {
-		if d.answers(ctx, configured, d.requestTimeout()) {
-			s = attempt(d.try(ctx, configured, configured.IP))
+		if d.responds(ctx, configured, d.requestTimeout()) {
+			s = attempt(d.tryAddress(ctx, configured, configured.IP))
 		} else {
 			failures = slices.Insert(failures, 0, fmt.Sprintf("%s: %v", configured, client.ErrSilent))
 		}
@@ -137,31 +138,34 @@ func (d *device) locate(ctx context.Context, configured client.Address) (*sessio
 	return s, nil
 }
 
-// answers reports whether an address is worth trying. The limit includes the wait for other devices that ask the same router.
-func (d *device) answers(ctx context.Context, at client.Address, limit time.Duration) bool {
+// responds reports whether an address is worth trying. The time limit includes the wait for other
+// devices that use the same router.
+func (d *device) responds(ctx context.Context, address client.Address, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	conn := d.connTo(at)
+	conn := d.connTo(address)
 	conn.Probing = true
-	return at.Network != 0 || !client.IsAny(conn.Ping(ctx), client.ErrSilent, context.DeadlineExceeded)
+	return address.Network != 0 || !client.IsAny(conn.Ping(ctx), client.ErrSilent, context.DeadlineExceeded)
 }
 
-func (d *device) connTo(at client.Address) client.Conn {
-	return client.Conn{Socket: d.binding.socket, Address: at, Device: wire.Device.Instance(d.instance), Timeout: d.requestTimeout, Rate: d.rate, Blocked: &d.binding.blocked}
+func (d *device) connTo(address client.Address) client.Conn {
+	return client.Conn{Socket: d.binding.socket, Address: address, Device: wire.Device.Instance(d.instance), Timeout: d.requestTimeout, Rate: d.rate, Blocked: &d.binding.blocked}
 }
 
+// searchIfDue searches unless the backoff is still running, in which case it returns the last search's
+// error. An I-Am from the device ends the backoff.
 func (d *device) searchIfDue(ctx context.Context, configured netip.AddrPort) (s *session, err error) {
 	b := &d.binding
 	announced := b.announced.Swap(true) // so that the answers to this search prompt no poll
 	defer b.announced.Store(false)
 	if !announced && time.Now().Before(b.searchDue) {
-		return nil, b.outcome
+		return nil, b.searchErr
 	}
 
-	s, b.outcome = d.search(ctx, configured)
-	b.searches++
-	b.searchDue = time.Now().Add(searchBackoff.Exact(b.searches))
-	return s, b.outcome
+	s, b.searchErr = d.search(ctx, configured)
+	b.failedSearches++
+	b.searchDue = time.Now().Add(searchBackoff.Exact(b.failedSearches))
+	return s, b.searchErr
 }
 
 func (d *device) search(ctx context.Context, configured netip.AddrPort) (*session, error) {
@@ -177,7 +181,7 @@ func (d *device) search(ctx context.Context, configured netip.AddrPort) (*sessio
 	}
 	switch local := d.binding.socket.Local(); {
 	case len(found) == 1:
-		return d.try(ctx, found[0].Address, configured)
+		return d.tryAddress(ctx, found[0].Address, configured)
 	case len(found) > 1:
 		return nil, fmt.Errorf("%d devices have instance %d, among them %s and %s", len(found), d.instance, found[0].Address, found[1].Address)
 	case err != nil || unresolved != nil:
@@ -188,23 +192,23 @@ func (d *device) search(ctx context.Context, configured netip.AddrPort) (*sessio
 	return nil, fmt.Errorf("no answer to Who-Is for instance %d", d.instance)
 }
 
-// try starts a session at an address. Instances are often duplicated by mistake, so anywhere but at
-// the configured address the device must also be the one that was seen before.
-func (d *device) try(ctx context.Context, at client.Address, configured netip.AddrPort) (*session, error) {
-	var known memory
-	d.locked(func() { known = d.memory })
+// tryAddress starts a session at an address. Instances are often duplicated by mistake, so anywhere
+// but at the configured address the device must also have the identity that was seen before.
+func (d *device) tryAddress(ctx context.Context, address client.Address, configured netip.AddrPort) (*session, error) {
+	var known persistentState
+	d.locked(func() { known = d.state })
 	home := configured
 	if !home.IsValid() {
-		home = cmp.Or(known.Place.IP, at.IP)
+		home = cmp.Or(known.Place.IP, address.IP)
 	}
 
-	moved := at.IP != home
-	elsewhere := fmt.Errorf("a device with instance %d is at %s: if it is the right one, set address to it", d.instance, at.IP)
-	if moved && (!d.follow || d.driver.isClaimed(claim{d.instance, at.IP})) {
+	moved := address.IP != home
+	elsewhere := fmt.Errorf("a device with instance %d is at %s: if it is the right one, set address to it", d.instance, address.IP)
+	if moved && (!d.follow || d.driver.isClaimed(claim{d.instance, address.IP})) {
 		return nil, elsewhere
 	}
 
-	conn := d.connTo(at)
+	conn := d.connTo(address)
 	s, err := handshake(ctx, conn)
 	if errors.Is(err, client.ErrWrongDevice) {
 		if other, ok := instanceAt(ctx, conn); ok {
@@ -214,7 +218,7 @@ func (d *device) try(ctx context.Context, at client.Address, configured netip.Ad
 
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", at, err)
+		return nil, fmt.Errorf("%s: %w", address, err)
 	case moved && s.nameplate.identity() != known.Identity:
 		return nil, elsewhere
 	}

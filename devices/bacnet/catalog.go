@@ -17,30 +17,30 @@ const (
 	describeEvery = time.Hour
 	// removeAfter keeps the contexts of a controller that lists nothing while it loads a program.
 	removeAfter = 10 * time.Minute
-	// restFactor is the pause after describing, as a multiple of its duration. Some devices change
+	// pauseFactor is the pause after describing, as a multiple of its duration. Some devices change
 	// their database revision all the time.
-	restFactor = 4
+	pauseFactor = 4
 )
 
-// catalog is the objects of a device.
+// catalog holds the objects of a device.
 type catalog struct {
 	objects map[wire.Object]*object
 	order   []*object // by identifier; replaced, never modified
 
-	listing *listing // nil before the first
-	listDue time.Time
-	rested  time.Time
+	listing     *listing // nil until the object list has been read
+	listDue     time.Time
+	pausedUntil time.Time // the catalog job does nothing before this time
 }
 
 // listing is a device's object list. It is not modified.
 type listing struct {
 	ids     []wire.Object // sorted
-	partial error
-	leftOut []wire.Object
+	partial error         // why the list is incomplete, or nil
+	leftOut []wire.Object // objects of unsupported types
 
 	doorMembers []wire.Object
-	otherLocks  string // members that are objects of other devices; see lockName
-	doorsUnread bool   // so any binary output may be a lock
+	otherLocks  string // door members that are objects of other devices; see lockName
+	doorsUnread bool   // the door members could not be read, so any binary output may be a lock
 }
 
 func (l *listing) ofType(t wire.Type) []wire.Object {
@@ -52,11 +52,12 @@ func (l *listing) ofType(t wire.Type) []wire.Object {
 	return l.ids[from:to]
 }
 
-// usedTypes serve the driver without having contexts.
-var usedTypes = []wire.Type{wire.Device, wire.NotificationClass, wire.TrendLog, wire.EventEnrollment}
+// internalTypes are the object types that the driver uses without giving them contexts.
+var internalTypes = []wire.Type{wire.Device, wire.NotificationClass, wire.TrendLog, wire.EventEnrollment}
 
-// adopt lets the contexts of an earlier run keep their labels and units until their objects are described.
-func (d *device) adopt(children []devices.StoredChild) {
+// restoreChildren creates objects for the contexts of an earlier run, so that they keep their labels
+// and units until they are described.
+func (d *device) restoreChildren(children []devices.StoredChild) {
 	for _, child := range children {
 		if id, ok := wire.ObjectNamed(child.Segment); ok && d.shows(id) {
 			d.objects[id] = &object{id: id, label: child.Label, layout: newLayout(child.Schema)}
@@ -65,11 +66,11 @@ func (d *device) adopt(children []devices.StoredChild) {
 }
 
 func (d *device) addObject(id wire.Object) {
-	d.objects[id] = &object{id: id, label: id.String(), layout: d.driver.layoutOf(shape{of: id.Type()})}
+	d.objects[id] = &object{id: id, label: id.String(), layout: d.driver.layoutOf(shape{typ: id.Type()})}
 }
 
-// outdate has the list and all descriptions read again. The caller holds mu.
-func (d *device) outdate() {
+// invalidateCatalog causes the object list and all descriptions to be read again. The caller holds mu.
+func (d *device) invalidateCatalog() {
 	d.listDue = time.Time{}
 	for _, o := range d.objects {
 		o.describeDue = time.Time{}
@@ -78,12 +79,12 @@ func (d *device) outdate() {
 }
 
 // maintainCatalog continues where the first poll has stopped, so that describing never delays values.
-func (d *device) maintainCatalog(ctx context.Context, out outlet) time.Duration {
+func (d *device) maintainCatalog(ctx context.Context, out publisher) time.Duration {
 	var s *session
 	var rest time.Duration
 	d.locked(func() {
 		if d.listing != nil {
-			s, rest = d.session, time.Until(d.rested)
+			s, rest = d.session, time.Until(d.pausedUntil)
 		}
 	})
 	switch {
@@ -95,13 +96,14 @@ func (d *device) maintainCatalog(ctx context.Context, out outlet) time.Duration 
 
 	began := time.Now()
 	d.warn("describing objects", d.updateCatalog(ctx, out, s, idle))
-	d.locked(func() { d.rested = time.Now().Add(min(restFactor*time.Since(began), removeAfter)) })
+	d.locked(func() { d.pausedUntil = time.Now().Add(min(pauseFactor*time.Since(began), removeAfter)) })
 	d.stayRegistered(ctx, s)
 	return time.Minute
 }
 
-// updateCatalog reads what is due, for about a limited time.
-func (d *device) updateCatalog(ctx context.Context, out outlet, s *session, limit time.Duration) error {
+// updateCatalog reads the object list and the descriptions that are due. It stops after the first chunk
+// that ends beyond the time limit.
+func (d *device) updateCatalog(ctx context.Context, out publisher, s *session, limit time.Duration) error {
 	if err := d.cataloguing.Take(ctx); err != nil {
 		return err
 	}
@@ -110,7 +112,7 @@ func (d *device) updateCatalog(ctx context.Context, out outlet, s *session, limi
 	began, listDue := time.Now(), false
 	d.locked(func() { listDue = d.listing == nil || !began.Before(d.listDue) })
 	if listDue {
-		if err := d.list(ctx, out, s); err != nil {
+		if err := d.refreshListing(ctx, out, s); err != nil {
 			d.locked(func() { d.listDue = time.Time{} })
 			return err
 		}
@@ -132,16 +134,16 @@ func (s *session) chunkSize() int {
 	return 1
 }
 
-func (d *device) list(ctx context.Context, out outlet, s *session) error {
+func (d *device) refreshListing(ctx context.Context, out publisher, s *session) error {
 	d.locked(func() { d.listDue = time.Now().Add(describeEvery) })
-	s.values.Reset()
-	l, err := s.list(ctx)
+	s.valueReader.Reset()
+	l, err := s.readListing(ctx)
 	if err != nil {
 		return err
 	}
 	d.warn("the object list is incomplete", l.partial)
 
-	p, err := s.ofDevice(ctx, nameplateProperties...)
+	p, err := s.readDevice(ctx, nameplateProperties...)
 	if err != nil {
 		return err
 	}
@@ -151,11 +153,11 @@ func (d *device) list(ctx context.Context, out outlet, s *session) error {
 	if p[wire.ObjectName].Err == nil {
 		d.setNameplate(nameplateOf(p))
 	}
-	return d.arrange(out, l)
+	return d.applyListing(out, l)
 }
 
-func (s *session) list(ctx context.Context) (*listing, error) {
-	array, err := s.texts.Array(ctx, client.Ref{Object: s.Device, Property: wire.ObjectList})
+func (s *session) readListing(ctx context.Context) (*listing, error) {
+	array, err := s.textReader.Array(ctx, client.Ref{Object: s.Device, Property: wire.ObjectList})
 	if err != nil {
 		return nil, err
 	}
@@ -175,18 +177,19 @@ func (s *session) list(ctx context.Context) (*listing, error) {
 	l.ids = slices.Compact(l.ids)
 
 	for _, id := range l.ids {
-		if objectTypes[id.Type()] == nil && !slices.Contains(usedTypes, id.Type()) {
+		if objectTypes[id.Type()] == nil && !slices.Contains(internalTypes, id.Type()) {
 			l.leftOut = append(l.leftOut, id)
 		}
 	}
 	return l, s.findDoorMembers(ctx, l)
 }
 
-// arrange brings the objects in line with a listing. The caller holds mu.
-func (d *device) arrange(out outlet, l *listing) (err error) {
+// applyListing adds the objects that a listing has, and marks the others as missing or, after
+// removeAfter, removes them. The caller holds mu.
+func (d *device) applyListing(out publisher, l *listing) (err error) {
 	d.listing = l
 	if !l.doorsUnread || l.otherLocks != "" {
-		d.memory.Locks = l.otherLocks
+		d.state.Locks = l.otherLocks
 		d.driver.locks.Store(d, l.otherLocks)
 	}
 
@@ -201,18 +204,18 @@ func (d *device) arrange(out outlet, l *listing) (err error) {
 	for id, o := range d.objects {
 		switch _, listed := slices.BinarySearch(l.ids, id); {
 		case listed || l.partial != nil:
-			o.missing = time.Time{}
-		case o.missing.IsZero():
-			*o = object{id: id, label: o.label, layout: o.layout, missing: now}
+			o.missingSince = time.Time{}
+		case o.missingSince.IsZero():
+			*o = object{id: id, label: o.label, layout: o.layout, missingSince: now}
 			o.valueProblem = problem{qualityUnsupported, "the device no longer lists it"}
-			err = cmp.Or(err, d.show(out, o))
-		case now.Sub(o.missing) >= removeAfter:
+			err = cmp.Or(err, d.publishObject(out, o))
+		case now.Sub(o.missingSince) >= removeAfter:
 			delete(d.objects, id)
 			continue
 		}
 
 		segments = append(segments, id.String())
-		unsettled := !o.missing.IsZero() || l.partial != nil || l.doorsUnread
+		unsettled := !o.missingSince.IsZero() || l.partial != nil || l.doorsUnread
 		if soon := now.Add(time.Minute); unsettled && soon.Before(d.listDue) {
 			d.listDue = soon
 		}

@@ -16,36 +16,36 @@ import (
 // writeOverhead is the size of a WriteProperty without its value.
 const writeOverhead = 20
 
-// instruction is a command: a write or a release.
-type instruction struct {
+// writeCommand is a command to an object: a write or a release.
+type writeCommand struct {
 	object   *object
-	about    *description
+	desc     *description
 	value    wire.Element // null releases
 	priority int          // 0 for an object that is not commandable
 	until    time.Time
 
 	mustTakeEffect bool
 
-	// prepare finds out the rest.
+	// The remaining fields are set by prepare.
 	before       model.Value // the present value
-	replaced     string      // what its slot held
+	replaced     string      // what the command's slot in the priority array held
 	slotKnown    bool        // the slot could be read
-	own          bool        // the node had written that
-	endsOverride bool        // that is a timed override
-	obstacle     string
+	own          bool        // the node itself had written the replaced value
+	endsOverride bool        // the replaced value is a timed override
+	obstacle     string      // why the write would not take effect, or empty
 	predecessor  predecessor
 }
 
 // WriteChild sets an object's value or text. Its caller gets no results, so it writes nothing that a
 // higher priority would hide.
-func (d *device) WriteChild(ctx context.Context, at []string, variable string, value model.Value, publish devices.Publisher) error {
-	c, err := d.instructionFor(ctx, outlet{publish, outletCall}, at, []model.Argument{{Name: variable, Value: value}}, false)
+func (d *device) WriteChild(ctx context.Context, path []string, variable string, value model.Value, publish devices.Publisher) error {
+	c, err := d.buildCommand(ctx, publisher{publish, scopeCall}, path, []model.Argument{{Name: variable, Value: value}}, false)
 	if err != nil {
 		return err
 	}
 
 	c.mustTakeEffect = true
-	after, err := d.execute(ctx, outlet{publish, outletCall}, c)
+	after, err := d.execute(ctx, publisher{publish, scopeCall}, c)
 	// An output that follows holds its new value at priority 6, for its minimum on or off time.
 	followed := after.slots.inControl() == minimumOnOff && c.matches(after.slotAt(0))
 	if err == nil && c.isHidden(&after) && !followed {
@@ -55,14 +55,14 @@ func (d *device) WriteChild(ctx context.Context, at []string, variable string, v
 }
 
 // CallChild runs the functions of objects.
-func (d *device) CallChild(ctx context.Context, at []string, function string, arguments []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
-	if configures(function) {
-		return d.configure(ctx, outlet{publish, outletCall}, at, function, arguments)
+func (d *device) CallChild(ctx context.Context, path []string, function string, arguments []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
+	if isConfigFunction(function) {
+		return d.configure(ctx, publisher{publish, scopeCall}, path, function, arguments)
 	}
 	if function == "preview" {
-		return d.preview(ctx, outlet{publish, outletCall}, at, arguments)
+		return d.preview(ctx, publisher{publish, scopeCall}, path, arguments)
 	}
-	c, err := d.instructionFor(ctx, outlet{publish, outletCall}, at, arguments, function == "release")
+	c, err := d.buildCommand(ctx, publisher{publish, scopeCall}, path, arguments, function == "release")
 	if err != nil {
 		return nil, err
 	}
@@ -70,13 +70,13 @@ func (d *device) CallChild(ctx context.Context, at []string, function string, ar
 		return nil, model.Errorf(model.KindUnsupported, "the object has no priorities")
 	}
 
-	after, err := d.execute(ctx, outlet{publish, outletCall}, c)
+	after, err := d.execute(ctx, publisher{publish, scopeCall}, c)
 	if err != nil {
 		return nil, err
 	}
 	value := ""
 	if after.hasValue() {
-		value = c.about.show(after.value)
+		value = c.desc.format(after.value)
 	}
 
 	results := []model.Argument{
@@ -85,13 +85,14 @@ func (d *device) CallChild(ctx context.Context, at []string, function string, ar
 	}
 	if !c.releases() {
 		results = append(results, model.Argument{Name: "hidden", Value: model.Bool(c.isHidden(&after))})
-		results = append(results, model.Argument{Name: "doubtful", Value: model.Bool(c.doubt(&after) != "")})
+		results = append(results, model.Argument{Name: "doubtful", Value: model.Bool(c.noEffectReason(&after) != "")})
 	}
 	return results, nil
 }
 
-// execute sends a command, and returns the object's state afterwards, which is empty if it could not be read.
-func (d *device) execute(ctx context.Context, out outlet, c *instruction) (after reading, err error) {
+// execute sends a command. It returns the object's state afterwards, which is empty if it could not
+// be read.
+func (d *device) execute(ctx context.Context, out publisher, c *writeCommand) (after reading, err error) {
 	if err := d.commanding.Take(ctx); err != nil {
 		return after, err
 	}
@@ -102,13 +103,13 @@ func (d *device) execute(ctx context.Context, out outlet, c *instruction) (after
 		return after, err
 	}
 	timed := override{Object: c.object.id, Priority: c.priority, Until: c.until, Sent: digest(c.written()), predecessor: c.predecessor, began: time.Now()}
-	if err := d.promise(ctx, out, timed); err != nil {
+	if err := d.storeOverride(ctx, out, timed); err != nil {
 		return after, err
 	}
 
 	if err := s.deliver(ctx, c); err != nil {
 		if model.KindOf(err) != model.KindUnknownFate {
-			d.retract(ctx, out, timed)
+			d.withdrawOverride(ctx, out, timed)
 		}
 		return after, err
 	}
@@ -117,9 +118,9 @@ func (d *device) execute(ctx context.Context, out outlet, c *instruction) (after
 	if c.releases() && after.slotAt(c.priority) != "" {
 		return after, errNotReleased()
 	}
-	d.settleSet(c)
+	d.updateSetAfter(c)
 	d.rememberSet(ctx, s, c, &after)
-	if err := d.settle(ctx, out, s, c, timed, &after); err != nil {
+	if err := d.replaceOverrides(ctx, out, s, c, timed, &after); err != nil {
 		return after, err
 	}
 
@@ -134,10 +135,10 @@ func errNotReleased() error {
 }
 
 // prepare checks that the right device is there, and would take the command.
-func (d *device) prepare(ctx context.Context, out outlet, c *instruction) (*session, error) {
+func (d *device) prepare(ctx context.Context, out publisher, c *writeCommand) (*session, error) {
 	s, err := d.connect(ctx, out)
 	if err == nil {
-		err = s.failure(s.Ping(ctx))
+		err = s.classify(s.Ping(ctx))
 	}
 	var before reading
 	if err == nil && !c.releases() && c.priority != 0 {
@@ -151,12 +152,12 @@ func (d *device) prepare(ctx context.Context, out outlet, c *instruction) (*sess
 		return nil, invalid.Input("", "the text is too long: the device takes %d bytes", s.APDU()-writeOverhead-1)
 	case c.mustTakeEffect && c.isHidden(&before):
 		return nil, &model.Error{
-			Kind: model.KindConflict, Detail: fmt.Sprintf("nothing was written: %s, and would hide priority %d", c.control(&before), c.priority),
+			Kind: model.KindConflict, Detail: fmt.Sprintf("nothing was written: %s, and would hide priority %d", c.describeControl(&before), c.priority),
 			Remedy: "release that priority, or call write to store the value below it",
 		}
 	case before.slots != nil:
 		c.replaced, c.slotKnown = before.slots[c.priority], true
-	case c.releases() && (c.isProtective() || slices.Contains(c.about.reads, wire.PriorityArray)):
+	case c.releases() && (c.isProtective() || slices.Contains(c.desc.reads, wire.PriorityArray)):
 		c.replaced, err = s.readSlot(ctx, c.object.id, c.priority)
 		c.slotKnown = err == nil // it is tried in any case
 	}
@@ -164,17 +165,17 @@ func (d *device) prepare(ctx context.Context, out outlet, c *instruction) (*sess
 	c.obstacle = c.obstacleIn(&before)
 	d.locked(func() {
 		c.before = c.object.value
-		d.trace(c)
+		d.findPredecessor(c)
 	})
 	return s, d.caution(ctx, c)
 }
 
 // reread reads one object and publishes it.
-func (d *device) reread(ctx context.Context, out outlet, s *session, o *object) (now reading, err error) {
+func (d *device) reread(ctx context.Context, out publisher, s *session, o *object) (now reading, err error) {
 	r := objectRead{object: o}
 	d.locked(func() {
 		if o.isReadable() {
-			r.list = o.about.reads
+			r.list = o.desc.reads
 		}
 		o.verified = time.Time{}
 	})
@@ -185,14 +186,14 @@ func (d *device) reread(ctx context.Context, out outlet, s *session, o *object) 
 	return now, err
 }
 
-func (c *instruction) releases() bool { return c.value.Is(wire.TagNull) }
+func (c *writeCommand) releases() bool { return c.value.Is(wire.TagNull) }
 
-func (c *instruction) isHidden(r *reading) bool {
+func (c *writeCommand) isHidden(r *reading) bool {
 	return r.slots.inControl() > 0 && r.slots.inControl() < c.priority
 }
 
-// control says what decides an object's value.
-func (c *instruction) control(r *reading) string {
+// describeControl says which priority controls an object's value.
+func (c *writeCommand) describeControl(r *reading) string {
 	priority := r.slots.inControl()
 	switch {
 	case priority < 0:
@@ -205,12 +206,13 @@ func (c *instruction) control(r *reading) string {
 	if name != "" {
 		name = " (" + name + ")"
 	}
-	return fmt.Sprintf("priority %d%s holds the value at %s", priority, name, c.about.showSlot(r.slots[priority]))
+	return fmt.Sprintf("priority %d%s holds the value at %s", priority, name, c.desc.formatSlot(r.slots[priority]))
 }
 
-func (c *instruction) note(after *reading) string {
+// note returns the sentence that tells the caller what the command has done.
+func (c *writeCommand) note(after *reading) string {
 	if c.releases() {
-		return fmt.Sprintf("priority %d is released; %s", c.priority, c.control(after))
+		return fmt.Sprintf("priority %d is released; %s", c.priority, c.describeControl(after))
 	}
 
 	note := fmt.Sprintf("written at priority %d", c.priority)
@@ -218,21 +220,21 @@ func (c *instruction) note(after *reading) string {
 		note += " until " + c.until.UTC().Format(time.RFC3339)
 	}
 	if c.replaced != "" {
-		note += " in place of " + c.about.showSlot(c.replaced)
+		note += " in place of " + c.desc.formatSlot(c.replaced)
 	}
-	if doubt := c.doubt(after); doubt != "" {
-		note += ", but " + doubt
+	if reason := c.noEffectReason(after); reason != "" {
+		note += ", but " + reason
 	}
 	return note
 }
 
-// doubt says why a write may have no effect, or is empty.
-func (c *instruction) doubt(after *reading) string {
+// noEffectReason says why a write may have no effect, or is empty.
+func (c *writeCommand) noEffectReason(after *reading) string {
 	switch {
 	case c.isHidden(after):
-		return "hidden: " + c.control(after)
+		return "hidden: " + c.describeControl(after)
 	case after.slots.inControl() != c.priority:
-		return c.control(after)
+		return c.describeControl(after)
 	case after.allFlags()&wire.FlagOutOfService != 0:
 		return "the object is out of service, so its output does not follow"
 	case after.flags&wire.FlagOverridden != 0:

@@ -11,11 +11,12 @@ import (
 	"banyan/model"
 )
 
-// commandFor checks a command against the object and what the site allows.
-func (d *device) commandFor(at []string, arguments []model.Argument, release bool) (c *instruction, err error) {
+// checkCommand builds a command from its arguments, and checks it against the object and what the site
+// allows.
+func (d *device) checkCommand(path []string, arguments []model.Argument, release bool) (c *writeCommand, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	id, named := wire.ObjectNamed(strings.Join(at, "/"))
+	id, named := wire.ObjectNamed(strings.Join(path, "/"))
 	switch o := d.objects[id]; {
 	case !named || o == nil && d.listing != nil:
 		return nil, model.Errorf(model.KindNotFound, "the device has no such object")
@@ -28,10 +29,10 @@ func (d *device) commandFor(at []string, arguments []model.Argument, release boo
 	case d.isDoor(id) && !d.allowDoors:
 		return nil, notAllowed("commands to doors and their locks", "allow_doors")
 	default:
-		c = &instruction{object: o, about: cmp.Or(o.about, bareDescription(id)), value: wire.Null()}
+		c = &writeCommand{object: o, desc: cmp.Or(o.desc, bareDescription(id)), value: wire.Null()}
 	}
 
-	if c.about.commandable {
+	if c.desc.commandable {
 		if c.priority, err = d.priorityIn(arguments); err != nil {
 			return nil, err
 		}
@@ -39,10 +40,10 @@ func (d *device) commandFor(at []string, arguments []model.Argument, release boo
 	if release {
 		return c, nil
 	}
-	if c.until, err = endIn(arguments); err != nil {
+	if c.until, err = endTimeIn(arguments); err != nil {
 		return nil, err
 	}
-	c.value, err = c.about.valueIn(arguments)
+	c.value, err = c.desc.valueIn(arguments)
 	return c, err
 }
 
@@ -69,7 +70,8 @@ func (d *device) priorityIn(arguments []model.Argument) (int, error) {
 	}
 }
 
-func endIn(arguments []model.Argument) (time.Time, error) {
+// endTimeIn returns the end time that the argument for or until gives, or zero if there is none.
+func endTimeIn(arguments []model.Argument) (time.Time, error) {
 	length, until := devices.Argument(arguments, "for"), devices.Argument(arguments, "until")
 	now := time.Now().Round(0) // the wall clock, as after a restart
 	end := now.Add(length.Duration())

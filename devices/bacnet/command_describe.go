@@ -17,26 +17,26 @@ import (
 	"banyan/model"
 )
 
-// instructionFor is commandFor, but first describes the object if it is not known yet, or if a state's
-// text or a limit decides the command. Either can change without a new database revision.
-func (d *device) instructionFor(ctx context.Context, out outlet, at []string, arguments []model.Argument, release bool) (*instruction, error) {
-	c, refusal := d.commandFor(at, arguments, release)
+// buildCommand is like checkCommand, but first describes the object if it is not known yet, or if the
+// command depends on a state's text or a limit. Either can change without a new database revision.
+func (d *device) buildCommand(ctx context.Context, out publisher, path []string, arguments []model.Argument, release bool) (*writeCommand, error) {
+	c, refusal := d.checkCommand(path, arguments, release)
 	byText := !devices.Argument(arguments, "text").IsNone()
 	switch kind := model.KindOf(refusal); {
 	case refusal == nil && release: // it needs no description
 		return c, nil
-	case refusal == nil && !byText && c.breach() == "":
+	case refusal == nil && !byText && c.limitViolation() == "":
 		return c, nil
 	case refusal == nil, kind == model.KindUnavailable, byText && kind == model.KindInvalid:
 	default:
 		return nil, refusal
 	}
 
-	id, _ := wire.ObjectNamed(at[0]) // commandFor has checked it
+	id, _ := wire.ObjectNamed(path[0]) // checkCommand has checked it
 	err := d.describeNow(ctx, out, id)
 	switch {
 	case err == nil, release && d.isListed():
-		return d.commandFor(at, arguments, release)
+		return d.checkCommand(path, arguments, release)
 	case refusal == nil && !byText:
 		return c, nil
 	case model.KindOf(refusal) == model.KindInvalid:
@@ -51,7 +51,7 @@ func (d *device) isListed() (listed bool) {
 }
 
 // ensureListed reads the object list if no poll has, since it says which objects are locks.
-func (d *device) ensureListed(ctx context.Context, out outlet, s *session) error {
+func (d *device) ensureListed(ctx context.Context, out publisher, s *session) error {
 	if d.isListed() {
 		return nil
 	}
@@ -64,11 +64,11 @@ func (d *device) ensureListed(ctx context.Context, out outlet, s *session) error
 		return nil
 	}
 	defer d.wake(jobCatalog)
-	return d.list(ctx, out, s)
+	return d.refreshListing(ctx, out, s)
 }
 
 // describeNow describes one object ahead of the others.
-func (d *device) describeNow(ctx context.Context, out outlet, id wire.Object) error {
+func (d *device) describeNow(ctx context.Context, out publisher, id wire.Object) error {
 	s, err := d.connect(ctx, out)
 	if err != nil {
 		return err
@@ -82,44 +82,45 @@ func (d *device) describeNow(ctx context.Context, out outlet, id wire.Object) er
 	if o == nil {
 		return nil
 	}
-	reads := []objectRead{{object: o, list: describing(id.Type())}}
-	if err := fetch(ctx, &s.texts, reads); err != nil {
-		return s.failure(err)
+	reads := []objectRead{{object: o, list: describeProperties(id.Type())}}
+	if err := fetch(ctx, &s.textReader, reads); err != nil {
+		return s.classify(err)
 	}
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	about, err := describe(id, byProperty(client.Refs(id, reads[0].list...), reads[0].results))
+	desc, err := describe(id, byProperty(client.Refs(id, reads[0].list...), reads[0].results))
 	switch {
 	case d.session != s:
 		return errSessionEnded
 	case err != nil:
 		return fmt.Errorf("the object cannot be read: %w", err)
-	case about.namesUnread != nil && o.about != nil && o.about.namesUnread == nil:
-		return fmt.Errorf("the names of its states cannot be read: %w", about.namesUnread)
+	case desc.namesUnread != nil && o.desc != nil && o.desc.namesUnread == nil:
+		return fmt.Errorf("the names of its states cannot be read: %w", desc.namesUnread)
 	}
 
-	for _, change := range o.changes(about) {
+	for _, change := range o.changes(desc) {
 		command.Warn(ctx, change)
 	}
-	if err := d.place(out, reads[0]); err != nil {
+	if err := d.applyDescription(out, reads[0]); err != nil {
 		return err
 	}
 	d.wake(jobSubscriptions)
 	return d.applyAll(out, reads)
 }
 
-// noteChanges precedes an object's new description. The caller holds mu.
+// noteChanges records an event for each change of meaning. It must be called before the object gets
+// its new description. The caller holds mu.
 func (d *device) noteChanges(o *object, now *description) {
 	for _, change := range o.changes(now) {
-		d.note(o.id, &eventRedefined, model.SeverityWarning, cmp.Or(now.name, o.label)+": "+change)
+		d.queueEvent(o.id, &eventRedefined, model.SeverityWarning, cmp.Or(now.name, o.label)+": "+change)
 	}
 	if now.namesUnread == nil {
 		o.stateNames = now.names
 	}
 }
 
-// changes says how a description gives an object another meaning.
+// changes lists how a new description changes the meaning of an object: its name, or its states.
 func (o *object) changes(now *description) (list []string) {
 	if o.isRenamed(now.name) {
 		list = append(list, fmt.Sprintf("the object's name has changed from %q to %q", o.label, now.name))
@@ -134,14 +135,15 @@ func (o *object) isRenamed(name string) bool {
 	switch {
 	case name == "" || o.label == o.id.String():
 		return false
-	case o.about != nil && o.about.name != "":
-		return name != o.about.name
+	case o.desc != nil && o.desc.name != "":
+		return name != o.desc.name
 	}
-	return gist(name) != gist(o.label)
+	return labelKey(name) != labelKey(o.label)
 }
 
-// gist is the part of a name that is sure to survive in a stored label, which is cleaned and shortened.
-func gist(name string) string {
+// labelKey returns the part of a name that is sure to survive in a stored label, which is cleaned and
+// shortened.
+func labelKey(name string) string {
 	const length = 64
 	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	return clip.Prefix(strings.Join(words, ""), length)

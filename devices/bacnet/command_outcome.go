@@ -12,31 +12,32 @@ import (
 	"banyan/internal/command"
 )
 
-// expect reports what the read after a command has shown, and how to look again.
-func (d *device) expect(ctx context.Context, out outlet, c *instruction, after *reading) {
+// expect tells the command's tracker what the read after the write has shown, and how to check again.
+func (d *device) expect(ctx context.Context, out publisher, c *writeCommand, after *reading) {
 	seen := c.observe(after)
 	switch {
 	case c.isPulse() && seen.State != command.Blocked:
 		command.Unverifiable(ctx, "the device ends this command by itself")
 		return
-	case c.releases() && !slices.Contains(c.about.reads, wire.PriorityArray):
+	case c.releases() && !slices.Contains(c.desc.reads, wire.PriorityArray):
 		command.Unverifiable(ctx, "the priority array has not been read")
 		return
 	case seen.State == command.Shown && c.needsFeedback():
 		seen = command.Observation{Found: seen.Found, Reason: "its feedback has not been read yet"}
 	}
 
-	look := func(ctx context.Context) command.Observation { return d.look(ctx, out, c) }
+	look := func(ctx context.Context) command.Observation { return d.recheck(ctx, out, c) }
 	command.Expect(ctx, command.Check{Seen: seen, Look: look, Settle: command.ScanTime})
 }
 
-func (d *device) look(ctx context.Context, out outlet, c *instruction) command.Observation {
-	s := d.current()
+// recheck reads the object again, and says whether it shows the effect of a command.
+func (d *device) recheck(ctx context.Context, out publisher, c *writeCommand) command.Observation {
+	s := d.currentSession()
 	if s == nil {
 		return command.Observation{Reason: "the device has stopped answering"}
 	}
 
-	now, _ := d.reread(ctx, out, s, c.object) // it is empty then
+	now, _ := d.reread(ctx, out, s, c.object) // the reading is empty after an error
 	d.rememberSet(ctx, s, c, &now)
 	seen := c.observe(&now)
 	if seen.State == command.Shown && c.needsFeedback() {
@@ -46,22 +47,22 @@ func (d *device) look(ctx context.Context, out outlet, c *instruction) command.O
 }
 
 // observe says whether a reading from after a command shows its effect.
-func (c *instruction) observe(r *reading) command.Observation {
+func (c *writeCommand) observe(r *reading) command.Observation {
 	found := ""
 	if r.hasValue() {
-		found = c.about.show(r.value)
+		found = c.desc.format(r.value)
 	}
 	because := func(state command.State, reason string) command.Observation {
 		return command.Observation{State: state, Found: found, Reason: reason}
 	}
 
-	switch isOutput := c.about.role == output; {
+	switch isOutput := c.desc.role == output; {
 	case c.releases() && r.slots == nil:
-		return because(command.Unseen, c.control(r))
+		return because(command.Unseen, c.describeControl(r))
 	case c.releases() && r.slots[c.priority] != "":
 		return because(command.Differs, fmt.Sprintf("priority %d still has a value", c.priority))
 	case c.releases():
-		return because(command.Shown, c.control(r))
+		return because(command.Shown, c.describeControl(r))
 
 	case !r.hasValue(), isOutput && r.healthProblem != problem{}:
 		return because(command.Unseen, "the object could not be read after the write")
@@ -75,13 +76,13 @@ func (c *instruction) observe(r *reading) command.Observation {
 	return because(c.compare(r))
 }
 
-// compare judges the value and the priority array of a reading.
-func (c *instruction) compare(r *reading) (state command.State, reason string) {
+// compare checks the value and the priority array of a reading against the command.
+func (c *writeCommand) compare(r *reading) (state command.State, reason string) {
 	switch shown := c.matches(r.slotAt(0)); {
 	case shown && r.slots != nil && !c.matches(r.slotAt(c.priority)):
-		return command.Differs, fmt.Sprintf("priority %d has not taken the value: %s", c.priority, c.control(r))
+		return command.Differs, fmt.Sprintf("priority %d has not taken the value: %s", c.priority, c.describeControl(r))
 	case shown && c.isHidden(r):
-		return command.Shown, c.control(r)
+		return command.Shown, c.describeControl(r)
 	case shown && r.allFlags()&wire.FlagOutOfService != 0:
 		return command.Shown, "the object is out of service"
 	case shown:
@@ -90,68 +91,69 @@ func (c *instruction) compare(r *reading) (state command.State, reason string) {
 	case c.isHidden(r) && r.slots.inControl() == minimumOnOff:
 		return command.Differs, "its minimum on or off time is running, and the value takes effect after that"
 	case c.isHidden(r):
-		return command.Blocked, "the value is hidden: " + c.control(r)
+		return command.Blocked, "the value is hidden: " + c.describeControl(r)
 	case r.flags&wire.FlagOverridden != 0:
 		return command.Differs, "the object is overridden at the device"
 	}
 	return command.Differs, command.Compare(false, c.before, r.value).Reason
 }
 
-func (c *instruction) needsFeedback() bool { return c.about.hasFeedback && !c.releases() }
+func (c *writeCommand) needsFeedback() bool { return c.desc.hasFeedback && !c.releases() }
 
-func (s *session) observeFeedback(ctx context.Context, c *instruction) command.Observation {
+func (s *session) observeFeedback(ctx context.Context, c *writeCommand) command.Observation {
 	e := s.Get(ctx, client.Ref{Object: c.object.id, Property: wire.FeedbackValue}).Value.At(0)
-	switch value, _ := c.about.valueOf(e); {
+	switch value, _ := c.desc.valueOf(e); {
 	case value.IsNone():
 		return command.Observation{Reason: "its feedback could not be read"}
-	case c.matches(c.about.slotText(e)):
-		return command.Observation{State: command.Shown, Found: c.about.show(value)}
+	case c.matches(c.desc.slotText(e)):
+		return command.Observation{State: command.Shown, Found: c.desc.format(value)}
 	default:
 		return command.Observation{
-			State: command.Differs, Found: c.about.show(value),
+			State: command.Differs, Found: c.desc.format(value),
 			Reason: "the output has switched but its feedback has not, so the equipment is slow or has failed",
 		}
 	}
 }
 
 // written returns the slotText of the value, which is rounded to what its type can hold.
-func (c *instruction) written() string { return c.about.slotText(c.value) }
+func (c *writeCommand) written() string { return c.desc.slotText(c.value) }
 
 // matches reports whether a slotText is the command's value, within the object's resolution.
-func (c *instruction) matches(text string) bool {
-	const almost = 0.999 // a whole step is a difference, whatever the rounding of floats makes of it
+func (c *writeCommand) matches(text string) bool {
+	const almost = 0.999 // a whole step counts as a difference, despite floating-point rounding
 	wanted, isNumber := numberOf(c.value)
 	found, err := strconv.ParseFloat(text, 64)
-	near := isNumber && err == nil && math.Abs(found-wanted) < almost*c.about.resolution
+	near := isNumber && err == nil && math.Abs(found-wanted) < almost*c.desc.resolution
 	return near || text == c.written()
 }
 
-// stored returns what the device has made of the value, if a reading shows that it has taken it.
-func (c *instruction) stored(after *reading) (text string, taken bool) {
+// stored returns the value as the device has stored it, which may be limited or rounded, and whether
+// the reading shows that the device has taken the write.
+func (c *writeCommand) stored(after *reading) (text string, taken bool) {
 	text = after.slotAt(c.priority)
 	changed := c.slotKnown && text != c.replaced
 	if c.priority == 0 {
 		changed = !after.value.Equal(c.before)
 	}
-	limited := changed && !c.about.hasStates()
+	limited := changed && !c.desc.hasStates()
 	return text, text != "" && (limited || c.matches(text))
 }
 
-func (c *instruction) isPulse() bool { return isPulse(c.about.of, c.value) }
+func (c *writeCommand) isPulse() bool { return isPulse(c.desc.typ, c.value) }
 
 // isPulse reports whether a value is an action that does not stay in its slot: a door's pulse, or a
 // light's blink warning.
-func isPulse(of wire.Type, value wire.Element) bool {
+func isPulse(typ wire.Type, value wire.Element) bool {
 	const unlock = 1
 	n, _ := numberOf(value)
-	unlocksBriefly := of == wire.AccessDoor && n > unlock
-	blinks := of == wire.LightingOutput && n < 0
+	unlocksBriefly := typ == wire.AccessDoor && n > unlock
+	blinks := typ == wire.LightingOutput && n < 0
 	return unlocksBriefly || blinks
 }
 
 func (r *reading) hasValue() bool { return !r.value.IsNone() && r.valueProblem == problem{} }
 
-// hasSlot reports whether slotAt is known.
+// hasSlot reports whether the reading has the value that slotAt returns for a priority.
 func (r *reading) hasSlot(priority int) bool {
 	if priority == 0 {
 		return r.hasValue()

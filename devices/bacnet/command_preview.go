@@ -12,7 +12,8 @@ import (
 	"banyan/model"
 )
 
-// previewFunction takes the parameters of write, as far as the object has them.
+// previewFunction declares the function preview, which takes those parameters of write that apply to
+// the object.
 func (s shape) previewFunction() model.Function {
 	parameters := slices.DeleteFunc(s.functions()[0].Parameters, func(p model.Field) bool {
 		return !s.commandable && p.Name != "value" && p.Name != "text"
@@ -34,11 +35,11 @@ func (s shape) previewFunction() model.Function {
 	}
 }
 
-// preview takes all the steps of a command that come before its write.
-func (d *device) preview(ctx context.Context, out outlet, at []string, arguments []model.Argument) ([]model.Argument, error) {
-	tracker := &command.Tracker{} // not the caller's, since this is no command
+// preview runs all the steps of a command that come before its write.
+func (d *device) preview(ctx context.Context, out publisher, path []string, arguments []model.Argument) ([]model.Argument, error) {
+	tracker := &command.Tracker{} // not the caller's tracker, since a preview is not a command
 	ctx = command.With(ctx, tracker)
-	c, err := d.instructionFor(ctx, out, at, arguments, devices.Argument(arguments, "release").Bool())
+	c, err := d.buildCommand(ctx, out, path, arguments, devices.Argument(arguments, "release").Bool())
 	if err != nil {
 		return nil, err
 	}
@@ -56,11 +57,11 @@ func (d *device) preview(ctx context.Context, out outlet, at []string, arguments
 	}, nil
 }
 
-// obstacleIn says what would keep a write from taking effect, or is empty.
-func (c *instruction) obstacleIn(before *reading) string {
+// obstacleIn says what in a reading would keep the write from taking effect, or is empty.
+func (c *writeCommand) obstacleIn(before *reading) string {
 	switch {
 	case c.isHidden(before):
-		return c.control(before) + ", and will hide this value"
+		return c.describeControl(before) + ", and will hide this value"
 	case before.allFlags()&wire.FlagOutOfService != 0:
 		return "the object is out of service"
 	case before.flags&wire.FlagOverridden != 0:
@@ -70,7 +71,7 @@ func (c *instruction) obstacleIn(before *reading) string {
 }
 
 // replaces says what a command overwrites, or is empty.
-func (c *instruction) replaces() string {
+func (c *writeCommand) replaces() string {
 	author := "another workstation or program"
 	switch {
 	case c.replaced == "":
@@ -78,17 +79,17 @@ func (c *instruction) replaces() string {
 	case c.own:
 		author = "Banyan"
 	}
-	return fmt.Sprintf("%s at priority %d, from %s", c.about.showSlot(c.replaced), c.priority, author)
+	return fmt.Sprintf("%s at priority %d, from %s", c.desc.formatSlot(c.replaced), c.priority, author)
 }
 
 // caution warns of a risky command, or refuses it for a strict device.
-func (d *device) caution(ctx context.Context, c *instruction) error {
+func (d *device) caution(ctx context.Context, c *writeCommand) error {
 	if c.dropsPredecessor() {
-		earlier := c.about.showSlot(c.predecessor.Replaced)
+		earlier := c.desc.formatSlot(c.predecessor.Replaced)
 		command.Warn(ctx, fmt.Sprintf("%s, which the timed override had replaced at priority %d, does not return", earlier, c.priority))
 	}
-	if breach := c.breach(); breach != "" {
-		if err := command.Caution(ctx, d.strict, breach); err != nil {
+	if violation := c.limitViolation(); violation != "" {
+		if err := command.Caution(ctx, d.strict, violation); err != nil {
 			return err
 		}
 	}
@@ -103,21 +104,22 @@ func (d *device) caution(ctx context.Context, c *instruction) error {
 	return command.Caution(ctx, d.strict, text)
 }
 
-// dropsPredecessor reports whether a command ends a timed override without putting back what that replaced.
-func (c *instruction) dropsPredecessor() bool {
+// dropsPredecessor reports whether a command ends a timed override without putting back the value that
+// the override had replaced.
+func (c *writeCommand) dropsPredecessor() bool {
 	waits := c.endsOverride && c.predecessor.Replaced != ""
 	return waits && c.until.IsZero() && c.written() != c.predecessor.Replaced
 }
 
 // isProtective is true for the priorities 3 to 5.
-func (c *instruction) isProtective() bool {
+func (c *writeCommand) isProtective() bool {
 	return c.priority > automaticLifeSafety && c.priority < minimumOnOff
 }
 
-// breach says which of the object's limits the value is beyond, or is empty.
-func (c *instruction) breach() string {
+// limitViolation says which of the object's limits the value is beyond, or is empty.
+func (c *writeCommand) limitViolation() string {
 	n, isNumber := numberOf(c.value)
-	lowest, highest := c.about.lowest, c.about.highest
+	lowest, highest := c.desc.lowest, c.desc.highest
 	switch {
 	case !isNumber:
 	case !lowest.IsNone() && n < lowest.Float64():

@@ -13,13 +13,14 @@ import (
 	"banyan/model"
 )
 
-// deliveryChecks is how often a write without an acknowledgement is looked for, within one timeout.
+// deliveryChecks is how often, within one timeout, the value of an unacknowledged write is read back.
 const deliveryChecks = 3
 
 // deliver writes a command. If no acknowledgement comes, it reads whether the value has arrived. If it
-// has not, the request is retransmitted, on which existing programs rely. That cannot tell a lost
-// request from a pulse that has come and gone, so a caller who asks for confirmation gets none.
-func (s *session) deliver(ctx context.Context, c *instruction) error {
+// has not, the request is retransmitted, on which existing programs rely. A read cannot tell a lost
+// request from a pulse that is already over, so nothing is retransmitted for a caller who asks for
+// confirmation.
+func (s *session) deliver(ctx context.Context, c *writeCommand) error {
 	began := time.Now()
 	err := s.write(ctx, c)
 	for check := 1; check <= deliveryChecks && errors.Is(err, client.ErrSilent); check++ {
@@ -39,7 +40,7 @@ func (s *session) deliver(ctx context.Context, c *instruction) error {
 	return writeError(err)
 }
 
-func (s *session) write(ctx context.Context, c *instruction) error {
+func (s *session) write(ctx context.Context, c *writeCommand) error {
 	parameters := client.Ref{Object: c.object.id, Property: wire.PresentValue}.With(wire.Group(3, c.value))
 	if c.priority != 0 {
 		parameters = append(parameters, wire.Unsigned(uint64(c.priority)).In(4))
@@ -62,7 +63,7 @@ func writeError(err error) error {
 
 // bareDescription is enough to read and write the slots of an object that is not described.
 func bareDescription(id wire.Object) *description {
-	return &description{objectType: objectTypes[id.Type()], shape: shape{of: id.Type(), commandable: true}, scale: 1}
+	return &description{objectType: objectTypes[id.Type()], shape: shape{typ: id.Type(), commandable: true}, scale: 1}
 }
 
 // readSlot returns the slotText of a priority, or of the present value for priority 0.
@@ -76,7 +77,7 @@ func (s *session) readSlot(ctx context.Context, id wire.Object, priority int) (s
 	conn := s.Conn
 	conn.Probing = true // it gets all attempts, even after a write that got no answer
 	result := conn.Get(ctx, ref)
-	if result.Err != nil && ref.Indexed && client.IsAnswer(result.Err) { // some take no index
+	if result.Err != nil && ref.Indexed && client.IsAnswer(result.Err) { // some devices accept no index
 		result = conn.Get(ctx, array)
 	}
 
@@ -85,7 +86,7 @@ func (s *session) readSlot(ctx context.Context, id wire.Object, priority int) (s
 		return "", result.Err
 	case len(result.Value) == 1:
 		return bareDescription(id).slotText(result.Value[0]), nil
-	case len(result.Value) == lowestPriority && ref.Indexed: // others ignore it
+	case len(result.Value) == lowestPriority && ref.Indexed: // some devices ignore the index
 		return bareDescription(id).slotText(result.Value[priority-1]), nil
 	}
 	return "", s.Mismatch()

@@ -18,16 +18,16 @@ const (
 	functionSetDefault = "set_default"
 )
 
-func configures(function string) bool {
+func isConfigFunction(function string) bool {
 	return slices.Contains([]string{functionReadWeek, functionSetWeek, functionSetDefault}, function)
 }
 
-// configure runs one of them.
-func (d *device) configure(ctx context.Context, out outlet, at []string, function string, arguments []model.Argument) ([]model.Argument, error) {
+// configure runs one of the configuration functions.
+func (d *device) configure(ctx context.Context, out publisher, path []string, function string, arguments []model.Argument) ([]model.Argument, error) {
 	if function != functionReadWeek && !d.allowSchedules {
 		return nil, errNoSchedules()
 	}
-	s, o, err := d.reach(ctx, out, at)
+	s, o, err := d.connectToObject(ctx, out, path)
 	if err != nil {
 		return nil, err
 	}
@@ -45,19 +45,20 @@ func (d *device) configure(ctx context.Context, out outlet, at []string, functio
 	return nil, d.setDefault(ctx, out, s, o, arguments)
 }
 
-// reach checks that the right device is there, and has an object.
-func (d *device) reach(ctx context.Context, out outlet, at []string) (s *session, o *object, err error) {
+// connectToObject checks that the right device answers, and returns the object at a path, which it
+// describes first if necessary.
+func (d *device) connectToObject(ctx context.Context, out publisher, path []string) (s *session, o *object, err error) {
 	if s, err = d.connect(ctx, out); err != nil {
 		return nil, nil, err
 	}
 	if err := s.Ping(ctx); err != nil {
-		return nil, nil, s.failure(err)
+		return nil, nil, s.classify(err)
 	}
 	if err := d.ensureListed(ctx, out, s); err != nil {
-		return nil, nil, s.failure(err)
+		return nil, nil, s.classify(err)
 	}
 
-	id, named := wire.ObjectNamed(strings.Join(at, "/"))
+	id, named := wire.ObjectNamed(strings.Join(path, "/"))
 	pending := false
 	d.locked(func() {
 		o = d.objects[id]
@@ -72,13 +73,13 @@ func (d *device) reach(ctx context.Context, out outlet, at []string) (s *session
 	return s, o, err
 }
 
-// fits reports whether a write needs no segments, which few controllers take.
+// fits reports whether a write needs no segmentation, which few controllers accept.
 func (s *session) fits(ref client.Ref, value ...wire.Element) bool {
 	const header = 4
 	return header+len(wire.Encode(ref.With(wire.Group(3, value...))...)) <= s.APDU()
 }
 
-// writeProperty is not repeated if it gets no answer.
+// writeProperty sends one WriteProperty, and does not repeat it if it gets no answer.
 func (s *session) writeProperty(ctx context.Context, ref client.Ref, value ...wire.Element) error {
 	return s.Once().Request(ctx, wire.WriteProperty, ref.With(wire.Group(3, value...))...).Err
 }
@@ -95,13 +96,13 @@ func errChangedMeanwhile(what string) error {
 
 func (s shape) configureFunctions() []model.Function {
 	switch {
-	case s.of == wire.Schedule:
+	case s.typ == wire.Schedule:
 		return scheduleFunctions()
 	case !s.commandable:
 		return nil
 	}
 
-	t := objectTypes[s.of]
+	t := objectTypes[s.typ]
 	what := []model.Field{{Name: "value", Type: t.value, Unit: s.unit, Optional: t.hasStates(), Description: "The new default."}}
 	if t.hasStates() {
 		what = append(what, optional("text", model.TypeString, "Instead of value: the name of a state."))

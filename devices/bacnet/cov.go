@@ -19,7 +19,7 @@ const (
 
 	covLifetime = 5 * time.Minute
 	renewEvery  = covLifetime / 2
-	// covRefused is how long an object is polled before it is offered a subscription again.
+	// covRefused is how long an object that has refused a subscription is polled before the next attempt.
 	covRefused = 10 * time.Minute
 	// covGrace is how long a notification may take after a read has shown its change.
 	covGrace = 3 * time.Second
@@ -27,38 +27,39 @@ const (
 	maxMisses = 2
 )
 
-// subscription is an object's COV subscription. The zero value is none, and due.
+// subscription is an object's change-of-value (COV) subscription. The zero value means that there is
+// none, and that one is due.
 type subscription struct {
 	due, expires time.Time
 	notified     model.Value // the last value; some devices accept subscriptions and never send one
 	flags        uint64
-	doubted      time.Time // when a read showed a change that was not notified
+	missedAt     time.Time // when a read showed a change that was not notified
 	misses       int
 }
 
 func (c *subscription) isLive() bool { return !c.notified.IsNone() && time.Now().Before(c.expires) }
 
-// covState is what holds for all subscriptions of a session.
+// covState is the state that all subscriptions of a session share.
 type covState struct {
-	accepted    bool      // the device has taken one
-	unconfirmed bool      // it takes only those with unconfirmed notifications
-	countsDown  bool      // its notifications tell the true time remaining
-	full        time.Time // until when no further ones are tried
-	heard       time.Time // the last notification
-	suspected   time.Time // when all were last renewed because of a missed change
-	losses      int
-	seen        recent
+	accepted     bool      // the device has accepted a subscription
+	unconfirmed  bool      // it accepts only subscriptions with unconfirmed notifications
+	countsDown   bool      // its notifications tell the true time remaining
+	fullUntil    time.Time // no new subscriptions are tried before this time
+	lastNotified time.Time // when the last notification arrived
+	lastReset    time.Time // when all were last renewed because of a missed change
+	losses       int       // counts the times that subscriptions were dropped; replies from before are ignored
+	seen         recentHashes
 }
 
-// loseSubscriptions has all objects polled until they are subscribed again. The caller holds mu.
-func (d *device) loseSubscriptions() {
+// dropSubscriptions returns all objects to polling until they are subscribed again. The caller holds mu.
+func (d *device) dropSubscriptions() {
 	for _, o := range d.objects {
 		d.endSubscription(o)
 	}
 	if s := d.session; s != nil {
-		s.cov.full = time.Time{}
+		s.cov.fullUntil = time.Time{}
 		s.cov.losses++
-		s.cov.seen = recent{}
+		s.cov.seen = recentHashes{}
 	}
 	d.wake(jobSubscriptions)
 }
@@ -66,7 +67,7 @@ func (d *device) loseSubscriptions() {
 // endSubscription returns an object to polling. The caller holds mu.
 func (d *device) endSubscription(o *object) {
 	if o.cov.isLive() && !o.stale {
-		o.confirmed = d.heard // or it would be overdue before its first poll
+		o.confirmed = d.lastHeard // or it would be overdue before its first poll
 	}
 	if o.cov.misses <= maxMisses {
 		o.cov = subscription{misses: o.cov.misses}
@@ -77,37 +78,38 @@ func (d *device) endSubscription(o *object) {
 func (d *device) checkSubscription(o *object) {
 	c := &o.cov
 	changed := !o.value.Equal(c.notified)
-	if o.about.increment > 0 && !c.notified.IsNone() {
+	if o.desc.increment > 0 && !c.notified.IsNone() {
 		number := func(v model.Value) float64 { return v.Float64() + float64(v.Int64()) }
-		changed = math.Abs(number(o.value)-number(c.notified)) > 1.01*o.about.increment // the device rounds differently
+		changed = math.Abs(number(o.value)-number(c.notified)) > 1.01*o.desc.increment // the device rounds differently
 	}
-	o.evidence.readAhead = changed || o.flags != c.flags
+	o.trust.readAhead = changed || o.flags != c.flags
 
-	trusted := c.isLive() && c.doubted.IsZero()
-	if trusted && o.evidence.readAhead && o.problem() == (problem{}) {
-		c.doubted = time.Now()
+	trusted := c.isLive() && c.missedAt.IsZero()
+	if trusted && o.trust.readAhead && o.problem() == (problem{}) {
+		c.missedAt = time.Now()
 		d.wake(jobSubscriptions)
 	}
 }
 
-// missChange handles a doubt that no notification has resolved. The caller holds mu.
-func (d *device) missChange(s *session, o *object) {
-	deviceIsQuiet := !s.cov.heard.After(o.cov.doubted)
+// handleMissedChange is called when a read has shown a change and no notification has followed within
+// covGrace. The caller holds mu.
+func (d *device) handleMissedChange(s *session, o *object) {
+	deviceIsQuiet := !s.cov.lastNotified.After(o.cov.missedAt)
 	o.cov = subscription{misses: o.cov.misses + 1}
 	switch {
 	case o.cov.misses > maxMisses:
 		o.cov.due = time.Now().Add(describeEvery)
-	case o.cov.misses == 1 && deviceIsQuiet && time.Since(s.cov.suspected) > verifyEvery: // it may have restarted
-		s.cov.suspected = time.Now()
-		d.loseSubscriptions()
+	case o.cov.misses == 1 && deviceIsQuiet && time.Since(s.cov.lastReset) > verifyEvery: // it may have restarted
+		s.cov.lastReset = time.Now()
+		d.dropSubscriptions()
 	}
 }
 
 func (d *device) subscribesIn(s *session) bool { return d.useCOV && s.offers(wire.SubscribeCOV) }
 
 // maintainSubscriptions subscribes and renews what is due.
-func (d *device) maintainSubscriptions(ctx context.Context, out outlet) time.Duration {
-	s := d.current()
+func (d *device) maintainSubscriptions(ctx context.Context, out publisher) time.Duration {
+	s := d.currentSession()
 	if s == nil || !d.subscribesIn(s) {
 		return idle
 	}
@@ -127,7 +129,8 @@ func (d *device) maintainSubscriptions(ctx context.Context, out outlet) time.Dur
 	return time.Until(next)
 }
 
-// subscriptionsDue keeps to a limit of subscriptions, and also returns when to look again.
+// subscriptionsDue returns the objects to subscribe or renew now, within a limit on the number of
+// subscriptions, and when to check again.
 func (d *device) subscriptionsDue(s *session, limit int) (due []*object, next time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -135,21 +138,21 @@ func (d *device) subscriptionsDue(s *session, limit int) (due []*object, next ti
 	next = now.Add(covLifetime / 10)
 
 	for _, o := range d.order {
-		switch deadline := o.cov.doubted.Add(covGrace); {
-		case o.cov.doubted.IsZero():
+		switch deadline := o.cov.missedAt.Add(covGrace); {
+		case o.cov.missedAt.IsZero():
 		case !now.Before(deadline):
-			d.missChange(s, o)
+			d.handleMissedChange(s, o)
 		case deadline.Before(next):
 			next = deadline
 		}
 	}
 
-	wanted := slices.DeleteFunc(slices.Clone(d.order), func(o *object) bool { return !o.isReadable() || o.mute || o.about.noCOV })
+	wanted := slices.DeleteFunc(slices.Clone(d.order), func(o *object) bool { return !o.isReadable() || o.unresponsive || o.desc.noCOV })
 	slices.SortStableFunc(wanted, byNeed)
 	for _, o := range wanted {
 		held, isDue := now.Before(o.cov.expires), !now.Before(o.cov.due)
 		switch {
-		case !held && (!isDue || now.Before(s.cov.full)): // the device has refused it, or is full
+		case !held && (!isDue || now.Before(s.cov.fullUntil)): // the device has refused it, or is full
 		case limit > 0:
 			limit--
 			if isDue {
@@ -162,8 +165,8 @@ func (d *device) subscriptionsDue(s *session, limit int) (due []*object, next ti
 	return due, next
 }
 
-// subscribe returns false if the others that are due should not follow at once.
-func (d *device) subscribe(ctx context.Context, out outlet, s *session, o *object) bool {
+// subscribe subscribes to one object. It returns false if the other objects that are due should wait.
+func (d *device) subscribe(ctx context.Context, out publisher, s *session, o *object) bool {
 	var before covState
 	d.locked(func() { before = s.cov })
 
@@ -184,7 +187,7 @@ func (d *device) subscribe(ctx context.Context, out outlet, s *session, o *objec
 	case d.session != s || s.cov.losses != before.losses:
 		return false
 	case result.Err != nil:
-		return s.refuse(o, result.Err)
+		return s.handleRefusal(o, result.Err)
 	}
 
 	s.cov.accepted, s.cov.unconfirmed = true, unconfirmed
@@ -192,7 +195,7 @@ func (d *device) subscribe(ctx context.Context, out outlet, s *session, o *objec
 	o.cov.due = result.Time.Add(renewEvery)
 	o.cov.expires = result.Time.Add(covLifetime)
 	if o.cov.isLive() && !wasLive { // the notification was handled before the answer
-		_ = d.show(out, o) // the next poll reports it
+		_ = d.publishObject(out, o) // the next poll reports it
 	}
 	return true
 }
@@ -202,8 +205,8 @@ func (s *session) subscribe(ctx context.Context, id wire.Object, confirmed bool)
 	return s.Request(ctx, wire.SubscribeCOV, wire.Unsigned(processID).In(0), wire.ID(id).In(1), wire.Bool(confirmed).In(2), lifetime.In(3))
 }
 
-// refuse returns an object to polling, and reports whether the failure concerns only that one.
-func (s *session) refuse(o *object, err error) bool {
+// handleRefusal returns an object to polling, and reports whether the failure concerns only that object.
+func (s *session) handleRefusal(o *object, err error) bool {
 	pause := covRefused
 	if s.cov.accepted && (client.IsBusy(err) || errors.Is(err, client.ErrSilent)) {
 		pause = verifyEvery
@@ -212,7 +215,7 @@ func (s *session) refuse(o *object, err error) bool {
 
 	ofDevice := !client.IsAnswer(err) || client.IsBusy(err) || client.IsAny(err, wire.ErrUnknownService, wire.ErrNoSpace)
 	if ofDevice {
-		s.cov.full = time.Now().Add(pause)
+		s.cov.fullUntil = time.Now().Add(pause)
 	}
 	return !ofDevice
 }

@@ -10,31 +10,34 @@ import (
 )
 
 const (
-	// cancelWait is how long a device that stops waits for its cancellations. They go on without it.
+	// cancelWait is how long a stopping device waits for its cancellations. They then continue in the
+	// background.
 	cancelWait = 250 * time.Millisecond
-	// cancelTimeout limits each, so that a dead controller does not keep the socket open.
+	// cancelTimeout limits each cancellation, so that a dead controller does not keep the socket open.
 	cancelTimeout = 3 * time.Second
 )
 
-// lease is the subscriptions that a device may have in its controller, with their expiry.
+// lease records the subscriptions that a device may have in its controller, with their expiry times.
 type lease struct {
 	conn    client.Conn
 	objects map[wire.Object]time.Time
 }
 
-// isAt reports whether a controller would take two subscribers for the same.
+// isAt reports whether the lease has the same socket and address as conn, so that the controller sees
+// both as one subscriber.
 func (l *lease) isAt(conn *client.Conn) bool {
 	return l != nil && l.conn.Socket == conn.Socket && l.conn.Address == conn.Address
 }
 
-// leases knows who needs a subscription. Two devices of the node that are set up for one controller
-// share theirs, as does a changed device with its earlier self. The zero value is ready.
+// leases tracks which devices need each subscription. Two devices of the node that are set up for one
+// controller share their subscriptions, as do the old and the new instance of a reconfigured device.
+// The zero value is ready.
 type leases struct {
 	mu       sync.Mutex
 	byDevice map[*device]*lease
 }
 
-// add is called before the request, whose answer may be lost.
+// add records a subscription. It is called before the request, whose answer may be lost.
 func (l *leases) add(d *device, s *session, id wire.Object) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,12 +69,12 @@ func (l *leases) holders(conn *client.Conn, id wire.Object) (list []*device) {
 	return list
 }
 
-// cancelSubscriptions frees the controller and its network of notifications that nobody takes. On a
-// busy network that takes longer than a device has to stop, so it outlives the device: until the
-// controller is silent, and no longer than the subscriptions would last.
+// cancelSubscriptions stops the notifications that nobody would receive. On a busy network that takes
+// longer than a device has to stop, so it continues in the background: until the controller stops
+// answering, and no longer than the subscriptions would last.
 func (d *device) cancelSubscriptions(ctx context.Context) {
 	own := d.driver.leases.remove(d)
-	if own == nil || d.current() == nil || !own.conn.Socket.Retain() {
+	if own == nil || d.currentSession() == nil || !own.conn.Socket.Retain() {
 		return
 	}
 	timeout := min(d.requestTimeout(), cancelTimeout)

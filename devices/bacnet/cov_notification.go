@@ -12,17 +12,17 @@ import (
 	"banyan/model"
 )
 
-// evidence says how far an object's notifications can be believed. It outlasts a subscription,
-// since a repetition does too.
-type evidence struct {
+// covTrust records how far an object's notifications can be trusted. It outlasts a subscription,
+// since a retransmitted notification can arrive after the subscription has ended.
+type covTrust struct {
 	newest    stamp
 	readAhead bool // a read has shown a change that no notification has brought yet
-	disputed  bool // a read is due, to settle what a notification has claimed
-	repeated  bool // that read repeats one, and is the last: the value may never hold still
+	disputed  bool // a read is due, to check what a notification has claimed
+	repeated  bool // that read is a second attempt, and the last, since the value may never be steady
 }
 
-// takeCOV applies a notification.
-func (d *device) takeCOV(out outlet, n *client.Notice) {
+// handleCOV applies a COV notification.
+func (d *device) handleCOV(out publisher, n *client.Notice) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s := d.session
@@ -43,37 +43,37 @@ func (d *device) takeCOV(out outlet, n *client.Notice) {
 
 	switch o := r.object; {
 	case id == s.Device && slices.Contains(r.list, wire.TimeOfDeviceRestart):
-		d.pulse.restarted = ""
+		d.heartbeat.restarted = ""
 		d.noteRestart()
-	case o == nil || !o.isReadable() || o.mute:
+	case o == nil || !o.isReadable() || o.unresponsive:
 	case !d.useCOV || !slices.Contains(r.list, valueProperty(id.Type())):
 		o.verified = time.Time{}
 	default:
-		d.weigh(out, s, r, n)
+		d.applyOrDispute(out, s, r, n)
 	}
 }
 
-// weigh shows a notification, unless it may be older or less informed than what is shown. Then a
-// read decides. The caller holds mu.
-func (d *device) weigh(out outlet, s *session, r objectRead, n *client.Notice) {
+// applyOrDispute publishes a notification, unless it may be older or less complete than the published
+// state. In that case it schedules a read, which decides. The caller holds mu.
+func (d *device) applyOrDispute(out publisher, s *session, r objectRead, n *client.Notice) {
 	o, claimed := r.object, *r.object
-	claimed.take(r.list, r.results)
+	claimed.update(r.list, r.results)
 
 	repeated := n.Confirmed && s.cov.seen.repeats(fingerprint(n), repeatWithin)
 	order := older
 	if !repeated {
-		s.cov.heard = n.Time
-		o.cov.doubted = time.Time{}
+		s.cov.lastNotified = n.Time
+		o.cov.missedAt = time.Time{}
 		order = s.cov.order(o, stampOf(n))
 	}
 	if order != older || !o.cov.isLive() {
 		o.cov.note(&claimed.reading)
 	}
 
-	mayBeOlder := order != newer || o.evidence.readAhead
+	mayBeOlder := order != newer || o.trust.readAhead
 	switch {
-	case claimed.saysTheSameAs(o):
-		o.evidence.readAhead = o.evidence.readAhead && order == older
+	case claimed.hasSameState(o):
+		o.trust.readAhead = o.trust.readAhead && order == older
 		if order == newer && !r.lacksFlags() {
 			d.apply(r)
 		}
@@ -86,18 +86,18 @@ func (d *device) weigh(out outlet, s *session, r objectRead, n *client.Notice) {
 	default:
 		d.apply(r)
 	}
-	_ = d.show(out, o) // the next poll reports it
+	_ = d.publishObject(out, o) // the next poll reports it
 }
 
-// order places a notification among those of its object.
+// order says whether a notification is newer or older than the newest one of its object.
 func (c *covState) order(o *object, now stamp) sequence {
-	last := o.evidence.newest
+	last := o.trust.newest
 	order := now.after(last)
 	if order == older {
 		return older
 	}
 
-	o.evidence.newest = now
+	o.trust.newest = now
 	c.countsDown = c.countsDown || now.countsDownFrom(last)
 	if c.countsDown && o.cov.isLive() && now.isDelayed(o.cov.expires) {
 		return unordered
@@ -105,7 +105,7 @@ func (c *covState) order(o *object, now stamp) sequence {
 	return order
 }
 
-// note records what the device has notified, whether or not that is shown.
+// note records what the device has notified, whether or not that is published.
 func (c *subscription) note(r *reading) {
 	if !c.notified.IsNone() && !c.notified.Equal(r.value) {
 		c.misses = 0
@@ -114,25 +114,25 @@ func (c *subscription) note(r *reading) {
 	c.flags = r.flags
 }
 
-func (o *object) saysTheSameAs(other *object) bool {
+func (o *object) hasSameState(other *object) bool {
 	sameState := o.health == other.health && o.problem() == other.problem()
 	sameAccess := o.door == other.door && o.access == other.access
 	return sameState && sameAccess && o.value.Equal(other.value)
 }
 
-// hidesFaultOf reports whether a notification would end a fault. It has no reliability, and some
-// devices fill in its flags without looking.
+// hidesFaultOf reports whether a notification would end a fault. A notification has no reliability
+// property, and some devices send status flags that do not reflect the object's state.
 func (o *object) hidesFaultOf(shown *object) bool {
 	return shown.quality() != model.QualityGood && o.quality() != shown.quality()
 }
 
 // lacksFlags reports whether a notified value may be that of a broken sensor.
 func (r *objectRead) lacksFlags() bool {
-	return slices.Contains(r.object.about.reads, wire.StatusFlags) && !slices.Contains(r.list, wire.StatusFlags)
+	return slices.Contains(r.object.desc.reads, wire.StatusFlags) && !slices.Contains(r.list, wire.StatusFlags)
 }
 
-// noteWithheld records the access event or door alarm in a notification that is not shown. It has
-// happened, even if it is over. The caller holds mu.
+// noteWithheld records the access event or door alarm in a notification that is not published. The
+// event has happened, even if it is over. The caller holds mu.
 func (d *device) noteWithheld(o, claimed *object) {
 	if a := claimed.access; a.tag != 0 && a.known && claimed.valueProblem == (problem{}) {
 		d.noteTransaction(o.id, claimed.value.Bits(), a.tag, a.credential)
@@ -142,46 +142,46 @@ func (d *device) noteWithheld(o, claimed *object) {
 	was, alarm := o.door[at], claimed.door[at]
 	if isAlarm := alarm != "" && alarm != "normal"; isAlarm && alarm != was {
 		name := model.String(objectVariables[objectDoorAlarm].Name)
-		d.note(o.id, &eventDoor, model.SeverityWarning, o.label+": "+alarm+", possibly reported late", name, model.String(was), model.String(alarm))
+		d.queueEvent(o.id, &eventDoor, model.SeverityWarning, o.label+": "+alarm+", possibly reported late", name, model.String(was), model.String(alarm))
 	}
 }
 
-// checkOvertaken has a read repeated that disagrees with a notification which came while it was
-// under way. Either may be the newer. The caller holds mu.
+// checkOvertaken repeats a read that disagrees with a notification which arrived while the read was
+// in flight. Either may be the newer. The caller holds mu.
 func (d *device) checkOvertaken(r objectRead) {
 	o := r.object
-	if r.results[0].Seq >= o.Seq || o.evidence.repeated {
-		o.evidence.repeated = false
+	if r.results[0].Seq >= o.Seq || o.trust.repeated {
+		o.trust.repeated = false
 		return
 	}
 
 	read := *o
 	read.Seq = 0
-	read.take(r.list, r.results)
-	if !read.saysTheSameAs(o) {
-		o.evidence.repeated = true
+	read.update(r.list, r.results)
+	if !read.hasSameState(o) {
+		o.trust.repeated = true
 		d.dispute(o)
 	}
 }
 
-// dispute has an object read at once. The caller holds mu.
+// dispute schedules an immediate read of an object. The caller holds mu.
 func (d *device) dispute(o *object) {
-	o.evidence.disputed = true
+	o.trust.disputed = true
 	o.verified = time.Time{} // or by the next poll, if that fails
 	d.wake(jobDisputes)
 }
 
 // settleDisputes reads the objects whose notifications are in doubt.
-func (d *device) settleDisputes(ctx context.Context, out outlet) time.Duration {
+func (d *device) settleDisputes(ctx context.Context, out publisher) time.Duration {
 	var s *session
 	var reads []objectRead
 	d.locked(func() {
 		s = d.session
 		for _, o := range d.order {
-			if o.evidence.disputed && o.isReadable() && !o.mute {
-				reads = append(reads, objectRead{object: o, list: o.about.reads})
+			if o.trust.disputed && o.isReadable() && !o.unresponsive {
+				reads = append(reads, objectRead{object: o, list: o.desc.reads})
 			}
-			o.evidence.disputed = false
+			o.trust.disputed = false
 		}
 	})
 

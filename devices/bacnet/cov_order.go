@@ -9,11 +9,12 @@ import (
 const (
 	// reorderWithin is how far apart two packets may arrive that the network has swapped.
 	reorderWithin = time.Second
-	// countdownSlack is the error of a time remaining, which is in whole seconds and has to travel.
+	// countdownSlack is the tolerance for a subscription's time remaining, which is rounded to whole
+	// seconds and delayed by the network.
 	countdownSlack = 2 * time.Second
 )
 
-// stamp is what tells the age of a COV notification, which has no time or sequence number.
+// stamp holds the clues to the age of a COV notification, which has no time or sequence number.
 type stamp struct {
 	arrived   time.Time
 	confirmed bool
@@ -26,7 +27,7 @@ func stampOf(n *client.Notice) stamp {
 	return stamp{n.Time, n.Confirmed, n.Invoke, time.Duration(uint32(seconds)) * time.Second}
 }
 
-// sequence is when a notification was made, compared with another.
+// sequence says whether a notification was sent before or after another.
 type sequence int
 
 const (
@@ -53,7 +54,8 @@ func (s stamp) after(last stamp) sequence {
 	return newer // an unconfirmed one is never repeated
 }
 
-// countsDownFrom reports whether the time remaining has run like a clock. Some devices send a constant.
+// countsDownFrom reports whether the time remaining has decreased by the time between the two
+// notifications. Some devices send a constant.
 func (s stamp) countsDownFrom(last stamp) bool {
 	return s.remaining < last.remaining && !s.isDelayed(last.arrived.Add(last.remaining))
 }

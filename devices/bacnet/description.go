@@ -13,22 +13,22 @@ import (
 	"banyan/model"
 )
 
-// description is what rarely changes about an object. It is not modified.
+// description holds the properties of an object that rarely change. It is not modified.
 type description struct {
 	*objectType
 	shape
 	limits
 	name, text  string
 	names       wire.Names // of its states
-	namesUnread error      // why names may lack what the device has
+	namesUnread error      // why the state names could not be read, or nil
 	stateCount  uint64     // of a multi-state object, or 0
 	scale       float64
 	increment   float64 // a smaller change is not reported; negative if that is not known
 
-	// reads are the changing properties that the object has. The first quick of them are read at every
-	// poll even where each takes a request.
-	reads []wire.Property
-	quick int
+	// reads are the changing properties that the object has. The first quickCount of them are read at
+	// every poll, even if each property takes a request of its own.
+	reads      []wire.Property
+	quickCount int
 }
 
 // properties are the results for one object.
@@ -49,20 +49,22 @@ func (p properties) text(property wire.Property) string { return textOf(p.first(
 // maxText is the length of the longest text that history records.
 const maxText = 1024
 
-// textOf returns a name or a message, which shows it if it had to be shortened.
+// textOf returns a name or a message. If it is too long, it is cut and ends with an ellipsis.
 func textOf(e wire.Element) string {
 	text, _ := e.Text()
 	return clip.Marked(text, maxText, "…")
 }
 
-// lacks reports whether an error says that an object has no such property. Devices differ in how they say it.
-func lacks(err error) bool {
+// isMissingProperty reports whether an error says that an object has no such property. Devices differ
+// in how they say it.
+func isMissingProperty(err error) bool {
 	refusal, refused := errors.AsType[wire.Refusal](err)
 	unspecific := refusal.Type == wire.Reject || refusal == wire.Refusal{Type: wire.Error}
 	return refused && (unspecific || client.IsAny(err, wire.ErrUnknownProperty, wire.ErrUnknownObject, wire.ErrReadDenied, wire.ErrOptional))
 }
 
-// essentials give a number its meaning. Polls read them too, since they can change without a new database revision.
+// essentials are the properties that give a number its meaning. Polls read them too, since they can
+// change without a new database revision.
 var essentials = []wire.Property{wire.Units, wire.OutputUnits, wire.Scale}
 
 func isEssential(p wire.Property) bool { return slices.Contains(essentials, p) }
@@ -83,13 +85,14 @@ func unitOf(e wire.Element) string {
 	return ""
 }
 
-// changing returns the properties of a type that polls read, and how many of them are quick.
-func changing(of wire.Type) (all []wire.Property, quick int) {
-	t := objectTypes[of]
-	if of == wire.AccessPoint {
+// pollProperties returns the properties of a type that polls read, and how many of them, from the
+// start, are read at every poll.
+func pollProperties(typ wire.Type) (all []wire.Property, quick int) {
+	t := objectTypes[typ]
+	if typ == wire.AccessPoint {
 		all = append(all, wire.AccessEventTag) // also read last, to tell whether all is of one event
 	}
-	all = append(append(all, valueProperty(of), wire.StatusFlags), t.extra...)
+	all = append(append(all, valueProperty(typ), wire.StatusFlags), t.extra...)
 	quick = len(all)
 
 	all = append(all, wire.Reliability, wire.OutOfService)
@@ -97,31 +100,32 @@ func changing(of wire.Type) (all []wire.Property, quick int) {
 	if t.role >= settable {
 		all = append(all, wire.PriorityArray, wire.RelinquishDefault)
 	}
-	if of == wire.Schedule {
+	if typ == wire.Schedule {
 		all = append(all, wire.WeeklySchedule)
 	}
 	return all, quick
 }
 
-// describing returns the properties that describe takes.
-func describing(of wire.Type) []wire.Property {
-	all, _ := changing(of)
-	static := slices.DeleteFunc(slices.Clone(objectTypes[of].static), isEssential)
-	return slices.Concat(all, []wire.Property{wire.ObjectName, wire.Description}, static, limitProperties(of))
+// describeProperties returns the properties that describe needs.
+func describeProperties(typ wire.Type) []wire.Property {
+	all, _ := pollProperties(typ)
+	static := slices.DeleteFunc(slices.Clone(objectTypes[typ].static), isEssential)
+	return slices.Concat(all, []wire.Property{wire.ObjectName, wire.Description}, static, limitProperties(typ))
 }
 
-// describe fails if a value could not be shown correctly with what was read.
+// describe builds an object's description from its properties. It fails if they are not enough to
+// show the value correctly.
 func describe(id wire.Object, p properties) (*description, error) {
 	if err := p[wire.ObjectName].Err; client.IsBusy(err) || err != nil && p[valueProperty(id.Type())].Err != nil {
 		return nil, err
 	}
 	for _, essential := range essentials {
-		if err := p[essential].Err; err != nil && !lacks(err) {
+		if err := p[essential].Err; err != nil && !isMissingProperty(err) {
 			return nil, fmt.Errorf("%s: %w", essential, err)
 		}
 	}
 
-	d := &description{objectType: objectTypes[id.Type()], shape: shape{of: id.Type()}, name: p.text(wire.ObjectName), text: p.text(wire.Description)}
+	d := &description{objectType: objectTypes[id.Type()], shape: shape{typ: id.Type()}, name: p.text(wire.ObjectName), text: p.text(wire.Description)}
 	d.chooseReads(p)
 	d.nameStates(p)
 	d.limits = limitsOf(p)
@@ -137,30 +141,31 @@ func describe(id wire.Object, p properties) (*description, error) {
 	return d, err
 }
 
+// chooseReads sets the properties that polls read, leaving out those that the object does not have.
 func (d *description) chooseReads(p properties) {
-	all, quick := changing(d.of)
+	all, quick := pollProperties(d.typ)
 	for i, property := range all {
 		err := p[property].Err
-		absent := lacks(err) || property != wire.StatusFlags && errors.Is(err, client.ErrSilent)
-		if absent && property != valueProperty(d.of) {
+		absent := isMissingProperty(err) || property != wire.StatusFlags && errors.Is(err, client.ErrSilent)
+		if absent && property != valueProperty(d.typ) {
 			continue
 		}
 
 		d.reads = append(d.reads, property)
 		if i < quick {
-			d.quick++
+			d.quickCount++
 		}
 	}
 
 	if !slices.Contains(d.reads, wire.StatusFlags) {
-		d.quick = len(d.reads) // nothing would announce a fault
+		d.quickCount = len(d.reads) // nothing would announce a fault
 	}
 	d.commandable = d.role == output || slices.Contains(d.reads, wire.PriorityArray)
 }
 
 func (d *description) nameStates(p properties) {
 	for _, property := range []wire.Property{wire.InactiveText, wire.ActiveText, wire.StateText} {
-		if err := p[property].Err; err != nil && !lacks(err) {
+		if err := p[property].Err; err != nil && !isMissingProperty(err) {
 			d.namesUnread = err
 		}
 	}

@@ -15,9 +15,9 @@ type limits struct {
 }
 
 // limitProperties returns the properties that limitsOf takes.
-func limitProperties(of wire.Type) []wire.Property {
-	switch t := objectTypes[of]; {
-	case of == wire.BinaryOutput, of == wire.MultiStateOutput, of == wire.BinaryLightingOutput:
+func limitProperties(typ wire.Type) []wire.Property {
+	switch t := objectTypes[typ]; {
+	case typ == wire.BinaryOutput, typ == wire.MultiStateOutput, typ == wire.BinaryLightingOutput:
 		return []wire.Property{wire.FeedbackValue}
 	case t.role >= settable && slices.Contains(t.static, wire.Units):
 		return []wire.Property{wire.MinPresentValue, wire.MaxPresentValue, wire.Resolution}

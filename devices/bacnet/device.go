@@ -44,7 +44,7 @@ const idle = time.Hour
 type device struct {
 	options
 	driver  *Driver
-	timeout atomic.Int64 // that of the last poll
+	timeout atomic.Int64 // the request timeout, taken from the last poll
 
 	inbox      chan *client.Notice
 	overflowed atomic.Bool
@@ -54,22 +54,22 @@ type device struct {
 	commanding, cataloguing, connecting, reporting, recording client.Lock
 
 	binding     binding   // guarded by connecting
-	lastOverdue time.Time // of jobAges
+	lastOverdue time.Time // used only by jobAges
 
 	mu           sync.Mutex // guards the rest, and is held while objects are published, so that their order holds
 	suspended    bool       // nothing is polled, so what a command reads is shown as stale
 	restored     bool
-	memory       memory
+	state        persistentState
 	session      *session // nil while the device is not known to answer
 	nameplate    nameplate
-	pulse        pulse
+	heartbeat    heartbeat
 	lastPoll     time.Time     // when the last successful one began
 	interval     time.Duration // that of the last poll
-	heard        time.Time     // the last pulse or value
+	lastHeard    time.Time     // when the last heartbeat or value arrived
 	nextAgeCheck time.Time
 	catalog
-	alarms     alarmBook
-	overrides  overrideBook
+	alarms     alarmTable
+	overrides  overrideTable
 	journal    journal
 	backfilled int64
 	warnings   map[string]string // by topic
@@ -88,7 +88,7 @@ func newDevice(dr *Driver, o options, timeout time.Duration) *device {
 	d := &device{
 		options: o, driver: dr, inbox: make(chan *client.Notice, inboxSize), warnings: map[string]string{},
 		commanding: client.NewLock(), cataloguing: client.NewLock(), connecting: client.NewLock(), reporting: client.NewLock(), recording: client.NewLock(),
-		catalog: catalog{objects: map[wire.Object]*object{}}, alarms: alarmBook{byObject: map[wire.Object]*alarm{}},
+		catalog: catalog{objects: map[wire.Object]*object{}}, alarms: alarmTable{byObject: map[wire.Object]*alarm{}},
 	}
 	d.timeout.Store(int64(timeout))
 	for i := range d.wakeups {
@@ -109,13 +109,13 @@ func (d *device) locked(f func()) {
 	f()
 }
 
-func (d *device) current() *session {
+func (d *device) currentSession() *session {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.session
 }
 
-// warn sets a topic's part of the variable warning, or clears it for nil.
+// warn sets a topic's part of the device's warning variable, or clears it if err is nil.
 func (d *device) warn(topic string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -134,12 +134,12 @@ func (d *device) wake(jobs ...int) {
 	}
 }
 
-// Stream runs the jobs. It leaves it to the polls to say whether the device is there.
+// Stream runs the jobs. Only the polls decide whether the device is reachable.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
-	out := outlet{publish, outletStream}
+	out := publisher{publish, scopeStream}
 	group, running := errgroup.WithContext(ctx)
-	for job, step := range [jobs]func(context.Context, outlet) time.Duration{
-		jobNotices: d.takeNotices, jobEvents: d.recordEvents, jobCatalog: d.maintainCatalog, jobSubscriptions: d.maintainSubscriptions,
+	for job, step := range [jobs]func(context.Context, publisher) time.Duration{
+		jobNotices: d.handleNotices, jobEvents: d.recordEvents, jobCatalog: d.maintainCatalog, jobSubscriptions: d.maintainSubscriptions,
 		jobAlarms: d.maintainAlarms, jobOverrides: d.endOverrides, jobTrends: d.fillGap, jobAges: d.markOverdue,
 		jobSets: d.watchSets, jobDisputes: d.settleDisputes,
 	} {
@@ -159,7 +159,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	defer d.mu.Unlock()
 	d.session = nil // notifications are missed from now on
 	for _, o := range d.objects {
-		o.sinks[outletStream] = nil
+		o.publishers[scopeStream] = nil
 	}
 	return err
 }
@@ -196,22 +196,22 @@ func (d *device) enqueue(n *client.Notice) {
 	d.wake(jobNotices)
 }
 
-func (d *device) takeNotices(ctx context.Context, out outlet) time.Duration {
+func (d *device) handleNotices(ctx context.Context, out publisher) time.Duration {
 	for len(d.inbox) > 0 && ctx.Err() == nil {
 		switch n := <-d.inbox; n.Service {
 		case wire.IAm:
-			if !d.binding.announced.Swap(true) && d.current() == nil {
+			if !d.binding.announced.Swap(true) && d.currentSession() == nil {
 				devices.PollSoon(ctx)
 			}
 		case wire.UnconfirmedCOV:
-			d.takeCOV(out, n)
+			d.handleCOV(out, n)
 		case wire.UnconfirmedEvent:
-			d.takeEvent(ctx, out, n)
+			d.handleEvent(ctx, out, n)
 		}
 	}
 
 	if d.overflowed.Swap(false) {
-		d.locked(d.loseSubscriptions)
+		d.locked(d.dropSubscriptions)
 	}
 	return idle
 }
@@ -221,7 +221,7 @@ func (*device) Write(context.Context, int, model.Value, devices.Publisher) error
 	return model.Errorf(model.KindUnsupported, "write to one of the device's objects")
 }
 
-// Close gives up what the device shares with the others.
+// Close releases what the device shares with the driver's other devices.
 func (d *device) Close() error {
 	d.driver.claims.Delete(d)
 	d.driver.locks.Delete(d)

@@ -13,13 +13,13 @@ import (
 	"banyan/model"
 )
 
-// access is what belongs to the last event of an access point.
+// access holds the details of the last event of an access point.
 type access struct {
 	tag        uint64 // counts the transactions
 	credential string
 	torn       bool // another event came while it was read
 
-	noted [2]uint64 // the event and the tag as last seen whole
+	noted [2]uint64 // the event and the tag from the last read that was not torn
 	known bool
 }
 
@@ -30,7 +30,7 @@ func credentialOf(reference wire.List) string {
 	return ""
 }
 
-// noteAccess makes events of the changes of a door or an access point. The caller holds mu.
+// noteAccess records an event for each change of a door or an access point. The caller holds mu.
 func (d *device) noteAccess(o *object, before *reading) {
 	for i, now := range o.door {
 		if was := before.door[i]; now != was && now != "" && was != "" {
@@ -39,7 +39,7 @@ func (d *device) noteAccess(o *object, before *reading) {
 				severity = model.SeverityWarning
 			}
 			name := objectVariables[objectDoor+i].Name
-			d.note(o.id, &eventDoor, severity, o.label+": "+now, model.String(name), model.String(was), model.String(now))
+			d.queueEvent(o.id, &eventDoor, severity, o.label+": "+now, model.String(name), model.String(was), model.String(now))
 		}
 	}
 
@@ -75,7 +75,7 @@ func (d *device) noteTransaction(point wire.Object, event, tag uint64, credentia
 	if credential != "" {
 		message += ", " + credential
 	}
-	d.note(point, &eventAccess, severity, message, model.String(name), model.String(credential))
+	d.queueEvent(point, &eventAccess, severity, message, model.String(name), model.String(credential))
 }
 
 // findDoorMembers finds the objects through which a door could be opened without commanding it.
@@ -85,9 +85,9 @@ func (s *session) findDoorMembers(ctx context.Context, l *listing) error {
 		refs = append(refs, client.Ref{Object: door, Property: wire.DoorMembers})
 	}
 
-	results, err := s.texts.All(ctx, refs)
+	results, err := s.textReader.All(ctx, refs)
 	for _, r := range results {
-		l.doorsUnread = l.doorsUnread || r.Err != nil && !lacks(r.Err)
+		l.doorsUnread = l.doorsUnread || r.Err != nil && !isMissingProperty(r.Err)
 		owner := s.Device
 		for _, e := range r.Value {
 			id, _ := e.Object()

@@ -27,8 +27,8 @@ type Driver struct {
 	budgets budgets
 	leases  leases
 
-	once    sync.Once
-	placing client.Lock
+	once     sync.Once
+	creating client.Lock // a semaphore with maxCreating slots
 }
 
 // NewOn returns a Driver that opens its sockets with listen, such as those of a network in memory.
@@ -40,7 +40,7 @@ func NewOn(listen func(netip.AddrPort) (net.PacketConn, error)) *Driver {
 // claim says that a device of this node is configured for an instance at an address.
 type claim struct {
 	instance uint32
-	at       netip.AddrPort
+	address  netip.AddrPort
 }
 
 var (
@@ -112,8 +112,8 @@ const (
 
 const defaultRate = 20
 
-func setting(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func setting(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 func permit(name, description string) model.Setting {

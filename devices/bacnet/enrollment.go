@@ -10,7 +10,8 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
-// enrollment is what an event enrollment watches. Its alarms and events are hidden with that object.
+// enrollment records which object an event enrollment watches. A rule that hides that object also
+// hides the enrollment's alarms and events.
 type enrollment struct {
 	watched string // the segment of the object; empty if the device has not told it
 	read    time.Time
@@ -28,7 +29,7 @@ func (d *device) readEnrollments(ctx context.Context, s *session) error {
 		}
 	})
 
-	results, err := s.texts.All(ctx, refs)
+	results, err := s.textReader.All(ctx, refs)
 	for i, r := range results {
 		id := refs[i].Object
 		current[id] = enrollment{cmp.Or(s.watchedIn(id, r.Value), current[id].watched), began}
@@ -37,7 +38,8 @@ func (d *device) readEnrollments(ctx context.Context, s *session) error {
 	return err
 }
 
-// watchedIn decodes the reference of an enrollment. One that watches another device stands for itself.
+// watchedIn returns the path segment of the object in an enrollment's reference. If that object is in
+// another device, it returns the enrollment's own segment.
 func (s *session) watchedIn(id wire.Object, reference wire.List) string {
 	watched, given := reference.Field(0).Object()
 	if !given {

@@ -43,27 +43,27 @@ var (
 // maxUnrecorded is how many events wait for the disk. Beyond it, notifications are not confirmed.
 const maxUnrecorded = 1000
 
-// journal is what a device has yet to write to the event log.
+// journal holds what a device has yet to write to the event log.
 type journal struct {
-	pending []entry
+	pending []pendingEvent
 	dropped int
-	seen    recent // notifications and access events that were taken
-	saved   memory
+	seen    recentHashes    // notifications and access events that were taken
+	saved   persistentState // the state as it was last stored
 }
 
-type entry struct {
-	about wire.Object
-	event model.Event
+type pendingEvent struct {
+	object wire.Object
+	event  model.Event
 }
 
-// note queues an event, whose fields are in the order of its type. The caller holds mu.
-func (d *device) note(about wire.Object, t *model.EventType, severity model.Severity, message string, fields ...model.Value) {
+// queueEvent queues an event, whose fields are in the order of its type. The caller holds mu.
+func (d *device) queueEvent(id wire.Object, t *model.EventType, severity model.Severity, message string, fields ...model.Value) {
 	// On the device's own context, the event would escape the rules for the object's path.
-	if childOf(about) != "" && d.objects[about] == nil {
-		if !d.shows(about) || len(d.objects) >= client.MaxArray {
+	if childOf(id) != "" && d.objects[id] == nil {
+		if !d.shows(id) || len(d.objects) >= client.MaxArray {
 			return
 		}
-		d.addObject(about)
+		d.addObject(id)
 		d.listDue = time.Time{}
 	}
 	if len(d.journal.pending) >= maxUnrecorded {
@@ -71,19 +71,19 @@ func (d *device) note(about wire.Object, t *model.EventType, severity model.Seve
 		return
 	}
 
-	event := model.Event{Time: model.TimeOf(time.Now()), Source: about.String(), Name: t.Name, Severity: severity, Message: model.String(message).Text()}
+	event := model.Event{Time: model.TimeOf(time.Now()), Source: id.String(), Name: t.Name, Severity: severity, Message: model.String(message).Text()}
 	for i, v := range fields {
 		event.Fields = append(event.Fields, model.Argument{Name: t.Fields[i].Name, Value: v})
 	}
-	d.journal.pending = append(d.journal.pending, entry{about, event})
+	d.journal.pending = append(d.journal.pending, pendingEvent{id, event})
 	d.wake(jobEvents)
 }
 
-func (d *device) noteDevice(severity model.Severity, format string, args ...any) {
-	d.note(wire.Device.Instance(d.instance), &eventDevice, severity, fmt.Sprintf(format, args...))
+func (d *device) queueDeviceEvent(severity model.Severity, format string, args ...any) {
+	d.queueEvent(wire.Device.Instance(d.instance), &eventDevice, severity, fmt.Sprintf(format, args...))
 }
 
-func (d *device) recordEvents(ctx context.Context, out outlet) time.Duration {
+func (d *device) recordEvents(ctx context.Context, out publisher) time.Duration {
 	err := d.flush(ctx, out)
 	d.warn("storing events", err)
 	if err != nil {
@@ -92,17 +92,17 @@ func (d *device) recordEvents(ctx context.Context, out outlet) time.Duration {
 	return idle
 }
 
-// flush returns when the queued events and the device's memory are on disk.
-func (d *device) flush(ctx context.Context, out outlet) error {
+// flush returns when the queued events and the device's persistent state are on disk.
+func (d *device) flush(ctx context.Context, out publisher) error {
 	if err := d.recording.Take(ctx); err != nil {
 		return err
 	}
 	defer d.recording.Free()
 
 	for {
-		to, events, err := d.unrecorded(out)
+		to, events, err := d.nextEvents(out)
 		if len(events) == 0 {
-			return errors.Join(err, d.saveMemory(ctx, out))
+			return errors.Join(err, d.saveState(ctx, out))
 		}
 		if err := to.Record(ctx, events, nil); err != nil {
 			return err
@@ -112,15 +112,15 @@ func (d *device) flush(ctx context.Context, out outlet) error {
 			d.journal.pending = slices.Delete(d.journal.pending, 0, len(events))
 			if dropped := d.journal.dropped; dropped > 0 {
 				d.journal.dropped = 0
-				d.noteDevice(model.SeverityError, "%d events were dropped, because the event log could not be written", dropped)
+				d.queueDeviceEvent(model.SeverityError, "%d events were dropped, because the event log could not be written", dropped)
 			}
 		})
 	}
 }
 
-// unrecorded returns the next events of one context. Those of an object go to its own, so that they are
-// hidden where it is.
-func (d *device) unrecorded(out outlet) (to devices.Publisher, events []model.Event, err error) {
+// nextEvents returns the next queued events of one context, and its publisher. An object's events go to
+// its own context, so that a rule which hides the object also hides them.
+func (d *device) nextEvents(out publisher) (to devices.Publisher, events []model.Event, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	pending := d.journal.pending
@@ -129,21 +129,21 @@ func (d *device) unrecorded(out outlet) (to devices.Publisher, events []model.Ev
 	}
 
 	to = out.Publisher
-	if o := d.objects[pending[0].about]; o != nil {
-		if to, err = out.sink(o); err != nil {
+	if o := d.objects[pending[0].object]; o != nil {
+		if to, err = out.forObject(o); err != nil {
 			return nil, nil, err
 		}
 		to.Publish(nil) // creates the context if that is pending
 	}
-	for i := 0; i < len(pending) && pending[i].about == pending[0].about; i++ {
+	for i := 0; i < len(pending) && pending[i].object == pending[0].object; i++ {
 		events = append(events, pending[i].event)
 	}
 	return to, events, nil
 }
 
-func (d *device) saveMemory(ctx context.Context, out outlet) error {
-	var now, saved memory
-	d.locked(func() { now, saved = d.memory, d.journal.saved })
+func (d *device) saveState(ctx context.Context, out publisher) error {
+	var now, saved persistentState
+	d.locked(func() { now, saved = d.state, d.journal.saved })
 	if now == saved {
 		return nil
 	}

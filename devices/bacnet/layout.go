@@ -44,12 +44,12 @@ var objectVariables = [...]model.Variable{
 // shape is all that an object's schema depends on. Names and texts are values instead, so that
 // thousands of objects share a few schemas.
 type shape struct {
-	of          wire.Type
+	typ         wire.Type
 	unit        string
 	commandable bool
 }
 
-// layout is a schema, and where it has each of objectVariables, or -1.
+// layout is a schema, with the index in it of each of objectVariables, or -1 for one that it lacks.
 type layout struct {
 	schema *model.Schema
 	index  [len(objectVariables)]int
@@ -72,8 +72,8 @@ func (dr *Driver) layoutOf(s shape) *layout {
 }
 
 func (s shape) schema() *model.Schema {
-	t := objectTypes[s.of]
-	out := &model.Schema{Kind: KindObject, Description: "A BACnet object of the type " + s.of.String() + ".", Events: []model.EventType{eventNotification}}
+	t := objectTypes[s.typ]
+	out := &model.Schema{Kind: KindObject, Description: "A BACnet object of the type " + s.typ.String() + ".", Events: []model.EventType{eventNotification}}
 
 	for i, v := range objectVariables {
 		if i == objectValue {
@@ -96,7 +96,7 @@ func (s shape) schema() *model.Schema {
 		out.Events = append(out.Events, eventSetLost)
 	}
 	out.Functions = append(out.Functions, s.configureFunctions()...)
-	switch s.of {
+	switch s.typ {
 	case wire.AccessDoor:
 		out.Events = append(out.Events, eventDoor)
 	case wire.AccessPoint:
@@ -109,19 +109,19 @@ func (s shape) schema() *model.Schema {
 func (s shape) has(variable int) bool {
 	switch variable {
 	case objectText, objectStates:
-		return objectTypes[s.of].hasStates()
+		return objectTypes[s.typ].hasStates()
 	case objectPriority, objectPriorities:
 		return s.commandable
 	case objectWeek:
-		return s.of == wire.Schedule
+		return s.typ == wire.Schedule
 	case objectDoor, objectLock, objectDoorAlarm:
-		return s.of == wire.AccessDoor
+		return s.typ == wire.AccessDoor
 	}
 	return true
 }
 
 func (s shape) functions() []model.Function {
-	t := objectTypes[s.of]
+	t := objectTypes[s.typ]
 	priority := optional("priority", model.TypeInt64, "1 (highest) to 16. The default is the device's write_priority.")
 	results := []model.Field{
 		field("value", model.TypeString, "The present value afterwards, as text."),

@@ -13,17 +13,17 @@ import (
 
 var notifyTypes = wire.Names{notifyAlarm: "alarm", notifyEvent: "event", notifyAck: "acknowledgement"}
 
-// Types of events that are treated apart.
+// Event types that get special handling.
 const (
 	typeBufferReady = 10
 	typeAccessEvent = 13
 )
 
-// takeEvent handles an event notification, and confirms it once its event and its alert are stored.
-func (d *device) takeEvent(ctx context.Context, out outlet, n *client.Notice) {
+// handleEvent handles an event notification, and confirms it once its event and its alert are stored.
+func (d *device) handleEvent(ctx context.Context, out publisher, n *client.Notice) {
 	taken := false
 	d.locked(func() {
-		if n.From == d.memory.Place.address() && len(d.journal.pending) < maxUnrecorded {
+		if n.From == d.state.Place.address() && len(d.journal.pending) < maxUnrecorded {
 			taken = d.noteNotification(n)
 		}
 	})
@@ -32,7 +32,7 @@ func (d *device) takeEvent(ctx context.Context, out outlet, n *client.Notice) {
 	}
 }
 
-// noteNotification returns false for one that is not valid. The caller holds mu.
+// noteNotification records a notification, and returns false if it is not valid. The caller holds mu.
 func (d *device) noteNotification(n *client.Notice) bool {
 	body := n.Body
 	id, hasID := body.Field(2).Object()
@@ -62,7 +62,7 @@ func (d *device) noteNotification(n *client.Notice) bool {
 	t.notified = t.unacked
 	d.noteTransition(id, kind, &t, body)
 	if d.alarmMode != alarmsOff {
-		d.bookTransition(id, kind, t)
+		d.applyTransition(id, kind, t)
 	}
 	return true
 }
@@ -87,10 +87,11 @@ func (d *device) noteTransition(id wire.Object, kind uint64, t *transition, body
 	if watched := d.watchedBy(id); watched != "" {
 		fields = append(fields, model.String(watched))
 	}
-	d.note(id, &eventNotification, severity, message, fields...)
+	d.queueEvent(id, &eventNotification, severity, message, fields...)
 }
 
-func (d *device) bookTransition(id wire.Object, kind uint64, t transition) {
+// applyTransition updates the alarm table with a notified transition or acknowledgement.
+func (d *device) applyTransition(id wire.Object, kind uint64, t transition) {
 	a := d.alarms.byObject[id]
 	switch {
 	case kind == notifyAck && a != nil:

@@ -23,31 +23,31 @@ const (
 	lowestPriority      = 16
 )
 
-// object is an object with a context. Its device's mu guards all but id.
+// object is a BACnet object that has a context. Its device's mu guards all fields but id.
 type object struct {
-	id     wire.Object
-	label  string
-	layout *layout
-	sinks  [outletCall]devices.Publisher
+	id         wire.Object
+	label      string
+	layout     *layout
+	publishers [scopeCall]devices.Publisher
 
-	about       *description // nil until it could be described
-	stateNames  wire.Names   // as they were last read
-	unseen      *instruction // its last command, until rememberSet has seen the value
-	describeDue time.Time
-	missing     time.Time // since when the device does not list it
-	failures    int       // in a row, of describing it or of getting an answer
-	doubts      int       // descriptions in a row with an unanswered property
-	mute        bool      // its last request got no answer
+	desc               *description  // nil until it could be described
+	stateNames         wire.Names    // as they were last read
+	unconfirmedCommand *writeCommand // its last command, until rememberSet has seen the value
+	describeDue        time.Time
+	missingSince       time.Time // since when the device does not list it
+	failures           int       // how often in a row describing it has failed, or it has not answered
+	inconclusive       int       // descriptions in a row with an unanswered property
+	unresponsive       bool      // its last request got no answer
 
 	reading
-	readWhole time.Time // when all its properties were last read
-	verified  time.Time // the same, or zero if they may have changed since
-	confirmed time.Time // when its value was last read or notified
-	stale     bool      // that is too long ago
-	firstRead time.Time // in this session
-	cov       subscription
-	evidence  evidence
-	shown     shown
+	lastFullRead time.Time // when all its properties were last read
+	verified     time.Time // the same, or zero if they may have changed since
+	confirmed    time.Time // when its value was last read or notified
+	stale        bool      // confirmed is too long ago
+	firstRead    time.Time // in this session
+	cov          subscription
+	trust        covTrust
+	published    published
 }
 
 // reading is the last known state of an object.
@@ -58,15 +58,16 @@ type reading struct {
 	valueProblem, healthProblem problem
 	redefined                   bool // its unit or scale is no longer that of its description
 
-	slots    *slots // nil if the priority array could not be read
-	slotsSeq uint64
-	fallback model.Value
-	week     string // encoded
-	door     [len(doorNames)]string
-	access   access
+	slots        *slots // nil if the priority array could not be read
+	slotsSeq     uint64
+	defaultValue model.Value
+	week         string // encoded
+	door         [len(doorNames)]string
+	access       access
 }
 
-// slots is a priority array, as texts. A priority that is not in use has none. It is not modified.
+// slots is a priority array, with each value as its slotText. A priority that is not in use has an
+// empty text. It is not modified.
 type slots [lowestPriority + 1]string
 
 // inControl returns the highest priority in use, 0 if none is, and -1 for nil.
@@ -77,9 +78,9 @@ func (s *slots) inControl() int {
 	return max(0, slices.IndexFunc(s[:], func(text string) bool { return text != "" }))
 }
 
-func (o *object) isPending() bool { return o.about == nil && o.valueProblem == problem{} }
+func (o *object) isPending() bool { return o.desc == nil && o.valueProblem == problem{} }
 
-func (o *object) isReadable() bool { return o.about != nil && o.missing.IsZero() }
+func (o *object) isReadable() bool { return o.desc != nil && o.missingSince.IsZero() }
 
 func (o *object) problem() problem {
 	if o.redefined {
@@ -89,10 +90,10 @@ func (o *object) problem() problem {
 }
 
 func (o *object) quality() model.Quality {
-	if o.about == nil {
+	if o.desc == nil {
 		return o.problem().quality.Worse(model.QualityNotRead)
 	}
-	return o.health.quality(o.about.role).Worse(o.problem().quality)
+	return o.health.quality(o.desc.role).Worse(o.problem().quality)
 }
 
 func (o *object) status() string {
@@ -103,37 +104,38 @@ func (o *object) status() string {
 	return cmp.Or(strings.Join(words, ", "), "ok")
 }
 
-// take applies properties that were read or notified together. It skips those that a notification has overtaken.
-func (o *object) take(list []wire.Property, results []client.Result) {
+// update applies properties that were read or notified together. It skips those for which a newer
+// notification has arrived.
+func (o *object) update(list []wire.Property, results []client.Result) {
 	newest, tags := o.Seq, 0
 	var unhealthy error
 	for i, property := range list {
 		r := &results[i]
-		if !slices.Contains(o.about.reads, property) || r.Seq < newest && !isDetail(property) {
+		if !slices.Contains(o.desc.reads, property) || r.Seq < newest && !isNeverNotified(property) {
 			continue
 		}
 
 		switch e := r.Value.At(0); property {
 		case wire.PresentValue, wire.AccessEvent:
-			o.takeValue(r)
+			o.updateValue(r)
 		case wire.StatusFlags, wire.Reliability, wire.OutOfService:
-			unhealthy = cmp.Or(unhealthy, o.takeHealth(property, r))
-			if unhealthy != nil || len(list) >= len(o.about.reads) {
+			unhealthy = cmp.Or(unhealthy, o.updateHealth(property, r))
+			if unhealthy != nil || len(list) >= len(o.desc.reads) {
 				o.healthProblem = problemOf(unhealthy)
 			}
 		case wire.Units, wire.OutputUnits, wire.Scale:
-			o.redefined = o.redefined || r.Err == nil && !o.about.agrees(property, e)
+			o.redefined = o.redefined || r.Err == nil && !o.desc.agrees(property, e)
 		case wire.PriorityArray:
-			o.takeSlots(r)
+			o.updateSlots(r)
 		case wire.RelinquishDefault:
-			o.fallback, _ = o.about.valueOf(e)
+			o.defaultValue, _ = o.desc.valueOf(e)
 		case wire.WeeklySchedule:
 			if o.week = ""; r.Err == nil {
 				o.week = string(wire.Encode(r.Value...))
 			}
 		case wire.DoorStatus, wire.LockStatus, wire.DoorAlarmState:
-			at := slices.Index(o.about.extra, property)
-			o.door[at] = nameOf(e, doorNames[at], "state")
+			index := slices.Index(o.desc.extra, property)
+			o.door[index] = nameOf(e, doorNames[index], "state")
 		case wire.AccessEventCredential:
 			o.access.credential = credentialOf(r.Value)
 		case wire.AccessEventTag:
@@ -145,8 +147,8 @@ func (o *object) take(list []wire.Property, results []client.Result) {
 	}
 }
 
-// isDetail reports whether no notification says anything about a property.
-func isDetail(property wire.Property) bool {
+// isNeverNotified reports whether a property is one that notifications say nothing about.
+func isNeverNotified(property wire.Property) bool {
 	switch property {
 	case wire.PriorityArray, wire.RelinquishDefault, wire.WeeklySchedule, wire.DoorStatus, wire.LockStatus:
 		return true
@@ -162,11 +164,11 @@ func nameOf(e wire.Element, names wire.Names, prefix string) string {
 	return ""
 }
 
-// takeValue keeps the last value, with its time, if there is no new one.
-func (o *object) takeValue(r *client.Result) {
+// updateValue applies a result. If that has no value, the last value and its time stay.
+func (o *object) updateValue(r *client.Result) {
 	var value model.Value
 	if o.valueProblem = problemOf(r.Err); r.Err == nil {
-		value, o.valueProblem = o.about.valueOf(r.Value.At(0))
+		value, o.valueProblem = o.desc.valueOf(r.Value.At(0))
 	}
 
 	o.Seq = r.Seq
@@ -181,7 +183,7 @@ func (o *object) takeValue(r *client.Result) {
 
 var errWrongType = errors.New("it has the wrong type")
 
-func (o *object) takeHealth(property wire.Property, r *client.Result) error {
+func (o *object) updateHealth(property wire.Property, r *client.Result) error {
 	e, ok := r.Value.At(0), false
 	switch property {
 	case wire.Reliability:
@@ -194,7 +196,7 @@ func (o *object) takeHealth(property wire.Property, r *client.Result) error {
 		before := o.flags
 		o.flags, ok = e.Bits()
 
-		// What a flag stood for has ended with it.
+		// When a flag is cleared, so is the property that it summarizes.
 		cleared := before &^ o.flags
 		if cleared&wire.FlagFault != 0 {
 			o.reliability = 0
@@ -210,7 +212,7 @@ func (o *object) takeHealth(property wire.Property, r *client.Result) error {
 	return nil
 }
 
-func (o *object) takeSlots(r *client.Result) {
+func (o *object) updateSlots(r *client.Result) {
 	if r.Seq < o.slotsSeq {
 		return // a write has read it since
 	}
@@ -222,14 +224,15 @@ func (o *object) takeSlots(r *client.Result) {
 
 	var now slots
 	for i, e := range r.Value {
-		now[i+1] = o.about.slotText(e)
+		now[i+1] = o.desc.slotText(e)
 	}
 	if o.slots == nil || *o.slots != now {
 		o.slots = new(now)
 	}
 }
 
-// slotText identifies the value in a slot, whatever the states are called.
+// slotText returns a text that identifies the value in a slot, regardless of the names of the states.
+// It is empty for a free slot.
 func (d *description) slotText(e wire.Element) string {
 	if e.Class == wire.Constructed { // older revisions wrap the types that they did not list
 		e = e.List.At(0)
@@ -243,10 +246,10 @@ func (d *description) slotText(e wire.Element) string {
 	return cmp.Or(e.String(), "?")
 }
 
-// showSlot returns the text of a slot as users read it.
-func (d *description) showSlot(text string) string {
+// formatSlot returns the text of a slot as users read it.
+func (d *description) formatSlot(text string) string {
 	if v, err := model.ParseText(d.value, text); err == nil {
-		return d.show(v)
+		return d.format(v)
 	}
 	return text
 }

@@ -23,7 +23,7 @@ const (
 	alarmsOff      = "off"
 )
 
-// endpoints are the settings that discovery has too. An endpoint that is not set has no host.
+// endpoints are the settings that discovery also uses. An endpoint that is not set has no host.
 type endpoints struct {
 	address, bbmd devices.Endpoint
 	listen        netip.AddrPort
@@ -81,7 +81,7 @@ func optionsOf(s devices.Settings) (o options, err error) {
 	return o, err
 }
 
-// endpointsOf also checks the numbers that are given.
+// endpointsOf parses the endpoint settings. It also checks the ranges of the numeric settings.
 func endpointsOf(s devices.Settings) (e endpoints, err error) {
 	for _, r := range numberRanges {
 		if v := s[r.setting]; !v.IsNone() && (v.Int64() < r.min || v.Int64() > r.max) {
@@ -148,7 +148,8 @@ func stationOf(s devices.Settings, router devices.Endpoint) (wire.Station, error
 	return station, nil
 }
 
-// patternsOf refuses a pattern that can match nothing, because it would remove contexts.
+// patternsOf parses the setting objects. It refuses a pattern that can match nothing, because such a
+// mistake would remove contexts.
 func patternsOf(text string) ([]string, error) {
 	patterns := strings.Fields(strings.ReplaceAll(text, ",", " "))
 	for _, pattern := range patterns {

@@ -21,21 +21,24 @@ const (
 	// overrideRetry is also how soon a jump of the node's clock is noticed.
 	overrideRetry = 5 * time.Second
 	overdueAfter  = time.Minute
-	// ignoredAfter is when a value that has not reached its slot no longer will.
+	// ignoredAfter is the time after which a value that has not appeared in its slot counts as ignored by
+	// the device.
 	ignoredAfter = 30 * time.Second
 )
 
-// override is a priority that the node has to put back or release. It is stored as JSON.
+// override is a timed write: at its end time, the node has to release its priority or put back the
+// earlier value. It is stored as JSON.
 type override struct {
 	Object   wire.Object `json:"object"`
 	Priority int         `json:"priority"`
 	Until    time.Time   `json:"until"`
-	// Value is set once the array has shown the value as written. Any other there is then not the node's.
+	// Value is set once the priority array has shown the value as written. From then on, any other value
+	// in that slot is not the node's.
 	Value string `json:"value,omitempty"`
 	// Lost is set while the slot is empty before its time, as after a restart of the device.
 	Lost bool `json:"lost,omitempty"`
 
-	// An older release neither stores nor reads the rest, and its overrides are released.
+	// Older releases neither store nor read the remaining fields, so their overrides end with a release.
 	predecessor
 	Sent     string `json:"sent,omitempty"`     // the digest of the value; once it is Seen, as the device has stored it
 	Seen     bool   `json:"seen,omitempty"`     // no other value than Sent can be the node's
@@ -68,23 +71,23 @@ func (o override) owns(slot string) bool {
 // mayBeAltered reports whether the device may have limited or rounded the value without the node seeing it.
 func (o override) mayBeAltered() bool { return !o.Seen && !objectTypes[o.Object.Type()].hasStates() }
 
-// see records what the device has stored.
-func (o *override) see(slot string) {
+// markSeen records the value as the device has stored it.
+func (o *override) markSeen(slot string) {
 	o.Sent, o.Seen = digest(slot), true
 	if o.Sent == slot {
 		o.Value = slot
 	}
 }
 
-// overrideBook has a device's timed overrides. A slot has several if the outcome of a write is unknown.
-// Changing it takes the lock commanding as well as mu.
-type overrideBook struct {
+// overrideTable holds a device's timed overrides. A slot has several if the outcome of a write is
+// unknown. Changing the table requires the commanding lock as well as mu.
+type overrideTable struct {
 	list    []override // replaced, never modified
 	version int
 	unsaved bool
 }
 
-func (b *overrideBook) load(ctx context.Context, from devices.Publisher) error {
+func (b *overrideTable) load(ctx context.Context, from devices.Publisher) error {
 	stored, err := devices.LoadObligations(ctx, from)
 	if err != nil || len(stored.State) == 0 {
 		return err
@@ -93,7 +96,7 @@ func (b *overrideBook) load(ctx context.Context, from devices.Publisher) error {
 }
 
 // endOf returns when the node will release a priority, or no value.
-func (b *overrideBook) endOf(o *object, priority int) model.Value {
+func (b *overrideTable) endOf(o *object, priority int) model.Value {
 	for _, timed := range b.list {
 		if timed.sharesSlot(override{Object: o.id, Priority: priority}) && timed.owns(o.slots[priority]) {
 			return model.Instant(model.TimeOf(timed.Until))
@@ -102,8 +105,9 @@ func (b *overrideBook) endOf(o *object, priority int) model.Value {
 	return model.Value{}
 }
 
-// editOverrides removes and adds overrides. If that cannot be saved, it still holds, and is saved later.
-func (d *device) editOverrides(ctx context.Context, out outlet, remove func(override) bool, add ...override) error {
+// editOverrides removes and adds overrides. If the change cannot be saved, it still applies in memory,
+// and is saved later.
+func (d *device) editOverrides(ctx context.Context, out publisher, remove func(override) bool, add ...override) error {
 	b := &d.overrides
 	list := append(slices.DeleteFunc(slices.Clone(b.list), remove), add...)
 	slices.SortStableFunc(list, func(a, b override) int { return a.Until.Compare(b.Until) })
@@ -126,21 +130,22 @@ func (d *device) editOverrides(ctx context.Context, out outlet, remove func(over
 				d.endAlarm(d.overrideAlarm(old))
 			}
 		}
-		*b = overrideBook{list: list, version: b.version + 1, unsaved: err != nil}
+		*b = overrideTable{list: list, version: b.version + 1, unsaved: err != nil}
 		out.Publish([]devices.Update{{Variable: variableTimed, Value: model.Int64(int64(len(list))), Source: model.TimeOf(time.Now())}})
 	})
-	if out.of != outletStream {
+	if out.scope != scopeStream {
 		d.wake(jobOverrides)
 	}
 	return err
 }
 
-func none(override) bool { return false }
+func matchNone(override) bool { return false }
 
-func every(override) bool { return true }
+func matchAll(override) bool { return true }
 
-// promise stores an end time before its value is written, so that no crash leaves that in the device for good.
-func (d *device) promise(ctx context.Context, out outlet, timed override) error {
+// storeOverride stores an end time before its value is written, so that a crash cannot leave the value
+// in the device for good.
+func (d *device) storeOverride(ctx context.Context, out publisher, timed override) error {
 	switch {
 	case timed.Until.IsZero():
 		return nil
@@ -148,15 +153,15 @@ func (d *device) promise(ctx context.Context, out outlet, timed override) error 
 		return model.Errorf(model.KindExhausted, "nothing was written: the device has %d timed overrides, which is the limit", maxOverrides)
 	}
 
-	if err := d.editOverrides(ctx, out, none, timed); err != nil {
-		d.retract(ctx, out, timed)
+	if err := d.editOverrides(ctx, out, matchNone, timed); err != nil {
+		d.withdrawOverride(ctx, out, timed)
 		return model.Errorf(model.KindUnavailable, "nothing was written, because the end time cannot be stored: %v", err)
 	}
 	return nil
 }
 
-// retract undoes promise. An earlier override with the same end stays.
-func (d *device) retract(ctx context.Context, out outlet, timed override) {
+// withdrawOverride undoes storeOverride. An earlier override with the same end time stays.
+func (d *device) withdrawOverride(ctx context.Context, out publisher, timed override) {
 	found := false
 	_ = d.editOverrides(ctx, out, func(other override) bool { // endOverrides saves it later
 		first := other == timed && !found
@@ -165,9 +170,9 @@ func (d *device) retract(ctx context.Context, out outlet, timed override) {
 	})
 }
 
-// settle replaces the earlier overrides of a slot that has been written. One whose value is still there
-// stays, since the device may have ignored the write.
-func (d *device) settle(ctx context.Context, out outlet, s *session, c *instruction, timed override, after *reading) error {
+// replaceOverrides replaces the earlier overrides of a slot that has been written. One whose value is
+// still there stays, since the device may have ignored the write.
+func (d *device) replaceOverrides(ctx context.Context, out publisher, s *session, c *writeCommand, timed override, after *reading) error {
 	slot, taken := c.stored(after)
 	isOver := func(other override) bool {
 		stays := !taken && other.Seen && other.owns(slot)
@@ -176,7 +181,7 @@ func (d *device) settle(ctx context.Context, out outlet, s *session, c *instruct
 
 	o := c.object
 	if taken {
-		timed.see(slot)
+		timed.markSeen(slot)
 	}
 	var add []override
 	if !timed.Until.IsZero() {
@@ -187,7 +192,7 @@ func (d *device) settle(ctx context.Context, out outlet, s *session, c *instruct
 	err := d.editOverrides(ctx, out, isOver, add...)
 	d.locked(func() {
 		if d.session == s && !o.verified.IsZero() {
-			_ = d.show(out, o) // for the end time; the next poll reports an error
+			_ = d.publishObject(out, o) // for the end time; the next poll reports an error
 		}
 	})
 	if err != nil && replaces {

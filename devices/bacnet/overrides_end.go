@@ -10,14 +10,14 @@ import (
 	"banyan/model"
 )
 
-// endOverrides ends those that are due.
-func (d *device) endOverrides(ctx context.Context, out outlet) time.Duration {
+// endOverrides is the job that ends the overrides that are due.
+func (d *device) endOverrides(ctx context.Context, out publisher) time.Duration {
 	if d.restore(ctx, out) != nil { // the poll reports it
 		return overrideRetry
 	}
-	var book overrideBook
-	d.locked(func() { book = d.overrides })
-	if len(book.list) == 0 && !book.unsaved {
+	var table overrideTable
+	d.locked(func() { table = d.overrides })
+	if len(table.list) == 0 && !table.unsaved {
 		d.warn(topicOverrides, nil)
 		d.warn(topicStoring, nil)
 		return idle
@@ -26,14 +26,14 @@ func (d *device) endOverrides(ctx context.Context, out outlet) time.Duration {
 	if d.commanding.Take(ctx) != nil {
 		return idle
 	}
-	err := d.editOverrides(ctx, out, every, d.checkedOverrides()...)
-	book = d.overrides
+	err := d.editOverrides(ctx, out, matchAll, d.checkedOverrides()...)
+	table = d.overrides
 	d.commanding.Free()
 	d.warn(topicStoring, err)
 
-	due, next := book.list, time.Now().Add(idle)
-	if at := slices.IndexFunc(due, func(o override) bool { return o.Until.After(time.Now()) }); at >= 0 {
-		due, next = due[:at], due[at].Until
+	due, next := table.list, time.Now().Add(idle)
+	if i := slices.IndexFunc(due, func(o override) bool { return o.Until.After(time.Now()) }); i >= 0 {
+		due, next = due[:i], due[i].Until
 	}
 	if len(due) > 0 {
 		d.warn(topicOverrides, d.releaseAll(ctx, out, due))
@@ -63,7 +63,7 @@ func (d *device) checkedOverrides() []override {
 			list[i].Lost = slot == ""
 		case timed.Sent == "":
 		case timed.Sent == digest(slot):
-			list[i].see(slot)
+			list[i].markSeen(slot)
 		case timed.mayBeAltered() && slot == timed.Replaced:
 			list[i].Seen = o.verified.Sub(timed.began) > ignoredAfter
 		}
@@ -71,7 +71,7 @@ func (d *device) checkedOverrides() []override {
 	return list
 }
 
-func (d *device) releaseAll(ctx context.Context, out outlet, due []override) (failure error) {
+func (d *device) releaseAll(ctx context.Context, out publisher, due []override) (failure error) {
 	s, err := d.connect(ctx, out)
 	if err != nil {
 		return err
@@ -88,8 +88,9 @@ func (d *device) releaseAll(ctx context.Context, out outlet, due []override) (fa
 	return failure
 }
 
-// release needs no description, so it also works for an object that is no longer shown.
-func (d *device) release(ctx context.Context, out outlet, s *session, timed override) error {
+// release ends one override. It needs no description, so it also works for an object that is no
+// longer shown.
+func (d *device) release(ctx context.Context, out publisher, s *session, timed override) error {
 	if err := d.commanding.Take(ctx); err != nil {
 		return err
 	}
@@ -124,7 +125,8 @@ func (d *device) release(ctx context.Context, out outlet, s *session, timed over
 	return err
 }
 
-// noteEnd records the end of an override, and raises an alert if a person has to decide. The caller holds mu.
+// noteEnd records the end of an override, and raises an alert if a user has to decide. The caller
+// holds mu.
 func (d *device) noteEnd(timed override, end ending) {
 	earlier := setValue{Object: timed.Object, Priority: timed.Priority, Value: digest(timed.Replaced)}
 	hasSibling := slices.ContainsFunc(d.overrides.list, func(other override) bool { return other.sharesSlot(timed) && other != timed })
@@ -132,7 +134,7 @@ func (d *device) noteEnd(timed override, end ending) {
 	outcome := "was released"
 	switch {
 	case end == endRestore:
-		outcome = "holds " + d.showSlot(timed.Object, timed.Replaced) + " again"
+		outcome = "holds " + d.formatSlot(timed.Object, timed.Replaced) + " again"
 	case end == endRelease:
 		earlier.Alert = alertWithheld
 	case hasSibling: // the value there may be the node's own
@@ -145,10 +147,10 @@ func (d *device) noteEnd(timed override, end ending) {
 	}
 
 	if earlier.Alert != "" && earlier.Value != "" {
-		d.keepSet(earlier)
+		d.addSet(earlier)
 	}
 	message := fmt.Sprintf("%s: the timed override has ended, and priority %d %s", d.title(timed.Object, ""), timed.Priority, outcome)
-	d.note(timed.Object, &eventOverrideEnded, model.SeverityInfo, message, model.Int64(int64(timed.Priority)))
+	d.queueEvent(timed.Object, &eventOverrideEnded, model.SeverityInfo, message, model.Int64(int64(timed.Priority)))
 }
 
 // commandAlarms returns the alarms about the node's own commands. The caller holds mu.
@@ -159,7 +161,7 @@ func (d *device) commandAlarms() []devices.Alarm {
 			all = append(all, d.overrideAlarm(timed))
 		}
 	}
-	for _, set := range d.memory.Sets.all() {
+	for _, set := range d.state.Sets.all() {
 		if set.Alert != "" {
 			all = append(all, d.setAlarm(set))
 		}
@@ -173,7 +175,7 @@ func (d *device) commandAlarms() []devices.Alarm {
 	})
 }
 
-// endAlarm has one of commandAlarms reported as over. The caller holds mu.
+// endAlarm queues one of commandAlarms to be reported as over. The caller holds mu.
 func (d *device) endAlarm(a devices.Alarm) {
 	a.Active = false
 	a.Awaiting = devices.AwaitingNone
@@ -181,7 +183,7 @@ func (d *device) endAlarm(a devices.Alarm) {
 	d.alarms.ended = append(d.alarms.ended, a)
 }
 
-// overrideAlarm is called with mu held.
+// overrideAlarm returns the alarm for an override that is lost or overdue. The caller holds mu.
 func (d *device) overrideAlarm(timed override) devices.Alarm {
 	severity, what := model.SeverityError, "and cannot be released"
 	switch {
@@ -189,7 +191,7 @@ func (d *device) overrideAlarm(timed override) devices.Alarm {
 		severity = model.SeverityWarning
 		what = "but the device no longer has it: write it again, or release it"
 	case timed.Replaced != "" && !timed.Withheld:
-		what = "and " + d.showSlot(timed.Object, timed.Replaced) + " cannot be put back"
+		what = "and " + d.formatSlot(timed.Object, timed.Replaced) + " cannot be put back"
 	}
 
 	message := fmt.Sprintf("%s: the override at priority %d was to end at %s, %s",

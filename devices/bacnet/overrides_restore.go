@@ -20,7 +20,7 @@ const maxReplaced = 200
 // predecessor is what a slot held before the first of consecutive overrides.
 type predecessor struct {
 	Replaced string `json:"replaced,omitempty"` // a slotText; empty if the slot was free
-	Withheld bool   `json:"withheld,omitempty"` // only a person may write it again
+	Withheld bool   `json:"withheld,omitempty"` // the node does not put it back; a user has to decide
 }
 
 func sizeAsJSON(text string) int {
@@ -28,7 +28,7 @@ func sizeAsJSON(text string) int {
 	return len(encoded)
 }
 
-// digest identifies a slotText in little space. A short one is its own.
+// digest shortens a slotText to a hash. A short text is returned as it is.
 func digest(text string) string {
 	if sizeAsJSON(text) <= maxOverrideValue {
 		return text
@@ -36,8 +36,9 @@ func digest(text string) string {
 	return fmt.Sprintf("a text (#%.6x)", sha256.Sum256([]byte(text)))
 }
 
-// trace finds out whose value a command replaces, and what its end would put back. The caller holds mu.
-func (d *device) trace(c *instruction) {
+// findPredecessor finds out whose value a command replaces, and what the end of the command would put
+// back. The caller holds mu.
+func (d *device) findPredecessor(c *writeCommand) {
 	slot := override{Object: c.object.id, Priority: c.priority}
 	for _, timed := range d.overrides.list {
 		if timed.sharesSlot(slot) && (!c.slotKnown || timed.owns(c.replaced)) {
@@ -47,17 +48,17 @@ func (d *device) trace(c *instruction) {
 		}
 	}
 
-	if set, found := d.memory.Sets.at(slot.Object, slot.Priority); found && set.Alert == "" {
+	if set, found := d.state.Sets.find(slot.Object, slot.Priority); found && set.Alert == "" {
 		c.own = !c.slotKnown || set.Value == digest(c.replaced)
 	}
-	value, exact := c.about.elementOfSlot(c.replaced)
+	value, exact := c.desc.elementOfSlot(c.replaced)
 	switch {
-	case c.replaced == "", isPulse(c.about.of, value):
+	case c.replaced == "", isPulse(c.desc.typ, value):
 	case !exact, sizeAsJSON(c.replaced) > maxReplaced:
 		c.predecessor = predecessor{digest(c.replaced), true}
 	default:
-		isLock := c.about.of != wire.AccessDoor && d.isDoor(c.object.id) // either of its states may open the door
-		c.predecessor = predecessor{c.replaced, isLock || c.about.switchesOn(value)}
+		isLock := c.desc.typ != wire.AccessDoor && d.isDoor(c.object.id) // either of its states may open the door
+		c.predecessor = predecessor{c.replaced, isLock || c.desc.switchesOn(value)}
 	}
 }
 
@@ -79,8 +80,8 @@ func (d *description) switchesOn(value wire.Element) bool {
 }
 
 // restores says what happens at a command's end time, if it has one.
-func (c *instruction) restores() string {
-	switch earlier := c.about.showSlot(c.predecessor.Replaced); {
+func (c *writeCommand) restores() string {
+	switch earlier := c.desc.formatSlot(c.predecessor.Replaced); {
 	case c.until.IsZero():
 		return ""
 	case c.predecessor.Replaced == "" && !c.slotKnown:
@@ -107,7 +108,7 @@ const (
 	endLeave
 )
 
-// ending decides by what the slot holds at the end time.
+// ending chooses the action from what the slot holds at the end time.
 func (o override) ending(slot string) ending {
 	switch {
 	// Somebody has released it, or the device has lost it together with what it replaced.
@@ -127,8 +128,8 @@ func (o override) ending(slot string) ending {
 var errNotRestored = errors.New("the device has confirmed the earlier value, but still shows the override")
 
 // endSlot puts back or releases an override's slot. The caller holds commanding.
-func (d *device) endSlot(ctx context.Context, out outlet, s *session, timed override) (ending, error) {
-	c := &instruction{object: &object{id: timed.Object}, about: bareDescription(timed.Object), priority: timed.Priority, value: wire.Null()}
+func (d *device) endSlot(ctx context.Context, out publisher, s *session, timed override) (ending, error) {
+	c := &writeCommand{object: &object{id: timed.Object}, desc: bareDescription(timed.Object), priority: timed.Priority, value: wire.Null()}
 	slot, err := s.readSlot(ctx, timed.Object, timed.Priority)
 	c.replaced, c.slotKnown = slot, err == nil
 
@@ -140,7 +141,7 @@ func (d *device) endSlot(ctx context.Context, out outlet, s *session, timed over
 
 	end := timed.ending(slot)
 	if end == endRestore {
-		c.value, _ = c.about.elementOfSlot(timed.Replaced) // trace has checked it
+		c.value, _ = c.desc.elementOfSlot(timed.Replaced) // findPredecessor has checked it
 	}
 	switch done := c.slotKnown && (slot == "" || slot == timed.Replaced); {
 	case done, end == endLeave:

@@ -24,7 +24,7 @@ var errSessionEnded = model.Errorf(model.KindUnavailable, "the device has stoppe
 
 // Poll checks that the device is there, and reads the objects that are due.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	// Each request has the timeout, but only from when its network lets it go.
+	// The poll's timeout applies to each request, from the moment that it leaves its network's queue.
 	pace := devices.PaceOf(ctx)
 	if deadline, set := ctx.Deadline(); set && pace != nil {
 		d.timeout.Store(int64(max(time.Until(deadline), time.Millisecond)))
@@ -33,7 +33,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	pace.Pause() // before mu, whose holder may wait for the disk
 	d.locked(func() { d.interval = interval })
 
-	out := outlet{publish, outletPoll}
+	out := publisher{publish, scopePoll}
 	s, err := d.connect(ctx, out)
 	if err != nil {
 		return err
@@ -44,30 +44,30 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err != nil && !errors.Is(err, context.Canceled) {
 		d.locked(func() { d.session = nil })
 	}
-	return s.failure(err)
+	return s.classify(err)
 }
 
 // Repeatable is true: a poll only reads.
 func (*device) Repeatable() bool { return true }
 
-func (d *device) poll(ctx context.Context, out outlet, s *session, interval time.Duration) error {
+func (d *device) poll(ctx context.Context, out publisher, s *session, interval time.Duration) error {
 	began, pace := time.Now(), devices.PaceOf(ctx)
-	now, err := s.takePulse(ctx)
+	now, err := s.readHeartbeat(ctx)
 	if err != nil {
 		return err
 	}
 
 	var all, first bool
 	d.locked(func() {
-		all = d.notePulse(now) || !pace.Routine() || !s.polled
+		all = d.noteHeartbeat(now) || !pace.Routine() || !s.polled
 		first = d.listing == nil
-		d.heard = time.Now()
+		d.lastHeard = time.Now()
 	})
 
 	if first {
 		err = d.updateCatalog(ctx, out, s, firstCatalog)
 	} else {
-		err = d.refresh(ctx, out, s, d.due(s, all, interval))
+		err = d.refresh(ctx, out, s, d.dueReads(s, all, interval))
 	}
 	if err != nil {
 		return err
@@ -76,39 +76,39 @@ func (d *device) poll(ctx context.Context, out outlet, s *session, interval time
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if first && !s.Multiple { // describing can take many minutes
-		d.announce(out)
+		d.publishPending(out)
 	}
 	s.polled = true
 	d.lastPoll = began
-	d.report(out, s)
+	d.publishStatus(out, s)
 	d.wake(jobEvents, jobCatalog, jobAlarms, jobTrends)
 	return nil
 }
 
-// objectRead is some properties of an object.
+// objectRead is a read of some properties of an object, with its results.
 type objectRead struct {
 	object  *object
 	list    []wire.Property
 	results []client.Result
 }
 
-// due chooses what a poll reads.
-func (d *device) due(s *session, all bool, interval time.Duration) []objectRead {
+// dueReads chooses what a poll reads.
+func (d *device) dueReads(s *session, all bool, interval time.Duration) []objectRead {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	// Each poll verifies its share, so that lost subscriptions are soon noticed and the load is even.
 	oldestFirst := slices.Clone(d.order)
-	slices.SortStableFunc(oldestFirst, func(a, b *object) int { return a.readWhole.Compare(b.readWhole) })
+	slices.SortStableFunc(oldestFirst, func(a, b *object) int { return a.lastFullRead.Compare(b.lastFullRead) })
 	lean := s.Multiple && d.allowance(s).crowded
 	share, outOfTurn := d.verifications(interval, lean)
 
 	reads := make([]objectRead, 0, len(d.order))
 	for _, o := range oldestFirst {
 		if all {
-			o.shown = shown{}
+			o.published = published{}
 		}
-		if !o.isReadable() || o.mute {
+		if !o.isReadable() || o.unresponsive {
 			if all && !o.isPending() {
 				reads = append(reads, objectRead{object: o}) // only to publish it again
 			}
@@ -127,19 +127,19 @@ func (d *device) due(s *session, all bool, interval time.Duration) []objectRead 
 
 		switch {
 		case all || verify:
-			reads = append(reads, objectRead{object: o, list: o.about.reads})
-		case o.isCovered() && (!lean || time.Since(o.confirmed) < verifyEvery):
+			reads = append(reads, objectRead{object: o, list: o.desc.reads})
+		case o.isCoveredByCOV() && (!lean || time.Since(o.confirmed) < verifyEvery):
 		case s.Multiple && !lean:
-			reads = append(reads, objectRead{object: o, list: o.about.reads})
+			reads = append(reads, objectRead{object: o, list: o.desc.reads})
 		default:
-			reads = append(reads, objectRead{object: o, list: o.about.reads[:o.about.quick]})
+			reads = append(reads, objectRead{object: o, list: o.desc.reads[:o.desc.quickCount]})
 		}
 	}
 	return reads
 }
 
-// verifications returns how many objects a poll reads whole: in their turn, and before it because
-// they have changed. On a crowded network those are fewer, since values come first.
+// verifications returns how many objects a poll reads in full: those whose turn it is, and those that
+// are read early because they have changed. On a crowded network both are fewer, since values come first.
 func (d *device) verifications(interval time.Duration, lean bool) (inTurn, outOfTurn int) {
 	polls := max(int(verifyEvery/max(interval, time.Millisecond)), 1)
 	if !lean {
@@ -152,17 +152,17 @@ func (d *device) verifications(interval time.Duration, lean bool) (inTurn, outOf
 	return inTurn, 1 + inTurn/4
 }
 
-// isCovered reports whether notifications bring all that a poll would read of an object.
+// isCoveredByCOV reports whether notifications bring all that a poll would read of an object.
 // On a busy network, a subscription may be in doubt or wait for its renewal for a long time.
-func (o *object) isCovered() bool {
-	reliable := o.cov.isLive() && o.cov.doubted.IsZero() && time.Until(o.cov.expires) > minAge
-	return reliable && !o.stale && len(o.about.extra) == 0
+func (o *object) isCoveredByCOV() bool {
+	reliable := o.cov.isLive() && o.cov.missedAt.IsZero() && time.Until(o.cov.expires) > minAge
+	return reliable && !o.stale && len(o.desc.extra) == 0
 }
 
 // refresh reads objects and publishes them.
-func (d *device) refresh(ctx context.Context, out outlet, s *session, reads []objectRead) error {
+func (d *device) refresh(ctx context.Context, out publisher, s *session, reads []objectRead) error {
 	for chunk := range slices.Chunk(reads, s.chunkSize()) {
-		err := fetch(ctx, &s.values, chunk)
+		err := fetch(ctx, &s.valueReader, chunk)
 		if err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func (d *device) refresh(ctx context.Context, out outlet, s *session, reads []ob
 	return nil
 }
 
-// fetch fills in the results.
+// fetch performs the reads, and fills in their results.
 func fetch(ctx context.Context, reader *client.Reader, reads []objectRead) error {
 	var refs []client.Ref
 	for _, r := range reads {
@@ -198,8 +198,8 @@ func fetch(ctx context.Context, reader *client.Reader, reads []objectRead) error
 	return nil
 }
 
-// applyAll takes and publishes what was read. The caller holds mu.
-func (d *device) applyAll(out outlet, reads []objectRead) (err error) {
+// applyAll applies and publishes what was read. The caller holds mu.
+func (d *device) applyAll(out publisher, reads []objectRead) (err error) {
 	for _, r := range reads {
 		o := r.object
 		if d.objects[o.id] != o {
@@ -212,28 +212,28 @@ func (d *device) applyAll(out outlet, reads []objectRead) (err error) {
 			d.checkSubscription(o)
 			d.checkAnswered(r)
 		}
-		err = cmp.Or(err, d.show(out, o))
+		err = cmp.Or(err, d.publishObject(out, o))
 	}
 	d.announceExpiry()
 	return err
 }
 
-// apply takes properties that were read or notified.
+// apply updates an object with properties that were read or notified.
 func (d *device) apply(r objectRead) {
 	o, before := r.object, r.object.reading
-	o.take(r.list, r.results)
+	o.update(r.list, r.results)
 	d.noteFresh(o)
 	d.noteAccess(o, &before)
 	if o.redefined && !before.redefined {
-		o.describeDue, d.rested = time.Time{}, time.Time{}
+		o.describeDue, d.pausedUntil = time.Time{}, time.Time{}
 		d.wake(jobCatalog)
 	}
 
-	mayHaveOtherPriority := o.about.commandable && !o.value.Equal(before.value)
+	mayHaveOtherPriority := o.desc.commandable && !o.value.Equal(before.value)
 	switch {
-	case r.isWhole() && r.results[0].Seq >= before.Seq:
+	case r.isFull() && r.results[0].Seq >= before.Seq:
 		o.verified = time.Now()
-		o.readWhole = o.verified
+		o.lastFullRead = o.verified
 	case o.flags != before.flags, mayHaveOtherPriority, o.healthProblem != problem{}:
 		o.verified = time.Time{} // the next poll reads the rest
 	}
@@ -242,8 +242,8 @@ func (d *device) apply(r objectRead) {
 	}
 }
 
-func (r *objectRead) isWhole() bool {
-	return !slices.ContainsFunc(r.object.about.reads, func(p wire.Property) bool { return !slices.Contains(r.list, p) })
+func (r *objectRead) isFull() bool {
+	return !slices.ContainsFunc(r.object.desc.reads, func(p wire.Property) bool { return !slices.Contains(r.list, p) })
 }
 
 // checkAnswered takes an object that has not answered out of the polls, whose other objects would wait
@@ -251,13 +251,13 @@ func (r *objectRead) isWhole() bool {
 func (d *device) checkAnswered(r objectRead) {
 	o := r.object
 	for i, property := range r.list {
-		if errors.Is(r.results[i].Err, client.ErrSilent) && slices.Contains(o.about.reads, property) {
+		if errors.Is(r.results[i].Err, client.ErrSilent) && slices.Contains(o.desc.reads, property) {
 			o.failures++
 			o.describeDue = time.Now().Add(retryBackoff.Exact(o.failures))
 			o.valueProblem = problemOf(client.ErrSilent)
-			o.mute = true
+			o.unresponsive = true
 			return
 		}
 	}
-	o.failures, o.mute = 0, false
+	o.failures, o.unresponsive = 0, false
 }

@@ -11,13 +11,13 @@ import (
 // repeatWithin is how long a device repeats a notification whose confirmation is lost.
 const repeatWithin = time.Minute
 
-// recent remembers the last maxRecent hashes. The zero value is ready.
-type recent struct {
-	ring []sighting
+// recentHashes remembers the last maxRecent hashes. The zero value is ready.
+type recentHashes struct {
+	ring []timedHash
 	next int
 }
 
-type sighting struct {
+type timedHash struct {
 	hash uint64
 	unix int64
 }
@@ -32,7 +32,7 @@ func fingerprint(n *client.Notice) uint64 {
 }
 
 // repeats reports whether a hash was added within a time, and adds it otherwise.
-func (r *recent) repeats(hash uint64, within time.Duration) bool {
+func (r *recentHashes) repeats(hash uint64, within time.Duration) bool {
 	for _, s := range r.ring {
 		if s.hash == hash && time.Since(time.Unix(s.unix, 0)) < within {
 			return true
@@ -40,9 +40,9 @@ func (r *recent) repeats(hash uint64, within time.Duration) bool {
 	}
 
 	if len(r.ring) < maxRecent {
-		r.ring = append(r.ring, sighting{})
+		r.ring = append(r.ring, timedHash{})
 	}
-	r.ring[r.next] = sighting{hash, time.Now().Unix()}
+	r.ring[r.next] = timedHash{hash, time.Now().Unix()}
 	r.next = (r.next + 1) % maxRecent
 	return false
 }

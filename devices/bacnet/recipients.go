@@ -12,17 +12,18 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
-// registerEvery restores an entry that a download of the device's program has removed.
+// registerEvery is how often the node adds itself to the recipient lists again, since a download of the
+// device's program may have removed the entry.
 const registerEvery = 10 * time.Minute
 
 // register keeps the node in the recipient lists of all notification classes, if it should be there,
 // and removes the address that it had in an earlier run.
-func (d *device) register(ctx context.Context, out outlet, s *session) {
-	var old place
+func (d *device) register(ctx context.Context, out publisher, s *session) {
+	var old storedAddress
 	var classes []wire.Object
 	due := false
 	d.locked(func() {
-		old, classes = d.memory.Recipient, d.listing.ofType(wire.NotificationClass)
+		old, classes = d.state.Recipient, d.listing.ofType(wire.NotificationClass)
 		if due = time.Since(d.alarms.registered) > registerEvery; due {
 			d.alarms.registered = time.Now()
 		}
@@ -34,10 +35,10 @@ func (d *device) register(ctx context.Context, out outlet, s *session) {
 	own, err := d.recipient(ctx, s)
 	if old != own && old.IP.IsValid() {
 		if failure := s.editRecipients(ctx, wire.RemoveListElement, classes, old); !client.IsAnswer(failure) {
-			return // while a refusal means that it is not there
+			return // a refusal would mean that the entry is not there
 		}
 	}
-	d.locked(func() { d.memory.Recipient = own })
+	d.locked(func() { d.state.Recipient = own })
 
 	if own.IP.IsValid() {
 		d.recordEvents(ctx, out) // so that it can be removed after a crash
@@ -47,7 +48,7 @@ func (d *device) register(ctx context.Context, out outlet, s *session) {
 }
 
 // recipient returns the node's address as the device must use it, or none.
-func (d *device) recipient(ctx context.Context, s *session) (own place, err error) {
+func (d *device) recipient(ctx context.Context, s *session) (own storedAddress, err error) {
 	if d.alarmMode != alarmsRegister {
 		return own, nil
 	}
@@ -62,22 +63,22 @@ func (d *device) recipient(ctx context.Context, s *session) (own place, err erro
 	}
 
 	if own.IP, err = s.Socket.LocalFor(s.IP); err != nil {
-		return place{}, err
+		return storedAddress{}, err
 	}
 	return own, nil
 }
 
-// unregister spares the device from notifying a node that no longer listens.
+// unregister removes the node from the recipient lists, so that the device stops notifying it.
 func (d *device) unregister(ctx context.Context) {
-	var own place
+	var own storedAddress
 	var classes []wire.Object
-	d.locked(func() { own, classes = d.memory.Recipient, d.listing.ofType(wire.NotificationClass) })
-	if s := d.current(); s != nil && own.IP.IsValid() {
+	d.locked(func() { own, classes = d.state.Recipient, d.listing.ofType(wire.NotificationClass) })
+	if s := d.currentSession(); s != nil && own.IP.IsValid() {
 		_ = s.editRecipients(ctx, wire.RemoveListElement, classes, own) // the next run tries again
 	}
 }
 
-func (s *session) editRecipients(ctx context.Context, service byte, classes []wire.Object, recipient place) (failure error) {
+func (s *session) editRecipients(ctx context.Context, service byte, classes []wire.Object, recipient storedAddress) (failure error) {
 	const everyDay, everyTransition = 0x7f, 0x07
 	destination := wire.Group(3,
 		wire.Bits(7, everyDay), wire.Primitive(wire.TagTime, 0, 0, 0, 0), wire.Primitive(wire.TagTime, 23, 59, 59, 99),
@@ -101,8 +102,8 @@ func (s *session) editRecipients(ctx context.Context, service byte, classes []wi
 	return failure
 }
 
-// rewriteRecipients stands in for the list services. It writes only if the list has to change, because
-// it would undo what another workstation changes in the same moment.
+// rewriteRecipients is the fallback for AddListElement and RemoveListElement. It writes only if the list
+// has to change, because a write would undo what another workstation changes at the same moment.
 func (s *session) rewriteRecipients(ctx context.Context, list client.Ref, own wire.List, wanted bool) error {
 	before := s.Get(ctx, list)
 	switch {

@@ -13,13 +13,13 @@ import (
 )
 
 // setDefault is the function set_default. The caller holds commanding.
-func (d *device) setDefault(ctx context.Context, out outlet, s *session, o *object, arguments []model.Argument) error {
+func (d *device) setDefault(ctx context.Context, out publisher, s *session, o *object, arguments []model.Argument) error {
 	c, err := d.defaultFor(ctx, out, o, arguments)
 	if err != nil {
 		return err
 	}
-	if breach := c.breach(); breach != "" {
-		if err := command.Caution(ctx, d.strict, breach); err != nil {
+	if violation := c.limitViolation(); violation != "" {
+		if err := command.Caution(ctx, d.strict, violation); err != nil {
 			return err
 		}
 	}
@@ -29,7 +29,7 @@ func (d *device) setDefault(ctx context.Context, out outlet, s *session, o *obje
 	}
 
 	look := func(ctx context.Context) command.Observation {
-		now, _ := d.reread(ctx, out, s, o) // it is empty then
+		now, _ := d.reread(ctx, out, s, o) // the reading is empty after an error
 		return c.observeDefault(&now)
 	}
 	err = s.writeProperty(ctx, ref, c.value)
@@ -41,27 +41,27 @@ func (d *device) setDefault(ctx context.Context, out outlet, s *session, o *obje
 		return writeError(err)
 	}
 
-	command.Replaced(ctx, "the default "+c.about.show(c.before))
+	command.Replaced(ctx, "the default "+c.desc.format(c.before))
 	command.Expect(ctx, command.Check{Seen: seen, Look: look, Settle: command.ScanTime})
 	return nil
 }
 
 // defaultFor checks a new default against the object as it is now, and what the site allows.
-func (d *device) defaultFor(ctx context.Context, out outlet, o *object, arguments []model.Argument) (*instruction, error) {
+func (d *device) defaultFor(ctx context.Context, out publisher, o *object, arguments []model.Argument) (*writeCommand, error) {
 	var shown model.Value
-	d.locked(func() { shown = o.fallback })
+	d.locked(func() { shown = o.defaultValue })
 	if err := d.describeNow(ctx, out, o.id); err != nil {
 		return nil, model.Errorf(model.KindUnavailable, "nothing was written: %v", err)
 	}
-	c, err := d.commandFor([]string{o.id.String()}, arguments, false)
+	c, err := d.checkCommand([]string{o.id.String()}, arguments, false)
 	if err != nil {
 		return nil, err
 	}
-	d.locked(func() { c.before = o.fallback })
+	d.locked(func() { c.before = o.defaultValue })
 
 	unchanged := shown.IsNone() || shown.Equal(c.before)
 	if expected := devices.Argument(arguments, "expected"); !expected.IsNone() {
-		unchanged = expected.Text() == c.about.show(c.before) || expected.Text() == c.before.String()
+		unchanged = expected.Text() == c.desc.format(c.before) || expected.Text() == c.before.String()
 	}
 	switch {
 	case c.before.IsNone():
@@ -69,21 +69,21 @@ func (d *device) defaultFor(ctx context.Context, out outlet, o *object, argument
 	case c.isPulse():
 		return nil, invalid.Input("", "a pulse cannot be a default")
 	case !unchanged:
-		return nil, errChangedMeanwhile("the default has changed to " + c.about.show(c.before) + " in the device since it was read")
+		return nil, errChangedMeanwhile("the default has changed to " + c.desc.format(c.before) + " in the device since it was read")
 	}
 	return c, nil
 }
 
-func (c *instruction) observeDefault(now *reading) command.Observation {
-	if now.fallback.IsNone() {
+func (c *writeCommand) observeDefault(now *reading) command.Observation {
+	if now.defaultValue.IsNone() {
 		return command.Observation{Reason: "the default could not be read after the write"}
 	}
 
-	wanted, _ := c.about.valueOf(c.value)
-	seen := command.Compare(wanted.Equal(now.fallback) || c.matches(now.fallback.String()), c.before, now.fallback)
-	seen.Found = c.about.show(now.fallback) + " as its default"
+	wanted, _ := c.desc.valueOf(c.value)
+	seen := command.Compare(wanted.Equal(now.defaultValue) || c.matches(now.defaultValue.String()), c.before, now.defaultValue)
+	seen.Found = c.desc.format(now.defaultValue) + " as its default"
 	if seen.State == command.Shown {
-		seen.Reason = c.control(now)
+		seen.Reason = c.describeControl(now)
 	}
 	return seen
 }

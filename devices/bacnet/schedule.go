@@ -13,10 +13,10 @@ import (
 
 // schedule is a schedule object, as it was just read.
 type schedule struct {
-	id       wire.Object
-	week     week
-	fallback wire.Element // its Schedule_Default
-	tag      byte         // the data type of its values; null if that cannot be told
+	id           wire.Object
+	week         week
+	defaultValue wire.Element // its Schedule_Default
+	tag          byte         // the data type of its values; null if that is not known
 
 	targets      []target
 	targetsKnown bool
@@ -28,7 +28,7 @@ type target struct {
 	device   wire.Object // zero for the schedule's own
 	object   wire.Object
 	property wire.Property
-	about    *description // if it is the present value of an object that is shown
+	desc     *description // if it is the present value of an object that is shown
 }
 
 func (t target) String() string {
@@ -42,19 +42,19 @@ func (t target) String() string {
 	return text
 }
 
-// readWeek reads day by day if the week does not fit into an answer.
+// readWeek reads the weekly schedule, day by day if the week does not fit into an answer.
 func (s *session) readWeek(ctx context.Context, id wire.Object) (week, error) {
 	conn := s.Conn
 	conn.Probing = true // it gets all attempts, even after a write that got no answer
 	reader := client.Reader{Conn: &conn}
 	results, err := reader.All(ctx, client.Refs(id, wire.WeeklySchedule))
 	if err != nil {
-		return week{}, s.failure(err)
+		return week{}, s.classify(err)
 	}
 
 	w, ok := weekOf(results[0].Value)
 	switch err := results[0].Err; {
-	case lacks(err):
+	case isMissingProperty(err):
 		return w, model.Errorf(model.KindUnsupported, "the object has no weekly schedule: %v", err)
 	case err != nil:
 		return w, model.Errorf(model.KindUnavailable, "the weekly schedule cannot be read: %v", err)
@@ -64,16 +64,16 @@ func (s *session) readWeek(ctx context.Context, id wire.Object) (week, error) {
 	return w, nil
 }
 
-// readSchedule trusts nothing that was read before: another workstation may have given it other targets.
-func (d *device) readSchedule(ctx context.Context, out outlet, s *session, id wire.Object) (*schedule, error) {
+// readSchedule reads a schedule afresh, since another workstation may have given it other targets.
+func (d *device) readSchedule(ctx context.Context, out publisher, s *session, id wire.Object) (*schedule, error) {
 	refs := client.Refs(id, wire.PresentValue, wire.ScheduleDefault, wire.PriorityForWriting, wire.ObjectPropertyReferences)
-	results, err := s.texts.All(ctx, refs)
+	results, err := s.textReader.All(ctx, refs)
 	if err != nil {
-		return nil, s.failure(err)
+		return nil, s.classify(err)
 	}
 
 	p := byProperty(refs, results)
-	sch := &schedule{id: id, fallback: p.first(wire.ScheduleDefault)}
+	sch := &schedule{id: id, defaultValue: p.first(wire.ScheduleDefault)}
 	if priority, _ := p.first(wire.PriorityForWriting).Unsigned(); priority <= lowestPriority {
 		sch.priority = int(priority)
 	}
@@ -98,7 +98,7 @@ func (s *session) targetsOf(references wire.List) (targets []target, known bool)
 		switch namesDevice := isDevice && device.Type() == wire.Device; {
 		case !isObject || !isProperty, !inOwn && !namesDevice:
 			return nil, false
-		case object.Instance() == wire.AnyInstance: // an unused place
+		case object.Instance() == wire.AnyInstance: // an unused entry
 			continue
 		case inOwn || s.isOwn(device):
 			device = 0
@@ -108,8 +108,9 @@ func (s *session) targetsOf(references wire.List) (targets []target, known bool)
 	return targets, true
 }
 
-// describeTargets describes the first anew, since it names the schedule's states.
-func (d *device) describeTargets(ctx context.Context, out outlet, targets []target) {
+// describeTargets attaches descriptions to the targets. It describes the first one anew, since the names
+// of the schedule's states come from it.
+func (d *device) describeTargets(ctx context.Context, out publisher, targets []target) {
 	named := false
 	for i, t := range targets {
 		if t.device != 0 || t.property != wire.PresentValue || !d.shows(t.object) {
@@ -119,14 +120,15 @@ func (d *device) describeTargets(ctx context.Context, out outlet, targets []targ
 			continue
 		}
 		d.locked(func() {
-			if o := d.objects[t.object]; o != nil && o.about != nil {
-				targets[i].about, named = o.about, true
+			if o := d.objects[t.object]; o != nil && o.desc != nil {
+				targets[i].desc, named = o.desc, true
 			}
 		})
 	}
 }
 
-// dataType is that of the entries or, if all are null, of the default, a target or the present value.
+// dataType returns the type of the entries or, if all are null, that of the default, a target or the
+// present value.
 func (sch *schedule) dataType(present wire.Element) byte {
 	isValue := func(e wire.Element) bool { return e.Class == wire.Application && e.Tag != wire.TagNull }
 	var tags []byte
@@ -140,21 +142,22 @@ func (sch *schedule) dataType(present wire.Element) byte {
 	case len(tags) == 1:
 		return tags[0]
 	case len(tags) > 1:
-	case isValue(sch.fallback):
-		return sch.fallback.Tag
-	case sch.about().tag != wire.TagNull:
-		return sch.about().tag
+	case isValue(sch.defaultValue):
+		return sch.defaultValue.Tag
+	case sch.targetDescription().tag != wire.TagNull:
+		return sch.targetDescription().tag
 	case isValue(present):
 		return present.Tag
 	}
 	return wire.TagNull
 }
 
-// about returns the description that gives the values their unit and names, which may be empty.
-func (sch *schedule) about() *description {
+// targetDescription returns the description that gives the values their unit and state names. It may
+// be empty.
+func (sch *schedule) targetDescription() *description {
 	for _, t := range sch.targets {
-		if t.about != nil {
-			return t.about
+		if t.desc != nil {
+			return t.desc
 		}
 	}
 	return &description{objectType: &objectType{}}
@@ -163,7 +166,7 @@ func (sch *schedule) about() *description {
 // parseValue takes a value of the schedule's type, or the name of a state.
 func (sch *schedule) parseValue(text string) (wire.Element, error) {
 	isNumber := strings.Trim(text, "0123456789") == "" // a state may be called "1" without being state 1
-	if state, err := sch.about().stateNamed(text); err == nil && !isNumber {
+	if state, err := sch.targetDescription().stateNamed(text); err == nil && !isNumber {
 		text = fmt.Sprint(state.Bits())
 	}
 	e, ok := parseAs(sch.tag, text)
@@ -172,10 +175,10 @@ func (sch *schedule) parseValue(text string) (wire.Element, error) {
 	}
 
 	for _, t := range sch.targets {
-		if t.about == nil {
+		if t.desc == nil {
 			continue
 		}
-		if _, invalid := t.about.valueOf(e); invalid != (problem{}) {
+		if _, invalid := t.desc.valueOf(e); invalid != (problem{}) {
 			return e, fmt.Errorf("%s cannot take %s: %s", t, e, invalid.text)
 		}
 	}
@@ -183,7 +186,7 @@ func (sch *schedule) parseValue(text string) (wire.Element, error) {
 }
 
 // showSchedule is the function read_week.
-func (d *device) showSchedule(ctx context.Context, out outlet, s *session, o *object) ([]model.Argument, error) {
+func (d *device) showSchedule(ctx context.Context, out publisher, s *session, o *object) ([]model.Argument, error) {
 	sch, err := d.readSchedule(ctx, out, s, o.id)
 	if err != nil {
 		return nil, err
@@ -198,10 +201,10 @@ func (d *device) showSchedule(ctx context.Context, out outlet, s *session, o *ob
 	}
 	add("revision", model.String(sch.week.revision()))
 	add("type", model.String(scheduleTypes[sch.tag]))
-	add("default", model.String(sch.fallback.String()))
+	add("default", model.String(sch.defaultValue.String()))
 	add("targets", model.String(sch.targetsText()))
 	add("priority", model.Int64(int64(sch.priority)))
-	add("unit", model.String(sch.about().unit))
+	add("unit", model.String(sch.targetDescription().unit))
 	add("states", sch.statesTable())
 
 	refusal := ""
@@ -226,7 +229,7 @@ func (sch *schedule) targetsText() string {
 // statesTable has the states of the first target, with values as dayText shows them.
 func (sch *schedule) statesTable() model.Value {
 	table := &model.Table{Columns: columns(model.TypeString, "value", "text")}
-	if states := sch.about().statesTable(); !states.IsNone() {
+	if states := sch.targetDescription().statesTable(); !states.IsNone() {
 		for _, row := range states.Table().Rows {
 			if e, ok := parseAs(sch.tag, fmt.Sprint(row[0].Bits())); ok {
 				table.Rows = append(table.Rows, []model.Value{model.String(e.String()), row[1]})

@@ -8,10 +8,11 @@ import (
 	"banyan/model"
 )
 
-// hazards says why a schedule may command a door, or life safety. What it cannot do is empty.
+// hazards says why a schedule may command a door, or affect life safety. A field is empty if the schedule
+// cannot.
 type hazards struct{ doors, lifeSafety string }
 
-// hazardsOf takes what cannot be told for the worst.
+// hazardsOf returns the hazards of a schedule. It assumes the worst about what cannot be read.
 func (d *device) hazardsOf(sch *schedule) (h hazards) {
 	switch {
 	case !sch.targetsKnown:
@@ -44,9 +45,9 @@ func (d *device) hazardsOf(sch *schedule) (h hazards) {
 // isPlain reports whether writing a target acts on that object alone, and at the schedule's priority.
 // A command or a channel, for example, passes values on at priorities of its own.
 func (t target) isPlain() bool {
-	of := objectTypes[t.object.Type()]
+	objType := objectTypes[t.object.Type()]
 	isValue := slices.Contains([]wire.Property{wire.PresentValue, wire.RelinquishDefault}, t.property)
-	return of != nil && of.role >= settable && isValue
+	return objType != nil && objType.role >= settable && isValue
 }
 
 // checkSchedule says why a schedule may not be changed, or returns nil.

@@ -55,7 +55,7 @@ func (w *week) daysUnlike(other *week) (days []int) {
 	return days
 }
 
-// text shows some days.
+// text formats the given days.
 func (w *week) text(days []int) string {
 	var texts []string
 	for _, i := range days {
@@ -64,7 +64,7 @@ func (w *week) text(days []int) string {
 	return strings.Join(texts, "; ")
 }
 
-// revision changes with the entries. BACnet has no counter for that.
+// revision returns a hash of the entries. BACnet has no revision counter for a schedule.
 func (w *week) revision() string {
 	sum := sha256.Sum256([]byte(w.text(w.daysUnlike(&week{}))))
 	return hex.EncodeToString(sum[:8])

@@ -22,7 +22,7 @@ type weekEdit struct {
 }
 
 // setWeek is the function set_week. The caller holds commanding.
-func (d *device) setWeek(ctx context.Context, out outlet, s *session, o *object, arguments []model.Argument) error {
+func (d *device) setWeek(ctx context.Context, out publisher, s *session, o *object, arguments []model.Argument) error {
 	var shown wire.List
 	d.locked(func() { shown, _ = wire.Decode([]byte(o.week)) }) // it was decoded before
 	sch, err := d.readSchedule(ctx, out, s, o.id)
@@ -78,7 +78,7 @@ func (sch *schedule) edit(arguments []model.Argument) (e *weekEdit, err error) {
 
 // cautionWeek warns of a priority from 3 to 5, and of the first value outside a target's limits.
 func (d *device) cautionWeek(ctx context.Context, e *weekEdit) error {
-	if c := (instruction{priority: e.priority}); c.isProtective() && len(e.targets) > 0 {
+	if c := (writeCommand{priority: e.priority}); c.isProtective() && len(e.targets) > 0 {
 		text := fmt.Sprintf("the schedule writes at priority %d, above the device's minimum on and off times", e.priority)
 		if err := command.Caution(ctx, d.strict, text); err != nil {
 			return err
@@ -88,8 +88,8 @@ func (d *device) cautionWeek(ctx context.Context, e *weekEdit) error {
 	for _, day := range e.changed {
 		for entry := range slices.Chunk(e.wanted[day], 2) {
 			for _, t := range e.targets {
-				if c := (instruction{about: t.about, value: entry[1]}); t.about != nil && c.breach() != "" {
-					return command.Caution(ctx, d.strict, t.String()+": "+c.breach())
+				if c := (writeCommand{desc: t.desc, value: entry[1]}); t.desc != nil && c.limitViolation() != "" {
+					return command.Caution(ctx, d.strict, t.String()+": "+c.limitViolation())
 				}
 			}
 		}
@@ -98,7 +98,7 @@ func (d *device) cautionWeek(ctx context.Context, e *weekEdit) error {
 }
 
 // checkUnchanged fails if the caller cannot have seen what would be replaced. Without a revision,
-// the caller goes by the week that the node shows.
+// the caller is assumed to have seen the week that the node shows.
 func (e *weekEdit) checkUnchanged(revision model.Value, shown wire.List) error {
 	seen, _ := weekOf(shown)
 	outdated := slices.ContainsFunc(e.week.daysUnlike(&seen), func(day int) bool { return slices.Contains(e.changed, day) })

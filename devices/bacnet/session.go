@@ -16,26 +16,27 @@ import (
 // session lasts from finding a device at an address until a poll fails.
 type session struct {
 	client.Conn
-	values, texts client.Reader
+	valueReader, textReader client.Reader
 
-	services  uint64 // that the device claims, as bits
-	nameplate nameplate
-	pulseRefs []client.Ref
+	services      uint64 // the services that the device claims to support, as bits
+	nameplate     nameplate
+	heartbeatRefs []client.Ref
 
 	// The device's mu guards these.
 	polled bool
 	cov    covState
 
-	pollEnded  time.Time // of Poll
-	informed   bool      // GetEventInformation has worked; of jobAlarms
-	ownNetwork uint16    // the number of the node's network, behind a router; of jobAlarms
-	clockRead  time.Time // of jobTrends
+	pollEnded    time.Time // used only by Poll
+	hasEventInfo bool      // GetEventInformation has worked; used only by jobAlarms
+	ownNetwork   uint16    // the number of the node's network, behind a router; used only by jobAlarms
+	clockRead    time.Time // used only by jobTrends
 }
 
 // Bits of protocol-services-supported. The older services have their own numbers there.
 const bitEventInformation = 39
 
-// offers reports whether a service is worth trying.
+// offers reports whether a service is worth trying. If the device does not even claim ReadProperty, its
+// list of services is ignored.
 func (s *session) offers(bit int) bool {
 	credible := s.services&(1<<wire.ReadProperty) != 0
 	return !credible || s.services&(1<<bit) != 0
@@ -45,13 +46,13 @@ func (s *session) offers(bit int) bool {
 func handshake(ctx context.Context, conn client.Conn) (*session, error) {
 	s := &session{Conn: conn}
 	s.Expiry = new(atomic.Int64)
-	s.values.Conn, s.texts.Conn = &s.Conn, &s.Conn
+	s.valueReader.Conn, s.textReader.Conn = &s.Conn, &s.Conn
 	conn.Probing = true
 	if err := conn.Ping(ctx); err != nil {
 		return nil, err
 	}
 
-	p, err := s.ofDevice(ctx, wire.MaxAPDULengthAccepted, wire.ProtocolServicesSupported)
+	p, err := s.readDevice(ctx, wire.MaxAPDULengthAccepted, wire.ProtocolServicesSupported)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,8 @@ func handshake(ctx context.Context, conn client.Conn) (*session, error) {
 	}
 	s.services, _ = p.first(wire.ProtocolServicesSupported).Bits()
 
-	// Some claim it and then fail. Lost packets must not pass for that, so there is a second try.
+	// Some devices claim ReadPropertyMultiple and then fail. A lost packet looks the same, so there is a
+	// second try.
 	for try := 0; try < 2 && !s.Multiple && s.offers(wire.ReadPropertyMultiple); try++ {
 		failure := s.GetMultiple(ctx, client.Refs(s.Device, wire.ObjectIdentifier, wire.SystemStatus), make([]client.Result, 2))
 		if err := s.Gone(ctx, failure); err != nil {
@@ -71,26 +73,26 @@ func handshake(ctx context.Context, conn client.Conn) (*session, error) {
 		s.Multiple = failure == nil || client.IsBusy(failure)
 	}
 
-	if p, err = s.ofDevice(ctx, slices.Concat(nameplateProperties, pulseProperties)...); err != nil {
+	if p, err = s.readDevice(ctx, slices.Concat(nameplateProperties, heartbeatProperties)...); err != nil {
 		return nil, err
 	}
 	s.nameplate = nameplateOf(p)
-	s.pulseRefs = slices.DeleteFunc(client.Refs(s.Device, pulseProperties...), func(ref client.Ref) bool { return p[ref.Property].Err != nil })
+	s.heartbeatRefs = slices.DeleteFunc(client.Refs(s.Device, heartbeatProperties...), func(ref client.Ref) bool { return p[ref.Property].Err != nil })
 	return s, nil
 }
 
-// ofDevice reads properties of the device object.
-func (s *session) ofDevice(ctx context.Context, list ...wire.Property) (properties, error) {
+// readDevice reads properties of the device object.
+func (s *session) readDevice(ctx context.Context, list ...wire.Property) (properties, error) {
 	refs := client.Refs(s.Device, list...)
-	results, err := s.texts.All(ctx, refs)
+	results, err := s.textReader.All(ctx, refs)
 	if err != nil {
 		return nil, err
 	}
 	return byProperty(refs, results), nil
 }
 
-// failure gives the error of a request the kind that users and the manager go by.
-func (s *session) failure(err error) error {
+// classify gives the error of a request the model.Kind that users and the manager act on.
+func (s *session) classify(err error) error {
 	_, known := errors.AsType[*model.Error](err)
 	switch {
 	case err == nil || known:
@@ -101,25 +103,26 @@ func (s *session) failure(err error) error {
 	return err
 }
 
-// begin makes a session the current one.
-func (d *device) begin(s *session) {
+// beginSession makes a session the current one.
+func (d *device) beginSession(s *session) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if before := d.memory.Place.address(); before.IP.IsValid() && before != s.Address {
-		d.noteDevice(model.SeverityNotice, "the device has moved from %s to %s", before, s.Address)
+	if before := d.state.Place.address(); before.IP.IsValid() && before != s.Address {
+		d.queueDeviceEvent(model.SeverityNotice, "the device has moved from %s to %s", before, s.Address)
 	}
 
-	// Without these, nothing would show that it was reprogrammed while it was away.
-	tellsChanges := d.pulse.revision != "" || d.pulse.restarted != ""
+	// Without a database revision or a restart time, nothing would show that the device was reprogrammed
+	// while it was unreachable.
+	tellsChanges := d.heartbeat.revision != "" || d.heartbeat.restarted != ""
 	if s.nameplate != d.nameplate || !tellsChanges {
-		d.outdate()
+		d.invalidateCatalog()
 	}
 
 	d.session = s
-	d.memory.Place = placeOf(s.Address)
+	d.state.Place = storedAddressOf(s.Address)
 	d.setNameplate(s.nameplate)
 	d.openGap()
-	d.loseSubscriptions()
+	d.dropSubscriptions()
 	d.alarms.registered = time.Time{}
 	for _, o := range d.objects {
 		o.Seq, o.slotsSeq = 0, 0 // the socket may be another
@@ -128,6 +131,7 @@ func (d *device) begin(s *session) {
 	d.wake(jobEvents, jobOverrides)
 }
 
+// nameplate holds the properties that identify a device.
 type nameplate struct{ name, vendor, model, firmware, serial string }
 
 var nameplateProperties = []wire.Property{wire.ObjectName, wire.VendorName, wire.ModelName, wire.FirmwareRevision, wire.SerialNumber}
@@ -143,60 +147,61 @@ func (n nameplate) identity() string {
 // setNameplate is called with mu held.
 func (d *device) setNameplate(n nameplate) {
 	d.nameplate = n
-	d.memory.Identity = n.identity()
+	d.state.Identity = n.identity()
 }
 
-// pulse is what each poll asks the device object. What a device does not have is empty.
-type pulse struct{ status, revision, restarted string }
+// heartbeat is what each poll reads from the device object. A property that the device lacks is empty.
+type heartbeat struct{ status, revision, restarted string }
 
-var pulseProperties = []wire.Property{wire.SystemStatus, wire.DatabaseRevision, wire.TimeOfDeviceRestart}
+var heartbeatProperties = []wire.Property{wire.SystemStatus, wire.DatabaseRevision, wire.TimeOfDeviceRestart}
 
 // isHalted reports whether the device says that its program is not running.
-func (p pulse) isHalted() bool {
+func (p heartbeat) isHalted() bool {
 	return p.status == "non-operational" || p.status == "download-required" || p.status == "download-in-progress"
 }
 
-// takePulse also proves that the right device is at the address.
-func (s *session) takePulse(ctx context.Context) (pulse, error) {
-	results, err := s.values.All(ctx, s.pulseRefs)
+// readHeartbeat reads the heartbeat, which also proves that the right device is at the address.
+func (s *session) readHeartbeat(ctx context.Context) (heartbeat, error) {
+	results, err := s.valueReader.All(ctx, s.heartbeatRefs)
 	if err == nil && !slices.ContainsFunc(results, func(r client.Result) bool { return r.Err == nil }) {
 		err = s.Ping(ctx)
 	}
 	if err != nil {
-		return pulse{}, err
+		return heartbeat{}, err
 	}
 
-	p := byProperty(s.pulseRefs, results)
-	return pulse{
+	p := byProperty(s.heartbeatRefs, results)
+	return heartbeat{
 		status:    nameOf(p.first(wire.SystemStatus), wire.SystemStatuses, "status"),
 		revision:  p[wire.DatabaseRevision].Value.String(),
 		restarted: string(wire.Encode(p[wire.TimeOfDeviceRestart].Value...)),
 	}, nil
 }
 
-// notePulse acts on what has changed, and reports whether that concerns all objects. The caller holds mu.
-func (d *device) notePulse(now pulse) bool {
-	before := d.pulse
-	d.pulse = now
+// noteHeartbeat acts on a restart or a new database revision. It reports whether the system status has
+// changed, which concerns all objects. The caller holds mu.
+func (d *device) noteHeartbeat(now heartbeat) bool {
+	before := d.heartbeat
+	d.heartbeat = now
 	differs := func(a, b string) bool { return a != b && a != "" && b != "" }
 
 	if differs(before.restarted, now.restarted) {
 		d.noteRestart()
 	}
 	if differs(before.revision, now.revision) {
-		d.outdate()
+		d.invalidateCatalog()
 	}
 	return before.status != now.status
 }
 
-// noteRestart is called with mu held.
+// noteRestart resets what a restart of the device invalidates. The caller holds mu.
 func (d *device) noteRestart() {
-	d.noteDevice(model.SeverityNotice, "the device has restarted")
+	d.queueDeviceEvent(model.SeverityNotice, "the device has restarted")
 	for _, o := range d.objects {
-		o.evidence.newest = stamp{} // its invoke IDs start over
+		o.trust.newest = stamp{} // its invoke IDs start over
 	}
-	d.journal.seen = recent{}
+	d.journal.seen = recentHashes{}
 	d.alarms.registered = time.Time{}
-	d.loseSubscriptions()
-	d.outdate()
+	d.dropSubscriptions()
+	d.invalidateCatalog()
 }

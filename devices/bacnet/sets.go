@@ -13,10 +13,10 @@ import (
 	"banyan/model"
 )
 
-// maxSets keeps the device's memory within the size of a mark.
+// maxSets keeps the device's persistent state within the size of a mark.
 const maxSets = 400
 
-// Why a value needs a person.
+// The reasons why a set value needs a user's attention.
 const (
 	alertRestart  = "restart"  // the device has lost it in a restart
 	alertGone     = "gone"     // it is gone from a device that does not tell of its restarts
@@ -37,7 +37,7 @@ type setValue struct {
 	checked checkpoint
 }
 
-// setValues has at most one for each slot, the oldest first. It is replaced, never modified.
+// setValues has at most one value for each slot, the oldest first. It is replaced, never modified.
 type setValues []setValue
 
 func (l *setValues) all() setValues {
@@ -47,7 +47,7 @@ func (l *setValues) all() setValues {
 	return *l
 }
 
-func (l *setValues) at(id wire.Object, priority int) (setValue, bool) {
+func (l *setValues) find(id wire.Object, priority int) (setValue, bool) {
 	for _, set := range l.all() {
 		if set.Object == id && set.Priority == priority {
 			return set, true
@@ -56,14 +56,14 @@ func (l *setValues) at(id wire.Object, priority int) (setValue, bool) {
 	return setValue{}, false
 }
 
-// forgetSet also ends the slot's alert. The caller holds mu.
+// forgetSet stops watching a slot, and ends its alert. The caller holds mu.
 func (d *device) forgetSet(id wire.Object, priority int) {
-	old, found := d.memory.Sets.at(id, priority)
+	old, found := d.state.Sets.find(id, priority)
 	if !found {
 		return
 	}
 
-	d.memory.Sets = new(slices.DeleteFunc(slices.Clone(*d.memory.Sets), func(set setValue) bool { return set == old }))
+	d.state.Sets = new(slices.DeleteFunc(slices.Clone(*d.state.Sets), func(set setValue) bool { return set == old }))
 	d.wake(jobEvents)
 	if old.Alert != "" {
 		d.endAlarm(d.setAlarm(old))
@@ -71,10 +71,11 @@ func (d *device) forgetSet(id wire.Object, priority int) {
 	}
 }
 
-// keepSet reports whether another had to make room. The caller holds mu.
-func (d *device) keepSet(set setValue) (displaced bool) {
+// addSet starts to watch a value, and reports whether another had to be dropped for it. The caller
+// holds mu.
+func (d *device) addSet(set setValue) (displaced bool) {
 	d.forgetSet(set.Object, set.Priority)
-	if list := d.memory.Sets.all(); len(list) >= maxSets {
+	if list := d.state.Sets.all(); len(list) >= maxSets {
 		oldest := list[max(0, slices.IndexFunc(list, func(other setValue) bool { return other.Alert == "" }))]
 		d.forgetSet(oldest.Object, oldest.Priority)
 		displaced = true
@@ -84,27 +85,29 @@ func (d *device) keepSet(set setValue) (displaced bool) {
 		set.Boot, set.Since = 0, time.Now().UnixMilli()
 		d.wake(jobAlarms)
 	}
-	d.memory.Sets = new(append(slices.Clone(d.memory.Sets.all()), set))
+	d.state.Sets = new(append(slices.Clone(d.state.Sets.all()), set))
 	d.wake(jobEvents, jobSets)
 	return displaced
 }
 
-// settleSet follows a command. A release ends the watch on its slot, and any command the slot's alert.
-func (d *device) settleSet(c *instruction) {
+// updateSetAfter is called after a command. A release ends the watch on its slot, and any command ends
+// the slot's alert.
+func (d *device) updateSetAfter(c *writeCommand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	c.object.unseen = c
-	if set, _ := d.memory.Sets.at(c.object.id, c.priority); set.Alert != "" || c.releases() || c.isPulse() {
+	c.object.unconfirmedCommand = c
+	if set, _ := d.state.Sets.find(c.object.id, c.priority); set.Alert != "" || c.releases() || c.isPulse() {
 		d.forgetSet(c.object.id, c.priority)
 	}
 }
 
-// rememberSet keeps a command without an end time, once a reading shows that the device has taken it.
-func (d *device) rememberSet(ctx context.Context, s *session, c *instruction, after *reading) {
+// rememberSet starts to watch the value of a command without an end time, once a reading shows that the
+// device has taken it.
+func (d *device) rememberSet(ctx context.Context, s *session, c *writeCommand, after *reading) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	stays := c.until.IsZero() && !c.releases() && !c.isPulse()
-	if !stays || c.object.unseen != c {
+	if !stays || c.object.unconfirmedCommand != c {
 		return
 	}
 	text, taken := c.stored(after)
@@ -112,24 +115,24 @@ func (d *device) rememberSet(ctx context.Context, s *session, c *instruction, af
 		return
 	}
 
-	c.object.unseen = nil
-	set := setValue{Object: c.object.id, Priority: c.priority, Value: digest(text), Boot: bootOf(d.pulse.restarted), checked: d.checkpoint(s)}
-	if d.keepSet(set) {
+	c.object.unconfirmedCommand = nil
+	set := setValue{Object: c.object.id, Priority: c.priority, Value: digest(text), Boot: bootOf(d.heartbeat.restarted), checked: d.checkpoint(s)}
+	if d.addSet(set) {
 		command.Warn(ctx, fmt.Sprintf("the node watches only the last %d values that it has set on a device, and has dropped the oldest", maxSets))
 	}
 }
 
-// showSlot is description.showSlot for an object that may not be described. The caller holds mu.
-func (d *device) showSlot(id wire.Object, text string) string {
-	if o := d.objects[id]; o != nil && o.about != nil {
-		return o.about.showSlot(text)
+// formatSlot is description.showSlot for an object that may not be described. The caller holds mu.
+func (d *device) formatSlot(id wire.Object, text string) string {
+	if o := d.objects[id]; o != nil && o.desc != nil {
+		return o.desc.formatSlot(text)
 	}
 	return text
 }
 
-// nameSet begins a message. The caller holds mu.
+// nameSet names a set value at the start of a message. The caller holds mu.
 func (d *device) nameSet(set setValue) string {
-	text := d.title(set.Object, "") + ": " + d.showSlot(set.Object, set.Value)
+	text := d.title(set.Object, "") + ": " + d.formatSlot(set.Object, set.Value)
 	if set.Priority != 0 {
 		text += fmt.Sprintf(" at priority %d", set.Priority)
 	}
@@ -143,7 +146,7 @@ var setAlertTexts = map[string]string{
 	alertUnclear:  "was not put back after a timed override, because it is unclear whose value is there now",
 }
 
-// setAlarm is called with mu held.
+// setAlarm returns the alarm for a set value that has an alert. The caller holds mu.
 func (d *device) setAlarm(set setValue) devices.Alarm {
 	return devices.Alarm{
 		Key: fmt.Sprintf("%s set %d", set.Object, set.Priority), Child: childOf(set.Object), Occurrence: strconv.FormatInt(set.Since, 10),
@@ -152,11 +155,11 @@ func (d *device) setAlarm(set setValue) devices.Alarm {
 	}
 }
 
-// acknowledgeSet ends the alert about a value that a person has decided to do without.
+// acknowledgeSet ends the alert about a value that a user has decided to do without.
 func (d *device) acknowledgeSet(key, occurrence string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, set := range d.memory.Sets.all() {
+	for _, set := range d.state.Sets.all() {
 		if alarm := d.setAlarm(set); set.Alert != "" && alarm.Key == key && alarm.Occurrence == occurrence {
 			d.forgetSet(set.Object, set.Priority)
 		}

@@ -21,44 +21,44 @@ type checkpoint struct {
 }
 
 // checkpoint is called with mu held.
-func (d *device) checkpoint(s *session) checkpoint { return checkpoint{s, d.pulse.restarted} }
+func (d *device) checkpoint(s *session) checkpoint { return checkpoint{s, d.heartbeat.restarted} }
 
-// bootOf condenses an encoded time of restart. It is 0 for a device that has none.
+// bootOf hashes an encoded time of restart. It returns 0 for a device that has none.
 func bootOf(restarted string) uint32 { return crc32.ChecksumIEEE([]byte(restarted)) }
 
 // watchSets finds the values that the device has lost.
-func (d *device) watchSets(ctx context.Context, out outlet) time.Duration {
+func (d *device) watchSets(ctx context.Context, out publisher) time.Duration {
 	var list setValues
-	d.locked(func() { list = d.memory.Sets.all() })
+	d.locked(func() { list = d.state.Sets.all() })
 	if len(list) == 0 {
 		return idle
 	}
 
 	pause := watchEvery
 	for _, set := range list {
-		if s, o := d.suspect(set); o != nil && d.checkSet(ctx, out, s, o, set) != nil {
+		if s, o := d.needsCheck(set); o != nil && d.checkSet(ctx, out, s, o, set) != nil {
 			pause = verifyEvery // the polls report it
 		}
 	}
 	return pause
 }
 
-// suspect returns the object of a value that needs to be read again, or nil.
-func (d *device) suspect(set setValue) (*session, *object) {
+// needsCheck returns the session and the object if a set value needs to be read again, and else nil.
+func (d *device) needsCheck(set setValue) (*session, *object) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s, o := d.session, d.objects[set.Object]
 	switch {
-	case s == nil || !s.polled || d.pulse.isHalted():
+	case s == nil || !s.polled || d.heartbeat.isHalted():
 		return nil, nil
-	case o == nil || o.firstRead.IsZero() || o.mute:
+	case o == nil || o.firstRead.IsZero() || o.unresponsive:
 		return nil, nil
-	case !o.hasSlot(set.Priority) || d.isCovered(set):
+	case !o.hasSlot(set.Priority) || d.hasOverride(set):
 		return nil, nil
 	}
 
 	present := digest(o.slotAt(set.Priority)) == set.Value
-	sameBoot := set.Boot != 0 && set.Boot == bootOf(d.pulse.restarted)
+	sameBoot := set.Boot != 0 && set.Boot == bootOf(d.heartbeat.restarted)
 	settled := present && (sameBoot || set.checked == d.checkpoint(s))
 	if set.Alert != "" {
 		settled = !present
@@ -69,19 +69,20 @@ func (d *device) suspect(set setValue) (*session, *object) {
 	return s, o
 }
 
-// isCovered reports whether an override is in a value's slot. The caller holds mu.
-func (d *device) isCovered(set setValue) bool {
+// hasOverride reports whether a timed override is in a value's slot. The caller holds mu.
+func (d *device) hasOverride(set setValue) bool {
 	return slices.ContainsFunc(d.overrides.list, override{Object: set.Object, Priority: set.Priority}.sharesSlot)
 }
 
-// checkSet reads the time of the last restart after the value, since a poll may not have noticed it yet.
-func (d *device) checkSet(ctx context.Context, out outlet, s *session, o *object, set setValue) error {
+// checkSet reads a set value again. It reads the time of the last restart afterwards, since a poll may
+// not have noticed the restart yet.
+func (d *device) checkSet(ctx context.Context, out publisher, s *session, o *object, set setValue) error {
 	now, err := d.reread(ctx, out, s, o)
 	if err != nil || !now.hasSlot(set.Priority) {
 		return err
 	}
 	var restarted client.Result
-	if ref := (client.Ref{Object: s.Device, Property: wire.TimeOfDeviceRestart}); slices.Contains(s.pulseRefs, ref) {
+	if ref := (client.Ref{Object: s.Device, Property: wire.TimeOfDeviceRestart}); slices.Contains(s.heartbeatRefs, ref) {
 		restarted = s.Get(ctx, ref)
 	}
 	if restarted.Err != nil {
@@ -95,14 +96,15 @@ func (d *device) checkSet(ctx context.Context, out outlet, s *session, o *object
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	slot := now.slotAt(set.Priority)
-	if slices.Contains(d.memory.Sets.all(), set) && !d.isCovered(set) && slot == o.slotAt(set.Priority) {
-		d.judgeSet(s, set, slot, bootOf(string(wire.Encode(restarted.Value...))))
+	if slices.Contains(d.state.Sets.all(), set) && !d.hasOverride(set) && slot == o.slotAt(set.Priority) {
+		d.evaluateSet(s, set, slot, bootOf(string(wire.Encode(restarted.Value...))))
 	}
 	return nil
 }
 
-// judgeSet acts on what a value's slot holds. The caller holds mu.
-func (d *device) judgeSet(s *session, set setValue, slot string, boot uint32) {
+// evaluateSet keeps a set value, forgets it or raises its alert, depending on what its slot holds. The
+// caller holds mu.
+func (d *device) evaluateSet(s *session, set setValue, slot string, boot uint32) {
 	present, tellsRestarts := digest(slot) == set.Value, boot != 0 && set.Boot != 0
 	switch {
 	// Somebody else has written it again.
@@ -120,13 +122,13 @@ func (d *device) judgeSet(s *session, set setValue, slot string, boot uint32) {
 		set.Alert = alertGone
 	// Another workstation or the device's program has changed it, as they may.
 	default:
-		d.note(set.Object, &eventSetLost, model.SeverityInfo, d.nameSet(set)+" was set by Banyan, and has been changed at the device")
+		d.queueEvent(set.Object, &eventSetLost, model.SeverityInfo, d.nameSet(set)+" was set by Banyan, and has been changed at the device")
 		d.forgetSet(set.Object, set.Priority)
 		return
 	}
 
 	if set.Alert != "" {
-		d.note(set.Object, &eventSetLost, model.SeverityWarning, d.nameSet(set)+" "+setAlertTexts[set.Alert])
+		d.queueEvent(set.Object, &eventSetLost, model.SeverityWarning, d.nameSet(set)+" "+setAlertTexts[set.Alert])
 	}
-	d.keepSet(set)
+	d.addSet(set)
 }

@@ -16,20 +16,20 @@ import (
 	"banyan/model"
 )
 
-// report publishes the device's own variables. The caller holds mu.
-func (d *device) report(out outlet, s *session) {
+// publishStatus publishes the device's own variables. The caller holds mu.
+func (d *device) publishStatus(out publisher, s *session) {
 	reads := "ReadProperty"
 	if s.Multiple {
-		reads = fmt.Sprintf("ReadPropertyMultiple, up to %d bytes", s.values.Budget())
+		reads = fmt.Sprintf("ReadPropertyMultiple, up to %d bytes", s.valueReader.Budget())
 	}
 	warnings := slices.Sorted(maps.Values(d.warnings))
-	if d.pulse.isHalted() {
-		warnings = append(warnings, "the device is "+d.pulse.status+", so its values are uncertain")
+	if d.heartbeat.isHalted() {
+		warnings = append(warnings, "the device is "+d.heartbeat.status+", so its values are uncertain")
 	}
 
 	texts := [deviceVariables]string{
 		variableName: d.nameplate.name, variableVendor: d.nameplate.vendor, variableModel: d.nameplate.model, variableFirmware: d.nameplate.firmware,
-		variableSystemStatus: d.pulse.status, variableBoundTo: s.Address.String(), variableLocal: s.Socket.Local().String(),
+		variableSystemStatus: d.heartbeat.status, variableBoundTo: s.Address.String(), variableLocal: s.Socket.Local().String(),
 		variableReads: reads, variableWarning: strings.Join(warnings, "; "),
 	}
 	counts := [deviceVariables]int64{
@@ -71,7 +71,7 @@ func (d *device) countObjects(counts *[deviceVariables]int64) {
 
 // Call runs the device's own functions.
 func (d *device) Call(ctx context.Context, function int, arguments []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
-	out := outlet{publish, outletCall}
+	out := publisher{publish, scopeCall}
 	switch function {
 	case functionProblems:
 		return d.problems(devices.Argument(arguments, "offset").Int64())
@@ -83,8 +83,8 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.rested = time.Time{}
-	d.outdate()
+	d.pausedUntil = time.Time{}
+	d.invalidateCatalog()
 	return nil, nil
 }
 
@@ -119,7 +119,7 @@ func (d *device) problems(offset int64) ([]model.Argument, error) {
 	return []model.Argument{{Name: "objects", Value: model.TableValue(table)}, {Name: "total", Value: model.Int64(total)}}, nil
 }
 
-func (d *device) anyProperty(ctx context.Context, out outlet, arguments []model.Argument) ([]model.Argument, error) {
+func (d *device) anyProperty(ctx context.Context, out publisher, arguments []model.Argument) ([]model.Argument, error) {
 	id, isObject := wire.ObjectNamed(devices.Argument(arguments, "object").Text())
 	property, isProperty := wire.PropertyNamed(devices.Argument(arguments, "property").Text())
 	index := devices.Argument(arguments, "index")
@@ -143,12 +143,12 @@ func (d *device) anyProperty(ctx context.Context, out outlet, arguments []model.
 	case client.IsAny(result.Err, wire.ErrUnknownObject, wire.ErrUnknownProperty, wire.ErrArrayIndex):
 		return nil, model.Errorf(model.KindNotFound, "the device answers %v", result.Err)
 	case result.Err != nil:
-		return nil, s.failure(result.Err)
+		return nil, s.classify(result.Err)
 	}
 	return []model.Argument{{Name: "value", Value: model.String(result.Value.String())}}, nil
 }
 
-func (d *device) forgetOverrides(ctx context.Context, out outlet) ([]model.Argument, error) {
+func (d *device) forgetOverrides(ctx context.Context, out publisher) ([]model.Argument, error) {
 	if err := d.commanding.Take(ctx); err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (d *device) forgetOverrides(ctx context.Context, out outlet) ([]model.Argum
 		count = len(d.overrides.list)
 		d.overrides.unsaved = d.overrides.unsaved || unreadable
 	})
-	if err := d.editOverrides(ctx, out, every); err != nil {
+	if err := d.editOverrides(ctx, out, matchAll); err != nil {
 		return nil, err
 	}
 	return []model.Argument{{Name: "forgotten", Value: model.Int64(int64(count))}}, d.reportAlarms(ctx, out)

@@ -22,7 +22,7 @@ import (
 // surveyConcurrency is how many addresses are asked at once.
 const surveyConcurrency = 64
 
-// survey is one discovery.
+// survey is one run of discovery.
 type survey struct {
 	client.Search
 	socket *client.Socket
@@ -55,11 +55,11 @@ func (dr *Driver) Survey(ctx context.Context, addresses []netip.Addr, hints devi
 
 	found, failure := s.find(ctx)
 	sightings := make([]devices.Sighting, len(found))
-	each(found, func(i int, a client.Announced) { sightings[i] = s.identify(ctx, a, found) })
+	forEachParallel(found, func(i int, a client.Announced) { sightings[i] = s.identify(ctx, a, found) })
 	return sightings, failure
 }
 
-func each[T any](items []T, do func(int, T)) {
+func forEachParallel[T any](items []T, do func(int, T)) {
 	var group errgroup.Group
 	group.SetLimit(surveyConcurrency)
 	for i, item := range items {
@@ -71,7 +71,8 @@ func each[T any](items []T, do func(int, T)) {
 	_ = group.Wait() // none fails
 }
 
-// maxRounds limits how often Who-Is is repeated while it brings more. Routers drop I-Am when many come at once.
+// maxRounds limits how often Who-Is is repeated while it finds more devices. Routers drop I-Am when many
+// come at once.
 const maxRounds = 4
 
 func (s *survey) find(ctx context.Context) (found []client.Announced, failure error) {
@@ -116,7 +117,8 @@ func union(a, b []client.Announced) []client.Announced {
 	return slices.Compact(slices.SortedFunc(slices.Values(append(a, b...)), client.Announced.Compare))
 }
 
-// askEach finds the devices whose I-Am does not reach the node, because they broadcast it on another subnet or port.
+// askEach asks each host directly. That finds the devices whose I-Am does not reach the node, because
+// they broadcast it on another subnet or port.
 func (s *survey) askEach(ctx context.Context) []client.Announced {
 	hosts := s.Hosts
 	if s.socket.Local().Port() == s.Port {
@@ -124,7 +126,7 @@ func (s *survey) askEach(ctx context.Context) []client.Announced {
 	}
 
 	found := make([]client.Announced, len(hosts))
-	each(hosts, func(i int, host netip.Addr) {
+	forEachParallel(hosts, func(i int, host netip.Addr) {
 		a := client.Announced{Address: client.Address{IP: netip.AddrPortFrom(host, s.Port)}}
 		instance, ok := instanceAt(ctx, s.conn(a))
 		if a.Instance = instance; ok && (instance == s.Instance || s.Instance == wire.AnyInstance) {

@@ -12,17 +12,17 @@ import (
 	"banyan/model"
 )
 
-// record is an entry of a trend log, at the node's time.
+// record is an entry of a trend log, with its time converted to the node's clock.
 type record struct {
 	at    time.Time
 	value wire.Element // Absent if the entry says that logging has stopped or failed
 	flags uint64
 }
 
-// datumTags has the types of the choices of a log record that are values.
+// datumTags maps the choices of a log record that are values to their data types.
 var datumTags = map[byte]byte{1: wire.TagBool, 2: wire.TagReal, 3: wire.TagEnum, 4: wire.TagUnsigned, 5: wire.TagSigned}
 
-// Further choices.
+// The other choices of a log record that the driver handles.
 const (
 	datumTimeChange = 9
 	datumAny        = 10
@@ -33,7 +33,7 @@ var (
 	errClockWasSet = errors.New("the device's clock was changed in that time")
 )
 
-// records returns those of a gap in order. With an error, it returns the ones before it.
+// records returns a log's records within a gap, in order. With an error, it returns those read so far.
 func (s *session) records(ctx context.Context, log wire.Object, g gap, until time.Time) (all []record, err error) {
 	const header, recordSize, moreItems = 30, 24, 1 << 2
 	count := max((s.APDU()-header)/recordSize, 1)
@@ -90,9 +90,9 @@ func recordOf(entry wire.List, c clock) (record, error) {
 
 // readings converts records for history, and counts those that have a value. Each holds until the next
 // record, but not across a time in which records are missing.
-func (l *logged) readings(records []record) (readings []devices.Reading, count int64) {
+func (l *logSource) readings(records []record) (readings []devices.Reading, count int64) {
 	for i, r := range records {
-		value, wrong := l.about.valueOf(r.value)
+		value, wrong := l.desc.valueOf(r.value)
 		if value.IsNone() {
 			continue
 		}
@@ -107,9 +107,9 @@ func (l *logged) readings(records []record) (readings []devices.Reading, count i
 		}
 
 		b := batch{layout: l.layout, now: model.TimeOf(r.at)}
-		quality := health{flags: r.flags}.quality(l.about.role).Worse(wrong.quality)
+		quality := health{flags: r.flags}.quality(l.desc.role).Worse(wrong.quality)
 		b.add(objectValue, value, quality)
-		b.add(objectText, model.String(l.about.show(value)), quality)
+		b.add(objectText, model.String(l.desc.format(value)), quality)
 		for _, u := range b.updates {
 			readings = append(readings, devices.Reading{Update: u, Standing: devices.Superseded, Timed: true, Hold: hold})
 		}

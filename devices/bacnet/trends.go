@@ -37,16 +37,16 @@ type gap struct {
 	Clock clock      `json:"clock"`
 }
 
-// openGap is called with mu held, when a session begins.
+// openGap records the start of a gap when a session begins. The caller holds mu.
 func (d *device) openGap() {
-	hasLogs := d.useTrends && d.memory.Clock.Known
-	if hasLogs && d.memory.Gap.From == 0 && !d.lastPoll.IsZero() {
-		d.memory.Gap = gap{model.TimeOf(d.lastPoll), d.memory.Clock}
+	hasLogs := d.useTrends && d.state.Clock.Known
+	if hasLogs && d.state.Gap.From == 0 && !d.lastPoll.IsZero() {
+		d.state.Gap = gap{model.TimeOf(d.lastPoll), d.state.Clock}
 	}
 }
 
 // fillGap watches the device's clock, and fills the gap once all objects have been read.
-func (d *device) fillGap(ctx context.Context, out outlet) time.Duration {
+func (d *device) fillGap(ctx context.Context, out publisher) time.Duration {
 	if !d.useTrends {
 		return idle
 	}
@@ -55,7 +55,7 @@ func (d *device) fillGap(ctx context.Context, out outlet) time.Duration {
 	var logs []wire.Object
 	var g gap
 	d.locked(func() {
-		s, g = d.session, d.memory.Gap
+		s, g = d.session, d.state.Gap
 		if s != nil && s.polled && !slices.ContainsFunc(d.order, (*object).isPending) {
 			logs = d.listing.ofType(wire.TrendLog)
 		}
@@ -73,9 +73,10 @@ func (d *device) fillGap(ctx context.Context, out outlet) time.Duration {
 	return idle
 }
 
+// compareClocks measures the offset of the device's clock, and stores it if it has changed.
 func (d *device) compareClocks(ctx context.Context, s *session) (clock, error) {
 	s.clockRead = time.Now()
-	results, err := s.texts.All(ctx, client.Refs(s.Device, wire.LocalDate, wire.LocalTime, wire.LocalDate))
+	results, err := s.textReader.All(ctx, client.Refs(s.Device, wire.LocalDate, wire.LocalTime, wire.LocalDate))
 	if err != nil {
 		return clock{}, err
 	}
@@ -91,16 +92,16 @@ func (d *device) compareClocks(ctx context.Context, s *session) (clock, error) {
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if before := d.memory.Clock; !before.Known || (now.Offset-before.Offset).Abs() > clockJitter {
-		d.memory.Clock = now
+	if before := d.state.Clock; !before.Known || (now.Offset-before.Offset).Abs() > clockJitter {
+		d.state.Clock = now
 	}
 	return now, nil
 }
 
-// errUnfillable is in the errors that another attempt would not cure.
+// errUnfillable is wrapped by the errors that another attempt would not fix.
 var errUnfillable = errors.New("a gap in history is not filled")
 
-func (d *device) copyLogs(ctx context.Context, out outlet, s *session, logs []wire.Object, g gap, now clock) error {
+func (d *device) copyLogs(ctx context.Context, out publisher, s *session, logs []wire.Object, g gap, now clock) error {
 	var skipped []error
 	if change := now.Offset - g.Clock.Offset; change.Abs() > maxClockChange {
 		skipped = append(skipped, fmt.Errorf("%w: the device's clock was changed by %s, so its trend logs have no certain times", errUnfillable, change))
@@ -119,26 +120,26 @@ func (d *device) copyLogs(ctx context.Context, out outlet, s *session, logs []wi
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, err := range skipped {
-		d.noteDevice(model.SeverityWarning, "%v", err)
+		d.queueDeviceEvent(model.SeverityWarning, "%v", err)
 	}
 	if d.session == s { // or the gap has grown
-		d.memory.Gap = gap{}
+		d.state.Gap = gap{}
 	}
 	return nil
 }
 
-// logged is what a trend log records.
-type logged struct {
-	about    *description
+// logSource is the object whose value a trend log records.
+type logSource struct {
+	desc     *description
 	layout   *layout
 	to       devices.Publisher
 	until    time.Time
 	interval time.Duration // 0 if it records changes
 }
 
-// loggedBy returns nil unless a log records the value of an object that has a context.
-func (d *device) loggedBy(ctx context.Context, out outlet, s *session, log wire.Object) (*logged, error) {
-	results, err := s.texts.All(ctx, client.Refs(log, wire.LogDeviceObjectProperty, wire.LogInterval))
+// sourceOf returns nil unless a log records the value of an object that has a context.
+func (d *device) sourceOf(ctx context.Context, out publisher, s *session, log wire.Object) (*logSource, error) {
+	results, err := s.textReader.All(ctx, client.Refs(log, wire.LogDeviceObjectProperty, wire.LogInterval))
 	if err != nil {
 		return nil, err
 	}
@@ -156,13 +157,13 @@ func (d *device) loggedBy(ctx context.Context, out outlet, s *session, log wire.
 		return nil, nil
 	}
 	hundredths, _ := results[1].Value.At(0).Unsigned()
-	l := &logged{about: o.about, layout: o.layout, until: o.firstRead, interval: time.Duration(uint32(hundredths)) * 10 * time.Millisecond}
-	l.to, err = out.sink(o)
+	l := &logSource{desc: o.desc, layout: o.layout, until: o.firstRead, interval: time.Duration(uint32(hundredths)) * 10 * time.Millisecond}
+	l.to, err = out.forObject(o)
 	return l, err
 }
 
-func (d *device) copyLog(ctx context.Context, out outlet, s *session, log wire.Object, g gap) error {
-	l, err := d.loggedBy(ctx, out, s, log)
+func (d *device) copyLog(ctx context.Context, out publisher, s *session, log wire.Object, g gap) error {
+	l, err := d.sourceOf(ctx, out, s, log)
 	if l == nil || err != nil {
 		return err
 	}

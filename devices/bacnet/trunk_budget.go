@@ -20,11 +20,11 @@ const (
 	maxRenewalShare = 0.5
 )
 
-// demand is what a device asks of its network.
+// demand is the load that a device puts on its routed network, or trunk.
 type demand struct {
 	trunk client.Address
-	// The requests a second to poll all its objects: with all properties, or the quick ones where
-	// they are not due to be verified.
+	// The requests a second needed to poll all its objects. full reads all properties at every poll;
+	// lean reads only the quick ones, except when an object is due to be verified.
 	full, lean float64
 	objects    int // that could be subscribed
 }
@@ -33,7 +33,7 @@ type demand struct {
 type allowance struct {
 	crowded       bool // the network cannot carry all properties at each poll
 	subscriptions int
-	savesRequests bool // a subscription takes fewer than polling its object
+	savesRequests bool // a subscription takes fewer requests than polling its object
 }
 
 // budgets divides the routed networks among their devices. The zero value is ready.
@@ -42,7 +42,7 @@ type budgets struct {
 	demands map[*device]demand
 }
 
-// declare records a device's demand, and returns all that are on its network.
+// declare records a device's demand, and returns the demands of all devices on its network.
 func (b *budgets) declare(d *device, own demand) (all []demand) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -65,7 +65,7 @@ func (b *budgets) withdraw(d *device) {
 	delete(b.demands, d)
 }
 
-// allowance works out the device's part. The caller holds mu.
+// allowance works out the device's part of its network's budget. The caller holds mu.
 func (d *device) allowance(s *session) allowance {
 	if s.Network == 0 {
 		return allowance{subscriptions: math.MaxInt}
@@ -73,11 +73,11 @@ func (d *device) allowance(s *session) allowance {
 
 	own, perObject := d.demand(s)
 	var full, lean float64
-	var wishes []int
+	var requests []int
 	for _, each := range d.driver.budgets.declare(d, own) {
 		full += each.full
 		lean += each.lean
-		wishes = append(wishes, each.objects)
+		requests = append(requests, each.objects)
 	}
 
 	const exchanges = 2 // a renewal, and the notification that it causes
@@ -87,7 +87,7 @@ func (d *device) allowance(s *session) allowance {
 	if a.savesRequests {
 		share = maxRenewalShare
 	}
-	a.subscriptions = fairLimit(int(share*rate*renewEvery.Seconds()), wishes)
+	a.subscriptions = fairLimit(int(share*rate*renewEvery.Seconds()), requests)
 
 	starting := !s.cov.accepted && slices.ContainsFunc(d.order, (*object).isPending)
 	if starting && a.crowded && !a.savesRequests {
@@ -96,19 +96,19 @@ func (d *device) allowance(s *session) allowance {
 	return a
 }
 
-// demand also returns the requests a second to poll one value. The caller holds mu.
+// demand works out the device's demand, and the requests a second to poll one value. The caller holds mu.
 func (d *device) demand(s *session) (own demand, perObject float64) {
 	var whole, quick float64
 	for _, o := range d.order {
 		reads, n := o.polledProperties()
-		whole += s.values.Cost(reads...)
-		quick += s.values.Cost(reads[:n]...)
+		whole += s.valueReader.Cost(reads...)
+		quick += s.valueReader.Cost(reads[:n]...)
 		if d.subscribesIn(s) && !objectTypes[o.id.Type()].noCOV {
 			own.objects++
 		}
 	}
 
-	const fixed = 2 // the pulse and the alarms
+	const fixed = 2 // the heartbeat and the alarms
 	interval := max(d.interval, time.Millisecond).Seconds()
 	own.trunk = s.Trunk()
 	own.lean = (fixed+quick)/interval + (whole-quick)/max(interval, verifyEvery.Seconds())
@@ -116,25 +116,25 @@ func (d *device) demand(s *session) (own demand, perObject float64) {
 	if s.Multiple {
 		own.full = (fixed + whole) / interval
 	}
-	return own, s.values.Cost(wire.PresentValue, wire.StatusFlags) / interval
+	return own, s.valueReader.Cost(wire.PresentValue, wire.StatusFlags) / interval
 }
 
-// polledProperties is like changing, for what the object is known to have.
+// polledProperties is like pollProperties, but has only the properties that the object is known to have.
 func (o *object) polledProperties() (all []wire.Property, quick int) {
-	if o.about == nil {
-		return changing(o.id.Type())
+	if o.desc == nil {
+		return pollProperties(o.id.Type())
 	}
-	return o.about.reads, o.about.quick
+	return o.desc.reads, o.desc.quickCount
 }
 
-// fairLimit returns the largest limit for each that keeps the sum of the wishes within a total.
-func fairLimit(total int, wishes []int) int {
-	slices.Sort(wishes)
-	for i, wish := range wishes {
-		if even := total / (len(wishes) - i); wish > even {
+// fairLimit returns the largest limit per device that keeps the sum of the capped requests within total.
+func fairLimit(total int, requests []int) int {
+	slices.Sort(requests)
+	for i, request := range requests {
+		if even := total / (len(requests) - i); request > even {
 			return even
 		}
-		total -= wish
+		total -= request
 	}
 	return math.MaxInt
 }
@@ -144,9 +144,9 @@ func fairLimit(total int, wishes []int) int {
 func byNeed(a, b *object) int {
 	rank := func(o *object) int {
 		switch {
-		case o.about.states != nil:
+		case o.desc.states != nil:
 			return 0
-		case o.about.hasStates():
+		case o.desc.hasStates():
 			return 1
 		}
 		return 2

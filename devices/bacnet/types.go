@@ -15,7 +15,7 @@ const (
 	output        // always commandable
 )
 
-// objectType says how the objects of a type become contexts.
+// objectType says how the objects of a BACnet type are mapped to contexts.
 type objectType struct {
 	value model.Type
 	role  role
@@ -30,32 +30,32 @@ type objectType struct {
 }
 
 var (
-	ofAnalog     = []wire.Property{wire.Units, wire.COVIncrement}
-	ofBinary     = []wire.Property{wire.InactiveText, wire.ActiveText}
-	ofMultiState = []wire.Property{wire.NumberOfStates, wire.StateText}
+	analogProperties     = []wire.Property{wire.Units, wire.COVIncrement}
+	binaryProperties     = []wire.Property{wire.InactiveText, wire.ActiveText}
+	multiStateProperties = []wire.Property{wire.NumberOfStates, wire.StateText}
 )
 
 var objectTypes = map[wire.Type]*objectType{
-	wire.AnalogInput:      {value: model.TypeFloat64, role: input, static: ofAnalog},
-	wire.AnalogOutput:     {value: model.TypeFloat64, role: output, tag: wire.TagReal, static: ofAnalog},
-	wire.AnalogValue:      {value: model.TypeFloat64, role: settable, tag: wire.TagReal, static: ofAnalog},
-	wire.LargeAnalogValue: {value: model.TypeFloat64, role: settable, tag: wire.TagDouble, static: ofAnalog},
+	wire.AnalogInput:      {value: model.TypeFloat64, role: input, static: analogProperties},
+	wire.AnalogOutput:     {value: model.TypeFloat64, role: output, tag: wire.TagReal, static: analogProperties},
+	wire.AnalogValue:      {value: model.TypeFloat64, role: settable, tag: wire.TagReal, static: analogProperties},
+	wire.LargeAnalogValue: {value: model.TypeFloat64, role: settable, tag: wire.TagDouble, static: analogProperties},
 	wire.Loop:             {value: model.TypeFloat64, static: []wire.Property{wire.OutputUnits, wire.COVIncrement}},
-	wire.PulseConverter:   {value: model.TypeFloat64, role: input, static: ofAnalog},
+	wire.PulseConverter:   {value: model.TypeFloat64, role: input, static: analogProperties},
 	wire.Accumulator:      {value: model.TypeFloat64, role: input, static: []wire.Property{wire.Units, wire.Scale}, noCOV: true},
 	wire.Schedule:         {value: model.TypeFloat64, noCOV: true},
 
-	wire.BinaryInput:  {value: model.TypeBool, role: input, static: ofBinary},
-	wire.BinaryOutput: {value: model.TypeBool, role: output, tag: wire.TagEnum, static: ofBinary},
-	wire.BinaryValue:  {value: model.TypeBool, role: settable, tag: wire.TagEnum, static: ofBinary},
+	wire.BinaryInput:  {value: model.TypeBool, role: input, static: binaryProperties},
+	wire.BinaryOutput: {value: model.TypeBool, role: output, tag: wire.TagEnum, static: binaryProperties},
+	wire.BinaryValue:  {value: model.TypeBool, role: settable, tag: wire.TagEnum, static: binaryProperties},
 	wire.Calendar:     {value: model.TypeBool, noCOV: true},
 
-	wire.MultiStateInput:  {value: model.TypeInt64, role: input, static: ofMultiState},
-	wire.MultiStateOutput: {value: model.TypeInt64, role: output, tag: wire.TagUnsigned, static: ofMultiState},
-	wire.MultiStateValue:  {value: model.TypeInt64, role: settable, tag: wire.TagUnsigned, static: ofMultiState},
+	wire.MultiStateInput:  {value: model.TypeInt64, role: input, static: multiStateProperties},
+	wire.MultiStateOutput: {value: model.TypeInt64, role: output, tag: wire.TagUnsigned, static: multiStateProperties},
+	wire.MultiStateValue:  {value: model.TypeInt64, role: settable, tag: wire.TagUnsigned, static: multiStateProperties},
 
-	wire.IntegerValue:         {value: model.TypeInt64, role: settable, tag: wire.TagSigned, static: ofAnalog},
-	wire.PositiveIntegerValue: {value: model.TypeInt64, role: settable, tag: wire.TagUnsigned, static: ofAnalog},
+	wire.IntegerValue:         {value: model.TypeInt64, role: settable, tag: wire.TagSigned, static: analogProperties},
+	wire.PositiveIntegerValue: {value: model.TypeInt64, role: settable, tag: wire.TagUnsigned, static: analogProperties},
 	wire.CharacterstringValue: {value: model.TypeString, role: settable, tag: wire.TagText},
 
 	wire.LightingOutput:       {value: model.TypeFloat64, role: output, tag: wire.TagReal, static: []wire.Property{wire.COVIncrement}, fixedUnit: "%"},

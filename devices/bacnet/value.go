@@ -42,10 +42,10 @@ func problemOf(err error) problem {
 	return problem{qualityFailed, err.Error()}
 }
 
-// maxExact is the largest integer up to which a float64 has all.
+// maxExact is the limit up to which a float64 represents every integer exactly.
 const maxExact = 1 << 53
 
-// numberOf takes any numeric type, because schedules have all of them and gateways mix them up.
+// numberOf accepts any numeric type, because schedules have all of them and gateways mix them up.
 func numberOf(e wire.Element) (float64, bool) {
 	if e.Class != wire.Application {
 		return 0, false
@@ -88,7 +88,7 @@ func (d *description) valueOf(e wire.Element) (model.Value, problem) {
 	return model.Value{}, problem{qualityFailed, fmt.Sprintf("the value %.40q is not valid for its type", e)}
 }
 
-// scaled rounds off what a factor like 0.1 adds in the last digit.
+// scaled applies the scale, and rounds off the error that a factor like 0.1 adds in the last digit.
 func (d *description) scaled(n float64) float64 {
 	if d.scale != 1 {
 		n, _ = strconv.ParseFloat(strconv.FormatFloat(n*d.scale, 'g', 15, 64), 64)
@@ -101,15 +101,15 @@ func (d *description) hasState(n int64) bool {
 	return !d.isMultiState() || n >= 1 && !tooHigh
 }
 
-// show returns a value as users read it.
-func (d *description) show(v model.Value) string {
+// format returns a value as users read it.
+func (d *description) format(v model.Value) string {
 	if name, named := d.names[v.Bits()]; named && !v.IsNone() {
 		return name
 	}
 	return v.String()
 }
 
-// stateNamed is the inverse of show, for objects with states.
+// stateNamed is the inverse of format, for objects with states.
 func (d *description) stateNamed(text string) (model.Value, error) {
 	var found []model.Value
 	var names []string
@@ -156,7 +156,7 @@ func (d *description) elementOf(v model.Value) (wire.Element, error) {
 		fits, e = n >= math.MinInt32 && n <= math.MaxInt32, wire.Signed(n)
 	}
 	if !fits {
-		return e, invalid.Input("", "an object of the type %s cannot hold %s", d.of, v)
+		return e, invalid.Input("", "an object of the type %s cannot hold %s", d.typ, v)
 	}
 	return e, nil
 }
@@ -171,7 +171,7 @@ var faultQualities = map[string]model.Quality{
 	"over-range": qualityRange, "under-range": qualityRange, "multi-state-out-of-range": qualityRange, "communication-failure": model.QualityNoReply,
 }
 
-// allFlags includes the flags that some devices fail to set.
+// allFlags returns the status flags, with those added that some devices fail to set.
 func (h health) allFlags() uint64 {
 	if h.reliability != 0 {
 		h.flags |= wire.FlagFault

@@ -12,7 +12,8 @@ func (a Address) Trunk() Address {
 	return a
 }
 
-// admit waits until a request may be sent. The caller then reports whether the device was silent.
+// admit waits until a request may be sent. The caller must call done when the request has ended, and
+// say whether it went unanswered.
 func (c *Conn) admit(ctx context.Context) (done func(silent bool), err error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -22,7 +23,7 @@ func (c *Conn) admit(ctx context.Context) (done func(silent bool), err error) {
 	e := &entry{conn: c, class: j.class, admitted: make(chan struct{})}
 	c.Socket.withQueue(c.Trunk(), func(q *queue) {
 		q.tickets++
-		e.ticket = j.place(ticket{time.Now(), q.tickets})
+		e.ticket = j.nextTicket(ticket{time.Now(), q.tickets})
 		q.waiting = append(q.waiting, e)
 	})
 

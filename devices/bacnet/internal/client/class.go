@@ -20,15 +20,15 @@ const (
 	Commanding
 )
 
-// The shares of the classes while all have requests waiting: usually, and while a poll has waited
-// for pollLate. No class ever has none.
+// The shares of the classes while all have requests waiting. lateWeights apply while a poll has waited
+// for pollLate. No class is ever starved.
 var (
 	usualWeights = [Commanding]int{Prompt: 4, Polling: 8, Subscribing: 4, Background: 8}
 	lateWeights  = [Commanding]int{Prompt: 3, Polling: 16, Subscribing: 2, Background: 1}
 )
 
 const (
-	pollLate     = 19 * time.Second // with its head start; values are stale after 30 s
+	pollLate     = 19 * time.Second // includes the poll's head start; values are stale after 30 s
 	expiresSoon  = 8 * time.Second
 	maxHeadStart = 10 * time.Second
 )
@@ -81,8 +81,8 @@ func (t ticket) before(other ticket) bool {
 	return cmp.Or(t.since.Compare(other.since), cmp.Compare(t.number, other.number)) < 0
 }
 
-// place returns the ticket of the job's next request, given the one at the end of the queue.
-func (j *job) place(last ticket) ticket {
+// nextTicket returns the ticket of the job's next request, given the one at the end of the queue.
+func (j *job) nextTicket(last ticket) ticket {
 	if j.requests%burstSize == 0 {
 		j.ticket = ticket{last.since.Add(-j.headStart), last.number}
 		j.headStart = 0

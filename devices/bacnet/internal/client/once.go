@@ -3,6 +3,6 @@ package client
 // Once returns a copy that does not repeat a request that gets no answer.
 func (c *Conn) Once() *Conn {
 	once := *c
-	once.hasty = true
+	once.noRetry = true
 	return &once
 }

@@ -8,7 +8,7 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
-// answer is a packet for the request that is under way, or a router's refusal to deliver that.
+// answer is a reply to the request in flight, or a router's refusal to deliver that request.
 type answer struct {
 	wire.APDU
 	Arrival
@@ -21,10 +21,10 @@ type peer struct {
 	answers chan answer
 	users   int // guarded by the socket's mu
 
-	// These belong to the request whose turn it is.
+	// Only the request that holds turn uses these.
 	invoke, service byte
-	expected        time.Time // until when the answer to the last request may still come
-	heard           bool      // it has ever answered, so its invoke IDs must not start over
+	answerDeadline  time.Time // until when the answer to the last request may still come
+	hasAnswered     bool      // it has ever answered, so its invoke IDs must not start over
 	silent          bool      // the last request got no answer
 
 	registered   time.Time // when the node last tried to register with this BBMD
@@ -38,6 +38,7 @@ func (p *peer) offer(a answer) {
 	}
 }
 
+// deliver passes an answer to the peer that it comes from.
 func (s *Socket) deliver(from Address, a answer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,10 +47,11 @@ func (s *Socket) deliver(from Address, a answer) {
 		return
 	}
 
-	// Some devices answer from another port. That is unambiguous while only one at their address is asked.
+	// Some devices answer from another port. That is unambiguous as long as only one peer at their IP
+	// address has a request in flight.
 	var asked []*peer
-	for at, p := range s.peers {
-		if p.users > 0 && at.IP.Addr() == from.IP.Addr() && at.Station == from.Station {
+	for address, p := range s.peers {
+		if p.users > 0 && address.IP.Addr() == from.IP.Addr() && address.Station == from.Station {
 			asked = append(asked, p)
 		}
 	}
@@ -58,19 +60,19 @@ func (s *Socket) deliver(from Address, a answer) {
 	}
 }
 
-func (s *Socket) knows(at Address) bool {
+func (s *Socket) knows(address Address) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.peers[at] != nil
+	return s.peers[address] != nil
 }
 
-// withPeer runs an exchange when it is its turn.
-func (s *Socket) withPeer(ctx context.Context, at Address, exchange func(*peer) error) error {
+// withPeer runs an exchange with a peer, after the exchanges that are already waiting for it.
+func (s *Socket) withPeer(ctx context.Context, address Address, exchange func(*peer) error) error {
 	s.mu.Lock()
-	p := s.peers[at]
+	p := s.peers[address]
 	if p == nil {
 		p = &peer{turn: NewLock(), answers: make(chan answer, 16), invoke: byte(rand.Uint32())}
-		s.peers[at] = p
+		s.peers[address] = p
 	}
 	p.users++
 	s.mu.Unlock()
@@ -79,8 +81,8 @@ func (s *Socket) withPeer(ctx context.Context, at Address, exchange func(*peer) 
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		p.users--
-		if p.users == 0 && !p.heard {
-			delete(s.peers, at)
+		if p.users == 0 && !p.hasAnswered {
+			delete(s.peers, address)
 		}
 	}()
 
@@ -117,5 +119,5 @@ func (l Lock) Take(ctx context.Context) error {
 	}
 }
 
-// Free releases it.
+// Free releases the lock.
 func (l Lock) Free() { <-l }

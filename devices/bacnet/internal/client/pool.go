@@ -11,11 +11,11 @@ import (
 	"syscall"
 )
 
-// bufferSize holds the I-Am of a few thousand devices that answer at once, and the requests to dead
-// ones, which wait for ARP. The kernel may grant less.
+// bufferSize is the size of a socket's buffers. They must hold the I-Am of a few thousand devices that
+// answer at once, and the requests to dead devices, which wait for ARP. The kernel may grant less.
 const bufferSize = 2 << 20
 
-// Pool has the open sockets. The zero value is ready.
+// Pool holds the open sockets. The zero value is ready.
 type Pool struct {
 	// Listen and Subnets replace the machine's network, for tests in virtual time.
 	Listen  func(netip.AddrPort) (net.PacketConn, error)
@@ -36,7 +36,7 @@ func (p *Pool) Acquire(listen, device netip.AddrPort) (*Socket, error) {
 	switch subnet := p.subnetOf(device.Addr()); {
 	case device.Addr().IsLoopback():
 		return p.acquire(netip.MustParseAddrPort("127.0.0.1:0"))
-	case subnet.IsValid() && subnet.Addr() == device.Addr(): // the port is the device's, even while that is not running
+	case subnet.IsValid() && subnet.Addr() == device.Addr(): // the device runs on this machine and needs the port, even if it is not running now
 		return p.acquire(anyPort)
 	}
 
@@ -61,8 +61,8 @@ func (p *Pool) acquire(local netip.AddrPort) (*Socket, error) {
 	}
 	conns := []net.PacketConn{conn}
 
-	// A socket that is bound to one address gets no broadcasts. If another program has them, the
-	// devices that answer directly still work.
+	// A socket that is bound to one address gets no broadcasts, so a second one is opened for them. If
+	// another program has that port, the devices that answer directly still work.
 	if subnet := p.subnetOf(local.Addr()); subnet.IsValid() && local.Port() != 0 {
 		if broadcasts, err := p.listen(netip.AddrPortFrom(broadcastOf(subnet), local.Port())); err == nil {
 			conns = append(conns, broadcasts)
@@ -76,7 +76,7 @@ func (p *Pool) acquire(local netip.AddrPort) (*Socket, error) {
 	return p.sockets[local], nil
 }
 
-// Retain adds a user, who must release the socket. It returns false if that is already closed.
+// Retain adds a user, who must release the socket. It returns false if the socket is already closed.
 func (s *Socket) Retain() bool {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
@@ -132,9 +132,9 @@ func (p *Pool) subnets() []netip.Prefix {
 	return subnets
 }
 
-func (p *Pool) subnetOf(at netip.Addr) netip.Prefix {
+func (p *Pool) subnetOf(ip netip.Addr) netip.Prefix {
 	for _, subnet := range p.subnets() {
-		if subnet.Contains(at) {
+		if subnet.Contains(ip) {
 			return subnet
 		}
 	}

@@ -41,7 +41,7 @@ func (r Ref) With(rest ...wire.Element) wire.List {
 	return append(append(wire.List{wire.ID(r.Object).In(0)}, r.fields(1)...), rest...)
 }
 
-// isIn reports whether an answer has the property at a tag, and no other index.
+// isIn reports whether an answer names this property at a tag, and does not name another index.
 func (r Ref) isIn(answer wire.List, tag byte) bool {
 	property, _ := answer.Field(tag).Unsigned()
 	index, indexed := answer.Field(tag + 1).Unsigned()

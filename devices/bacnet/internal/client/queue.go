@@ -6,16 +6,16 @@ import (
 )
 
 const (
-	// trunkRequests is how many requests are under way on a routed network. Routers have few buffers.
+	// trunkRequests is how many requests may be in flight on a routed network. Routers have few buffers.
 	trunkRequests = 2
 	// replyTime is how long an MS/TP device may take to answer before it must give up the line.
 	replyTime = 255 * time.Millisecond
-	// trunkHold is how long an unanswered request counts as under way.
+	// trunkHold is how long an unanswered request counts as in flight.
 	trunkHold = time.Second
 
 	// commandRun is how many requests of commands may overtake in a row. Then they get every other turn.
 	commandRun = 16
-	// commandGap is how long the way is kept free for the next request of a command.
+	// commandGap is how long the network is reserved for the next request of a command.
 	commandGap = 20 * time.Millisecond
 )
 
@@ -30,16 +30,17 @@ type entry struct {
 	probe bool
 }
 
-// rank is its class, unless a command depends on it.
-func (e *entry) rank() Class {
+// effectiveClass returns the request's class, or Commanding if a command is waiting for it.
+func (e *entry) effectiveClass() Class {
 	if blocked := e.conn.Blocked; blocked != nil && blocked.Load() > 0 {
 		return Commanding
 	}
 	return e.class
 }
 
-// place is its ticket, or a better one for a poll that can still keep a value from becoming stale.
-func (e *entry) place(now time.Time) ticket {
+// effectiveTicket returns the request's ticket, or an earlier one for a poll that can still keep a value
+// from becoming stale.
+func (e *entry) effectiveTicket(now time.Time) ticket {
 	if e.class != Polling || e.conn.Expiry == nil {
 		return e.ticket
 	}
@@ -50,31 +51,31 @@ func (e *entry) place(now time.Time) ticket {
 }
 
 // queue orders the requests to a network behind a router, or to one device on IP. A device has one
-// request under way, and a routed network keeps to its rate whatever their class. A request that
-// waits holds nothing, so any other can overtake it. The socket's mu guards it.
+// request in flight, and a routed network keeps to its rate whatever the class of the requests. A
+// waiting request holds no lock, so any other can overtake it. The socket's mu guards the queue.
 type queue struct {
 	routed          bool
 	waiting, active []*entry
 	tickets         uint64
 	silent          map[string]bool // by MAC: the last request got no answer
 
-	paced     time.Time // the rate allows no request before
-	reserved  time.Time // only commands go before
-	overtaken int       // by commands, less the turns that others have had since
-	credits   [Commanding]int
+	pacedUntil    time.Time // the rate limit allows no request before this time
+	reservedUntil time.Time // only commands are sent before this time
+	overtaken     int       // how often commands have overtaken, less the turns that others have had since
+	credits       [Commanding]int
 
 	timer *time.Timer
 }
 
 // next admits a request. If none may go, it returns when to ask again, or zero to wait for a change.
 func (q *queue) next(now time.Time) (e *entry, retry time.Time) {
-	underWay, probing, freed := q.load(now)
+	inFlight, probing, freed := q.load(now)
 	switch {
 	case len(q.waiting) == 0:
 		return nil, time.Time{}
-	case now.Before(q.paced):
-		return nil, q.paced
-	case underWay >= trunkRequests:
+	case now.Before(q.pacedUntil):
+		return nil, q.pacedUntil
+	case inFlight >= trunkRequests:
 		return nil, freed
 	}
 
@@ -87,8 +88,8 @@ func (q *queue) next(now time.Time) (e *entry, retry time.Time) {
 	case !othersWait:
 	case e != nil && mayOvertake:
 		q.overtaken++
-	case now.Before(q.reserved) && mayOvertake:
-		return nil, q.reserved
+	case now.Before(q.reservedUntil) && mayOvertake:
+		return nil, q.reservedUntil
 	default:
 		e = heads[q.nextClass(heads, now)]
 		q.overtaken = max(q.overtaken-1, 0)
@@ -98,31 +99,32 @@ func (q *queue) next(now time.Time) (e *entry, retry time.Time) {
 	return e, time.Time{}
 }
 
-// load counts the requests that are under way, and says when the first no longer counts.
-func (q *queue) load(now time.Time) (underWay int, probing bool, freed time.Time) {
+// load counts the requests in flight, and says when the oldest of them stops counting.
+func (q *queue) load(now time.Time) (inFlight int, probing bool, freed time.Time) {
 	for _, e := range slices.Backward(q.active) {
 		if end := e.sent.Add(trunkHold); now.Before(end) {
-			underWay++
+			inFlight++
 			probing = probing || e.probe
 			freed = end
 		}
 	}
-	return underWay, probing, freed
+	return inFlight, probing, freed
 }
 
-// isProbe reports whether a request is to a device that may be dead. Those take one place at most.
+// isProbe reports whether a request is to a device that may be dead. At most one such request is in
+// flight, unless another is urgent.
 func (q *queue) isProbe(e *entry) bool { return e.conn.Probing || q.silent[e.conn.MAC] }
 
 // heads returns the first request of each class that could be sent now.
 func (q *queue) heads(probing bool, now time.Time) (heads [Commanding + 1]*entry) {
 	for _, e := range q.waiting {
-		class := e.rank()
+		class := e.effectiveClass()
 		urgent := class == Commanding && !q.silent[e.conn.MAC]
 		secondProbe := probing && q.isProbe(e) && !urgent
 		if secondProbe || slices.ContainsFunc(q.active, func(other *entry) bool { return other.conn.MAC == e.conn.MAC }) {
 			continue
 		}
-		if heads[class] == nil || e.place(now).before(heads[class].place(now)) {
+		if heads[class] == nil || e.effectiveTicket(now).before(heads[class].effectiveTicket(now)) {
 			heads[class] = e
 		}
 	}
@@ -132,7 +134,7 @@ func (q *queue) heads(probing bool, now time.Time) (heads [Commanding + 1]*entry
 // nextClass chooses among the waiting classes by smooth weighted round robin.
 func (q *queue) nextClass(heads [Commanding + 1]*entry, now time.Time) Class {
 	weights := usualWeights
-	if slices.ContainsFunc(q.waiting, func(e *entry) bool { return e.class == Polling && now.Sub(e.place(now).since) > pollLate }) {
+	if slices.ContainsFunc(q.waiting, func(e *entry) bool { return e.class == Polling && now.Sub(e.effectiveTicket(now).since) > pollLate }) {
 		weights = lateWeights
 	}
 
@@ -160,9 +162,9 @@ func (q *queue) start(e *entry, now time.Time) {
 		return
 	}
 
-	q.paced = now.Add(time.Second / time.Duration(e.conn.Rate))
+	q.pacedUntil = now.Add(time.Second / time.Duration(e.conn.Rate))
 	if e.class == Commanding {
-		q.reserved = now.Add(replyTime) // or its next request would wait on the line for a long answer
+		q.reservedUntil = now.Add(replyTime) // or its next request would wait on the line for a long answer
 	}
 }
 
@@ -173,7 +175,7 @@ func (q *queue) finish(e *entry, now time.Time, silent bool) {
 		q.silent[e.conn.MAC] = true
 	}
 	if e.class == Commanding {
-		q.reserved = now.Add(commandGap)
+		q.reservedUntil = now.Add(commandGap)
 	}
 }
 

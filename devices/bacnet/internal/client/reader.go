@@ -73,11 +73,11 @@ func (r *Reader) All(ctx context.Context, refs []Ref) ([]Result, error) {
 // batch is one call of All.
 type batch struct {
 	*Reader
-	Conn    Conn // hasty once a request has got no answer
-	refs    []Ref
-	results []Result
-	mute    *Result // of the first property of the last object that has not answered
-	muted   wire.Object
+	Conn         Conn // noRetry is set once a request has got no answer
+	refs         []Ref
+	results      []Result
+	silentResult *Result     // the result of the first property of silentObject
+	silentObject wire.Object // the last object that has not answered
 }
 
 func (b *batch) beginsObject(i int) bool { return i == 0 || b.refs[i-1].Object != b.refs[i].Object }
@@ -95,7 +95,7 @@ func (b *batch) size(from, i int) int {
 }
 
 // fit returns the end of the next request. It prefers whole objects, so that a value and its flags are
-// of the same moment.
+// read at the same moment.
 func (b *batch) fit(from int) int {
 	if !b.Conn.Multiple {
 		return from + 1
@@ -128,8 +128,8 @@ func (b *batch) get(ctx context.Context, from, to int) (culprit bool, err error)
 	}
 
 	silent := errors.Is(failure, ErrSilent)
-	mayBeLost := silent && b.Conn.hasty && b.refs[from].Object == b.refs[to-1].Object
-	b.Conn.hasty = b.Conn.hasty || silent
+	mayBeLost := silent && b.Conn.noRetry && b.refs[from].Object == b.refs[to-1].Object
+	b.Conn.noRetry = b.Conn.noRetry || silent
 
 	size := headerSize
 	for i := from; i < to; i++ {
@@ -169,10 +169,11 @@ func (b *batch) parts(from, to int, silent bool) []int {
 	return []int{between[len(between)/2], to}
 }
 
+// single reads one property with ReadProperty, and an array by index if it cannot be read whole.
 func (b *batch) single(ctx context.Context, i int) (culprit bool, err error) {
 	ref, result := b.refs[i], &b.results[i]
-	if b.mute != nil && b.muted == ref.Object {
-		*result = *b.mute
+	if b.silentResult != nil && b.silentObject == ref.Object {
+		*result = *b.silentResult
 		return true, nil
 	}
 
@@ -188,12 +189,13 @@ func (b *batch) single(ctx context.Context, i int) (culprit bool, err error) {
 	case wholeArray && !IsAny(result.Err, wire.ErrUnknownProperty, wire.ErrUnknownObject, ErrSilent):
 		*result, err = b.elements(ctx, ref, b.Conn.Get(ctx, ref.At(0)))
 	case errors.Is(result.Err, ErrSilent) && b.beginsObject(i):
-		b.mute, b.muted = result, ref.Object
+		b.silentResult, b.silentObject = result, ref.Object
 	}
 	return true, err
 }
 
-// Gone returns nil if the failure of a request, which may be nil, concerns only that request.
+// Gone returns an error if the failure of a request means that the device is unreachable. It returns nil
+// if there was no failure, or if it concerns only that request.
 func (c *Conn) Gone(ctx context.Context, failure error) error {
 	switch {
 	case IsAnswer(failure):

@@ -23,7 +23,7 @@ var (
 const (
 	attempts   = 3
 	busyPause  = 250 * time.Millisecond
-	routedAPDU = 480 // the most that MS/TP carries
+	routedAPDU = 480 // the largest that MS/TP carries
 )
 
 // Conn describes how to talk to one device. It has no state, and may be copied.
@@ -34,12 +34,12 @@ type Conn struct {
 	Timeout func() time.Duration // for all attempts of a request
 	Rate    int                  // requests a second on its network, if that is routed
 	Probing bool                 // the device is not known to be alive
-	Blocked *atomic.Int32        // optional: how many commands wait for its other requests, which then go first too
+	Blocked *atomic.Int32        // optional: how many commands wait for the device's other requests, which then go first too
 	Expiry  *atomic.Int64        // optional: when its next value becomes stale, in Unix milliseconds
-	hasty   bool                 // a request is sent only once
+	noRetry bool                 // a request is sent only once
 
-	MaxAPDU  int // the device's own limit, or 0
-	Multiple bool
+	MaxAPDU  int  // the device's own limit, or 0
+	Multiple bool // the device supports ReadPropertyMultiple
 }
 
 // APDU is the size of the largest message that fits both the device and the way to it.
@@ -145,8 +145,8 @@ func (c *Conn) transact(ctx context.Context, request wire.APDU, yields bool) (go
 
 // exchange runs one transaction. All attempts have the same invoke ID, so a late answer counts.
 func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU, yields bool) (got answer, err error) {
-	if time.Now().Before(p.expected) { // the device still works on a request whose caller has left
-		_, _ = p.await(ctx, wire.APDU{Invoke: p.invoke, Service: p.service}, p.expected)
+	if time.Now().Before(p.answerDeadline) { // the device is still working on a request whose caller has given up
+		_, _ = p.await(ctx, wire.APDU{Invoke: p.invoke, Service: p.service}, p.answerDeadline)
 	}
 	if ctx.Err() != nil {
 		return got, ctx.Err()
@@ -159,13 +159,13 @@ func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU, yields 
 	asked := c.Socket.packets.Load()
 
 	left := attempts
-	if c.hasty || p.silent && !c.Probing {
-		left = 1 // or each of the queued requests would delay the news that the device is dead
+	if c.noRetry || p.silent && !c.Probing {
+		left = 1 // or each queued request would delay the detection of a dead device
 	}
 	for err = ErrSilent; left > 0 && errors.Is(err, ErrSilent); left-- {
 		if err = c.Socket.sendAPDU(c.Address, request); err == nil {
-			p.expected = time.Now().Add(c.Timeout() / attempts)
-			got, err = p.await(ctx, request, p.expected)
+			p.answerDeadline = time.Now().Add(c.Timeout() / attempts)
+			got, err = p.await(ctx, request, p.answerDeadline)
 		}
 		repeats := left > 1 && errors.Is(err, ErrSilent)
 		if repeats && yields && c.commandWaits() {
@@ -173,14 +173,14 @@ func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU, yields 
 		}
 	}
 	if err == nil || ctx.Err() == nil {
-		p.expected = time.Time{}
+		p.answerDeadline = time.Time{}
 	}
 	if err == nil && got.Segmented {
 		got, err = c.reassemble(ctx, p, request, got)
 	}
 
 	got.Seq = asked
-	p.heard = p.heard || err == nil
+	p.hasAnswered = p.hasAnswered || err == nil
 	p.silent = errors.Is(err, ErrSilent)
 	return got, err
 }

@@ -14,10 +14,12 @@ import (
 // RegistrationLife is how long a BBMD forwards broadcasts to the node after Register.
 const RegistrationLife = 5 * time.Minute
 
-// portAt is the key of a BBMD or router among the peers. It differs from that of the device that it is part of.
+// portAt returns the key of a BBMD or router among the peers. It differs from the key of the device at
+// the same address.
 func portAt(ip netip.AddrPort) Address { return Address{ip, wire.Station{Network: wire.AllNetworks}} }
 
-// Register registers the socket as a foreign device, unless that was tried within fresh.
+// Register registers the socket as a foreign device. If that was tried less than fresh ago, it returns
+// the result of that attempt.
 func (s *Socket) Register(ctx context.Context, bbmd netip.AddrPort, timeout, fresh time.Duration) error {
 	return s.withPeer(ctx, portAt(bbmd), func(p *peer) error {
 		if time.Since(p.registered) < fresh {
@@ -34,7 +36,7 @@ func (s *Socket) Register(ctx context.Context, bbmd netip.AddrPort, timeout, fre
 		}
 
 		if ctx.Err() == nil {
-			p.heard = true // keeps the outcome
+			p.hasAnswered = true // so that the peer, with the result, is not deleted
 			p.registered = time.Now()
 			p.registration = err
 		}
@@ -84,8 +86,8 @@ func (s *Socket) networkMessage(router netip.AddrPort, message []byte) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for at, p := range s.peers {
-		if at.IP == router && at.Network == network {
+	for address, p := range s.peers {
+		if address.IP == router && address.Network == network {
 			p.offer(answer{err: err})
 		}
 	}

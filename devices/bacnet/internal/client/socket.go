@@ -32,19 +32,19 @@ func (a Address) String() string {
 	return fmt.Sprintf("%s, network %d, MAC %s", a.IP, a.Network, net.HardwareAddr(a.MAC))
 }
 
-// Arrival orders the packets of a socket, which different goroutines go on to handle. An answer
-// has the Seq of when it was asked for, because a device may notify a change before it sends that.
+// Arrival orders the packets of a socket, which different goroutines go on to handle. An answer has the
+// Seq from when its request was sent, because a device may notify a change before it sends the answer.
 type Arrival struct {
 	Seq  uint64
 	Time time.Time
 }
 
-// Notice is what a device has sent unasked: an I-Am, or a COV or event notification.
+// Notice is an unsolicited message from a device: an I-Am, or a COV or event notification.
 type Notice struct {
 	Arrival
 	From    Address
 	Device  uint32
-	Service byte // the unconfirmed one
+	Service byte // the unconfirmed variant, even if the request was confirmed
 	Body    wire.List
 
 	Confirmed bool
@@ -160,7 +160,8 @@ func addrPort(address net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(udp.AddrPort().Addr().Unmap(), udp.AddrPort().Port())
 }
 
-// dispatch hands a packet to the request or the watchers that it is for. It fails if that is malformed.
+// dispatch hands a packet to the request or the watchers that it is for. It fails if the packet is
+// malformed.
 func (s *Socket) dispatch(sender netip.AddrPort, packet []byte) error {
 	arrival := Arrival{s.packets.Add(1), time.Now()}
 	f, err := wire.DecodeFrame(packet)

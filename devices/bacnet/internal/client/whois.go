@@ -18,8 +18,8 @@ const (
 	// neighbourPause is longer, because a packet to an unused address waits three seconds for ARP in the
 	// socket's buffer. A few hundred would block the polls of all devices.
 	neighbourPause = 20 * time.Millisecond
-	// twinWait is how long a search for one instance waits for a second device that has it.
-	twinWait = 500 * time.Millisecond
+	// duplicateWait is how long a search for one instance waits for a second device with that instance.
+	duplicateWait = 500 * time.Millisecond
 	// MaxAnnounced is the number of devices at which a search stops collecting.
 	MaxAnnounced = 4096
 )
@@ -33,13 +33,13 @@ type Announced struct {
 // Search is a Who-Is.
 type Search struct {
 	Instance uint32       // or wire.AnyInstance
-	Hosts    []netip.Addr // none stands for all subnets of the node
+	Hosts    []netip.Addr // empty stands for all subnets of the node
 	Port     uint16
 	BBMD     netip.AddrPort // optional
 	Wait     time.Duration
 }
 
-// Find returns the devices that answer, in order. They may come with an error.
+// Find returns the devices that answer, in order. It may return both devices and an error.
 func (s *Socket) Find(ctx context.Context, q Search) ([]Announced, error) {
 	found, first := map[Announced]bool{}, make(chan struct{})
 	stop := s.Watch(q.Instance, func(n *Notice) {
@@ -55,7 +55,7 @@ func (s *Socket) Find(ctx context.Context, q Search) ([]Announced, error) {
 	err := s.whoIs(ctx, q)
 	select {
 	case <-first:
-		backoff.Sleep(ctx, min(twinWait, q.Wait))
+		backoff.Sleep(ctx, min(duplicateWait, q.Wait))
 	case <-time.After(q.Wait):
 	case <-ctx.Done():
 	}

@@ -11,14 +11,16 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
-// maxPlacing is how many devices create contexts at once. Hundreds would make all other commits of the node wait.
-const maxPlacing = 4
+// maxCreating is how many devices create contexts at once. Hundreds would make all other commits of the
+// node wait.
+const maxCreating = 4
 
 // retryBackoff spaces the requests for an object that fails.
 var retryBackoff = backoff.Policy{First: 5 * time.Second, Max: 5 * time.Minute}
 
-// doubtBackoff spaces the descriptions of an object that works, but leaves some property unanswered.
-var doubtBackoff = backoff.Policy{First: time.Minute, Max: describeEvery}
+// inconclusiveBackoff spaces the descriptions of an object that works, but leaves some property
+// unanswered.
+var inconclusiveBackoff = backoff.Policy{First: time.Minute, Max: describeEvery}
 
 // undescribed returns the objects whose description is due, the new ones first.
 func (d *device) undescribed() []*object {
@@ -30,21 +32,22 @@ func (d *device) undescribed() []*object {
 		switch {
 		case o.isPending():
 			pending = append(pending, o)
-		case o.missing.IsZero() && !now.Before(o.describeDue):
+		case o.missingSince.IsZero() && !now.Before(o.describeDue):
 			others = append(others, o)
 		}
 	}
 	return append(pending, others...)
 }
 
-// announce gives the pending objects contexts, so that users see what is still to come. The caller holds mu.
-func (d *device) announce(out outlet) {
+// publishPending gives the pending objects contexts, so that users see what is still to come. The
+// caller holds mu.
+func (d *device) publishPending(out publisher) {
 	pending := slices.DeleteFunc(slices.Clone(d.order), func(o *object) bool { return !o.isPending() || o.label != o.id.String() })
 	for _, o := range pending {
-		_, _ = out.sink(o) // describing reports an error
+		_, _ = out.forObject(o) // describing reports an error
 	}
 	for _, o := range pending {
-		_ = d.show(out, o)
+		_ = d.publishObject(out, o)
 	}
 }
 
@@ -58,10 +61,10 @@ func (s *session) describeAtOnce() int {
 }
 
 // describeAll describes objects, gives them contexts, and publishes their values.
-func (d *device) describeAll(ctx context.Context, out outlet, s *session, objects []*object) error {
+func (d *device) describeAll(ctx context.Context, out publisher, s *session, objects []*object) error {
 	reads := make([]objectRead, len(objects))
 	for i, o := range objects {
-		reads[i] = objectRead{object: o, list: describing(o.id.Type())}
+		reads[i] = objectRead{object: o, list: describeProperties(o.id.Type())}
 	}
 	class := client.ClassOf(ctx)
 	d.locked(func() {
@@ -70,16 +73,16 @@ func (d *device) describeAll(ctx context.Context, out outlet, s *session, object
 		}
 	})
 	ctx = client.As(ctx, class) // a job of its own, whose requests stay together
-	if err := fetch(ctx, &s.texts, reads); err != nil {
+	if err := fetch(ctx, &s.textReader, reads); err != nil {
 		return err
 	}
 
 	dr := d.driver
-	dr.once.Do(func() { dr.placing = make(client.Lock, maxPlacing) })
-	if err := dr.placing.Take(ctx); err != nil {
+	dr.once.Do(func() { dr.creating = make(client.Lock, maxCreating) })
+	if err := dr.creating.Take(ctx); err != nil {
 		return err
 	}
-	defer dr.placing.Free()
+	defer dr.creating.Free()
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -87,7 +90,7 @@ func (d *device) describeAll(ctx context.Context, out outlet, s *session, object
 		return errSessionEnded
 	}
 	for _, r := range reads { // all before any is published, so that one commit creates them
-		if err := d.place(out, r); err != nil {
+		if err := d.applyDescription(out, r); err != nil {
 			return err
 		}
 	}
@@ -95,36 +98,37 @@ func (d *device) describeAll(ctx context.Context, out outlet, s *session, object
 	return d.applyAll(out, reads)
 }
 
-// place gives an object and its context a description. If there is none, both keep what they have.
-func (d *device) place(out outlet, r objectRead) error {
+// applyDescription describes an object from a read, and gives its context the matching label and schema.
+// If the object cannot be described, both stay as they are, and a retry is scheduled.
+func (d *device) applyDescription(out publisher, r objectRead) error {
 	o := r.object
-	about, err := describe(o.id, byProperty(client.Refs(o.id, r.list...), r.results))
+	desc, err := describe(o.id, byProperty(client.Refs(o.id, r.list...), r.results))
 	if err != nil {
 		o.failures++
 		o.describeDue = time.Now().Add(retryBackoff.Exact(o.failures))
 		o.valueProblem = problemOf(err)
-		_, err = out.sink(o)
+		_, err = out.forObject(o)
 		return err
 	}
 
-	label, layout := cmp.Or(about.name, o.label), d.driver.layoutOf(about.shape)
+	label, layout := cmp.Or(desc.name, o.label), d.driver.layoutOf(desc.shape)
 	if _, err := out.Child(o.id.String(), label, layout.schema); err != nil {
 		return err
 	}
-	d.noteChanges(o, about)
-	continues := o.about != nil && o.about.shape == about.shape && slices.Equal(o.about.reads, about.reads)
+	d.noteChanges(o, desc)
+	continues := o.desc != nil && o.desc.shape == desc.shape && slices.Equal(o.desc.reads, desc.reads)
 	if !continues || o.redefined {
 		o.reading = reading{}
 	}
-	o.about, o.label, o.layout = about, label, layout
+	o.desc, o.label, o.layout = desc, label, layout
 
-	// What got no answer is taken as absent, but may only have been lost.
+	// A property that got no answer is taken as absent, but the packet may only have been lost.
 	pause := describeEvery
 	if slices.ContainsFunc(r.results, isInconclusive) {
-		o.doubts++
-		pause = doubtBackoff.Exact(o.doubts)
+		o.inconclusive++
+		pause = inconclusiveBackoff.Exact(o.inconclusive)
 	} else {
-		o.doubts = 0
+		o.inconclusive = 0
 	}
 	o.describeDue = time.Now().Add(pause)
 	return nil

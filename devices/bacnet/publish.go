@@ -11,41 +11,42 @@ import (
 	"banyan/model"
 )
 
-// outlet is the device's publisher in a poll, the stream or a call. Each must make its own children.
-type outlet struct {
+// publisher is the device's devices.Publisher in a poll, the stream or a call, as scope says. Each scope
+// must obtain its own publishers for the children.
+type publisher struct {
 	devices.Publisher
-	of int
+	scope int
 }
 
 const (
-	outletPoll = iota
-	outletStream
-	outletCall // too short-lived to keep its children
+	scopePoll = iota
+	scopeStream
+	scopeCall // too short-lived to cache the publishers of its children
 )
 
-// sink returns the publisher of an object, and creates its context if necessary.
-func (out outlet) sink(o *object) (devices.Publisher, error) {
-	if out.of != outletCall && o.sinks[out.of] != nil {
-		return o.sinks[out.of], nil
+// forObject returns the publisher of an object, and creates its context if necessary.
+func (out publisher) forObject(o *object) (devices.Publisher, error) {
+	if out.scope != scopeCall && o.publishers[out.scope] != nil {
+		return o.publishers[out.scope], nil
 	}
 
 	to, err := out.Child(o.id.String(), o.label, o.layout.schema)
-	if err == nil && out.of != outletCall {
-		o.sinks[out.of] = to
+	if err == nil && out.scope != scopeCall {
+		o.publishers[out.scope] = to
 	}
 	return to, err
 }
 
-// shown is what the variables besides the value were made from when they were last published. They are
-// published again when it differs, so the zero value has all of them published.
-type shown struct {
-	about *description
+// published records the state from which an object's variables, other than its value, were last
+// published. They are published again when the state differs, so the zero value publishes all of them.
+type published struct {
+	desc  *description
 	stale bool
-	state shownState
-	array shownArray
+	state publishedState
+	array publishedArray
 }
 
-type shownState struct {
+type publishedState struct {
 	health
 	problem
 	subscribed, overridden bool
@@ -54,41 +55,41 @@ type shownState struct {
 	door [len(doorNames)]string
 }
 
-type shownArray struct {
-	slots     *slots
-	fallback  string
-	overrides int // their version
+type publishedArray struct {
+	slots        *slots
+	defaultValue string
+	overrides    int // the version of the override table
 }
 
 // batch collects the updates of an object.
 type batch struct {
-	layout  *layout
-	now     model.Time
-	atBest  model.Quality
-	updates []devices.Update
+	layout     *layout
+	now        model.Time
+	qualityCap model.Quality // no update gets a better quality than this
+	updates    []devices.Update
 }
 
-// add adds a variable if the object has it. Without a value, it is not good.
+// add adds an update if the object has the variable. An update without a value never has good quality.
 func (b *batch) add(variable int, v model.Value, q model.Quality) {
 	if v.IsNone() && q == model.QualityGood {
 		q = qualityUnsupported
 	}
-	if at := b.layout.index[variable]; at >= 0 {
-		b.updates = append(b.updates, devices.Update{Variable: at, Value: v, Quality: q.Worse(b.atBest), Source: b.now})
+	if index := b.layout.index[variable]; index >= 0 {
+		b.updates = append(b.updates, devices.Update{Variable: index, Value: v, Quality: q.Worse(b.qualityCap), Source: b.now})
 	}
 }
 
-// show publishes an object's value, and what else has changed. The caller holds mu.
-func (d *device) show(out outlet, o *object) error {
-	to, err := out.sink(o)
+// publishObject publishes an object's value, and whatever else has changed. The caller holds mu.
+func (d *device) publishObject(out publisher, o *object) error {
+	to, err := out.forObject(o)
 	if err != nil {
 		return err
 	}
 
-	first := o.shown.about == nil
+	first := o.published.desc == nil
 	b := batch{layout: o.layout, now: model.TimeOf(time.Now()), updates: d.updates[:0]}
 	if o.stale || d.suspended {
-		b.atBest = model.QualityStale
+		b.qualityCap = model.QualityStale
 	}
 	if o.isReadable() {
 		d.addValue(&b, o)
@@ -99,15 +100,15 @@ func (d *device) show(out outlet, o *object) error {
 	to.Publish(b.updates)
 	d.updates = b.updates
 
-	// Until its context could be stored, what is published is dropped.
+	// Updates are dropped until the context is stored, so in that case all are published again later.
 	if first && devices.Newest(to, o.layout.index[objectStatus]) == 0 {
-		o.shown, o.verified = shown{}, time.Time{}
+		o.published, o.verified = published{}, time.Time{}
 	}
 	return nil
 }
 
 func (d *device) addFailure(b *batch, o *object) {
-	o.shown = shown{}
+	o.published = published{}
 	for variable := range objectVariables {
 		if variable == objectStatus && !o.isPending() {
 			b.add(variable, model.String(o.problem().text), model.QualityGood)
@@ -119,15 +120,15 @@ func (d *device) addFailure(b *batch, o *object) {
 
 func (d *device) addValue(b *batch, o *object) {
 	quality := o.quality()
-	if d.pulse.isHalted() {
+	if d.heartbeat.isHalted() {
 		quality = quality.Worse(qualityHalted)
 	}
 
 	now, text := b.now, model.Value{}
 	if !o.value.IsNone() {
 		b.now = model.TimeOf(o.Time)
-		if o.about.hasStates() {
-			text = model.String(o.about.show(o.value))
+		if o.desc.hasStates() {
+			text = model.String(o.desc.format(o.value))
 		}
 	}
 	b.add(objectValue, o.value, quality)
@@ -136,33 +137,33 @@ func (d *device) addValue(b *batch, o *object) {
 }
 
 func (d *device) addChanges(b *batch, o *object) {
-	before := o.shown
-	o.shown = shown{about: o.about, stale: o.stale, state: shownState{o.health, o.problem(), o.cov.isLive(), d.isOverridden(o), o.week, o.door}}
-	if o.about.commandable {
-		o.shown.array = shownArray{o.slots, o.fallback.String(), d.overrides.version}
+	before := o.published
+	o.published = published{desc: o.desc, stale: o.stale, state: publishedState{o.health, o.problem(), o.cov.isLive(), d.isOverridden(o), o.week, o.door}}
+	if o.desc.commandable {
+		o.published.array = publishedArray{o.slots, o.defaultValue.String(), d.overrides.version}
 	}
 
-	all := before.about != o.about || before.stale != o.stale
+	all := before.desc != o.desc || before.stale != o.stale
 	if all {
-		b.add(objectDescription, model.String(o.about.text), model.QualityGood)
-		b.add(objectStates, o.about.statesTable(), model.QualityGood)
+		b.add(objectDescription, model.String(o.desc.text), model.QualityGood)
+		b.add(objectStates, o.desc.statesTable(), model.QualityGood)
 	}
-	if all || before.state != o.shown.state {
+	if all || before.state != o.published.state {
 		addState(b, o)
 	}
-	if all || before.array != o.shown.array {
+	if all || before.array != o.published.array {
 		d.addArray(b, o)
 	}
 }
 
 func addState(b *batch, o *object) {
 	updates := "polled"
-	if o.shown.state.subscribed {
+	if o.published.state.subscribed {
 		updates = "cov"
 	}
 	b.add(objectUpdates, model.String(updates), model.QualityGood)
 	b.add(objectStatus, model.String(o.status()), model.QualityGood)
-	b.add(objectOverridden, model.Bool(o.shown.state.overridden), o.healthProblem.quality)
+	b.add(objectOverridden, model.Bool(o.published.state.overridden), o.healthProblem.quality)
 	b.add(objectWeek, weekTable(o.week), model.QualityGood)
 
 	for i, text := range o.door {
@@ -196,11 +197,11 @@ func (d *device) addArray(b *batch, o *object) {
 	}
 	for priority, text := range o.slots {
 		if text != "" {
-			row(priority, wire.Priorities[uint64(priority)], o.about.showSlot(text))
+			row(priority, wire.Priorities[uint64(priority)], o.desc.formatSlot(text))
 		}
 	}
-	if !o.fallback.IsNone() {
-		row(0, "default", o.about.show(o.fallback))
+	if !o.defaultValue.IsNone() {
+		row(0, "default", o.desc.format(o.defaultValue))
 	}
 
 	b.add(objectPriority, model.Int64(int64(o.slots.inControl())), model.QualityGood)
@@ -220,7 +221,7 @@ func (d *description) statesTable() model.Value {
 	table := &model.Table{Columns: []model.Column{{Name: "value", Type: d.value}, {Name: "text", Type: model.TypeString}}}
 	for _, n := range slices.Compact(states) {
 		v := model.Scalar(d.value, n)
-		table.Rows = append(table.Rows, []model.Value{v, model.String(d.show(v))})
+		table.Rows = append(table.Rows, []model.Value{v, model.String(d.format(v))})
 	}
 	return tableValue(table)
 }
@@ -244,7 +245,7 @@ func weekTable(encoded string) model.Value {
 	return tableValue(table)
 }
 
-// tableValue returns no value for a table that is too large for one.
+// tableValue wraps a table in a value, or returns no value if the table is too large.
 func tableValue(t *model.Table) model.Value {
 	if t.Validate() != nil {
 		return model.Value{}
