@@ -23,7 +23,7 @@ type Driver struct {
 	pool    client.Pool
 	layouts sync.Map // *layout by shape
 	claims  sync.Map // claim by *device
-	locks   sync.Map // memory.Locks by *device
+	locks   sync.Map // persistentState.Locks by *device
 	budgets budgets
 	leases  leases
 

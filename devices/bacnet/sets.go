@@ -122,7 +122,7 @@ func (d *device) rememberSet(ctx context.Context, s *session, c *writeCommand, a
 	}
 }
 
-// formatSlot is description.showSlot for an object that may not be described. The caller holds mu.
+// formatSlot is description.formatSlot for an object that may not be described. The caller holds mu.
 func (d *device) formatSlot(id wire.Object, text string) string {
 	if o := d.objects[id]; o != nil && o.desc != nil {
 		return o.desc.formatSlot(text)
