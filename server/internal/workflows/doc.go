@@ -1,10 +1,10 @@
 // Package workflows groups the modules that act on alerts and values, or pass them to other
 // systems. It has no code. Each module imports only those before it, and earlier groups:
 //
-//   - incidents: Alerts under one owner, with one timeline. The state machine is
-//     incidents/timeline, the list of all tiers incidents/index, the only writer incidents/keeper
-//     and the API incidents/endpoint; incidents/policy groups alerts, and incidents/review makes
-//     the review.
+//   - incidents: Groups alerts under one owner, with one timeline. incidents/timeline is the state
+//     machine, incidents/index lists the incidents of all tiers, incidents/keeper is the only
+//     writer, and incidents/endpoint serves the API. incidents/policy groups alerts, and
+//     incidents/review makes the post-incident review.
 //   - desks: One ticket for each incident at a service desk. desks/ticketsync claims, creates and
 //     reconciles tickets, and desks/preset speaks to each product.
 //   - models: Computes variables from others, one goroutine per model. The language is

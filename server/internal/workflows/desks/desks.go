@@ -1,5 +1,5 @@
 // Package desks provides the kind desk: a service desk that gets a ticket for each incident. It does
-// not decide what is sent, which ticketsync does, nor speak to a desk, which preset does.
+// not decide what is sent (package ticketsync), and has no client for a desk (package preset).
 package desks
 
 import (
@@ -21,7 +21,7 @@ const maxDesks = 32
 
 var root = model.MustPath("/desks")
 
-// Config is what the module needs of a node.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Decider   func() *access.Decider
@@ -33,8 +33,8 @@ type Config struct {
 type desks struct {
 	controller.Passive
 	Config
-	changed chan struct{}   // a desk has; capacity 1
-	taken   controller.Bell // an incident was handed over
+	changed chan struct{}   // signals that a desk has changed; capacity 1
+	taken   controller.Bell // rings when an incident was handed over
 }
 
 // Module registers desks with a node.
@@ -81,7 +81,7 @@ func (m *desks) Check(ctx context.Context, p *controller.Proposal) error {
 	for _, s := range schema.Settings {
 		values[s.Name] = p.After(s.Name)
 		if _, given := p.Given(s.Name); s.Secret && !given && p.At != nil {
-			values[s.Name], _ = m.Store.Secret(ctx, p.At.ID, s.Name) // one that cannot be read is asked for again
+			values[s.Name], _ = m.Store.Secret(ctx, p.At.ID, s.Name) // if it cannot be read, the user has to give it again
 		}
 	}
 	if _, err := values.config(); err != nil {
@@ -125,16 +125,16 @@ func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, 
 }
 
 // Call runs test or take.
-func (m *desks) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	cfg, author, err := m.open(ctx, at)
+func (m *desks) Call(ctx context.Context, desk *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	cfg, author, err := m.open(ctx, desk)
 	switch {
 	case err != nil:
 		return nil, err
 	case function == functionTest:
 		return test(ctx, cfg)
-	case !at.SettingNamed("enabled").Bool():
+	case !desk.SettingNamed("enabled").Bool():
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "the desk is disabled", Remedy: "set enabled to true"}
-	case !author.Present(m.Tree, m.Decider(), at.Path, kindDesk):
+	case !author.Present(m.Tree, m.Decider(), desk.Path, kindDesk):
 		return nil, model.Errorf(model.KindConflict, "the desk does not work: %s", detailOrphan)
 	}
 
@@ -155,7 +155,8 @@ func test(ctx context.Context, cfg *ticketsync.Config) ([]model.Argument, error)
 	return []model.Argument{{Name: "outcome", Value: model.String(outcome)}}, nil
 }
 
-// take needs the caller's right as well as the author's, or a desk would lend its author's rights.
+// take hands an incident over to a desk. It needs the caller's right as well as the author's, or the
+// caller could act with the author's rights.
 func take(ctx context.Context, cfg *ticketsync.Config, id string, by access.Principal) error {
 	detail, err := cfg.Incidents.Detail(by, id)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"banyan/store"
 )
 
-// space holds the records of all desks, each under its ID and a space. A cluster replicates them.
+// space is the record space of all desks. Each key begins with a desk's ID and a blank. A cluster
+// replicates the records.
 const space = "desks"
 
 // records is the storage of one desk.
@@ -60,8 +61,8 @@ func (m *desks) forgetRemoved(ctx context.Context) error {
 		return err
 	}
 
-	for some := range slices.Chunk(changes, 1000) {
-		if err := commit(ctx, &m.Env, some...); err != nil {
+	for batch := range slices.Chunk(changes, 1000) {
+		if err := commit(ctx, &m.Env, batch...); err != nil {
 			return err
 		}
 	}

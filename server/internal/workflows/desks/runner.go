@@ -14,7 +14,7 @@ import (
 const (
 	detailOrphan = runas.Gone + "; set one of its settings again to become the author"
 
-	roundGap     = 250 * time.Millisecond // joins a burst of changes into one round
+	roundGap     = 250 * time.Millisecond // batches a burst of changes into one round
 	recheckEvery = 10 * time.Second       // while a desk cannot work
 )
 
@@ -34,17 +34,17 @@ func (m *desks) run(ctx context.Context) error {
 	runners := map[model.ContextID]*runner{}
 	for ctx.Err() == nil {
 		for id, r := range runners {
-			if now, there := m.Tree.Lookup(r.context.Path); !there || now.Change != r.context.Change {
-				r.stop(ctx, !there)
+			if now, exists := m.Tree.Lookup(r.context.Path); !exists || now.Change != r.context.Change {
+				r.stop(ctx, !exists)
 				delete(runners, id)
 			}
 		}
 
 		for _, c := range desksIn(m.Tree) {
 			if runners[c.ID] == nil {
-				within, cancel := context.WithCancel(ctx)
+				runCtx, cancel := context.WithCancel(ctx)
 				runners[c.ID] = &runner{desks: m, context: c, cancel: cancel, done: make(chan struct{})}
-				go runners[c.ID].loop(within)
+				go runners[c.ID].loop(runCtx)
 			}
 		}
 		if err := m.forgetRemoved(ctx); err != nil && ctx.Err() == nil {
@@ -97,7 +97,7 @@ func (r *runner) loop(ctx context.Context) {
 	}
 }
 
-// round returns when the next one is due.
+// round syncs the desk once, and returns when the next round is due.
 func (r *runner) round(ctx context.Context) time.Time {
 	later := time.Now().Add(recheckEvery)
 	if r.syncer == nil {
@@ -139,8 +139,8 @@ func (r *runner) publish(state, detail string, counts ...int) {
 		values[2+i] = model.Int64(int64(count))
 	}
 
-	c, there := r.Tree.Lookup(r.context.Path)
-	if !there || c.ID != r.context.ID || int(c.Slots.Count) != len(values) {
+	c, exists := r.Tree.Lookup(r.context.Path)
+	if !exists || c.ID != r.context.ID || int(c.Slots.Count) != len(values) {
 		return
 	}
 	var batch tree.Batch

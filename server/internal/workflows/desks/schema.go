@@ -16,8 +16,8 @@ const (
 )
 
 // option is a setting that needs the right to configure.
-func option(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func option(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 // text is an option without a default.

@@ -34,7 +34,8 @@ func (s settings) list(name string) []string {
 	return controller.SplitList(s.text(name))
 }
 
-// config validates the settings, and returns what follows from them alone. It opens no connection.
+// config validates the settings, and returns the part of a ticketsync.Config that depends only on
+// them. It opens no connection.
 func (s settings) config() (*ticketsync.Config, error) {
 	c := &ticketsync.Config{}
 	for _, part := range []func(*ticketsync.Config) error{s.intervals, s.desk, s.selection, s.statuses, s.priorities, s.console} {
@@ -175,7 +176,7 @@ func (s settings) statuses(c *ticketsync.Config) error {
 		switch other := listedIn[strings.ToLower(status)]; {
 		case other == "":
 			c.Cancelled = append(c.Cancelled, status)
-		case s["status_cancelled"].Text() != "": // the preset's list gives way to the user's
+		case s["status_cancelled"].Text() != "": // a conflict with the preset's default list is ignored
 			return invalid.Setting("status_cancelled", "set both, with each status in one of them", "%.60q is also in %s", status, other)
 		}
 	}
@@ -195,7 +196,7 @@ func (s settings) priorities(c *ticketsync.Config) error {
 	return nil
 }
 
-// console leaves Console nil for the node's own address.
+// console sets c.Console, or leaves it nil if links use the node's own address.
 func (s settings) console(c *ticketsync.Config) (err error) {
 	address := ""
 	switch text := s.text("console_url"); text {

@@ -26,9 +26,9 @@ func (s *Service) loadAssigned(ctx context.Context) error {
 	})
 }
 
-// tellAssignees sends this node's users a message for each unresolved incident that was assigned to them,
-// at any tier. A crash can repeat one, with the same ID.
-func (s *Service) tellAssignees(ctx context.Context, all *index.Snapshot) error {
+// notifyAssignees sends this node's users a message for each unresolved incident that was assigned to
+// them, at any tier. After a crash a message may be repeated, with the same ID.
+func (s *Service) notifyAssignees(ctx context.Context, all *index.Snapshot) error {
 	cutoff := model.TimeOf(s.Now().Add(-assignmentAge))
 	for id := range all.ByID {
 		in := all.Nearest(id)
@@ -44,15 +44,15 @@ func (s *Service) tellAssignees(ctx context.Context, all *index.Snapshot) error 
 		if err := s.notifier.Tell(ctx, notice); err != nil {
 			return err
 		}
-		if err := s.noteAssigned(ctx, e, cutoff); err != nil {
+		if err := s.recordAssigned(ctx, e, cutoff); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// assignee returns an incident's latest assignment, and the user of this node who is to be told of it, or "".
-// A name without @NODE means a user of the node where it was written.
+// assignee returns an incident's latest assignment, and the user of this node to notify of it, or "".
+// A name without @NODE means a user of the node where the assignment was written.
 func (s *Service) assignee(in *index.Stored) (e *timeline.Entry, user string) {
 	projected := s.Outbox.Projected(in)
 	if projected.State == timeline.Resolved || projected.Owner == "" {
@@ -71,8 +71,8 @@ func (s *Service) assignee(in *index.Stored) (e *timeline.Entry, user string) {
 	return e, user
 }
 
-// noteAssigned records that an assignment was sent, and forgets those before the cutoff.
-func (s *Service) noteAssigned(ctx context.Context, e *timeline.Entry, cutoff model.Time) error {
+// recordAssigned records that an assignment was sent, and forgets those before the cutoff.
+func (s *Service) recordAssigned(ctx context.Context, e *timeline.Entry, cutoff model.Time) error {
 	s.assigned[e.ID] = e.Order()
 	changes := []store.Change{store.PutRecord{Space: spaceAssigned, Key: e.ID, Value: []byte(e.Order().String())}}
 	for id, at := range s.assigned {

@@ -16,26 +16,31 @@ import (
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
+// A call is a request for somebody to respond to an incident: a user has opened, reopened or
+// escalated the incident, or raised its severity. A node pages for a call by raising the built-in
+// alert at waitingPath.
+
 var waitingPath = model.MustPath("/alerts/" + builtin.IncidentWaiting)
 
-// labelCall tells the calls for one incident apart, so that an old acknowledgement silences no new one.
+// labelCall distinguishes the calls for one incident, so that an old acknowledgement does not silence
+// a new call.
 const labelCall = "call"
 
 const waitsAgain = "its incident waits again"
 
-// caller is one pass over the calls for all incidents.
-type caller struct {
+// callPass holds the state of one pass over the calls for all incidents.
+type callPass struct {
 	*Service
-	all    *index.Snapshot
-	open   keeper.Alerts
-	below  map[model.Path][]*alerts.Alert // the calls that other nodes have raised, by incident
-	doubts map[string]time.Time           // Service.overlooked for the next pass
+	all             *index.Snapshot
+	open            keeper.Alerts
+	below           map[model.Path][]*alerts.Alert // the calls that other nodes have raised, by incident
+	stillOverlooked map[string]time.Time           // becomes Service.overlooked for the next pass
 }
 
-// call keeps an alert for each incident that needs someone at this node. Routes and rotas then page for
-// it as for any alert.
-func (s *Service) call(ctx context.Context, all *index.Snapshot, open keeper.Alerts) (err error) {
-	c := &caller{Service: s, all: all, open: open, below: map[model.Path][]*alerts.Alert{}, doubts: map[string]time.Time{}}
+// updateCalls maintains an alert for each incident that needs a response at this node. Routes and
+// rotas then page for it as for any alert.
+func (s *Service) updateCalls(ctx context.Context, all *index.Snapshot, open keeper.Alerts) (err error) {
+	c := &callPass{Service: s, all: all, open: open, below: map[model.Path][]*alerts.Alert{}, stillOverlooked: map[string]time.Time{}}
 	raised := map[model.Path]*alerts.Alert{}
 	for _, a := range open {
 		switch {
@@ -60,12 +65,12 @@ func (s *Service) call(ctx context.Context, all *index.Snapshot, open keeper.Ale
 			err = cmp.Or(err, problem)
 		}
 	}
-	s.overlooked = c.doubts
+	s.overlooked = c.stillOverlooked
 	return err
 }
 
-// updateCall raises, acknowledges or clears an incident's alert, which may be nil. It clears only with the
-// incident, because its receivers are then told "resolved".
+// updateCall raises, acknowledges or clears an incident's alert a, which may be nil. It clears the
+// alert only when the incident is resolved, because the alert's receivers are then told "resolved".
 func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Alert, call alerts.External) error {
 	receive := func(about model.Path) error {
 		return s.Alerts.ReceiveAs(ctx, builtin.IncidentWaiting, about, []alerts.External{call})
@@ -92,8 +97,8 @@ func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Al
 	return nil
 }
 
-// callAgain makes the alert of an earlier call page again. Taking back its acknowledgement is enough if it
-// has one, and receivers expect the reminder that this sends.
+// callAgain makes the alert of an earlier call page again. If the alert is acknowledged, removing the
+// acknowledgement is enough, and sends the reminder that receivers expect.
 func (s *Service) callAgain(ctx context.Context, in *index.Stored, a *alerts.Alert, call alerts.External) error {
 	if a.AcknowledgedBy != "" && call.Severity <= a.Severity && a.Suppressed == "" {
 		action := lifecycle.Action{Name: lifecycle.Unacknowledge, By: s.responder(in), Comment: waitsAgain}
@@ -106,7 +111,8 @@ func (s *Service) callAgain(ctx context.Context, in *index.Stored, a *alerts.Ale
 	return s.Alerts.ReceiveAs(ctx, builtin.IncidentWaiting, a.Path, []alerts.External{call})
 }
 
-// handedBack reports whether a call has lost its acknowledgement since anybody last moved its incident on.
+// handedBack reports whether a call's alert was unacknowledged after the incident's last change of
+// state.
 func (s *Service) handedBack(in *index.Stored, a *alerts.Alert) bool {
 	var answered model.Time
 	for _, e := range s.Outbox.Projected(in).Entries {
@@ -119,7 +125,7 @@ func (s *Service) handedBack(in *index.Stored, a *alerts.Alert) bool {
 	})
 }
 
-// responder returns the user who has last moved an incident on.
+// responder returns the user who has last changed an incident's state, or escalated it.
 func (s *Service) responder(in *index.Stored) string {
 	last := s.Outbox.Projected(in).Last(func(e *timeline.Entry) bool {
 		return e.By != "" && (e.Kind == timeline.KindState || e.Kind == timeline.KindEscalated)
@@ -130,9 +136,10 @@ func (s *Service) responder(in *index.Stored) string {
 	return lifecycle.Shorten(last.By, lifecycle.MaxNameBytes)
 }
 
-// callFor returns an active alert for an incident that was escalated to this node, or that waits with
-// no alert of its own that pages. a is the alert that this node has raised for it, or nil.
-func (c *caller) callFor(ctx context.Context, in *index.Stored, a *alerts.Alert) alerts.External {
+// callFor returns the alert that an incident should have. It is active if the incident was escalated
+// to this node, or waits for a response while none of its own alerts pages. a is the alert that this
+// node has already raised for it, or nil.
+func (c *callPass) callFor(ctx context.Context, in *index.Stored, a *alerts.Alert) alerts.External {
 	projected := c.Outbox.Projected(in)
 	call := describeCall(in)
 
@@ -151,7 +158,7 @@ func (c *caller) callFor(ctx context.Context, in *index.Stored, a *alerts.Alert)
 	case in.Tier() == 0 && in.Unpaged:
 		call.Active = true
 
-	// Only an answer ends a call, even if an alert pages by now.
+		// Only a response ends a call, even if one of the incident's alerts pages by now.
 	case a != nil && a.Labels[labelCall] == call.Labels[labelCall]:
 		call.Active = true
 	case a != nil && in.Raised && a.AcknowledgedBy == "":

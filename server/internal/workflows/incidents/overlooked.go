@@ -10,25 +10,25 @@ import (
 	"banyan/server/internal/workflows/incidents/index"
 )
 
-// overlookedFor is how long an incident must be overlooked before its node calls, and how much longer
-// for each link above. Its alerts, or the call of a lower tier, may still be on their way.
+// overlookedFor is how long an incident must be overlooked before its node pages for it. Each tier
+// above waits that much longer. Its alerts, or the call of a lower tier, may still be on their way.
 const overlookedFor = 3 * time.Second
 
 // staysOverlooked reports whether isOverlooked has held for long enough.
-func (c *caller) staysOverlooked(ctx context.Context, in *index.Stored, call *alerts.External) bool {
+func (c *callPass) staysOverlooked(ctx context.Context, in *index.Stored, call *alerts.External) bool {
 	if !c.isOverlooked(ctx, in, call) {
 		return false
 	}
 
-	c.doubts[in.ID] = cmp.Or(c.overlooked[in.ID], time.Now())
-	return time.Since(c.doubts[in.ID]) >= time.Duration(in.Tier()+1)*overlookedFor
+	c.stillOverlooked[in.ID] = cmp.Or(c.overlooked[in.ID], time.Now())
+	return time.Since(c.stillOverlooked[in.ID]) >= time.Duration(in.Tier()+1)*overlookedFor
 }
 
-// isOverlooked reports whether this node's routes would send an incident's call to someone whom its
-// alerts do not page. Each tier must ask that itself: a site knows neither the routes nor the
-// maintenance windows above it.
-func (c *caller) isOverlooked(ctx context.Context, in *index.Stored, call *alerts.External) bool {
-	// Its own node has called already.
+// isOverlooked reports whether this node's routes would send an incident's call to someone whom the
+// incident's own alerts do not page. Each tier must check that itself, because a site knows neither
+// the routes nor the maintenance windows above it.
+func (c *callPass) isOverlooked(ctx context.Context, in *index.Stored, call *alerts.External) bool {
+	// The incident's own node has already paged for it.
 	if in.Unpaged {
 		return false
 	}
@@ -51,9 +51,9 @@ func (c *caller) isOverlooked(ctx context.Context, in *index.Stored, call *alert
 		}
 	}
 
-	supposed := &alerts.Alert{
+	hypothetical := &alerts.Alert{
 		Path: in.Context.Path, Definition: waitingPath, Context: lifecycle.ContextPath(waitingPath, in.Context.Path, ""),
 		Severity: call.Severity, Labels: call.Labels, Named: call.Named, Active: true,
 	}
-	return c.notifier.ReachesMore(ctx, supposed, paging)
+	return c.notifier.ReachesMore(ctx, hypothetical, paging)
 }

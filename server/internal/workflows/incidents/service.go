@@ -1,6 +1,6 @@
-// Package incidents gathers alerts under one owner, with one timeline. An incident and its entries
-// are contexts, so mirrors carry them up and the request queue carries changes down; DESIGN.md has the
-// reasons. It does not deliver notifications, and does not speak to service desks.
+// Package incidents groups alerts under one owner, with one timeline. An incident and its entries are
+// contexts, so mirrors carry them up and the request queue carries changes down; DESIGN.md has the
+// reasons. It does not deliver notifications, and does not talk to service desks.
 package incidents
 
 import (
@@ -26,7 +26,7 @@ import (
 	"connectrpc.com/connect"
 )
 
-// Config is what the module needs of a node. See endpoint.Server and keeper.Keeper.
+// Config holds the dependencies of the module. See endpoint.Server and keeper.Keeper.
 type Config struct {
 	controller.Env
 	Router   *router.Router
@@ -43,7 +43,7 @@ type Service struct {
 	notifier *notify.Service
 
 	// These belong to the goroutine of run.
-	overlooked map[string]time.Time  // since when, by incident
+	overlooked map[string]time.Time  // since when each incident has been overlooked
 	assigned   map[string]model.Time // as in spaceAssigned
 }
 
@@ -61,7 +61,7 @@ func New(cfg Config) *Service {
 	}
 }
 
-// Module is what incidents add to a node.
+// Module registers incidents with a node.
 func (s *Service) Module() controller.Module {
 	filtered := access.Requirement{Who: access.Filtered, Right: model.RightView}
 	return controller.Module{
@@ -88,8 +88,9 @@ func (s *Service) Module() controller.Module {
 }
 
 const (
-	// passRest lets alerts that are raised together be grouped together, and bounds the cost in a storm.
-	passRest = 250 * time.Millisecond
+	// passPause is the pause after each pass. It lets alerts that are raised together be grouped
+	// together, and bounds the cost in an alert storm.
+	passPause = 250 * time.Millisecond
 	// The time between passes when nothing changes: with policies or pending entries, and without.
 	busyWait = time.Second
 	idleWait = 10 * time.Minute
@@ -120,12 +121,13 @@ func (s *Service) run(ctx context.Context) error {
 		case <-time.After(wait):
 		case <-ctx.Done():
 		}
-		backoff.Sleep(ctx, passRest)
+		backoff.Sleep(ctx, passPause)
 	}
 	return nil
 }
 
-// pass applies the changes to open, and does all that follows.
+// pass applies the changes of alerts to open, and then updates incidents, the outbox, calls and
+// assignments. busy means that time alone may create more work.
 func (s *Service) pass(ctx context.Context, open keeper.Alerts, changes []alerts.Change) (busy bool, err error) {
 	closed := keeper.Alerts{}
 	for _, c := range changes {
@@ -137,10 +139,10 @@ func (s *Service) pass(ctx context.Context, open keeper.Alerts, changes []alerts
 		}
 	}
 
-	hasPolicies, keeping := s.keeper.Reconcile(ctx, open, closed)
+	hasPolicies, reconcileErr := s.keeper.Reconcile(ctx, open, closed)
 	all := s.Index.Snapshot()
-	hasPending, sweeping := s.Outbox.Sweep(ctx, all, s.keeper.Retention())
-	calling := s.call(ctx, all, open)
-	telling := s.tellAssignees(ctx, all)
-	return hasPolicies || hasPending || len(s.overlooked) > 0, errors.Join(keeping, sweeping, calling, telling)
+	hasPending, sweepErr := s.Outbox.Sweep(ctx, all, s.keeper.Retention())
+	callErr := s.updateCalls(ctx, all, open)
+	notifyErr := s.notifyAssignees(ctx, all)
+	return hasPolicies || hasPending || len(s.overlooked) > 0, errors.Join(reconcileErr, sweepErr, callErr, notifyErr)
 }

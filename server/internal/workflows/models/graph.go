@@ -9,8 +9,8 @@ import (
 	"banyan/server/internal/workflows/models/formula"
 )
 
-// graph says which computed variables read which others. Conditions on tags are taken to hold, so
-// that no change of tags can close a cycle.
+// graph is the dependency graph of computed variables. It assumes that all conditions on tags hold,
+// so that no change of tags can create a cycle.
 type graph struct {
 	models  []*spec
 	decider *access.Decider
@@ -21,12 +21,12 @@ type graph struct {
 
 // node is one variable of a model.
 type node struct {
-	of    *spec
+	model *spec
 	index int
 }
 
 func (n node) address() model.Address {
-	return model.Address{Path: n.of.path, Name: n.of.variables[n.index].Name}
+	return model.Address{Path: n.model.path, Name: n.model.variables[n.index].Name}
 }
 
 func (m *Models) newGraph(d *access.Decider) *graph {
@@ -53,10 +53,10 @@ func (g *graph) inputs(n node) []node {
 	if known {
 		return found
 	}
-	for i := range n.of.variables[n.index].inputs {
-		in := &n.of.variables[n.index].inputs[i]
+	for i := range n.model.variables[n.index].inputs {
+		in := &n.model.variables[n.index].inputs[i]
 		if in.Sort == formula.Earlier {
-			found = append(found, node{n.of, in.earlier})
+			found = append(found, node{n.model, in.earlier})
 			continue
 		}
 		prefix := in.selection.Pattern.Prefix()
@@ -65,7 +65,7 @@ func (g *graph) inputs(n node) []node {
 				continue
 			}
 			for j := range other.variables {
-				if at := (node{other, j}).address(); g.selects(in, at) && g.sees(n.of, at) {
+				if at := (node{other, j}).address(); g.selects(in, at) && g.sees(n.model, at) {
 					found = append(found, node{other, j})
 				}
 			}

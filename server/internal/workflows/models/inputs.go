@@ -20,7 +20,7 @@ import (
 // maxMatches limits the variables that one pattern selects.
 const maxMatches = 100_000
 
-// bindings are the variables that each input selects, until contexts or rights change.
+// bindings caches the variables that each input selects, until contexts or rights change.
 type bindings struct {
 	change  uint64
 	decider *access.Decider
@@ -44,6 +44,7 @@ func (r *runner) matches(in *input) []model.Address {
 		model.ContextID
 		name string
 	}
+
 	var ids []identity
 	in.selection.Each(r.m.Tree, r.bindings.decider, r.author.Principal, func(c *tree.Context, v *model.Variable) {
 		if v.Type.IsScalar() || in.Sort == formula.Text && v.Type == model.TypeString {
@@ -52,14 +53,14 @@ func (r *runner) matches(in *input) []model.Address {
 	})
 	reader := tags.NewReader(r.m.Tree, r.bindings.decider, r.author.Principal)
 	seen := map[identity]bool{}
-	kept := found[:0]
+	distinct := found[:0]
 	for i, at := range found {
 		if !seen[ids[i]] && (in.tags.IsZero() || in.tags.Matches(reader.At(at.Path))) {
-			seen[ids[i]], kept = true, append(kept, at)
+			seen[ids[i]], distinct = true, append(distinct, at)
 		}
 	}
-	r.bindings.found[in] = slices.Clip(kept)
-	return kept
+	r.bindings.found[in] = slices.Clip(distinct)
+	return distinct
 }
 
 // fetch returns an input's value as formula.Eval takes it, and adds the unit of each of its numbers
@@ -67,12 +68,13 @@ func (r *runner) matches(in *input) []model.Address {
 func (r *runner) fetch(ctx context.Context, in *input, earlier []model.Sample, units *[]string) (any, model.Quality, error) {
 	switch in.Sort {
 	case formula.PromQL:
-		return r.ask(ctx, in)
+		return r.runQuery(ctx, in)
 	case formula.Earlier:
 		s := earlier[in.earlier]
 		*units = []string{r.units[in.earlier]}
 		return map[model.Type]any{model.TypeFloat64: s.Value.Float64(), model.TypeBool: s.Value.Bool(), model.TypeString: s.Value.Text()}[s.Value.Type()], s.Quality, nil
 	}
+
 	found := r.matches(in)
 	switch {
 	case len(found) == 0 && in.Sort == formula.Text:
@@ -85,6 +87,7 @@ func (r *runner) fetch(ctx context.Context, in *input, earlier []model.Sample, u
 		list, quality := r.list(found, in.Sort == formula.Good, units)
 		return list, quality, nil
 	}
+
 	switch s, unit := r.latest(found[0]); {
 	case s.Value.IsNone():
 		return nil, s.Quality, nil
@@ -112,9 +115,9 @@ func (r *runner) latest(at model.Address) (model.Sample, string) {
 	return s, reading.Unit
 }
 
-// list leaves out variables without a usable value, which makes the list uncertain; if none is
-// left, there is no list. With onlyGood, all that are not good are left out without consequence,
-// unless they may only be waiting for their first value since the start.
+// list returns the values of some variables. It omits those without a usable value, which makes the
+// list uncertain; if none is left, it returns nil. With onlyGood, it omits all that are not good
+// without lowering the quality, unless they may be waiting for their first value since the start.
 func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (any, model.Quality) {
 	list, quality := make([]float64, 0, len(found)), model.QualityGood
 	for _, at := range found {
@@ -122,7 +125,7 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 		if s.Quality.Reason == model.ReasonUnsupported {
 			continue
 		}
-		if onlyGood && r.awaits(at, s.Quality) {
+		if onlyGood && r.awaitsFirstValue(at, s.Quality) {
 			quality = model.QualityNotRead
 		}
 		if onlyGood && s.Quality.Level != model.Good {
@@ -142,26 +145,26 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 	return list, quality
 }
 
-// awaits reports whether a variable may be without a good value only because the node has just started.
-// One that has been good since then has really failed.
-func (r *runner) awaits(at model.Address, q model.Quality) bool {
+// awaitsFirstValue reports whether a variable may lack a good value only because the node has just
+// started. A variable that has been good since the start has really failed.
+func (r *runner) awaitsFirstValue(at model.Address, q model.Quality) bool {
 	uptime := r.m.Now().Sub(r.m.started)
 	switch {
 	case uptime >= series.ReconnectWithin:
-		r.answered = nil
+		r.seenGood = nil
 		return false
 	case q.Level == model.Good:
-		if r.answered == nil {
-			r.answered = map[model.Address]bool{}
+		if r.seenGood == nil {
+			r.seenGood = map[model.Address]bool{}
 		}
-		r.answered[at] = true
+		r.seenGood[at] = true
 		return false
-	case r.answered[at], q != model.QualityStale && q != model.QualityNotRead:
+	case r.seenGood[at], q != model.QualityStale && q != model.QualityNotRead:
 		return false
 	}
 
-	c, there := r.m.Tree.Lookup(at.Path)
-	return uptime < series.FirstPollWithin || there && !controller.Own(&c)
+	c, exists := r.m.Tree.Lookup(at.Path)
+	return uptime < series.FirstPollWithin || exists && !controller.Own(&c)
 }
 
 // number converts as queries do: booleans are 0 and 1, times and durations are seconds.
@@ -175,8 +178,8 @@ func number(v model.Value) float64 {
 	return float64(int64(v.Bits()))
 }
 
-// worse is Quality.Worse, but of two equal levels prefers one with a reason. Alerts are raised by a
-// result that is uncertain without one, so a gap must not hide that another input is stale.
+// worse is like Quality.Worse, but of two equal levels it prefers the one with a reason. A result
+// that is uncertain without a reason raises alerts, so it must not hide that another input is stale.
 func worse(a, b model.Quality) model.Quality {
 	if a.Reason == model.NoReason {
 		return b.Worse(a)
@@ -184,9 +187,9 @@ func worse(a, b model.Quality) model.Quality {
 	return a.Worse(b)
 }
 
-// ask runs a query. Its result is uncertain if a node is missing, a selected variable is not good,
-// or it lacks series or time, rests on rollups, or mixes units.
-func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error) {
+// runQuery runs a PromQL input. Its result is uncertain if a node is missing, a selected variable is
+// not good, or the answer lacks series or time, is based on rollups, or mixes units.
+func (r *runner) runQuery(ctx context.Context, in *input) (any, model.Quality, error) {
 	ctx = r.m.Query.ForRule(ctx, r.path)
 	count, notGood, err := r.m.Query.Inputs(r.author.Principal, in.selectors)
 	if err != nil {
@@ -196,6 +199,7 @@ func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error)
 	if err != nil {
 		return nil, misconfigured, err
 	}
+
 	quality := model.QualityGood
 	if len(answer.GetMissing()) > 0 || lacks.Has(lineage.Unanswered) {
 		quality = model.QualityStale
@@ -206,6 +210,7 @@ func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error)
 	for i := range notGood {
 		quality = worse(quality, notGood[i].Quality)
 	}
+
 	switch series := answer.GetSeries(); {
 	case len(series) > 1:
 		return nil, misconfigured, fmt.Errorf("the query gives %d series: aggregate them, for example with sum or max", len(series))

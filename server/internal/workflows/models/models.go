@@ -46,8 +46,8 @@ var schema = model.Schema{
 	Variables: []model.Variable{{Name: variableProblem, Type: model.TypeString, Description: "Why a formula cannot be evaluated; empty if all can."}},
 }
 
-// Fits reports whether a stored model's schema has no setting that this version lacks. It is then not
-// rebound at start, which would drop its variables: its runner declares the current schema.
+// Fits reports whether a stored model's schema has no setting that this version lacks. Such a model is
+// not rebound at start, which would drop its variables. Its runner declares the current schema.
 func Fits(c *tree.Context, current *model.Schema) bool {
 	return c.Schema.Kind == kind && !slices.ContainsFunc(c.Schema.Settings, func(s model.Setting) bool {
 		i := current.SettingIndex(s.Name)
@@ -55,7 +55,7 @@ func Fits(c *tree.Context, current *model.Schema) bool {
 	})
 }
 
-// Config is what the module needs of a node.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Decider func() *access.Decider
@@ -71,12 +71,12 @@ type Models struct {
 	wake    chan struct{}
 	started time.Time // when run began
 
-	mu        sync.Mutex // guards the fields below
-	stored    map[model.ContextID]tree.Context
-	changed   bool
-	unsettled bool // the recorders are not yet those of the stored models
-	recorders []*recorder
-	compiled  map[string][]variable // by the text of the formulas
+	mu             sync.Mutex // guards the fields below
+	stored         map[model.ContextID]tree.Context
+	changed        bool
+	recordersStale bool // recorders does not reflect the stored models yet
+	recorders      []*recorder
+	compiled       map[string][]variable // by the text of the formulas
 }
 
 // New makes the module.
@@ -112,7 +112,7 @@ func (m *Models) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	if m.changed {
-		m.unsettled = true
+		m.recordersStale = true
 		controller.Signal(m.wake)
 	}
 }
@@ -139,11 +139,11 @@ func (m *Models) run(ctx context.Context) error {
 		m.mu.Unlock()
 		if stored != nil {
 			for _, r := range m.reconcile(ctx, runners, stored, decider) {
-				within, cancel := context.WithCancel(ctx)
+				runCtx, cancel := context.WithCancel(ctx)
 				r.cancel = cancel
-				wait.Go(func() { r.run(within) })
+				wait.Go(func() { r.run(runCtx) })
 			}
-			m.settle(runners)
+			m.publishRecorders(runners)
 			continue
 		}
 		select {
@@ -158,14 +158,15 @@ func (m *Models) run(ctx context.Context) error {
 // reconcile stops the runners of changed and removed models, and returns those to start.
 func (m *Models) reconcile(ctx context.Context, runners map[model.ContextID]*runner, stored map[model.ContextID]tree.Context, d *access.Decider) (fresh []*runner) {
 	for id, r := range runners {
-		c, there := stored[id]
-		if !there || c.Path != r.path || !slices.EqualFunc(c.Settings, r.settings, model.Value.Equal) {
+		c, exists := stored[id]
+		if !exists || c.Path != r.path || !slices.EqualFunc(c.Settings, r.settings, model.Value.Equal) {
 			r.cancel()
 			<-r.done // it must not publish after its successor
 			r.recorder.end(ctx)
 			delete(runners, id)
 		}
 	}
+
 	for id, c := range stored {
 		if runners[id] == nil {
 			runners[id] = m.newRunner(&c)
@@ -176,6 +177,7 @@ func (m *Models) reconcile(ctx context.Context, runners map[model.ContextID]*run
 	for _, r := range runners {
 		g.models, byPath[r.path] = append(g.models, r.spec), r
 	}
+
 	plans := map[*runner]*plan{}
 	for _, r := range runners {
 		plans[r] = &plan{cyclic: make([]bool, len(r.variables))}
@@ -184,7 +186,7 @@ func (m *Models) reconcile(ctx context.Context, runners map[model.ContextID]*run
 		for i := range r.variables {
 			plans[r].cyclic[i] = g.cycle(node{r.spec, i}) != nil
 			for _, from := range g.inputs(node{r.spec, i}) {
-				if p := plans[byPath[from.of.path]]; from.of != r.spec && !r.usesQueries() && !slices.Contains(p.readers, r) {
+				if p := plans[byPath[from.model.path]]; from.model != r.spec && !r.usesQueries() && !slices.Contains(p.readers, r) {
 					p.readers = append(p.readers, r)
 				}
 			}

@@ -21,12 +21,12 @@ import (
 	"github.com/prometheus/prometheus/model/value"
 )
 
-// lookEvery is how soon a recorder notices that the clock was set.
-const lookEvery = 500 * time.Millisecond
+// clockCheckEvery is how soon a recorder notices that the clock was changed.
+const clockCheckEvery = 500 * time.Millisecond
 
 // recorder evaluates the recording rules of one model, in order and for the same time, so that each
-// reads the results of those before it. A series that a rule no longer gives is marked stale,
-// unless that may be for lack of input: see qualityOf.
+// reads the results of those before it. A series that a rule no longer returns is marked stale,
+// unless missing input may be the cause: see qualityOf.
 type recorder struct {
 	*runner
 	current []map[string]map[string]string // for each rule, the labels of its series by their text
@@ -85,7 +85,7 @@ func (r *recorder) run(ctx context.Context) {
 			if at = series.Tick(now, r.interval); !at.Equal(last) {
 				break
 			}
-			backoff.Sleep(ctx, min(lookEvery, last.Add(r.interval).Sub(now)))
+			backoff.Sleep(ctx, min(clockCheckEvery, last.Add(r.interval).Sub(now)))
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (r *recorder) record(ctx context.Context, i int, at time.Time) error {
 	r.mu.Unlock()
 
 	if !lacks.Empty() {
-		failed = r.mark(ctx, &receiver, i, results, lacks)
+		failed = r.markIncomplete(ctx, &receiver, i, results, lacks)
 	}
 	return cmp.Or(failed, r.store(ctx, &receiver, i, at, results))
 }
@@ -139,18 +139,18 @@ func (r *recorder) query(ctx context.Context, rule *series.Recording, at time.Ti
 			b.Set(name, text)
 		}
 
-		of := b.Labels()
-		if _, twice := results[of.String()]; twice {
-			return nil, nil, fmt.Errorf("several series of the result become %s", of)
+		set := b.Labels()
+		if _, twice := results[set.String()]; twice {
+			return nil, nil, fmt.Errorf("several series of the result become %s", set)
 		}
-		results[of.String()] = result{labels: of.Map(), value: s.GetValues()[0]}
+		results[set.String()] = result{labels: set.Map(), value: s.GetValues()[0]}
 	}
 	return results, lacks.Labelled(rule.Labels), nil
 }
 
-// mark gives the results that lack input their quality. It adds the series that may be missing from
-// them for that reason, so that no reader takes these to have ended.
-func (r *recorder) mark(ctx context.Context, receiver *tree.Context, i int, results map[string]result, lacks *lineage.Lacks) (err error) {
+// markIncomplete sets the quality of the results that lack input. It also adds the series that may be
+// missing from the results for that reason, so that no reader concludes that they have ended.
+func (r *recorder) markIncomplete(ctx context.Context, receiver *tree.Context, i int, results map[string]result, lacks *lineage.Lacks) (err error) {
 	rule := &r.records.rules[i]
 	if r.m.reads(rule, rule) { // it would find its own marks, and never recover
 		maps.DeleteFunc(results, func(_ string, s result) bool { return qualityOf(lacks.Of(s.labels)) == model.QualityHeldBack })
@@ -159,7 +159,7 @@ func (r *recorder) mark(ctx context.Context, receiver *tree.Context, i int, resu
 
 	before := r.current[i]
 	if before == nil {
-		before, err = r.earlier(ctx, receiver, rule)
+		before, err = r.earlierSeries(ctx, receiver, rule)
 	}
 	for key, s := range results {
 		if s.quality = qualityOf(lacks.Of(s.labels)); s.quality == model.QualityHeldBack {
@@ -168,18 +168,19 @@ func (r *recorder) mark(ctx context.Context, receiver *tree.Context, i int, resu
 			results[key] = s
 		}
 	}
-	for key, of := range before {
+
+	for key, set := range before {
 		if _, has := results[key]; has {
 			continue
 		}
-		if quality := qualityOf(lacks.Of(of)); quality != model.QualityGood {
-			results[key] = result{of, noValue, quality}
+		if quality := qualityOf(lacks.Of(set)); quality != model.QualityGood {
+			results[key] = result{set, noValue, quality}
 		}
 	}
 	return err
 }
 
-// store records the series of a rule, and marks those stale that it gave last time and no longer does.
+// store records the series of a rule, and marks as stale those that it no longer returns.
 func (r *recorder) store(ctx context.Context, receiver *tree.Context, i int, at time.Time, results map[string]result) error {
 	var all []map[string]string
 	var values []float64
@@ -195,9 +196,9 @@ func (r *recorder) store(ctx context.Context, receiver *tree.Context, i int, at 
 		now[key] = s.labels
 		add(s)
 	}
-	for key, of := range r.current[i] {
+	for key, set := range r.current[i] {
 		if now[key] == nil {
-			add(result{of, noValue, model.QualityStale})
+			add(result{set, noValue, model.QualityStale})
 		}
 	}
 	if r.current[i] = now; all == nil {

@@ -37,14 +37,14 @@ var recordSettings = []model.Setting{
 
 // Receivers stores series that have labels and their own times.
 type Receivers interface {
-	// Open returns the receiver at a path, if somebody may push to it.
+	// Open returns the receiver at a path, if the principal may push to it.
 	Open(who access.Principal, path model.Path) (tree.Context, error)
 	Record(ctx context.Context, receiver *tree.Context, at time.Time, series []map[string]string, values []float64, qualities []model.Quality) error
 	// Known returns the labels of the series of a metric that a receiver has or has had.
 	Known(ctx context.Context, receiver *tree.Context, metric string) ([]map[string]string, error)
 }
 
-// records is the parsed recording rules of a model. It is immutable.
+// records holds the parsed recording rules of a model. It is immutable.
 type records struct {
 	rules    []series.Recording
 	receiver model.Path
@@ -69,6 +69,7 @@ func (m *Models) recordsOf(get func(string) model.Value) (*records, error) {
 	case get(settingInterval).Duration() < time.Second:
 		return nil, invalid.Setting(settingInterval, "use 1s to 24h", "the interval of recording rules is out of range")
 	}
+
 	for i, row := range rows {
 		r := series.Recording{Name: row[0], Query: row[1]}
 		if !promrules.MetricName.MatchString(r.Name) {
@@ -90,8 +91,8 @@ func (m *Models) recordsOf(get func(string) model.Value) (*records, error) {
 	return all, nil
 }
 
-// settle publishes the recorders after a reconciliation.
-func (m *Models) settle(runners map[model.ContextID]*runner) {
+// publishRecorders updates m.recorders after a reconciliation.
+func (m *Models) publishRecorders(runners map[model.ContextID]*runner) {
 	var all []*recorder
 	for _, r := range runners {
 		if r.recorder != nil {
@@ -100,14 +101,15 @@ func (m *Models) settle(runners map[model.ContextID]*runner) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.recorders, m.unsettled = all, m.changed
+	m.recorders, m.recordersStale = all, m.changed
 }
 
-// feeding calls visit for each rule whose series a query may select. A model that cannot store its
-// series does not count, so that it has no hold on the alerts of others.
-func (m *Models) feeding(s query.Selectors, visit func(*recorder, *series.Recording)) (settled bool) {
+// eachRuleFor calls visit for each rule whose series a query may select. It skips a model that cannot
+// store its series, so that such a model cannot affect the alerts of others. settled is false while
+// the recorders are out of date.
+func (m *Models) eachRuleFor(s query.Selectors, visit func(*recorder, *series.Recording)) (settled bool) {
 	m.mu.Lock()
-	all, settled := m.recorders, !m.unsettled
+	all, settled := m.recorders, !m.recordersStale
 	m.mu.Unlock()
 	known := map[string]string{}
 	for _, r := range all {
@@ -128,9 +130,9 @@ func (m *Models) feeding(s query.Selectors, visit func(*recorder, *series.Record
 func (m *Models) Await(ctx context.Context, s query.Selectors, at time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for ; ctx.Err() == nil; backoff.Sleep(ctx, rest/2) {
+	for ; ctx.Err() == nil; backoff.Sleep(ctx, minPause/2) {
 		late := false
-		if settled := m.feeding(s, func(r *recorder, _ *series.Recording) { late = late || r.isDue(at) }); settled && !late {
+		if settled := m.eachRuleFor(s, func(r *recorder, _ *series.Recording) { late = late || r.isDue(at) }); settled && !late {
 			return
 		}
 	}
@@ -147,7 +149,7 @@ func (m *Models) Behind(s query.Selectors) (found []series.Recording) {
 func (m *Models) behind(s query.Selectors) (found []*series.Recording) {
 	seen := map[*series.Recording]bool{}
 	for next := 0; ; next++ {
-		m.feeding(s, func(_ *recorder, rule *series.Recording) {
+		m.eachRuleFor(s, func(_ *recorder, rule *series.Recording) {
 			if !seen[rule] {
 				seen[rule], found = true, append(found, rule)
 			}
@@ -159,7 +161,7 @@ func (m *Models) behind(s query.Selectors) (found []*series.Recording) {
 	}
 }
 
-// Rules returns the enabled recording rules that somebody may see.
+// Rules returns the enabled recording rules that a principal may see.
 func (m *Models) Rules(who access.Principal) (all []series.Status) {
 	m.mu.Lock()
 	recorders := m.recorders

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// rest is the minimum time between two evaluations of a model that other models wake.
-	rest = 100 * time.Millisecond
+	// minPause is the minimum time between two evaluations of a model that other models wake.
+	minPause = 100 * time.Millisecond
 	// timeout bounds one evaluation, and so how long the previous results stay good.
 	timeout    = 10 * time.Second
 	maxProblem = 500
@@ -36,7 +36,7 @@ type runner struct {
 	m        *Models
 	id       model.ContextID
 	settings []model.Value
-	invalid  error // another version may have accepted its settings
+	invalid  error // set if its settings, which another version may have accepted, are invalid
 	plan     atomic.Pointer[plan]
 	wake     chan struct{}
 	cancel   context.CancelFunc
@@ -46,12 +46,12 @@ type runner struct {
 	bindings bindings
 	previous []model.Sample // nil until something is published
 	problem  string
-	units    []string // of the results so far; that of its inputs where a variable names none
+	units    []string // of the results so far; a variable that names no unit has that of its inputs
 
-	answered map[model.Address]bool // the members of good() that have been good, in the first minutes after a start
+	seenGood map[model.Address]bool // the inputs of good() that have been good, in the first minutes after a start
 }
 
-// plan is what depends on the other models.
+// plan holds the parts of a runner's state that depend on the other models.
 type plan struct {
 	cyclic  []bool    // for each variable
 	readers []*runner // are woken when a result changes
@@ -87,7 +87,7 @@ func (r *runner) run(ctx context.Context) {
 		}
 		r.publish(results, problem)
 		select {
-		case <-time.After(rest):
+		case <-time.After(minPause):
 		case <-ctx.Done():
 		}
 		select {
@@ -109,20 +109,21 @@ func (r *runner) declare(ctx context.Context) error {
 	}
 	own.Variables = append(own.Variables, schema.Variables...)
 	encoded, err := proto.NewSchema(own)
-	c, there := r.m.Tree.Lookup(r.path)
-	gone := !there || c.ID != r.id
+	c, exists := r.m.Tree.Lookup(r.path)
+	gone := !exists || c.ID != r.id
 	if err != nil || gone || c.Schema.Hash == encoded.Hash {
 		return err
 	}
-	r.withdraw(&c)
+	r.clearChangedUnits(&c)
 	_, err = r.m.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{
 		store.PutSchema{Schema: encoded}, store.Rebind{Target: controller.Target(&c), Schema: encoded.Hash},
 	}})
 	return err
 }
 
-// withdraw takes back the values whose unit is about to change: they outlast a change of schema.
-func (r *runner) withdraw(c *tree.Context) {
+// clearChangedUnits clears the values whose unit is about to change, because values survive a change
+// of schema.
+func (r *runner) clearChangedUnits(c *tree.Context) {
 	var batch tree.Batch
 	for slot, old := range c.Schema.Variables {
 		if slices.ContainsFunc(r.variables, func(v variable) bool { return v.Name == old.Name && v.Unit != old.Unit }) {
@@ -134,8 +135,8 @@ func (r *runner) withdraw(c *tree.Context) {
 	}
 }
 
-// evaluate computes all variables. A problem is something that the model's author has to correct;
-// an input of bad quality is none.
+// evaluate computes all variables. A problem is something that the model's author has to correct.
+// An input of bad quality is not a problem.
 func (r *runner) evaluate(ctx context.Context) (results []model.Sample, problem string) {
 	all := func(q model.Quality) []model.Sample {
 		return slices.Repeat([]model.Sample{{Quality: q}}, len(r.variables))
@@ -148,6 +149,7 @@ func (r *runner) evaluate(ctx context.Context) (results []model.Sample, problem 
 	case !r.author.Present(r.m.Tree, r.m.Decider(), r.path, kind):
 		return all(misconfigured), "its author no longer has access; set its formulas again to take it over"
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	r.bind()
@@ -181,6 +183,7 @@ func (r *runner) compute(ctx context.Context, index int, earlier []model.Sample)
 	if quality.Level == model.Bad || slices.ContainsFunc(values, func(v any) bool { return v == nil }) {
 		return model.Sample{Quality: quality}, nil
 	}
+
 	unit, err := v.Reconcile(values, units)
 	if err != nil {
 		return model.Sample{Quality: misconfigured}, err
@@ -191,6 +194,7 @@ func (r *runner) compute(ctx context.Context, index int, earlier []model.Sample)
 		declared, err = v.Declared(value.Float64(), unit)
 		value, r.units[index] = model.Float64(declared), cmp.Or(v.Unit, unit)
 	}
+
 	switch {
 	case errors.Is(err, formula.ErrNotFinite):
 		return model.Sample{Quality: outOfRange}, nil
@@ -200,10 +204,11 @@ func (r *runner) compute(ctx context.Context, index int, earlier []model.Sample)
 	return model.Sample{Value: value, Quality: quality}, nil
 }
 
-// publish goes by the context's actual schema, which is an older one while declare fails.
+// publish publishes the results by the context's actual schema, which is an older one while declare
+// fails.
 func (r *runner) publish(results []model.Sample, problem string) {
-	c, there := r.m.Tree.Lookup(r.path)
-	if !there || c.ID != r.id {
+	c, exists := r.m.Tree.Lookup(r.path)
+	if !exists || c.ID != r.id {
 		return
 	}
 	var batch tree.Batch

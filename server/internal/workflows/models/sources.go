@@ -13,7 +13,7 @@ import (
 	"banyan/tree"
 )
 
-// sourceSearch follows a result through the formulas that it is computed by.
+// sourceSearch traces a result back through the formulas that compute it.
 type sourceSearch struct {
 	*Models
 	who     access.Principal
@@ -23,16 +23,16 @@ type sourceSearch struct {
 	found   []series.ModelSource
 }
 
-// Sources lists the variables that a result of a model is computed from, through any other models, as far
-// as a principal sees them. The model may be mounted, but then what its queries select is left out.
+// Sources lists the variables that a result of a model is computed from, through any other models, as
+// far as a principal may see them. For a mounted model, it omits what the model's queries select.
 func (m *Models) Sources(who access.Principal, result model.Address) []series.ModelSource {
 	d := m.Decider()
 	s := sourceSearch{Models: m, who: who, decider: d, tags: tags.NewReader(m.Tree, d, who), visited: map[model.Address]bool{}}
-	s.follow(series.ModelSource{Address: result, Kind: kind})
+	s.trace(series.ModelSource{Address: result, Kind: kind})
 	return s.found
 }
 
-func (s *sourceSearch) follow(from series.ModelSource) {
+func (s *sourceSearch) trace(from series.ModelSource) {
 	if s.visited[from.Address] || len(s.found) >= maxMatches {
 		return
 	}
@@ -42,8 +42,8 @@ func (s *sourceSearch) follow(from series.ModelSource) {
 		return
 	}
 
-	c, there := s.Tree.Lookup(from.Address.Path)
-	if !there || c.SettingNamed(settingEnabled).Equal(model.Bool(false)) {
+	c, exists := s.Tree.Lookup(from.Address.Path)
+	if !exists || c.SettingNamed(settingEnabled).Equal(model.Bool(false)) {
 		return
 	}
 	variables, _ := s.compile(c.SettingNamed(settingFormulas).Text()) // a wrong formula reads nothing
@@ -51,11 +51,12 @@ func (s *sourceSearch) follow(from series.ModelSource) {
 	if at < 0 {
 		return
 	}
+
 	for i := range variables[at].inputs {
 		in := &variables[at].inputs[i]
 		for _, next := range s.selectedBy(&c, in) {
 			next.Optional = from.Optional || in.Sort == formula.Good
-			s.follow(next)
+			s.trace(next)
 		}
 	}
 }
@@ -79,10 +80,10 @@ func (s *sourceSearch) selectedBy(c *tree.Context, in *input) (all []series.Mode
 	if selection.Pattern, err = model.ParsePattern(s.mountOf(c) + selection.Pattern.String()); err != nil {
 		return nil
 	}
-	selection.Each(s.Tree, s.decider, s.who, func(of *tree.Context, v *model.Variable) {
+	selection.Each(s.Tree, s.decider, s.who, func(owner *tree.Context, v *model.Variable) {
 		if v.Type.IsScalar() || in.Sort == formula.Text {
-			at := model.Address{Path: of.Path, Name: v.Name}
-			all = append(all, series.ModelSource{Address: at, Kind: of.Schema.Kind, Wildcard: strings.Contains(in.Text, "*")})
+			at := model.Address{Path: owner.Path, Name: v.Name}
+			all = append(all, series.ModelSource{Address: at, Kind: owner.Schema.Kind, Wildcard: strings.Contains(in.Text, "*")})
 		}
 	})
 	return slices.DeleteFunc(all, func(source series.ModelSource) bool {
@@ -97,8 +98,8 @@ func (s *sourceSearch) mountOf(c *tree.Context) string {
 	}
 	top := c.Path
 	for {
-		above, there := s.Tree.Lookup(top.Parent())
-		if !there || len(above.Route) != len(c.Route) {
+		above, exists := s.Tree.Lookup(top.Parent())
+		if !exists || len(above.Route) != len(c.Route) {
 			return top.Parent().String()
 		}
 		top = above.Path

@@ -17,7 +17,7 @@ import (
 	"banyan/tree"
 )
 
-// spec is the parsed settings of a model. It is immutable.
+// spec holds the parsed settings of a model. It is immutable.
 type spec struct {
 	path      model.Path
 	enabled   bool
@@ -46,7 +46,7 @@ func (s *spec) usesQueries() bool {
 	})
 }
 
-// specOf returns a spec without variables if there is an error.
+// specOf parses a model's settings. With an error, it returns a spec without variables.
 func (m *Models) specOf(path model.Path, get func(string) model.Value) (*spec, error) {
 	s := &spec{path: path, enabled: get(settingEnabled).Bool(), interval: get(settingInterval).Duration()}
 	if s.interval < 100*time.Millisecond || s.interval > 24*time.Hour {
@@ -82,6 +82,7 @@ func (m *Models) compile(text string) ([]variable, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range formulas {
 		if schema.SettingIndex(f.Name) >= 0 || f.Name == variableProblem {
 			return nil, fmt.Errorf("a variable cannot be called %s: every model has that name already", f.Name)
@@ -96,6 +97,7 @@ func (m *Models) compile(text string) ([]variable, error) {
 		}
 		all = append(all, v)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.compiled) > len(m.stored)+maxModels {
@@ -134,6 +136,7 @@ func (m *Models) Check(_ context.Context, p *controller.Proposal) error {
 	if err := runas.RefuseGiven(p); err != nil {
 		return err
 	}
+
 	rewritten := p.Op == controller.OpCreate || slices.ContainsFunc(p.Settings, func(a model.Argument) bool {
 		return a.Name == settingFormulas || a.Name == settingRecords || a.Name == settingReceiver
 	})
@@ -146,6 +149,7 @@ func (m *Models) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil || !rewritten {
 		return err
 	}
+
 	var others []tree.Context
 	p.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind == kind && controller.Own(c) && c.Path != p.Path {
@@ -156,6 +160,7 @@ func (m *Models) Check(_ context.Context, p *controller.Proposal) error {
 	if len(others) >= maxModels {
 		return model.Errorf(model.KindExhausted, "a node has at most %d models", maxModels)
 	}
+
 	g := m.newGraph(p.Rights)
 	g.models = append(g.models, s)
 	for i := range others {

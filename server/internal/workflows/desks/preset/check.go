@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/core/jsonapi"
 )
 
-// Needs is what a ticket's life asks of a desk, besides its Config.
+// Needs lists the status changes and priorities that tickets need at a desk.
 type Needs struct {
 	Moves      []Need
 	Priorities []string
@@ -24,7 +24,7 @@ type Need struct {
 // Findings is the outcome of a check.
 type Findings struct {
 	Problems  []string // each names the setting or the right to change
-	Unchecked []string // what the desk does not tell
+	Unchecked []string // what the desk's API does not let us check
 }
 
 func (f *Findings) problem(format string, arguments ...any) {
@@ -39,7 +39,8 @@ func (f *Findings) unchecked(what ...string) {
 	}
 }
 
-// oneOf requires that the desk offers one of the names in a setting. An empty offer tells nothing.
+// oneOf records a problem unless the desk offers one of the wanted names. If the desk lists nothing,
+// the setting is recorded as unchecked.
 func (f *Findings) oneOf(setting string, offered []string, wanted ...string) {
 	switch {
 	case len(offered) == 0:
@@ -62,7 +63,8 @@ func Lists(list []string, names ...string) bool {
 	})
 }
 
-// unlessHidden drops the error of a list that the account may not read, or that the desk lacks.
+// unlessHidden returns err, unless it means that the account may not read a list, or that the desk
+// does not have it.
 func unlessHidden(err error) error {
 	if status := jsonapi.Failure(err).Status; status == http.StatusForbidden || status == http.StatusNotFound {
 		return nil

@@ -65,7 +65,8 @@ func (i *jiraIssue) labelled() bool {
 	return slices.ContainsFunc(i.Fields.Labels, jiraReference.MatchString)
 }
 
-// has looks at the summary only if there is no label: otherwise that is an incident's bare title.
+// has reports whether an issue carries a reference. The summary counts only if there is no reference
+// label: with a label, the summary is just the incident's title, which could imitate a reference.
 func (i *jiraIssue) has(reference string) bool {
 	return slices.Contains(i.Fields.Labels, reference) || !i.labelled() && strings.HasSuffix(i.Fields.Summary, subjectEnd(reference))
 }

@@ -20,7 +20,8 @@ type jiraItem struct {
 
 func (i jiraItem) in(names ...string) bool { return Lists(names, i.Name, i.UntranslatedName) }
 
-// reference prefers the ID, which does not depend on the account's language.
+// reference returns how a request names the item. It prefers the ID, which does not depend on the
+// account's language.
 func (i jiraItem) reference() Fields {
 	if i.ID == "" {
 		return Fields{"name": i.Name}
@@ -47,7 +48,8 @@ type jiraField struct {
 
 func (j jira) projectPath() string { return jiraAPI + "/project/" + url.PathEscape(j.Project) }
 
-// types first asks for the account: with an expired token, Jira answers all else as to a visitor.
+// types returns the project's issue types. It checks the account first, because Jira treats an
+// expired token as an anonymous visitor in all other requests.
 func (j jira) types(ctx context.Context) ([]jiraItem, error) {
 	if err := j.API.Get(ctx, jiraAPI+"/myself", &Fields{}); err != nil {
 		return nil, err
@@ -59,7 +61,8 @@ func (j jira) types(ctx context.Context) ([]jiraItem, error) {
 	return project.IssueTypes, nil
 }
 
-// issueType also accepts the prefix that Jira Cloud gives the types of a service project.
+// issueType returns the configured issue type. It also accepts the prefix that Jira Cloud gives the
+// types of a service project.
 func (j jira) issueType(ctx context.Context) (jiraItem, error) {
 	types, err := j.types(ctx)
 	if len(types) == 0 {
@@ -105,7 +108,7 @@ func (j jira) checkPermissions(ctx context.Context, found *Findings) error {
 	}
 
 	for _, name := range needed {
-		if permission, told := answer.Permissions[name]; !told {
+		if permission, listed := answer.Permissions[name]; !listed {
 			found.unchecked("the right to write")
 		} else if !permission.HavePermission {
 			found.problem("the account lacks the permission %s in the project %s", name, j.Project)
@@ -131,26 +134,26 @@ func (j jira) checkScreen(ctx context.Context, issueType jiraItem, needs Needs, 
 		return unlessHidden(err)
 	}
 
-	remedies := map[string]string{"description": "add it"} // by the fields that must be on the screen
+	hints := map[string]string{"description": "add it"} // by the fields that must be on the screen
 	for name := range j.Fields {
-		remedies[name] = "add it, or remove it from fields"
+		hints[name] = "add it, or remove it from fields"
 	}
 	if len(needs.Priorities) > 0 {
-		remedies["priority"] = "add it, or set priorities=none"
+		hints["priority"] = "add it, or set priorities=none"
 	}
 
 	for _, field := range screen {
-		supplied := remedies[field.FieldID] != "" || slices.Contains([]string{"project", "issuetype", "summary", "labels", "reporter"}, field.FieldID)
+		supplied := hints[field.FieldID] != "" || slices.Contains([]string{"project", "issuetype", "summary", "labels", "reporter"}, field.FieldID)
 		if field.Required && !field.HasDefaultValue && !supplied {
 			found.problem("fields: the desk requires %s (%s)", field.FieldID, field.Name)
 		}
 		if field.FieldID == "priority" {
 			found.priorities(namesOf(field.AllowedValues), needs)
 		}
-		delete(remedies, field.FieldID)
+		delete(hints, field.FieldID)
 	}
-	for _, name := range slices.Sorted(maps.Keys(remedies)) {
-		found.problem("the screen for new issues lacks the field %s (%s)", name, remedies[name])
+	for _, name := range slices.Sorted(maps.Keys(hints)) {
+		found.problem("the screen for new issues lacks the field %s (%s)", name, hints[name])
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ type jiraTransition struct {
 	Fields struct{ Resolution jiraField }
 }
 
-// statuses returns those of the issue type's workflow, or none if the desk does not tell.
+// statuses returns the statuses of the issue type's workflow, or none if the desk does not list them.
 func (j jira) statuses(ctx context.Context) ([]jiraItem, error) {
 	issueType, err := j.issueType(ctx)
 	var workflows []struct {
@@ -55,8 +55,9 @@ func (j jira) originalOf(ctx context.Context, status jiraItem) (string, error) {
 	return j.originals[status.ID], nil
 }
 
-// targetsOf names the statuses that a move may end in, best first. If none has a listed name, the only
-// one of the move's stage will do. Of several, one may mean cancelled.
+// targetsOf returns the statuses that a move may end in, best first. If no status has one of the
+// move's names, it falls back to the only status of the move's stage. It does not choose among
+// several, because one of them may mean cancelled.
 func targetsOf(move Move, statuses []jiraItem) (targets []string) {
 	for _, name := range move.Statuses {
 		if status, has := firstOf(statuses, name); has {
@@ -65,7 +66,7 @@ func targetsOf(move Move, statuses []jiraItem) (targets []string) {
 	}
 
 	ofStage := slices.DeleteFunc(slices.Clone(statuses), func(s jiraItem) bool { return s.StatusCategory.Key != move.Stage || s.in(move.Avoid...) })
-	if len(targets) == 0 && len(ofStage) == 1 && move.Stage != StageWorking { // an unlisted one would be read as open
+	if len(targets) == 0 && len(ofStage) == 1 && move.Stage != StageWorking { // an unlisted working status would be read as open
 		return namesOf(ofStage)
 	}
 	return targets
@@ -105,7 +106,7 @@ func (j jira) SetStatus(ctx context.Context, id string, move Move) error {
 	return fmt.Errorf("%w to %s", ErrNoTransition, strings.Join(move.Statuses, " or "))
 }
 
-// nextTransition returns one that arrives, or else one that leads on through a status of Move.Via; or nil.
+// nextTransition returns a transition to a target status, or else one to a status of Move.Via, or nil.
 func nextTransition(move Move, statuses []jiraItem, offered []jiraTransition, passed []string) (next *jiraTransition, arrives bool) {
 	if len(statuses) == 0 {
 		for _, t := range offered {
@@ -127,7 +128,7 @@ func nextTransition(move Move, statuses []jiraItem, offered []jiraTransition, pa
 	return leadingTo(targetsOf(Move{Statuses: move.Via, Stage: StageWorking}, statuses)), false
 }
 
-// resolution has the usual one, if the transition requires one.
+// resolution returns the fields that set a usual resolution, if the transition requires one.
 func (t *jiraTransition) resolution() Fields {
 	field := t.Fields.Resolution
 	for _, value := range field.AllowedValues {

@@ -10,25 +10,26 @@ import (
 	"golang.org/x/net/html"
 )
 
-// What each desk would interpret even inside a preformatted block, or in plain text.
+// The markup that each desk would interpret even inside a preformatted block, or in plain text.
 var (
-	redmineActive    = regexp.MustCompile("(?i)</?(pre|code|kbd|notextile|redpre)|~~|``|\\{\\{|:redsh#|x%x%")
-	jiraActive       = regexp.MustCompile(`(?i)\{noformat|\[~`)
-	serviceNowActive = regexp.MustCompile(`(?i)\[/?code|@\[|\$\{|javascript:`)
+	redmineMarkup    = regexp.MustCompile("(?i)</?(pre|code|kbd|notextile|redpre)|~~|``|\\{\\{|:redsh#|x%x%")
+	jiraMarkup       = regexp.MustCompile(`(?i)\{noformat|\[~`)
+	serviceNowMarkup = regexp.MustCompile(`(?i)\[/?code|@\[|\$\{|javascript:`)
 )
 
-// defuse puts a zero-width space after the first character of each match, since none of these
+// neutralize puts a zero-width space after the first character of each match, since none of these
 // markups has an escape that works inside a block.
-func defuse(active *regexp.Regexp, text string) string {
-	for active.MatchString(text) { // matches can overlap
-		text = active.ReplaceAllStringFunc(text, func(match string) string { return match[:1] + "\u200b" + match[1:] })
+func neutralize(markup *regexp.Regexp, text string) string {
+	for markup.MatchString(text) { // matches can overlap
+		text = markup.ReplaceAllStringFunc(text, func(match string) string { return match[:1] + "\u200b" + match[1:] })
 	}
 	return text
 }
 
-// redmineBlock preformats text. Redmine's API does not tell its markup, so the default suits all.
+// redmineBlock preformats text. Redmine's API does not report its markup, so the default uses the
+// blocks of both Textile and Markdown.
 func redmineBlock(markup, text string) string {
-	text = defuse(redmineActive, text)
+	text = neutralize(redmineMarkup, text)
 	if markup != "markdown" {
 		text = "<pre>\n" + text + "\n</pre>"
 	}
@@ -39,7 +40,7 @@ func redmineBlock(markup, text string) string {
 }
 
 func jiraBlock(text string) string {
-	return "{noformat}\n" + defuse(jiraActive, text) + "\n{noformat}"
+	return "{noformat}\n" + neutralize(jiraMarkup, text) + "\n{noformat}"
 }
 
 var blockEdges = regexp.MustCompile(`\A(\s|~~~|<pre>|\{noformat\})+|(\s|~~~|</pre>|\{noformat\})+\z`)
@@ -47,8 +48,8 @@ var blockEdges = regexp.MustCompile(`\A(\s|~~~|<pre>|\{noformat\})+|(\s|~~~|</pr
 // Unwrap removes the block that a preset has put around a comment.
 func Unwrap(text string) string { return blockEdges.ReplaceAllString(text, "") }
 
-// subject is the title at desks that have no field for a reference. Only its end counts, which the
-// incident's title cannot imitate.
+// subject returns a ticket's title for desks that have no field for a reference. The reference is
+// appended, and only the end is searched, so an incident's title cannot imitate one.
 func subject(d Draft) string { return controller.Clip(d.Title, 200) + subjectEnd(d.Reference) }
 
 func subjectEnd(reference string) string { return " [" + reference + "]" }

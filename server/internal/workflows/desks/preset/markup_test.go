@@ -13,7 +13,7 @@ func FuzzTextStaysText(f *testing.F) {
 		for _, test := range []struct{ sent, forbidden string }{
 			{redmineBlock("", text), "<pre </pre ~~~ ``` {{"},
 			{jiraBlock(text), "{noformat [~"},
-			{defuse(serviceNowActive, text), "[code] [/code] @[ ${"},
+			{neutralize(serviceNowMarkup, text), "[code] [/code] @[ ${"},
 		} {
 			inner := Unwrap(test.sent)
 			for word := range strings.FieldsSeq(test.forbidden) {

@@ -12,13 +12,14 @@ import (
 )
 
 // Desk is the API of a service desk. Text that is given to it is shown as text, never as markup.
-// It is for one goroutine.
+// It is not safe for concurrent use.
 type Desk interface {
 	// Test checks the credentials and the project, and changes nothing.
 	Test(ctx context.Context) error
 	// Check compares the settings with the desk's types, fields and statuses, and changes nothing.
 	Check(ctx context.Context, needs Needs, found *Findings) error
-	// Find returns the ID of the oldest ticket that was created with a reference, or "". It may lag.
+	// Find returns the ID of the oldest ticket that was created with a reference, or "". A new ticket
+	// may not be found at once.
 	Find(ctx context.Context, reference string) (string, error)
 	Create(ctx context.Context, draft Draft) (id string, err error)
 	Ticket(ctx context.Context, id string) (*Ticket, error)
@@ -52,7 +53,7 @@ const (
 // Move is a change of status.
 type Move struct {
 	Statuses []string // the first that the desk offers is taken
-	Stage    Stage    // of those, for a desk that has none by these names
+	Stage    Stage    // the stage of those statuses, for a desk that has none of these names
 	Via      []string // statuses that it may pass through
 	Avoid    []string // statuses that mean cancelled
 	Fields   Fields
@@ -64,15 +65,15 @@ var ErrNoTransition = errors.New("the workflow has no transition")
 // Ticket is a ticket as the desk has it now.
 type Ticket struct {
 	Number, URL string
-	Status      string // for people
+	Status      string // for display
 	Code        string // the status as settings name it
-	Original    string // its name before translation, if the desk tells
+	Original    string // its name before translation, if the desk reports it
 	Resolution  string // why it is done, if the desk has that apart from the status
 	Closed      bool   // the desk itself counts the status as done
 	Final       bool   // it takes no more changes
-	MergedInto  string // the ID of the ticket that has absorbed it, which all other fields then describe
+	MergedInto  string // the ID of the ticket that it was merged into, which all other fields then describe
 	Assignee    string
-	StatusBy    string    // who set the status, if the desk tells
+	StatusBy    string    // who set the status, if the desk reports it
 	Comments    []Comment // oldest first
 }
 
@@ -110,10 +111,10 @@ const (
 // All has the presets by name.
 var All = map[string]Preset{ServiceNow: serviceNowPreset, "jira": jiraPreset, "zammad": zammadPreset, Redmine: redminePreset}
 
-// pageSize is the most that all of the desks return at once.
+// pageSize is the largest page that all of the desks support.
 const pageSize = 100
 
-// errIncomplete keeps an answer such as {} from counting as an empty list or an empty ticket.
+// errIncomplete prevents a response such as {} from counting as an empty list or an empty ticket.
 var errIncomplete = errors.New("the answer lacks the expected fields; check the address, the preset and the account's rights")
 
 // created returns the outcome of a request that creates a ticket.

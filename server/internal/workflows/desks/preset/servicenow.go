@@ -79,7 +79,8 @@ func (s serviceNow) Check(ctx context.Context, needs Needs, found *Findings) err
 	return s.checkReadable(ctx, found)
 }
 
-// checkReadable looks at any one ticket, since access rules leave out fields and rows without an error.
+// checkReadable reads an arbitrary ticket to check the account's rights, since access rules omit
+// fields and rows without an error.
 func (s serviceNow) checkReadable(ctx context.Context, found *Findings) error {
 	var sample struct{ Result []serviceNowRow }
 	if err := s.API.Get(ctx, serviceNowPath(s.Type, "", "sys_id,number,state,correlation_id,work_notes")+"&sysparm_limit=1", &sample); err != nil {
@@ -122,7 +123,7 @@ func (s serviceNow) Find(ctx context.Context, reference string) (string, error) 
 func (s serviceNow) Create(ctx context.Context, d Draft) (string, error) {
 	fields := merged(s.Fields, Fields{
 		"correlation_id": d.Reference, "correlation_display": "Banyan",
-		"short_description": serviceNowSubject(d), "description": defuse(serviceNowActive, d.Text),
+		"short_description": serviceNowSubject(d), "description": neutralize(serviceNowMarkup, d.Text),
 	})
 	if s.Project != "" {
 		fields["assignment_group"] = s.Project
@@ -168,7 +169,7 @@ func (s serviceNow) update(ctx context.Context, id string, fields Fields) error 
 }
 
 func (s serviceNow) Comment(ctx context.Context, id, text string) error {
-	return s.update(ctx, id, Fields{"work_notes": defuse(serviceNowActive, text)})
+	return s.update(ctx, id, Fields{"work_notes": neutralize(serviceNowMarkup, text)})
 }
 
 func (s serviceNow) SetStatus(ctx context.Context, id string, move Move) error {
@@ -184,5 +185,5 @@ func (s serviceNow) SetTitle(ctx context.Context, id string, d Draft) error {
 }
 
 func serviceNowSubject(d Draft) string {
-	return controller.Clip(defuse(serviceNowActive, d.Title), 155)
+	return controller.Clip(neutralize(serviceNowMarkup, d.Title), 155)
 }

@@ -12,8 +12,9 @@ import (
 
 const serviceNowJournal = "sys_journal_field"
 
-// comments prefers the journal's table, which has IDs and exact times. Few accounts may read that,
-// and the others get an error or no rows, but the ticket's own fields show the same entries as text.
+// comments returns a ticket's comments and work notes. It prefers the journal table, which has IDs
+// and exact times. Most accounts get an error or no rows from that table, so it falls back to the
+// ticket's own fields, which have the same entries as text.
 func (s serviceNow) comments(ctx context.Context, id string) ([]Comment, error) {
 	comments, err := s.journal(ctx, id)
 	if unlessHidden(err) != nil || len(comments) > 0 {

@@ -81,7 +81,8 @@ func (z zammad) Check(ctx context.Context, needs Needs, found *Findings) error {
 	return nil
 }
 
-// Find searches for the bare word, which works with and without Elasticsearch. That also matches articles.
+// Find searches for the bare reference, which works with and without Elasticsearch. The search also
+// matches articles, so the titles are checked.
 func (z zammad) Find(ctx context.Context, reference string) (string, error) {
 	number := 0
 	tickets, err := jsonapi.Pages(func(int) (page []zammadTicket, more bool, err error) {
@@ -124,8 +125,8 @@ func (z zammad) Create(ctx context.Context, d Draft) (string, error) {
 	return created(answer.ID.String(), err)
 }
 
-// remaining returns a ticket, or the one into which it was merged.
-func (z zammad) remaining(ctx context.Context, id string) (t zammadTicket, err error) {
+// resolveMerges returns a ticket, or the one into which it was merged.
+func (z zammad) resolveMerges(ctx context.Context, id string) (t zammadTicket, err error) {
 	for range maxMerges + 1 {
 		t = zammadTicket{}
 		switch err := z.API.Get(ctx, "/api/v1/tickets/"+id+"?expand=true", &t); {
@@ -143,7 +144,7 @@ func (z zammad) remaining(ctx context.Context, id string) (t zammadTicket, err e
 	return t, fmt.Errorf("the ticket was merged more than %d times", maxMerges)
 }
 
-// parentOf follows the link that merging adds. Without one, the ticket is as good as deleted.
+// parentOf follows the link that merging adds. A merged ticket without one counts as deleted.
 func (z zammad) parentOf(ctx context.Context, t zammadTicket) (string, error) {
 	var answer struct {
 		Links []struct {
@@ -165,7 +166,7 @@ func (z zammad) parentOf(ctx context.Context, t zammadTicket) (string, error) {
 }
 
 func (z zammad) Ticket(ctx context.Context, asked string) (*Ticket, error) {
-	answer, err := z.remaining(ctx, asked)
+	answer, err := z.resolveMerges(ctx, asked)
 	if err != nil {
 		return nil, err
 	}

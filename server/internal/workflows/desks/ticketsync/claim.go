@@ -26,8 +26,8 @@ type Selection struct {
 	Paths     []model.Pattern // none means all
 }
 
-// start is since when a desk has had its selection and its address. What was resolved before gets no
-// ticket, or widening the selection would fill the desk with the past.
+// start records since when a desk has had its selection and its address. Incidents that were resolved
+// earlier get no ticket, or widening the selection would create tickets for old incidents.
 type start struct {
 	Selection string     `json:"selection"`
 	Time      model.Time `json:"time"`
@@ -84,7 +84,7 @@ func wasReleased(d *apiv1.GetIncidentResponse) bool {
 
 // candidate is an incident without a ticket.
 type candidate struct {
-	version  string // for which selected holds
+	version  string // of the incident, when selected was computed
 	selected bool
 	due      time.Time
 	failures int
@@ -127,7 +127,8 @@ func (s *Syncer) tryClaim(ctx context.Context, c *candidate, in *apiv1.Incident)
 		err = s.claim(ctx, in.GetId())
 	}
 
-	// After a success too, this node's copy of the incident takes a moment to show the holder.
+	// Back off even after a success: this node's mirror of the incident takes a moment to show the
+	// holder.
 	c.failures++
 	c.due = time.Now().Add(reportTimeout + retries.Delay(c.failures))
 	c.problem = ""
@@ -146,8 +147,9 @@ func (c *Config) report(ctx context.Context, id string, news ticket.News) error 
 	return c.Incidents.Report(ctx, c.Author, id, news)
 }
 
-// Take claims an incident whatever the selection says. If the desk holds it already, a deleted or
-// cancelled ticket is replaced, and a dropped comment is sent again. The Syncer does the rest in its next round.
+// Take claims an incident regardless of the selection. If the desk already holds it, a deleted or
+// cancelled ticket is replaced, and a dropped comment is sent again. The Syncer does the rest in its
+// next round.
 func (c *Config) Take(ctx context.Context, in *apiv1.Incident) error {
 	held := in.GetTicket()
 	switch {

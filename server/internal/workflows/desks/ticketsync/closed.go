@@ -23,13 +23,13 @@ func (x *exchange) resolves() bool {
 		return true
 	}
 
-	// The status has no known meaning, or the ticket is about something else too. That may end an
-	// incident that somebody has taken, but must not stop anything from calling for help.
+	// The status has no known meaning, or the ticket was merged into another. That may resolve an
+	// incident that somebody has acknowledged, but it must not silence an alert that still pages.
 	pages := func(a *apiv1.IncidentAlert) bool { return a.GetEndedAt() == "" && a.GetAcknowledgedBy() == "" }
 	return x.in.GetState() != stateOpen && !slices.ContainsFunc(x.detail.GetAlerts(), pages)
 }
 
-// adoptOwnStatus keeps a status from counting as somebody's acknowledgement if this desk has set it,
+// adoptOwnStatus prevents a status from counting as a user's acknowledgement if this desk has set it,
 // or the ticket was created with it.
 func (x *exchange) adoptOwnStatus() {
 	if state := x.stateOf(x.remote); x.t.Moving && state != stateResolved {
@@ -38,7 +38,7 @@ func (x *exchange) adoptOwnStatus() {
 	x.t.Moving = false
 }
 
-// referenceAt is the word by which one of an incident's successive tickets is found.
+// referenceAt returns the search key of one of an incident's successive tickets.
 func (t *tracked) referenceAt(generation int) string {
 	if generation == 0 {
 		return t.reference
@@ -46,22 +46,22 @@ func (t *tracked) referenceAt(generation int) string {
 	return "banyan" + digest(12, t.reference, strconv.Itoa(generation))
 }
 
-// replace leaves a ticket as it is, so that the next exchange creates another with the whole timeline.
+// replace abandons a ticket, so that the next exchange creates another with the whole timeline.
 func (t *tracked) replace() {
 	t.record = record{Address: t.Address, Wanted: true, Unresolved: t.Unresolved, Generation: t.Generation + 1, Replaced: t.ID}
 	t.commented = time.Time{}
 	t.dueBy(time.Now())
 }
 
-// findLatest returns the ID of the incident's newest ticket, or "". A holder that has no record of
-// them passes the earlier ones.
+// findLatest returns the ID of the incident's newest ticket, or "". It searches generation by
+// generation, because a new holder has no record of the earlier tickets.
 func (x *exchange) findLatest(ctx context.Context) (latest string, err error) {
 	t := x.t
 	for generation := t.Generation; ; generation++ {
 		switch id, err := x.Desk.Find(ctx, t.referenceAt(generation)); {
 		case err != nil || id == "" || id == latest:
 			return latest, err
-		case id == t.Replaced: // the search still shows it, or an older release has dropped the count
+		case id == t.Replaced: // the search still shows it, or an older release has lost Generation
 			latest = ""
 			t.Generation = generation + 1
 		default:

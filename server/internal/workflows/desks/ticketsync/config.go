@@ -1,8 +1,9 @@
-// Package ticketsync keeps incidents and their tickets at one desk in step. It knows no desk's API,
-// and has no queue: timelines and tickets are the queues, and a record holds the position in both.
+// Package ticketsync synchronizes incidents with their tickets at one desk. It knows no desk's API,
+// and has no queue: timelines and tickets serve as the queues, and a record holds the position in
+// both.
 //
-// An incident gets one ticket, and each entry or comment crosses once, provided that the desk shows
-// a write within SearchLag.
+// An incident gets one ticket, and each entry or comment is copied exactly once, provided that the
+// desk shows a write within SearchLag.
 package ticketsync
 
 import (
@@ -30,7 +31,8 @@ const (
 // States lists the states of an incident in the order of its progress.
 var States = []string{stateOpen, stateAcknowledged, stateMitigated, stateResolved}
 
-func further(state, than string) bool {
+// isFurther reports whether a state comes after another in States.
+func isFurther(state, than string) bool {
 	return slices.Index(States, state) > slices.Index(States, than)
 }
 
@@ -42,7 +44,7 @@ type Store interface {
 	Delete(ctx context.Context, key string) error
 }
 
-// Config is a desk.
+// Config holds the settings and the dependencies of one desk.
 type Config struct {
 	Incidents ticket.Incidents
 	Author    access.Principal
@@ -69,7 +71,8 @@ type Config struct {
 	Timeout         time.Duration // of one request
 }
 
-// stateOf returns what a ticket's status means. A cancelled one is done too; see resolves.
+// stateOf returns the incident state that a ticket's status stands for. A cancelled ticket counts as
+// resolved here; see exchange.resolves.
 func (c *Config) stateOf(t *preset.Ticket) string {
 	if t.Final {
 		return stateResolved
@@ -103,7 +106,7 @@ func (c *Config) moveTo(state string) preset.Move {
 	return move
 }
 
-// Check asks the desk for all that a ticket's life needs, and changes nothing.
+// Check verifies that the desk supports everything that tickets need, and changes nothing.
 func (c *Config) Check(ctx context.Context) (found preset.Findings, err error) {
 	if err := c.Desk.Test(ctx); err != nil {
 		return found, err

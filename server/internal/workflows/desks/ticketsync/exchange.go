@@ -17,7 +17,7 @@ import (
 
 var errGone = errors.New("the ticket was deleted, or the desk's account may not see it; hand the incident over again for a new one, or release it")
 
-// exchange is one pass over an incident and its ticket.
+// exchange is one synchronization of an incident with its ticket, in both directions.
 type exchange struct {
 	*Syncer
 	t      *tracked
@@ -49,7 +49,7 @@ func (s *Syncer) exchange(ctx context.Context, t *tracked, in *apiv1.Incident) {
 	case err == nil:
 		shown.Problem = ""
 	case harmless, !general && t.failures >= quietFailures:
-		shown.Problem = line(err.Error(), ticket.MaxField)
+		shown.Problem = oneLine(err.Error(), ticket.MaxField)
 	}
 	if harmless {
 		err = nil
@@ -70,11 +70,12 @@ func (x *exchange) summary() *apiv1.IncidentTicket {
 	}
 	return &apiv1.IncidentTicket{
 		Holder: x.Holder, Desk: x.Name, Node: x.Node, Url: x.remote.URL, Problem: x.t.lastShown(x.in).GetProblem(),
-		Number: line(x.remote.Number, maxName), Status: line(x.remote.Status, maxName), Assignee: line(x.remote.Assignee, maxName),
+		Number: oneLine(x.remote.Number, maxName), Status: oneLine(x.remote.Status, maxName), Assignee: oneLine(x.remote.Assignee, maxName),
 	}
 }
 
-// run goes on after a step that is refused, so that a wrong priority holds up no comment.
+// run performs all steps, and returns the first error. It continues after a step that is refused, so
+// that a wrong priority does not delay comments.
 func (x *exchange) run(ctx context.Context) (first error) {
 	if x.t.ID == "" {
 		if err := x.findOrCreate(ctx); err != nil || x.t.ID == "" {
@@ -92,7 +93,7 @@ func (x *exchange) run(ctx context.Context) (first error) {
 		steps = []func(context.Context) error{x.sendTitle, x.sendPriority, x.sendEntries, x.sendState}
 	}
 	if !x.in.GetUnknown() {
-		x.noteRestore()
+		x.detectRestore()
 		steps = append([]func(context.Context) error{x.receiveComments, x.receiveAssignee, x.receiveState}, steps...)
 	}
 
@@ -112,7 +113,7 @@ func (x *exchange) run(ctx context.Context) (first error) {
 func (x *exchange) fetch(ctx context.Context) error {
 	remote, err := x.Desk.Ticket(ctx, x.t.ID)
 	if jsonapi.Failure(err).Status == http.StatusNotFound {
-		err = x.gone(ctx)
+		err = x.whyMissing(ctx)
 	}
 	x.t.Gone = errors.Is(err, errGone)
 	switch {
@@ -123,18 +124,20 @@ func (x *exchange) fetch(ctx context.Context) error {
 	}
 
 	x.remote = remote
-	x.noteMarks()
+	x.advanceToMarks()
 	return nil
 }
 
-// gone says why a ticket is not there. Jira shows none to a caller whose token has expired.
-func (x *exchange) gone(ctx context.Context) error { return cmp.Or(x.Desk.Test(ctx), errGone) }
+// whyMissing returns why a ticket was not found. It tests the credentials first, because Jira hides
+// all tickets from a caller whose token has expired.
+func (x *exchange) whyMissing(ctx context.Context) error { return cmp.Or(x.Desk.Test(ctx), errGone) }
 
-// findOrCreate leaves the ID empty while it waits for the search.
+// findOrCreate finds or creates the ticket, and stores its ID. It leaves the ID empty while an
+// earlier attempt to create it may still show up in the search.
 func (x *exchange) findOrCreate(ctx context.Context) error {
 	t := x.t
-	if t.settles.IsZero() && wasReleased(x.detail) { // the last holder may just have created it
-		x.doubt(t)
+	if t.writeDeadline.IsZero() && wasReleased(x.detail) { // the last holder may just have created it
+		x.assumeUnknownWrite(t)
 	}
 
 	id, err := x.findLatest(ctx)
@@ -142,10 +145,10 @@ func (x *exchange) findOrCreate(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("searching for the ticket: %w", err)
 	case id != "":
-	case x.unsettled():
-		return t.unknown
+	case x.writeMayAppear():
+		return t.writeErr
 	case !t.Wanted:
-		return x.gone(ctx)
+		return x.whyMissing(ctx)
 	default:
 		if id, err = x.create(ctx); err != nil {
 			return err
@@ -160,7 +163,7 @@ func (x *exchange) findOrCreate(ctx context.Context) error {
 
 func (x *exchange) create(ctx context.Context) (id string, err error) {
 	t := x.t
-	t.Title = line(x.in.GetTitle(), maxLine)
+	t.Title = oneLine(x.in.GetTitle(), maxLine)
 	t.Priority = x.priorityOf(x.in)
 	t.Reopened = x.in.GetReopened()
 	t.Seen = timeOf(x.in.GetUpdated())
@@ -171,18 +174,18 @@ func (x *exchange) create(ctx context.Context) (id string, err error) {
 		draft.Link = x.Console() + "/#/incident?id=" + url.QueryEscape(x.in.GetId())
 	}
 	draft.Text = description(x.in, draft.Link)
-	err = x.once(ctx, "creating the ticket", func() (err error) {
+	err = x.sendOnce(ctx, "creating the ticket", func() (err error) {
 		id, err = x.Desk.Create(ctx, draft)
 		return err
 	})
 	return id, err
 }
 
-// once commits the intent, and then sends a request that must not take effect twice.
-func (x *exchange) once(ctx context.Context, what string, send func() error) error {
+// sendOnce commits the intent to send, and then sends a request that must not take effect twice.
+func (x *exchange) sendOnce(ctx context.Context, what string, send func() error) error {
 	t := x.t
 	t.Write = writeUnknown
-	t.unknown = nil
+	t.writeErr = nil
 	err := x.save(ctx, t)
 	if err == nil {
 		err = send()
@@ -193,19 +196,20 @@ func (x *exchange) once(ctx context.Context, what string, send func() error) err
 		t.Write = writeAccepted
 		return nil
 	case jsonapi.Failure(err).Unknown:
-		t.settles = time.Now().Add(x.SearchLag)
-		t.unknown = errors.New(what + " is repeated unless the desk shows it within search_lag: " + err.Error()) // unwrapped, or it would pause the desk again
+		t.writeDeadline = time.Now().Add(x.SearchLag)
+		t.writeErr = errors.New(what + " is repeated unless the desk shows it within search_lag: " + err.Error()) // not wrapped, or it would pause the desk again
 	default:
 		t.Write = writeSettled
 	}
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-// unsettled reports whether a write could still appear after what this exchange has read.
-func (x *exchange) unsettled() bool {
-	if x.t.Write != writeUnknown || !x.began.Before(x.t.settles) {
+// writeMayAppear reports whether a write with an unknown outcome could still appear after this
+// exchange has read the desk. If so, it schedules another exchange.
+func (x *exchange) writeMayAppear() bool {
+	if x.t.Write != writeUnknown || !x.began.Before(x.t.writeDeadline) {
 		return false
 	}
-	x.t.dueBy(x.t.settles)
+	x.t.dueBy(x.t.writeDeadline)
 	return true
 }

@@ -16,21 +16,21 @@ import (
 const maxMirrorLag = 5 * time.Minute
 
 func (x *exchange) source(name string) string {
-	return cmp.Or(line(name, maxName), "someone") + " in " + x.Product
+	return cmp.Or(oneLine(name, maxName), "someone") + " in " + x.Product
 }
 
-// noteRestore notices an incident that has lost entries, because its node was restored from a backup.
-// The ticket is then the newer of the two, so all of it is reported again.
-func (x *exchange) noteRestore() {
-	t, latest, whole := x.t, model.Time(0), x.t.Latest == 0
+// detectRestore detects that an incident has lost entries, because its node was restored from a
+// backup. The ticket is then the newer of the two, so all of it is reported again.
+func (x *exchange) detectRestore() {
+	t, latest, intact := x.t, model.Time(0), x.t.Latest == 0
 	for _, e := range x.detail.GetTimeline() {
 		if arrived := timeOf(e.GetArrived()); e.GetIncident() == x.in.GetId() {
 			latest = max(latest, arrived)
-			whole = whole || arrived == t.Latest
+			intact = intact || arrived == t.Latest
 		}
 	}
 	t.Latest = latest
-	if whole {
+	if intact {
 		return
 	}
 
@@ -43,7 +43,8 @@ func (x *exchange) noteRestore() {
 	t.Reported = 0
 }
 
-// receiveComments reports the new comments of people. Their keys are the same for every holder.
+// receiveComments reports the new comments of the desk's users. The key of a comment is the same for
+// every holder.
 func (x *exchange) receiveComments(ctx context.Context) error {
 	for _, c := range x.remote.Comments {
 		key := digest(8, x.t.ID, c.ID, strconv.FormatInt(c.Time.Unix(), 10))
@@ -70,7 +71,7 @@ func (x *exchange) receiveComments(ctx context.Context) error {
 
 // receiveAssignee makes a new assignee the owner. An incident keeps its owner if the ticket has none.
 func (x *exchange) receiveAssignee(ctx context.Context) error {
-	assignee := line(x.remote.Assignee, maxName)
+	assignee := oneLine(x.remote.Assignee, maxName)
 	if !slices.Contains([]string{"", x.t.Assignee, x.in.GetOwner()}, assignee) {
 		news := ticket.News{
 			Key: digest(8, "owner", assignee, x.in.GetUpdated()), Owner: assignee, Source: x.source(""),
@@ -108,7 +109,7 @@ func (x *exchange) receiveState(ctx context.Context) error {
 		t.Reopened = x.in.GetReopened()
 	}
 
-	if reopened || further(state, x.in.GetState()) {
+	if reopened || isFurther(state, x.in.GetState()) {
 		count := x.reportedStates() + 1
 		news := ticket.News{
 			Key: digest(8, "state", state, strconv.Itoa(count)), State: state, Source: x.source(x.remote.StatusBy),
@@ -138,7 +139,8 @@ func (x *exchange) reportedStates() (count int) {
 	return count
 }
 
-// awaitsReport gives up in the end, since a node that was restored never shows the entry.
+// awaitsReport reports whether this node's mirror still lacks the last reported change of state. It
+// gives up after maxMirrorLag, since a node that was restored never shows the entry.
 func (x *exchange) awaitsReport() bool {
 	return x.reportedStates() < x.t.Reported && x.Now().Sub(x.t.ReportedAt.Std()).Abs() < maxMirrorLag
 }

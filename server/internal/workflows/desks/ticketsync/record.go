@@ -27,33 +27,33 @@ func digest(size int, parts ...string) string {
 	return hex.EncodeToString(sum[:size])
 }
 
-// referenceOf is the word by which an incident's ticket is found. It covers the node's ID, so a site
-// that copies another's incident ID gets another ticket.
+// referenceOf returns the search key of an incident's ticket. It includes the node's ID, so a site
+// that copies another's incident ID gets a different ticket.
 func referenceOf(in *apiv1.Incident) string { return "banyan" + digest(12, in.GetNodeId(), in.GetId()) }
 
-// write is what is known of the last request that must not be repeated: a creation or a comment.
-type write string
+// writeState is the state of the last request that must not be repeated: a creation or a comment.
+type writeState string
 
 const (
-	writeSettled  write = ""
-	writeUnknown  write = "unknown"  // it may still appear
-	writeAccepted write = "accepted" // the desk has confirmed a comment, but has not shown it
+	writeSettled  writeState = ""
+	writeUnknown  writeState = "unknown"  // it may still appear
+	writeAccepted writeState = "accepted" // the desk has confirmed a comment, but has not shown it
 )
 
 // record is the durable state of one ticket.
 type record struct {
-	Address string `json:"address"`
-	Wanted  bool   `json:"wanted,omitempty"` // it was selected or handed over, so a ticket may be created
-	ID      string `json:"id,omitempty"`     // at the desk
-	Write   write  `json:"write,omitempty"`
-	Gone    bool   `json:"gone,omitempty"` // the desk no longer has it
+	Address string     `json:"address"`
+	Wanted  bool       `json:"wanted,omitempty"` // it was selected or handed over, so a ticket may be created
+	ID      string     `json:"id,omitempty"`     // at the desk
+	Write   writeState `json:"write,omitempty"`
+	Gone    bool       `json:"gone,omitempty"` // the desk no longer has it
 
 	Generation int    `json:"generation,omitempty"` // how many tickets the incident had before this one
 	Replaced   string `json:"replaced,omitempty"`   // the ID of the last of those
 	Cancelled  bool   `json:"cancelled,omitempty"`  // it was closed without resolving the incident
-	Moving     bool   `json:"moving,omitempty"`     // the next status that is read may be this desk's own doing
+	Moving     bool   `json:"moving,omitempty"`     // the next status that is read may have been set by this Syncer
 
-	Sent     map[string]model.Time `json:"sent,omitempty"`     // by incident, when the last entry that was sent had arrived
+	Sent     map[string]model.Time `json:"sent,omitempty"`     // by incident, the arrival time of the last entry that was sent
 	Received []string              `json:"received,omitempty"` // digests of comments
 
 	// The ticket as the incident last reflected it.
@@ -70,13 +70,14 @@ type record struct {
 	// Latest is when the newest entry that this desk has seen arrived.
 	Latest model.Time `json:"latest,omitzero"`
 
-	// Reported is how many changes of state by desks the timeline has once it shows ours. Until
-	// then this node's copy of the incident is too old to set the ticket's status by.
+	// Reported is how many state changes by desks the timeline will have once it shows our last one.
+	// Until then, this node's mirror of the incident is too old to set the ticket's status from.
 	Reported   int        `json:"reported,omitempty"`
 	ReportedAt model.Time `json:"reported_at,omitzero"`
 
 	Missing model.Time `json:"missing,omitzero"` // since when the incident is not visible
-	// Unresolved means that, when it was last visible, the incident was that and this desk held its ticket.
+	// Unresolved means that the incident was unresolved when it was last visible, and that this desk
+	// held its ticket.
 	Unresolved bool `json:"unresolved,omitempty"`
 }
 
@@ -86,15 +87,15 @@ type tracked struct {
 	reference string
 	stored    []byte
 
-	version   string    // of the incident at the last exchange
-	due       time.Time // of the next exchange
-	settles   time.Time // when an unknown write must have appeared
-	unknown   error     // the failure that is being waited out, if this process saw it
-	commented time.Time
-	detoured  preset.Stage // towards which other statuses have led nowhere
-	failures  int
-	problem   string
-	shown     *apiv1.IncidentTicket // what the incident was last told
+	version       string       // of the incident at the last exchange
+	due           time.Time    // of the next exchange
+	writeDeadline time.Time    // when an unknown write must have appeared
+	writeErr      error        // the error of that write, if this process saw it
+	commented     time.Time    // when the last comment was added
+	unreachable   preset.Stage // a stage that could not be reached through other statuses
+	failures      int
+	problem       string
+	shown         *apiv1.IncidentTicket // the ticket's details as last reported to the incident
 }
 
 // track returns the state of a ticket, which may be new.
@@ -105,10 +106,10 @@ func (s *Syncer) track(reference string) *tracked {
 	return s.tickets[reference]
 }
 
-// doubt notes that another process may have a request under way.
-func (s *Syncer) doubt(t *tracked) {
+// assumeUnknownWrite records that another process may have a request in flight.
+func (s *Syncer) assumeUnknownWrite(t *tracked) {
 	t.Write = writeUnknown
-	t.settles = time.Now().Add(s.Timeout + s.SearchLag)
+	t.writeDeadline = time.Now().Add(s.Timeout + s.SearchLag)
 }
 
 func (s *Syncer) load(ctx context.Context) error {
@@ -125,7 +126,7 @@ func (s *Syncer) load(ctx context.Context) error {
 			t.record = record{Address: s.Address, Wanted: t.Wanted && t.State != stateResolved, Write: writeUnknown}
 		}
 		if t.Write == writeUnknown {
-			s.doubt(t)
+			s.assumeUnknownWrite(t)
 		}
 		if t.State == stateResolved {
 			t.due = time.Now() // after the others

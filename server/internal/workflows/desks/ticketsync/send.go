@@ -13,7 +13,7 @@ import (
 	"banyan/server/internal/workflows/desks/preset"
 )
 
-// alertIntervals is how many times CommentInterval a comment waits that has only alerts.
+// alertIntervals is how many times CommentInterval a comment waits if it has only alerts.
 const alertIntervals = 10
 
 var errDropped = errors.New("the desk accepted a comment but does not show it; let its account add and read comments, and hand the incident over again")
@@ -38,12 +38,13 @@ func (x *exchange) unsent() (entries []*apiv1.IncidentEntry) {
 	return entries
 }
 
-// wantsChanges reports whether the ticket is to be told what becomes of alerts. A closed one is not.
+// wantsChanges reports whether changes of alerts are sent to the ticket. A closed ticket gets none.
 func (x *exchange) wantsChanges() bool { return x.t.DeskState != stateResolved }
 
-// noteMarks moves the position to the entries that the ticket's comments name. Nothing else moves it,
-// so a lost answer, a failover and a new holder all continue from what the desk really has.
-func (x *exchange) noteMarks() {
+// advanceToMarks moves the send position to the entries that the marks in the ticket's comments name.
+// Nothing else moves it, so after a lost response, a failover or a change of holder, sending
+// continues from what the desk really has.
+func (x *exchange) advanceToMarks() {
 	var marks []string
 	for _, c := range x.remote.Comments {
 		found, _ := marksIn(c.Text)
@@ -61,7 +62,7 @@ func (x *exchange) noteMarks() {
 	}
 }
 
-// sendEntries adds one comment.
+// sendEntries adds one comment with unsent entries, if one is due.
 func (x *exchange) sendEntries(ctx context.Context) error {
 	t := x.t
 	entries := x.unsent()
@@ -71,8 +72,8 @@ func (x *exchange) sendEntries(ctx context.Context) error {
 		return nil
 	case t.Write == writeAccepted:
 		return errDropped
-	case x.unsettled():
-		return t.unknown
+	case x.writeMayAppear():
+		return t.writeErr
 	}
 
 	if due := t.commented.Add(x.commentDelay(entries)); time.Now().Before(due) {
@@ -81,7 +82,7 @@ func (x *exchange) sendEntries(ctx context.Context) error {
 	}
 
 	text := comment(entries, x.detail)
-	if err := x.once(ctx, "adding a comment", func() error { return x.Desk.Comment(ctx, cmp.Or(x.remote.MergedInto, t.ID), text) }); err != nil {
+	if err := x.sendOnce(ctx, "adding a comment", func() error { return x.Desk.Comment(ctx, cmp.Or(x.remote.MergedInto, t.ID), text) }); err != nil {
 		return err
 	}
 	t.commented = time.Now()
@@ -108,9 +109,10 @@ func (x *exchange) editable() bool {
 	return x.t.DeskState != stateResolved && !x.remote.Final && x.remote.MergedInto == ""
 }
 
-// sendTitle acts only on a change of the title, so the desk's people can write their own.
+// sendTitle updates the ticket only when the incident's title changes, so that the desk's users can
+// write their own.
 func (x *exchange) sendTitle(ctx context.Context) error {
-	title := line(x.in.GetTitle(), maxLine)
+	title := oneLine(x.in.GetTitle(), maxLine)
 	x.t.Title = cmp.Or(x.t.Title, title) // another holder created the ticket
 	if title == x.t.Title || !x.editable() {
 		return nil
@@ -123,7 +125,8 @@ func (x *exchange) sendTitle(ctx context.Context) error {
 	return nil
 }
 
-// sendPriority acts only on a change of severity, so the desk's people can set their own.
+// sendPriority updates the ticket only when the severity changes, so that the desk's users can set
+// their own priority.
 func (x *exchange) sendPriority(ctx context.Context) error {
 	priority := x.priorityOf(x.in)
 	if priority == "" || priority == x.t.Priority || !x.editable() {
@@ -158,11 +161,11 @@ func (x *exchange) sendState(ctx context.Context) error {
 			return nil
 		}
 		err = x.setStatus(ctx, x.moveTo(state))
-	case x.in.GetState() != t.State && further(state, t.DeskState):
+	case x.in.GetState() != t.State && isFurther(state, t.DeskState):
 		err = x.setStatus(ctx, x.moveTo(state))
 	}
 
-	// A ticket that is merely not advanced still agrees with the incident on whether it is over.
+	// Even if its status lags, the ticket reflects the incident if both are resolved or both are not.
 	if agrees := (t.DeskState == stateResolved) == (state == stateResolved); agrees {
 		t.Reopened = x.in.GetReopened()
 		t.Seen = timeOf(x.in.GetUpdated())
@@ -177,7 +180,7 @@ func (x *exchange) sendState(ctx context.Context) error {
 func (x *exchange) reopen(ctx context.Context, state string) error {
 	t := x.t
 	switch {
-	// The desk has declined this very fault, and would do so again.
+	// The desk has cancelled the ticket for this same fault, and would do so again.
 	case t.Cancelled && x.in.GetReopened() <= t.Reopened:
 		return nil
 	case t.Cancelled, x.remote.Final, x.remote.MergedInto != "":
@@ -195,7 +198,7 @@ func (x *exchange) reopen(ctx context.Context, state string) error {
 // setStatus reads the ticket back, since a workflow can ignore a change without an error.
 func (x *exchange) setStatus(ctx context.Context, move preset.Move) error {
 	t := x.t
-	if t.detoured == move.Stage { // each retry would send it round again, and notify the desk's people
+	if t.unreachable == move.Stage { // each retry would repeat the detour, and notify the desk's users
 		move.Via = nil
 	}
 	t.Moving = true
@@ -205,7 +208,7 @@ func (x *exchange) setStatus(ctx context.Context, move preset.Move) error {
 
 	err := x.Desk.SetStatus(ctx, t.ID, move)
 	if errors.Is(err, preset.ErrNoTransition) {
-		t.detoured = move.Stage
+		t.unreachable = move.Stage
 	}
 	if err != nil {
 		return fmt.Errorf("setting the status: %w", err)
@@ -214,7 +217,7 @@ func (x *exchange) setStatus(ctx context.Context, move preset.Move) error {
 		return err
 	}
 	t.Moving = false
-	t.detoured = ""
+	t.unreachable = ""
 
 	reached := x.stateOf(x.remote)
 	if reached == t.DeskState {

@@ -16,33 +16,33 @@ import (
 )
 
 const (
-	roundLength   = time.Second      // how long exchanges may keep new incidents from being claimed
+	roundLength   = time.Second      // how long exchanges may delay the claiming of new incidents
 	maxIdle       = 10 * time.Second // between rounds, since nothing signals a change of rights
 	probeEvery    = 5 * time.Minute
 	watchResolved = 30 * 24 * time.Hour
-	reportMissing = 24 * time.Hour // not for ever, since its site may have been retired
+	reportMissing = 24 * time.Hour // not forever, since the incident's site may have been retired
 	// quietFailures is how many failures in a row are kept out of the timeline.
 	quietFailures = 2
 )
 
 var retries = backoff.Policy{First: 2 * time.Second, Max: time.Minute}
 
-// Syncer runs one desk, one request at a time. It is for one goroutine.
+// Syncer runs one desk, one request at a time. It is not safe for concurrent use.
 type Syncer struct {
 	Config
 	loaded     bool
 	start      start
 	tickets    map[string]*tracked // by reference
 	candidates map[string]*candidate
-	next       time.Time // the earliest thing that this round has put off
+	next       time.Time // when the earliest work that this round has deferred is due
 
-	// After a failure that concerns all tickets, the desk gets no request before paused.
-	paused  time.Time
-	outages int
-	outage  error
+	// After a failure that affects all tickets, the desk gets no request until pausedUntil.
+	pausedUntil time.Time
+	outages     int
+	outage      error
 
 	probeDue time.Time
-	probed   error
+	probeErr error
 }
 
 // New returns a Syncer that has done nothing yet.
@@ -56,7 +56,7 @@ type Status struct {
 	Next    time.Time // when the next round is due if no incident changes
 }
 
-// view is the visible incidents.
+// view holds the incidents that the desk's author may see.
 type view struct{ byReference, byID map[string]*apiv1.Incident }
 
 func (s *Syncer) view() *view {
@@ -95,20 +95,20 @@ func (s *Syncer) schedule(t time.Time) {
 // Round does what is due.
 func (s *Syncer) Round(ctx context.Context) Status {
 	s.next = time.Now().Add(maxIdle)
-	v := s.view() // before the requests of Take, which are stored before their claims
+	v := s.view() // before reading the requests of Take, which are stored before their claims
 	if err := s.prepare(ctx, v); err != nil {
 		return Status{Problem: err.Error(), Next: s.next}
 	}
 	s.claimSelected(ctx, v)
 
-	if s.isDue(s.paused) && s.isDue(s.probeDue) {
+	if s.isDue(s.pausedUntil) && s.isDue(s.probeDue) {
 		s.probe(ctx)
 	}
 
 	held := s.held(v)
 	end := time.Now().Add(roundLength)
 	for _, t := range held {
-		if !s.isDue(s.paused) || !s.isDue(t.due) {
+		if !s.isDue(s.pausedUntil) || !s.isDue(t.due) {
 			break
 		}
 		if time.Now().After(end) || ctx.Err() != nil {
@@ -119,7 +119,7 @@ func (s *Syncer) Round(ctx context.Context) Status {
 		s.schedule(t.due)
 	}
 
-	if s.outages > quietFailures { // without the cause, which is not the business of every site
+	if s.outages > quietFailures { // omit the cause, which not every site may know
 		s.Announce(ctx, "the desk cannot be reached, or refuses all requests")
 	}
 	return s.status(v, held)
@@ -139,7 +139,7 @@ func (s *Syncer) prepare(ctx context.Context, v *view) error {
 	return s.forgetMissing(ctx, v.byReference)
 }
 
-// held returns the tickets of this desk, those first that have been due for longest.
+// held returns the tickets of this desk, sorted by when they are due.
 func (s *Syncer) held(v *view) (held []*tracked) {
 	for reference, in := range v.byReference {
 		if in.GetTicket().GetHolder() != s.Holder {
@@ -150,7 +150,7 @@ func (s *Syncer) held(v *view) (held []*tracked) {
 		if t == nil { // the desk was created again, or the node restored
 			t = s.track(reference)
 			t.Wanted = s.selects(in)
-			s.doubt(t)
+			s.assumeUnknownWrite(t)
 		}
 		if t.State == stateResolved && s.resolvedFor(in) > watchResolved {
 			continue
@@ -181,20 +181,20 @@ func (s *Syncer) resolvedFor(in *apiv1.Incident) time.Duration {
 	return s.Now().Sub(timeOf(in.GetUpdated()).Std())
 }
 
-// probe finds a wrong address or an expired token before an incident does.
+// probe tests the desk, to find a wrong address or an expired token before an incident needs it.
 func (s *Syncer) probe(ctx context.Context) {
-	s.probed = s.Desk.Test(ctx)
+	s.probeErr = s.Desk.Test(ctx)
 	switch {
-	case s.pauseAfter(s.probed):
-		s.probed = nil
-	case s.probed != nil:
+	case s.pauseAfter(s.probeErr):
+		s.probeErr = nil
+	case s.probeErr != nil:
 		s.probeDue = time.Now().Add(retries.Max)
 	default:
 		s.probeDue = time.Now().Add(probeEvery)
 	}
 }
 
-// pauseAfter takes the outcome of requests, and reports whether the whole desk has failed.
+// pauseAfter pauses all requests if err is a failure of the whole desk, and reports whether it is.
 func (s *Syncer) pauseAfter(err error) bool {
 	failure := jsonapi.Failure(err)
 	if !failure.General {
@@ -204,8 +204,8 @@ func (s *Syncer) pauseAfter(err error) bool {
 
 	s.outages++
 	s.outage = err
-	s.paused = time.Now().Add(max(retries.Delay(s.outages), failure.RetryAfter))
-	s.schedule(s.paused)
+	s.pausedUntil = time.Now().Add(max(retries.Delay(s.outages), failure.RetryAfter))
+	s.schedule(s.pausedUntil)
 	return true
 }
 
@@ -221,7 +221,7 @@ func (s *Syncer) Announce(ctx context.Context, problem string) {
 	}
 }
 
-// lastShown returns a copy of what an incident says about its ticket. It is only for showing again.
+// lastShown returns a copy of the ticket's details as the incident last had them.
 func (t *tracked) lastShown(in *apiv1.Incident) *apiv1.IncidentTicket {
 	if t.shown != nil {
 		return proto.CloneOf(t.shown)
@@ -229,7 +229,7 @@ func (t *tracked) lastShown(in *apiv1.Incident) *apiv1.IncidentTicket {
 	return proto.CloneOf(in.GetTicket())
 }
 
-// show tells an incident about its ticket, if that has changed.
+// show reports the ticket's details to its incident, if they have changed.
 func (s *Syncer) show(ctx context.Context, t *tracked, in *apiv1.Incident, shown *apiv1.IncidentTicket) error {
 	if in.GetUnknown() || proto.Equal(shown, t.lastShown(in)) {
 		return nil
@@ -277,8 +277,8 @@ func (s *Syncer) status(v *view, held []*tracked) Status {
 	switch {
 	case s.outage != nil:
 		status.Problem = s.outage.Error()
-	case s.probed != nil:
-		status.Problem = s.probed.Error()
+	case s.probeErr != nil:
+		status.Problem = s.probeErr.Error()
 	case len(problems) > 0:
 		status.Problem = slices.Min(problems)
 	}

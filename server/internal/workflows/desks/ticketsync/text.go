@@ -26,12 +26,14 @@ const (
 	kindAlert = "alert"
 )
 
-// framed surrounds everything that Banyan writes. The marks name the last entry of each incident.
+// framed adds the header and the footer of everything that Banyan writes. The footer has marks:
+// hashes that identify the last entry that was sent of each incident.
 func framed(text string, marks []string) string {
 	return "From Banyan\n\n" + text + "\n[" + strings.Join(append([]string{"banyan"}, marks...), " ") + "]"
 }
 
-// frame needs both ends, so that a reply that quotes a comment is not taken for it.
+// frame matches a whole framed text. It needs both ends, so that a reply that quotes one does not
+// match.
 var frame = regexp.MustCompile(`(?s)\AFrom Banyan\s.*\[banyan([ 0-9a-f]*)\]\z`)
 
 // marksIn returns the marks of a comment, and whether Banyan wrote it.
@@ -43,8 +45,8 @@ func marksIn(comment string) (marks []string, own bool) {
 	return strings.Fields(found[1]), true
 }
 
-// withoutQuotes shortens the lines of a reply that repeat an entry which Banyan has sent. The timeline has
-// those already, and shows each only to those who may see it.
+// withoutQuotes shortens the lines of a reply that quote an entry which Banyan has sent. The timeline
+// already has those entries, and shows each only to those who may see it.
 func withoutQuotes(reply string, comments []preset.Comment) string {
 	lines := strings.Split(reply, "\n")
 	for i, text := range lines {
@@ -76,9 +78,9 @@ func markOf(e *apiv1.IncidentEntry) string { return digest(6, e.GetIncident(), e
 
 func description(in *apiv1.Incident, link string) string {
 	text := fmt.Sprintf("%s\n\nIncident: %s\nNode:     %s\nSeverity: %s\nOpened:   %s\n",
-		line(in.GetTitle(), maxLine), line(in.GetId(), maxName), line(in.GetNode(), maxName), line(in.GetSeverity(), maxName), clock(in.GetOpenedAt()))
+		oneLine(in.GetTitle(), maxLine), oneLine(in.GetId(), maxName), oneLine(in.GetNode(), maxName), oneLine(in.GetSeverity(), maxName), formatTime(in.GetOpenedAt()))
 	if earlier := in.GetTicket().GetNumber(); earlier != "" {
-		text += "Follows:  " + line(earlier, maxName) + "\n"
+		text += "Follows:  " + oneLine(earlier, maxName) + "\n"
 	}
 	if link != "" {
 		text += "Link:     " + link + "\n"
@@ -86,7 +88,7 @@ func description(in *apiv1.Incident, link string) string {
 	return framed(text, nil)
 }
 
-// comment words as many of the first entries as fit, and at least one.
+// comment formats as many of the first entries as fit, and at least one.
 func comment(entries []*apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) string {
 	var text strings.Builder
 	marks := map[string]string{}
@@ -94,7 +96,7 @@ func comment(entries []*apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) strin
 	for _, e := range entries {
 		isAlert := isOfAlert(e)
 		if !isAlert || alerts < maxAlertLines {
-			words := wording(e, d)
+			words := formatEntry(e, d)
 			if text.Len() > 0 && text.Len()+len(words) > maxCommentBytes {
 				break
 			}
@@ -113,9 +115,9 @@ func comment(entries []*apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) strin
 	return framed(text.String(), slices.Sorted(maps.Values(marks)))
 }
 
-// wording indents a user's words, so that they cannot pass for another entry.
-func wording(e *apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) string {
-	heading := clock(e.GetWritten()) + " " + e.GetBy() + " " + cmp.Or(e.GetSummary(), "wrote")
+// formatEntry formats one entry. It indents a user's text, so that it cannot pass for another entry.
+func formatEntry(e *apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) string {
+	heading := formatTime(e.GetWritten()) + " " + e.GetBy() + " " + cmp.Or(e.GetSummary(), "wrote")
 	for _, a := range d.GetAlerts() {
 		if isOfAlert(e) && a.GetId() == e.GetAlert() {
 			heading += " (" + a.GetPath() + ")"
@@ -129,14 +131,16 @@ func wording(e *apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) string {
 		heading += " (no effect: " + e.GetOverruled() + ")"
 	}
 
-	heading = line(heading, maxLine)
+	heading = oneLine(heading, maxLine)
 	if body := printable(e.GetText()); body != "" {
 		return heading + ":\n  " + strings.ReplaceAll(body, "\n", "\n  ") + "\n"
 	}
 	return heading + "\n"
 }
 
-func clock(text string) string { return timeOf(text).Std().UTC().Format("2006-01-02 15:04:05 UTC") }
+func formatTime(text string) string {
+	return timeOf(text).Std().UTC().Format("2006-01-02 15:04:05 UTC")
+}
 
 // printable turns control characters, other than line breaks and tabs, into spaces.
 func printable(text string) string {
@@ -148,8 +152,8 @@ func printable(text string) string {
 	}, strings.ReplaceAll(text, "\r\n", "\n")))
 }
 
-// line makes text one line. A cut is marked.
-func line(text string, limit int) string {
+// oneLine collapses text into one line, and shortens it to limit with a visible mark.
+func oneLine(text string, limit int) string {
 	return controller.Clip(strings.Join(strings.Fields(printable(text)), " "), limit)
 }
 

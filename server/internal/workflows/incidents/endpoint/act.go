@@ -25,7 +25,7 @@ import (
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
-// action is what a user can do. One with a state, or that is bare, takes no value.
+// action describes something that a user can do. It takes no value if it has a state or is bare.
 type action struct {
 	kind  timeline.Kind
 	state string
@@ -89,7 +89,7 @@ func (s *Server) ActOnIncident(ctx context.Context, q *apiv1.ActOnIncidentReques
 func (s sender) act(ctx context.Context, in *index.Stored, e timeline.Entry) (*apiv1.ActOnIncidentResponse, error) {
 	projected := s.Outbox.Projected(in)
 	if earlier := projected.Entry(e.ID); earlier != nil {
-		e = *earlier // a repeat is not judged by the state that it has caused
+		e = *earlier // a repeat must not be checked against the state that it has caused
 	} else if err := s.complete(ctx, in, projected, &e); err != nil {
 		return nil, err
 	}
@@ -102,7 +102,8 @@ func (s sender) act(ctx context.Context, in *index.Stored, e timeline.Entry) (*a
 	return &apiv1.ActOnIncidentResponse{Pending: result.pending, Warnings: warnings}, err
 }
 
-// complete looks up what an entry's value names, and refuses now what would be refused on arrival.
+// complete resolves the names in an entry's value, and refuses an entry that would be refused on
+// arrival.
 func (s sender) complete(ctx context.Context, in *index.Stored, projected *timeline.Incident, e *timeline.Entry) (err error) {
 	switch e.Kind {
 	case timeline.KindState:
@@ -181,7 +182,7 @@ func atOwner(root model.Path, text string) string {
 	return strings.Replace(text, root.String()+"/", "/", 1)
 }
 
-// checkExported refuses an escalation that nobody would get.
+// checkExported refuses an escalation that no higher tier would receive.
 func (s sender) checkExported(in *index.Stored) error {
 	entity := access.Entity{Path: in.Context.Path, Kind: access.KindIncident, Subject: s.Subjects.Of(in.Context.Path)}
 	for _, grant := range s.Grants() {
@@ -192,7 +193,8 @@ func (s sender) checkExported(in *index.Stored) error {
 	return invalid.Input("it needs an export of the incident with the right operate", "no tier above %s can act on this incident", s.Name)
 }
 
-// run has the incident's node run a command. That is never queued: it must not act hours later.
+// run asks the incident's node to run a command. The request is never queued, because a command must
+// not take effect hours later.
 func (s sender) run(ctx context.Context, in *index.Stored, e *timeline.Entry, confirm bool) (warnings []string, err error) {
 	line, err := s.commandFor(in, e.Value)
 	if err != nil {

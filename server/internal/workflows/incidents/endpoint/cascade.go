@@ -30,12 +30,12 @@ const (
 	attemptTimeout  = 5 * time.Second
 )
 
-// sendAll sends an entry, and passes a change of state on to what the incident includes. Only the
-// state travels: the entry's text may be about another site.
+// sendAll sends an entry, and passes a change of state on to the included incidents and the alerts.
+// Only the state is passed on, because the entry's text may be about another site.
 func (s sender) sendAll(ctx context.Context, head *index.Stored, e timeline.Entry) (result outcome, warnings []string, err error) {
-	movesOn := e.Kind == timeline.KindState && e.Value != timeline.Open
+	advances := e.Kind == timeline.KindState && e.Value != timeline.Open
 	var known []*alerts.Alert
-	if movesOn && head.Entry(e.ID) == nil { // a repeat must not cover what has happened since
+	if advances && head.Entry(e.ID) == nil { // a repeat must not acknowledge alerts that were raised since
 		known = s.unacknowledged(head, &e)
 	}
 	included := s.family(head)[1:]
@@ -50,7 +50,7 @@ func (s sender) sendAll(ctx context.Context, head *index.Stored, e timeline.Entr
 	for _, in := range included {
 		part := s.Outbox.Projected(in)
 		isBehind := part.Raised || timeline.Before(part.State, e.Value)
-		if !movesOn || !isBehind {
+		if !advances || !isBehind {
 			continue
 		}
 		passed := s.stamped(in, timeline.Entry{ID: e.ID, Kind: e.Kind, Value: e.Value})
@@ -68,8 +68,8 @@ func (s sender) unacknowledged(head *index.Stored, e *timeline.Entry) (found []*
 	acknowledges := func(p alertindex.Pending) bool { return p.Action == lifecycle.Acknowledge }
 	for _, m := range s.members(head) {
 		a := s.live(m)
-		isNews := m.of == head && m.Latest.Arrived > e.Seen
-		if a == nil || isNews {
+		isUnseen := m.incident == head && m.Latest.Arrived > e.Seen
+		if a == nil || isUnseen {
 			continue
 		}
 		if a.AcknowledgedBy == "" && !slices.ContainsFunc(a.Pending, acknowledges) {
@@ -101,7 +101,8 @@ func (s sender) acknowledge(ctx context.Context, list []*alerts.Alert) (warnings
 	return []string{fmt.Sprintf("%d of its alerts could not be acknowledged: %v", len(failures), cmp.Or(failures...))}
 }
 
-// acknowledgeOne uses the durable queue only if it must, since that costs several commits at each node.
+// acknowledgeOne acknowledges one alert. It uses the durable queue only if a direct request fails,
+// since the queue costs several commits at each node.
 func (s sender) acknowledgeOne(ctx context.Context, a *alerts.Alert, queued *atomic.Int32) error {
 	q := s.Alerts.RequestOf(a, &lifecycle.Action{Name: lifecycle.Acknowledge, Alert: a.IDAtOwner(), Token: rand.Text(), Comment: commentOfCascade})
 	var err error = model.Errorf(model.KindUnavailable, "%s is unreachable", a.Node)

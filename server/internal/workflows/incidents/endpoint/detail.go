@@ -15,7 +15,7 @@ import (
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
-// line is an entry as it is shown.
+// line is one line of a displayed timeline: an entry, and its form in the API.
 type line struct {
 	entry *timeline.Entry
 	shown *apiv1.IncidentEntry
@@ -31,7 +31,7 @@ func (s *Server) GetIncident(ctx context.Context, q *apiv1.GetIncidentRequest) (
 
 	answer, lines := v.detail(head)
 	for _, in := range v.family(head) {
-		lines = append(lines, v.waiting(in)...)
+		lines = append(lines, v.pendingLines(in)...)
 	}
 	if !q.GetSkipNotified() {
 		notified, warnings := v.notified(ctx, head)
@@ -86,7 +86,7 @@ func (v *view) detail(head *index.Stored) (answer *apiv1.GetIncidentResponse, li
 	return answer, lines
 }
 
-// hasLine reports whether an entry says something that no other line and no step does.
+// hasLine reports whether an entry gets a line. It gets none if another line or a step shows it.
 func hasLine(e *timeline.Entry) bool {
 	switch e.Kind {
 	case timeline.KindOffer:
@@ -99,6 +99,7 @@ func hasLine(e *timeline.Entry) bool {
 	return true
 }
 
+// gapsOf returns warnings about what an incident's timeline lacks.
 func (v *view) gapsOf(in *index.Stored) (warnings []string) {
 	if len(in.Entries) >= timeline.MaxEntries {
 		warnings = append(warnings, fmt.Sprintf("%s has reached %d entries, and records only its state and the ends of alerts", in.ID, timeline.MaxEntries))
@@ -111,8 +112,8 @@ func (v *view) gapsOf(in *index.Stored) (warnings []string) {
 	return warnings
 }
 
-// waiting returns the entries that were written here, and have not reached the incident's node.
-func (v *view) waiting(in *index.Stored) (lines []line) {
+// pendingLines returns the entries that were written here, and have not reached the incident's node.
+func (v *view) pendingLines(in *index.Stored) (lines []line) {
 	for _, w := range v.Outbox.waitingFor(in) {
 		if v.sees(in, &w.Entry) {
 			l := lineOf(in, &w.Entry)
@@ -169,7 +170,7 @@ func (v *view) steps(in *index.Stored) (steps []*apiv1.IncidentStep) {
 
 func (v *view) alertMessage(m member) *apiv1.IncidentAlert {
 	shown := &apiv1.IncidentAlert{
-		Id: m.ID, Incident: m.of.ID, Path: m.of.Here(m.Quote.Subject).String(), Variable: m.Variable, Label: m.Label, Node: m.Node,
+		Id: m.ID, Incident: m.incident.ID, Path: m.incident.Here(m.Quote.Subject).String(), Variable: m.Variable, Label: m.Label, Node: m.Node,
 		Severity: m.Severity.String(), Message: m.Message, State: "unknown", Since: m.Since.String(), AcknowledgedBy: m.AcknowledgedBy,
 	}
 	a := v.live(m)

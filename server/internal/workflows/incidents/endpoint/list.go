@@ -129,19 +129,19 @@ func (v *view) selected(f *filter) (found []*index.Stored) {
 func (v *view) concerns(head *index.Stored, below model.Path) bool {
 	lives := func(in *index.Stored) bool { return below.Contains(in.Context.Path) }
 	isAbout := func(m member) bool {
-		return below.Contains(m.of.Here(m.Quote.Subject)) || below.Contains(m.of.Here(m.Site))
+		return below.Contains(m.incident.Here(m.Quote.Subject)) || below.Contains(m.incident.Here(m.Site))
 	}
 	return slices.ContainsFunc(v.family(head), lives) || slices.ContainsFunc(v.members(head), isAbout)
 }
 
-// hasAlert reports whether an alert is in an incident, or calls someone to it. All have the empty ID.
+// hasAlert reports whether an alert is in an incident, or pages for it. The empty ID matches all.
 func (v *view) hasAlert(head *index.Stored, id string) bool {
 	if id == "" {
 		return true
 	}
 
 	a, open := v.Alerts.Lookup(id)
-	calls := open && a.Definition.Base() == builtin.IncidentWaiting && alerts.Visible(v.decider, v.who, a)
+	calls := open && a.Definition.Base() == builtin.IncidentWaiting && alerts.Visible(v.authorizer, v.who, a)
 	return slices.ContainsFunc(v.family(head), func(in *index.Stored) bool {
 		if m := in.Member(id); m != nil {
 			return v.sees(in, m.Added)
@@ -155,9 +155,9 @@ func (v *view) unreachableNodes(below model.Path) (names []string) {
 	reached := map[model.NodeID]bool{}
 	lost := map[model.NodeID]string{}
 	for _, path := range v.all.Folders {
-		c, there := v.Tree.Lookup(path)
+		c, exists := v.Tree.Lookup(path)
 		relevant := below.Contains(path) || path.Parent().Contains(below)
-		if !there || !relevant || !controller.Sees(v.decider, v.who, &c) {
+		if !exists || !relevant || !controller.Sees(v.authorizer, v.who, &c) {
 			continue
 		}
 		if owner := subjects.OwnerOf(&c); index.Unreachable(v.Tree, path) == 0 {

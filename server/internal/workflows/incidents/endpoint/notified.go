@@ -29,8 +29,8 @@ const (
 	clockSlack = 5 * time.Minute
 )
 
-// finder collects events from all tiers, and what it could not get.
-type finder struct {
+// eventSearch collects events from all tiers, and records which nodes did not answer.
+type eventSearch struct {
 	*view
 	from     model.Time
 	began    time.Time
@@ -38,13 +38,14 @@ type finder struct {
 	warnings []string
 }
 
-// notified returns who was notified of an incident's alerts. That is read from the event logs, since
-// each tier pages by itself, often before the incident exists, and must not tell a site its channels.
+// notified returns who was notified of an incident's alerts. It reads that from the event logs, since
+// each tier pages by itself, often before the incident exists, and must not reveal its channels to a
+// site.
 func (v *view) notified(ctx context.Context, head *index.Stored) (lines []line, warnings []string) {
-	f := &finder{view: v, from: head.OpenedAt, began: time.Now(), missing: map[string]bool{}}
+	f := &eventSearch{view: v, from: head.OpenedAt, began: time.Now(), missing: map[string]bool{}}
 	incidentOf := map[string]string{}
 	for _, m := range v.members(head) {
-		incidentOf[m.ID] = m.of.ID
+		incidentOf[m.ID] = m.incident.ID
 		f.from = min(f.from, m.Since)
 	}
 	f.addCalls(ctx, v.family(head), incidentOf)
@@ -68,8 +69,8 @@ func (v *view) notified(ctx context.Context, head *index.Stored) (lines []line, 
 	return lines, f.gaps(head)
 }
 
-// addCalls adds the alerts and notices that have called someone to one of these incidents.
-func (f *finder) addCalls(ctx context.Context, family []*index.Stored, incidentOf map[string]string) {
+// addCalls adds to incidentOf the alerts and notices that have paged for one of these incidents.
+func (f *eventSearch) addCalls(ctx context.Context, family []*index.Stored, incidentOf map[string]string) {
 	called := map[string]string{}
 	for _, in := range family {
 		for _, e := range in.Entries {
@@ -97,7 +98,7 @@ func (f *finder) addCalls(ctx context.Context, family []*index.Stored, incidentO
 	})
 }
 
-func (f *finder) search(ctx context.Context, filter *apiv1.EventFilter, visit func(*apiv1.Event)) {
+func (f *eventSearch) search(ctx context.Context, filter *apiv1.EventFilter, visit func(*apiv1.Event)) {
 	q := &apiv1.SearchRequest{Filter: filter, From: (f.from - model.Time(clockSlack)).String(), Limit: searchPage, Timeout: searchTimeout.String()}
 	for more := true; more; more = q.GetAfter() != "" {
 		if time.Since(f.began) > searchTotal {
@@ -123,20 +124,21 @@ func (f *finder) search(ctx context.Context, filter *apiv1.EventFilter, visit fu
 	}
 }
 
-// gaps names the nodes that may have notified somebody, and did not answer or no longer know.
-func (f *finder) gaps(head *index.Stored) []string {
+// gaps returns warnings for the nodes that may have notified somebody, but did not answer or have
+// deleted their events of that time.
+func (f *eventSearch) gaps(head *index.Stored) []string {
 	involved := map[model.Path]bool{}
 	for _, in := range f.family(head) {
 		involved[in.Root] = true
 	}
 	for _, m := range f.members(head) {
-		involved[m.of.Here(m.Site)] = true
+		involved[m.incident.Here(m.Site)] = true
 	}
 
 	for _, folder := range f.all.Folders {
 		root := folder.Parent()
-		c, there := f.Tree.Lookup(folder)
-		if !there || !slices.ContainsFunc(slices.Collect(maps.Keys(involved)), root.Contains) {
+		c, exists := f.Tree.Lookup(folder)
+		if !exists || !slices.ContainsFunc(slices.Collect(maps.Keys(involved)), root.Contains) {
 			continue
 		}
 

@@ -65,8 +65,8 @@ func commonRoot(list []*alerts.Alert) model.Path {
 }
 
 func (v *view) openAt(ctx context.Context, root model.Path, q *apiv1.OpenIncidentRequest, named []*alerts.Alert) (string, error) {
-	folder, there := keeper.FolderBelow(v.Tree, root)
-	if !there || !controller.Sees(v.decider, v.who, &folder) {
+	folder, exists := keeper.FolderBelow(v.Tree, root)
+	if !exists || !controller.Sees(v.authorizer, v.who, &folder) {
 		return "", &model.Error{
 			Kind: model.KindDenied, Detail: "you cannot open an incident at " + root.String(),
 			Remedy: "a node must be there that is newer than " + lastWithoutIncidents + ", and you need operate on its /incidents/**, or operate+related on the first alert's device",

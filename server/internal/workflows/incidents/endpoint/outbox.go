@@ -23,18 +23,18 @@ const (
 )
 
 // Outbox stores the entries that users wrote here for incidents of other nodes, until the mirror
-// shows them. The durable request queue delivers them. It forgets a request that has failed, and the
-// outbox does not, so a note is not lost even then.
+// shows them. The durable request queue delivers them. The queue drops a request that has failed,
+// but the outbox keeps its entry, so a note is not lost even then.
 type Outbox struct {
 	env    controller.Env
 	router *router.Router
 
-	mu      sync.Mutex            // guards waiting and what it points to
-	waiting map[string][]*waiting // by incident, in the order in which they were written
+	mu      sync.Mutex                // guards waiting and what it points to
+	waiting map[string][]*outboxEntry // by incident, in the order in which they were written
 }
 
-// waiting is one record of the outbox.
-type waiting struct {
+// outboxEntry is one record of the outbox.
+type outboxEntry struct {
 	Incident string          `json:"incident"`
 	Entry    timeline.Entry  `json:"entry"`
 	Request  store.RequestID `json:"request"`
@@ -43,48 +43,49 @@ type waiting struct {
 	sending bool // its request may not be in the queue yet
 }
 
-func (w *waiting) key() string { return w.Incident + "/" + w.Entry.ID }
+func (w *outboxEntry) key() string { return w.Incident + "/" + w.Entry.ID }
 
 // NewOutbox makes an outbox. Load must be called before it is used.
 func NewOutbox(env controller.Env, r *router.Router) *Outbox {
-	return &Outbox{env: env, router: r, waiting: map[string][]*waiting{}}
+	return &Outbox{env: env, router: r, waiting: map[string][]*outboxEntry{}}
 }
 
 // Load reads the stored entries.
 func (o *Outbox) Load(ctx context.Context) error {
 	return o.env.Store.Records(ctx, outboxSpace, "", func(key string, value []byte) error {
-		var w waiting
+		var w outboxEntry
 		if err := json.Unmarshal(value, &w); err != nil {
 			o.env.Log.Error("an entry for an incident cannot be read", "key", key, "error", err)
 		} else {
-			o.show(w)
+			o.remember(w)
 		}
 		return nil
 	})
 }
 
-func (o *Outbox) show(w waiting) {
+// remember adds or replaces an entry in memory.
+func (o *Outbox) remember(w outboxEntry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	list := append(o.without(&w), &w)
-	slices.SortStableFunc(list, func(a, b *waiting) int { return cmp.Compare(a.Entry.Written, b.Entry.Written) })
+	slices.SortStableFunc(list, func(a, b *outboxEntry) int { return cmp.Compare(a.Entry.Written, b.Entry.Written) })
 	o.waiting[w.Incident] = list
 }
 
-func (o *Outbox) without(w *waiting) []*waiting {
-	return slices.DeleteFunc(o.waiting[w.Incident], func(other *waiting) bool { return other.Entry.ID == w.Entry.ID })
+func (o *Outbox) without(w *outboxEntry) []*outboxEntry {
+	return slices.DeleteFunc(o.waiting[w.Incident], func(other *outboxEntry) bool { return other.Entry.ID == w.Entry.ID })
 }
 
-func (o *Outbox) put(ctx context.Context, w waiting) error {
+func (o *Outbox) put(ctx context.Context, w outboxEntry) error {
 	value, _ := json.Marshal(w) // texts, times and paths always encode
 	_, err := o.env.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.PutRecord{Space: outboxSpace, Key: w.key(), Value: value}}})
 	if err == nil {
-		o.show(w)
+		o.remember(w)
 	}
 	return err
 }
 
-func (o *Outbox) remove(ctx context.Context, w *waiting) error {
+func (o *Outbox) remove(ctx context.Context, w *outboxEntry) error {
 	if _, err := o.env.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.DeleteRecord{Space: outboxSpace, Key: w.key()}}}); err != nil {
 		return err
 	}
@@ -99,7 +100,7 @@ func (o *Outbox) remove(ctx context.Context, w *waiting) error {
 }
 
 // waitingFor returns the entries that an incident's mirror does not have yet.
-func (o *Outbox) waitingFor(in *index.Stored) (found []waiting) {
+func (o *Outbox) waitingFor(in *index.Stored) (found []outboxEntry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, w := range o.waiting[in.ID] {
@@ -112,7 +113,7 @@ func (o *Outbox) waitingFor(in *index.Stored) (found []waiting) {
 
 // Projected returns an incident as it will be if nothing but the pending entries happens to it.
 func (o *Outbox) Projected(in *index.Stored) *timeline.Incident {
-	pending := slices.DeleteFunc(o.waitingFor(in), func(w waiting) bool { return w.Problem != "" })
+	pending := slices.DeleteFunc(o.waitingFor(in), func(w outboxEntry) bool { return w.Problem != "" })
 	if len(pending) == 0 {
 		return in.Incident
 	}
@@ -124,13 +125,13 @@ func (o *Outbox) Projected(in *index.Stored) *timeline.Incident {
 	return projected
 }
 
-// Sweep removes the entries that have arrived, marks those that will not, and removes these after the
-// retention. busy reports that some are still on their way.
+// Sweep removes the entries that have arrived, and marks those that never will. It removes the marked
+// ones after the retention. busy reports that some are still on their way.
 func (o *Outbox) Sweep(ctx context.Context, all *index.Snapshot, retention time.Duration) (busy bool, err error) {
-	var list []waiting
+	var list []outboxEntry
 	o.mu.Lock()
-	for _, of := range o.waiting {
-		for _, w := range of {
+	for _, entries := range o.waiting {
+		for _, w := range entries {
 			list = append(list, *w)
 		}
 	}
@@ -155,7 +156,7 @@ func (o *Outbox) Sweep(ctx context.Context, all *index.Snapshot, retention time.
 }
 
 // problemOf returns why an entry will not arrive, or "" while it may. in is nil if the incident is gone.
-func (o *Outbox) problemOf(ctx context.Context, w *waiting, in *index.Stored) string {
+func (o *Outbox) problemOf(ctx context.Context, w *outboxEntry, in *index.Stored) string {
 	if _, queued := o.router.Ledger.OpenRow(w.Request); queued {
 		return ""
 	}

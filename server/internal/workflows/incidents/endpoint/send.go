@@ -31,7 +31,7 @@ type sender struct {
 	queues bool
 }
 
-// stamped fills in when an entry is written, and what its writer knows.
+// stamped fills in when an entry is written, and which state of the incident its writer has seen.
 func (s sender) stamped(in *index.Stored, e timeline.Entry) timeline.Entry {
 	e.Round = s.Outbox.Projected(in).RoundOf(&e)
 	e.Written = model.TimeOf(s.Now())
@@ -49,18 +49,18 @@ func (s sender) queue(q *router.Request) bool {
 	return true
 }
 
-// outcome is what has become of an entry.
+// outcome is the result of sending an entry.
 type outcome struct {
 	pending   bool
 	overruled string
 }
 
-// send takes an entry to the incident's node.
+// send sends an entry to the incident's node.
 func (s sender) send(ctx context.Context, in *index.Stored, e timeline.Entry) (outcome, error) {
 	if err := e.Validate(); err != nil {
 		return outcome{}, err
 	}
-	if slices.ContainsFunc(s.Outbox.waitingFor(in), func(w waiting) bool { return w.Entry.ID == e.ID && w.Problem == "" }) {
+	if slices.ContainsFunc(s.Outbox.waitingFor(in), func(w outboxEntry) bool { return w.Entry.ID == e.ID && w.Problem == "" }) {
 		return outcome{pending: true}, nil
 	}
 
@@ -90,7 +90,8 @@ func shows(in *index.Stored, id string) bool {
 	return e != nil && in.Updated >= e.Arrived
 }
 
-// sendQueued keeps the entry in the outbox, unless the caller is told that it was refused.
+// sendQueued sends an entry through the durable queue. The entry stays in the outbox, unless the
+// caller gets a definite refusal.
 func (s sender) sendQueued(ctx context.Context, in *index.Stored, e timeline.Entry, q router.Request) (router.Response, error) {
 	if !s.may(in.Function(q.Name), model.RightOperate) {
 		return s.Router.Execute(ctx, s.who, q) // which refuses it, and audits that
@@ -99,21 +100,21 @@ func (s sender) sendQueued(ctx context.Context, in *index.Stored, e timeline.Ent
 	_, _ = rand.Read(q.ID[:]) // it never fails
 	e.By, e.Via = controller.Actor(s.who, s.Name)
 	e.Via = append(e.Via, in.Context.Route.Names()...)
-	w := waiting{Incident: in.ID, Entry: e, Request: q.ID, sending: true}
+	w := outboxEntry{Incident: in.ID, Entry: e, Request: q.ID, sending: true}
 	if err := s.Outbox.put(ctx, w); err != nil {
 		return router.Response{}, err
 	}
 
 	done, err := s.Router.Execute(ctx, s.who, q)
 	w.sending = false
-	s.Outbox.show(w)
+	s.Outbox.remember(w)
 	if err != nil && !controller.Unknown(err) {
 		_ = s.Outbox.remove(context.WithoutCancel(ctx), &w) // or else it is shown as undelivered
 	}
 	return done, err
 }
 
-// await waits briefly until an incident is as wanted, and moves the view on to that moment.
+// await waits briefly until an incident satisfies wanted, and updates the view's snapshot.
 func (v *view) await(ctx context.Context, id string, wanted func(*index.Stored) bool) {
 	ctx, cancel := context.WithTimeout(ctx, mirrorWait)
 	defer cancel()

@@ -39,7 +39,7 @@ func (s *Server) Detail(who access.Principal, id string) (*apiv1.GetIncidentResp
 	return answer, nil
 }
 
-// Report takes a desk's news to the incident's node.
+// Report sends an update from a desk to the incident's node.
 func (s *Server) Report(ctx context.Context, who access.Principal, id string, news ticket.News) error {
 	by := sender{view: s.viewOf(who)}
 	in := by.incident(id)

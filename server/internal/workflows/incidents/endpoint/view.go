@@ -20,12 +20,12 @@ import (
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
-// view is the incidents of one moment, as one user may see them.
+// view is a snapshot of the incidents, as one user may see them.
 type view struct {
 	*Server
-	who     access.Principal
-	decider *access.Decider
-	all     *index.Snapshot
+	who        access.Principal
+	authorizer *access.Decider
+	all        *index.Snapshot
 }
 
 func (s *Server) viewOf(who access.Principal) *view {
@@ -33,19 +33,19 @@ func (s *Server) viewOf(who access.Principal) *view {
 }
 
 func (v *view) may(e access.Entity, need model.Right) bool {
-	return v.decider.Decide(access.Question{Principal: v.who, Entity: e, Need: need}).Allowed
+	return v.authorizer.Decide(access.Question{Principal: v.who, Entity: e, Need: need}).Allowed
 }
 
 func (v *view) unreachable(in *index.Stored) bool {
 	return index.Unreachable(v.Tree, in.Context.Path) != 0
 }
 
-// incident returns an incident by the best route that the user may see, or nil: one that is up, and
-// of those the one that carries the most.
+// incident returns an incident by the best route that the user may see, or nil. It prefers a route
+// that is up, and then the one with the most entries.
 func (v *view) incident(id string) (best *index.Stored) {
 	for _, in := range v.all.ByID[id] {
 		switch {
-		case !controller.Sees(v.decider, v.who, &in.Context):
+		case !controller.Sees(v.authorizer, v.who, &in.Context):
 		case best == nil:
 			best = in
 		case v.unreachable(best) != v.unreachable(in):
@@ -88,8 +88,9 @@ func (v *view) find(id string) (*index.Stored, error) {
 
 func (v *view) family(in *index.Stored) []*index.Stored { return v.all.Family(in, v.incident) }
 
-// partOf returns the incident that stands for another in lists, or nil. That is never one that
-// would make it look less urgent, unless it is only behind because its node is unreachable.
+// partOf returns the incident into which another was merged and which replaces it in lists, or nil.
+// A parent that is less urgent does not replace it. Entries that are still on their way to the
+// incident's node count as applied.
 func (v *view) partOf(in *index.Stored) *index.Stored {
 	for _, candidate := range v.all.Including(in.ID) {
 		parent := v.incident(candidate.ID)
@@ -123,7 +124,7 @@ func (v *view) sees(in *index.Stored, e *timeline.Entry) bool {
 // member is an alert with the incident to which it was added.
 type member struct {
 	*timeline.Member
-	of *index.Stored
+	incident *index.Stored
 }
 
 // members returns the visible alerts of an incident and of those that it includes, each once.
@@ -140,19 +141,20 @@ func (v *view) members(head *index.Stored) (found []member) {
 	return found
 }
 
-// live returns an alert while it is open. A site cannot point at another's by naming its ID.
+// live returns a member's alert while it is open, or nil. The alert must be in the tree of the
+// incident's node, so that a site cannot refer to another site's alert by its ID.
 func (v *view) live(m member) *alerts.Alert {
 	a, open := v.Alerts.Lookup(m.ID)
-	if !open || !alerts.Visible(v.decider, v.who, a) {
+	if !open || !alerts.Visible(v.authorizer, v.who, a) {
 		return nil
 	}
-	if _, inside := index.AlertBelow(v.Tree, m.of.Root, a); !inside {
+	if _, inside := index.AlertBelow(v.Tree, m.incident.Root, a); !inside {
 		return nil
 	}
 	return a
 }
 
-// summary shows an incident to the user.
+// summary returns an incident as the user may see it.
 func (v *view) summary(in *index.Stored) *apiv1.Incident {
 	m := &apiv1.Incident{
 		Id: in.ID, Title: in.Title, State: in.State, Severity: in.Severity.String(), Owner: in.Owner, Ticket: ticketMessage(in.Ticket),

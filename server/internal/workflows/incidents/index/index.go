@@ -1,4 +1,4 @@
-// Package index reads the incidents of all tiers from the tree, own and mounted alike. It changes
+// Package index reads the incidents of all tiers from the tree, local and mounted alike. It changes
 // nothing, and applies no rights.
 package index
 
@@ -19,18 +19,18 @@ import (
 // SettingRecord holds the JSON of a timeline.Record or a timeline.Entry.
 const SettingRecord = "record"
 
-// Index follows the tree. It is safe for concurrent use.
+// Index is a cache of the incidents in the tree. It is safe for concurrent use.
 type Index struct {
 	env     controller.Env
 	changed controller.Bell
 
-	mu       sync.Mutex // guards the rest
-	cursor   tree.Cursor
-	overlays uint64
-	folders  map[model.Path]bool
-	stored   map[model.Path]*Stored
-	entries  map[model.Path]map[string]*timeline.Entry // by the path of their incident, which may come later
-	snapshot *Snapshot
+	mu                  sync.Mutex // guards the rest
+	cursor              tree.Cursor
+	stalenessGeneration uint64
+	folders             map[model.Path]bool
+	stored              map[model.Path]*Stored
+	entries             map[model.Path]map[string]*timeline.Entry // by the path of their incident, which may come later
+	snapshot            *Snapshot
 }
 
 // New makes an index.
@@ -47,10 +47,10 @@ func (x *Index) reset() {
 	x.snapshot = newSnapshot(nil, nil)
 }
 
-// Changed is closed when a later Snapshot finds that an incident, or the way to one, has changed.
+// Changed is closed when a later Snapshot finds that an incident, or its reachability, has changed.
 func (x *Index) Changed() <-chan struct{} { return x.changed.Next() }
 
-func concerns(c *tree.Context) bool {
+func isIndexed(c *tree.Context) bool {
 	return access.OfIncident(c.Schema.Kind) || c.Schema.Kind == access.KindIncidents
 }
 
@@ -59,11 +59,11 @@ func (x *Index) Snapshot() *Snapshot {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	delta, missed := x.cursor.Next(x.env.Tree, concerns, nil)
+	delta, missed := x.cursor.Next(x.env.Tree, isIndexed, nil)
 	if missed {
 		x.reset()
 		x.cursor = tree.Cursor{}
-		delta, _ = x.cursor.Next(x.env.Tree, concerns, nil) // nothing is remembered that could be gone
+		delta, _ = x.cursor.Next(x.env.Tree, isIndexed, nil) // after the reset, missed removals do not matter
 	}
 
 	touched := x.readEntries(&delta)
@@ -75,10 +75,10 @@ func (x *Index) Snapshot() *Snapshot {
 	}
 
 	overlays := x.env.Tree.OverlayGeneration()
-	if len(touched) > 0 || overlays != x.overlays {
+	if len(touched) > 0 || overlays != x.stalenessGeneration {
 		x.changed.Ring()
 	}
-	x.overlays = overlays
+	x.stalenessGeneration = overlays
 	return x.snapshot
 }
 
@@ -131,9 +131,9 @@ func (x *Index) reload(path model.Path) {
 		delete(x.entries, path)
 	}
 
-	c, there := x.env.Tree.Lookup(path)
+	c, exists := x.env.Tree.Lookup(path)
 	subject := x.env.Subjects.Of(path)
-	if !there || subject == nil {
+	if !exists || subject == nil {
 		return
 	}
 	if c.Schema.Kind == access.KindIncidents {
@@ -145,12 +145,13 @@ func (x *Index) reload(path model.Path) {
 	if c.Schema.Kind != access.KindIncident || !read(&c, SettingRecord, &record) || !read(&c, subjects.SettingAbout, &record.About) {
 		return
 	}
-	tame(&record)
+	sanitize(&record)
 	x.stored[path] = &Stored{Incident: timeline.New(record, slices.Collect(maps.Values(x.entries[path]))), ID: path.Base(), Context: c, Root: subject.Root}
 }
 
-// tame keeps a faulty node's record from spoiling the list of all others.
-func tame(r *timeline.Record) {
+// sanitize limits the fields of a record, so that a faulty node cannot break the list of all
+// incidents.
+func sanitize(r *timeline.Record) {
 	for _, text := range []*string{&r.Title, &r.Owner, &r.OpenedBy, &r.Escalation.By} {
 		*text = controller.Clip(*text, 2*timeline.MaxValueBytes)
 	}

@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
-// Snapshot is all incidents at one time. It is immutable.
+// Snapshot holds all incidents at one time. It is immutable.
 type Snapshot struct {
 	// ByID has each incident once for every route by which it is mounted, the shortest first.
 	ByID map[string][]*Stored
@@ -26,7 +26,7 @@ func newSnapshot(all []*Stored, folders []model.Path) *Snapshot {
 	slices.SortFunc(all, func(a, b *Stored) int {
 		return cmp.Or(cmp.Compare(a.Tier(), b.Tier()), cmp.Compare(a.OpenedAt, b.OpenedAt), a.Context.Path.Compare(b.Context.Path))
 	})
-	renameRivals(all)
+	renameDuplicates(all)
 
 	s := &Snapshot{ByID: make(map[string][]*Stored, len(all)), Folders: folders, including: map[string][]*Stored{}}
 	for _, in := range all {
@@ -51,9 +51,10 @@ func newSnapshot(all []*Stored, folders []model.Path) *Snapshot {
 	return s
 }
 
-// renameRivals gives new IDs to mounted incidents that share one with a different incident. IDs are
-// random, so only a faulty or hostile node repeats one. It must not get the notes for the other.
-func renameRivals(all []*Stored) {
+// renameDuplicates gives new IDs to mounted incidents that share one with a different incident. IDs
+// are random, so only a faulty or hostile node repeats one. That node must not get the notes that
+// are meant for the other incident.
+func renameDuplicates(all []*Stored) {
 	first, contested := make(map[string]*Stored, len(all)), map[string]bool{}
 	for _, in := range all {
 		if other := first[in.ID]; other == nil {

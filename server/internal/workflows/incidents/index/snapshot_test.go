@@ -41,7 +41,7 @@ func FuzzWhatAProviderSends(f *testing.F) {
 			return
 		}
 
-		tame(&record)
+		sanitize(&record)
 		summary := timeline.New(record, []*timeline.Entry{&entry}).Summary(&entry)
 		if timeline.CheckState(record.State) != nil || record.Ticket != nil && record.Ticket.Check() != nil {
 			t.Errorf("%+v is shown, with %q", record, summary)

@@ -22,7 +22,7 @@ type Stored struct {
 // Tier is how many links lie between this node and the incident's.
 func (s *Stored) Tier() int { return len(s.Context.Route) }
 
-// Here translates a path of the incident's node.
+// Here translates a path of the incident's node into a path of this node.
 func (s *Stored) Here(path model.Path) model.Path {
 	if joined, err := s.Root.Join(path); err == nil {
 		return joined
@@ -93,13 +93,13 @@ func SiteOf(t *tree.Tree, a *alerts.Alert) model.Path {
 	for path := a.Path; path.Depth() > a.Root.Depth(); path = path.Parent() {
 		for mark, kind := range siteMarks {
 			at, _ := path.Join(mark)
-			if c, there := t.Lookup(at); there && c.Schema.Kind == kind {
+			if c, exists := t.Lookup(at); exists && c.Schema.Kind == kind {
 				return path
 			}
 		}
 	}
 
-	if c, there := t.Lookup(a.Path); there && a.Root.IsRoot() && !controller.Own(&c) { // its export has only devices
+	if c, exists := t.Lookup(a.Path); exists && a.Root.IsRoot() && !controller.Own(&c) { // its export has only devices
 		point, _ := controller.MountPoints(t).At(a.Path)
 		return point
 	}

@@ -41,23 +41,23 @@ func (k *Keeper) add(ctx context.Context, by access.Principal, path model.Path, 
 
 	err = k.change(ctx, path, func(d *draft) error {
 		if d.Entry(e.ID) == nil {
-			if err := k.take(by, d, e); err != nil {
+			if err := k.checkAndAdd(by, d, e); err != nil {
 				return err
 			}
 		}
 		overruled = d.Entry(e.ID).Overruled
-		return k.mayKeep(by, d)
+		return k.checkOperable(by, d)
 	})
 	return overruled, err
 }
 
-// take checks what an entry refers to, and adds it.
-func (k *Keeper) take(by access.Principal, d *draft, e timeline.Entry) (err error) {
+// checkAndAdd checks what an entry refers to, and adds it.
+func (k *Keeper) checkAndAdd(by access.Principal, d *draft, e timeline.Entry) (err error) {
 	switch e.Kind {
 	case timeline.KindProcedure:
 		return k.attach(by, d, e)
 	case timeline.KindState:
-		err = k.checkSight(by, d, &e)
+		err = k.checkHiddenAlerts(by, d, &e)
 	case timeline.KindAlert:
 		e.Alert, err = k.verified(by, e.Alert)
 	case timeline.KindMerged:
@@ -69,9 +69,10 @@ func (k *Keeper) take(by access.Principal, d *draft, e timeline.Entry) (err erro
 	return d.Add(e, k.now())
 }
 
-// checkSight keeps a writer from declaring an incident over while it has an active alert that is hidden
-// from them. A desk's change is overruled instead of refused, so that it reopens the ticket.
-func (k *Keeper) checkSight(by access.Principal, d *draft, e *timeline.Entry) error {
+// checkHiddenAlerts prevents a writer from mitigating or resolving an incident that has an active
+// alert which is hidden from them. A desk's change is overruled instead of refused, so that the desk
+// reopens the ticket.
+func (k *Keeper) checkHiddenAlerts(by access.Principal, d *draft, e *timeline.Entry) error {
 	hidden := func(m *timeline.Member) bool {
 		return m.Active && !k.Router.Decide(by, m.Quote.Entity(model.Root), model.RightView, false).Allowed
 	}

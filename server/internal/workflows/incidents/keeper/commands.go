@@ -27,8 +27,8 @@ const commandTimeout = 30 * time.Second
 func (k *Keeper) stepsOf(by access.Principal, name string) (base string, steps []policy.Step, err error) {
 	base = strings.TrimPrefix(name, policy.Procedures.String()+"/")
 	path, _ := policy.Procedures.Child(base)
-	c, there := k.Tree.Lookup(path)
-	if !there || c.Schema.Kind != policy.KindProcedure || !controller.Sees(k.Router.Decider(), by, &c) {
+	c, exists := k.Tree.Lookup(path)
+	if !exists || c.Schema.Kind != policy.KindProcedure || !controller.Sees(k.Router.Decider(), by, &c) {
 		return "", nil, invalid.Input("it must be in /procedures of the incident's node", "%s has no procedure %.100q", k.Name, name)
 	}
 	steps, err = policy.ParseSteps(c.SettingNamed(policy.SettingSteps).Text())
@@ -86,7 +86,7 @@ func absolute(command *corrective.Action, in *timeline.Incident) (*corrective.Ac
 func (k *Keeper) targetsOf(command *corrective.Action) []subjects.Quote {
 	targets := []subjects.Quote{k.targetOf(command)}
 	for _, path := range command.Named() {
-		if c, there := k.Tree.Lookup(path); there {
+		if c, exists := k.Tree.Lookup(path); exists {
 			targets = append(targets, subjects.Quote{Path: path, Kind: c.Schema.Kind})
 		}
 	}
@@ -95,8 +95,8 @@ func (k *Keeper) targetsOf(command *corrective.Action) []subjects.Quote {
 
 func (k *Keeper) targetOf(command *corrective.Action) subjects.Quote {
 	target := subjects.Quote{Path: command.Address.Path, Name: command.Address.Name, Sort: model.EntryFunction}
-	c, there := k.Tree.Lookup(target.Path)
-	if !there {
+	c, exists := k.Tree.Lookup(target.Path)
+	if !exists {
 		return target
 	}
 
@@ -108,7 +108,8 @@ func (k *Keeper) targetOf(command *corrective.Action) subjects.Quote {
 	return target
 }
 
-// RequestFor returns the request for a command. It refuses one that must not stand in a timeline.
+// RequestFor returns the request for a command. It refuses a command that must not appear in a
+// timeline.
 func RequestFor(r *router.Router, by access.Principal, command *corrective.Action) (router.Request, error) {
 	q := router.Request{Op: command.Op, Path: command.Address.Path, Name: command.Address.Name}
 	c, err := r.Look(by, q.Op.String(), command.Address)
@@ -201,7 +202,7 @@ func (k *Keeper) finish(ctx context.Context, path model.Path, started *timeline.
 	if failure != nil {
 		outcome.Text = lifecycle.Shorten(failure.Error(), lifecycle.MaxMessageBytes)
 		kind := model.KindOf(failure)
-		if kind == model.KindNotFound { // a node on the way would take that to be about the incident
+		if kind == model.KindNotFound { // a node on the route would conclude that the incident is missing
 			kind = model.KindInvalid
 		}
 		failure = model.Errorf(kind, "%s", outcome.Text)
@@ -222,7 +223,7 @@ func (k *Keeper) finish(ctx context.Context, path model.Path, started *timeline.
 	return cmp.Or(failure, err)
 }
 
-// outcomeOf answers a repeat of a command.
+// outcomeOf returns the result for a repeated command, from the outcome entry of its first run.
 func outcomeOf(e *timeline.Entry) error {
 	switch {
 	case e == nil:

@@ -9,8 +9,9 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// execute sends a command, and passes its report on to the caller. If they have asked for confirmation,
-// equipment that does not follow is a failure, so that the step is not ticked.
+// execute sends a command, and passes its report on to the caller. If the caller has asked for
+// confirmation, a device that does not follow the command is a failure, so that the step is not
+// marked as done.
 func (k *Keeper) execute(ctx context.Context, by access.Principal, q router.Request) error {
 	q.Confirm = command.Confirms(ctx)
 	done, err := k.Router.Execute(ctx, by, q)

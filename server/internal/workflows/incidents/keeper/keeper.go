@@ -1,6 +1,6 @@
-// Package keeper changes the incidents that live at this node: it takes entries from users of any
-// tier, follows alerts, and applies policies. It does not show incidents, and sends nothing to
-// other nodes.
+// Package keeper is the only writer of the incidents that live at this node. It accepts entries from
+// users of any tier, records the changes of alerts, and applies policies. It does not show incidents,
+// and sends nothing to other nodes.
 package keeper
 
 import (
@@ -42,7 +42,7 @@ type Keeper struct {
 
 	mu        sync.Mutex            // held from reading an incident until its change is committed
 	firstSeen map[string]model.Time // of mounted alerts that wait for a policy
-	removals  removals              // up to where moves were followed
+	removals  removals              // the position up to which moves were applied
 }
 
 func (k *Keeper) now() model.Time { return model.TimeOf(k.Now()) }
@@ -56,7 +56,8 @@ type draft struct {
 
 func draftOf(s *index.Stored) *draft { return &draft{s.Incident, s.Context.Path, s} }
 
-// edit returns the incident for adding to. Until then, the draft shares it with the index.
+// edit returns the incident for adding entries. The first call clones it, because the draft shares it
+// with the index.
 func (d *draft) edit() *timeline.Incident {
 	if d.stored != nil && d.Incident == d.stored.Incident {
 		d.Incident = d.Clone()
@@ -103,7 +104,8 @@ func (k *Keeper) commit(ctx context.Context, drafts ...*draft) error {
 	return nil
 }
 
-// changesOf lists the entries before the record, so that a mirror that has the record has them too.
+// changesOf returns the changes that store a draft. The entries come before the record, so that a
+// mirror that has the record also has the entries.
 func (k *Keeper) changesOf(d *draft) (changes []store.Change) {
 	if len(d.Added) == 0 {
 		return nil
@@ -136,26 +138,26 @@ func settingsOf(record any, about subjects.About) []store.Setting {
 
 // FolderBelow returns the context that holds the incidents of the node whose tree is at root.
 func FolderBelow(t controller.View, root model.Path) (tree.Context, bool) {
-	for _, place := range places {
+	for _, place := range folderPaths {
 		path, _ := root.Join(place)
-		if c, there := t.Lookup(path); there && c.Schema.Kind == access.KindIncidents {
+		if c, exists := t.Lookup(path); exists && c.Schema.Kind == access.KindIncidents {
 			return c, true
 		}
 	}
 	return tree.Context{}, false
 }
 
-// places are where the folder is created: the second only if the first is in use.
-var places = []model.Path{model.MustPath("/incidents"), model.MustPath("/incident-log")}
+// folderPaths lists where the folder may be created. The second is used only if the first is taken.
+var folderPaths = []model.Path{model.MustPath("/incidents"), model.MustPath("/incident-log")}
 
 // CreateFolder creates the context for this node's incidents, if it is missing.
 func (k *Keeper) CreateFolder(ctx context.Context) error {
-	if _, there := FolderBelow(k.Tree, model.Root); there {
+	if _, exists := FolderBelow(k.Tree, model.Root); exists {
 		return nil
 	}
 
 	schema := k.Kinds[access.KindIncidents].Schema
-	for _, path := range places {
+	for _, path := range folderPaths {
 		if !controller.Free(k.Tree, path) {
 			continue
 		}
@@ -165,13 +167,13 @@ func (k *Keeper) CreateFolder(ctx context.Context) error {
 			return err
 		}
 	}
-	k.Log.Warn("incidents cannot be opened, because their context cannot be created", "path", places[0])
+	k.Log.Warn("incidents cannot be opened, because their context cannot be created", "path", folderPaths[0])
 	return nil
 }
 
 // Retention is how long this node keeps a resolved incident after its last entry.
 func (k *Keeper) Retention() time.Duration {
-	if folder, there := FolderBelow(k.Tree, model.Root); there {
+	if folder, exists := FolderBelow(k.Tree, model.Root); exists {
 		return folder.SettingNamed(settingRetention).Duration()
 	}
 	return defaultRetention

@@ -17,26 +17,28 @@ import (
 	"banyan/tree"
 )
 
-// moves are the new paths of contexts and sites, by their old ones.
+// moves holds the new paths of contexts and sites, by their old paths.
 type moves map[model.Path]move
 
 type move struct {
 	to model.Path
-	// What was stored from this change on means whatever is at the old path now.
+	// The move applies only to paths that were stored before this change number. Later ones refer to
+	// whatever is at the old path now.
 	change uint64
 }
 
-// followMoves gives incidents the new paths of what they quote. Otherwise a rule that has moved with a
-// device would no longer hide its entries, and a step would act on whatever takes its place.
-func (k *Keeper) followMoves(ctx context.Context) error {
+// applyMoves updates the paths that incidents quote after contexts have moved. Otherwise an access
+// rule that has moved with a device would no longer hide its entries, and a step would act on
+// whatever takes the device's path.
+func (k *Keeper) applyMoves(ctx context.Context) error {
 	own := k.Index.Snapshot().Own
 	if len(own) == 0 {
 		k.removals = removals{cursor: tree.Cursor{Seen: k.Tree.ChangeHead()}}
 		return nil
 	}
 
-	stones, after := k.removals.next(k.Tree)
-	moved := k.movesIn(stones)
+	tombstones, after := k.removals.next(k.Tree)
+	moved := k.movesIn(tombstones)
 	for i := 0; i < len(own) && len(moved) > 0; i++ {
 		for changes := range slices.Chunk(k.relocated(own[i], moved), commitChanges) {
 			if _, err := k.Commits.Do(ctx, store.Commit{Changes: changes}); err != nil {
@@ -53,25 +55,25 @@ func (k *Keeper) followMoves(ctx context.Context) error {
 func (k *Keeper) movesIn(removed []tree.Tombstone) moves {
 	moved := moves{}
 	for i := range removed {
-		stone := &removed[i]
-		paths := k.Tree.ByID(stone.ID)
-		if len(paths) != 1 || paths[0] == stone.Path {
+		tombstone := &removed[i]
+		paths := k.Tree.ByID(tombstone.ID)
+		if len(paths) != 1 || paths[0] == tombstone.Path {
 			continue
 		}
 
 		m := move{paths[0], math.MaxUint64}
-		if k.removals.cursor.Seen == 0 { // after a start, the tree also tells of moves that are long past
-			m.change = stone.Change
+		if k.removals.cursor.Seen == 0 { // after a start, the tree also reports old moves
+			m.change = tombstone.Change
 		}
-		moved[stone.Path] = m
-		if c, there := k.Tree.Lookup(m.to); there && (c.Schema.Kind == controller.KindNode || c.Schema.Kind == access.KindIncidents) {
-			moved[stone.Path.Parent()] = move{m.to.Parent(), m.change} // a mount point is no context
+		moved[tombstone.Path] = m
+		if c, exists := k.Tree.Lookup(m.to); exists && (c.Schema.Kind == controller.KindNode || c.Schema.Kind == access.KindIncidents) {
+			moved[tombstone.Path.Parent()] = move{m.to.Parent(), m.change} // the mount point is not a context
 		}
 	}
 	return moved
 }
 
-// translate returns the present form of a path that was stored with a change.
+// translate returns the current form of a path that was stored at a change number.
 func (m moves) translate(path model.Path, change uint64) model.Path {
 	for at := path; !at.IsRoot(); at = at.Parent() {
 		if found, moved := m[at]; moved && change < found.change {
@@ -84,7 +86,8 @@ func (m moves) translate(path model.Path, change uint64) model.Path {
 	return path
 }
 
-// relocated returns the changes for an incident. What its entries say stays as it was written.
+// relocated returns the changes that update an incident's paths. The texts of its entries stay as
+// they were written.
 func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Change) {
 	record := in.Record
 	for _, stored := range in.Entries {
@@ -104,7 +107,7 @@ func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Chang
 		}
 
 		changes = append(changes, store.Set{Target: controller.Target(&c), Settings: settingsOf(&e, about)})
-		if e.Kind == timeline.KindOpened { // it quotes the same as the record, whose own change number says nothing
+		if e.Kind == timeline.KindOpened { // it has the same quotes as the record, whose own change number is of no use
 			record.About.Quotes = about.Quotes
 			changes = append(changes, store.Set{Target: controller.Target(&in.Context), Expected: in.Context.Version, Settings: settingsOf(&record, record.About)})
 		}
@@ -115,8 +118,8 @@ func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Chang
 // aboutEntry returns the context of an entry, and what it quotes.
 func aboutEntry(t *tree.Tree, in *index.Stored, e *timeline.Entry) (c tree.Context, about subjects.About, readable bool) {
 	path, _ := in.Context.Path.Child(e.ID)
-	c, there := t.Lookup(path)
-	readable = there && json.Unmarshal([]byte(c.SettingNamed(subjects.SettingAbout).Text()), &about) == nil
+	c, exists := t.Lookup(path)
+	readable = exists && json.Unmarshal([]byte(c.SettingNamed(subjects.SettingAbout).Text()), &about) == nil
 	return c, about, readable
 }
 

@@ -28,8 +28,8 @@ func (k *Keeper) pathFor(folder model.Path, parts ...any) model.Path {
 	return path
 }
 
-// NoAlert is the error for an alert that is not open, or is hidden. Its kind is not "not found", which
-// a node on the way would take to be about the incident.
+// NoAlert is the error for an alert that is not open, or is hidden. Its kind is not "not found",
+// because a node on the route would then conclude that the incident is missing.
 func NoAlert(id string) error {
 	return invalid.Input("`banyan alerts` lists them; each occurrence has a new ID", "there is no open alert %.64q", id)
 }
@@ -59,7 +59,7 @@ func (k *Keeper) open(ctx context.Context, by access.Principal, folder model.Pat
 	if d.Incident, err = timeline.Begin(opened, severity, members, k.now()); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(k.mayKeep(by, d), k.checkCapacity(draftsOf(k.Index.Snapshot()), 2*MaxUnresolved)); err != nil {
+	if err := cmp.Or(k.checkOperable(by, d), k.checkCapacity(draftsOf(k.Index.Snapshot()), 2*MaxUnresolved)); err != nil {
 		return "", err
 	}
 
@@ -84,8 +84,8 @@ func (k *Keeper) alertsFor(by access.Principal, ids []string) (members []*timeli
 	return members, cmp.Or(highest, model.SeverityError), nil
 }
 
-// mayKeep refuses an incident on which its writer could not act afterwards.
-func (k *Keeper) mayKeep(by access.Principal, d *draft) error {
+// checkOperable refuses an incident on which its writer could not act afterwards.
+func (k *Keeper) checkOperable(by access.Principal, d *draft) error {
 	entity := access.Entity{Path: d.path, Kind: access.KindIncident, Subject: d.About.Subject(access.KindIncident, model.Root)}
 	if k.Router.Decide(by, entity, model.RightOperate, true).Allowed {
 		return nil

@@ -20,8 +20,8 @@ func OwnerNamed(env *controller.Env, r *router.Router, by access.Principal, name
 	}
 
 	path, _ := model.ParsePath(name)
-	rota, there := env.Tree.Lookup(path)
-	if !there || rota.Schema.Kind != "rota" || !controller.Sees(r.Decider(), by, &rota) {
+	rota, exists := env.Tree.Lookup(path)
+	if !exists || rota.Schema.Kind != "rota" || !controller.Sees(r.Decider(), by, &rota) {
 		return "", invalid.Input("give a name, or a path like /rotas/ops", "the owner %.100q is not a rota", name)
 	}
 

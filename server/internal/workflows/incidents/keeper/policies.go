@@ -22,14 +22,14 @@ import (
 )
 
 const (
-	// headStart is how long, for each link, a mounted alert is left to the policies of the nodes below.
+	// headStart is how long, per link, a mounted alert is left to the policies of the nodes below.
 	headStart = 5 * time.Second
-	// alertsPerPass keeps a storm from holding up users' entries. The rest follows at once.
+	// alertsPerPass prevents an alert storm from delaying users' entries. The next pass follows at once.
 	alertsPerPass = 1000
 )
 
-// running is a policy during one pass.
-type running struct {
+// activePolicy is the state of a policy during one pass.
+type activePolicy struct {
 	*policy.Policy // nil if it is disabled or cannot work
 	context        tree.Context
 	author         access.Principal
@@ -44,36 +44,37 @@ type pass struct {
 	snapshot *index.Snapshot
 	all      []*draft
 	alerts   Alerts
-	policies []*running // by name, which is their precedence
+	policies []*activePolicy // by name, which is their precedence
 }
 
 func (k *Keeper) newPass(snapshot *index.Snapshot, all []*draft, open Alerts) *pass {
 	p := &pass{Keeper: k, snapshot: snapshot, all: all, alerts: open}
 	for _, c := range controller.DirectlyBelow(k.Tree, policy.Root) {
 		if c.Schema.Kind == policy.Kind {
-			r := &running{context: c}
+			r := &activePolicy{context: c}
 			r.problem = k.prepare(r)
 			p.policies = append(p.policies, r)
 		}
 	}
-	slices.SortFunc(p.policies, func(a, b *running) int { return a.context.Path.Compare(b.context.Path) })
+	slices.SortFunc(p.policies, func(a, b *activePolicy) int { return a.context.Path.Compare(b.context.Path) })
 	return p
 }
 
-// prepare reads a policy. Without its rota or its procedure it reports that, and still opens incidents.
-func (k *Keeper) prepare(r *running) error {
+// prepare reads a policy. If its rota or its procedure is missing, it returns an error, but the policy
+// still opens incidents.
+func (k *Keeper) prepare(r *activePolicy) error {
 	settings, err := policy.New(r.context.Path, r.context.SettingNamed)
 	if err != nil || !settings.Enabled {
 		return err
 	}
-	decider := k.Router.Decider()
+	authorizer := k.Router.Decider()
 	author, err := runas.Parse(r.context.SettingNamed(runas.SettingPrincipal).Text())
-	if err != nil || !author.Present(k.Tree, decider, r.context.Path, policy.Kind) {
+	if err != nil || !author.Present(k.Tree, authorizer, r.context.Path, policy.Kind) {
 		return errors.New(runas.Gone)
 	}
 	r.Policy = settings
 	r.author = author.Principal
-	r.tags = tags.NewReader(k.Tree, decider, author.Principal)
+	r.tags = tags.NewReader(k.Tree, authorizer, author.Principal)
 
 	if r.owner, err = OwnerNamed(&k.Env, k.Router, r.author, r.Owner); err != nil || r.Procedure == "" {
 		return err
@@ -88,7 +89,7 @@ func (p *pass) candidates() (found []*alerts.Alert) {
 	for _, a := range p.alerts {
 		muted := a.Suppressed != "" && a.Suppressed != alerts.SuppressedRootCause
 		current := a.Active && !a.Unreachable
-		if muted || !current || p.taken(a) {
+		if muted || !current || p.hasIncident(a) {
 			continue
 		}
 
@@ -105,27 +106,27 @@ func (p *pass) candidates() (found []*alerts.Alert) {
 	return found
 }
 
-// taken reports whether an alert is in an incident of any tier, or is about one.
-func (p *pass) taken(a *alerts.Alert) bool {
+// hasIncident reports whether an alert is in an incident of any tier, or pages for one.
+func (p *pass) hasIncident(a *alerts.Alert) bool {
 	return a.Definition.Base() == builtin.IncidentWaiting || slices.ContainsFunc(p.snapshot.WithAlert(a.ID), func(s *index.Stored) bool {
 		_, inside := index.AlertBelow(p.Tree, s.Root, a)
 		return inside
 	})
 }
 
-// takeAlerts gives each alert to the first policy that matches it.
-func (p *pass) takeAlerts() {
+// assignAlerts gives each alert to the first policy that matches it.
+func (p *pass) assignAlerts() {
 	if len(p.policies) == 0 {
 		return
 	}
 
-	decider, count := p.Router.Decider(), 0
+	authorizer, count := p.Router.Decider(), 0
 	for _, a := range p.candidates() {
 		for _, r := range p.policies {
-			if r.Policy == nil || !r.Matches(a, r.tags.At) || !alerts.Visible(decider, r.author, a) {
+			if r.Policy == nil || !r.Matches(a, r.tags.At) || !alerts.Visible(authorizer, r.author, a) {
 				continue
 			}
-			err := p.place(r, p.factsOf(r, a))
+			err := p.addOrOpen(r, p.factsOf(r, a))
 			r.problem = cmp.Or(err, r.problem)
 			if model.KindOf(err) != model.KindDenied { // otherwise the next policy's author may have the right
 				count++
@@ -138,7 +139,7 @@ func (p *pass) takeAlerts() {
 	}
 }
 
-func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
+func (p *pass) factsOf(r *activePolicy, a *alerts.Alert) *policy.Facts {
 	f := &policy.Facts{Alert: index.Describe(p.Tree, model.Root, a), Cause: a.Cause, Tags: r.tags.At(a.Path)}
 	f.Definition, _ = a.Root.Below(a.Definition)
 	f.Outage = r.OutageOf(a)
@@ -149,10 +150,10 @@ func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
 
 	f.Device = cmp.Or(p.alerts[a.Cause], a).Path
 	for path := f.Device; !path.IsRoot(); path = path.Parent() {
-		if c, there := p.Tree.Lookup(path); there && dependents.IsDevice(c.Schema) {
+		if c, exists := p.Tree.Lookup(path); exists && dependents.IsDevice(c.Schema) {
 			f.Device = path
 			break
-		} else if there && c.Schema.Kind == devices.KindAvailability { // an MQTT device, and not its broker
+		} else if exists && c.Schema.Kind == devices.KindAvailability { // an MQTT device, and not its broker
 			f.Device = path.Parent()
 			break
 		}
@@ -160,14 +161,14 @@ func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
 	return f
 }
 
-// place adds an alert to the incident that fits best, or opens one.
-func (p *pass) place(r *running, f *policy.Facts) error {
+// addOrOpen adds an alert to the incident that fits best, or opens one.
+func (p *pass) addOrOpen(r *activePolicy, f *policy.Facts) error {
 	var chosen *draft
 	now := p.now()
 	group := r.Group(f)
 	best := policy.Unrelated
 	for _, d := range slices.Backward(p.all) {
-		if fit := r.Fit(d.Incident, f, group, now); fit > best && p.mayKeep(r.author, d) == nil {
+		if fit := r.Fit(d.Incident, f, group, now); fit > best && p.checkOperable(r.author, d) == nil {
 			chosen, best = d, fit
 		}
 	}
@@ -178,11 +179,11 @@ func (p *pass) place(r *running, f *policy.Facts) error {
 	return chosen.edit().Write(timeline.Entry{ID: timeline.NodeID(f.ID), Kind: timeline.KindAlert, Alert: f.Alert, By: r.name()}, now)
 }
 
-func (r *running) name() string { return "policy " + r.Path.Base() }
+func (r *activePolicy) name() string { return "policy " + r.Path.Base() }
 
-func (p *pass) begin(r *running, f *policy.Facts, group string) (err error) {
-	folder, there := FolderBelow(p.Tree, model.Root)
-	if !there {
+func (p *pass) begin(r *activePolicy, f *policy.Facts, group string) (err error) {
+	folder, exists := FolderBelow(p.Tree, model.Root)
+	if !exists {
 		return errors.New("the node has no context for incidents; free the path /incidents, and restart it")
 	}
 
@@ -190,11 +191,11 @@ func (p *pass) begin(r *running, f *policy.Facts, group string) (err error) {
 	if d.Incident, err = timeline.Begin(timeline.Entry{Value: r.Title(f), By: r.name()}, f.Severity, []*timeline.Alert{f.Alert}, p.now()); err != nil {
 		return err
 	}
-	if err := cmp.Or(p.mayKeep(r.author, d), p.checkCapacity(p.all, MaxUnresolved)); err != nil {
+	if err := cmp.Or(p.checkOperable(r.author, d), p.checkCapacity(p.all, MaxUnresolved)); err != nil {
 		return err
 	}
 	d.Policy, d.Group = r.Path, group
-	d.Called, d.Unpaged = 0, false // a policy says nothing that its alert has not
+	d.Called, d.Unpaged = 0, false // its alert already pages, so the incident does not
 	p.all = append(p.all, d)
 
 	if r.owner != "" {

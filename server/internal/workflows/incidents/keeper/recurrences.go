@@ -7,9 +7,10 @@ import (
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
-// takeRecurrences adds a fault that has returned to each unresolved incident with an earlier occurrence
-// of it, which would otherwise say that its alerts have ended. It needs no policy.
-func (p *pass) takeRecurrences() {
+// addRecurrences adds the alert of a fault that has returned to each unresolved incident that has an
+// earlier occurrence. The incident would otherwise show that all its alerts have ended. This needs
+// no policy.
+func (p *pass) addRecurrences() {
 	var active map[model.Path]*alerts.Alert
 	for _, d := range p.all {
 		if d.State == timeline.Resolved || d.IsFull() {
@@ -31,7 +32,8 @@ func (p *pass) takeRecurrences() {
 	}
 }
 
-// activeByContext leaves out what only a stale mirror shows, which may be an older occurrence.
+// activeByContext returns the active alerts by their context. It omits those that only a stale mirror
+// shows, which may be older occurrences.
 func (p *pass) activeByContext() map[model.Path]*alerts.Alert {
 	active := map[model.Path]*alerts.Alert{}
 	for _, a := range p.alerts {

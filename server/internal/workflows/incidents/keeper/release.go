@@ -13,8 +13,8 @@ import (
 
 const kindDesk = "desk"
 
-// Screen refuses to release a ticket for a caller who may not see its desk. It runs at each node on the
-// way to the incident, because a desk's own node decides that.
+// Screen refuses to release a ticket for a caller who may not see its desk. It runs at each node on
+// the route to the incident, because only the desk's own node can decide that.
 func (r records) Screen(who access.Principal, at *tree.Context, function string, arguments []model.Argument) error {
 	if function != FunctionAdd {
 		return nil
@@ -34,8 +34,9 @@ func (r records) Screen(who access.Principal, at *tree.Context, function string,
 	return nil
 }
 
-// checkDesk judges the desk of this node. The node where the user signed in also judges one that is not
-// on the way to the incident, and which they thus cannot see, like its own desk of that name.
+// checkDesk checks that the caller may view the desk that holds a ticket, if that desk is at this
+// node. A desk further along the route is left to its own node. For a desk that is not on the route,
+// the node where the user signed in applies its rules for a local desk of the same name.
 func (k *Keeper) checkDesk(who access.Principal, in *index.Stored) error {
 	node, _, _ := strings.Cut(in.Ticket.Holder, "/")
 	isElsewhere := node != k.ID.String()

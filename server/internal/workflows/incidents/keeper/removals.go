@@ -8,30 +8,30 @@ import (
 	"banyan/tree"
 )
 
-// removals finds the contexts that have left the paths which incidents quote. The tree forgets
-// removals when there are very many, as in the move of a large site, so it also remembers what was
-// at those paths.
+// removals finds the contexts that were removed from the paths which incidents quote. The tree drops
+// its tombstones when there are very many, as in the move of a large site, so removals also records
+// which contexts were at those paths.
 type removals struct {
 	cursor  tree.Cursor
 	quoted  map[model.Path]model.ContextID // zero for a path without a context
-	watched *index.Snapshot                // whose quotes those are
+	watched *index.Snapshot                // the snapshot that quoted was built from
 }
 
-// next returns the removals since the last call whose result was kept.
-func (r removals) next(t *tree.Tree) (stones []tree.Tombstone, after removals) {
+// next returns the removals since r's position, and the state to use once they have been applied.
+func (r removals) next(t *tree.Tree) (tombstones []tree.Tombstone, after removals) {
 	delta, missed := r.cursor.Next(t, func(*tree.Context) bool { return false }, nil)
-	stones = delta.Tombstones
+	tombstones = delta.Tombstones
 	if missed {
 		for path, id := range r.quoted {
 			if c, _ := t.Lookup(path); !id.IsZero() && c.ID != id {
-				stones = append(stones, tree.Tombstone{ID: id, Path: path})
+				tombstones = append(tombstones, tree.Tombstone{ID: id, Path: path})
 			}
 		}
 	}
-	if missed || len(stones) > 0 {
+	if missed || len(tombstones) > 0 {
 		r.quoted = nil
 	}
-	return stones, r
+	return tombstones, r
 }
 
 // watchQuotes notes the contexts that incidents quote, and those that stand for their sites.
@@ -49,6 +49,7 @@ func (r *removals) watchQuotes(t *tree.Tree, incidents *index.Snapshot) {
 			})
 		}
 	}
+
 	for _, in := range incidents.Own {
 		watch(in.About.Quotes...)
 		for _, e := range in.Entries {

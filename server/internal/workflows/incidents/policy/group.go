@@ -25,11 +25,11 @@ var (
 	placeholder = regexp.MustCompile(`\{([^{}]*)\}`)
 )
 
-// Facts are what a policy needs to know of an alert.
+// Facts holds what a policy needs to know of an alert.
 type Facts struct {
 	*timeline.Alert
 	Cause      string     // the ID of its root cause, if it has one
-	Device     model.Path // that of its root cause, or else its own
+	Device     model.Path // the device of its root cause, or else its own
 	Definition model.Path // as its owner has it, so that it is equal at all sites
 	SiteName   string
 	Tags       model.Tags
@@ -44,7 +44,7 @@ func (p *Policy) Group(f *Facts) string {
 			key = append(key, f.Site)
 		case field == "definition":
 			key = append(key, f.Definition)
-		case field == byCause, tag == "": // lacking a tag is nothing that two alerts have in common
+		case field == byCause, tag == "": // alerts that lack the tag are not grouped by that
 			key = append(key, f.Device)
 		default:
 			key = append(key, field, tag)
@@ -87,7 +87,7 @@ const (
 	Caused // its root cause is in this incident
 )
 
-// Fit judges an incident for an alert of a group.
+// Fit rates how well an alert of a group fits an incident.
 func (p *Policy) Fit(in *timeline.Incident, f *Facts, group string, now model.Time) Fit {
 	recent := func(t model.Time) bool { return time.Duration(now-t) <= p.Within }
 	resolved := in.State == timeline.Resolved
@@ -112,8 +112,8 @@ func (p *Policy) Fit(in *timeline.Incident, f *Facts, group string, now model.Ti
 	return Unrelated
 }
 
-// Resolves reports whether it is time to resolve an incident of this policy. An alert that was
-// withdrawn has not recovered, and a user who has reopened or merged an incident also ends it.
+// Resolves reports whether it is time to resolve an incident of this policy. A withdrawn alert does
+// not count as recovered. An incident that a user has reopened or merged is left to users to resolve.
 func (p *Policy) Resolves(in *timeline.Incident, now model.Time) bool {
 	if p.ResolveAfter == 0 || in.State == timeline.Resolved || len(in.Includes) > 0 {
 		return false

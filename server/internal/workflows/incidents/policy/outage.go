@@ -11,9 +11,9 @@ import (
 
 // Values of timeline.Alert.Outage.
 const (
-	ofSite   = "site"   // it has lost its power or its link
-	ofDevice = "device" // it is down, or has restarted
-	ofPort   = "port"   // as that of a dead device's neighbour; it joins an outage, but neither begins nor prolongs one
+	outageOfSite   = "site"   // it has lost its power or its link
+	outageOfDevice = "device" // it is down, or has restarted
+	outageOfPort   = "port"   // such as a port that faces a dead device; it joins an outage, but does not begin or prolong one
 )
 
 // OutageOf returns which kind of outage an alert reports. It is empty if there is none, or the policy
@@ -23,17 +23,18 @@ func (p *Policy) OutageOf(a *alerts.Alert) string {
 	case !p.groupOutages:
 		return ""
 	case name == "link-down", name == "uplink-down", check == "ups-on-battery":
-		return ofSite
+		return outageOfSite
 	case name == "device-down", check == "reboot":
-		return ofDevice
+		return outageOfDevice
 	case check == "port-down" && a.Severity < model.SeverityCritical:
-		return ofPort
+		return outageOfPort
 	}
 	return ""
 }
 
-// sharesOutage reports whether an alert belongs to an outage of its site that an incident of this policy
-// already has. A device that stays dead does not prolong the outage, or it would take all later ones.
+// sharesOutage reports whether an alert belongs to an outage of its site that an incident of this
+// policy already has. A device that stays down does not prolong the outage, or the incident would
+// absorb all later outages.
 func (p *Policy) sharesOutage(in *timeline.Incident, f *Facts, now model.Time) bool {
 	if f.Outage == "" || in.Policy != p.Path {
 		return false
@@ -42,11 +43,11 @@ func (p *Policy) sharesOutage(in *timeline.Incident, f *Facts, now model.Time) b
 	recent := func(e *timeline.Entry) bool { return time.Duration(now-e.Arrived) <= p.Within }
 	return slices.ContainsFunc(in.Members, func(m *timeline.Member) bool {
 		switch {
-		case m.Outage == "", m.Outage == ofPort, m.Site != f.Site:
+		case m.Outage == "", m.Outage == outageOfPort, m.Site != f.Site:
 			return false
 		case m.End != nil:
 			return recent(m.End)
 		}
-		return m.Outage == ofSite || recent(m.Added)
+		return m.Outage == outageOfSite || recent(m.Added)
 	})
 }

@@ -16,12 +16,12 @@ func TestWhatJoinsAnOutage(t *testing.T) {
 		after             time.Duration
 		want              bool
 	}{
-		{ofSite, ofDevice, "/", time.Hour, true},
-		{ofSite, ofDevice, "/kiel", time.Minute, false},
-		{ofSite, "", "/", time.Minute, false},
-		{ofDevice, ofPort, "/", time.Minute, true},
-		{ofDevice, ofDevice, "/", time.Hour, false},
-		{ofPort, ofPort, "/", time.Minute, false},
+		{outageOfSite, outageOfDevice, "/", time.Hour, true},
+		{outageOfSite, outageOfDevice, "/kiel", time.Minute, false},
+		{outageOfSite, "", "/", time.Minute, false},
+		{outageOfDevice, outageOfPort, "/", time.Minute, true},
+		{outageOfDevice, outageOfDevice, "/", time.Hour, false},
+		{outageOfPort, outageOfPort, "/", time.Minute, false},
 	} {
 		in, err := timeline.Begin(timeline.Entry{}, model.SeverityError, []*timeline.Alert{{ID: "a", Active: true, Outage: c.first}}, 1)
 		f := &Facts{Alert: &timeline.Alert{Outage: c.next, Site: model.MustPath(c.site)}}

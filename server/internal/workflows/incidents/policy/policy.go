@@ -23,8 +23,8 @@ const Kind = "incident-policy"
 // Root is the folder of policies.
 var Root = model.MustPath("/incident-policies")
 
-func setting(name string, usual model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: usual.Type(), Default: usual, Right: model.RightConfigure, Description: description}
+func setting(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 func text(name, description string) model.Setting {
@@ -57,7 +57,7 @@ var Schema = model.Schema{
 // VariableProblem is the only variable of a policy.
 const VariableProblem = "problem"
 
-// Policy is the validated settings of a policy.
+// Policy holds the validated settings of a policy.
 type Policy struct {
 	Path                 model.Path
 	Enabled              bool
@@ -91,6 +91,7 @@ func New(path model.Path, get func(string) model.Value) (p *Policy, err error) {
 			return nil, invalid.In(name, err)
 		}
 	}
+
 	for name, into := range map[string]*tags.Selector{"tags": &p.tags, "labels": &p.labels} {
 		if *into, err = tags.ParseSelector(trimmed(name)); err != nil {
 			return nil, invalid.In(name, err)

@@ -17,7 +17,7 @@ const (
 	maxPoints = 180
 	minMargin = 2 * time.Minute
 	day       = 24 * time.Hour
-	// historyTimeout lets all charts wait for a silent node within maxDuration.
+	// historyTimeout is short enough for all charts to wait for an unresponsive node within maxDuration.
 	historyTimeout = 8 * time.Second
 )
 
@@ -38,7 +38,7 @@ func (w window) aligned(step time.Duration) window {
 	return window{w.from.Add(-excess), w.until, step}
 }
 
-// window reaches from the first alert to the resolution, and a quarter of that further each way.
+// window returns the time from the first alert to the resolution, plus a quarter of it on each side.
 func (r *review) window() window {
 	first := r.doc.From
 	for _, a := range r.detail.GetAlerts() {
@@ -82,7 +82,7 @@ func (s *Service) addCharts(ctx context.Context, r *review) {
 		switch {
 		case err == nil:
 			r.addChart(title, w, past)
-		case model.KindOf(err) == model.KindInvalid: // such as a text, which has no chart to miss
+		case model.KindOf(err) == model.KindInvalid: // such as a text variable, so this is a note and not a warning
 			r.doc.Notes = append(r.doc.Notes, "No chart of "+title+": it has no numeric history for that time.")
 		default:
 			r.doc.Warn("No chart of %s: %v", title, err)
@@ -105,7 +105,7 @@ func (s *Service) history(ctx context.Context, address string, w window) (*apiv1
 // addChart draws the extremes of each step, since a mean would hide the peak that raised an alert.
 func (r *review) addChart(title string, w window, past *apiv1.HistoryResponse) {
 	for _, node := range past.GetMissing() {
-		r.miss(node.GetName())
+		r.addMissing(node.GetName())
 	}
 	for _, warning := range past.GetWarnings() {
 		r.doc.Warn("%s: %s.", title, warning)
@@ -136,8 +136,8 @@ func (r *review) addChart(title string, w window, past *apiv1.HistoryResponse) {
 	r.doc.Charts = append(r.doc.Charts, chart)
 }
 
-// extremes has two points for each step. A step without a rollup keeps the value that held, but after
-// the last rollup only if the owner has confirmed that it is recording.
+// extremes returns the highest and the lowest value of each step. A step without a rollup repeats the
+// last value. After the last rollup it does so only if the owner has confirmed that it is recording.
 func (r *review) extremes(w window, past *apiv1.HistoryResponse) (highest, lowest []document.Point) {
 	confirmed := past.GetRecording() && len(past.GetMissing()) == 0
 	rollups := past.GetRollups()

@@ -1,5 +1,5 @@
-// Package review makes the document with which an incident is reviewed afterwards. It reads through
-// the API's handlers, which apply the caller's rights, and does not store anything.
+// Package review makes the post-incident review document. It reads through the API's handlers, which
+// apply the caller's rights, and does not store anything.
 package review
 
 import (
@@ -24,7 +24,7 @@ const (
 	maxDuration = 2 * time.Minute
 )
 
-// Config has what reviews are made from. Both functions take the caller from their context.
+// Config holds the dependencies of reviews. Incident and History take the caller from their context.
 type Config struct {
 	Node     string
 	Now      func() time.Time
@@ -87,8 +87,8 @@ func (s *Service) Review(ctx context.Context, id, format, timezone string) (*res
 	}, nil
 }
 
-// allPages returns an incident with its whole timeline. A late entry moves those after it, so pages
-// overlap by one entry to show that none was skipped or repeated.
+// allPages returns an incident with its whole timeline. A late entry shifts the entries after it, so
+// pages overlap by one entry to verify that none was skipped or repeated.
 func (s *Service) allPages(ctx context.Context, id string) (*apiv1.GetIncidentResponse, error) {
 	detail, err := s.cfg.Incident(ctx, &apiv1.GetIncidentRequest{Id: id})
 	if err != nil {

@@ -38,6 +38,7 @@ func newReview(detail *apiv1.GetIncidentResponse, now time.Time) *review {
 			"Alerts and entries that are hidden from the maker of this review are left out.",
 		},
 	}
+
 	r.doc.Figures = []document.Figure{
 		{Label: "State", Value: stateOf(incident)},
 		{Label: "Severity", Value: incident.GetSeverity()},
@@ -53,11 +54,11 @@ func newReview(detail *apiv1.GetIncidentResponse, now time.Time) *review {
 			r.doc.Tables = append(r.doc.Tables, t)
 		}
 	}
-	r.nameGaps()
+	r.warnOfGaps()
 	return r
 }
 
-// earliest returns the first of a time among the incident and those that it includes, or "".
+// earliest returns the earliest result of timeOf for the incident and those that it includes, or "".
 func (r *review) earliest(timeOf func(*apiv1.Incident) string) string {
 	first := timeOf(r.detail.GetIncident())
 	for _, part := range r.detail.GetIncluded() {
@@ -91,7 +92,7 @@ func (r *review) instant(text string) time.Time {
 	return t.In(r.now.Location())
 }
 
-// timeCell is the same for a table.
+// timeCell is like instant, but returns a table cell, which is nil for no time.
 func (r *review) timeCell(text string) any {
 	if t := r.instant(text); !t.IsZero() {
 		return t
@@ -139,12 +140,12 @@ func (r *review) summary() *document.Table {
 	return t
 }
 
-// nameGaps says what the review lacks.
-func (r *review) nameGaps() {
+// warnOfGaps adds warnings for everything that the review lacks.
+func (r *review) warnOfGaps() {
 	incident := r.detail.GetIncident()
-	for _, one := range append([]*apiv1.Incident{incident}, r.detail.GetIncluded()...) {
-		if one.GetUnknown() {
-			r.miss(one.GetNode())
+	for _, part := range append([]*apiv1.Incident{incident}, r.detail.GetIncluded()...) {
+		if part.GetUnknown() {
+			r.addMissing(part.GetNode())
 		}
 	}
 
@@ -165,7 +166,7 @@ func (r *review) nameGaps() {
 	}
 }
 
-func (r *review) miss(node string) {
+func (r *review) addMissing(node string) {
 	if !r.missing[node] {
 		r.missing[node] = true
 		r.doc.Missing = append(r.doc.Missing, "No answer from "+node+": this is what was last known of it.")

@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/reporting/reports/document"
 )
 
-// timeline is the main table, and so the one of a CSV file. On paper it comes last.
+// timeline returns the main table, which is the only one in CSV. In HTML and PDF it comes last.
 func (r *review) timeline() *document.Table {
 	t := &document.Table{Title: "Timeline", Rank: 1, Columns: []document.Column{
 		{Name: "written"}, {Name: "arrived"}, {Name: "by"}, {Name: "included incident"}, {Name: "entry", Prose: true}, {Name: "remark"},
@@ -91,7 +91,8 @@ func addRow(t *document.Table, flagged bool, cells ...any) {
 	}
 }
 
-// afterLastSpace is the length of a text without its last word, unless that is half of it.
+// afterLastSpace returns the length of a text without its last word, or the whole length if that word
+// is half of the text or more.
 func afterLastSpace(text []rune) int {
 	for end := len(text); end > len(text)/2; end-- {
 		if unicode.IsSpace(text[end-1]) {

@@ -1,5 +1,5 @@
-// Package ticket is the contract between incidents and service desks. It does not speak to a desk,
-// and stores nothing.
+// Package ticket is the contract between incidents and service desks. It does not talk to a desk, and
+// stores nothing.
 package ticket
 
 import (
@@ -24,15 +24,15 @@ type Incidents interface {
 	// Visible returns all incidents, also those that are resolved or part of another.
 	Visible(who access.Principal) []*apiv1.Incident
 	// Detail returns an incident with the entries that have arrived, without who was notified. A late
-	// entry can stand before earlier arrivals, but within one incident Arrived grows strictly.
+	// entry can be listed before earlier arrivals, but within one incident Arrived grows strictly.
 	Detail(who access.Principal, id string) (*apiv1.GetIncidentResponse, error)
 	// Report returns when the incident's node has committed the news.
 	Report(ctx context.Context, who access.Principal, id string, news News) error
 }
 
-// News is one thing that a desk tells an incident: exactly one of Ticket, Comment, State and Owner.
+// News is one update from a desk to an incident: exactly one of Ticket, Comment, State and Owner.
 type News struct {
-	// Key makes a repeat harmless: of all news with one key, an incident takes only the first.
+	// Key is an idempotency key: an incident ignores all but the first update with the same key.
 	Key string
 	// Ticket replaces what the incident knows of its ticket. The first one claims it: from then on,
 	// one with another Holder is refused with model.KindConflict, until a user releases the ticket.

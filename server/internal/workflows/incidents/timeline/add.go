@@ -31,11 +31,11 @@ func Begin(opened Entry, severity model.Severity, alerts []*Alert, now model.Tim
 
 	in.Severity = severity // only now, so that the alerts do not raise it
 	in.Called = in.Updated
-	in.Unpaged = !in.pages()
+	in.Unpaged = !in.hasPagingAlert()
 	return in, nil
 }
 
-// Write adds an entry that is written at the incident's node, in knowledge of all others.
+// Write adds an entry that is written at the incident's node, and so has seen all other entries.
 func (in *Incident) Write(e Entry, now model.Time) error {
 	e.Written, e.Seen, e.Round = now, in.Updated, in.RoundOf(&e)
 	return in.Add(e, now)
@@ -49,8 +49,8 @@ func (r *Record) RoundOf(e *Entry) uint32 {
 	return r.Round
 }
 
-// Add takes an entry that arrives now. A repeat changes nothing. A change that has lost against
-// another stays in the timeline, marked as overruled.
+// Add adds an entry that arrives now. A repeat changes nothing. A change that loses a conflict stays
+// in the timeline, marked as overruled.
 func (in *Incident) Add(e Entry, now model.Time) error {
 	if in.Entry(e.ID) != nil {
 		return nil
@@ -64,7 +64,7 @@ func (in *Incident) Add(e Entry, now model.Time) error {
 	e.Overruled = cmp.Or(e.Overruled, in.overrules(&e))
 	in.Updated = e.Arrived
 	if e.Kind == KindState {
-		in.noteResponse(&e)
+		in.recordResponse(&e)
 	}
 	if e.Overruled == "" {
 		in.apply(&e)
@@ -74,7 +74,7 @@ func (in *Incident) Add(e Entry, now model.Time) error {
 
 	for _, next := range in.consequences(&e) {
 		next.ID = NodeID(e.ID, next.Kind)
-		_ = in.Write(next, now) // only a full timeline refuses it, and e itself must stand
+		_ = in.Write(next, now) // only a full timeline refuses it, and that must not undo e
 	}
 	return nil
 }
@@ -170,9 +170,9 @@ func (in *Incident) applyState(e *Entry) {
 	}
 }
 
-// noteResponse keeps the times of the first response and of the mitigation. They count even if their
-// entry was overtaken on its way.
-func (in *Incident) noteResponse(e *Entry) {
+// recordResponse records the times of the first response and of the mitigation. They count even if
+// their entry was overruled by one that arrived earlier.
+func (in *Incident) recordResponse(e *Entry) {
 	tooLate := in.ResolvedAt != 0 && e.Round <= in.Round && e.Order() > in.ResolvedAt
 	if e.By == "" || e.Value == Open || tooLate {
 		return
@@ -193,11 +193,11 @@ func earliest(known, t model.Time) model.Time {
 
 // consequences returns the entries that follow from one that has just been added.
 func (in *Incident) consequences(e *Entry) (next []Entry) {
-	isNews := e.Alert != nil && e.Alert.Active && e.Overruled == ""
-	if isNews && in.State == Resolved {
+	isActiveAlert := e.Alert != nil && e.Alert.Active && e.Overruled == ""
+	if isActiveAlert && in.State == Resolved {
 		next = append(next, Entry{Kind: KindState, Value: Open, Text: "An alert is active again, or has got worse."})
 	}
-	if isNews && e.Alert.Severity > in.Severity && !in.wasGradedDespite(e.Alert.Severity) {
+	if isActiveAlert && e.Alert.Severity > in.Severity && !in.hadAlertOfSeverity(e.Alert.Severity) {
 		next = append(next, Entry{Kind: KindSeverity, Value: e.Alert.Severity.String()})
 	}
 
@@ -208,7 +208,8 @@ func (in *Incident) consequences(e *Entry) (next []Entry) {
 	return next
 }
 
-// openSince is when the incident was last opened. An earlier acknowledgement of an alert is no answer to it.
+// openSince returns when the incident was last opened. An alert that was acknowledged before then
+// does not acknowledge the incident.
 func (in *Incident) openSince() model.Time {
 	if reopened := in.Last(func(e *Entry) bool { return e.Kind == KindState && e.Value == Open }); reopened != nil {
 		return reopened.Arrived
@@ -216,8 +217,9 @@ func (in *Incident) openSince() model.Time {
 	return in.OpenedAt
 }
 
-// wasGradedDespite reports whether the severity was chosen when such an alert was already known.
-func (in *Incident) wasGradedDespite(severity model.Severity) bool {
+// hadAlertOfSeverity reports whether an earlier entry has an alert of at least this severity. The
+// incident's lower severity was then chosen on purpose.
+func (in *Incident) hadAlertOfSeverity(severity model.Severity) bool {
 	newest := in.Entries[len(in.Entries)-1]
 	return in.Last(func(e *Entry) bool { return e != newest && e.Alert != nil && e.Alert.Severity >= severity }) != nil
 }

@@ -6,7 +6,11 @@ import (
 	"banyan/model"
 )
 
-// Waits reports whether a user's call for help is still unanswered.
+// A call is a user's request for a response: opening or reopening an incident, or raising its
+// severity. Somebody must be paged for it, either by one of the incident's alerts or by the incident
+// itself.
+
+// Waits reports whether a user's call is still unanswered.
 func (r *Record) Waits() bool {
 	called := r.Called != 0 || r.Unpaged
 	return r.Raised || called && r.State == Open
@@ -17,21 +21,22 @@ func (in *Incident) StandIns() []*Member {
 	return slices.DeleteFunc(slices.Clone(in.Members), func(m *Member) bool { return m.Severity < in.Severity })
 }
 
-// pages reports whether one of the alerts still calls for someone, at the incident's severity.
-func (in *Incident) pages() bool {
+// hasPagingAlert reports whether one of the alerts still pages, at the incident's severity or higher.
+func (in *Incident) hasPagingAlert() bool {
 	return slices.ContainsFunc(in.StandIns(), func(m *Member) bool { return m.Active && !m.Quiet && m.AcknowledgedBy == "" })
 }
 
-// callAgain begins the call of a new round. An alert that reopens the incident pages by itself.
+// callAgain starts the call of a reopened incident. If an alert has reopened it, that alert pages.
 func (in *Incident) callAgain(e *Entry) {
 	in.Called, in.Raised, in.Unpaged = 0, false, false
 	if e.By != "" {
 		in.Called = e.Arrived
-		in.Unpaged = !in.pages()
+		in.Unpaged = !in.hasPagingAlert()
 	}
 }
 
-// applySeverity calls anew if a user raises the severity: a response to a lesser one does not cover it.
+// applySeverity sets the severity. If a user raises it, that is a new call, because a response to
+// the lower severity does not cover it.
 func (in *Incident) applySeverity(e *Entry) {
 	was := in.Severity
 	in.Severity, _ = model.ParseSeverity(e.Value) // Validate has checked it
@@ -39,7 +44,7 @@ func (in *Incident) applySeverity(e *Entry) {
 		return
 	}
 
-	in.Unpaged = in.Waits() && in.Unpaged || !in.pages()
+	in.Unpaged = in.Waits() && in.Unpaged || !in.hasPagingAlert()
 	in.Called = e.Arrived
 	in.Raised = true
 }

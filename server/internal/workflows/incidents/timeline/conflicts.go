@@ -21,7 +21,7 @@ func (in *Incident) overrules(e *Entry) string {
 	if field == "" {
 		return ""
 	}
-	if rival := in.Last(func(other *Entry) bool { return other.field() == field }); rival != nil && !e.supersedes(rival) {
+	if previous := in.Last(func(other *Entry) bool { return other.field() == field }); previous != nil && !e.supersedes(previous) {
 		return "it was changed again after this was written"
 	}
 	return ""
@@ -40,12 +40,13 @@ func (e *Entry) field() string {
 	return ""
 }
 
-// overrulesState needs no clock: a state moves only forward, and reopening begins a new round.
+// overrulesState is overrules for a change of state. It needs no clock: a state moves only forward,
+// and reopening begins a new round.
 func (in *Incident) overrulesState(e *Entry) string {
 	switch {
 	case e.Round < in.Round:
 		return "it was reopened meanwhile"
-	case Before(Acknowledged, e.Value) && in.hasNewsFor(e):
+	case Before(Acknowledged, e.Value) && in.hasUnseenAlert(e):
 		return "an alert came or got worse meanwhile, and is still active"
 	case e.Round > in.Round, in.answersEscalation(e), in.answersRaise(e):
 		return ""
@@ -55,16 +56,16 @@ func (in *Incident) overrulesState(e *Entry) string {
 	return ""
 }
 
-// hasNewsFor reports whether an alert is active of which the entry's writer did not know.
-func (in *Incident) hasNewsFor(e *Entry) bool {
+// hasUnseenAlert reports whether an alert is active that the entry's writer did not know of.
+func (in *Incident) hasUnseenAlert(e *Entry) bool {
 	return slices.ContainsFunc(in.Members, func(m *Member) bool {
 		addedByWriter := m.Latest.By == e.By && m.Latest.Written <= e.Written && e.Source == ""
 		return m.Active && m.Latest.Arrived > e.Seen && !addedByWriter
 	})
 }
 
-// answersEscalation reports whether a change of state comes from a user of the tier that was called,
-// or of a higher one, who knew of the call.
+// answersEscalation reports whether a change of state comes from a user who knew of the escalation,
+// at the tier that it went to or a higher one.
 func (in *Incident) answersEscalation(e *Entry) bool {
 	call := in.Escalation
 	fromAbove := call.Tier > 0 && e.tier() >= call.Tier

@@ -1,5 +1,5 @@
 // Package timeline is the state machine of one incident: its entries, their order, and the rules for
-// changes that were made at the same time. It has no clock and no storage, and checks no rights.
+// concurrent changes. It has no clock and no storage, and checks no rights.
 package timeline
 
 import (
@@ -60,8 +60,8 @@ type Entry struct {
 	Via       []string   `json:"via,omitempty"` // from the writer's node to the incident's
 	Arrived   model.Time `json:"arrived,omitempty"`
 	Overruled string     `json:"overruled,omitempty"` // why it had no effect
-	Of        string     `json:"of,omitempty"`
-	Steps     []string   `json:"steps,omitempty"`
+	Of        string     `json:"of,omitempty"`        // the alert or the step that it refers to; see Kind
+	Steps     []string   `json:"steps,omitempty"`     // the texts of an attached procedure
 
 	// Targets are what a command acts on or names. They are stored as part of the entry's subjects.About.
 	Targets []subjects.Quote `json:"-"`
@@ -97,8 +97,9 @@ type Ticket struct {
 	Problem  string `json:"problem,omitempty"`
 }
 
-// Order is the entry's place in the timeline: when it was written, but after all that its writer had
-// seen, and no later than it arrived. So a wrong clock cannot put an answer before its question.
+// Order returns the entry's position in the timeline: when it was written, but after everything that
+// its writer had seen, and no later than it arrived. So a wrong clock cannot put an answer before
+// its question.
 func (e *Entry) Order() model.Time {
 	order := max(e.Written, e.Seen+1)
 	if e.Arrived == 0 {
@@ -127,7 +128,8 @@ func (e *Entry) supersedes(earlier *Entry) bool {
 	return Compare(e, earlier) > 0
 }
 
-// A caller's IDs differ from the node's own in their first letter, so that nobody can forestall those.
+// A caller's IDs differ from the node's own in their first letter, so that no caller can take an ID
+// that the node will need.
 const (
 	callerPrefix = "u"
 	nodePrefix   = "n"

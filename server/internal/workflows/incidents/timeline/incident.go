@@ -19,7 +19,7 @@ const (
 	Resolved     = "resolved"
 )
 
-// states is the order in which an incident moves on.
+// states lists the states in the order of an incident's progress.
 var states = []string{Open, Acknowledged, Mitigated, Resolved}
 
 // Before reports whether state a comes before state b.
@@ -39,8 +39,8 @@ type Record struct {
 	Policy model.Path `json:"policy,omitzero"` // the one that opened it
 	Group  string     `json:"group,omitempty"` // a digest of that policy and what it grouped by
 
-	// Called is when a user last opened it, reopened it or raised its severity. It is zero if a policy
-	// or an alert has opened it, and in a record that an older release wrote.
+	// Called is the time of the last call: when a user last opened the incident, reopened it or raised
+	// its severity. It is zero if a policy or an alert has opened it, and in an older release's record.
 	Called model.Time `json:"called,omitempty"`
 	// Raised means that nobody has responded since a user raised its severity.
 	Raised bool `json:"raised,omitempty"`
@@ -53,8 +53,8 @@ type Record struct {
 	AcknowledgedAt model.Time `json:"acknowledged_at,omitempty"`
 	MitigatedAt    model.Time `json:"mitigated_at,omitempty"`
 	ResolvedAt     model.Time `json:"resolved_at,omitempty"`
-	// Updated is the arrival of the latest entry. It grows with each, whatever the clock does. Unlike a
-	// count, it does not tell how many entries are hidden.
+	// Updated is the arrival time of the latest entry. It grows with each entry, whatever the clock
+	// does. Unlike a count, it does not reveal how many entries are hidden.
 	Updated model.Time `json:"updated"`
 
 	// About is stored in a setting of its own.
@@ -105,7 +105,7 @@ func New(record Record, entries []*Entry) *Incident {
 	return in
 }
 
-// Clone returns a copy to add to.
+// Clone returns a copy to which entries can be added.
 func (in *Incident) Clone() *Incident { return New(in.Record, in.Entries) }
 
 // Entry returns the entry with an ID, or nil.

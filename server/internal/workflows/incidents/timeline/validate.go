@@ -21,7 +21,8 @@ const (
 	MaxAlerts     = 1000
 	MaxIncluded   = 200
 	MaxSteps      = 200
-	// MaxEntries refuses everything but changes of state and the ends of alerts, which have a reserve.
+	// Beyond MaxEntries, only changes of state and the ends of alerts are accepted, up to
+	// reservedEntries more.
 	MaxEntries = 10_000
 
 	reservedEntries = 2 * MaxAlerts
@@ -95,8 +96,8 @@ func CheckState(state string) error {
 }
 
 func (a *Alert) check() error {
-	graded := a.Severity >= model.SeverityDebug && a.Severity <= model.SeverityCritical
-	if !graded || model.CheckName(a.ID) != nil || a.Quote.Kind != access.KindOpenAlert {
+	validSeverity := a.Severity >= model.SeverityDebug && a.Severity <= model.SeverityCritical
+	if !validSeverity || model.CheckName(a.ID) != nil || a.Quote.Kind != access.KindOpenAlert {
 		return invalid.Input("", "the entry does not describe an alert")
 	}
 	return checkSize("alert", a.Message+a.Label+a.Variable+a.Node+a.Outage, MaxTextBytes)

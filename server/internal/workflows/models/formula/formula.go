@@ -114,6 +114,7 @@ func (f *Formula) compile(source string, earlier []Formula) error {
 	if issues.Err() != nil {
 		return firstProblem(issues)
 	}
+
 	declared, err := f.bindInputs(parsed.NativeRep().Expr(), earlier)
 	if err != nil {
 		return err
@@ -125,6 +126,7 @@ func (f *Formula) compile(source string, earlier []Formula) error {
 	if issues.Err() != nil {
 		return firstProblem(issues)
 	}
+
 	f.Type = map[types.Kind]model.Type{
 		types.DoubleKind: model.TypeFloat64, types.IntKind: model.TypeFloat64, types.BoolKind: model.TypeBool, types.StringKind: model.TypeString,
 	}[checked.OutputType().Kind()]
@@ -167,7 +169,8 @@ func (f *Formula) bindInputs(root ast.Expr, earlier []Formula) (declared []cel.E
 	return declared, err
 }
 
-// inputOf takes literals only, so that all inputs are known, and cycles found, before evaluation.
+// inputOf returns the input that a call reads. It accepts only literals, so that all inputs are known,
+// and cycles can be found, before evaluation.
 func inputOf(call ast.CallExpr) (Input, error) {
 	in := Input{Sort: call.FunctionName()}
 	into := []*string{&in.Text}
@@ -200,6 +203,7 @@ func (f *Formula) Eval(ctx context.Context, inputs []any) (model.Value, error) {
 	if err != nil {
 		return model.Value{}, err
 	}
+
 	switch v := result.(type) {
 	case types.Bool:
 		return model.Bool(bool(v)), nil

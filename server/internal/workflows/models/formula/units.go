@@ -11,15 +11,16 @@ import (
 )
 
 // term is a set of inputs that must have one unit, because they are added to or compared with each
-// other. A product or a quotient ends a term: its unit is the author's business, as in W / 1000.
+// other. A product or a quotient ends a term: the author is responsible for its unit, as in W / 1000.
+// Terms form a union-find structure.
 type term struct {
 	inputs []int
-	merged *term // the term that has taken it over
+	merged *term // the term that it was merged into
 
 	added    bool // it has a sum or a difference
-	shifted  bool // a number that is no input is added to it
+	shifted  bool // a number that is not an input is added to it
 	compared bool
-	scaled   bool // it meets a number that is no input, so the choice of its unit changes the result
+	scaled   bool // it is combined with a number that is not an input, so its unit affects the result
 }
 
 func (t *term) root() *term {
@@ -29,7 +30,7 @@ func (t *term) root() *term {
 	return t
 }
 
-// join merges terms. A nil one is a number that is no input.
+// join merges terms. A nil term stands for a number that is not an input.
 func join(parts ...*term) (joined *term) {
 	for _, t := range parts {
 		if t = t.root(); joined == nil {
@@ -154,6 +155,7 @@ func (f *Formula) unitOf(t *term, given [][]string) (string, error) {
 		}
 		names = append(names, own...)
 	}
+
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
 	if len(names) == 0 {
 		return "", nil
@@ -166,6 +168,7 @@ func (f *Formula) unitOf(t *term, given [][]string) (string, error) {
 			other = name
 		}
 	}
+
 	onlyCompared := t != f.result && t.compared && !t.scaled
 	switch {
 	case other != "" && t == f.result && units.Compatible(other, f.Unit):

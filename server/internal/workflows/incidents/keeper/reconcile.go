@@ -17,14 +17,14 @@ import (
 // Alerts are alerts by their ID.
 type Alerts = map[string]*alerts.Alert
 
-// Reconcile brings this node's incidents up to date with the alerts that are open, and the final states
-// of those that have just closed. It compares states, so a restart or a failover loses nothing. busy
-// reports that time alone may make more to do.
+// Reconcile updates this node's incidents from the alerts that are open, and the final states of
+// those that have just closed. It compares states, so a restart or a failover loses nothing. busy
+// reports that time alone may create more work.
 func (k *Keeper) Reconcile(ctx context.Context, open, closed Alerts) (busy bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	if err := k.followMoves(ctx); err != nil {
+	if err := k.applyMoves(ctx); err != nil {
 		return true, err
 	}
 
@@ -32,21 +32,22 @@ func (k *Keeper) Reconcile(ctx context.Context, open, closed Alerts) (busy bool,
 	all := draftsOf(snapshot)
 	for _, d := range all {
 		for _, m := range d.Members {
-			k.follow(d, m, cmp.Or(open[m.ID], closed[m.ID]), now)
+			k.recordAlertChanges(d, m, cmp.Or(open[m.ID], closed[m.ID]), now)
 		}
 	}
 
 	pass := k.newPass(snapshot, all, open)
-	pass.takeAlerts()
-	pass.takeRecurrences()
+	pass.assignAlerts()
+	pass.addRecurrences()
 	pass.resolveRecovered()
 	err = k.commit(ctx, pass.all...)
 	pass.publish(err)
 	return len(pass.policies) > 0, cmp.Or(err, k.expire(ctx, open))
 }
 
-// follow copies what has happened to an alert. a is nil if it is no longer open.
-func (k *Keeper) follow(d *draft, m *timeline.Member, a *alerts.Alert, now model.Time) {
+// recordAlertChanges copies the transitions of a member's alert into the incident. a is nil if the
+// alert is no longer open.
+func (k *Keeper) recordAlertChanges(d *draft, m *timeline.Member, a *alerts.Alert, now model.Time) {
 	record := func(e timeline.Entry) {
 		if d.Entry(e.ID) != nil {
 			return
@@ -55,7 +56,7 @@ func (k *Keeper) follow(d *draft, m *timeline.Member, a *alerts.Alert, now model
 		e.Of = m.ID
 		e.Seen = m.Added.Arrived
 		e.Text = lifecycle.Shorten(e.Text, lifecycle.MaxMessageBytes)
-		_ = d.edit().Add(e, now) // if the timeline is full, it says so, and the alert's own has the entry
+		_ = d.edit().Add(e, now) // a full timeline shows a warning, and the alert's own timeline has the entry
 	}
 
 	if a == nil {
@@ -97,7 +98,7 @@ func endEntry(m *timeline.Member, end lifecycle.End) timeline.Entry {
 	return e
 }
 
-// Acknowledge records that a user has acknowledged the alert that stands for an incident.
+// Acknowledge records that a user has acknowledged the alert that pages for an incident.
 func (k *Keeper) Acknowledge(ctx context.Context, in *index.Stored, by string) error {
 	e := timeline.Entry{
 		ID: timeline.NodeID(timeline.Acknowledged, in.Round, int64(in.Called)), Kind: timeline.KindState, Value: timeline.Acknowledged, By: by,
@@ -106,8 +107,8 @@ func (k *Keeper) Acknowledge(ctx context.Context, in *index.Stored, by string) e
 	return k.change(ctx, in.Context.Path, func(d *draft) error { return d.Add(e, e.Written) })
 }
 
-// expire removes resolved incidents after the retention. One with an open alert stays, or a policy
-// would open another for that.
+// expire removes resolved incidents after the retention. An incident with an open alert stays, or a
+// policy would open another incident for that alert.
 func (k *Keeper) expire(ctx context.Context, open Alerts) error {
 	all, cutoff := k.Index.Snapshot(), model.TimeOf(k.Cutoff(k.Retention()))
 	for _, s := range all.Own {

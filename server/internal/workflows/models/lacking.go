@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// qualityOf decides how a series is recorded, by what it lacks.
+// qualityOf returns the quality with which a series is recorded, given the inputs that it lacks.
 func qualityOf(lacks []lineage.Lack) model.Quality {
 	switch {
 	case len(lacks) == 0:
@@ -26,24 +26,25 @@ func qualityOf(lacks []lineage.Lack) model.Quality {
 	return model.QualityHeldBack
 }
 
-// Lacking returns what the recording rules that a query reads lacked when they were last evaluated,
-// as far as somebody may see their series.
+// Lacking returns the inputs that the recording rules behind a query lacked at their last evaluation,
+// as far as a principal may see their series.
 func (m *Models) Lacking(who access.Principal, s query.Selectors) []lineage.Recorded {
 	return m.lacking(who, s, nil)
 }
 
-// lacking leaves out the rules that read the given one, or a lack would go round for ever.
+// lacking is Lacking for the rule reader. It omits the rules that read reader's series, or a missing
+// input would be passed around a cycle forever.
 func (m *Models) lacking(who access.Principal, s query.Selectors, reader *series.Recording) (found []lineage.Recorded) {
 	seen := map[model.Path]bool{}
 	visible := func(path model.Path) bool {
 		if _, known := seen[path]; !known {
-			c, there := m.Tree.Lookup(path)
-			seen[path] = there && series.Readable(m.Decider(), who, path, c.Schema.Kind)
+			c, exists := m.Tree.Lookup(path)
+			seen[path] = exists && series.Readable(m.Decider(), who, path, c.Schema.Kind)
 		}
 		return seen[path]
 	}
 
-	m.feeding(s, func(r *recorder, rule *series.Recording) {
+	m.eachRuleFor(s, func(r *recorder, rule *series.Recording) {
 		r.mu.Lock()
 		lacks := r.lacks[rule]
 		r.mu.Unlock()
@@ -62,21 +63,21 @@ func (m *Models) reads(rule, other *series.Recording) bool {
 	return slices.Contains(m.behind(rule.Selectors), other)
 }
 
-// earlier returns the series that a rule recorded before it was started, by their text. There are
-// none if they cannot be told from those of another rule.
-func (r *recorder) earlier(ctx context.Context, receiver *tree.Context, rule *series.Recording) (map[string]map[string]string, error) {
-	var rivals []lineage.Pattern
+// earlierSeries returns the series that a rule recorded before this recorder started, by the text of
+// their labels. It omits those that may belong to another rule.
+func (r *recorder) earlierSeries(ctx context.Context, receiver *tree.Context, rule *series.Recording) (map[string]map[string]string, error) {
+	var otherRules []lineage.Pattern
 	named := query.Selectors{{labels.MustNewMatcher(labels.MatchEqual, labelName, rule.Name)}}
-	r.m.feeding(named, func(of *recorder, other *series.Recording) {
+	r.m.eachRuleFor(named, func(of *recorder, other *series.Recording) {
 		if other != rule && of.records.receiver == r.records.receiver {
-			rivals = append(rivals, lineage.AtLeast(other.Labels))
+			otherRules = append(otherRules, lineage.AtLeast(other.Labels))
 		}
 	})
 
 	known, err := r.m.Receivers.Known(ctx, receiver, rule.Name)
 	found, own := map[string]map[string]string{}, lineage.AtLeast(rule.Labels)
 	for _, of := range known {
-		if own.Matches(of) && !slices.ContainsFunc(rivals, func(p lineage.Pattern) bool { return p.Matches(of) }) {
+		if own.Matches(of) && !slices.ContainsFunc(otherRules, func(p lineage.Pattern) bool { return p.Matches(of) }) {
 			found[labels.FromMap(of).String()] = of
 		}
 	}
