@@ -38,22 +38,22 @@ func (o *options) mayRunPlugin(dir string) error {
 	if !allows(o.program) {
 		return refused("the plugin is not allowed", hint)
 	}
-	at := o.program
+	path := o.program
 	for range maxLinks {
-		if err := trustedFolders(filepath.Dir(at)); err != nil {
+		if err := trustedFolders(filepath.Dir(path)); err != nil {
 			return err
 		}
-		target, err := os.Readlink(at)
-		if err != nil && !allows(at) {
+		target, err := os.Readlink(path)
+		if err != nil && !allows(path) {
 			return refused("the plugin is a link to a file that is not allowed", hint)
 		}
 		if err != nil {
-			return checkTrusted(at, "the plugin", installedPlugin)
+			return checkTrusted(path, "the plugin", installedPlugin)
 		}
 		if !filepath.IsAbs(target) {
-			target = filepath.Join(filepath.Dir(at), target)
+			target = filepath.Join(filepath.Dir(path), target)
 		}
-		at = filepath.Clean(target)
+		path = filepath.Clean(target)
 	}
 	return refused("the plugin is behind too many symbolic links", "")
 }

@@ -24,8 +24,8 @@ const concurrency = 8
 
 // Driver is the exec driver. Its devices share one concurrency limit.
 type Driver struct {
-	dir    string // absolute directory of the programs; empty if running programs is disabled
-	places *devices.Slots
+	dir   string // absolute directory of the programs; empty if running programs is disabled
+	slots *devices.Slots
 }
 
 var _ devices.Driver = Driver{}
@@ -33,7 +33,7 @@ var _ devices.Driver = Driver{}
 // New creates a driver for programs in or below dir. With an empty dir, settings can be checked but
 // nothing runs.
 func New(dir string) Driver {
-	return Driver{dir: absolute(dir), places: devices.NewSlots(concurrency)}
+	return Driver{dir: absolute(dir), slots: devices.NewSlots(concurrency)}
 }
 
 // Kind is "exec".
@@ -49,13 +49,13 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := newDevice(d, o)
-	made.shape, made.outputAt = shapeOf(o.points), -1
-	if made.shape.VariableIndex(variablePluginOutput.Name) < 0 {
-		made.outputAt = len(made.shape.Variables)
-		made.shape.Variables = append(made.shape.Variables, variablePluginOutput)
+	dev := newDevice(d, o)
+	dev.shape, dev.outputIndex = shapeOf(o.points), -1
+	if dev.shape.VariableIndex(variablePluginOutput.Name) < 0 {
+		dev.outputIndex = len(dev.shape.Variables)
+		dev.shape.Variables = append(dev.shape.Variables, variablePluginOutput)
 	}
-	return made, nil
+	return dev, nil
 }
 
 func newDevice(d Driver, o options) *device {
@@ -65,13 +65,13 @@ func newDevice(d Driver, o options) *device {
 }
 
 type device struct {
-	options  options
-	driver   Driver
-	shape    *model.Schema
-	outputAt int           // index of variablePluginOutput, or -1
-	plugin   bool          // the program has been recognised as a Nagios plugin; used only by Poll
-	hung     bool          // the last run timed out; used only by Poll
-	idle     chan struct{} // closed when all processes of the last run are gone; used only by Poll and Close
+	options     options
+	driver      Driver
+	shape       *model.Schema
+	outputIndex int           // index of variablePluginOutput, or -1
+	plugin      bool          // the program has been recognized as a Nagios plugin; used only by Poll
+	hung        bool          // the last run timed out; used only by Poll
+	idle        chan struct{} // closed when all processes of the last run are gone; used only by Poll and Close
 }
 
 var _ devices.Shaper = (*device)(nil)
@@ -96,8 +96,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	d.hung = model.KindOf(err) == model.KindTimeout
 	now := model.TimeOf(time.Now())
 	values, summary, isPlugin := d.asPlugin(r)
-	if isPlugin || err == nil && d.outputAt >= 0 { // a failure must not clear the text, which would withdraw the alert
-		publish.Publish([]devices.Update{{Variable: d.outputAt, Value: model.String(summary), Source: now}})
+	if isPlugin || err == nil && d.outputIndex >= 0 { // a failure must not clear the text, which would withdraw the alert
+		publish.Publish([]devices.Update{{Variable: d.outputIndex, Value: model.String(summary), Source: now}})
 	}
 	if r.ended {
 		publish.Publish([]devices.Update{{Variable: variableExitCode, Value: model.Int64(int64(r.code)), Source: now}})
@@ -108,7 +108,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	case err != nil:
 		return err
 	default:
-		values, err = read(r.output, d.options.points)
+		values, err = parseOutput(r.output, d.options.points)
 	}
 	publish.Publish(d.options.updates(values, now))
 	return d.options.secrets.Err(err)
@@ -121,7 +121,7 @@ func (d *device) waitForSlot(ctx context.Context) (func(), error) {
 	case <-ctx.Done():
 		return nil, model.Errorf(model.KindTimeout, "the program could not start in time: its previous run has not ended")
 	}
-	release := d.driver.places.Take(ctx, d.hung)
+	release := d.driver.slots.Take(ctx, d.hung)
 	if release == nil {
 		return nil, model.Errorf(model.KindTimeout, "the program could not start in time: this node is already running the maximum number of programs")
 	}

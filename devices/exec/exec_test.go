@@ -370,7 +370,7 @@ func TestPlaces(t *testing.T) {
 		t.Errorf("%d programs of 0.4 s took %s", concurrency+1, took)
 	}
 	for range concurrency {
-		driver.places.Take(t.Context(), false)
+		driver.slots.Take(t.Context(), false)
 	}
 	brief, stop := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer stop()
@@ -452,10 +452,10 @@ func FuzzRead(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, output []byte) {
-		values, err := read(output, points)
+		values, err := parseOutput(output, points)
 		for _, p := range points {
 			v, there := values[p.name]
-			if there && !v.IsNone() && v.Type() != p.kind {
+			if there && !v.IsNone() && v.Type() != p.typ {
 				t.Errorf("%s is a %s", p.name, v.Type())
 			}
 			if !there && err == nil {

@@ -88,8 +88,10 @@ var (
 	qualityAbsent  = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 )
 
+// publish publishes the metrics that the plugin has printed. Known metrics that it has not printed
+// become bad, and are removed after keepMetric.
 func (m *metrics) publish(publish devices.Publisher, printed []perfdata.Metric, now model.Time) error {
-	if err := m.adopt(publish, now); err != nil {
+	if err := m.restore(publish, now); err != nil {
 		return err
 	}
 	batches := map[string][]devices.Update{}
@@ -98,7 +100,7 @@ func (m *metrics) publish(publish devices.Publisher, printed []perfdata.Metric, 
 		if known != nil {
 			p = p.In(known.unit) // or thresholds on the value would change their meaning
 		}
-		if known == nil || known.unit != p.Unit && !math.IsNaN(p.Value) { // U has no unit
+		if known == nil || known.unit != p.Unit && !math.IsNaN(p.Value) { // the value U (undetermined) has no unit
 			known = &metric{schema: metricSchema(p.Unit), unit: p.Unit, last: math.NaN()}
 			m.known[p.Label] = known
 		}
@@ -127,8 +129,8 @@ func (m *metrics) publish(publish devices.Publisher, printed []perfdata.Metric, 
 	return err
 }
 
-// adopt takes over the metrics from before a restart.
-func (m *metrics) adopt(publish devices.Publisher, now model.Time) error {
+// restore loads the metrics from before a restart, once.
+func (m *metrics) restore(publish devices.Publisher, now model.Time) error {
 	if m.known != nil {
 		return nil
 	}

@@ -91,7 +91,7 @@ var _ devices.Driver = Nagios{}
 // NewNagios creates a driver for the plugins in dir, and those that a file in dir allows. With an
 // empty dir, settings can be checked but nothing runs.
 func NewNagios(dir string) Nagios {
-	return Nagios{Driver{dir: absolute(dir), places: devices.NewSlots(pluginConcurrency)}}
+	return Nagios{Driver{dir: absolute(dir), slots: devices.NewSlots(pluginConcurrency)}}
 }
 
 // Kind is "nagios".
@@ -197,7 +197,8 @@ func interpret(r result, timeout time.Duration) (state int, out perfdata.Output)
 	return r.code, out
 }
 
-// longOutput begins with the status line if that is too long for output.
+// longOutput returns the variable long_output. It begins with the status line if that is too long for
+// the variable output.
 func longOutput(out perfdata.Output) string {
 	if len([]rune(out.Summary)) > maxSummary {
 		return strings.TrimSpace(out.Summary + "\n" + out.Long)

@@ -13,13 +13,13 @@ import (
 	"banyan/model"
 )
 
-// read parses a program's output: a JSON object {"values": {"name": value, ...}}, or name=value
+// parseOutput parses a program's output: a JSON object {"values": {"name": value, ...}}, or name=value
 // lines. It returns the valid points, with no value for those printed as null or empty, and one
 // error that lists the invalid and missing ones.
-func read(output []byte, points []point) (map[string]model.Value, error) {
-	r := reader{values: map[string]model.Value{}, kinds: map[string]model.Type{}}
+func parseOutput(output []byte, points []point) (map[string]model.Value, error) {
+	r := outputParser{values: map[string]model.Value{}, types: map[string]model.Type{}}
 	for _, p := range points {
-		r.kinds[p.name] = p.kind
+		r.types[p.name] = p.typ
 	}
 	text := bytes.TrimSpace(output)
 	switch {
@@ -35,48 +35,49 @@ func read(output []byte, points []point) (map[string]model.Value, error) {
 		r.readLines(string(text))
 	}
 	for _, p := range points {
-		if _, printed := r.values[p.name]; !printed && !r.named[p.name] {
-			r.complain(p.name, "it is not printed")
+		if _, printed := r.values[p.name]; !printed && !r.invalid[p.name] {
+			r.addProblem(p.name, "it is not printed")
 		}
 	}
 	return r.values, r.err()
 }
 
-type reader struct {
-	kinds      map[string]model.Type
-	values     map[string]model.Value
-	named      map[string]bool // points with an error
-	complaints []string
-	more       int
+// outputParser collects the values of one run, and the problems with them.
+type outputParser struct {
+	types    map[string]model.Type
+	values   map[string]model.Value
+	invalid  map[string]bool // points with an error
+	problems []string
+	more     int // how many further problems are not listed
 }
 
-func (r *reader) complain(name, format string, args ...any) {
-	const most = 5
-	if r.named == nil {
-		r.named = map[string]bool{}
+func (r *outputParser) addProblem(name, format string, args ...any) {
+	const maxListed = 5
+	if r.invalid == nil {
+		r.invalid = map[string]bool{}
 	}
-	if r.named[name] = true; len(r.complaints) == most {
+	if r.invalid[name] = true; len(r.problems) == maxListed {
 		r.more++
 		return
 	}
 	if len(name) > 64 {
 		name = name[:64] + "..."
 	}
-	r.complaints = append(r.complaints, fmt.Sprintf("%q: ", strings.ToValidUTF8(name, "."))+fmt.Sprintf(format, args...))
+	r.problems = append(r.problems, fmt.Sprintf("%q: ", strings.ToValidUTF8(name, "."))+fmt.Sprintf(format, args...))
 }
 
-func (r *reader) err() error {
-	if len(r.complaints) == 0 {
+func (r *outputParser) err() error {
+	if len(r.problems) == 0 {
 		return nil
 	}
-	text := strings.Join(r.complaints, "; ")
+	text := strings.Join(r.problems, "; ")
 	if r.more > 0 {
 		text += fmt.Sprintf("; and %d more", r.more)
 	}
 	return errors.New(text)
 }
 
-func (r *reader) readLines(text string) {
+func (r *outputParser) readLines(text string) {
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
@@ -85,11 +86,11 @@ func (r *reader) readLines(text string) {
 		}
 		name, value, found := strings.Cut(line, "=")
 		if !found {
-			r.complain(fmt.Sprintf("line %d", number), "it is not name=value")
+			r.addProblem(fmt.Sprintf("line %d", number), "it is not name=value")
 			continue
 		}
 		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
-		r.take(name, func(kind model.Type) (model.Value, error) {
+		r.add(name, func(kind model.Type) (model.Value, error) {
 			if value == "" && kind != model.TypeString {
 				return model.Value{}, nil
 			}
@@ -98,29 +99,29 @@ func (r *reader) readLines(text string) {
 	}
 }
 
-// take notes one value.
-func (r *reader) take(name string, parse func(model.Type) (model.Value, error)) {
-	kind, declared := r.kinds[name]
+// add parses and stores the value of one point, or records why it cannot.
+func (r *outputParser) add(name string, parse func(model.Type) (model.Value, error)) {
+	kind, declared := r.types[name]
 	_, twice := r.values[name]
 	switch {
 	case !declared:
-		r.complain(name, "it is printed and not among the points")
+		r.addProblem(name, "it is printed and not among the points")
 		return
-	case twice || r.named[name]:
+	case twice || r.invalid[name]:
 		delete(r.values, name)
-		r.complain(name, "it is printed twice")
+		r.addProblem(name, "it is printed twice")
 		return
 	}
 	v, err := parse(kind)
 	if err != nil {
-		r.complain(name, "what is printed is no %s", kind)
+		r.addProblem(name, "what is printed is no %s", kind)
 		return
 	}
 	r.values[name] = v
 }
 
 // readJSON parses token by token, in order to detect duplicate names.
-func (r *reader) readJSON(text []byte) error {
+func (r *outputParser) readJSON(text []byte) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	if err := expect(d, json.Delim('{'), "values", json.Delim('{')); err != nil {
@@ -138,7 +139,7 @@ func (r *reader) readJSON(text []byte) error {
 		if _, nested := value.(json.Delim); nested {
 			return fmt.Errorf("the value of %.64q is not a single value", name)
 		}
-		r.take(name.(string), func(kind model.Type) (model.Value, error) { return fromJSON(kind, value) })
+		r.add(name.(string), func(kind model.Type) (model.Value, error) { return fromJSON(kind, value) })
 	}
 	if err := expect(d, json.Delim('}'), json.Delim('}')); err != nil {
 		return err

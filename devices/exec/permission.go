@@ -33,18 +33,18 @@ func (o *options) mayRun(dir string) error {
 	if err != nil || !filepath.IsLocal(inside) {
 		return model.Errorf(model.KindDenied, "the program is not in the folder exec of the node's directory")
 	}
-	at, what := dir, "the folder exec of the node's directory"
-	if err := checkTrusted(at, what, ownFolder); err != nil {
+	path, what := dir, "the folder exec of the node's directory"
+	if err := checkTrusted(path, what, ownFolder); err != nil {
 		return err
 	}
 	parts := strings.Split(inside, string(filepath.Separator))
 	for i, part := range parts {
-		at, what = filepath.Join(at, part), "the folder "+filepath.Join(parts[:i+1]...)
-		is := ownFolder
+		path, what = filepath.Join(path, part), "the folder "+filepath.Join(parts[:i+1]...)
+		wanted := ownFolder
 		if i == len(parts)-1 {
-			what, is = "the program", ownProgram
+			what, wanted = "the program", ownProgram
 		}
-		if err := checkTrusted(at, what, is); err != nil {
+		if err := checkTrusted(path, what, wanted); err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ var execChecks = func() devices.FixedChecks {
 
 // Checks returns the check of a plugin's exit code, which applies to no other program.
 func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
-	if d.outputAt < 0 {
+	if d.outputIndex < 0 {
 		return nil, true
 	}
 	return execChecks, true
@@ -36,13 +36,13 @@ func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
 // asPlugin tries to read a result as the output of a Nagios plugin. A program is recognized as a
 // plugin once it prints performance data for a point, in output whose first line is neither JSON nor
 // name=value. It then stays recognized.
-func (d *device) asPlugin(r result) (values map[string]model.Value, summary string, is bool) {
+func (d *device) asPlugin(r result) (values map[string]model.Value, summary string, ok bool) {
 	first, _, _ := bytes.Cut(bytes.TrimSpace(r.output), []byte("\n"))
 	name, _, _ := bytes.Cut(first, []byte("="))
 	points := d.options.points
 	completed := r.ended && !r.flooded
 	pluginCode := r.code >= stateOK && r.code <= stateUnknown
-	if !completed || !pluginCode || d.outputAt < 0 {
+	if !completed || !pluginCode || d.outputIndex < 0 {
 		return nil, "", false
 	}
 	isJSON := bytes.HasPrefix(first, []byte("{"))
@@ -54,17 +54,17 @@ func (d *device) asPlugin(r result) (values map[string]model.Value, summary stri
 	values = map[string]model.Value{}
 	for _, p := range points {
 		values[p.name] = model.Value{}
-		at := slices.IndexFunc(out.Metrics, func(m perfdata.Metric) bool { return m.Label == p.name })
-		if at < 0 {
+		i := slices.IndexFunc(out.Metrics, func(m perfdata.Metric) bool { return m.Label == p.name })
+		if i < 0 {
 			continue
 		}
 		d.plugin = true
-		if m := out.Metrics[at]; !math.IsNaN(m.Value) {
+		if m := out.Metrics[i]; !math.IsNaN(m.Value) {
 			text := strconv.FormatFloat(m.Value, 'f', -1, 64)
-			if p.kind == model.TypeDuration {
+			if p.typ == model.TypeDuration {
 				text += m.Unit
 			}
-			if v, err := model.ParseText(p.kind, text); err == nil {
+			if v, err := model.ParseText(p.typ, text); err == nil {
 				values[p.name] = v
 			}
 		}

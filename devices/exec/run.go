@@ -38,9 +38,9 @@ const (
 	killPause  = 5 * time.Millisecond
 )
 
-// mark is the environment variable that identifies children that have left the program's process
+// runMarker is the environment variable that identifies children that have left the program's process
 // group. Its value is unique to each run.
-const mark = "BANYAN_EXEC_RUN"
+const runMarker = "BANYAN_EXEC_RUN"
 
 // result is how a run ended.
 type result struct {
@@ -65,9 +65,9 @@ func run(ctx context.Context, o *options) (result, error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	cmd := exec.Command(o.program, o.arguments...)
-	name := mark + "=" + rand.Text()
+	marker := runMarker + "=" + rand.Text()
 	cmd.Dir = dir
-	cmd.Env = append([]string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + dir, "TMPDIR=" + dir, "LANG=C.UTF-8"}, append(o.environment, name)...)
+	cmd.Env = append([]string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + dir, "TMPDIR=" + dir, "LANG=C.UTF-8"}, append(o.environment, marker)...)
 	cmd.SysProcAttr = attributes()
 	// The kernel kills the program when the thread that started it exits, so keep that thread.
 	runtime.LockOSThread()
@@ -104,7 +104,7 @@ func run(ctx context.Context, o *options) (result, error) {
 	case <-ctx.Done():
 		err = errTimedOut()
 	}
-	killAll(cmd.Process.Pid, name)
+	killAll(cmd.Process.Pid, marker)
 	<-ended
 	exit := cmd.Wait()
 	if !exitedItself {
@@ -162,13 +162,13 @@ func startError(err error) error {
 
 // killAll kills the process group, and any process that has left it but has the run's mark. The
 // program has not been reaped yet, so the group ID cannot have been reused.
-func killAll(group int, name string) {
+func killAll(group int, marker string) {
 	_ = syscall.Kill(-group, syscall.SIGKILL)
 	killed := map[int]bool{}
 	// Each scan finds processes forked in the meantime by those it killed. A process briefly shows
 	// no environment during exec, so two clean scans are required.
 	for clean, until := 0, time.Now().Add(killWithin); clean < 2 && time.Now().Before(until); {
-		if killMarked(name, killed) {
+		if killMarked(marker, killed) {
 			clean = 0
 			continue
 		}
@@ -185,7 +185,7 @@ var processes = func() ([]os.DirEntry, error) { return os.ReadDir("/proc") }
 // killMarked kills each process that has the mark, together with its whole group, because a process
 // that keeps forking cannot be caught one at a time. It reports whether it found any that it had
 // not killed before; those may just need a moment to exit.
-func killMarked(name string, killed map[int]bool) (found bool) {
+func killMarked(marker string, killed map[int]bool) (found bool) {
 	entries, err := processes()
 	if err != nil {
 		return false
@@ -196,7 +196,7 @@ func killMarked(name string, killed map[int]bool) (found bool) {
 			continue
 		}
 		environment, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ"))
-		if err != nil || !bytes.Contains(environment, []byte(name)) {
+		if err != nil || !bytes.Contains(environment, []byte(marker)) {
 			continue
 		}
 		found, killed[pid] = true, true

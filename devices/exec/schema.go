@@ -49,12 +49,12 @@ func local(name, description string, secret bool) model.Setting {
 	return s
 }
 
-// shapeOf is the schema with the points behind the driver's variable.
+// shapeOf returns the driver's schema with a variable appended for each point.
 func shapeOf(points []point) *model.Schema {
 	s := *schema
 	s.Variables = slices.Clone(schema.Variables)
 	for _, p := range points {
-		s.Variables = append(s.Variables, model.Variable{Name: p.name, Type: p.kind, Unit: p.unit, Description: "Printed by the program."})
+		s.Variables = append(s.Variables, model.Variable{Name: p.name, Type: p.typ, Unit: p.unit, Description: "Printed by the program."})
 	}
 	return &s
 }
@@ -62,7 +62,7 @@ func shapeOf(points []point) *model.Schema {
 // point is one value that the program prints.
 type point struct {
 	name string
-	kind model.Type
+	typ  model.Type
 	unit string
 }
 
@@ -108,7 +108,7 @@ func (o *options) parseCommand(s devices.Settings) error {
 			return err
 		}
 		for i, text := range all {
-			if at := strings.IndexByte(text, '='); at < 1 || strings.ContainsAny(text[:at], " \t") {
+			if equals := strings.IndexByte(text, '='); equals < 1 || strings.ContainsAny(text[:equals], " \t") {
 				return devices.BadSetting(name, "line %d is not NAME=value", i+1)
 			}
 			if _, value, _ := strings.Cut(text, "="); name == "secret_environment" {
@@ -155,7 +155,7 @@ func parsePoints(text string) ([]point, error) {
 		if err != nil || !slices.Contains(pointTypes, kind) {
 			return nil, devices.BadSetting("points", "line %d: %q is not a type of a point: use bool, int64, float64, string, duration or time", number, parts[1])
 		}
-		if p.kind = kind; len(parts) == 3 {
+		if p.typ = kind; len(parts) == 3 {
 			p.unit = strings.TrimSpace(parts[2])
 		}
 		if len(p.unit) > 32 {
