@@ -15,22 +15,22 @@ import (
 
 // sendAuthenticated sends a request, and repeats it once if the device's own server answers with a
 // digest challenge, as cameras and management cards do.
-func (x *exchange) sendAuthenticated(ctx context.Context, to *url.URL, method, body string) (*http.Response, func(), error) {
+func (x *exchange) sendAuthenticated(ctx context.Context, target *url.URL, method, body string) (*http.Response, func(), error) {
 	o := &x.device.options
-	answer, done, err := x.send(ctx, to, method, body)
-	challenged := err == nil && answer.StatusCode == http.StatusUnauthorized
-	mayAuthenticate := challenged && o.username != "" && sameOrigin(to, o.url)
-	if !mayAuthenticate || o.isExpected(answer.StatusCode) {
-		return answer, done, err
+	response, done, err := x.send(ctx, target, method, body)
+	challenged := err == nil && response.StatusCode == http.StatusUnauthorized
+	mayAuthenticate := challenged && o.username != "" && sameOrigin(target, o.url)
+	if !mayAuthenticate || o.isExpected(response.StatusCode) {
+		return response, done, err
 	}
-	for _, challenge := range answer.Header.Values("WWW-Authenticate") {
-		if x.authorization = digest(challenge, o.username, o.password, method, to.RequestURI(), rand.Text()); x.authorization != "" {
-			_ = answer.Body.Close()
+	for _, challenge := range response.Header.Values("WWW-Authenticate") {
+		if x.authorization = digest(challenge, o.username, o.password, method, target.RequestURI(), rand.Text()); x.authorization != "" {
+			_ = response.Body.Close()
 			done()
-			return x.send(ctx, to, method, body)
+			return x.send(ctx, target, method, body)
 		}
 	}
-	return answer, done, nil
+	return response, done, nil
 }
 
 var (

@@ -13,7 +13,7 @@ import (
 // Discover requests / on the default ports, HTTPS first, or the port and path in the hint url:
 // "https://:8443/status". Any HTTP response counts, whatever the certificate, which is a matter for
 // the device's settings.
-func (d Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
+func (d Driver) Discover(ctx context.Context, addr netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
 	wanted := []string{"https:///", "http:///"}
 	if hint := hints["url"].Text(); hint != "" {
 		wanted = []string{hint}
@@ -23,14 +23,14 @@ func (d Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Setti
 		if err != nil || u.Hostname() != "" {
 			return devices.Found{}, false, devices.BadSetting("url", "as a hint it names a port and a path without a host, like https://:8443/status")
 		}
-		host := at.Unmap().String()
-		if at.Unmap().Is6() {
+		host := addr.Unmap().String()
+		if addr.Unmap().Is6() {
 			host = "[" + host + "]"
 		}
 		u.Host = host + u.Host
-		found, is, err := d.discoverAt(ctx, u)
-		if is || err != nil {
-			return found, is, err
+		found, ok, err := d.discoverAt(ctx, u)
+		if ok || err != nil {
+			return found, ok, err
 		}
 	}
 	return devices.Found{}, false, ctx.Err()

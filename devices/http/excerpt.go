@@ -20,9 +20,9 @@ const maxExcerpt = 160
 // quotesPage reports whether an error message may quote the response. Only error pages from the
 // device's own host are quoted, so that nobody can use expected_status or a redirect to read other
 // pages through the node.
-func (o *options) quotesPage(answer *http.Response) bool {
-	isError := answer.StatusCode >= http.StatusBadRequest && !o.isExpected(answer.StatusCode)
-	return o.quotes && isError && strings.EqualFold(answer.Request.URL.Hostname(), o.url.Hostname())
+func (o *options) quotesPage(response *http.Response) bool {
+	isError := response.StatusCode >= http.StatusBadRequest && !o.isExpected(response.StatusCode)
+	return o.quoteErrors && isError && strings.EqualFold(response.Request.URL.Hostname(), o.url.Hostname())
 }
 
 // excerpt returns the beginning of a page's text as one line, to be appended to an error, or "".

@@ -34,7 +34,7 @@ type exchange struct {
 	protocol    string
 	redirects   int
 	finalURL    string // the URL of the last response, without credentials and query
-	read        bool   // the body was read without an error
+	bodyRead    bool   // the body was read without an error
 	size        int64
 	complete    bool   // the body was read to its end
 	bodyChecked bool   // the body was checked against expected or excluded text
@@ -48,19 +48,19 @@ func (x *exchange) run(ctx context.Context) error {
 	began := time.Now()
 	defer func() { x.latency = time.Since(began) }()
 	x.cookies, _ = cookiejar.New(nil) // it never fails
-	to, method, body := o.url, o.method, o.body
+	target, method, body := o.url, o.method, o.body
 	for {
-		answer, done, err := x.sendAuthenticated(ctx, to, method, body)
+		response, done, err := x.sendAuthenticated(ctx, target, method, body)
 		if err != nil {
-			return x.problem(err)
+			return x.explain(err)
 		}
-		next, err := x.redirected(answer, to)
+		next, err := x.redirectTarget(response, target)
 		if next == nil && err == nil {
-			err = x.finish(answer)
+			err = x.finish(response)
 			done()
 			return err
 		}
-		_ = answer.Body.Close()
+		_ = response.Body.Close()
 		done()
 		if err != nil {
 			return err
@@ -69,19 +69,19 @@ func (x *exchange) run(ctx context.Context) error {
 		if x.redirects > o.maxRedirects {
 			return fmt.Errorf("there are more than %d redirects, the last one to %s", o.maxRedirects, displayURL(next))
 		}
-		if method, body = afterRedirect(answer.StatusCode, method, body); ctx.Err() != nil {
-			return x.problem(ctx.Err())
+		if method, body = afterRedirect(response.StatusCode, method, body); ctx.Err() != nil {
+			return x.explain(ctx.Err())
 		}
-		to = next
+		target = next
 	}
 }
 
 // send sends one request. Call done after reading the response.
-func (x *exchange) send(ctx context.Context, to *url.URL, method, body string) (answer *http.Response, done func(), err error) {
+func (x *exchange) send(ctx context.Context, target *url.URL, method, body string) (response *http.Response, done func(), err error) {
 	o := &x.device.options
-	host := endpointOf(to)
+	host := endpointOf(target)
 	ctx = httptrace.WithClientTrace(ctx, x.phases.trace(host))
-	request, err := http.NewRequestWithContext(ctx, method, to.String(), strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, target.String(), strings.NewReader(body))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -99,7 +99,7 @@ func (x *exchange) send(ctx context.Context, to *url.URL, method, body string) (
 	for name, values := range o.headers {
 		request.Header[name] = values
 	}
-	if sameOrigin(to, o.url) {
+	if sameOrigin(target, o.url) {
 		for name, values := range o.secretHeaders {
 			request.Header[name] = values
 		}
@@ -111,44 +111,44 @@ func (x *exchange) send(ctx context.Context, to *url.URL, method, body string) (
 		}
 	}
 	request.Header.Del("Host")
-	for _, cookie := range x.cookies.Cookies(to) {
+	for _, cookie := range x.cookies.Cookies(target) {
 		request.AddCookie(cookie)
 	}
 	if x.authorization != "" {
 		request.Header.Set("Authorization", x.authorization)
 		x.authorization = ""
 	}
-	transport, done := x.device.transport(to, &x.phases)
+	transport, done := x.device.transport(target, &x.phases)
 	x.answered = false
 	x.phases.setCertificate(devices.Certificate{})
-	answer, err = transport.RoundTrip(request)
+	response, err = transport.RoundTrip(request)
 	if err != nil {
 		done()
 		return nil, nil, err
 	}
 	x.answered = true
-	x.status = answer.StatusCode
-	x.protocol = answer.Proto
-	x.finalURL = displayURL(to)
-	x.secured = answer.TLS != nil
-	x.cookies.SetCookies(to, answer.Cookies())
-	if o.keepAlive && sameOrigin(to, o.url) {
+	x.status = response.StatusCode
+	x.protocol = response.Proto
+	x.finalURL = displayURL(target)
+	x.secured = response.TLS != nil
+	x.cookies.SetCookies(target, response.Cookies())
+	if o.keepAlive && sameOrigin(target, o.url) {
 		if shown := x.phases.lastCertificate(); shown.Leaf != nil {
-			x.device.keptCertificate = shown
+			x.device.connCertificate = shown
 		}
-		x.phases.setCertificate(x.device.keptCertificate) // on a reused connection, the certificate from an earlier poll
+		x.phases.setCertificate(x.device.connCertificate) // on a reused connection, the certificate from an earlier poll
 	}
-	return answer, done, nil
+	return response, done, nil
 }
 
-// redirected returns the target of a redirect that is to be followed, or nil.
-func (x *exchange) redirected(answer *http.Response, from *url.URL) (*url.URL, error) {
-	switch answer.StatusCode {
+// redirectTarget returns the target of a redirect that is to be followed, or nil.
+func (x *exchange) redirectTarget(response *http.Response, from *url.URL) (*url.URL, error) {
+	switch response.StatusCode {
 	case http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther, http.StatusTemporaryRedirect, http.StatusPermanentRedirect:
 	default:
 		return nil, nil
 	}
-	location := answer.Header.Get("Location")
+	location := response.Header.Get("Location")
 	if x.device.options.maxRedirects == 0 || location == "" {
 		return nil, nil
 	}
@@ -188,30 +188,30 @@ func displayURL(u *url.URL) string {
 }
 
 // finish reads the body, up to max_body, and checks the response.
-func (x *exchange) finish(answer *http.Response) error {
+func (x *exchange) finish(response *http.Response) error {
 	o := &x.device.options
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	var body bytes.Buffer
-	to := io.Discard
-	quoted := o.quotesPage(answer)
+	target := io.Discard
+	quoted := o.quotesPage(response)
 	needed := o.checksBody() || x.device.values != nil || quoted
 	if needed {
-		to = &body
+		target = &body
 	}
-	size, err := io.Copy(to, io.LimitReader(answer.Body, o.maxBody))
+	size, err := io.Copy(target, io.LimitReader(response.Body, o.maxBody))
 	x.size = size
 	// Do not wait to see whether anything follows max_body.
-	reachedEnd := size < o.maxBody || answer.ContentLength == size
-	x.complete = err == nil && (reachedEnd || answer.Request.Method == "HEAD")
+	reachedEnd := size < o.maxBody || response.ContentLength == size
+	x.complete = err == nil && (reachedEnd || response.Request.Method == "HEAD")
 	x.phases.bodyRead()
 	if err != nil {
-		return x.problem(err)
+		return x.explain(err)
 	}
-	x.read = true
-	contentType := answer.Header.Get("Content-Type")
+	x.bodyRead = true
+	contentType := response.Header.Get("Content-Type")
 	var hasExpected, hasExcluded bool
 	if needed {
-		text, whole := decompress(answer, body.Bytes(), o.maxBody)
+		text, whole := decompress(response, body.Bytes(), o.maxBody)
 		x.bodyChecked = o.checksBody()
 		x.body = text
 		x.complete = x.complete && whole
@@ -240,8 +240,8 @@ func (x *exchange) finish(answer *http.Response) error {
 
 // decompress returns up to limit bytes of the body, and whether that is all. Some servers compress a
 // body without being asked.
-func decompress(answer *http.Response, body []byte, limit int64) (text []byte, whole bool) {
-	if !strings.EqualFold(answer.Header.Get("Content-Encoding"), "gzip") {
+func decompress(response *http.Response, body []byte, limit int64) (text []byte, whole bool) {
+	if !strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
 		return body, true
 	}
 	reader, err := gzip.NewReader(bytes.NewReader(body))
@@ -252,8 +252,8 @@ func decompress(answer *http.Response, body []byte, limit int64) (text []byte, w
 	return text, err == nil && int64(len(text)) < limit
 }
 
-// problem adds the current phase to the error of a failed exchange.
-func (x *exchange) problem(err error) error {
+// explain adds the current phase to the error of a failed exchange.
+func (x *exchange) explain(err error) error {
 	what := x.phases.current()
 	var timeout net.Error
 	if x.answered && errors.As(err, &timeout) && timeout.Timeout() {

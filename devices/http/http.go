@@ -47,13 +47,13 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{FixedChecks: devices.FirstExpiryChecks, options: o, shape: schema}
+	dev := &device{FixedChecks: devices.FirstExpiryChecks, options: o, shape: schema}
 	if name := settings[devices.SettingProfile].Text(); name != "" {
-		if err := made.useProfile(d.Profiles, name); err != nil {
+		if err := dev.useProfile(d.Profiles, name); err != nil {
 			return nil, err
 		}
 	}
-	return made, nil
+	return dev, nil
 }
 
 // Checks lists the checks of the server's certificates.
@@ -67,9 +67,9 @@ type device struct {
 
 	mu              sync.Mutex // held during a poll; guards what is below
 	connection      *http.Transport
-	keptCertificate devices.Certificate // the certificate of the kept connection
+	connCertificate devices.Certificate // the certificate of the keep-alive connection
 
-	current atomic.Pointer[phases] // phase timings of the poll that is using the kept connection
+	current atomic.Pointer[phases] // phase timings of the poll that is using the keep-alive connection
 }
 
 // Poll does one exchange and publishes whatever it could measure.
@@ -109,25 +109,25 @@ func (d *device) Shape() *model.Schema { return d.shape }
 // needs its own, because certificate verification depends on its name. With keep_alive, the one for
 // the device's URL is reused.
 func (d *device) transport(to *url.URL, p *phases) (t *http.Transport, done func()) {
-	own := d.options.keepAlive && sameOrigin(to, d.options.url)
-	see := p.setCertificate
-	if own {
+	reuse := d.options.keepAlive && sameOrigin(to, d.options.url)
+	onCertificate := p.setCertificate
+	if reuse {
 		d.current.Store(p)
-		see = func(c devices.Certificate) { d.current.Load().setCertificate(c) }
+		onCertificate = func(c devices.Certificate) { d.current.Load().setCertificate(c) }
 	}
-	if own && d.connection != nil {
+	if reuse && d.connection != nil {
 		return d.connection, func() {}
 	}
 	t = httpclient.Transport(httpclient.Config{
-		TLS: d.options.verification.Config(to.Hostname(), see), Proxy: d.options.proxy, HTTP2: d.options.http2,
+		TLS: d.options.verification.Config(to.Hostname(), onCertificate), Proxy: d.options.proxy, HTTP2: d.options.http2,
 	})
-	t.DisableKeepAlives = !own  // a kept connection has no idle timeout: polls can be days apart
-	t.DisableCompression = true // so that size is what the server sent
+	t.DisableKeepAlives = !reuse // a kept connection has no idle timeout: polls can be days apart
+	t.DisableCompression = true  // so that size is what the server sent
 	t.MaxConnsPerHost = 1
 	if !d.options.http2 {
 		t.TLSNextProto = map[string]func(string, *tls.Conn) http.RoundTripper{}
 	}
-	if own {
+	if reuse {
 		d.connection = t
 		return t, func() {}
 	}
@@ -153,12 +153,12 @@ func (x *exchange) updates(all bool) []devices.Update {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	add(variableStatus, x.answered, model.Int64(int64(x.status)))
-	add(variableLatency, x.read, model.Duration(x.latency))
+	add(variableLatency, x.bodyRead, model.Duration(x.latency))
 	add(variableDNSTime, x.answered, model.Duration(p.dns))
 	add(variableConnectTime, x.answered, model.Duration(p.connect))
 	add(variableTLSTime, x.secured, model.Duration(p.tls))
 	add(variableFirstByteTime, x.answered, model.Duration(p.firstByte))
-	add(variableBodyTime, x.read, model.Duration(p.body))
+	add(variableBodyTime, x.bodyRead, model.Duration(p.body))
 	add(variableSize, x.answered, model.Int64(x.size))
 	add(variableBodyComplete, x.answered, model.Bool(x.complete))
 	add(variableBodyMatches, x.bodyChecked, model.Bool(x.matches))

@@ -25,7 +25,7 @@ type options struct {
 	expected      []statusRange
 	contains      string
 	excludes      string
-	quotes        bool
+	quoteErrors   bool
 	pattern       *regexp.Regexp // nil for none
 	maxBody       int64
 	maxRedirects  int
@@ -64,7 +64,7 @@ func parse(s devices.Settings) (options, error) {
 
 	// A page can echo credentials in any encoding, and a page behind a login is not for every viewer.
 	hasCredentials := o.username+s["secret_headers"].Text()+s["proxy_username"].Text() != ""
-	o.quotes = s["quote_errors"].Bool() && !hasCredentials
+	o.quoteErrors = s["quote_errors"].Bool() && !hasCredentials
 
 	for _, step := range []func(devices.Settings) error{o.parseURL, o.parseHeaders, o.parseExpected, o.parseProxy} {
 		if err := step(s); err != nil {

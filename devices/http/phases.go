@@ -20,13 +20,13 @@ type phases struct {
 	firstByte time.Duration
 	body      time.Duration
 
-	phase    string // the current phase, for error messages
-	dnsBegan time.Time
-	dialling map[string]time.Time // start time of each connection attempt, by address
-	tlsBegan time.Time
-	asked    time.Time
-	answered time.Time
-	server   string
+	phase       string // the current phase, for error messages
+	dnsBegan    time.Time
+	dialling    map[string]time.Time // start time of each connection attempt, by address
+	tlsBegan    time.Time
+	requestSent time.Time
+	firstByteAt time.Time
+	server      string
 
 	certificate   devices.Certificate // certificate of the last server that presented one
 	firstToExpire *x509.Certificate   // among the chains of all servers
@@ -54,7 +54,7 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 	p.mu.Lock()
 	p.phase = "connecting to " + host
 	p.dialling = map[string]time.Time{}
-	p.answered = time.Time{}
+	p.firstByteAt = time.Time{}
 	p.mu.Unlock()
 	note := func(what func(now time.Time)) {
 		now := time.Now()
@@ -85,17 +85,17 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 		},
 		GotConn: func(info httptrace.GotConnInfo) {
 			note(func(now time.Time) {
-				p.asked, p.phase = now, "waiting for the answer of "+host
+				p.requestSent, p.phase = now, "waiting for the answer of "+host
 				if a := info.Conn.RemoteAddr(); a != nil {
 					p.server = a.String()
 				}
 			})
 		},
-		WroteRequest: func(httptrace.WroteRequestInfo) { note(func(now time.Time) { p.asked = now }) },
+		WroteRequest: func(httptrace.WroteRequestInfo) { note(func(now time.Time) { p.requestSent = now }) },
 		GotFirstResponseByte: func() {
 			note(func(now time.Time) {
-				p.firstByte += max(0, now.Sub(p.asked))
-				p.answered, p.phase = now, "reading the answer of "+host
+				p.firstByte += max(0, now.Sub(p.requestSent))
+				p.firstByteAt, p.phase = now, "reading the answer of "+host
 			})
 		},
 	}
@@ -105,8 +105,8 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 func (p *phases) bodyRead() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.answered.IsZero() {
-		p.body += time.Since(p.answered)
+	if !p.firstByteAt.IsZero() {
+		p.body += time.Since(p.firstByteAt)
 	}
 }
 

@@ -45,7 +45,7 @@ type pointPlan struct {
 	optional bool // it counts as null if it is missing
 }
 
-// Check reads the keys of this driver in a profile.
+// Check decodes and validates this driver's keys in a profile.
 func Check(p *profiles.Profile) {
 	var options struct {
 		Timezone string `profile:"timezone"`
