@@ -21,21 +21,21 @@ const maxMessage = 32 << 20
 // bus makes calls on a D-Bus connection. godbus encodes the messages. Its Conn is not used, because that
 // reads in a goroutine of its own, and panics there if the connection ends in the middle of a message.
 type bus struct {
-	wire    net.Conn
-	answers *bufio.Reader
-	serial  uint32
+	conn   net.Conn
+	reader *bufio.Reader
+	serial uint32
 }
 
 // callBus connects, calls one method without arguments, and stores its result.
 func callBus(ctx context.Context, socket, service string, path dbus.ObjectPath, method string, result any) error {
-	wire, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
 	if err != nil {
 		return err
 	}
-	defer wire.Close()
-	defer context.AfterFunc(ctx, func() { _ = wire.Close() })()
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
-	b := &bus{wire: wire, answers: bufio.NewReader(wire)}
+	b := &bus{conn: conn, reader: bufio.NewReader(conn)}
 	err = b.signIn()
 	if err == nil {
 		err = b.call(service, path, method, result)
@@ -47,10 +47,10 @@ func callBus(ctx context.Context, socket, service string, path dbus.ObjectPath, 
 }
 
 func (b *bus) signIn() error {
-	if _, err := fmt.Fprintf(b.wire, "\x00AUTH EXTERNAL %x\r\n", strconv.Itoa(os.Geteuid())); err != nil {
+	if _, err := fmt.Fprintf(b.conn, "\x00AUTH EXTERNAL %x\r\n", strconv.Itoa(os.Geteuid())); err != nil {
 		return err
 	}
-	answer, err := b.answers.ReadSlice('\n')
+	answer, err := b.reader.ReadSlice('\n')
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (b *bus) signIn() error {
 		return fmt.Errorf("the bus refuses the node's user: %.60q", answer)
 	}
 
-	if _, err := io.WriteString(b.wire, "BEGIN\r\n"); err != nil {
+	if _, err := io.WriteString(b.conn, "BEGIN\r\n"); err != nil {
 		return err
 	}
 	return b.call("org.freedesktop.DBus", "/org/freedesktop/DBus", "org.freedesktop.DBus.Hello", new(string))
@@ -77,7 +77,7 @@ func (b *bus) call(service string, path dbus.ObjectPath, method string, result a
 
 	b.serial++
 	binary.LittleEndian.PutUint32(encoded.Bytes()[8:], b.serial) // only godbus's Conn can set it in a Message
-	if _, err := encoded.WriteTo(b.wire); err != nil {
+	if _, err := encoded.WriteTo(b.conn); err != nil {
 		return err
 	}
 
@@ -101,5 +101,5 @@ func (b *bus) receive() (m *dbus.Message, err error) {
 			err = fmt.Errorf("the bus's answer is incomplete: %v", problem)
 		}
 	}()
-	return dbus.DecodeMessage(io.LimitReader(b.answers, maxMessage))
+	return dbus.DecodeMessage(io.LimitReader(b.reader, maxMessage))
 }

@@ -51,8 +51,8 @@ func countProcesses(ctx context.Context, programs []string) ([]component, error)
 	all, err := process.ProcessesWithContext(ctx)
 	var running []string
 	for _, p := range all {
-		name, gone := p.NameWithContext(ctx)
-		if gone != nil || !slices.ContainsFunc(programs, func(program string) bool { return devices.CountProcesses(program, []string{name}) > 0 }) {
+		name, nameErr := p.NameWithContext(ctx)
+		if nameErr != nil || !slices.ContainsFunc(programs, func(program string) bool { return devices.CountProcesses(program, []string{name}) > 0 }) {
 			continue
 		}
 		if status, _ := p.StatusWithContext(ctx); !slices.Contains(status, process.Zombie) {

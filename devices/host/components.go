@@ -42,15 +42,15 @@ func (f *componentFolder) poll(ctx context.Context, publish devices.Publisher) e
 	slices.SortFunc(components, func(a, b component) int { return compareNames(a.name, b.name) })
 	components = components[:min(len(components), maxComponents)]
 	rows := make([]devices.Row, len(components))
-	for i, t := range components {
-		rows[i] = devices.Row{Name: t.name, Schema: f.schema}
+	for i, c := range components {
+		rows[i] = devices.Row{Name: c.name, Schema: f.schema}
 	}
 	children, err := f.Place(publish, rows)
 	if err != nil {
 		return err
 	}
-	for i, t := range components {
-		children[i].Publish(t.batch)
+	for i, c := range components {
+		children[i].Publish(c.batch)
 	}
 	return nil
 }

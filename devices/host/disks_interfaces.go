@@ -16,7 +16,7 @@ import (
 	"banyan/model"
 )
 
-var errNotTold = errors.New("the operating system does not report it")
+var errNotReported = errors.New("the operating system does not report it")
 
 // readDisks reads the mounted file systems on local devices. It skips network file systems, because
 // querying one whose server is down can block forever. A device with several mount points is shown
@@ -38,28 +38,28 @@ func readDisks(ctx context.Context) ([]component, error) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		t := component{name: m.Mountpoint}
+		c := component{name: m.Mountpoint}
 		usage, err := disk.UsageWithContext(ctx, m.Mountpoint)
 		if err != nil {
 			usage = &disk.UsageStat{}
 		}
-		t.batch.add(diskTotal, count(usage.Total), err)
-		t.batch.add(diskUsed, count(usage.Used), err)
-		t.batch.add(diskFree, count(usage.Free), err)
-		t.batch.add(diskUsedPercent, model.Float64(usage.UsedPercent), err)
-		t.batch.add(diskDevice, model.String(m.Device), nil)
-		t.batch.add(diskFileSystem, model.String(m.Fstype), nil)
-		t.batch.add(diskMountPoint, model.String(m.Mountpoint), nil)
-		io, told := counters[counterName(m.Device, m.Mountpoint, "/sys")]
+		c.batch.add(diskTotal, count(usage.Total), err)
+		c.batch.add(diskUsed, count(usage.Used), err)
+		c.batch.add(diskFree, count(usage.Free), err)
+		c.batch.add(diskUsedPercent, model.Float64(usage.UsedPercent), err)
+		c.batch.add(diskDevice, model.String(m.Device), nil)
+		c.batch.add(diskFileSystem, model.String(m.Fstype), nil)
+		c.batch.add(diskMountPoint, model.String(m.Mountpoint), nil)
+		io, reported := counters[counterName(m.Device, m.Mountpoint, "/sys")]
 		err = nil
-		if !told {
-			err = errNotTold
+		if !reported {
+			err = errNotReported
 		}
-		t.batch.add(diskReadBytes, count(io.ReadBytes), err)
-		t.batch.add(diskWrittenBytes, count(io.WriteBytes), err)
-		t.batch.add(diskReads, count(io.ReadCount), err)
-		t.batch.add(diskWrites, count(io.WriteCount), err)
-		components = append(components, t)
+		c.batch.add(diskReadBytes, count(io.ReadBytes), err)
+		c.batch.add(diskWrittenBytes, count(io.WriteBytes), err)
+		c.batch.add(diskReads, count(io.ReadCount), err)
+		c.batch.add(diskWrites, count(io.WriteCount), err)
+		components = append(components, c)
 	}
 	return components, nil
 }
@@ -109,24 +109,24 @@ func readInterfaces(ctx context.Context) ([]component, error) {
 	}
 	var components []component
 	for _, i := range interfaces {
-		t := component{name: i.Name}
+		comp := component{name: i.Name}
 		c, told := counters[i.Name]
 		var err error
 		if !told {
-			err = errNotTold
+			err = errNotReported
 		}
-		t.batch.add(interfaceUp, model.Bool(slices.Contains(i.Flags, "up")), nil)
-		t.batch.add(interfaceMTU, model.Int64(int64(i.MTU)), nil)
-		t.batch.add(interfaceHardware, model.String(i.HardwareAddr), nil)
-		t.batch.add(interfaceReceivedBytes, count(c.BytesRecv), err)
-		t.batch.add(interfaceSentBytes, count(c.BytesSent), err)
-		t.batch.add(interfaceReceivedPackets, count(c.PacketsRecv), err)
-		t.batch.add(interfaceSentPackets, count(c.PacketsSent), err)
-		t.batch.add(interfaceReceiveErrors, count(c.Errin), err)
-		t.batch.add(interfaceSendErrors, count(c.Errout), err)
-		t.batch.add(interfaceReceiveDrops, count(c.Dropin), err)
-		t.batch.add(interfaceSendDrops, count(c.Dropout), err)
-		components = append(components, t)
+		comp.batch.add(interfaceUp, model.Bool(slices.Contains(i.Flags, "up")), nil)
+		comp.batch.add(interfaceMTU, model.Int64(int64(i.MTU)), nil)
+		comp.batch.add(interfaceHardware, model.String(i.HardwareAddr), nil)
+		comp.batch.add(interfaceReceivedBytes, count(c.BytesRecv), err)
+		comp.batch.add(interfaceSentBytes, count(c.BytesSent), err)
+		comp.batch.add(interfaceReceivedPackets, count(c.PacketsRecv), err)
+		comp.batch.add(interfaceSentPackets, count(c.PacketsSent), err)
+		comp.batch.add(interfaceReceiveErrors, count(c.Errin), err)
+		comp.batch.add(interfaceSendErrors, count(c.Errout), err)
+		comp.batch.add(interfaceReceiveDrops, count(c.Dropin), err)
+		comp.batch.add(interfaceSendDrops, count(c.Dropout), err)
+		components = append(components, comp)
 	}
 	return components, nil
 }

@@ -45,10 +45,10 @@ func (Driver) Schema() *model.Schema { return schema }
 func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 	d := &device{FixedChecks: checks}
 	if settings["disks"].Bool() {
-		d.found = append(d.found, &componentFolder{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: readDisks})
+		d.folders = append(d.folders, &componentFolder{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: readDisks})
 	}
 	if settings["interfaces"].Bool() {
-		d.found = append(d.found, &componentFolder{Rows: devices.Rows{Segment: "interfaces", Label: "Network interfaces"}, schema: interfaceSchema, read: readInterfaces})
+		d.folders = append(d.folders, &componentFolder{Rows: devices.Rows{Segment: "interfaces", Label: "Network interfaces"}, schema: interfaceSchema, read: readInterfaces})
 	}
 	programs, err := devices.WatchedNames(settings, devices.SettingWatchProcesses)
 	if err != nil {
@@ -56,17 +56,17 @@ func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 	}
 	if len(programs) > 0 {
 		read := func(ctx context.Context) ([]component, error) { return countProcesses(ctx, programs) }
-		d.found = append(d.found, &componentFolder{Rows: *devices.ProcessRows(), schema: processSchema, read: read})
+		d.folders = append(d.folders, &componentFolder{Rows: *devices.ProcessRows(), schema: processSchema, read: read})
 	}
 	if socket := systemBus(); socket != "" && settings["systemd"].Bool() {
-		d.found, d.systemd = append(d.found, unitsOf(socket)), true
+		d.folders, d.systemd = append(d.folders, unitsOf(socket)), true
 	}
 	return d, nil
 }
 
 type device struct {
 	devices.FixedChecks
-	found   []*componentFolder
+	folders []*componentFolder
 	systemd bool // one of them publishes failed_units
 
 	mu       sync.Mutex // guards what is below
@@ -100,8 +100,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 func (*device) Repeatable() bool { return true }
 
 func (d *device) pollComponents(ctx context.Context, publish devices.Publisher) error {
-	segments := make([]string, 0, len(d.found))
-	for _, f := range d.found {
+	segments := make([]string, 0, len(d.folders))
+	for _, f := range d.folders {
 		if err := f.poll(ctx, publish); err != nil {
 			return err
 		}

@@ -73,9 +73,9 @@ func (u *units) read(ctx context.Context) (components []component, failed int64,
 	}
 	maps.DeleteFunc(u.failed, func(_ string, at time.Time) bool { return err == nil && now.Sub(at) > shownFor })
 	for name := range u.failed {
-		t := component{name: name}
-		t.batch.add(0, model.String(cmp.Or(states[name], "inactive")), err) // systemd unloads inactive units
-		components = append(components, t)
+		c := component{name: name}
+		c.batch.add(0, model.String(cmp.Or(states[name], "inactive")), err) // systemd unloads inactive units
+		components = append(components, c)
 	}
 	return components, failed, err
 }
