@@ -75,10 +75,10 @@ func (d *device) Close() error { return nil }
 
 // Discover sends a UDP query to port 53, or the port in the hint server (":5353"). It asks for the
 // root's name servers, or for the hints name and type. Any DNS response counts, whatever its code.
-func (d Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
-	server := at.Unmap().String()
+func (d Driver) Discover(ctx context.Context, addr netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
+	server := addr.Unmap().String()
 	if port := hints["server"].Text(); port != "" {
-		server = netip.AddrPortFrom(at.Unmap(), 0).String()
+		server = netip.AddrPortFrom(addr.Unmap(), 0).String()
 		server = server[:len(server)-len(":0")] + port
 	}
 	found := devices.Settings{"server": model.String(server), "name": model.String("."), "type": model.String("NS")}

@@ -19,9 +19,9 @@ import (
 	"banyan/model"
 )
 
-// payload is the EDNS buffer size that is advertised, which avoids fragmentation (DNS flag day
+// ednsBufferSize is the EDNS buffer size that is advertised, which avoids fragmentation (DNS flag day
 // 2020).
-const payload = 1232
+const ednsBufferSize = 1232
 
 // query is one DNS query and its result.
 type query struct {
@@ -87,27 +87,27 @@ func (q *query) overUDP(ctx context.Context) error {
 			break
 		}
 	}
-	return q.problem("asking", err)
+	return q.networkError("asking", err)
 }
 
 // receive waits for the response to a query. It ignores other datagrams, which may answer an
 // earlier query or be forged.
 func receive(conn net.Conn, question *dns.Msg) (*dns.Msg, error) {
-	space := make([]byte, 64<<10)
+	buf := make([]byte, 64<<10)
 	for {
-		n, err := conn.Read(space)
+		n, err := conn.Read(buf)
 		if err != nil {
 			return nil, err
 		}
-		if answer, err := read(space[:n], question); answer != nil || err != nil {
+		if answer, err := parseResponse(buf[:n], question); answer != nil || err != nil {
 			return answer, err
 		}
 	}
 }
 
-// read parses a response. It returns nil if the packet does not answer the query, and an error if
+// parseResponse parses a response. It returns nil if the packet does not answer the query, and an error if
 // its ID matches but it is malformed.
-func read(packet []byte, question *dns.Msg) (*dns.Msg, error) {
+func parseResponse(packet []byte, question *dns.Msg) (*dns.Msg, error) {
 	if len(packet) < 2 || binary.BigEndian.Uint16(packet) != question.Id {
 		return nil, nil
 	}
@@ -142,7 +142,7 @@ func (q *query) overStream(ctx context.Context) error {
 	if q.options.transport == transportTLS {
 		secure := tls.Client(conn, q.options.verification.Config(q.options.endpoint.Host, func(c devices.Certificate) { q.certificate = c }))
 		if err := secure.HandshakeContext(ctx); err != nil {
-			return q.problem("TLS with", err)
+			return q.networkError("TLS with", err)
 		}
 		to = secure
 	}
@@ -155,44 +155,44 @@ func (q *query) overStream(ctx context.Context) error {
 		q.attempts = 1
 	}
 	if _, err := to.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(packed))), packed...)); err != nil {
-		return q.problem("asking", err)
+		return q.networkError("asking", err)
 	}
 	var length [2]byte
 	if _, err := io.ReadFull(to, length[:]); err != nil {
-		return q.problem("waiting for the answer of", err)
+		return q.networkError("waiting for the answer of", err)
 	}
 	packet := make([]byte, binary.BigEndian.Uint16(length[:]))
 	if _, err := io.ReadFull(to, packet); err != nil {
-		return q.problem("reading the answer of", err)
+		return q.networkError("reading the answer of", err)
 	}
 	q.latency = time.Since(began)
-	answer, err := read(packet, question)
+	answer, err := parseResponse(packet, question)
 	if answer == nil && err == nil {
 		err = errors.New("the response does not match the query")
 	}
 	q.answer = answer
-	return q.problem("asking", err)
+	return q.networkError("asking", err)
 }
 
 func (q *query) dial(ctx context.Context, network string) (net.Conn, error) {
 	conn, err := egress.Dial(ctx, network, q.options.endpoint.String())
 	if err != nil {
-		return nil, q.problem("connecting to", err)
+		return nil, q.networkError("connecting to", err)
 	}
 	q.server = conn.RemoteAddr().String()
 	return conn, nil
 }
 
-func (q *query) problem(what string, err error) error {
+func (q *query) networkError(what string, err error) error {
 	return devices.NetworkError(what+" "+q.options.endpoint.String(), err)
 }
 
 // question builds the query, with a new random ID for each transport.
 func (q *query) question() *dns.Msg {
 	m := new(dns.Msg)
-	m.SetQuestion(q.options.name, q.options.kind)
+	m.SetQuestion(q.options.name, q.options.recordType)
 	m.RecursionDesired = q.options.recursion
-	m.SetEdns0(payload, false)
+	m.SetEdns0(ednsBufferSize, false)
 	return m
 }
 
@@ -201,10 +201,10 @@ func (q *query) checkAnswer() error {
 	o := q.options
 	have := map[string]bool{}
 	for _, record := range q.answer.Answer {
-		if record.Header().Rrtype == o.kind {
+		if record.Header().Rrtype == o.recordType {
 			text := dataOf(record)
 			q.answers = append(q.answers, text)
-			have[normalize(o.kind, text)] = true
+			have[normalize(o.recordType, text)] = true
 		}
 	}
 	slices.Sort(q.answers)
@@ -219,12 +219,12 @@ func (q *query) checkAnswer() error {
 		}
 	}
 	for _, text := range q.answers {
-		if o.exactly && !slices.Contains(o.expected, normalize(o.kind, text)) {
+		if o.exactly && !slices.Contains(o.expected, normalize(o.recordType, text)) {
 			others = append(others, text)
 		}
 	}
 	q.matches = len(missing) == 0 && len(others) == 0
-	kind := dns.TypeToString[o.kind]
+	kind := dns.TypeToString[o.recordType]
 	switch {
 	case code != wanted:
 		return fmt.Errorf("the answer is %s", code)
@@ -242,14 +242,14 @@ func (q *query) checkAnswer() error {
 
 // listFirstFew lists the first few texts, for an error message.
 func listFirstFew(texts []string) string {
-	const most, longest = 3, 80
+	const maxCount, maxLength = 3, 80
 	var parts []string
 	for i, text := range texts {
-		if i == most {
-			parts = append(parts, fmt.Sprintf("%d others", len(texts)-most))
+		if i == maxCount {
+			parts = append(parts, fmt.Sprintf("%d others", len(texts)-maxCount))
 			break
 		}
-		parts = append(parts, fmt.Sprintf("%.*s", longest, text))
+		parts = append(parts, fmt.Sprintf("%.*s", maxLength, text))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -289,18 +289,18 @@ func (q *query) updates(all bool) []devices.Update {
 			batch = append(batch, devices.Update{Variable: variable, Quality: none, Source: now})
 		}
 	}
-	if there := q.answer != nil; there {
-		add(variableRcode, there, model.String(q.rcode()))
-		add(variableLatency, there, model.Duration(q.latency))
-		add(variableAnswers, there, model.String(strings.Join(q.answers, "\n")))
-		add(variableCount, there, model.Int64(int64(len(q.answers))))
-		ttl, some := minTTL(q.answer.Answer)
-		add(variableTTLMin, some, model.Duration(ttl))
-		add(variableAuthoritative, there, model.Bool(q.answer.Authoritative))
-		serial, some := serialOf(q.answer.Answer)
-		add(variableSOASerial, some, model.Int64(serial))
+	if answered := q.answer != nil; answered {
+		add(variableRcode, answered, model.String(q.rcode()))
+		add(variableLatency, answered, model.Duration(q.latency))
+		add(variableAnswers, answered, model.String(strings.Join(q.answers, "\n")))
+		add(variableCount, answered, model.Int64(int64(len(q.answers))))
+		ttl, found := minTTL(q.answer.Answer)
+		add(variableTTLMin, found, model.Duration(ttl))
+		add(variableAuthoritative, answered, model.Bool(q.answer.Authoritative))
+		serial, found := serialOf(q.answer.Answer)
+		add(variableSOASerial, found, model.Int64(serial))
 		add(variableMatches, len(q.options.expected) > 0, model.Bool(q.matches))
-		add(variableTruncated, there, model.Bool(q.truncated))
+		add(variableTruncated, answered, model.Bool(q.truncated))
 	}
 	add(variableAttemptsUsed, true, model.Int64(int64(q.attempts)))
 	add(variableServerAddress, q.server != "", model.String(q.server))

@@ -9,7 +9,7 @@ import (
 // FuzzRead gives packets to what looks for the answer to a question, and judges what is one. Nothing panics, and nothing is an answer
 // that bears another number.
 func FuzzRead(f *testing.F) {
-	o := options{name: "www.example.org.", kind: dns.TypeA, rcode: "NOERROR", expected: []string{"192.0.2.1"}, exactly: true}
+	o := options{name: "www.example.org.", recordType: dns.TypeA, rcode: "NOERROR", expected: []string{"192.0.2.1"}, exactly: true}
 	q := query{options: &o}
 	question := q.question()
 	question.Id = 0x0102
@@ -31,7 +31,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add(packed)
 	f.Fuzz(func(t *testing.T, packet []byte) {
-		answer, err := read(packet, question)
+		answer, err := parseResponse(packet, question)
 		if answer == nil || err != nil {
 			return
 		}
@@ -40,7 +40,7 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, kind := range []uint16{dns.TypeA, dns.TypeTXT, dns.TypeSOA, dns.TypeSRV} {
 			o := o
-			o.kind = kind
+			o.recordType = kind
 			q := query{options: &o, answer: answer}
 			_ = q.checkAnswer()
 			_ = q.updates(true)

@@ -81,7 +81,7 @@ var types = []string{"A", "AAAA", "MX", "TXT", "NS", "SOA", "PTR", "SRV", "CNAME
 type options struct {
 	endpoint     devices.Endpoint
 	name         string // fully qualified, with a trailing dot
-	kind         uint16
+	recordType   uint16
 	transport    string
 	recursion    bool
 	attempts     int
@@ -108,17 +108,17 @@ func parse(s devices.Settings) (options, error) {
 	case len(s["expected_answers"].Text()) > maxExpected:
 		return o, devices.BadSetting("expected_answers", "it has more than %d bytes", maxExpected)
 	}
-	o.kind = dns.StringToType[s["type"].Text()]
+	o.recordType = dns.StringToType[s["type"].Text()]
 	var err error
 	if o.endpoint, err = devices.ParseEndpoint("server", s["server"].Text(), port); err != nil {
 		return o, err
 	}
-	if o.name, err = nameOf(s["name"].Text(), o.kind); err != nil {
+	if o.name, err = nameOf(s["name"].Text(), o.recordType); err != nil {
 		return o, err
 	}
 	for line := range strings.Lines(s["expected_answers"].Text()) {
 		if line = strings.TrimSpace(line); line != "" {
-			o.expected = append(o.expected, normalize(o.kind, line))
+			o.expected = append(o.expected, normalize(o.recordType, line))
 		}
 	}
 	switch {
