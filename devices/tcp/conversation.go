@@ -32,7 +32,7 @@ type conversation struct {
 	received     bool
 	responseTime time.Duration
 	text         []byte // the response received
-	judged       bool
+	checked      bool
 	matches      bool
 }
 
@@ -65,7 +65,7 @@ func (c *conversation) run(ctx context.Context) error {
 			return devices.NetworkError("sending to "+c.options.endpoint.String(), err)
 		}
 	}
-	if !c.options.listen {
+	if !c.options.wantsResponse {
 		return nil
 	}
 	return c.readResponse(ctx, conn)
@@ -124,15 +124,15 @@ func (c *conversation) secure(ctx context.Context, conn net.Conn) (net.Conn, err
 	return secure, nil
 }
 
-// idle is how long the server must pause before its data is matched, unless much has arrived.
+// idlePause is how long the server must pause before its data is matched, unless much has arrived.
 // Matching after every byte would let a server that sends single bytes keep this node busy.
-const idle = 2 * time.Millisecond
+const idlePause = 2 * time.Millisecond
 
 // readResponse reads until the expected text has arrived, the connection ends, or the size limit is
 // reached.
 func (c *conversation) readResponse(ctx context.Context, conn net.Conn) error {
 	chunk := make([]byte, 4<<10)
-	looked, fresh := 0, false
+	checkedLen, fresh := 0, false
 	arrived := c.ready
 	for {
 		if err := c.setReadDeadline(ctx, conn, fresh); err != nil {
@@ -145,9 +145,9 @@ func (c *conversation) readResponse(ctx context.Context, conn net.Conn) error {
 			arrived = time.Now()
 		}
 		paused := fresh && isTimeout(err) && ctx.Err() == nil
-		grown := len(c.text) == maxText || len(c.text) > looked+looked/8+512
+		grown := len(c.text) == maxText || len(c.text) > checkedLen+checkedLen/8+512
 		if paused || err != nil || grown {
-			looked, fresh = len(c.text), false
+			checkedLen, fresh = len(c.text), false
 			if c.matchReceived(arrived) {
 				return nil
 			}
@@ -155,7 +155,7 @@ func (c *conversation) readResponse(ctx context.Context, conn net.Conn) error {
 		switch {
 		case paused:
 		case err != nil:
-			return c.unmet(err)
+			return c.explainNoMatch(err)
 		case len(c.text) == maxText:
 			return fmt.Errorf("the expected text is not within the first %d bytes from %s", maxText, c.options.endpoint)
 		}
@@ -165,7 +165,7 @@ func (c *conversation) readResponse(ctx context.Context, conn net.Conn) error {
 // setReadDeadline sets the next read's deadline: the poll's, or a short one if there is new data to match.
 func (c *conversation) setReadDeadline(ctx context.Context, conn net.Conn, fresh bool) error {
 	end, _ := ctx.Deadline()
-	if moment := time.Now().Add(idle); fresh && (end.IsZero() || moment.Before(end)) {
+	if moment := time.Now().Add(idlePause); fresh && (end.IsZero() || moment.Before(end)) {
 		end = moment
 	}
 	err := conn.SetReadDeadline(end)
@@ -184,24 +184,24 @@ func (c *conversation) matchReceived(arrived time.Time) bool {
 	if !c.options.expects() {
 		return true
 	}
-	c.judged, c.matches = true, c.options.met(c.text)
+	c.checked, c.matches = true, c.options.isMatch(c.text)
 	return c.matches
 }
 
-// unmet explains why the connection ended before the expected text arrived.
-func (c *conversation) unmet(err error) error {
-	at := c.options.endpoint.String()
+// explainNoMatch explains why the connection ended before the expected text arrived.
+func (c *conversation) explainNoMatch(err error) error {
+	endpoint := c.options.endpoint.String()
 	switch {
 	case isTimeout(err) && len(c.text) == 0:
-		return model.Errorf(model.KindTimeout, "%s accepted the connection and sent nothing", at)
+		return model.Errorf(model.KindTimeout, "%s accepted the connection and sent nothing", endpoint)
 	case isTimeout(err):
-		return model.Errorf(model.KindTimeout, "%s sent %d bytes, and not what is expected", at, len(c.text))
+		return model.Errorf(model.KindTimeout, "%s sent %d bytes, and not what is expected", endpoint, len(c.text))
 	case errors.Is(err, io.EOF) && len(c.text) == 0:
-		return fmt.Errorf("%s closed the connection without sending anything", at)
+		return fmt.Errorf("%s closed the connection without sending anything", endpoint)
 	case errors.Is(err, io.EOF):
-		return fmt.Errorf("%s sent %d bytes, not what is expected, and closed the connection", at, len(c.text))
+		return fmt.Errorf("%s sent %d bytes, not what is expected, and closed the connection", endpoint, len(c.text))
 	}
-	return devices.NetworkError(fmt.Sprintf("reading from %s after %d bytes", at, len(c.text)), err)
+	return devices.NetworkError(fmt.Sprintf("reading from %s after %d bytes", endpoint, len(c.text)), err)
 }
 
 func isTimeout(err error) bool {

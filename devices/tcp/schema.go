@@ -68,20 +68,20 @@ func configure(name string, defaultValue model.Value, description string) model.
 
 // options are the settings in Go's types.
 type options struct {
-	endpoint     devices.Endpoint
-	wanted       string
-	tls          bool
-	startTLS     string // a key of upgrades, or empty
-	verification devices.Verification
-	send         string
-	expect       string
-	pattern      *regexp.Regexp // nil for none
-	listen       bool           // a response is expected
+	endpoint      devices.Endpoint
+	wanted        string
+	tls           bool
+	startTLS      string // a key of upgrades, or empty
+	verification  devices.Verification
+	send          string
+	expect        string
+	pattern       *regexp.Regexp // nil for none
+	wantsResponse bool           // a response is expected
 }
 
 func parse(s devices.Settings) (options, error) {
 	o := options{
-		wanted: s["wanted"].Text(), tls: s["tls"].Bool(), send: s["send"].Text(), expect: s["expect"].Text(), listen: s["read_banner"].Bool(),
+		wanted: s["wanted"].Text(), tls: s["tls"].Bool(), send: s["send"].Text(), expect: s["expect"].Text(), wantsResponse: s["read_banner"].Bool(),
 		startTLS: s["starttls"].Text(),
 	}
 	var err error
@@ -99,8 +99,8 @@ func parse(s devices.Settings) (options, error) {
 			return o, devices.BadSetting("expect_pattern", "it is not a regular expression of RE2: %v", err)
 		}
 	}
-	o.listen = o.listen || o.expects()
-	converses := o.listen || o.tls || o.send != ""
+	o.wantsResponse = o.wantsResponse || o.expects()
+	converses := o.wantsResponse || o.tls || o.send != ""
 	switch {
 	case o.wanted != wantedOpen && o.wanted != wantedClosed:
 		return o, devices.BadSetting("wanted", "%q is neither open nor closed", o.wanted)
@@ -108,7 +108,7 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("starttls", "%.40q is not one of %s", o.startTLS, startTLSProtocols)
 	case o.startTLS != "" && (o.tls || o.wanted == wantedClosed):
 		return o, devices.BadSetting("starttls", "it cannot be combined with tls, which starts TLS at once, or with wanted=closed")
-	case o.startTLS != "" && o.listen && o.send == "":
+	case o.startTLS != "" && o.wantsResponse && o.send == "":
 		return o, devices.BadSetting("starttls", "a server sends no greeting after STARTTLS: set send, or expect no response")
 	case len(o.send) > maxText:
 		return o, devices.BadSetting("send", "it has %d bytes, at most %d are allowed", len(o.send), maxText)
@@ -123,7 +123,7 @@ func parse(s devices.Settings) (options, error) {
 // expects reports whether the reply is checked against a text or a pattern.
 func (o *options) expects() bool { return o.expect != "" || o.pattern != nil }
 
-// met reports whether text satisfies both the expected text and the pattern.
-func (o *options) met(text []byte) bool {
+// isMatch reports whether text satisfies both the expected text and the pattern.
+func (o *options) isMatch(text []byte) bool {
 	return contains(text, o.expect) && (o.pattern == nil || o.pattern.Match(text))
 }

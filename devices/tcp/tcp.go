@@ -115,7 +115,7 @@ func (c *conversation) updates(all bool) []devices.Update {
 	add(variableTLSTime, c.secured, model.Duration(c.tlsTime))
 	add(variableResponseTime, c.received, model.Duration(c.responseTime))
 	add(variableBanner, c.received, model.String(c.banner()))
-	add(variableMatches, c.judged, model.Bool(c.matches))
+	add(variableMatches, c.checked, model.Bool(c.matches))
 	if all || c.certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, c.certificate, now)...)
 		batch = append(batch, devices.FirstExpiryUpdates(variableFirstExpiry, c.certificate.FirstToExpire, now)...)
