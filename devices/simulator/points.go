@@ -73,7 +73,7 @@ func (p *points) reset() {
 	clear(p.values)
 }
 
-func (p *points) done() int64 {
+func (p *points) updateCount() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.updates
@@ -125,8 +125,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	pace := pacer{rate: o.rate, began: time.Now()}
 	for next := 0; ; {
 		group := next / o.groupSize
-		room := group*o.groupSize + d.points.sizeOf(group) - next
-		count, err := pace.take(ctx, room)
+		remaining := group*o.groupSize + d.points.sizeOf(group) - next
+		count, err := pace.take(ctx, remaining)
 		if err != nil {
 			return nil // ctx was cancelled, which is the normal way to stop
 		}

@@ -96,12 +96,12 @@ var someTable = func() *model.Table {
 	return t
 }()
 
-// own is the batch of the device's own variables. The caller holds mu.
-func (d *device) own(now model.Time) []devices.Update {
+// ownUpdates returns the updates of the device's own variables. The caller holds mu.
+func (d *device) ownUpdates(now model.Time) []devices.Update {
 	values := [...]model.Value{
 		variableTable:    model.TableValue(someTable),
 		variableSetpoint: model.Float64(d.setpoint),
-		variableUpdates:  model.Int64(d.points.done()),
+		variableUpdates:  model.Int64(d.points.updateCount()),
 	}
 	copy(values[:], everyCell)
 	batch := make([]devices.Update, len(values))

@@ -118,7 +118,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	publish.Publish(d.own(model.TimeOf(fault.Now())))
+	publish.Publish(d.ownUpdates(model.TimeOf(fault.Now())))
 	return nil
 }
 
