@@ -125,21 +125,21 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{target: to, timeout: s["query_timeout"].Duration(), maxRows: int(s["max_rows"].Int64())}
-	if made.timeout < time.Millisecond {
+	dev := &device{target: to, timeout: s["query_timeout"].Duration(), maxRows: int(s["max_rows"].Int64())}
+	if dev.timeout < time.Millisecond {
 		return nil, devices.BadSetting("query_timeout", "it must be at least 1ms")
 	}
 	p, err := d.profileOf(s, to.engine)
 	if err != nil {
 		return nil, err
 	}
-	if made.plan, _ = p.Driver.(*plan); made.plan.engine != nil && made.plan.engine != to.engine {
-		return nil, devices.BadSetting("url", "the profile is for %s", made.plan.engine.name)
+	if dev.plan, _ = p.Driver.(*plan); dev.plan.engine != nil && dev.plan.engine != to.engine {
+		return nil, devices.BadSetting("url", "the profile is for %s", dev.plan.engine.name)
 	}
-	made.shape = devices.ShapeOfProfile(p, schema)
-	made.values = made.plan.values.NewSnapshot(schema)
-	made.FixedChecks = slices.Concat(p.Checks, mapping.UnreadableChecks)
-	return made, nil
+	dev.shape = devices.ShapeOfProfile(p, schema)
+	dev.values = dev.plan.values.NewSnapshot(schema)
+	dev.FixedChecks = slices.Concat(p.Checks, mapping.UnreadableChecks)
+	return dev, nil
 }
 
 func (d Driver) profileOf(s devices.Settings, eng *engine) (*profiles.Profile, error) {

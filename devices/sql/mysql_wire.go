@@ -25,7 +25,7 @@ var errNoTLS = errors.New("the server does not offer TLS; enable it there, or se
 
 // mysqlWire bounds what a server can make the client library allocate. The library trusts the column
 // count of a result, so a reply of 13 bytes could exhaust the node's memory. To see the packets, the
-// wire does TLS itself; the library takes the connection for unencrypted.
+// wire does TLS itself; the library treats the connection as unencrypted.
 type mysqlWire struct {
 	net.Conn
 	from io.Reader
@@ -97,7 +97,7 @@ func (w *mysqlWire) Write(p []byte) (int, error) {
 	packet := slices.Clone(p)
 	switch {
 	case !w.responded:
-		if err := w.secure(packet); err != nil {
+		if err := w.startTLS(packet); err != nil {
 			return 0, w.fail(err)
 		}
 		w.responded = true
@@ -111,8 +111,8 @@ func (w *mysqlWire) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// secure adjusts the capabilities in the handshake response, and starts TLS before it is sent.
-func (w *mysqlWire) secure(response []byte) error {
+// startTLS adjusts the capabilities in the handshake response, and starts TLS before it is sent.
+func (w *mysqlWire) startTLS(response []byte) error {
 	if len(response) < headerBytes+sslRequestBytes {
 		return errors.New("the handshake has failed")
 	}

@@ -45,24 +45,24 @@ type (
 // A read-only transaction does not prevent SET GLOBAL, KILL, COPY TO or INTO OUTFILE, and MySQL's
 // timeout does not cover CALL. Only comments that all servers read alike may come first.
 var (
-	reads      = regexp.MustCompile(`(?i)^(\s|\(|--([ \t][^\r\n]*)?\r?\n|/\*\s[^*/]*\*/)*(select|with|show|values|table)\b`)
-	writesFile = regexp.MustCompile(`(?i)\binto\s+(outfile|dumpfile)\b`)
+	readOnlyStatement = regexp.MustCompile(`(?i)^(\s|\(|--([ \t][^\r\n]*)?\r?\n|/\*\s[^*/]*\*/)*(select|with|show|values|table)\b`)
+	writesFile        = regexp.MustCompile(`(?i)\binto\s+(outfile|dumpfile)\b`)
 )
 
-// Check reads the keys of this driver in a profile.
+// Check decodes and validates this driver's keys in a profile.
 func Check(p *profiles.Profile) {
 	p.SiteOnly = "it contains SQL text"
-	l, timezone := checkOptions(p)
-	p.Driver = l
+	pl, timezone := checkOptions(p)
+	p.Driver = pl
 	use := func(s *profiles.Source, name string) {
-		if _, there := l.queries[name]; !there {
-			s.Fault("query", cmp.Or(yamlfile.DidYouMean(name, slices.Sorted(maps.Keys(l.queries))), "name one of the queries in options"),
+		if _, there := pl.queries[name]; !there {
+			s.Fault("query", cmp.Or(yamlfile.DidYouMean(name, slices.Sorted(maps.Keys(pl.queries))), "name one of the queries in options"),
 				"there is no query %.80q", name)
-		} else if !slices.Contains(l.used, name) {
-			l.used = append(l.used, name)
+		} else if !slices.Contains(pl.used, name) {
+			pl.used = append(pl.used, name)
 		}
 	}
-	l.values = mapping.CheckSnapshot(p, timezone, reserved, func(point *profiles.Point, column bool) {
+	pl.values = mapping.CheckSnapshot(p, timezone, reserved, func(point *profiles.Point, column bool) {
 		var k pointKeys
 		if column {
 			var own columnKeys
@@ -86,7 +86,7 @@ func Check(p *profiles.Profile) {
 	}
 }
 
-func checkOptions(p *profiles.Profile) (l *plan, timezone string) {
+func checkOptions(p *profiles.Profile) (pl *plan, timezone string) {
 	var k struct {
 		Engine   string            `profile:"engine"`
 		Timezone string            `profile:"timezone"`
@@ -105,7 +105,7 @@ func checkOptions(p *profiles.Profile) (l *plan, timezone string) {
 			switch text := queries[name]; {
 			case len(text) > maxQueryBytes || strings.Contains(text, "\x00"):
 				p.Options.Fault(key, "use a view", "the query %.80q is longer than 64 KiB, or contains the character 0", name)
-			case !reads.MatchString(text) || writesFile.MatchString(text):
+			case !readOnlyStatement.MatchString(text) || writesFile.MatchString(text):
 				p.Options.Fault(key, "begin it with SELECT, WITH, SHOW, VALUES or TABLE, and write no file", "the query %.80q does not only read", name)
 			case k.Queries[name] == "":
 				p.Options.Fault(key, "name one of queries", "the query %.80q replaces none", name)

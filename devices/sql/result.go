@@ -48,20 +48,21 @@ func (r *result) add(row []*string) error {
 func (r *result) cell(row []*string, names string) (string, error) {
 	for name := range strings.SplitSeq(names, "|") {
 		named := func(column string) bool { return strings.EqualFold(column, name) }
-		switch at := slices.IndexFunc(r.columns, named); {
-		case at < 0:
-		case slices.ContainsFunc(r.columns[at+1:], named):
+		switch i := slices.IndexFunc(r.columns, named); {
+		case i < 0:
+		case slices.ContainsFunc(r.columns[i+1:], named):
 			return "", fmt.Errorf("the result has two columns %s", name)
-		case row[at] == nil:
+		case row[i] == nil:
 			return "", mapping.ErrNull
 		default:
-			return *row[at], nil
+			return *row[i], nil
 		}
 	}
 	return "", fmt.Errorf("the result has no column %s", names)
 }
 
-// point returns the value of a point, from the only row or from the one that its key row selects.
+// point returns the value of a point, from the only row or from the row that the profile's key "row"
+// selects.
 func (r *result) point(p *profiles.Point, k pointKeys) (string, error) {
 	if r.err != nil {
 		return "", r.err
