@@ -36,9 +36,9 @@ func writable(v model.Variable) model.Variable {
 	return v
 }
 
-// strained interpolates a reading between its normal and faulty values, by the progress of the
+// interpolate interpolates a reading between its normal and faulty values, by the progress of the
 // fault.
-func (s *state) strained(normal, faulty float64) float64 { return normal + s.fault*(faulty-normal) }
+func (s *state) interpolate(normal, faulty float64) float64 { return normal + s.fault*(faulty-normal) }
 
 // tenths rounds as a sensor with one decimal does.
 func tenths(v float64) model.Value { return model.Float64(math.Round(max(v, 0)*10) / 10) }
@@ -58,7 +58,7 @@ var types = map[string]*equipment{
 			return []model.Value{
 				tenths(speed * (110 + 60*s.size + 40*s.load + s.noise(2))),
 				tenths(speed * speed * (8.5 - s.load + s.noise(0.1))),
-				tenths(22 + speed*s.strained(22+18*s.size+12*s.load, 88+5*s.load) + s.noise(0.3)),
+				tenths(22 + speed*s.interpolate(22+18*s.size+12*s.load, 88+5*s.load) + s.noise(0.3)),
 				tenths(speed * speed * speed * (45 + 6*s.load + 8*s.fault + s.noise(0.5))),
 			}
 		},
@@ -72,7 +72,7 @@ var types = map[string]*equipment{
 		},
 		read: func(s *state) []model.Value {
 			return []model.Value{
-				tenths(s.strained((60+160*s.size)*(0.7+0.85*s.load), 440+60*s.load) + s.noise(4)),
+				tenths(s.interpolate((60+160*s.size)*(0.7+0.85*s.load), 440+60*s.load) + s.noise(4)),
 				tenths(233 - 4*s.load - 12*s.fault + s.noise(0.4)),
 				model.Float64(math.Round(5000+s.noise(3)) / 100),
 				tenths((68 + 180*s.size) * s.total),

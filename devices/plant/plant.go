@@ -58,16 +58,16 @@ func (Driver) Schema() *model.Schema { return schema }
 
 // Open makes a device.
 func (Driver) Open(settings devices.Settings) (devices.Device, error) {
-	of := types[settings["type"].Text()]
-	if of == nil {
+	equip := types[settings["type"].Text()]
+	if equip == nil {
 		return nil, devices.BadSetting("type", "%q is not a type: use chiller, door, meter or pump", settings["type"].Text())
 	}
 	shape := *schema
-	shape.Variables = of.variables
+	shape.Variables = equip.variables
 	random := rand.New(rand.NewPCG(uint64(settings["seed"].Int64()), 1))
 	return &device{
-		equipment: of, shape: &shape, phase: 2 * math.Pi * random.Float64(),
-		state: state{control: of.control, size: random.Float64(), noise: func(amplitude float64) float64 { return amplitude * (2*random.Float64() - 1) }},
+		equipment: equip, shape: &shape, phase: 2 * math.Pi * random.Float64(),
+		state: state{control: equip.control, size: random.Float64(), noise: func(amplitude float64) float64 { return amplitude * (2*random.Float64() - 1) }},
 	}, nil
 }
 
@@ -157,9 +157,9 @@ func (d *device) Call(_ context.Context, function int, arguments []model.Argumen
 
 // Write sets the equipment's control.
 func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
-	of := d.equipment
-	if value.Type() == model.TypeFloat64 && !(value.Float64() >= of.minimum && value.Float64() <= of.maximum) {
-		return model.Errorf(model.KindInvalid, "%s is outside of %v to %v", value, of.minimum, of.maximum)
+	equip := d.equipment
+	if value.Type() == model.TypeFloat64 && !(value.Float64() >= equip.minimum && value.Float64() <= equip.maximum) {
+		return model.Errorf(model.KindInvalid, "%s is outside of %v to %v", value, equip.minimum, equip.maximum)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
