@@ -30,7 +30,7 @@ func RunWithBrokenPeer(t *testing.T, driver devices.Driver, peer Peer, instead d
 	t.Cleanup(func() {
 		waittest.Eventually(t, func() error { return goleak.Find(before) }) // a closed device may still cancel its subscriptions
 	})
-	s := &suite{driver: driver, own: driver.Schema(), schema: devices.Complete(driver.Schema()), instead: []devices.Settings{instead}}
+	s := &suite{driver: driver, own: driver.Schema(), schema: devices.Complete(driver.Schema()), overrides: []devices.Settings{instead}}
 	given := s.withOverrides(s.read(t, "sample.yaml"))
 
 	cuttest.AtEachByte(t, peer, func(ctx context.Context, address string) error {

@@ -42,16 +42,16 @@ func Run(t *testing.T, driver devices.Driver, instead ...devices.Settings) {
 	t.Helper()
 	before := goleak.IgnoreCurrent() // goroutines of a server that the test has started
 	t.Cleanup(func() { goleak.VerifyNone(t, before) })
-	s := &suite{driver: driver, own: driver.Schema(), schema: devices.Complete(driver.Schema()), instead: instead}
-	t.Run("schema", s.declares)
-	t.Run("readme", s.isDescribed)
+	s := &suite{driver: driver, own: driver.Schema(), schema: devices.Complete(driver.Schema()), overrides: instead}
+	t.Run("schema", s.checkSchema)
+	t.Run("readme", s.checkReadme)
 	sample := s.read(t, "sample.yaml")
 	t.Run("sample", func(t *testing.T) { s.sampleIsComplete(t, sample) })
-	t.Run("poll", func(t *testing.T) { s.polls(t, sample) })
+	t.Run("poll", func(t *testing.T) { s.checkPolls(t, sample) })
 	t.Run("cancel", func(t *testing.T) { s.endsWithContext(t, sample) })
 	t.Run("shape", func(t *testing.T) { s.keepsItsShape(t, sample) })
 	t.Run("children", func(t *testing.T) { s.childrenAreGuarded(t, sample) })
-	t.Run("close", func(t *testing.T) { s.closes(t, sample) })
+	t.Run("close", func(t *testing.T) { s.checkClose(t, sample) })
 	t.Run("manager", func(t *testing.T) { s.runsManaged(t, sample) })
 	cases, err := filepath.Glob("testdata/*/settings.yaml")
 	if err != nil || len(cases) == 0 {
@@ -65,10 +65,10 @@ func Run(t *testing.T, driver devices.Driver, instead ...devices.Settings) {
 type suite struct {
 	driver      devices.Driver
 	own, schema *model.Schema
-	instead     []devices.Settings
+	overrides   []devices.Settings
 }
 
-func (s *suite) declares(t *testing.T) {
+func (s *suite) checkSchema(t *testing.T) {
 	if err := s.schema.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func (s *suite) read(t *testing.T, file string) devices.Settings {
 // withOverrides returns the settings with the test's overrides applied.
 func (s *suite) withOverrides(given devices.Settings) devices.Settings {
 	given = maps.Clone(given)
-	for _, instead := range s.instead {
+	for _, instead := range s.overrides {
 		maps.Copy(given, instead)
 	}
 	return given
@@ -174,9 +174,9 @@ func (s *suite) sampleIsComplete(t *testing.T, sample devices.Settings) {
 	s.open(t, sample)
 }
 
-// polls polls three times, and checks that what is published is declared, fresh and complete each
+// checkPolls polls three times, and checks that what is published is declared, fresh and complete each
 // time.
-func (s *suite) polls(t *testing.T, sample devices.Settings) {
+func (s *suite) checkPolls(t *testing.T, sample devices.Settings) {
 	d := s.open(t, sample)
 	shape := s.shapeOf(d)
 	record := NewRecorder(shape)
@@ -264,7 +264,7 @@ func someValue(t model.Type) model.Value {
 	return model.Scalar(t, 1)
 }
 
-func (s *suite) closes(t *testing.T, sample devices.Settings) {
+func (s *suite) checkClose(t *testing.T, sample devices.Settings) {
 	for _, polled := range []bool{false, true} {
 		d := s.open(t, sample)
 		if polled {

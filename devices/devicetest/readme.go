@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func (s *suite) isDescribed(t *testing.T) {
+func (s *suite) checkReadme(t *testing.T) {
 	text, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ func (r *Recorder) Publish(batch []devices.Update) {
 	defer r.lock()()
 	r.batches++
 	for _, u := range batch {
-		r.take(u)
+		r.store(u)
 	}
 }
 
@@ -90,11 +90,11 @@ func (r *Recorder) PublishScalars(first int, source model.Time, bits []uint64) {
 				return
 			}
 		}
-		r.take(devices.Update{Variable: first + i, Value: model.Scalar(t, b), Source: source})
+		r.store(devices.Update{Variable: first + i, Value: model.Scalar(t, b), Source: source})
 	}
 }
 
-func (r *Recorder) take(u devices.Update) {
+func (r *Recorder) store(u devices.Update) {
 	r.updates++
 	if r.last == nil {
 		r.last = map[int]devices.Update{}
@@ -176,24 +176,24 @@ func (r *Recorder) Child(segment, label string, schema *model.Schema) (devices.P
 
 // rename changes a child's label. Returning to an earlier label is reported, since it suggests that
 // two children share one segment.
-func (r *Recorder) rename(above *Recorder, segment, label string) {
+func (r *Recorder) rename(parent *Recorder, segment, label string) {
 	if r.label == label {
 		return
 	}
 	if slices.Contains(r.labels, label) {
-		above.complain("child %s is %q and %q by turns: one segment, two things", segment, r.label, label)
+		parent.complain("child %s is %q and %q by turns: one segment, two things", segment, r.label, label)
 	}
 	r.labels, r.label = append(r.labels, r.label), label
 }
 
 // rebind changes a child's schema. An equal schema at a new address is reported, since it would be
 // encoded again at every poll.
-func (r *Recorder) rebind(above *Recorder, segment string, schema *model.Schema) {
+func (r *Recorder) rebind(parent *Recorder, segment string, schema *model.Schema) {
 	if r.schema == schema {
 		return
 	}
 	if reflect.DeepEqual(r.schema, schema) {
-		above.complain("child %s: its schema is another pointer than before, and says the same", segment)
+		parent.complain("child %s: its schema is another pointer than before, and says the same", segment)
 	}
 	r.schema, r.last = schema, nil
 }
@@ -296,13 +296,13 @@ func (r *Recorder) Named(name string) devices.Update {
 // At returns the recorder of the descendant at the given segments, or nil.
 func (r *Recorder) At(segments ...string) *Recorder {
 	defer r.lock()()
-	at := r
+	current := r
 	for _, s := range segments {
-		if at = at.children[s]; at == nil {
+		if current = current.children[s]; current == nil {
 			return nil
 		}
 	}
-	return at
+	return current
 }
 
 // Label is the label of a child.

@@ -52,23 +52,23 @@ func (s *suite) childrenAreGuarded(t *testing.T, sample devices.Settings) {
 	writer, writes := d.(devices.ChildWriter)
 	ended, end := context.WithCancel(t.Context())
 	end()
-	record.each(nil, func(at []string, schema *model.Schema) {
+	record.each(nil, func(path []string, schema *model.Schema) {
 		checkGuarded(t, schema)
 		if len(schema.Settings) > 0 {
-			t.Errorf("child %v has settings, which nobody acts by", at)
+			t.Errorf("child %v has settings, which nobody acts by", path)
 		}
 		for _, v := range schema.Variables {
 			if !v.Writable {
 				continue
 			}
 			if !writes {
-				t.Errorf("%s of child %v is writable, and the device is no ChildWriter", v.Name, at)
+				t.Errorf("%s of child %v is writable, and the device is no ChildWriter", v.Name, path)
 				continue
 			}
 			began := time.Now()
-			_ = writer.WriteChild(ended, at, v.Name, someValue(v.Type), record)
+			_ = writer.WriteChild(ended, path, v.Name, someValue(v.Type), record)
 			if took := time.Since(began); took > slack {
-				t.Errorf("setting %s of child %v took %s although its context had ended", v.Name, at, took)
+				t.Errorf("setting %s of child %v took %s although its context had ended", v.Name, path, took)
 			}
 		}
 	})
@@ -81,10 +81,10 @@ func (s *suite) childrenAreGuarded(t *testing.T, sample devices.Settings) {
 }
 
 // each calls visit for all descendants.
-func (r *Recorder) each(above []string, visit func(at []string, schema *model.Schema)) {
+func (r *Recorder) each(parentPath []string, visit func(path []string, schema *model.Schema)) {
 	for _, segment := range r.Children() {
-		child, at := r.At(segment), append(above[:len(above):len(above)], segment)
-		visit(at, child.schema)
-		child.each(at, visit)
+		child, path := r.At(segment), append(parentPath[:len(parentPath):len(parentPath)], segment)
+		visit(path, child.schema)
+		child.each(path, visit)
 	}
 }
