@@ -14,12 +14,12 @@ func FuzzControl(f *testing.F) {
 	f.Fuzz(func(t *testing.T, extra []byte, six bool) {
 		now := time.Now()
 		p := packet{at: now}
-		p.read(extra, six)
+		p.parseControl(extra, six)
 		if p.at.After(now) || now.Sub(p.at) > time.Second {
 			t.Errorf("it came at %s, and it is %s", p.at, now)
 		}
-		if p.speaker != (netip.Addr{}) && p.report == "" {
-			t.Errorf("%s reports nothing", p.speaker)
+		if p.reporter != (netip.Addr{}) && p.report == "" {
+			t.Errorf("%s reports nothing", p.reporter)
 		}
 	})
 }

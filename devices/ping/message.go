@@ -31,9 +31,9 @@ type token [tokenSize]byte
 
 // echo identifies a probe in a request or reply.
 type echo struct {
-	id, seq uint16
-	token   token
-	known   bool // the token is present; routers may quote only the first 8 bytes
+	id, seq  uint16
+	token    token
+	hasToken bool // the token is present; routers may quote only the first 8 bytes
 }
 
 // message is a decoded incoming ICMP message.
@@ -88,7 +88,7 @@ func decode(ipv6 bool, b []byte) (message, bool) {
 	}
 	if b[0] == replyType && b[1] == 0 {
 		e := readEcho(b)
-		return message{echo: e, reply: true}, e.known
+		return message{echo: e, reply: true}, e.hasToken
 	}
 	reason := reasonOf(ipv6, b[0], b[1])
 	if reason == "" {
@@ -104,7 +104,7 @@ func decode(ipv6 bool, b []byte) (message, bool) {
 func readEcho(b []byte) echo {
 	e := echo{id: binary.BigEndian.Uint16(b[4:]), seq: binary.BigEndian.Uint16(b[6:])}
 	if len(b) >= echoHeader+tokenSize {
-		e.token, e.known = token(b[echoHeader:echoHeader+tokenSize]), true
+		e.token, e.hasToken = token(b[echoHeader:echoHeader+tokenSize]), true
 	}
 	return e
 }

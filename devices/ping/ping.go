@@ -65,13 +65,13 @@ func (Driver) Checks() []profiles.DeviceCheck { return checks }
 
 type device struct {
 	devices.FixedChecks
-	options options
-	pool    *pool
-	tally   counters // guarded by the pool's mu
+	options  options
+	pool     *pool
+	counters counters // guarded by the pool's mu
 
 	mu       sync.Mutex // guards what is below
 	held     [2]bool    // which of the pool's sockets it holds
-	before   *round     // the previous poll's round
+	previous *round     // the previous poll's round
 	address  netip.Addr
 	resolved time.Time
 }
@@ -80,34 +80,34 @@ type device struct {
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	at, err := d.resolve(ctx)
+	addr, err := d.resolve(ctx)
 	if err != nil {
 		return err
 	}
-	if err := egress.Check(ctx, netip.AddrPortFrom(at, 0).String()); err != nil {
+	if err := egress.Check(ctx, netip.AddrPortFrom(addr, 0).String()); err != nil {
 		return err
 	}
 	r := &round{
-		target: at, ipv6: at.Is6(), count: d.options.probes, size: d.options.size, spacing: d.options.spacing, wait: d.options.wait,
-		tally: &d.tally, changed: make(chan struct{}, 1),
+		target: addr, ipv6: addr.Is6(), count: d.options.probes, size: d.options.size, spacing: d.options.spacing, wait: d.options.wait,
+		counters: &d.counters, changed: make(chan struct{}, 1),
 	}
 	if err := d.acquire(r.ipv6); err != nil {
 		return err
 	}
-	if d.before != nil {
-		d.pool.forget(d.before)
+	if d.previous != nil {
+		d.pool.forget(d.previous)
 	}
-	d.before = r
+	d.previous = r
 	err = r.run(ctx, d.pool)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	f := r.computeStats(d.pool)
-	publish.Publish(f.updates(at, model.TimeOf(time.Now())))
-	if f.received == 0 {
+	s := r.computeStats(d.pool)
+	publish.Publish(s.updates(addr, model.TimeOf(time.Now())))
+	if s.received == 0 {
 		d.resolved = time.Time{} // the name may have another address by now
 	}
-	return f.verdict(at, d.options.wait, err)
+	return s.pollError(addr, d.options.wait, err)
 }
 
 // Repeatable is true: a poll only reads.
@@ -124,8 +124,8 @@ func (d *device) acquire(ipv6 bool) error {
 
 // resolve returns the address to ping. If the name stops resolving, the last address stays in use.
 func (d *device) resolve(ctx context.Context) (netip.Addr, error) {
-	if at, err := netip.ParseAddr(d.options.host); err == nil {
-		return at.Unmap(), nil
+	if addr, err := netip.ParseAddr(d.options.host); err == nil {
+		return addr.Unmap(), nil
 	}
 	if d.address.IsValid() && time.Since(d.resolved) < resolveEvery {
 		return d.address, nil
@@ -135,7 +135,7 @@ func (d *device) resolve(ctx context.Context) (netip.Addr, error) {
 		err = &net.DNSError{Name: d.options.host, IsNotFound: true}
 	}
 	if err == nil {
-		err = usable(all[0], d.options.network)
+		err = checkAddress(all[0], d.options.network)
 	}
 	if err != nil {
 		if d.address.IsValid() && ctx.Err() == nil {
@@ -147,46 +147,46 @@ func (d *device) resolve(ctx context.Context) (netip.Addr, error) {
 	return d.address, nil
 }
 
-// verdict returns nil if at least one ping was answered, and otherwise the reason.
-func (f *stats) verdict(at netip.Addr, wait time.Duration, failed error) error {
+// pollError returns nil if at least one ping was answered, and otherwise the reason.
+func (s *stats) pollError(addr netip.Addr, wait time.Duration, failed error) error {
 	switch {
-	case f.received > 0:
+	case s.received > 0:
 		return nil
-	case f.reason != "":
-		return model.Errorf(model.KindUnavailable, "%s: %s", at, f.reason)
+	case s.reason != "":
+		return model.Errorf(model.KindUnavailable, "%s: %s", addr, s.reason)
 	case failed != nil:
-		return devices.NetworkError("pinging "+at.String(), failed)
-	case f.sent == 0:
-		return model.Errorf(model.KindTimeout, "no ping could be sent to %s in time: this node sends too many", at)
+		return devices.NetworkError("pinging "+addr.String(), failed)
+	case s.sent == 0:
+		return model.Errorf(model.KindTimeout, "no ping could be sent to %s in time: this node sends too many", addr)
 	}
-	return model.Errorf(model.KindTimeout, "no answer from %s to %d pings within %s", at, f.sent, wait)
+	return model.Errorf(model.KindTimeout, "no answer from %s to %d pings within %s", addr, s.sent, wait)
 }
 
 // updates converts the statistics to variables. Without a reply, the round-trip variables are left as
 // they were.
-func (f *stats) updates(at netip.Addr, now model.Time) []devices.Update {
+func (s *stats) updates(addr netip.Addr, now model.Time) []devices.Update {
 	batch := []devices.Update{
-		{Variable: variableLoss, Value: model.Float64(f.loss), Source: now},
-		{Variable: variableSent, Value: model.Int64(int64(f.sent)), Source: now},
-		{Variable: variableReceived, Value: model.Int64(int64(f.received)), Source: now},
-		{Variable: variableDuplicates, Value: model.Int64(f.duplicates), Source: now},
-		{Variable: variableLate, Value: model.Int64(f.late), Source: now},
-		{Variable: variableUnreachable, Value: model.String(f.reason), Source: now},
-		{Variable: variableAddress, Value: model.String(at.String()), Source: now},
+		{Variable: variableLoss, Value: model.Float64(s.loss), Source: now},
+		{Variable: variableSent, Value: model.Int64(int64(s.sent)), Source: now},
+		{Variable: variableReceived, Value: model.Int64(int64(s.received)), Source: now},
+		{Variable: variableDuplicates, Value: model.Int64(s.duplicates), Source: now},
+		{Variable: variableLate, Value: model.Int64(s.late), Source: now},
+		{Variable: variableUnreachable, Value: model.String(s.reason), Source: now},
+		{Variable: variableAddress, Value: model.String(addr.String()), Source: now},
 	}
-	if f.received == 0 {
+	if s.received == 0 {
 		return batch
 	}
-	jitter := devices.Update{Variable: variableJitter, Value: model.Duration(f.jitter), Source: now}
-	if f.pairs == 0 {
+	jitter := devices.Update{Variable: variableJitter, Value: model.Duration(s.jitter), Source: now}
+	if s.pairs == 0 {
 		jitter.Value, jitter.Quality = model.Value{}, model.QualityNotRead // jitter needs two consecutive replies
 	}
 	return append(batch, jitter,
-		devices.Update{Variable: variableLast, Value: model.Duration(f.last), Source: now},
-		devices.Update{Variable: variableLeast, Value: model.Duration(f.least), Source: now},
-		devices.Update{Variable: variableAverage, Value: model.Duration(f.average), Source: now},
-		devices.Update{Variable: variableMost, Value: model.Duration(f.most), Source: now},
-		devices.Update{Variable: variableTTL, Value: model.Int64(int64(f.hops)), Source: now},
+		devices.Update{Variable: variableLast, Value: model.Duration(s.last), Source: now},
+		devices.Update{Variable: variableMin, Value: model.Duration(s.minRTT), Source: now},
+		devices.Update{Variable: variableAverage, Value: model.Duration(s.average), Source: now},
+		devices.Update{Variable: variableMax, Value: model.Duration(s.maxRTT), Source: now},
+		devices.Update{Variable: variableTTL, Value: model.Int64(int64(s.hops)), Source: now},
 	)
 }
 
@@ -204,9 +204,9 @@ func (d *device) Write(context.Context, int, model.Value, devices.Publisher) err
 func (d *device) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.before != nil {
-		d.pool.forget(d.before)
-		d.before = nil
+	if d.previous != nil {
+		d.pool.forget(d.previous)
+		d.previous = nil
 	}
 	var errs []error
 	for family, held := range d.held {
@@ -219,27 +219,27 @@ func (d *device) Close() error {
 }
 
 // Discover pings an address twice.
-func (d Driver) Discover(ctx context.Context, at netip.Addr, _ devices.Settings) (devices.Found, bool, error) {
-	at = at.Unmap()
-	if err := usable(at, "ip"); err != nil {
+func (d Driver) Discover(ctx context.Context, addr netip.Addr, _ devices.Settings) (devices.Found, bool, error) {
+	addr = addr.Unmap()
+	if err := checkAddress(addr, "ip"); err != nil {
 		return devices.Found{}, false, err
 	}
-	if err := d.pool.acquire(at.Is6()); err != nil {
+	if err := d.pool.acquire(addr.Is6()); err != nil {
 		return devices.Found{}, false, err
 	}
-	r := &round{target: at, ipv6: at.Is6(), count: 2, size: 56, spacing: 100 * time.Millisecond, wait: time.Second, tally: &counters{}, changed: make(chan struct{}, 1)}
+	r := &round{target: addr, ipv6: addr.Is6(), count: 2, size: 56, spacing: 100 * time.Millisecond, wait: time.Second, counters: &counters{}, changed: make(chan struct{}, 1)}
 	err := r.run(ctx, d.pool)
 	d.pool.forget(r)
-	f := r.computeStats(d.pool)
-	err = errors.Join(err, d.pool.release(at.Is6()))
-	if f.received == 0 {
+	s := r.computeStats(d.pool)
+	err = errors.Join(err, d.pool.release(addr.Is6()))
+	if s.received == 0 {
 		if ctx.Err() == nil && err != nil {
 			return devices.Found{}, false, nil // there is no route, so there is nothing to find
 		}
 		return devices.Found{}, false, ctx.Err()
 	}
 	return devices.Found{
-		Kind: Kind, Name: at.String(), Description: fmt.Sprintf("answers pings, in %s", f.average),
-		Settings: devices.Settings{"host": model.String(at.String())},
+		Kind: Kind, Name: addr.String(), Description: fmt.Sprintf("answers pings, in %s", s.average),
+		Settings: devices.Settings{"host": model.String(addr.String())},
 	}, true, nil
 }

@@ -60,7 +60,7 @@ func TestThousandsShareASocket(t *testing.T) {
 		all[i] = open(t, driver, with(fmt.Sprintf("127.%d.%d.%d", 1+i/60000, i/250%240, 1+i%250), devices.Settings{"reply_wait": model.Duration(2 * time.Second)}))
 		records[i] = devicetest.NewRecorder(schema)
 	}
-	if driver.pool.sockets != [2]*shared{} {
+	if driver.pool.sockets != [2]*sharedSocket{} {
 		t.Error("there is a socket before the first poll")
 	}
 	before := files(t)
@@ -105,7 +105,7 @@ func TestThousandsShareASocket(t *testing.T) {
 	if err := all[0].Close(); err != nil {
 		t.Error(err)
 	}
-	if driver.pool.sockets != [2]*shared{} || len(driver.pool.probes) != 0 || files(t) != before {
+	if driver.pool.sockets != [2]*sharedSocket{} || len(driver.pool.probes) != 0 || files(t) != before {
 		t.Errorf("without a device there are still %v, %d probes", driver.pool.sockets, len(driver.pool.probes))
 	}
 }
@@ -292,7 +292,7 @@ func TestDiscover(t *testing.T) {
 			t.Errorf("%s: %+v, %v, %v", host, found, is, err)
 		}
 	}
-	if driver.pool.sockets != [2]*shared{} || len(driver.pool.probes) != 0 {
+	if driver.pool.sockets != [2]*sharedSocket{} || len(driver.pool.probes) != 0 {
 		t.Errorf("afterwards there are %v, %d probes", driver.pool.sockets, len(driver.pool.probes))
 	}
 }

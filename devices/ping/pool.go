@@ -15,20 +15,20 @@ import (
 // pool is the state that all pings of a node share: one socket per address family, open while any
 // device needs it, the outstanding probes, and the rate limiter.
 type pool struct {
-	pace rateLimiter
+	limiter rateLimiter
 
-	mu      sync.Mutex // guards the fields below, and the probes
-	sockets [2]*shared // IPv4 and IPv6
+	mu      sync.Mutex       // guards the fields below, and the probes
+	sockets [2]*sharedSocket // IPv4 and IPv6
 	probes  map[key]*probe
 	seq     uint16
 	tokens  *rand.ChaCha8
 	foreign uint64 // messages that matched no probe
 }
 
-// shared is a reference-counted socket.
-type shared struct {
+// sharedSocket is a reference-counted socket.
+type sharedSocket struct {
 	socket *socket
-	space  []byte // for one packet
+	buf    []byte // holds one packet
 	users  int
 	ended  chan struct{} // closed when its reader has ended
 }
@@ -67,7 +67,7 @@ const (
 func newPool() *pool {
 	var seed [32]byte
 	_, _ = cryptorand.Read(seed[:]) // it never fails
-	p := &pool{pace: rateLimiter{every: time.Second / sendRate, burst: sendBurst}, probes: map[key]*probe{}, tokens: rand.NewChaCha8(seed)}
+	p := &pool{limiter: rateLimiter{every: time.Second / sendRate, burst: sendBurst}, probes: map[key]*probe{}, tokens: rand.NewChaCha8(seed)}
 	p.seq = uint16(p.tokens.Uint64())
 	return p
 }
@@ -89,7 +89,7 @@ func (p *pool) acquire(ipv6 bool) error {
 		if err != nil {
 			return err
 		}
-		s = &shared{socket: opened, space: make([]byte, 64<<10), ended: make(chan struct{})}
+		s = &sharedSocket{socket: opened, buf: make([]byte, 64<<10), ended: make(chan struct{})}
 		p.sockets[slot(ipv6)] = s
 		go p.read(s)
 	}
@@ -114,7 +114,7 @@ func (p *pool) release(ipv6 bool) error {
 }
 
 // read dispatches incoming packets until the socket is closed.
-func (p *pool) read(s *shared) {
+func (p *pool) read(s *sharedSocket) {
 	defer close(s.ended)
 	var err error
 	step := func() bool {
@@ -137,13 +137,13 @@ const maxDrained = 1 << 15
 
 // drain dispatches the packets that have arrived. The caller holds mu: a reader that took it for each
 // packet would wait behind thousands of senders each time.
-func (p *pool) drain(s *shared) error {
+func (p *pool) drain(s *sharedSocket) error {
 	for range maxDrained {
-		in, err := s.socket.receive(s.space)
+		in, err := s.socket.receive(s.buf)
 		if err != nil {
 			return err
 		}
-		p.dispatch(s.socket.six, s.socket.id, in)
+		p.dispatch(s.socket.ipv6, s.socket.id, in)
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (p *pool) drain(s *shared) error {
 // launch sends one probe of a round. It waits for the rate limiter, and retries while the send
 // buffer is full, until ctx ends.
 func (p *pool) launch(ctx context.Context, r *round) error {
-	if err := p.pace.wait(ctx); err != nil {
+	if err := p.limiter.wait(ctx); err != nil {
 		return err
 	}
 	for {
@@ -171,16 +171,16 @@ func (p *pool) send(r *round) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.sockets[slot(r.ipv6)]
-	one := &probe{round: r, key: p.freeKey(r.target.WithZone(""))}
-	one.echo = echo{id: s.socket.id, seq: one.key.seq, known: true}
-	_, _ = p.tokens.Read(one.echo.token[:])
-	message := request(r.ipv6, one.echo, r.size)
-	one.sent = time.Now()
+	pr := &probe{round: r, key: p.freeKey(r.target.WithZone(""))}
+	pr.echo = echo{id: s.socket.id, seq: pr.key.seq, hasToken: true}
+	_, _ = p.tokens.Read(pr.echo.token[:])
+	message := request(r.ipv6, pr.echo, r.size)
+	pr.sent = time.Now()
 	if err := s.socket.send(r.target, message); err != nil {
 		return err
 	}
-	p.probes[one.key] = one
-	r.probes = append(r.probes, one)
+	p.probes[pr.key] = pr
+	r.probes = append(r.probes, pr)
 	return nil
 }
 
@@ -199,8 +199,8 @@ func (p *pool) freeKey(target netip.Addr) key {
 func (p *pool) forget(r *round) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, one := range r.probes {
-		delete(p.probes, one.key)
+	for _, pr := range r.probes {
+		delete(p.probes, pr.key)
 	}
 }
 
@@ -212,7 +212,7 @@ func (p *pool) dispatch(ipv6 bool, id uint16, in packet) {
 	switch {
 	case in.report != "" && len(in.data) >= echoHeader:
 		m, ok = message{echo: readEcho(in.data), target: in.from, reason: in.report}, true
-		in.from = in.speaker
+		in.from = in.reporter
 	case in.report == "":
 		m, ok = decode(ipv6, in.data)
 	}
@@ -223,13 +223,13 @@ func (p *pool) dispatch(ipv6 bool, id uint16, in packet) {
 	if m.reply {
 		target = in.from
 	}
-	one := p.probes[key{target.WithZone(""), m.echo.seq}]
-	expected := one != nil && m.echo.id == id
-	if !expected || m.echo.known && m.echo.token != one.echo.token {
+	pr := p.probes[key{target.WithZone(""), m.echo.seq}]
+	expected := pr != nil && m.echo.id == id
+	if !expected || m.echo.hasToken && m.echo.token != pr.echo.token {
 		p.foreign++
 		return
 	}
-	one.record(m, in)
+	pr.record(m, in)
 }
 
 // record records a reply or an ICMP error. The caller holds the pool's mu.
@@ -244,11 +244,11 @@ func (o *probe) record(m message, in packet) {
 			o.reason += ", says " + in.from.String()
 		}
 	case o.answered:
-		r.tally.duplicates++
+		r.counters.duplicates++
 		return
 	case o.waitEnded:
 		o.answered, o.late = true, true
-		r.tally.late++
+		r.counters.late++
 		return
 	default: // a reply, which overrides an earlier ICMP error
 		o.done, o.answered, o.hops = true, true, in.hops

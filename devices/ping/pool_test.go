@@ -13,11 +13,11 @@ import (
 
 // a round of a few probes to one target, sent at known times, without a socket.
 func sent(p *pool, target string, count int) *round {
-	r := &round{target: netip.MustParseAddr(target), wait: time.Second, tally: &counters{}, changed: make(chan struct{}, 1)}
+	r := &round{target: netip.MustParseAddr(target), wait: time.Second, counters: &counters{}, changed: make(chan struct{}, 1)}
 	r.ipv6 = r.target.Is6()
 	for i := range count {
 		one := &probe{round: r, key: p.freeKey(r.target), sent: time.Now()}
-		one.echo = echo{id: 7, seq: one.key.seq, known: true, token: token{byte(i), 1}}
+		one.echo = echo{id: 7, seq: one.key.seq, hasToken: true, token: token{byte(i), 1}}
 		p.probes[one.key] = one
 		r.probes = append(r.probes, one)
 	}
@@ -131,7 +131,7 @@ func TestFigures(t *testing.T) {
 	p.dispatch(false, 7, reply(r.probes[1], 15*ms, nil))
 	p.dispatch(false, 7, reply(r.probes[1], 16*ms, nil))
 	f := r.computeStats(p)
-	if f.sent != 6 || f.received != 5 || f.loss < 16.66 || f.loss > 16.67 || f.least != 8*ms || f.most != 21*ms || f.last != 21*ms || f.average != 14600*time.Microsecond || f.duplicates != 2 {
+	if f.sent != 6 || f.received != 5 || f.loss < 16.66 || f.loss > 16.67 || f.minRTT != 8*ms || f.maxRTT != 21*ms || f.last != 21*ms || f.average != 14600*time.Microsecond || f.duplicates != 2 {
 		t.Errorf("got %+v", f)
 	}
 	if want := (4*ms + 6*ms + 1*ms) / 3; f.jitter != want || f.pairs != 3 { // not between the third and the fifth
@@ -240,9 +240,9 @@ func TestUnreadRepliesAreNotLost(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = opened.close() })
 	p := newPool()
-	p.sockets[0] = &shared{socket: opened, space: make([]byte, 2048)} // its reader never gets a turn
+	p.sockets[0] = &sharedSocket{socket: opened, buf: make([]byte, 2048)} // its reader never gets a turn
 
-	r := &round{target: netip.MustParseAddr("127.0.0.1"), count: 3, size: 56, wait: 100 * time.Millisecond, tally: &counters{}, changed: make(chan struct{}, 1)}
+	r := &round{target: netip.MustParseAddr("127.0.0.1"), count: 3, size: 56, wait: 100 * time.Millisecond, counters: &counters{}, changed: make(chan struct{}, 1)}
 	if err := r.run(t.Context(), p); err != nil || r.computeStats(p).received != 3 {
 		t.Errorf("%+v, %v", r.computeStats(p), err)
 	}

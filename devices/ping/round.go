@@ -10,14 +10,14 @@ import (
 
 // round is the pings of one poll. The pool's mu guards probes.
 type round struct {
-	target  netip.Addr
-	ipv6    bool
-	count   int
-	size    int
-	spacing time.Duration
-	wait    time.Duration // timeout for each reply
-	tally   *counters     // the device's probe counters
-	changed chan struct{} // capacity 1: a probe was answered, or reported lost
+	target   netip.Addr
+	ipv6     bool
+	count    int
+	size     int
+	spacing  time.Duration
+	wait     time.Duration // timeout for each reply
+	counters *counters     // the device's probe counters
+	changed  chan struct{} // capacity 1: a probe was answered, or reported lost
 
 	probes []*probe // the probes sent in this round
 }
@@ -48,8 +48,8 @@ func (r *round) run(ctx context.Context, p *pool) error {
 	if r.waiting() {
 		_ = p.drain(p.sockets[slot(r.ipv6)]) // a reply that a busy node has not read yet is not lost
 	}
-	for _, one := range r.probes {
-		one.waitEnded = true
+	for _, pr := range r.probes {
+		pr.waitEnded = true
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		r.leaveOutUndecided()
@@ -102,14 +102,14 @@ func (r *round) leaveOutUndecided() {
 
 // stats are the statistics of a round.
 type stats struct {
-	sent, received             int
-	loss                       float64 // percent
-	last, least, average, most time.Duration
-	jitter                     time.Duration
-	pairs                      int // number of reply pairs that jitter was computed from
-	hops                       int // TTL or hop limit of the last reply
-	reason                     string
-	duplicates, late           int64
+	sent, received                int
+	loss                          float64 // percent
+	last, minRTT, average, maxRTT time.Duration
+	jitter                        time.Duration
+	pairs                         int // number of reply pairs that jitter was computed from
+	hops                          int // TTL or hop limit of the last reply
+	reason                        string
+	duplicates, late              int64
 }
 
 // computeStats computes a round's statistics. Jitter is the mean absolute difference between the round
@@ -119,43 +119,43 @@ type stats struct {
 func (r *round) computeStats(p *pool) stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f := stats{duplicates: r.tally.duplicates, late: r.tally.late}
+	s := stats{duplicates: r.counters.duplicates, late: r.counters.late}
 	var sum, differences time.Duration
 	var before *probe
 	for _, o := range r.probes {
 		if o.undecided {
 			continue
 		}
-		f.sent++
+		s.sent++
 		if !o.inTime() {
 			if o.reason != "" {
-				f.reason = o.reason
+				s.reason = o.reason
 			}
 			before = nil
 			continue
 		}
-		if f.received == 0 || o.rtt < f.least {
-			f.least = o.rtt
+		if s.received == 0 || o.rtt < s.minRTT {
+			s.minRTT = o.rtt
 		}
-		f.received++
-		f.last, f.most, f.hops = o.rtt, max(f.most, o.rtt), o.hops
+		s.received++
+		s.last, s.maxRTT, s.hops = o.rtt, max(s.maxRTT, o.rtt), o.hops
 		sum += o.rtt
 		if before != nil {
 			differences += (o.rtt - before.rtt).Abs()
-			f.pairs++
+			s.pairs++
 		}
 		before = o
 	}
-	if f.sent > 0 {
-		f.loss = 100 * float64(f.sent-f.received) / float64(f.sent)
+	if s.sent > 0 {
+		s.loss = 100 * float64(s.sent-s.received) / float64(s.sent)
 	}
-	if f.received > 0 {
-		f.average = sum / time.Duration(f.received)
+	if s.received > 0 {
+		s.average = sum / time.Duration(s.received)
 	}
-	if f.pairs > 0 {
-		f.jitter = differences / time.Duration(f.pairs)
+	if s.pairs > 0 {
+		s.jitter = differences / time.Duration(s.pairs)
 	}
-	return f
+	return s
 }
 
 // inTime reports whether the answer came while it was waited for. The caller holds the pool's mu.

@@ -12,9 +12,9 @@ import (
 const (
 	variableLoss = iota
 	variableLast
-	variableLeast
+	variableMin
 	variableAverage
-	variableMost
+	variableMax
 	variableJitter
 	variableSent
 	variableReceived
@@ -45,9 +45,9 @@ var schema = &model.Schema{
 	Variables: []model.Variable{
 		variableLoss:        {Name: "loss", Type: model.TypeFloat64, Unit: "%", Description: "Percentage of the last poll's pings that were not answered."},
 		variableLast:        {Name: "rtt_last", Type: model.TypeDuration, Description: "Round trip of the last answer."},
-		variableLeast:       {Name: "rtt_min", Type: model.TypeDuration, Description: "Shortest round trip of the last poll."},
+		variableMin:         {Name: "rtt_min", Type: model.TypeDuration, Description: "Shortest round trip of the last poll."},
 		variableAverage:     {Name: "rtt_avg", Type: model.TypeDuration, Description: "Mean round trip of the last poll."},
-		variableMost:        {Name: "rtt_max", Type: model.TypeDuration, Description: "Longest round trip of the last poll."},
+		variableMax:         {Name: "rtt_max", Type: model.TypeDuration, Description: "Longest round trip of the last poll."},
 		variableJitter:      {Name: "jitter", Type: model.TypeDuration, Description: "Mean difference between consecutive round-trip times in the last poll."},
 		variableSent:        {Name: "sent", Type: model.TypeInt64, Description: "Number of pings sent in the last poll."},
 		variableReceived:    {Name: "received", Type: model.TypeInt64, Description: "Number of pings answered in time in the last poll."},
@@ -105,22 +105,22 @@ func parse(s devices.Settings) (options, error) {
 	if needs, limit := time.Duration(o.probes-1)*o.spacing+o.wait, s[devices.SettingTimeout].Duration(); limit > 0 && needs > limit {
 		return o, devices.BadSetting("reply_wait", "%d pings, one each %s, and %s for the last answer take %s, and timeout is %s", probes, o.spacing, o.wait, needs, limit)
 	}
-	if at, err := netip.ParseAddr(o.host); err == nil {
-		if err := usable(at, o.network); err != nil {
+	if addr, err := netip.ParseAddr(o.host); err == nil {
+		if err := checkAddress(addr, o.network); err != nil {
 			return o, devices.BadSetting("host", "%v", err)
 		}
 	}
 	return o, nil
 }
 
-// usable rejects addresses that are not unicast, or not of the required family.
-func usable(at netip.Addr, network string) error {
-	at = at.Unmap()
+// checkAddress rejects addresses that are not unicast, or not of the required family.
+func checkAddress(addr netip.Addr, network string) error {
+	addr = addr.Unmap()
 	switch {
-	case at.IsUnspecified(), at.IsMulticast(), at == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
-		return model.Errorf(model.KindInvalid, "%s is not the address of one host", at)
-	case network == "ip4" && !at.Is4(), network == "ip6" && !at.Is6():
-		return model.Errorf(model.KindInvalid, "%s is not in the chosen address family", at)
+	case addr.IsUnspecified(), addr.IsMulticast(), addr == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
+		return model.Errorf(model.KindInvalid, "%s is not the address of one host", addr)
+	case network == "ip4" && !addr.Is4(), network == "ip6" && !addr.Is6():
+		return model.Errorf(model.KindInvalid, "%s is not in the chosen address family", addr)
 	}
 	return nil
 }

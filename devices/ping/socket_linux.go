@@ -15,16 +15,16 @@ import (
 	"banyan/model"
 )
 
-// buffer is the socket's buffer size in each direction. It must hold the bursts of thousands of
+// bufferSize is the socket's buffer size in each direction. It must hold the bursts of thousands of
 // targets, and the packets that wait for ARP replies from dead hosts: with the default 208 KiB,
 // about 270 dead hosts block all others.
-const buffer = 8 << 20
+const bufferSize = 8 << 20
 
 // socket sends and receives ICMP for one address family. With the privilege it is a raw socket,
 // which also sees other programs' messages. Without, it is a ping socket, for which the kernel
 // chooses the identifier.
 type socket struct {
-	six  bool
+	ipv6 bool
 	raw  bool
 	id   uint16
 	file *os.File
@@ -33,12 +33,12 @@ type socket struct {
 
 // packet is a message that came in.
 type packet struct {
-	from    netip.Addr // the sender; for a queued error, the probe's destination
-	data    []byte     // starts at the ICMP header
-	hops    int        // TTL or hop limit; 0 if unknown
-	at      time.Time
-	report  string // for a queued ICMP error, its description; data is then the probe
-	speaker netip.Addr
+	from     netip.Addr // the sender; for a queued error, the probe's destination
+	data     []byte     // starts at the ICMP header
+	hops     int        // TTL or hop limit; 0 if unknown
+	at       time.Time
+	report   string     // for a queued ICMP error, its description; data is then the probe
+	reporter netip.Addr // for a queued ICMP error, its sender
 }
 
 // openSocket opens a raw socket, or else an unprivileged ping socket.
@@ -47,7 +47,7 @@ func openSocket(ipv6 bool, id uint16) (*socket, error) {
 	if ipv6 {
 		family, protocol = unix.AF_INET6, unix.IPPROTO_ICMPV6
 	}
-	s := &socket{six: ipv6, raw: true, id: id}
+	s := &socket{ipv6: ipv6, raw: true, id: id}
 	fd, err := unix.Socket(family, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, protocol)
 	if errors.Is(err, unix.EPERM) || errors.Is(err, unix.EACCES) {
 		s.raw = false
@@ -61,7 +61,7 @@ func openSocket(ipv6 bool, id uint16) (*socket, error) {
 	case err != nil:
 		return nil, os.NewSyscallError("socket for pings", err)
 	}
-	if err = s.set(fd); err != nil {
+	if err = s.configure(fd); err != nil {
 		_ = unix.Close(fd)
 		return nil, err
 	}
@@ -78,20 +78,22 @@ var errPrivilege = &model.Error{
 		"or allow its group: sysctl net.ipv4.ping_group_range=\"0 2147483647\"",
 }
 
-func (s *socket) set(fd int) error {
+// configure sets the buffer sizes, asks for timestamps and hop limits, and selects the ICMP messages
+// to receive.
+func (s *socket) configure(fd int) error {
 	for _, o := range []struct{ force, plain int }{{unix.SO_RCVBUFFORCE, unix.SO_RCVBUF}, {unix.SO_SNDBUFFORCE, unix.SO_SNDBUF}} {
-		if unix.SetsockoptInt(fd, unix.SOL_SOCKET, o.force, buffer) != nil {
-			_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, o.plain, buffer) // the kernel caps this at the system's maximum
+		if unix.SetsockoptInt(fd, unix.SOL_SOCKET, o.force, bufferSize) != nil {
+			_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, o.plain, bufferSize) // the kernel caps this at the system's maximum
 		}
 	}
 	err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1)
-	if s.six {
+	if s.ipv6 {
 		err = errors.Join(err, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1))
 	} else {
 		err = errors.Join(err, unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_RECVTTL, 1))
 	}
 	switch {
-	case s.raw && s.six:
+	case s.raw && s.ipv6:
 		filter := unix.ICMPv6Filter{}
 		for i := range filter.Data {
 			filter.Data[i] = ^uint32(0)
@@ -104,16 +106,16 @@ func (s *socket) set(fd int) error {
 		const icmpFilter = 1 // linux/icmp.h
 		wanted := 1<<echoReply4 | 1<<unreachable4 | 1<<timeExceeded4 | 1<<badParameter4
 		err = errors.Join(err, unix.SetsockoptInt(fd, unix.SOL_RAW, icmpFilter, int(int32(^uint32(wanted)))))
-	case s.six:
-		err = errors.Join(err, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVERR, 1), unix.Bind(fd, &unix.SockaddrInet6{}), s.learn(fd))
+	case s.ipv6:
+		err = errors.Join(err, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVERR, 1), unix.Bind(fd, &unix.SockaddrInet6{}), s.readID(fd))
 	default:
-		err = errors.Join(err, unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_RECVERR, 1), unix.Bind(fd, &unix.SockaddrInet4{}), s.learn(fd))
+		err = errors.Join(err, unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_RECVERR, 1), unix.Bind(fd, &unix.SockaddrInet4{}), s.readID(fd))
 	}
 	return err
 }
 
-// learn asks the kernel which identifier it chose.
-func (s *socket) learn(fd int) error {
+// readID asks the kernel which identifier it chose.
+func (s *socket) readID(fd int) error {
 	name, err := unix.Getsockname(fd)
 	switch at := name.(type) {
 	case *unix.SockaddrInet4:
@@ -130,7 +132,7 @@ var errFull = errors.New("the socket's buffer is full")
 // send never blocks, because that would delay the pings to all other targets.
 func (s *socket) send(to netip.Addr, b []byte) error {
 	var address unix.Sockaddr = &unix.SockaddrInet4{}
-	if s.six {
+	if s.ipv6 {
 		address = &unix.SockaddrInet6{Addr: to.As16(), ZoneId: zoneOf(to)}
 	} else {
 		address = &unix.SockaddrInet4{Addr: to.As4()}
@@ -167,20 +169,20 @@ func (s *socket) watch(step func() bool) error {
 	return s.conn.Read(func(uintptr) bool { return step() })
 }
 
-// receive returns the next message, or errEmpty. The packet's data points into space.
-func (s *socket) receive(space []byte) (packet, error) {
+// receive returns the next message, or errEmpty. The packet's data points into buf.
+func (s *socket) receive(buf []byte) (packet, error) {
 	var p packet
 	var err error
-	extra := make([]byte, 512)
+	control := make([]byte, 512)
 	failed := s.conn.Control(func(fd uintptr) {
-		var n, extras int
+		var n, controlLen int
 		var from unix.Sockaddr
-		n, extras, _, from, err = unix.Recvmsg(int(fd), space, extra, 0)
+		n, controlLen, _, from, err = unix.Recvmsg(int(fd), buf, control, 0)
 		queued := false
 		if err != nil && !s.raw {
-			if q, x, _, f, e := unix.Recvmsg(int(fd), space, extra, unix.MSG_ERRQUEUE); e == nil {
+			if q, x, _, f, e := unix.Recvmsg(int(fd), buf, control, unix.MSG_ERRQUEUE); e == nil {
 				n = q
-				extras = x
+				controlLen = x
 				from = f
 				err = nil
 				queued = true
@@ -190,11 +192,11 @@ func (s *socket) receive(space []byte) (packet, error) {
 			err = errEmpty
 			return
 		}
-		p = packet{from: addressOf(from), data: space[:max(n, 0)], at: time.Now()}
+		p = packet{from: addressOf(from), data: buf[:max(n, 0)], at: time.Now()}
 		if err == nil {
-			p.read(extra[:extras], s.six)
+			p.parseControl(control[:controlLen], s.ipv6)
 		}
-		if s.raw && !s.six {
+		if s.raw && !s.ipv6 {
 			p.data = withoutHeader(p.data)
 		}
 		if queued && p.report == "" {
@@ -217,9 +219,9 @@ func addressOf(from unix.Sockaddr) netip.Addr {
 	return netip.Addr{}
 }
 
-// read parses a packet's control messages.
-func (p *packet) read(extra []byte, ipv6 bool) {
-	all, err := unix.ParseSocketControlMessage(extra)
+// parseControl parses a packet's control messages.
+func (p *packet) parseControl(control []byte, ipv6 bool) {
+	all, err := unix.ParseSocketControlMessage(control)
 	if err != nil {
 		return
 	}
@@ -231,25 +233,25 @@ func (p *packet) read(extra []byte, ipv6 bool) {
 		switch {
 		case level == unix.SOL_SOCKET && kind == unix.SO_TIMESTAMPNS && len(m.Data) >= 16:
 			stamp := time.Unix(int64(binary.NativeEndian.Uint64(m.Data)), int64(binary.NativeEndian.Uint64(m.Data[8:])))
-			p.at = earlier(stamp, p.at)
+			p.at = receiveTime(stamp, p.at)
 		case ipOption(unix.IP_TTL, unix.IPV6_HOPLIMIT) && len(m.Data) >= 4:
 			p.hops = int(binary.NativeEndian.Uint32(m.Data))
 		case ipOption(unix.IP_RECVERR, unix.IPV6_RECVERR) && len(m.Data) >= 16:
 			// linux/errqueue.h: errno, origin, type, code, ..., then the reporter's address
 			p.report = reasonOf(ipv6, m.Data[5], m.Data[6])
 			if ipv6 && len(m.Data) >= 16+24 {
-				p.speaker = netip.AddrFrom16([16]byte(m.Data[24:40]))
+				p.reporter = netip.AddrFrom16([16]byte(m.Data[24:40]))
 			} else if !ipv6 && len(m.Data) >= 16+8 {
-				p.speaker = netip.AddrFrom4([4]byte(m.Data[20:24]))
+				p.reporter = netip.AddrFrom4([4]byte(m.Data[20:24]))
 			}
 		}
 	}
 }
 
-// earlier returns the kernel's receive timestamp if it is plausible. That comes from the wall
+// receiveTime returns the kernel's receive timestamp if it is plausible. That comes from the wall
 // clock, which can be set, so it must lie within the last second. The result has a monotonic
 // reading, derived from that of now.
-func earlier(stamp, now time.Time) time.Time {
+func receiveTime(stamp, now time.Time) time.Time {
 	if before := now.Round(0).Sub(stamp); before >= 0 && before < time.Second {
 		return now.Add(-before)
 	}

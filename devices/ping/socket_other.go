@@ -16,12 +16,12 @@ type socket struct {
 }
 
 type packet struct {
-	from    netip.Addr
-	data    []byte
-	hops    int
-	at      time.Time
-	report  string
-	speaker netip.Addr
+	from     netip.Addr
+	data     []byte
+	hops     int
+	at       time.Time
+	report   string
+	reporter netip.Addr
 }
 
 var errFull = errors.New("the socket's buffer is full")
