@@ -99,20 +99,20 @@ func readInterfaces(ctx context.Context) ([]component, error) {
 	if err != nil {
 		return nil, err
 	}
-	told, err := net.IOCountersWithContext(ctx, true)
+	list, err := net.IOCountersWithContext(ctx, true)
 	if err != nil {
 		return nil, err
 	}
-	counters := make(map[string]net.IOCountersStat, len(told))
-	for _, c := range told {
+	counters := make(map[string]net.IOCountersStat, len(list))
+	for _, c := range list {
 		counters[c.Name] = c
 	}
 	var components []component
 	for _, i := range interfaces {
 		comp := component{name: i.Name}
-		c, told := counters[i.Name]
+		c, reported := counters[i.Name]
 		var err error
-		if !told {
+		if !reported {
 			err = errNotReported
 		}
 		comp.batch.add(interfaceUp, model.Bool(slices.Contains(i.Flags, "up")), nil)
