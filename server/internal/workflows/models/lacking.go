@@ -68,17 +68,17 @@ func (m *Models) reads(rule, other *series.Recording) bool {
 func (r *recorder) earlierSeries(ctx context.Context, receiver *tree.Context, rule *series.Recording) (map[string]map[string]string, error) {
 	var otherRules []lineage.Pattern
 	named := query.Selectors{{labels.MustNewMatcher(labels.MatchEqual, labelName, rule.Name)}}
-	r.m.eachRuleFor(named, func(of *recorder, other *series.Recording) {
-		if other != rule && of.records.receiver == r.records.receiver {
+	r.m.eachRuleFor(named, func(owner *recorder, other *series.Recording) {
+		if other != rule && owner.records.receiver == r.records.receiver {
 			otherRules = append(otherRules, lineage.AtLeast(other.Labels))
 		}
 	})
 
 	known, err := r.m.Receivers.Known(ctx, receiver, rule.Name)
 	found, own := map[string]map[string]string{}, lineage.AtLeast(rule.Labels)
-	for _, of := range known {
-		if own.Matches(of) && !slices.ContainsFunc(otherRules, func(p lineage.Pattern) bool { return p.Matches(of) }) {
-			found[labels.FromMap(of).String()] = of
+	for _, set := range known {
+		if own.Matches(set) && !slices.ContainsFunc(otherRules, func(p lineage.Pattern) bool { return p.Matches(set) }) {
+			found[labels.FromMap(set).String()] = set
 		}
 	}
 	return found, err

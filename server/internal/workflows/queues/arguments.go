@@ -14,18 +14,19 @@ import (
 
 // inputsOf validates the arguments of put.
 func inputsOf(given controller.Arguments) ([]fifo.Input, error) {
-	one := fifo.Input{Body: given["body"].Text(), DedupID: given["dedup_id"].Text(), Delay: given["delay"].Duration()}
+	single := fifo.Input{Body: given["body"].Text(), DedupID: given["dedup_id"].Text(), Delay: given["delay"].Duration()}
 	table := given["messages"].Table()
 	switch {
 	case given["body"].IsNone() == (table == nil):
 		return nil, invalid.Input("", "put needs either body or messages")
 	case table == nil:
-		return []fifo.Input{one}, checkInput(one)
-	case one.DedupID != "":
+		return []fifo.Input{single}, checkInput(single)
+	case single.DedupID != "":
 		return nil, invalid.Input("give messages a column dedup_id", "dedup_id names a single message")
 	case len(table.Rows) == 0 || len(table.Rows) > maxBatch:
 		return nil, invalid.Input("", "a batch has 1 to %d messages, not %d", maxBatch, len(table.Rows))
 	}
+
 	for _, c := range table.Columns {
 		text := c.Name == "body" || c.Name == "dedup_id" || c.Name == "delay"
 		validText := text && c.Type == model.TypeString
@@ -37,7 +38,7 @@ func inputsOf(given controller.Arguments) ([]fifo.Input, error) {
 	inputs := make([]fifo.Input, len(table.Rows))
 	for i, row := range table.Rows {
 		var err error
-		if inputs[i], err = inputOf(table.Columns, row, one.Delay); err != nil {
+		if inputs[i], err = inputOf(table.Columns, row, single.Delay); err != nil {
 			return nil, model.Errorf(model.KindOf(err), "message %d of the batch: %w", i+1, err)
 		}
 	}
@@ -76,7 +77,7 @@ func checkInput(in fifo.Input) error {
 	if len(in.DedupID) > maxDedupIDBytes || strings.ContainsFunc(in.DedupID, unicode.IsControl) {
 		return invalid.Input("", "dedup_id is at most %d bytes, without control characters", maxDedupIDBytes)
 	}
-	return within("delay", in.Delay, 0, maxDelay)
+	return checkRange("delay", in.Delay, 0, maxDelay)
 }
 
 // receiptsOf decodes receipts that are separated by commas or white space.

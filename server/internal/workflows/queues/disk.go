@@ -14,7 +14,7 @@ import (
 	"banyan/store"
 )
 
-// Each queue has a head record at headPrefix + name, and those of package fifo below name + "/".
+// Each queue has a head record at headPrefix + name. The records of package fifo are below name + "/".
 const (
 	space      = "queues"
 	headPrefix = "queue/"
@@ -27,7 +27,7 @@ type head struct {
 	Context model.ContextID `json:"context"`
 }
 
-// disk is the records of one queue.
+// disk reads and writes the records of one queue.
 type disk struct {
 	env  controller.Env
 	id   model.ContextID
@@ -119,8 +119,8 @@ func (d *disk) checkSpace() error {
 	return nil
 }
 
-// sweepLoop deletes the records of removed queues: at the start, for a crash may have left some,
-// and after each removal.
+// sweepLoop deletes the records of removed queues. It does so at the start, because a crash may have
+// left some, and after each removal.
 func (s *service) sweepLoop(ctx context.Context, removed <-chan struct{}) {
 	for {
 		var retry <-chan time.Time
@@ -153,7 +153,7 @@ func (s *service) sweep(ctx context.Context) error {
 
 var errEnough = errors.New("enough records for one commit")
 
-// erase deletes all records, the head last. The store refuses that while the context exists.
+// erase deletes all records of a queue, the head last. The commits fail while its context exists.
 func (d *disk) erase(ctx context.Context) error {
 	for more := true; more; {
 		commit := store.Commit{Class: store.ClassEvents, Conditions: []store.Condition{{Target: store.ByID(d.id), Absent: true}}}

@@ -37,13 +37,13 @@ func (s *service) Call(ctx context.Context, at *tree.Context, function string, a
 		}
 		return q.take(ctx, given)
 	case functionAck, functionRelease, functionExtend:
-		return q.settle(ctx, function, given)
+		return q.applyReceipts(ctx, function, given)
 	case functionPeek:
 		return q.peek(ctx, given)
 	case functionRedrive:
-		return q.each(ctx, given, (*fifo.Queue).Redrive)
+		return q.inBatches(ctx, given, (*fifo.Queue).Redrive)
 	case functionPurge:
-		return q.each(ctx, given, (*fifo.Queue).Purge)
+		return q.inBatches(ctx, given, (*fifo.Queue).Purge)
 	}
 	return nil, model.Errorf(model.KindUnsupported, "a queue has no function %s", function)
 }
@@ -86,9 +86,9 @@ func putResults(ids []uint64, duplicates int) []model.Argument {
 const answerMargin = 500 * time.Millisecond
 
 func (q *queue) take(ctx context.Context, given controller.Arguments) ([]model.Argument, error) {
-	count, wait := or(given["count"], model.Int64(1)).Int64(), given["wait"].Duration()
+	count, wait := valueOr(given["count"], model.Int64(1)).Int64(), given["wait"].Duration()
 	timeout, err := q.reservation(given)
-	if err = cmp.Or(err, within("count", count, 1, maxBatch), within("wait", wait, 0, maxWait)); err != nil {
+	if err = cmp.Or(err, checkRange("count", count, 1, maxBatch), checkRange("wait", wait, 0, maxWait)); err != nil {
 		return nil, err
 	}
 	if deadline, limited := ctx.Deadline(); limited {
@@ -112,8 +112,8 @@ func (q *queue) take(ctx context.Context, given controller.Arguments) ([]model.A
 
 // await reserves messages, waiting for the first if there is none.
 func (q *queue) await(ctx context.Context, count int, timeout, wait time.Duration) (taken []fifo.Message, err error) {
-	over := time.NewTimer(wait)
-	defer over.Stop()
+	expired := time.NewTimer(wait)
+	defer expired.Stop()
 	for {
 		available := q.available.Next()
 		if taken, err = q.reserve(ctx, count, timeout); err != nil || len(taken) > 0 || wait <= 0 {
@@ -121,7 +121,7 @@ func (q *queue) await(ctx context.Context, count int, timeout, wait time.Duratio
 		}
 		select {
 		case <-available:
-		case <-over.C:
+		case <-expired.C:
 			return nil, nil
 		case <-q.stopped:
 			return nil, errStopped
@@ -140,16 +140,16 @@ func (q *queue) reserve(ctx context.Context, count int, timeout time.Duration) (
 }
 
 func (q *queue) reservation(given controller.Arguments) (time.Duration, error) {
-	timeout := or(given["timeout"], q.at.Load().SettingNamed(settingReserveTimeout)).Duration()
-	return timeout, within("timeout", timeout, minReservation, maxReservation)
+	timeout := valueOr(given["timeout"], q.context.Load().SettingNamed(settingReserveTimeout)).Duration()
+	return timeout, checkRange("timeout", timeout, minReservation, maxReservation)
 }
 
-// settle runs one of the functions that take receipts.
-func (q *queue) settle(ctx context.Context, function string, given controller.Arguments) ([]model.Argument, error) {
+// applyReceipts runs ack, release or extend.
+func (q *queue) applyReceipts(ctx context.Context, function string, given controller.Arguments) ([]model.Argument, error) {
 	receipts, invalidReceipt := receiptsOf(q.name, given["receipt"].Text())
 	failure := fifo.Failure{Delay: given["delay"].Duration(), Reason: controller.Clip(given["reason"].Text(), maxReasonBytes), Dead: given["dead"].Bool()}
 	timeout, err := q.reservation(given)
-	if err = cmp.Or(invalidReceipt, err, within("delay", failure.Delay, 0, maxDelay)); err != nil {
+	if err = cmp.Or(invalidReceipt, err, checkRange("delay", failure.Delay, 0, maxDelay)); err != nil {
 		return nil, err
 	}
 	var count int
@@ -164,7 +164,7 @@ func (q *queue) settle(ctx context.Context, function string, given controller.Ar
 		}
 		return err
 	})
-	return counted(count), err
+	return countResults(count), err
 }
 
 // ack must be called within an operation.
@@ -175,19 +175,20 @@ func (q *queue) ack(index *fifo.Queue, receipts []fifo.Receipt) (int, error) {
 }
 
 func (q *queue) peek(ctx context.Context, given controller.Arguments) ([]model.Argument, error) {
-	count := or(given["count"], model.Int64(20)).Int64()
-	of, err := selectionOf(given)
-	if err = cmp.Or(err, within("count", count, 1, maxBatch)); err != nil {
+	count := valueOr(given["count"], model.Int64(20)).Int64()
+	selection, err := selectionOf(given)
+	if err = cmp.Or(err, checkRange("count", count, 1, maxBatch)); err != nil {
 		return nil, err
 	}
 	var found []fifo.Message
 	err = q.do(ctx, func(index *fifo.Queue, _ model.Time) error {
-		found = index.List(of, int(count)+1)
+		found = index.List(selection, int(count)+1)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	page := fifo.Fit(found[:min(len(found), int(count))])
 	table := &model.Table{Columns: []model.Column{
 		{Name: "id", Type: model.TypeInt64}, {Name: "state", Type: model.TypeString}, {Name: "body", Type: model.TypeString},
@@ -202,56 +203,56 @@ func (q *queue) peek(ctx context.Context, given controller.Arguments) ([]model.A
 	return []model.Argument{{Name: "messages", Value: model.TableValue(table)}, {Name: "more", Value: model.Bool(len(page) < len(found))}}, err
 }
 
-// each changes the selected messages in steps, so that others can use the queue in between. It
-// leaves those that are put meanwhile.
-func (q *queue) each(ctx context.Context, given controller.Arguments, step func(*fifo.Queue, fifo.Selection, int) []fifo.Message) ([]model.Argument, error) {
-	of, err := selectionOf(given)
+// inBatches changes the selected messages in batches, so that others can use the queue in between.
+// It skips messages that are put meanwhile.
+func (q *queue) inBatches(ctx context.Context, given controller.Arguments, step func(*fifo.Queue, fifo.Selection, int) []fifo.Message) ([]model.Argument, error) {
+	selection, err := selectionOf(given)
 	if err != nil {
 		return nil, err
 	}
 	for count := 0; ; {
 		var changed []fifo.Message
 		err := q.do(ctx, func(index *fifo.Queue, _ model.Time) error {
-			of.Through = min(of.Through, index.Last())
-			changed = step(index, of, maxBatch)
+			selection.Through = min(selection.Through, index.Last())
+			changed = step(index, selection, maxBatch)
 			return nil
 		})
 		if err != nil && count > 0 {
 			return nil, model.Errorf(model.KindOf(err), "stopped after %d messages: %w", count, err)
 		}
 		if count += len(changed); err != nil || len(changed) < maxBatch {
-			return counted(count), err
+			return countResults(count), err
 		}
-		of.After = changed[len(changed)-1].ID
+		selection.After = changed[len(changed)-1].ID
 	}
 }
 
 // selectionOf interprets the arguments state, after and id.
 func selectionOf(given controller.Arguments) (fifo.Selection, error) {
-	of := fifo.Selection{After: uint64(max(0, given["after"].Int64())), Through: math.MaxUint64}
+	selection := fifo.Selection{After: uint64(max(0, given["after"].Int64())), Through: math.MaxUint64}
 	if id := given["id"]; !id.IsNone() {
 		if id.Int64() < 1 {
-			return of, invalid.Input("", "a message's ID is at least 1, not %d", id.Int64())
+			return selection, invalid.Input("", "a message's ID is at least 1, not %d", id.Int64())
 		}
-		of.After, of.Through = uint64(id.Int64()-1), uint64(id.Int64())
+		selection.After, selection.Through = uint64(id.Int64()-1), uint64(id.Int64())
 	}
 	name := given.Text("state", "")
 	for _, s := range fifo.States {
 		if name == "" || name == s.String() {
-			of.States = append(of.States, s)
+			selection.States = append(selection.States, s)
 		}
 	}
-	if len(of.States) == 0 {
-		return of, invalid.Input("use ready, delayed, reserved or dead", "there is no state %.40q", name)
+	if len(selection.States) == 0 {
+		return selection, invalid.Input("use ready, delayed, reserved or dead", "there is no state %.40q", name)
 	}
-	return of, nil
+	return selection, nil
 }
 
-func counted(n int) []model.Argument {
+func countResults(n int) []model.Argument {
 	return []model.Argument{{Name: "count", Value: model.Int64(int64(n))}}
 }
 
-func or(v, otherwise model.Value) model.Value {
+func valueOr(v, otherwise model.Value) model.Value {
 	if v.IsNone() {
 		return otherwise
 	}

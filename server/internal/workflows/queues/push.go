@@ -11,7 +11,7 @@ import (
 	"banyan/tree"
 )
 
-// pushMargin is how much longer than a push its reservation lasts.
+// pushMargin is how much longer than the push timeout a message stays reserved.
 const pushMargin = 10 * time.Second
 
 var (
@@ -24,7 +24,7 @@ func (q *queue) push(ctx context.Context) {
 	for ctx.Err() == nil {
 		configured := q.configured.Next()
 		var retry <-chan time.Time
-		switch t, err := q.target(ctx, q.at.Load()); {
+		switch t, err := q.target(ctx, q.context.Load()); {
 		case err != nil:
 			q.report(err.Error())
 			retry = time.After(outageBackoff.Max)
@@ -86,8 +86,8 @@ func (q *queue) pushTo(ctx context.Context, t *target, configured <-chan struct{
 	}
 }
 
-// pushOne delivers the first ready message, if there is one. An outage does not count as an attempt
-// and leaves the message first in line; any other failure delays only that message.
+// pushOne delivers the first ready message, if there is one. An outage does not count as an attempt,
+// and the message stays at the head of the queue. Any other failure delays only that message.
 func (q *queue) pushOne(ctx context.Context, t *target) (found bool, refused *refusal) {
 	taken, err := q.reserve(ctx, 1, t.timeout+pushMargin)
 	var body string
@@ -100,12 +100,14 @@ func (q *queue) pushOne(ctx context.Context, t *target) (found bool, refused *re
 	if !found {
 		return false, nil
 	}
+
 	m := &taken[0]
 	if refused = t.post(ctx, q.name, m, body); refused == nil {
 		q.report("")
 	} else if ctx.Err() == nil {
 		q.report(refused.text)
 	}
+
 	// If this fails, the reservation expires and the message is pushed again.
 	_ = q.do(ctx, func(index *fifo.Queue, now model.Time) (err error) {
 		receipts := []fifo.Receipt{m.Receipt()}
@@ -122,7 +124,7 @@ func (q *queue) pushOne(ctx context.Context, t *target) (found bool, refused *re
 	return true, refused
 }
 
-// report publishes why the last push failed, or with an empty text that it did not.
+// report publishes why the last push failed. An empty text means that it succeeded.
 func (q *queue) report(problem string) {
 	if problem != "" {
 		problem = "the last push failed: " + problem

@@ -13,19 +13,19 @@ import (
 	"banyan/tree"
 )
 
-// A group takes no further operation once it has this much to write. One operation adds at most
-// 2,000 records and 1 MiB, so a group stays well below the limits of a commit.
+// A group of operations is closed once it has this much to write. One operation adds at most 2,000
+// records and 1 MiB, so a group stays well below the limits of a commit.
 const (
 	groupRecords = 4000
 	groupBytes   = 2 << 20
 )
 
-// queue is one running queue. The goroutine of run applies all waiting operations in turn, commits
-// their records together, and only then answers them. Concurrent callers so share an fsync, and
-// nobody sees an effect that a crash could undo.
+// queue is one running queue. It uses group commit: the goroutine of run applies all waiting
+// operations in turn, commits their records together, and only then answers them. Concurrent callers
+// thus share an fsync, and nobody sees an effect that a crash could undo.
 type queue struct {
 	disk
-	at          atomic.Pointer[tree.Context]
+	context     atomic.Pointer[tree.Context]
 	pushProblem atomic.Pointer[string]
 	operations  chan *operation
 	wake        chan struct{}
@@ -33,7 +33,7 @@ type queue struct {
 	available   controller.Bell // rings while a message can be taken
 	configured  controller.Bell // rings when the settings change
 
-	// These belong to the goroutine of run, and so to operations.
+	// Only the goroutine of run, which also applies the operations, uses these.
 	index     *fifo.Queue // nil until it is loaded, and after a failed commit
 	acked     uint64
 	results   []store.Change // of the group's puts that have a request ID
@@ -56,7 +56,7 @@ func newQueue(env controller.Env, id model.ContextID) *queue {
 }
 
 func (q *queue) configure(c *tree.Context) {
-	q.at.Store(c)
+	q.context.Store(c)
 	controller.Signal(q.wake)
 	q.configured.Ring()
 }
@@ -92,7 +92,7 @@ func (q *queue) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		group, err := q.work(ctx, group)
+		group, err := q.commitGroup(ctx, group)
 		if err != nil {
 			err = q.fail(ctx, err)
 		}
@@ -106,19 +106,19 @@ func (q *queue) run(ctx context.Context) {
 		if q.index != nil && q.index.Available() {
 			q.available.Ring()
 		}
-		timer.Reset(q.idle())
+		timer.Reset(q.idleWait())
 	}
 }
 
-// work applies the group and the operations that are waiting, and commits them. It returns them all.
-func (q *queue) work(ctx context.Context, group []*operation) (_ []*operation, err error) {
+// commitGroup applies the group and any waiting operations, and commits them. It returns them all.
+func (q *queue) commitGroup(ctx context.Context, group []*operation) (_ []*operation, err error) {
 	if q.index == nil {
 		if q.index, q.acked, err = q.load(ctx); err != nil {
 			return group, err
 		}
 	}
 	now := model.TimeOf(q.env.Now())
-	q.index.Options = optionsOf(q.at.Load())
+	q.index.Options = optionsOf(q.context.Load())
 	q.index.Tick(now)
 	q.results, q.resultIDs = nil, 0
 	for i := 0; i < len(group); i++ {
@@ -150,13 +150,13 @@ func (q *queue) fail(ctx context.Context, err error) error {
 	}
 	if q.problem != err.Error() {
 		q.problem = err.Error()
-		q.env.Log.Error("a queue cannot be read or written", "path", q.at.Load().Path, "error", err)
+		q.env.Log.Error("a queue cannot be read or written", "path", q.context.Load().Path, "error", err)
 	}
 	return err
 }
 
-// idle is how long run may wait without an operation.
-func (q *queue) idle() time.Duration {
+// idleWait returns how long run may wait without an operation.
+func (q *queue) idleWait() time.Duration {
 	if q.index == nil {
 		return time.Second
 	}
@@ -174,8 +174,8 @@ func (q *queue) depth() int {
 	return q.index.Count(fifo.Ready) + q.index.Count(fifo.Delayed) + q.index.Count(fifo.Reserved)
 }
 
-// figures are the values of the variables. Without an index the numbers are unknown.
-func (q *queue) figures(now model.Time) []model.Value {
+// variableValues returns the values of the variables. Without an index the numbers are unknown.
+func (q *queue) variableValues(now model.Time) []model.Value {
 	values := make([]model.Value, len(schema.Variables))
 	if x := q.index; x != nil {
 		for i, n := range []int64{
@@ -198,8 +198,8 @@ func (q *queue) figures(now model.Time) []model.Value {
 
 // publish updates the variables that have changed.
 func (q *queue) publish() {
-	now, slots := model.TimeOf(q.env.Now()), q.at.Load().Slots
-	values := q.figures(now)
+	now, slots := model.TimeOf(q.env.Now()), q.context.Load().Slots
+	values := q.variableValues(now)
 	var batch tree.Batch
 	for i, v := range values[:min(len(values), int(slots.Count))] {
 		if slots != q.slots || !v.Equal(q.published[i]) {

@@ -51,8 +51,8 @@ const (
 	functionPurge   = "purge"
 )
 
-func option(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+func option(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 // destination is a setting that decides where messages go or who can read them on the way.
@@ -78,8 +78,9 @@ var (
 	countResult  = []model.Field{{Name: "count", Type: model.TypeInt64, Description: "How many messages were affected."}}
 )
 
-// Only put has an effect that a request ID must guard. The others count as idempotent, which keeps
-// their results out of the stored requests; what a repeated take reserves comes back by itself.
+// Only put has an effect that a request ID must guard. The other functions count as idempotent, which
+// keeps their results out of the stored requests. Messages that a repeated take reserves become ready
+// again when the reservation expires.
 var schema = model.Schema{
 	Kind: Kind, Description: "A durable first-in, first-out queue of text messages.",
 	Form: form,
@@ -98,7 +99,7 @@ var schema = model.Schema{
 		destination(settingPushCA, false, "Certificates to trust instead of the system's, as PEM."),
 		option(settingPushTimeout, model.Duration(10*time.Second), "How long one push may take, 100ms to 5m."),
 	},
-	// In the order of queue.figures.
+	// In the order of queue.variableValues.
 	Variables: []model.Variable{
 		{Name: "depth", Type: model.TypeInt64, Description: "Messages that are ready, delayed or reserved."},
 		{Name: "ready", Type: model.TypeInt64, Description: "Messages that wait for a consumer."},
@@ -171,7 +172,7 @@ func optionsOf(c *tree.Context) fifo.Options {
 	}
 }
 
-func within[T int64 | time.Duration](name string, value, low, high T) error {
+func checkRange[T int64 | time.Duration](name string, value, low, high T) error {
 	if value < low || value > high {
 		return model.Errorf(model.KindInvalid, "%s must be from %v to %v, not %v", name, low, high, value)
 	}

@@ -56,9 +56,9 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	number := func(name string, low, high int64) error { return within(name, p.After(name).Int64(), low, high) }
+	number := func(name string, low, high int64) error { return checkRange(name, p.After(name).Int64(), low, high) }
 	duration := func(name string, low, high time.Duration) error {
-		return within(name, p.After(name).Duration(), low, high)
+		return checkRange(name, p.After(name).Duration(), low, high)
 	}
 	_, err := newTarget(func(name string) model.Value {
 		if _, given := p.Given(name); !given && p.Schema.Settings[p.Schema.SettingIndex(name)].Secret {
@@ -100,7 +100,8 @@ func (s *service) queue(id model.ContextID) *queue {
 	return s.queues[id]
 }
 
-// run starts and stops queues as their contexts come and go, and deletes what removed ones leave.
+// run starts and stops queues as their contexts are created and removed, and deletes the records of
+// removed ones.
 func (s *service) run(ctx context.Context) error {
 	var workers sync.WaitGroup
 	defer workers.Wait()
@@ -118,10 +119,10 @@ func (s *service) run(ctx context.Context) error {
 		}
 		for id, q := range s.queues {
 			if running[id] == nil {
-				own, stop := context.WithCancel(ctx)
+				queueCtx, stop := context.WithCancel(ctx)
 				running[id] = stop
-				workers.Go(func() { q.run(own) })
-				workers.Go(func() { q.push(own) })
+				workers.Go(func() { q.run(queueCtx) })
+				workers.Go(func() { q.push(queueCtx) })
 			}
 		}
 		s.mu.Unlock()

@@ -26,7 +26,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// target is the validated push settings of a queue.
+// target holds the validated push settings of a queue.
 type target struct {
 	url     string // empty if the queue does not push
 	header  http.Header
@@ -47,6 +47,7 @@ func newTarget(get func(name string) model.Value) (*target, error) {
 	case address.User != nil:
 		return nil, invalid.Input("put an Authorization header into "+settingPushHeaders, "%s contains credentials, which every viewer of the queue could read", settingPushURL)
 	}
+
 	contentType := get(settingPushContentType).Text()
 	if media, _, err := mime.ParseMediaType(contentType); err != nil || !strings.Contains(media, "/") || !httpguts.ValidHeaderFieldValue(contentType) {
 		return nil, invalid.Input("write it like application/json", "%s is not a media type", settingPushContentType)
@@ -79,7 +80,7 @@ func newTarget(get func(name string) model.Value) (*target, error) {
 // refusal is why a push failed.
 type refusal struct {
 	text string
-	// outage means that the receiver takes no messages now, whichever they are.
+	// outage means that the receiver accepts no messages at all for now.
 	outage     bool
 	retryAfter time.Duration
 }
@@ -94,8 +95,9 @@ func (t *target) post(ctx context.Context, queue string, m *fifo.Message, body s
 	if err != nil {
 		return &refusal{text: "invalid address", outage: true}
 	}
+
 	maps.Copy(request.Header, t.header)
-	t.describe(request.Header, queue, m, body)
+	t.addHeaders(request.Header, queue, m, body)
 	response, err := t.client.Do(request)
 	if err != nil {
 		return &refusal{text: controller.Clip(httpclient.WithoutURL(err).Error(), maxReasonBytes), outage: !connected.Load()}
@@ -106,6 +108,7 @@ func (t *target) post(ctx context.Context, queue string, m *fifo.Message, body s
 	if response.StatusCode/100 == 2 {
 		return nil
 	}
+
 	r := &refusal{text: strings.TrimSpace(fmt.Sprintf("HTTP %d %s", response.StatusCode, http.StatusText(response.StatusCode)))}
 	switch response.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable:
@@ -115,8 +118,8 @@ func (t *target) post(ctx context.Context, queue string, m *fifo.Message, body s
 	return r
 }
 
-// describe adds the headers of a message, with those of the Standard Webhooks specification.
-func (t *target) describe(header http.Header, queue string, m *fifo.Message, body string) {
+// addHeaders adds the headers of a message, with those of the Standard Webhooks specification.
+func (t *target) addHeaders(header http.Header, queue string, m *fifo.Message, body string) {
 	// The time tells apart messages that got the same ID before and after a restore.
 	id := fmt.Sprintf("%s-%d-%x", queue, m.ID, int64(m.Time))
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)

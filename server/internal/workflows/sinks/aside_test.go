@@ -23,7 +23,7 @@ func TestLastDropExplainsWhatIsSetAside(t *testing.T) {
 		"later loss":  {lost(ago(30)), []entry{{Time: ago(40)}}, "expired", ago(30)},
 		"all resent":  {},
 	} {
-		(&aside{entries: c.entries}).addTo(&c.p, ago(0))
+		(&deadLetters{entries: c.entries}).addTo(&c.p, ago(0))
 		if c.p.LastDrop != c.want || c.p.LastDropTime != c.at {
 			t.Errorf("%s: %q at %v", name, c.p.LastDrop, c.p.LastDropTime)
 		}

@@ -22,20 +22,21 @@ const (
 	batchBytes  = 2 << 20
 )
 
-// sendEvents sends batches until it has caught up, or its turn is over and there is more.
+// sendEvents sends batches until it has caught up. If its time slice ends first, more is true.
 func (r *runner) sendEvents(ctx context.Context) (more bool, err error) {
 	log := r.log()
-	for end, began := log.Last(), time.Now(); r.at.Key < end; {
-		if time.Since(began) > r.turn {
+	for end, began := log.Last(), time.Now(); r.pos.Key < end; {
+		if time.Since(began) > r.timeSlice {
 			return true, nil
 		}
-		next := r.at
+		next := r.pos
 		events, err := next.advance(ctx, log, model.TimeOf(r.Now()))
 		if err != nil {
 			return false, err
 		}
 		records, origins := r.eventRecords(events, &next)
-		// Asked after the events were chosen: an author who went meanwhile has seen none of them.
+		// Check the author after filtering: for an author who was removed meanwhile, the filter has
+		// dropped all events, and the position must not pass them.
 		if err := r.authorized(); err != nil {
 			return false, err
 		}
@@ -46,8 +47,8 @@ func (r *runner) sendEvents(ctx context.Context) (more bool, err error) {
 	return false, nil
 }
 
-// advance reads the next events, and counts those that are no longer there. Keys do not show a
-// hole, so it compares how many events it has seen with how many the log has held and deleted.
+// advance reads the next events, and counts those that were lost. Keys do not reveal a gap, so it
+// compares the number of events that it has seen with the numbers that the log has held and deleted.
 func (p *position) advance(ctx context.Context, log *store.EventLog, now model.Time) ([]model.KeptEvent, error) {
 	page, err := log.Read(ctx, store.EventQuery{After: p.Key, Limit: batchEvents, Bytes: batchBytes})
 	if err != nil {
@@ -57,14 +58,16 @@ func (p *position) advance(ctx context.Context, log *store.EventLog, now model.T
 	if err != nil {
 		return nil, err
 	}
-	if p.passExpired(now, stats.Dropped.Sum()) {
+	if p.skipExpired(now, stats.Dropped.Sum()) {
 		return nil, nil // the page may have some of those; the next call reads it again
 	}
+
 	p.Key = max(p.Key, page.Reached)
 	p.Count = p.Count + uint64(len(page.Events)+len(page.Damaged))
 	if n := len(page.Damaged); n > 0 {
 		p.drop(now, int64(n), "%d events are damaged on disk", n)
 	}
+
 	// At the end of the log the two counts must agree.
 	if held := stats.Numbered.Sum(); held != p.Count && stats.Newest <= p.Key {
 		log.Mark(model.ContextID{}) // waits for a write that the statistics may have counted already
@@ -78,8 +81,9 @@ func (p *position) advance(ctx context.Context, log *store.EventLog, now model.T
 	return page.Events, nil
 }
 
-// passExpired counts the events that the log has deleted ahead of the position, if there are any.
-func (p *position) passExpired(now model.Time, deleted uint64) bool {
+// skipExpired counts as dropped the events that the log has deleted ahead of the position, and
+// reports whether there are any.
+func (p *position) skipExpired(now model.Time, deleted uint64) bool {
 	if deleted <= p.Count {
 		return false
 	}
@@ -91,7 +95,7 @@ func (p *position) passExpired(now model.Time, deleted uint64) bool {
 // eventRecords converts the events that the sink selects and its author may see, and returns the
 // event of each record. It counts in p what the author can no longer see.
 func (r *runner) eventRecords(events []model.KeptEvent, p *position) (records []destination.Record, origins []*model.KeptEvent) {
-	filter := r.filter // a copy, because it remembers what was visible
+	filter := r.filter // a copy, because the filter caches what was visible
 	filter.Node, filter.Who = r.Searcher, r.author.Principal
 	shown := func(v model.Value) model.Value { return r.Router.Shown(filter.Who, v) }
 	contexts := map[model.ContextID]*tree.Context{}
@@ -115,7 +119,7 @@ func (r *runner) eventRecords(events []model.KeptEvent, p *position) (records []
 			c = r.contextAt(filter.PathOf(e))
 			contexts[e.Context] = c
 		}
-		var at place
+		var at eventOrigin
 		if c != nil {
 			at.path = c.Path.String()
 		}
@@ -139,18 +143,18 @@ func (r *runner) eventRecords(events []model.KeptEvent, p *position) (records []
 
 // lostWithContext reports whether an event would have been sent if its context were still there.
 func (r *runner) lostWithContext(e *model.KeptEvent, shown func(model.Value) model.Value) bool {
-	stone, removed := r.Tree.Removed(e.Context)
-	if !removed || stone.Withdrawn || !r.filter.Below.Contains(stone.Path) {
+	tombstone, removed := r.Tree.Removed(e.Context)
+	if !removed || tombstone.Withdrawn || !r.filter.Below.Contains(tombstone.Path) {
 		return false
 	}
-	visible := r.Router.Decide(r.author.Principal, r.Subjects.OfEvent(stone.Path, stone.Kind, e), model.RightView, false).Allowed
-	return visible && r.filter.Where.Holds(&condition.Subject{KeptEvent: e, Path: stone.Path.String(), Shown: shown})
+	visible := r.Router.Decide(r.author.Principal, r.Subjects.OfEvent(tombstone.Path, tombstone.Kind, e), model.RightView, false).Allowed
+	return visible && r.filter.Where.Holds(&condition.Subject{KeptEvent: e, Path: tombstone.Path.String(), Shown: shown})
 }
 
 // contextAt returns nil for a context that is gone.
 func (r *runner) contextAt(text string) *tree.Context {
 	if path, err := model.ParsePath(text); err == nil && text != search.GoneContext {
-		if c, there := r.Tree.Lookup(path); there {
+		if c, exists := r.Tree.Lookup(path); exists {
 			return &c
 		}
 	}

@@ -18,8 +18,8 @@ const (
 	functionResend  = "resend"
 	functionDiscard = "discard"
 
-	listedAtOnce = 100       // records
-	readAtOnce   = 512 << 10 // bytes
+	listPageSize  = 100       // records
+	readPartBytes = 512 << 10 // bytes
 )
 
 func integer(name, description string) model.Field {
@@ -31,7 +31,8 @@ func optional(f model.Field) model.Field {
 	return f
 }
 
-// An export cannot filter or translate the JSON of a record, so reading one is local.
+// functions are those for dead letters. An export cannot filter or translate the JSON of a record, so
+// the function that reads one is local.
 var functions = []model.Function{
 	{Name: functionList, Right: model.RightConfigure, Idempotent: true,
 		Description: "Lists the records that the destination has refused, oldest first, with the reasons.",
@@ -73,17 +74,17 @@ var errNoRecord = &model.Error{Kind: model.KindNotFound, Detail: "no such record
 // Call runs a function of a sink. It uses a runner of its own, so it does not wait for a round.
 func (m *sinks) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	m.mu.Lock()
-	r := &runner{sinks: m, context: *at, aside: m.asides[at.ID]}
+	r := &runner{sinks: m, context: *at, deadLetters: m.deadLetters[at.ID]}
 	m.mu.Unlock()
-	if r.aside == nil {
+	if r.deadLetters == nil {
 		return nil, model.Errorf(model.KindUnavailable, "the sink is being created or removed")
 	}
 
 	if function == functionResend || function == functionDiscard {
-		if !r.aside.settling.TryLock() {
+		if !r.deadLetters.updating.TryLock() {
 			return nil, &model.Error{Kind: model.KindConflict, Detail: "a resend or discard is already running", Remedy: "try again when it has ended"}
 		}
-		defer r.aside.settling.Unlock()
+		defer r.deadLetters.updating.Unlock()
 	}
 	given := controller.ArgumentsOf(arguments)
 	entries, err := r.selected(ctx, given)
@@ -102,19 +103,19 @@ func (m *sinks) Call(ctx context.Context, at *tree.Context, function string, arg
 		if given["number"].IsNone() != given["all"].Bool() {
 			return nil, invalid.Input("", "discard needs either number or all=true")
 		}
-		err := r.aside.settle(ctx, entries, nil, func(t *totals) { t.LastDiscard = model.TimeOf(m.Now()) })
-		return []model.Argument{counted("count", len(entries))}, err
+		err := r.deadLetters.update(ctx, entries, nil, func(t *totals) { t.LastDiscard = model.TimeOf(m.Now()) })
+		return []model.Argument{countArgument("count", len(entries))}, err
 	}
 	return nil, model.Errorf(model.KindUnsupported, "a sink has no function %s", function)
 }
 
-func counted(name string, n int) model.Argument {
+func countArgument(name string, n int) model.Argument {
 	return model.Argument{Name: name, Value: model.Int64(int64(n))}
 }
 
 // selected interprets the arguments number and after.
 func (r *runner) selected(ctx context.Context, given controller.Arguments) ([]entry, error) {
-	entries, err := r.aside.list(ctx)
+	entries, err := r.deadLetters.list(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -129,9 +130,9 @@ func (r *runner) selected(ctx context.Context, given controller.Arguments) ([]en
 	return entries[i : i+1], nil
 }
 
-// contentFor reads an entry, if somebody may see it.
+// contentFor reads the content of an entry, and reports whether a principal may see it.
 func (r *runner) contentFor(ctx context.Context, who access.Principal, e *entry) (c content, visible bool, err error) {
-	c, found, err := r.aside.read(ctx, e)
+	c, found, err := r.deadLetters.read(ctx, e)
 	return c, found && r.sees(who, &c.Source), err
 }
 
@@ -141,7 +142,7 @@ func (r *runner) list(ctx context.Context, who access.Principal, entries []entry
 		{Name: "reason", Type: model.TypeString}, {Name: "id", Type: model.TypeString},
 	}}
 	hidden := 0
-	for ; len(entries) > 0 && len(table.Rows) < listedAtOnce; entries = entries[1:] {
+	for ; len(entries) > 0 && len(table.Rows) < listPageSize; entries = entries[1:] {
 		e := &entries[0]
 		switch c, visible, err := r.contentFor(ctx, who, e); {
 		case err != nil:
@@ -154,7 +155,7 @@ func (r *runner) list(ctx context.Context, who access.Principal, entries []entry
 			hidden++
 		}
 	}
-	return []model.Argument{{Name: "records", Value: model.TableValue(table)}, {Name: "more", Value: model.Bool(len(entries) > 0)}, counted("hidden", hidden)}, nil
+	return []model.Argument{{Name: "records", Value: model.TableValue(table)}, {Name: "more", Value: model.Bool(len(entries) > 0)}, countArgument("hidden", hidden)}, nil
 }
 
 // read returns the first visible record, from an offset on.
@@ -177,12 +178,12 @@ func partOf(record []byte, offset int64) ([]model.Argument, error) {
 
 	part := record[offset:]
 	next := 0
-	if len(part) > readAtOnce {
-		next = int(offset) + readAtOnce
+	if len(part) > readPartBytes {
+		next = int(offset) + readPartBytes
 		for !utf8.RuneStart(record[next]) {
 			next--
 		}
 		part = record[offset:next]
 	}
-	return []model.Argument{{Name: "record", Value: model.String(string(part))}, counted("next_offset", next)}, nil
+	return []model.Argument{{Name: "record", Value: model.String(string(part))}, countArgument("next_offset", next)}, nil
 }

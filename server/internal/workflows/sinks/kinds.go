@@ -55,8 +55,8 @@ func secret(name, description string) model.Setting {
 	return s
 }
 
-// Only enabled is for the right configure. All else decides what leaves the node, or where its
-// secrets go, and makes whoever sets it the author.
+// Only enabled can be set with the right configure. All other settings decide what leaves the node, or
+// where its secrets go, so they need administer, and whoever sets one becomes the author.
 var commonSettings = []model.Setting{
 	setting("data", model.String(dataEvents), "What is sent: events, alerts, history or alert-log. It cannot be changed later."),
 	setting("start", model.String("oldest"), "Where a new sink begins: oldest or now. It cannot be changed later."),
@@ -111,22 +111,22 @@ func isSink(kind string) bool {
 	return slices.ContainsFunc(schemas, func(s model.Schema) bool { return s.Kind == kind })
 }
 
-// spec is the validated settings of a sink.
+// spec holds the validated settings of a sink.
 type spec struct {
 	data        string
 	every       time.Duration
-	turn        time.Duration // how long a round of events goes on before its position is stored
+	timeSlice   time.Duration // how long a round of events goes on before its position is stored
 	filter      search.Filter
 	destination destination.Destination
 }
 
 func (m *sinks) specOf(kind string, path model.Path, id model.ContextID, get settings) (*spec, error) {
-	s := &spec{data: get("data").Text(), every: time.Second, turn: time.Second}
-	if err := s.choose(get); err != nil {
+	s := &spec{data: get("data").Text(), every: time.Second, timeSlice: time.Second}
+	if err := s.parseSelection(get); err != nil {
 		return nil, err
 	}
 	if kind == kindParquet {
-		s.every, s.turn = 5*time.Minute, 10*time.Second
+		s.every, s.timeSlice = 5*time.Minute, 10*time.Second
 	}
 	if s.every = cmp.Or(get("every").Duration(), s.every); s.every < 100*time.Millisecond || s.every > 24*time.Hour {
 		return nil, model.Errorf(model.KindInvalid, "every must be between 100ms and 24h")
@@ -134,6 +134,7 @@ func (m *sinks) specOf(kind string, path model.Path, id model.ContextID, get set
 	if start := get("start").Text(); start != "oldest" && start != "now" {
 		return nil, model.Errorf(model.KindInvalid, "start must be oldest or now")
 	}
+
 	var err error
 	switch name := "banyan." + s.data; kind {
 	case kindKafka:
@@ -150,9 +151,9 @@ func (m *sinks) specOf(kind string, path model.Path, id model.ContextID, get set
 	return s, err
 }
 
-// choose validates what is selected. A filter for other data is refused: ignored, it would let
-// more leave the node than was meant.
-func (s *spec) choose(get settings) error {
+// parseSelection validates which data is selected. A filter for another type of data is refused,
+// because ignoring it would send more than was intended.
+func (s *spec) parseSelection(get settings) error {
 	switch s.data {
 	case dataHistory:
 		if get("path").Text() != "" || get("where").Text() != "" {
@@ -180,7 +181,8 @@ func serverOf(get settings) destination.Server {
 	}
 }
 
-// writable stops files before they take the space of the node's own data, which may share the disk.
+// writable refuses further files before they use up the space for the node's own data, which may be
+// on the same disk.
 func writable(dir string) error {
 	if free, size, reserve := eventlog.DiskRoom(dir); size > 0 && free < 2*reserve {
 		return model.Errorf(model.KindExhausted, "the disk of %s is nearly full: its last %d MB are left free", dir, 2*reserve/1e6)
@@ -188,7 +190,7 @@ func writable(dir string) error {
 	return nil
 }
 
-// withSecrets returns the settings of a stored sink with its secrets opened, and those alone.
+// withSecrets returns the settings of a stored sink with its secrets decrypted, and the secrets alone.
 func (m *sinks) withSecrets(ctx context.Context, c *tree.Context) (settings, map[string]model.Value, error) {
 	secrets := map[string]model.Value{}
 	for _, s := range c.Schema.Settings {
@@ -219,6 +221,7 @@ func (m *sinks) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.At != nil && !slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return a.Name != "enabled" }) {
 		return nil
 	}
+
 	for _, name := range []string{"data", "start"} {
 		if p.At != nil && !p.After(name).Equal(p.At.SettingNamed(name)) {
 			return &model.Error{Kind: model.KindInvalid, Detail: name + " cannot be changed, because the sink's position depends on it", Remedy: "create another sink"}

@@ -12,18 +12,18 @@ import (
 // space holds one record for each sink, under its ID. Records are replicated in a cluster.
 const space = "sinks"
 
-// position is how far a sink has come. The cursors of history are in history.db, as its samples are.
+// position is the progress of a sink. The cursors of history are in history.db, with the samples.
 type position struct {
 	Created model.Time `json:"created"`
-	// Key is the last event that was handled, and Count how many the log has held through it.
+	// Key is the last event that was handled, and Count the number of events in the log up to it.
 	Key   model.EventKey `json:"key,omitzero"`
 	Count uint64         `json:"count,omitzero"`
 	// Complete is the time before which all samples were sent.
 	Complete model.Time `json:"complete,omitzero"`
-	// Newest is the time of the newest own sample that was sent. A new leader may lack that sample.
+	// Newest is the time of the newest local sample that was sent. A new leader may lack that sample.
 	Newest model.Time `json:"newest,omitzero"`
-	// Ahead has the digests of records beyond the position that need not be sent again: the rest of
-	// their batch has failed.
+	// Ahead holds the digests of records beyond the position that need not be sent again. They were
+	// delivered in a batch of which the rest has failed.
 	Ahead string `json:"ahead,omitzero"`
 
 	Sent         int64      `json:"sent,omitzero"`
@@ -33,7 +33,7 @@ type position struct {
 	LastDropTime model.Time `json:"last_drop_time,omitzero"`
 }
 
-// drop counts what will never be sent.
+// drop counts records that will never be sent, and stores the reason.
 func (p *position) drop(now model.Time, count int64, format string, arguments ...any) {
 	p.Dropped += count
 	p.LastDrop = fmt.Sprintf(format, arguments...)
@@ -57,8 +57,8 @@ func (r *runner) load(ctx context.Context) (p position, err error) {
 		case found: // a backup can restore the position without the events
 			p.Key, p.Count = min(p.Key, stats.Newest), min(p.Count, stats.Numbered.Sum())
 		case r.startsNow():
-			// The count is too high by what has come since. The reader corrects it when it catches up.
-			p.Key, p.Count = r.begun.keys[r.logName()], stats.Numbered.Sum()
+			// The count includes the events that came since. advance corrects it when it catches up.
+			p.Key, p.Count = r.start.keys[r.logName()], stats.Numbered.Sum()
 		default:
 			p.Count = stats.Dropped.Sum()
 		}
@@ -66,7 +66,7 @@ func (r *runner) load(ctx context.Context) (p position, err error) {
 	if found {
 		return p, nil
 	}
-	p.Created = r.begun.time
+	p.Created = r.start.time
 	return p, r.save(ctx, p)
 }
 

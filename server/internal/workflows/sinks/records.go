@@ -13,7 +13,8 @@ import (
 	to "banyan/server/internal/workflows/sinks/destination"
 )
 
-// Layouts are published in docs/reference/sinks.md, and users' tables depend on them: never rename a column.
+// Layouts are published in docs/reference/sinks.md, and users' tables depend on them: never rename a
+// column.
 var (
 	eventLayout = to.Layout{
 		{Name: "id"}, {Name: "time", Type: to.Time}, {Name: "received", Type: to.Time}, {Name: "node"}, {Name: "path"},
@@ -31,8 +32,8 @@ var (
 	layouts = map[string]*to.Layout{dataEvents: &eventLayout, dataAlertLog: &eventLayout, dataAlerts: &alertLayout, dataHistory: &sampleLayout}
 )
 
-// place is where an event comes from. Either part is empty if it is no longer known.
-type place struct{ node, path string }
+// eventOrigin is where an event comes from. Either part is empty if it is no longer known.
+type eventOrigin struct{ node, path string }
 
 func textOrNull(text string) model.Value {
 	if text == "" {
@@ -46,8 +47,8 @@ func eventID(e *model.KeptEvent, log model.Log) model.Value {
 	return model.String(e.Origin.String()[:32] + "/" + log.String() + "/" + e.Position.String())
 }
 
-// eventRecord converts an event. shown hides what its fields refer to, where that is not visible.
-func eventRecord(e *model.KeptEvent, log model.Log, at place, shown func(model.Value) model.Value) to.Record {
+// eventRecord converts an event. shown masks the references to contexts that the author may not see.
+func eventRecord(e *model.KeptEvent, log model.Log, at eventOrigin, shown func(model.Value) model.Value) to.Record {
 	fields := []byte{'{'}
 	for i, f := range e.Fields {
 		if i > 0 {
@@ -67,7 +68,7 @@ func eventRecord(e *model.KeptEvent, log model.Log, at place, shown func(model.V
 }
 
 // alertRecord converts the event that records a transition of an alert.
-func alertRecord(e *model.KeptEvent, at place) to.Record {
+func alertRecord(e *model.KeptEvent, at eventOrigin) to.Record {
 	texts := map[string]model.Value{}
 	var severity, age model.Value
 	for _, f := range e.Fields {
@@ -93,11 +94,12 @@ type series struct {
 	key, idPrefix, idSuffix string
 }
 
-// seriesOf puts the sending node into IDs, because paths are unique only in one node's tree.
+// seriesOf returns the series of a run. Its IDs include the sending node, because paths are unique
+// only within one node's tree.
 func seriesOf(sender model.NodeID, run *transfer.Run) series {
 	key := run.Address.String()
 	s := series{Run: run, key: key, idPrefix: sender.Short() + key + "@"}
-	if run.Revision != 0 { // a destination would take a corrected sample for a repeat of the deleted one
+	if run.Revision != 0 { // or a destination would treat a corrected sample as a duplicate of the deleted one
 		s.idSuffix = "#" + strconv.FormatInt(run.Revision, 10)
 	}
 	return s
@@ -117,13 +119,14 @@ func (s *series) record(p archive.Point, quality, reason string) to.Record {
 		}
 	}
 	tag := ""
-	if reason == "no-data" || reason == "deleted" || reason == "clock" { // a late reading often has just the time of such a gap
+	if reason == "no-data" || reason == "deleted" || reason == "clock" { // a late reading often has exactly the time of such a gap
 		tag = "#gap"
 	}
 	return s.recordAt(p.Time, tag, number, text, quality, reason)
 }
 
-// deletion withdraws the earlier records from its time until the time in its text.
+// deletion returns the record that withdraws the earlier records from its time until the time in its
+// text.
 func (s *series) deletion() to.Record {
 	return s.recordAt(s.Deleted.From, "#withdrawn", model.Value{}, model.String(timeOf(s.Deleted.Until).String()), "gap", "withdrawn")
 }

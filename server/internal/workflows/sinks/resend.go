@@ -9,8 +9,8 @@ import (
 	"banyan/server/internal/workflows/sinks/destination"
 )
 
-// resentAtOnce bounds the records that a crash during a resend can repeat.
-const resentAtOnce = 500
+// resendBatchSize bounds the records that a crash during a resend can repeat.
+const resendBatchSize = 500
 
 // resending is the progress of one call of resend.
 type resending struct {
@@ -18,7 +18,7 @@ type resending struct {
 	sent, refused, hidden int
 }
 
-// resend offers entries to the sink's present destination, with the rights of its present author.
+// resend sends entries to the sink's current destination, with the rights of its current author.
 func (r *runner) resend(ctx context.Context, entries []entry) ([]model.Argument, error) {
 	if err := r.configure(ctx); errors.Is(err, errPaused) {
 		return nil, &model.Error{Kind: model.KindConflict, Detail: err.Error(), Remedy: "set enabled to true"}
@@ -36,7 +36,7 @@ func (r *runner) resend(ctx context.Context, entries []entry) ([]model.Argument,
 			return nil, model.Errorf(model.KindUnavailable, "stopped after %d records were sent: %s", done.sent, r.redact(err.Error()))
 		}
 	}
-	return []model.Argument{counted("sent", done.sent), counted("refused", done.refused), counted("hidden", done.hidden)}, nil
+	return []model.Argument{countArgument("sent", done.sent), countArgument("refused", done.refused), countArgument("hidden", done.hidden)}, nil
 }
 
 func (r *runner) resendBatch(ctx context.Context, done *resending) error {
@@ -46,7 +46,7 @@ func (r *runner) resendBatch(ctx context.Context, done *resending) error {
 
 	var batch []entry
 	var records []destination.Record
-	for size := 0; len(done.left) > 0 && len(batch) < resentAtOnce && size < batchBytes; done.left = done.left[1:] {
+	for size := 0; len(done.left) > 0 && len(batch) < resendBatchSize && size < batchBytes; done.left = done.left[1:] {
 		e := done.left[0]
 		switch c, visible, err := r.contentFor(ctx, r.author.Principal, &e); {
 		case err != nil:
@@ -72,7 +72,7 @@ func (r *runner) resendBatch(ctx context.Context, done *resending) error {
 	done.sent += len(sent)
 	done.refused += len(refused)
 
-	return cmp.Or(r.aside.settle(ctx, sent, refused, func(t *totals) {
+	return cmp.Or(r.deadLetters.update(ctx, sent, refused, func(t *totals) {
 		t.Resent += int64(len(sent))
 		t.LastResent = model.TimeOf(r.Now())
 	}), err)

@@ -20,19 +20,19 @@ import (
 const (
 	minBackoff = 250 * time.Millisecond
 	maxBackoff = 30 * time.Second
-	// commitWithin is how long a sink that is being stopped may take to store what it has sent.
-	commitWithin = 3 * time.Second
+	// commitGrace is how long a sink that is being stopped may take to store what it has sent.
+	commitGrace = 3 * time.Second
 )
 
 // runner sends the records of one sink, in rounds. A round writes what is new, has the destination
 // confirm it, and only then stores the position. So a crash repeats records and never skips one.
 type runner struct {
 	*sinks
-	context tree.Context
-	begun   beginning
-	aside   *aside
-	cancel  func()
-	done    chan struct{}
+	context     tree.Context
+	start       startPoint
+	deadLetters *deadLetters
+	cancel      func()
+	done        chan struct{}
 
 	// Only the goroutine of run uses these.
 	*spec
@@ -40,17 +40,17 @@ type runner struct {
 	author  *runas.Author
 	writer  destination.Writer // nil while not connected
 	feed    *transfer.Feed     // nil until the next round of history makes one
-	at      position           // ahead of status.stored during a round
+	pos     position           // the working position; ahead of status.stored during a round
 	// writeErr is the first failure of the writer in a round of history.
 	writeErr error
 
-	showing sync.Mutex // guards status, and orders its publication
-	status  status
+	statusMu sync.Mutex // guards status, and orders its publication
+	status   status
 }
 
 // progress is how a round ended.
 type progress struct {
-	more       bool   // its time was up before all was sent
+	more       bool   // it ran out of time before everything was sent
 	incomplete string // why some history could not be read
 }
 
@@ -59,7 +59,7 @@ func (r *runner) run(ctx context.Context) {
 	defer measuring.Wait()
 	measuring.Go(func() {
 		for backoff.Sleep(ctx, time.Second) {
-			r.show(ctx, func(*status) {})
+			r.updateStatus(ctx, func(*status) {})
 		}
 	})
 	defer r.closeFeed(ctx)
@@ -102,13 +102,13 @@ func (r *runner) prepare(ctx context.Context) (err error) {
 	if r.spec != nil {
 		return nil
 	}
-	if err := r.aside.load(ctx); err != nil {
+	if err := r.deadLetters.load(ctx); err != nil {
 		return err
 	}
-	if r.at, err = r.load(ctx); err != nil {
+	if r.pos, err = r.load(ctx); err != nil {
 		return err
 	}
-	r.show(ctx, func(s *status) { s.stored, s.state = r.at, cmp.Or(s.state, stateStarting) })
+	r.updateStatus(ctx, func(s *status) { s.stored, s.state = r.pos, cmp.Or(s.state, stateStarting) })
 	return r.configure(ctx)
 }
 
@@ -131,8 +131,8 @@ func (r *runner) configure(ctx context.Context) (err error) {
 	return err
 }
 
-// authorized fails while the author is gone. The sink then waits, rather than pass over all that
-// nobody may see.
+// authorized fails while the author is gone. The sink then waits, rather than skip all records
+// because nobody may see them.
 func (r *runner) authorized() error {
 	if r.author.Present(r.Tree, r.Router.Decider(), r.context.Path, r.context.Schema.Kind) {
 		return nil
@@ -150,20 +150,22 @@ func (r *runner) round(ctx context.Context) (done progress, err error) {
 	if err := r.connect(ctx); err != nil {
 		return done, err
 	}
-	before := r.at
+
+	before := r.pos
 	if r.data == dataHistory {
 		done, err = r.sendHistory(ctx)
 	} else {
 		done.more, err = r.sendEvents(ctx)
 	}
 	if err == nil && done == (progress{}) {
-		r.at.Ahead = "" // what is left has expired, or is no longer selected
+		r.pos.Ahead = "" // the remaining records have expired, or are no longer selected
 	}
+
 	// What was written before an error or a stop counts, so that it is not sent twice.
-	if uncommitted := r.commit(ctx, before); uncommitted != nil {
-		r.at = before
+	if commitErr := r.commit(ctx, before); commitErr != nil {
+		r.pos = before
 		r.closeFeed(ctx)
-		return done, cmp.Or(err, uncommitted)
+		return done, cmp.Or(err, commitErr)
 	}
 	return done, err
 }
@@ -172,34 +174,34 @@ func (r *runner) commit(ctx context.Context, before position) error {
 	if err := r.writer.Flush(); err != nil {
 		return err
 	}
-	within, cancel := withGrace(ctx, commitWithin)
+	callCtx, cancel := withGrace(ctx, commitGrace)
 	defer cancel()
-	// An idle sink commits nothing. The position goes first: a crash between the two may count a
-	// loss twice, but cannot hide one.
-	if before.Complete = r.at.Complete; r.at != before {
-		if err := r.save(within, r.at); err != nil {
+	// An idle sink commits nothing. The position is stored before the feed's cursors: a crash between
+	// the two may count a loss twice, but cannot hide one.
+	if before.Complete = r.pos.Complete; r.pos != before {
+		if err := r.save(callCtx, r.pos); err != nil {
 			return err
 		}
 	}
 	if r.feed != nil {
-		if err := r.feed.Commit(within); err != nil {
+		if err := r.feed.Commit(callCtx); err != nil {
 			return err
 		}
 	}
-	if r.at.Dropped > before.Dropped {
-		r.Log.Warn("a sink has lost data", "sink", r.context.Path, "count", r.at.Dropped-before.Dropped, "last", r.at.LastDrop)
+	if r.pos.Dropped > before.Dropped {
+		r.Log.Warn("a sink has lost data", "sink", r.context.Path, "count", r.pos.Dropped-before.Dropped, "last", r.pos.LastDrop)
 	}
-	r.showing.Lock()
-	defer r.showing.Unlock()
-	r.status.stored = r.at
+	r.statusMu.Lock()
+	defer r.statusMu.Unlock()
+	r.status.stored = r.pos
 	return nil
 }
 
 // withGrace returns a context that ends a while after ctx.
 func withGrace(ctx context.Context, grace time.Duration) (context.Context, func()) {
-	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	callCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
-	return within, func() {
+	return callCtx, func() {
 		stop()
 		cancel()
 	}

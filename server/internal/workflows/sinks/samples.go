@@ -13,9 +13,9 @@ import (
 // sendHistory sends the new samples of all selected variables.
 func (r *runner) sendHistory(ctx context.Context) (done progress, err error) {
 	if r.feed == nil {
-		cfg := transfer.FeedConfig{ID: r.context.ID, Who: r.author.Principal, Created: r.at.Created, Newest: r.at.Newest, Complete: r.at.Complete, Send: r.sendRuns}
+		cfg := transfer.FeedConfig{ID: r.context.ID, Who: r.author.Principal, Created: r.pos.Created, Newest: r.pos.Newest, Complete: r.pos.Complete, Send: r.sendRuns}
 		if r.startsNow() {
-			cfg.Since = r.at.Created
+			cfg.Since = r.pos.Created
 		}
 		feed, err := r.History.NewFeed(r.context.SettingNamed, r.every, cfg)
 		if err != nil {
@@ -26,20 +26,20 @@ func (r *runner) sendHistory(ctx context.Context) (done progress, err error) {
 	r.writeErr = nil
 	got, err := r.feed.Round(ctx)
 	if err == nil && !got.Complete.IsZero() {
-		r.at.Complete = model.TimeOf(got.Complete)
+		r.pos.Complete = model.TimeOf(got.Complete)
 	}
-	r.show(ctx, func(s *status) { s.leftOut = got.LeftOut })
+	r.updateStatus(ctx, func(s *status) { s.leftOut = got.LeftOut })
 	return progress{more: got.More, incomplete: got.Incomplete}, err
 }
 
-// closeFeed stores what the feed has put off. The next round makes a new one.
+// closeFeed stores the feed's unsaved cursors, and closes it. The next round makes a new one.
 func (r *runner) closeFeed(ctx context.Context) {
 	if r.feed == nil {
 		return
 	}
-	within, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitWithin)
+	callCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitGrace)
 	defer cancel()
-	if err := r.feed.Close(within); err != nil {
+	if err := r.feed.Close(callCtx); err != nil {
 		r.Log.Warn("the position of a sink cannot be saved: it will repeat samples", "sink", r.context.Path, "error", err)
 	}
 	r.feed = nil
@@ -48,9 +48,9 @@ func (r *runner) closeFeed(ctx context.Context) {
 // sendRuns is called by the readers of several links, one at a time.
 func (r *runner) sendRuns(ctx context.Context, runs []transfer.Run) error {
 	if r.writeErr != nil {
-		return r.writeErr // a writer takes nothing after an error
+		return r.writeErr // a writer accepts nothing after an error
 	}
-	next := r.at
+	next := r.pos
 	var records []destination.Record
 	ends := make([]int, len(runs)) // of each run in records
 	for i := range runs {

@@ -1,6 +1,6 @@
 // Package sinks sends events, alerts and history to other systems. It has no queue of its own: the
-// logs and history are the queue, and each sink stores its position in them after the destination
-// has confirmed. It does not speak any protocol: package destination does.
+// logs and history serve as the queue, and each sink stores its position in them after the
+// destination has confirmed. It implements no protocol: package destination does.
 package sinks
 
 import (
@@ -24,7 +24,7 @@ import (
 
 var root = model.MustPath("/sinks")
 
-// Config is what the module needs of a node.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Router   *router.Router
@@ -38,15 +38,15 @@ type sinks struct {
 	Config
 	wake chan struct{}
 
-	mu     sync.Mutex // guards asides and seen
-	asides map[model.ContextID]*aside
-	// seen is when each sink was first observed. It is taken during the commit, so that a sink that
-	// starts now misses nothing that is written after its creation was confirmed.
-	seen map[model.ContextID]beginning
+	mu          sync.Mutex // guards asides and seen
+	deadLetters map[model.ContextID]*deadLetters
+	// seen holds when each sink was first observed. That is recorded during the commit, so that a sink
+	// with start=now misses nothing that is written after its creation was confirmed.
+	seen map[model.ContextID]startPoint
 }
 
-// beginning is a moment, and the end of each log at that moment.
-type beginning struct {
+// startPoint is a moment, and the end of each log at that moment.
+type startPoint struct {
 	time model.Time
 	keys [model.Logs]model.EventKey
 }
@@ -54,7 +54,7 @@ type beginning struct {
 // Module registers sinks with a node.
 func Module(cfg Config) controller.Module {
 	cfg.Log = cfg.Log.Named("sinks")
-	m := &sinks{Config: cfg, wake: make(chan struct{}, 1), seen: map[model.ContextID]beginning{}, asides: map[model.ContextID]*aside{}}
+	m := &sinks{Config: cfg, wake: make(chan struct{}, 1), seen: map[model.ContextID]startPoint{}, deadLetters: map[model.ContextID]*deadLetters{}}
 	module := controller.Module{
 		Name: "sinks", Roots: []controller.Root{{Path: root, Label: "Sinks"}}, Observe: m.observe,
 		Tasks: []controller.Task{{Name: "sinks", Run: m.run}}, Checks: m.checks,
@@ -71,22 +71,23 @@ func (m *sinks) observe(changed []tree.Context, removed []tree.Tombstone) {
 	defer m.mu.Unlock()
 	for i := range removed {
 		if isSink(removed[i].Kind) {
-			delete(m.asides, removed[i].ID)
+			delete(m.deadLetters, removed[i].ID)
 			delete(m.seen, removed[i].ID)
 			controller.Signal(m.wake)
 		}
 	}
+
 	for i := range changed {
 		if !isSink(changed[i].Schema.Kind) {
 			continue
 		}
 		if _, known := m.seen[changed[i].ID]; !known {
-			b := beginning{time: model.TimeOf(m.Now())}
+			b := startPoint{time: model.TimeOf(m.Now())}
 			for log := range b.keys {
 				b.keys[log] = m.Logs.All[log].Kept.Last()
 			}
 			m.seen[changed[i].ID] = b
-			m.asides[changed[i].ID] = newAside(m.Store, m.commitRecords, changed[i].ID)
+			m.deadLetters[changed[i].ID] = newDeadLetters(m.Store, m.commitRecords, changed[i].ID)
 		}
 		controller.Signal(m.wake)
 	}
@@ -102,21 +103,21 @@ func (m *sinks) run(ctx context.Context) error {
 		for _, c := range sinksIn(m.Tree) {
 			m.mu.Lock()
 			begun, observed := m.seen[c.ID]
-			aside := m.asides[c.ID]
+			letters := m.deadLetters[c.ID]
 			m.mu.Unlock()
 			before := runners[c.ID]
 			if before != nil && before.context.Change == c.Change {
 				next[c.ID] = before
 			} else if observed { // otherwise observe is about to wake this loop
-				within, cancel := context.WithCancel(ctx)
-				r := &runner{sinks: m, context: c, begun: begun, aside: aside, cancel: cancel, done: make(chan struct{})}
+				callCtx, cancel := context.WithCancel(ctx)
+				r := &runner{sinks: m, context: c, start: begun, deadLetters: letters, cancel: cancel, done: make(chan struct{})}
 				next[c.ID] = r
 				all.Go(func() {
 					defer close(r.done)
 					if before != nil {
 						<-before.done // it must not send or store anything after its successor
 					}
-					r.run(within)
+					r.run(callCtx)
 				})
 			}
 		}
@@ -137,8 +138,8 @@ func (m *sinks) run(ctx context.Context) error {
 	}
 }
 
-// forgetRemoved deletes the positions and set-aside records of sinks that are gone. What a stopping
-// runner stores afterwards goes with the next change or start.
+// forgetRemoved deletes the positions and dead letters of sinks that are gone. Whatever a stopping
+// runner stores afterwards is deleted at the next change or start.
 func (m *sinks) forgetRemoved(ctx context.Context) error {
 	var changes []store.Change
 	for _, in := range []string{space, asideSpace} {
@@ -154,8 +155,8 @@ func (m *sinks) forgetRemoved(ctx context.Context) error {
 		}
 	}
 
-	for some := range slices.Chunk(changes, 1000) {
-		if err := m.commitRecords(ctx, some); err != nil {
+	for batch := range slices.Chunk(changes, 1000) {
+		if err := m.commitRecords(ctx, batch); err != nil {
 			return err
 		}
 	}
@@ -167,7 +168,7 @@ func (m *sinks) commitRecords(ctx context.Context, changes []store.Change) error
 	return err
 }
 
-// checks reports only what is wrong.
+// checks returns the doctor's findings about sinks. It reports only problems.
 func (m *sinks) checks(_ context.Context, by access.Principal) (found []doctor.Finding) {
 	for _, c := range sinksIn(m.Tree) {
 		sees := func(name string) bool {

@@ -7,8 +7,8 @@ import (
 	"banyan/server/internal/events/search"
 )
 
-// source is what decides who may see a record that is set aside. It is asked anew at each use, since
-// rights and the sink's author change, and the event or sample itself may have expired.
+// source holds the facts that decide who may see a dead letter. They are stored with it, because the
+// event or sample itself may expire. Rights are checked at each use, since they and the author change.
 type source struct {
 	Context model.ContextID `json:"context,omitzero"`
 
@@ -42,14 +42,14 @@ func (r *runner) eventSource(e *model.KeptEvent) source {
 
 func (r *runner) sampleSource(at model.Address) source {
 	s := source{Path: at.Path, Variable: at.Name}
-	if c, there := r.Tree.Lookup(at.Path); there {
+	if c, exists := r.Tree.Lookup(at.Path); exists {
 		s.Context = c.ID
 		s.Kind = c.Schema.Kind
 	}
 	return s
 }
 
-// sees reports whether somebody may see all of a record.
+// sees reports whether a principal may see all of a record.
 func (r *runner) sees(who access.Principal, s *source) bool {
 	e := model.KeptEvent{Origin: s.Origin, Event: model.Event{Context: s.Context, Name: s.Event, Severity: s.Severity}}
 	for _, f := range s.Fields {

@@ -24,7 +24,8 @@ const (
 // dropWarning is how long health checks mention a loss.
 const dropWarning = 24 * time.Hour
 
-// dropSetAside is the last_drop that is no loss. It omits the reason, which can quote the record.
+// dropSetAside is the value of last_drop for a dead letter, which is not a loss. It omits the reason,
+// which can quote the record.
 const dropSetAside = "a record that the destination refuses was set aside"
 
 func isRecent(drop, now model.Time) bool { return drop != 0 && time.Duration(now-drop) < dropWarning }
@@ -55,7 +56,7 @@ type status struct {
 }
 
 func (r *runner) report(ctx context.Context, state, detail string) {
-	r.show(ctx, func(s *status) {
+	r.updateStatus(ctx, func(s *status) {
 		if state == stateFailing {
 			if s.state != stateFailing {
 				r.Log.Warn("a sink is failing", "sink", r.context.Path, "error", detail)
@@ -66,20 +67,21 @@ func (r *runner) report(ctx context.Context, state, detail string) {
 	})
 }
 
-// show changes the status, measures the lag, and publishes the variables that differ.
-func (r *runner) show(ctx context.Context, change func(*status)) {
-	r.showing.Lock()
-	defer r.showing.Unlock()
+// updateStatus changes the status, measures the lag, and publishes the variables that differ.
+func (r *runner) updateStatus(ctx context.Context, change func(*status)) {
+	r.statusMu.Lock()
+	defer r.statusMu.Unlock()
 	s, now := &r.status, model.TimeOf(r.Now())
 	change(s)
 	p := s.stored
 	var lag, pending, setAside model.Value
 	if p.Created != 0 {
 		lag, pending = r.measure(ctx, &p, now)
-		setAside = model.Int64(r.aside.addTo(&p, now))
+		setAside = model.Int64(r.deadLetters.addTo(&p, now))
 	}
-	c, there := r.Tree.Lookup(r.context.Path)
-	stillExists := there && c.ID == r.context.ID && int(c.Slots.Count) == len(variables)
+
+	c, exists := r.Tree.Lookup(r.context.Path)
+	stillExists := exists && c.ID == r.context.ID && int(c.Slots.Count) == len(variables)
 	if !stillExists || s.state == "" || ctx.Err() != nil {
 		return
 	}
@@ -118,6 +120,6 @@ func (r *runner) measure(ctx context.Context, p *position, now model.Time) (lag,
 	if err != nil {
 		return lag, pending
 	}
-	p.passExpired(now, stats.Dropped.Sum())
+	p.skipExpired(now, stats.Dropped.Sum())
 	return since(oldest.Reached.Time()), model.Int64(max(0, int64(stats.Numbered.Sum()-p.Count)))
 }

@@ -45,7 +45,7 @@ func TestRetryRepeatsNothingThatWasAnswered(t *testing.T) {
 		records = append(records, destination.Record{Values: []model.Value{model.String(id)}})
 	}
 	w := &choosy{}
-	kept := &aside{loaded: true, ids: map[string]bool{}, commit: func(context.Context, []store.Change) error { return nil }}
+	kept := &deadLetters{loaded: true, ids: map[string]bool{}, commit: func(context.Context, []store.Change) error { return nil }}
 	module := &sinks{Config: Config{Env: controller.Env{Now: time.Now, Log: hclog.NewNullLogger()}}}
 	stored := []byte("{}")
 
@@ -60,23 +60,23 @@ func TestRetryRepeatsNothingThatWasAnswered(t *testing.T) {
 		{"", maxAsideBytes, "a c b", 0, 0}, // it waits for room, and drops nothing
 		{"", 0, "a c b", 7, 1},
 	} {
-		r := &runner{sinks: module, spec: &spec{data: dataEvents}, writer: w, aside: kept}
-		if err := json.Unmarshal(stored, &r.at); err != nil {
+		r := &runner{sinks: module, spec: &spec{data: dataEvents}, writer: w, deadLetters: kept}
+		if err := json.Unmarshal(stored, &r.pos); err != nil {
 			t.Fatal(err)
 		}
 		w.failsAt = step.failsAt
 		kept.size = step.asideSize
-		next := r.at
+		next := r.pos
 		next.Key = 7
 
 		err := r.write(t.Context(), next, records, func(int) source { return source{} })
-		if strings.Join(w.taken, " ") != step.taken || r.at.Key != step.key || len(kept.entries) != step.setAside {
-			t.Fatalf("step %d: taken %v, at %+v, set aside %v: %v", i, w.taken, r.at, kept.entries, err)
+		if strings.Join(w.taken, " ") != step.taken || r.pos.Key != step.key || len(kept.entries) != step.setAside {
+			t.Fatalf("step %d: taken %v, at %+v, set aside %v: %v", i, w.taken, r.pos, kept.entries, err)
 		}
-		if int(r.at.Sent) != len(w.taken) || (r.at.Ahead == "") != (err == nil) {
-			t.Fatalf("step %d: at %+v: %v", i, r.at, err)
+		if int(r.pos.Sent) != len(w.taken) || (r.pos.Ahead == "") != (err == nil) {
+			t.Fatalf("step %d: at %+v: %v", i, r.pos, err)
 		}
-		stored, _ = json.Marshal(r.at)
+		stored, _ = json.Marshal(r.pos)
 	}
 }
 

@@ -89,6 +89,7 @@ func (s *Service) checkSetting(name string, v model.Value) (err error) {
 	if text == "" {
 		return nil
 	}
+
 	switch name {
 	case settingScript:
 		err = script.Check(v.Text())
@@ -135,8 +136,8 @@ func (s *Service) author(d *definition) (access.Principal, error) {
 	return s.authorOf(d.text(runas.SettingPrincipal), d.Path)
 }
 
-// authorProblem says why a task cannot run on its triggers, or is empty. A run on request fails
-// before its caller's eyes.
+// authorProblem says why a task cannot run on its triggers, or is empty. A task without triggers has
+// no such problem, because its caller sees the failure.
 func (s *Service) authorProblem(c *tree.Context) string {
 	d := &definition{Context: *c}
 	triggers := []string{settingSchedule, settingOnEvent, settingOnAlert, settingOnClear, settingQueue}
@@ -149,9 +150,9 @@ func (s *Service) authorProblem(c *tree.Context) string {
 
 var everything = []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightAdminister}}
 
-// covers reports whether somebody has all rights of a stored author, and so gains nothing by
-// running that author's script or reading its output: as the same user, or as an administrator.
-func (s *Service) covers(who access.Principal, stored string, path model.Path) bool {
+// hasAuthorsRights reports whether a principal has all rights of a stored author, as the same user or
+// as an administrator. It then gains nothing by running that author's script or reading its output.
+func (s *Service) hasAuthorsRights(who access.Principal, stored string, path model.Path) bool {
 	if who.Link == "" && s.cfg.Router.Decider().CanGrant(who, everything) == nil {
 		return true
 	}

@@ -20,10 +20,10 @@ type rate struct {
 }
 
 // dispatch starts waiting runs in order, within the task's limits and the node's.
-func (t *task) dispatch(life context.Context, running *sync.WaitGroup) {
+func (t *task) dispatch(taskCtx context.Context, running *sync.WaitGroup) {
 	var started rate
-	for life.Err() == nil {
-		moved, changed := t.moved.Next(), t.changed.Next()
+	for taskCtx.Err() == nil {
+		runsChanged, changed := t.runsChanged.Next(), t.changed.Next()
 		r, wait := t.next(&started)
 		var free chan<- struct{}
 		if r != nil {
@@ -31,12 +31,12 @@ func (t *task) dispatch(life context.Context, running *sync.WaitGroup) {
 		}
 		select {
 		case free <- struct{}{}:
-			attempt, err := t.begin(life, r)
+			attempt, err := t.begin(taskCtx, r)
 			t.report("start", err)
 			if attempt == nil {
 				<-t.s.processes
 				if err != nil {
-					backoff.Sleep(life, retryPause)
+					backoff.Sleep(taskCtx, retryPause)
 				}
 				continue
 			}
@@ -45,15 +45,15 @@ func (t *task) dispatch(life context.Context, running *sync.WaitGroup) {
 				defer func() { <-t.s.processes }()
 				attempt()
 			})
-		case <-moved:
+		case <-runsChanged:
 		case <-changed:
 		case <-time.After(wait):
-		case <-life.Done():
+		case <-taskCtx.Done():
 		}
 	}
 }
 
-// next returns the run that may start now, if any, and how long that answer holds at most.
+// next returns the run that may start now, if any, and how long to wait before asking again.
 func (t *task) next(started *rate) (*run, time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -75,12 +75,13 @@ func (t *task) next(started *rate) (*run, time.Duration) {
 	if t.count(statusRunning) >= d.number(settingConcurrency) {
 		return nil, wait
 	}
+
 	for _, r := range t.runs {
 		if r.Status != statusWaiting {
 			continue
 		}
 		left := r.NotBefore.Sub(now)
-		if left <= 0 || left > maxRetryDelay { // or the clock was set back
+		if left <= 0 || left > maxRetryDelay { // a longer wait means that the clock was set back
 			return r, wait
 		}
 		wait = min(wait, left)
@@ -90,24 +91,24 @@ func (t *task) next(started *rate) (*run, time.Duration) {
 
 // begin commits the start of an attempt, and returns the function that carries it out. That is nil
 // if the run cannot start after all.
-func (t *task) begin(life context.Context, r *run) (attempt func(), err error) {
+func (t *task) begin(taskCtx context.Context, r *run) (attempt func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	d := t.def.Load()
-	who, absent := t.s.author(d)
-	skip := func(why string) { t.finish(life, r, script.Outcome{Status: statusSkipped, Error: why}, 0) }
+	who, authorErr := t.s.author(d)
+	skip := func(why string) { t.finish(taskCtx, r, script.Outcome{Status: statusSkipped, Error: why}, 0) }
 	switch {
-	case r.Status != statusWaiting || life.Err() != nil:
+	case r.Status != statusWaiting || taskCtx.Err() != nil:
 	case !d.enabled():
-		t.cancel(life, r, "the task was disabled")
+		t.cancel(taskCtx, r, "the task was disabled")
 	case r.Author != d.text(runas.SettingPrincipal):
-		t.cancel(life, r, errNewAuthor)
-	case absent != nil:
-		skip(absent.Error())
+		t.cancel(taskCtx, r, errNewAuthor)
+	case authorErr != nil:
+		skip(authorErr.Error())
 	case r.Trigger == triggerSchedule && r.Attempts == 0 && t.s.cfg.Now().Sub(r.Created) > d.SettingNamed(settingCatchUp).Duration():
 		skip("it could not start within catch_up")
 	default:
-		stored, err := t.detailOf(life, r.Number)
+		stored, err := t.detailOf(taskCtx, r.Number)
 		if err != nil {
 			return nil, err
 		}
@@ -115,10 +116,10 @@ func (t *task) begin(life context.Context, r *run) (attempt func(), err error) {
 		next.Status = statusRunning
 		next.Attempts = r.Attempts + 1
 		next.Error = ""
-		if err := t.s.commit(life, t.put(sortRun, runName(r.Number), next)); err != nil {
+		if err := t.s.commit(taskCtx, t.put(prefixRun, runName(r.Number), next)); err != nil {
 			return nil, err
 		}
-		ctx, stop := context.WithCancel(life)
+		ctx, stop := context.WithCancel(taskCtx)
 		r.summary, r.stop = next, stop
 		t.publish()
 		h := &host{Service: t.s, who: who, task: &d.Context, run: next.Number, depth: next.Depth, live: true}
@@ -130,12 +131,12 @@ func (t *task) begin(life context.Context, r *run) (attempt func(), err error) {
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			if o.Status == script.Canceled {
-				if life.Err() != nil {
-					return // the next start finds it interrupted
+				if taskCtx.Err() != nil {
+					return // the next start of the node marks it as interrupted
 				}
 				o.Error = r.Error
 			}
-			t.finish(life, r, o, time.Since(began))
+			t.finish(taskCtx, r, o, time.Since(began))
 		}, nil
 	}
 	return nil, nil

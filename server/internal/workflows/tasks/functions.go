@@ -13,7 +13,7 @@ import (
 	"banyan/tree"
 )
 
-// answerMargin is how long before its deadline a caller is told that the run goes on.
+// answerMargin is how long before its deadline a caller is told that the run is still going.
 const answerMargin = 500 * time.Millisecond
 
 // Call runs a function of a task.
@@ -35,6 +35,7 @@ func (s *Service) Call(ctx context.Context, at *tree.Context, function string, a
 	case functionLog:
 		return t.log(ctx, by, given["run"].Int64())
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.find(given["run"].Int64())
@@ -71,17 +72,18 @@ func outcomeResults(o script.Outcome, took time.Duration) []model.Argument {
 	}
 }
 
-// runFor starts a run for a caller, and waits for its end unless the caller is a script: that would
-// hold one process while it waits for another.
+// runFor starts a run for a caller, and waits for its end. It does not wait if the caller is a script,
+// which would hold one process slot while it waits for another.
 func (t *task) runFor(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
 	d := t.def.Load()
-	trusted := t.s.covers(by, d.text(runas.SettingPrincipal), d.Path)
+	trusted := t.s.hasAuthorsRights(by, d.text(runas.SettingPrincipal), d.Path)
 	if !trusted && !d.SettingNamed(settingShared).Bool() {
 		return nil, &model.Error{
 			Kind: model.KindDenied, Detail: "the task runs with the rights of " + d.text(runas.SettingAuthor) + ", and is not shared",
 			Remedy: "its author can set shared to true",
 		}
 	}
+
 	input, err := inputOf(given)
 	if err != nil {
 		return nil, err
@@ -94,6 +96,7 @@ func (t *task) runFor(ctx context.Context, by access.Principal, given controller
 	if err != nil {
 		return nil, err
 	}
+
 	var o script.Outcome
 	if !given["async"].Bool() && c.depth == 0 {
 		var late <-chan time.Time
@@ -106,6 +109,7 @@ func (t *task) runFor(ctx context.Context, by access.Principal, given controller
 		case <-ctx.Done():
 		}
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	select {
@@ -140,6 +144,7 @@ func (s *Service) test(ctx context.Context, by access.Principal, c *tree.Context
 	if err != nil {
 		return nil, err
 	}
+
 	select {
 	case s.tests <- struct{}{}:
 		defer func() { <-s.tests }()
@@ -170,7 +175,7 @@ func (t *task) list(by access.Principal, limit int64) []model.Argument {
 			break
 		}
 		if _, known := trusted[r.Author]; !known {
-			trusted[r.Author] = t.s.covers(by, r.Author, t.def.Load().Path)
+			trusted[r.Author] = t.s.hasAuthorsRights(by, r.Author, t.def.Load().Path)
 		}
 		var took, problem model.Value
 		if r.Duration > 0 {
@@ -193,7 +198,7 @@ func (t *task) log(ctx context.Context, by access.Principal, number int64) ([]mo
 	if r == nil {
 		return nil, noRun(number)
 	}
-	if !t.s.covers(by, r.Author, t.def.Load().Path) {
+	if !t.s.hasAuthorsRights(by, r.Author, t.def.Load().Path) {
 		return nil, model.Errorf(model.KindDenied, "only the author of a run and administrators of its node may read its log")
 	}
 	stored, err := t.detailOf(ctx, number)
@@ -201,6 +206,6 @@ func (t *task) log(ctx context.Context, by access.Principal, number int64) ([]mo
 		return nil, err
 	}
 	return append(
-		[]model.Argument{{Name: "run", Value: model.Int64(number)}, {Name: "input", Value: model.String(controller.Clip(string(stored.Input), keptInput))}},
+		[]model.Argument{{Name: "run", Value: model.Int64(number)}, {Name: "input", Value: model.String(controller.Clip(string(stored.Input), storedInputBytes))}},
 		outcomeResults(script.Outcome{Status: r.Status, Error: r.Error, Result: stored.Result, Output: stored.Output}, r.Duration)...), nil
 }

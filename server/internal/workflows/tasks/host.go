@@ -20,14 +20,14 @@ import (
 	"banyan/tree"
 )
 
-// host answers the requests of one script, each with the rights that its principal has by then.
+// host answers the requests of one script, each with its principal's rights at that moment.
 type host struct {
 	*Service
 	who   access.Principal
 	task  *tree.Context
 	run   int64
 	depth int
-	live  bool // otherwise changes are checked and printed
+	live  bool // false is a dry run: changes are only checked and printed
 }
 
 func (h *host) answer(ctx context.Context, q script.Request) (script.Answer, error) {
@@ -63,8 +63,8 @@ func (h *host) answer(ctx context.Context, q script.Request) (script.Answer, err
 	return a, err
 }
 
-// look finds the context of PATH:NAME. What is hidden is not found.
-func (h *host) look(op, address string) (at model.Address, c tree.Context, err error) {
+// lookup finds the context of PATH:NAME. A hidden context is not found.
+func (h *host) lookup(op, address string) (at model.Address, c tree.Context, err error) {
 	if at, err = model.ParseAddress(address); err != nil {
 		return at, c, err
 	} else if at.Name == "" {
@@ -143,7 +143,7 @@ func (h *host) set(ctx context.Context, address string, v model.Value) (a script
 }
 
 func (h *host) call(ctx context.Context, address string, given script.Record) (a script.Answer, err error) {
-	at, c, err := h.look(script.OpCall, address)
+	at, c, err := h.lookup(script.OpCall, address)
 	if err != nil {
 		return a, err
 	}
@@ -151,6 +151,7 @@ func (h *host) call(ctx context.Context, address string, given script.Record) (a
 	if i < 0 {
 		return a, access.NotFound(script.OpCall, at)
 	}
+
 	f := &c.Schema.Functions[i]
 	q := router.Request{Op: controller.OpCall, Path: at.Path, Name: at.Name}
 	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: f.Name, Sort: model.EntryFunction, Local: f.Local}
@@ -172,14 +173,14 @@ func (h *host) call(ctx context.Context, address string, given script.Record) (a
 		return h.execute(ctx, &c, entity, f.Right, q)
 	}
 	body := given["body"].Text()
-	h.lineage.note(at.Path, body, h.depth+1)
+	h.lineage.remember(at.Path, body, h.depth+1)
 	if a, err = h.execute(ctx, &c, entity, f.Right, q); err != nil || a.Records[0]["duplicates"].Int64() > 0 {
 		h.lineage.take(at.Path, body)
 	}
 	return a, err
 }
 
-// nodeEvents are names of events that a script must not imitate, besides those of alerts.
+// nodeEvents lists the names of events that a script must not imitate, besides those of alerts.
 var nodeEvents = []string{eventlog.EventAct, eventFailed, "incident", "incident_end", "gap", "quarantine_settled", "state"}
 
 // emit stores an event of the task. Arguments other than name, severity and source become fields.
@@ -204,6 +205,7 @@ func (h *host) emit(ctx context.Context, message string, given script.Record) (a
 	if slices.Contains(nodeEvents, e.Name) || strings.HasPrefix(e.Name, "alert_") {
 		return a, fmt.Errorf("events named %s are written by the node", e.Name)
 	}
+
 	if err := e.Validate(); err != nil {
 		return a, err
 	}

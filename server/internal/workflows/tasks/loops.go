@@ -8,8 +8,8 @@ import (
 	"banyan/model"
 )
 
-// maxDepth is how often runs may trigger one another in a row. The depth travels with what a script
-// does: in the context of a call, in a field of an event, and beside a queue message in lineage.
+// maxDepth is how often runs may trigger one another in a row. The depth is passed on with whatever a
+// script does: in the context of a call, in a field of an event, and in lineage for a queue message.
 const maxDepth = 8
 
 // Events of tasks.
@@ -17,7 +17,7 @@ const (
 	eventDefault = "task"
 	eventFailed  = "task_failed"
 	fieldRun     = "task_run"
-	fieldDepth   = "task_depth" // that a run has if the event triggers it
+	fieldDepth   = "task_depth" // the depth of a run that the event triggers
 )
 
 type depthKey struct{}
@@ -36,8 +36,8 @@ func depthOf(ctx context.Context) int {
 // maxLineage bounds the memory for messages that no task on this node ever takes.
 const maxLineage = 20_000
 
-// lineage remembers the depth of the messages that scripts have put. It goes by queue and body,
-// since a consumer can have a message before its producer learns the ID.
+// lineage remembers the depth of the messages that scripts have put. It is keyed by queue and body,
+// since a consumer can get a message before its producer learns the ID.
 type lineage struct {
 	mu     sync.Mutex // guards depths
 	depths map[[sha256.Size]byte][]int
@@ -48,7 +48,7 @@ func messageKey(queue model.Path, body string) [sha256.Size]byte {
 	return sha256.Sum256([]byte(queue.String() + " " + body))
 }
 
-func (l *lineage) note(queue model.Path, body string, depth int) {
+func (l *lineage) remember(queue model.Path, body string, depth int) {
 	key := messageKey(queue, body)
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -24,17 +24,17 @@ const maxRecords = 10_000
 
 // entry finds a setting or a variable that the script may see.
 func (h *host) entry(op, address string) (at model.Address, c tree.Context, e router.Entry, err error) {
-	if at, c, err = h.look(op, address); err != nil {
+	if at, c, err = h.lookup(op, address); err != nil {
 		return at, c, e, err
 	}
-	e, there := router.Settable(c.Schema, at.Name)
-	if !there {
+	e, exists := router.Settable(c.Schema, at.Name)
+	if !exists {
 		return at, c, e, access.NotFound(op, at)
 	}
 	return at, c, e, h.cfg.Router.Decide(h.who, e.Entity(&c, at.Name), model.RightView, false).Err(op, at)
 }
 
-// sample is a value as scripts see it: only one of good quality is in the field value.
+// sample returns a value as scripts see it. The field value is set only if the quality is good.
 func sample(v model.Value, quality, reason string, at model.Time) map[string]model.Value {
 	good := quality == model.Good.String()
 	fields := map[string]model.Value{
@@ -53,8 +53,8 @@ func (h *host) current(address string) ([]script.Record, error) {
 	} else if e.Secret {
 		return nil, errors.New("a secret cannot be read")
 	}
-	r, there := h.cfg.Tree.Read(at)
-	if !there {
+	r, exists := h.cfg.Tree.Read(at)
+	if !exists {
 		return nil, access.NotFound("get", at)
 	}
 	v, q := h.cfg.Router.ShownAt(h.who, at, r.Sample.Value), r.Sample.Quality
@@ -81,8 +81,8 @@ func (h *host) find(pattern string) ([]script.Record, error) {
 	return found, nil
 }
 
-// moment converts a time or an age, either of which may be text, to RFC 3339.
-func (h *host) moment(v model.Value) (string, error) {
+// timeOrAge converts a time or an age, either of which may be text, to RFC 3339.
+func (h *host) timeOrAge(v model.Value) (string, error) {
 	if v.IsNone() {
 		return "", nil
 	}
@@ -104,9 +104,9 @@ func unanswered(missing []*apiv1.MissingNode) error {
 }
 
 func (h *host) history(ctx context.Context, address string, given script.Record) ([]script.Record, error) {
-	from, err := h.moment(given["since"].Value)
-	until, other := h.moment(given["until"].Value)
-	if err := errors.Join(err, other); err != nil {
+	from, err := h.timeOrAge(given["since"].Value)
+	until, untilErr := h.timeOrAge(given["until"].Value)
+	if err := errors.Join(err, untilErr); err != nil {
 		return nil, err
 	}
 	past, err := h.cfg.History.History(auth.WithCaller(ctx, auth.Caller{Principal: h.who}), &apiv1.HistoryRequest{Address: address, From: from, Until: until, Limit: maxRecords})
@@ -118,6 +118,7 @@ func (h *host) history(ctx context.Context, address string, given script.Record)
 	} else if past.GetNext() != "" {
 		return nil, fmt.Errorf("there are more than %d samples: choose a shorter range, or aggregate with query", maxRecords)
 	}
+
 	typ, err := model.ParseType(past.GetType())
 	if err != nil {
 		return nil, err
@@ -125,9 +126,9 @@ func (h *host) history(ctx context.Context, address string, given script.Record)
 	found := make([]script.Record, len(past.GetSamples()))
 	for i, s := range past.GetSamples() {
 		raw, err := json.Marshal(s.GetValue().AsInterface())
-		v, undecoded := model.DecodeJSON(typ, raw)
-		at, unparsed := model.ParseTime(s.GetTime())
-		if err := errors.Join(err, undecoded, unparsed); err != nil {
+		v, decodeErr := model.DecodeJSON(typ, raw)
+		at, parseErr := model.ParseTime(s.GetTime())
+		if err := errors.Join(err, decodeErr, parseErr); err != nil {
 			return nil, err
 		}
 		found[i] = script.RecordOf(sample(v, s.GetQuality(), s.GetReason(), at))
@@ -135,9 +136,9 @@ func (h *host) history(ctx context.Context, address string, given script.Record)
 	return found, nil
 }
 
-// query evaluates PromQL now. PromQL leaves out what is stale without notice, which would make a
-// sum too small, so that is an error unless the script accepts a partial result. What only the past
-// lacks is an error if the script is strict, and otherwise makes the result not good.
+// query evaluates PromQL now. PromQL silently omits stale series, which would make a sum too small, so
+// that is an error unless the script accepts a partial result. Data that is missing only from the
+// past is an error if the script is strict, and otherwise makes the result not good.
 func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]script.Record, error) {
 	selectors, err := h.cfg.Query.Selectors(text)
 	if err != nil {
@@ -147,6 +148,7 @@ func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]
 	if err != nil {
 		return nil, err
 	}
+
 	_, notGood, err := h.cfg.Query.Inputs(h.who, selectors)
 	if err != nil {
 		return nil, err
@@ -160,6 +162,7 @@ func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]
 	if len(answer.GetSeries()) > maxRecords {
 		return nil, fmt.Errorf("it gives more than %d series", maxRecords)
 	}
+
 	var found []script.Record
 	for _, s := range answer.GetSeries() {
 		labels := map[string]any{}
@@ -173,7 +176,7 @@ func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]
 	return found, nil
 }
 
-// lackOf says why the answer to a query is not good, and whether that is because series are left out now.
+// lackOf says why the answer to a query is not good, and whether current series are missing from it.
 func lackOf(answer *apiv1.QueryResponse, notGood []query.Input) (lack string, present bool) {
 	if err := unanswered(answer.GetMissing()); err != nil {
 		return err.Error(), true

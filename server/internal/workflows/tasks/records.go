@@ -14,14 +14,14 @@ import (
 	"banyan/store"
 )
 
-// A record's key is its sort, the task's ID and a name, separated by spaces.
+// A record's key is its type prefix, the task's ID and a name, separated by spaces.
 const (
-	space        = "tasks"
-	sortAlert    = "a" // by alert ID: the task has seen that alert active
-	sortDetail   = "d" // by run number
-	sortDelivery = "m" // by message of the queue
-	sortRun      = "r" // by run number
-	sortProgress = "t"
+	space          = "tasks"
+	prefixAlert    = "a" // by alert ID: the task has seen that alert active
+	prefixDetail   = "d" // by run number
+	prefixDelivery = "m" // by message of the queue
+	prefixRun      = "r" // by run number
+	prefixProgress = "t"
 
 	commitTimeout = 10 * time.Second
 )
@@ -34,7 +34,7 @@ const (
 	statusSkipped     = "skipped"
 )
 
-// progress is how far a task has got.
+// progress holds a task's counters, and the positions of its triggers.
 type progress struct {
 	Runs      int64     `json:"runs"` // the number of the latest
 	Succeeded int64     `json:"succeeded"`
@@ -42,7 +42,7 @@ type progress struct {
 	LastEnded time.Time `json:"last_ended,omitzero"`
 	Problem   string    `json:"problem,omitempty"` // of the run that ended last
 
-	// A position holds only for the trigger beside it; a changed trigger starts at the present.
+	// A position is valid only for the trigger stored with it. A changed trigger starts from now.
 	Schedule  string                     `json:"schedule,omitempty"`
 	Scheduled time.Time                  `json:"scheduled,omitzero"`
 	OnEvent   string                     `json:"on_event,omitempty"`
@@ -77,17 +77,17 @@ type detail struct {
 
 func runName(number int64) string { return fmt.Sprintf("%016x", number) }
 
-func (t *task) put(sort, name string, value any) store.Change {
+func (t *task) put(prefix, name string, value any) store.Change {
 	encoded, _ := json.Marshal(value) // the records have only texts, numbers and times
-	return store.PutRecord{Space: space, Key: sort + " " + t.key + " " + name, Value: encoded}
+	return store.PutRecord{Space: space, Key: prefix + " " + t.key + " " + name, Value: encoded}
 }
 
-func (t *task) delete(sort, name string) store.Change {
-	return store.DeleteRecord{Space: space, Key: sort + " " + t.key + " " + name}
+func (t *task) delete(prefix, name string) store.Change {
+	return store.DeleteRecord{Space: space, Key: prefix + " " + t.key + " " + name}
 }
 
 func (t *task) detailOf(ctx context.Context, number int64) (d detail, err error) {
-	raw, found, err := t.s.cfg.Store.Record(ctx, space, sortDetail+" "+t.key+" "+runName(number))
+	raw, found, err := t.s.cfg.Store.Record(ctx, space, prefixDetail+" "+t.key+" "+runName(number))
 	if err != nil {
 		return d, err
 	} else if !found {
@@ -100,7 +100,7 @@ func noRun(number int64) error {
 	return &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("there is no run %d", number), Remedy: "the setting keep_runs says how many are stored"}
 }
 
-// commit is not interrupted by a caller who gives up: memory and disk would then disagree.
+// commit stores changes. It ignores cancellation, because memory and disk could otherwise disagree.
 func (s *Service) commit(ctx context.Context, changes ...store.Change) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
 	defer cancel()
@@ -114,12 +114,12 @@ func (s *Service) load(ctx context.Context) error {
 	for _, t := range s.all() {
 		byKey[t.key] = t
 	}
-	for _, sort := range []string{sortProgress, sortRun, sortAlert} {
-		err := s.cfg.Store.Records(ctx, space, sort+" ", func(key string, value []byte) error {
-			id, name, _ := strings.Cut(key[len(sort)+1:], " ")
+	for _, prefix := range []string{prefixProgress, prefixRun, prefixAlert} {
+		err := s.cfg.Store.Records(ctx, space, prefix+" ", func(key string, value []byte) error {
+			id, name, _ := strings.Cut(key[len(prefix)+1:], " ")
 			if t := byKey[id]; t == nil {
 				orphans[id] = true
-			} else if err := t.restore(sort, name, value); err != nil {
+			} else if err := t.restore(prefix, name, value); err != nil {
 				s.cfg.Log.Error("a damaged record of a task is ignored", "task", t.def.Load().Path, "key", key, "error", err)
 			}
 			return nil
@@ -128,6 +128,7 @@ func (s *Service) load(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for id := range orphans {
 		s.purge(ctx, id)
 	}
@@ -142,11 +143,11 @@ func (s *Service) load(ctx context.Context) error {
 	return nil
 }
 
-func (t *task) restore(sort, name string, value []byte) error {
-	switch sort {
-	case sortProgress:
+func (t *task) restore(prefix, name string, value []byte) error {
+	switch prefix {
+	case prefixProgress:
 		return json.Unmarshal(value, &t.progress)
-	case sortAlert:
+	case prefixAlert:
 		t.alerts[name] = true
 		return nil
 	}
@@ -158,20 +159,20 @@ func (t *task) restore(sort, name string, value []byte) error {
 	return nil
 }
 
-// purge deletes the records of a removed task. Its progress goes last, so that the next start
-// finds what is left.
+// purge deletes the records of a removed task. Its progress is deleted last, so that the next start
+// can find any records that are left.
 func (s *Service) purge(ctx context.Context, id string) {
 	var changes []store.Change
 	var err error
-	for _, sort := range []string{sortAlert, sortDelivery, sortDetail, sortRun, sortProgress} {
-		err = errors.Join(err, s.cfg.Store.Records(ctx, space, sort+" "+id+" ", func(key string, _ []byte) error {
+	for _, prefix := range []string{prefixAlert, prefixDelivery, prefixDetail, prefixRun, prefixProgress} {
+		err = errors.Join(err, s.cfg.Store.Records(ctx, space, prefix+" "+id+" ", func(key string, _ []byte) error {
 			changes = append(changes, store.DeleteRecord{Space: space, Key: key})
 			return nil
 		}))
 	}
-	for some := range slices.Chunk(changes, 1000) {
+	for batch := range slices.Chunk(changes, 1000) {
 		if err == nil {
-			err = s.commit(ctx, some...)
+			err = s.commit(ctx, batch...)
 		}
 	}
 	if err != nil && ctx.Err() == nil {

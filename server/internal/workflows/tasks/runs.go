@@ -30,8 +30,8 @@ const (
 	// Limits on the runs of one task that have not ended.
 	maxOpen      = 1000
 	maxOpenBytes = 16 << 20
-	// keptInput is how much of its input a finished run stores.
-	keptInput = 4 << 10
+	// storedInputBytes is how much of its input a finished run stores.
+	storedInputBytes = 4 << 10
 )
 
 var (
@@ -67,6 +67,7 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 			open, size = open+1, size+r.Size
 		}
 	}
+
 	switch {
 	case t.stopped:
 		return 0, errStopped
@@ -76,10 +77,11 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 		c.skip = fmt.Sprintf("tasks triggered each other more than %d times in a row", maxDepth)
 	case len(c.input) > script.MaxInput:
 		c.skip = fmt.Sprintf("its input has %d bytes; the limit is %d", len(c.input), script.MaxInput)
-		c.input = controller.Clip(c.input, keptInput)
+		c.input = controller.Clip(c.input, storedInputBytes)
 	case c.skip == "" && (open >= maxOpen || size > maxOpenBytes):
 		return 0, errFull
 	}
+
 	p := t.progress
 	p.Runs++
 	if c.advance != nil {
@@ -91,14 +93,15 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 	}}
 	if c.delivery != nil {
 		c.delivery.FirstRun = cmp.Or(c.delivery.FirstRun, r.Number)
-		c.with = append(c.with, t.put(sortDelivery, c.delivery.name, c.delivery))
+		c.with = append(c.with, t.put(prefixDelivery, c.delivery.name, c.delivery))
 		r.Delivery = c.delivery
 	}
 	if c.skip != "" { // it must not be found waiting after a crash
 		r.Status, r.Error = statusSkipped, c.skip
 	}
+
 	name := runName(r.Number)
-	err := t.s.commit(ctx, append(c.with, t.put(sortProgress, "", p), t.put(sortRun, name, r.summary), t.put(sortDetail, name, detail{Input: []byte(c.input)}))...)
+	err := t.s.commit(ctx, append(c.with, t.put(prefixProgress, "", p), t.put(prefixRun, name, r.summary), t.put(prefixDetail, name, detail{Input: []byte(c.input)}))...)
 	if err != nil {
 		return 0, err
 	}
@@ -107,12 +110,12 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 		t.finish(ctx, r, script.Outcome{Status: statusSkipped, Error: c.skip}, 0)
 	}
 	t.publish()
-	t.moved.Ring()
+	t.runsChanged.Ring()
 	return r.Number, nil
 }
 
-// enqueueWhenPossible is enqueue for triggers, which wait while the task or the store has no room.
-// It returns false if ctx ended first.
+// enqueueWhenPossible is enqueue for triggers, which retry while the task or the store is full. It
+// returns false if ctx ended first.
 func (t *task) enqueueWhenPossible(ctx context.Context, d *definition, c cause) bool {
 	for ctx.Err() == nil {
 		_, err := t.enqueue(ctx, d, c)
@@ -136,7 +139,8 @@ func (t *task) cancel(ctx context.Context, r *run, why string) {
 	}
 }
 
-func (r *run) tell(o script.Outcome) {
+// deliverOutcome sends the outcome to the caller that waits for the run, if there is one.
+func (r *run) deliverOutcome(o script.Outcome) {
 	if r.outcome != nil {
 		r.outcome <- o
 		r.outcome = nil
@@ -161,24 +165,25 @@ func (t *task) finish(ctx context.Context, r *run, o script.Outcome, took time.D
 	if retryable && err == nil && r.Attempts <= d.number(settingRetries) {
 		r.Status, r.NotBefore = statusWaiting, now.Add(d.backoff(r.Attempts))
 	} else {
-		stored.Input, p.LastEnded = []byte(controller.Clip(string(stored.Input), keptInput)), now
+		stored.Input, p.LastEnded = []byte(controller.Clip(string(stored.Input), storedInputBytes)), now
 		if failed {
 			p.Failed, p.Problem = p.Failed+1, r.describe()
 		} else if o.Status == script.OK {
 			p.Succeeded, p.Problem = p.Succeeded+1, ""
 		}
 	}
+
 	name := runName(r.Number)
-	changes := []store.Change{t.put(sortProgress, "", p), t.put(sortRun, name, r.summary), t.put(sortDetail, name, stored)}
+	changes := []store.Change{t.put(prefixProgress, "", p), t.put(prefixRun, name, r.summary), t.put(prefixDetail, name, stored)}
 	t.warnUnsaved(t.s.commit(ctx, append(changes, t.prune(d.number(settingKeepRuns), r)...)...))
 	t.publish()
 	if !r.open() {
 		if failed {
 			t.announce(ctx, d, r)
 		}
-		r.tell(o)
+		r.deliverOutcome(o)
 	}
-	t.moved.Ring()
+	t.runsChanged.Ring()
 }
 
 // prune drops the oldest finished runs beyond a number, but not the one that has just ended.
@@ -189,13 +194,13 @@ func (t *task) prune(keep int, latest *run) (deletions []store.Change) {
 			return false
 		}
 		excess--
-		deletions = append(deletions, t.delete(sortRun, runName(r.Number)), t.delete(sortDetail, runName(r.Number)))
+		deletions = append(deletions, t.delete(prefixRun, runName(r.Number)), t.delete(prefixDetail, runName(r.Number)))
 		return true
 	})
 	return deletions
 }
 
-// announce names a failed run in the node's log and in an event.
+// announce reports a failed run in the node's log and in an event.
 func (t *task) announce(ctx context.Context, d *definition, r *run) {
 	t.s.cfg.Log.Warn("a task failed", "task", d.Path, "run", r.Number, "status", r.Status, "attempts", r.Attempts)
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)

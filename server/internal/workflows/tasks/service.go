@@ -1,9 +1,9 @@
 // Package tasks provides the kind task: a Starlark script with triggers, limits, a retry policy and
 // a log of runs. It does not interpret scripts: package script does, in a child process.
 //
-// A run is committed before its trigger is confirmed or passed, together with the trigger's new
-// position, so each trigger makes exactly one run. An attempt is committed before it starts, so a
-// crash never repeats a script beyond its retries.
+// A run is committed before its trigger is acknowledged, together with the trigger's new position, so
+// each trigger makes exactly one run. An attempt is committed before it starts, so a crash never
+// repeats a script beyond its retries.
 package tasks
 
 import (
@@ -31,7 +31,7 @@ const (
 
 var root = model.MustPath("/tasks")
 
-// Config is what the module needs of a node.
+// Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
 	Router  *router.Router
@@ -88,6 +88,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 			controller.Signal(s.wake)
 		}
 	}
+
 	for i := range changed {
 		c := &changed[i]
 		if c.Schema.Kind != kind {
@@ -131,10 +132,10 @@ func (s *Service) supervise(ctx context.Context) error {
 			if wanted[t] = true; stop[t] != nil {
 				continue
 			}
-			life, cancel := context.WithCancel(ctx)
+			taskCtx, cancel := context.WithCancel(ctx)
 			stop[t] = cancel
 			wait.Go(func() {
-				t.serve(life)
+				t.serve(taskCtx)
 				if ctx.Err() == nil {
 					s.purge(ctx, t.key)
 				}

@@ -22,12 +22,12 @@ const retryPause = 2 * time.Second
 
 // task is the state of one task on this node.
 type task struct {
-	s       *Service
-	id      model.ContextID
-	key     string // of its records
-	def     atomic.Pointer[definition]
-	changed controller.Bell // def was replaced
-	moved   controller.Bell // a run was added, started or ended
+	s           *Service
+	id          model.ContextID
+	key         string // of its records
+	def         atomic.Pointer[definition]
+	changed     controller.Bell // def was replaced
+	runsChanged controller.Bell // a run was added, started or ended
 
 	mu        sync.Mutex // guards the fields below, and is held while they are committed
 	progress  progress
@@ -50,52 +50,53 @@ func newTask(s *Service, id model.ContextID) *task {
 	return &task{s: s, id: id, key: id.String(), alerts: map[string]bool{}, problems: map[string]string{}}
 }
 
-// serve runs the task until life ends. Its triggers start anew with each change of its settings,
-// while its runs go on.
-func (t *task) serve(life context.Context) {
+// serve runs the task until taskCtx ends. Each change of its settings restarts its triggers, while
+// its runs continue.
+func (t *task) serve(taskCtx context.Context) {
 	var all sync.WaitGroup
-	all.Go(func() { t.dispatch(life, &all) })
-	for life.Err() == nil {
+	all.Go(func() { t.dispatch(taskCtx, &all) })
+	for taskCtx.Err() == nil {
 		changed := t.changed.Next()
 		d := t.def.Load()
-		ctx, cancel := context.WithCancel(life)
+		ctx, cancel := context.WithCancel(taskCtx)
 		var triggers sync.WaitGroup
-		t.adopt(life, d)
+		t.applyDefinition(taskCtx, d)
 		if d.trigger(settingSchedule) != "" {
-			triggers.Go(func() { t.followSchedule(ctx, d) })
+			triggers.Go(func() { t.runSchedule(ctx, d) })
 		}
 		if d.trigger(settingOnEvent) != "" {
 			for log := range model.Logs {
-				triggers.Go(func() { t.followEvents(ctx, d, log) })
+				triggers.Go(func() { t.watchEvents(ctx, d, log) })
 			}
 		}
 		if d.trigger(settingOnAlert)+d.trigger(settingOnClear) != "" {
-			triggers.Go(func() { t.followAlerts(ctx, d) })
+			triggers.Go(func() { t.watchAlerts(ctx, d) })
 		}
 		if d.trigger(settingQueue) != "" {
 			for range d.number(settingConcurrency) {
-				all.Go(func() { t.consume(life, ctx, d) }) // a message in progress outlasts the change
+				all.Go(func() { t.consume(taskCtx, ctx, d) }) // a message in progress outlasts the change
 			}
 		}
 		select {
 		case <-changed:
-		case <-life.Done():
+		case <-taskCtx.Done():
 		}
 		cancel()
 		triggers.Wait()
 	}
+
 	all.Wait()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stopped = true
 	for _, r := range t.runs {
-		r.tell(script.Outcome{Status: statusInterrupted, Error: "the task was removed or the node is stopping"})
+		r.deliverOutcome(script.Outcome{Status: statusInterrupted, Error: "the task was removed or the node is stopping"})
 	}
 }
 
-// adopt moves the positions of changed triggers to the present, and cancels the runs of a disabled
+// applyDefinition resets the positions of changed triggers to now, and cancels the runs of a disabled
 // task. If the commit fails, the next run stores the positions.
-func (t *task) adopt(ctx context.Context, d *definition) {
+func (t *task) applyDefinition(ctx context.Context, d *definition) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p, was := &t.progress, t.progress
@@ -110,8 +111,9 @@ func (t *task) adopt(ctx context.Context, d *definition) {
 		p.OnEvent, p.Events = condition, d.logEnds
 	}
 	if p.Schedule != was.Schedule || p.OnEvent != was.OnEvent {
-		t.warnUnsaved(t.s.commit(ctx, t.put(sortProgress, "", p)))
+		t.warnUnsaved(t.s.commit(ctx, t.put(prefixProgress, "", p)))
 	}
+
 	clear(t.problems)
 	t.nextDue = time.Time{}
 	for _, r := range slices.Clone(t.runs) {
@@ -130,7 +132,7 @@ func (t *task) warnUnsaved(err error) {
 	}
 }
 
-// report shows why a part of the task does not work, or with nil that it works again.
+// report publishes why a part of the task does not work. A nil error clears the problem.
 func (t *task) report(part string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -166,12 +168,13 @@ func (t *task) publish() {
 	case p.Succeeded == 0:
 		state = "idle"
 	}
+
 	values := []model.Value{
 		model.String(state), model.String(strings.Join(problems, "; ")), model.Int64(int64(t.count(statusRunning))), model.Int64(int64(t.count(statusWaiting))),
 		instant(p.LastEnded), instant(t.nextDue), model.Int64(p.Succeeded), model.Int64(p.Failed),
 	}
-	c, there := t.s.cfg.Tree.Lookup(d.Path)
-	if !there || c.ID != t.id || int(c.Slots.Count) != len(schema.Variables) {
+	c, exists := t.s.cfg.Tree.Lookup(d.Path)
+	if !exists || c.ID != t.id || int(c.Slots.Count) != len(schema.Variables) {
 		return
 	}
 	var batch tree.Batch
@@ -191,8 +194,8 @@ func instant(t time.Time) model.Value {
 	return model.Instant(model.TimeOf(t.Truncate(time.Millisecond)))
 }
 
-// describe says how a run ended without the script's own error, which may quote what only its
-// author may see.
+// describe says how a run ended. It omits the script's own error, which may quote something that only
+// its author may see.
 func (r *summary) describe() string {
 	switch r.Status {
 	case script.Timeout:

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// eventsRest lets events collect, so that a flood is read in pages.
-	eventsRest = 20 * time.Millisecond
+	// eventsPause lets events accumulate, so that a flood is read in pages.
+	eventsPause = 20 * time.Millisecond
 	// markEvery is how often the position in a log is stored while no event matches.
 	markEvery = time.Minute
 	// mirrorGrace is how long an alert may be missing after a start, until its link is back.
@@ -35,9 +35,9 @@ func encode(v map[string]any) string {
 	return string(text)
 }
 
-// followSchedule makes one run for each due time. All times that an outage covered make one run
-// together, which is skipped if the latest is longer ago than catch_up.
-func (t *task) followSchedule(ctx context.Context, d *definition) {
+// runSchedule makes one run for each due time. All times that were missed in an outage make a single
+// run, which is skipped if the latest of them is longer ago than catch_up.
+func (t *task) runSchedule(ctx context.Context, d *definition) {
 	expression, catchUp := d.text(settingSchedule), d.SettingNamed(settingCatchUp).Duration()
 	zone, err := schedule.ParseZone(d.text(settingTimezone))
 	for err == nil && ctx.Err() == nil {
@@ -72,22 +72,22 @@ func (t *task) followSchedule(ctx context.Context, d *definition) {
 	}
 }
 
-// followEvents makes one run for each matching event of a log, in order. While the task has no
-// room for more runs, the events wait in the log.
-func (t *task) followEvents(ctx context.Context, d *definition, of model.Log) {
+// watchEvents makes one run for each matching event of a log, in order. While the task cannot take
+// more runs, the events wait in the log.
+func (t *task) watchEvents(ctx context.Context, d *definition, logName model.Log) {
 	when, err := condition.Parse(d.text(settingOnEvent))
 	if err != nil {
 		t.report(triggerEvent, err)
 		return
 	}
-	log, part := t.s.cfg.Logs.All[of], of.String()+" log"
+	log, part := t.s.cfg.Logs.All[logName], logName.String()+" log"
 	t.mu.Lock()
-	after := t.progress.Events[of]
+	after := t.progress.Events[logName]
 	t.mu.Unlock()
-	for marked := time.Now(); backoff.Sleep(ctx, eventsRest); {
+	for marked := time.Now(); backoff.Sleep(ctx, eventsPause); {
 		appended := log.Came.Next()
 		for last := log.Kept.Last(); after < last; {
-			reached, err := t.triggerByEvents(ctx, d, when, of, after)
+			reached, err := t.triggerByEvents(ctx, d, when, logName, after)
 			if ctx.Err() != nil {
 				return
 			}
@@ -98,9 +98,9 @@ func (t *task) followEvents(ctx context.Context, d *definition, of model.Log) {
 			}
 			after = reached
 			t.mu.Lock()
-			if t.progress.Events[of] = after; time.Since(marked) > markEvery {
+			if t.progress.Events[logName] = after; time.Since(marked) > markEvery {
 				marked = time.Now()
-				t.warnUnsaved(t.s.commit(ctx, t.put(sortProgress, "", t.progress)))
+				t.warnUnsaved(t.s.commit(ctx, t.put(prefixProgress, "", t.progress)))
 			}
 			t.mu.Unlock()
 		}
@@ -113,21 +113,22 @@ func (t *task) followEvents(ctx context.Context, d *definition, of model.Log) {
 
 // triggerByEvents handles one page of a log. A task's own events never trigger it, nor do the
 // events named act, which everything that a script sets or calls would cause.
-func (t *task) triggerByEvents(ctx context.Context, d *definition, when *condition.Condition, of model.Log, after model.EventKey) (model.EventKey, error) {
+func (t *task) triggerByEvents(ctx context.Context, d *definition, when *condition.Condition, logName model.Log, after model.EventKey) (model.EventKey, error) {
 	who, err := t.s.author(d)
 	if err != nil {
 		return after, err
 	}
-	page, err := t.s.cfg.Logs.All[of].Kept.Read(ctx, store.EventQuery{After: after, Bytes: 1 << 20, Wanted: func(e *model.KeptEvent) bool {
+	page, err := t.s.cfg.Logs.All[logName].Kept.Read(ctx, store.EventQuery{After: after, Bytes: 1 << 20, Wanted: func(e *model.KeptEvent) bool {
 		return e.Context != t.id && e.Name != eventlog.EventAct && when.MayHold(e.Severity)
 	}})
 	if err != nil {
 		return after, err
 	}
+
 	shown := func(v model.Value) model.Value { return t.s.cfg.Router.Shown(who, v) }
 	for i := range page.Events {
 		e := &page.Events[i]
-		path, visible := t.s.placeOf(who, e)
+		path, visible := t.s.visiblePath(who, e)
 		ofBlindLimit := strings.HasSuffix(path, builtin.BlindLimitPath.String())
 		if ofBlindLimit && !strings.Contains(d.text(settingOnEvent), builtin.BlindLimit) { // see startsFor
 			continue
@@ -135,7 +136,7 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 		if !visible || !when.Holds(&condition.Subject{KeptEvent: e, Path: path, Shown: shown}) {
 			continue
 		}
-		c := cause{trigger: triggerEvent, advance: func(p *progress) { p.Events[of] = e.Key }}
+		c := cause{trigger: triggerEvent, advance: func(p *progress) { p.Events[logName] = e.Key }}
 		fields := map[string]any{}
 		for _, f := range e.Fields {
 			if fields[f.Name] = json.RawMessage(shown(f.Value).JSON()); f.Value.Type() == model.TypeInt64 {
@@ -146,7 +147,7 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 			}
 		}
 		if c.depth > maxDepth && e.Name == eventFailed {
-			continue // two tasks that report failures must not go on skipping each other's
+			continue // or two tasks that react to failures would trigger each other forever
 		}
 		happened := e.Time
 		if happened == 0 {
@@ -162,13 +163,13 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 	return page.Reached, nil
 }
 
-// placeOf returns the path at which somebody may see an event. As in the event log, one whose
-// context is gone is for administrators.
-func (s *Service) placeOf(who access.Principal, e *model.KeptEvent) (path string, visible bool) {
+// visiblePath returns the path at which a principal may see an event. As in the event log, only
+// administrators may see an event whose context is gone.
+func (s *Service) visiblePath(who access.Principal, e *model.KeptEvent) (path string, visible bool) {
 	paths := s.cfg.Tree.ByID(e.Context)
 	for _, at := range paths {
-		c, there := s.cfg.Tree.Lookup(at)
-		if !there {
+		c, exists := s.cfg.Tree.Lookup(at)
+		if !exists {
 			continue
 		}
 		if s.cfg.Router.Decide(who, s.cfg.Subjects.OfEvent(at, c.Schema.Kind, e), model.RightView, false).Allowed {
@@ -178,8 +179,8 @@ func (s *Service) placeOf(who access.Principal, e *model.KeptEvent) (path string
 	return "", len(paths) == 0 && who.Link == "" && s.cfg.Router.Decide(who, access.Entity{Path: controller.EventsPath}, model.RightAdminister, false).Allowed
 }
 
-// followAlerts makes a run when an alert of any tier becomes active, or stops being so.
-func (t *task) followAlerts(ctx context.Context, d *definition) {
+// watchAlerts makes a run when an alert of any tier becomes active or inactive.
+func (t *task) watchAlerts(ctx context.Context, d *definition) {
 	raising, _ := patternsOf(d.text(settingOnAlert)) // Check has accepted both
 	clearing, _ := patternsOf(d.text(settingOnClear))
 	changes := t.s.cfg.Alerts.Subscribe()
@@ -209,13 +210,14 @@ func (t *task) followAlerts(ctx context.Context, d *definition) {
 	}
 }
 
-// startsFor reports whether a pattern selects an alert. A task that was written for failures must not
-// act on a limit that is merely blind, so it has to name that definition.
+// startsFor reports whether a pattern selects an alert. A blind limit, whose value cannot be read, is
+// selected only by a pattern that names its definition, so that a task for failures does not act on it.
 func startsFor(p model.Pattern, a *alerts.Alert) bool {
 	namesIt := strings.HasSuffix(p.String(), "/"+a.Definition.Base())
 	return p.Matches(a.Definition) && (namesIt || !a.IsBlindLimit())
 }
 
+// triggerByAlert handles one change of an alert. It returns false if ctx has ended.
 func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.Change, raises, clears bool) bool {
 	a := change.After
 	if a.Labels[alerts.LabelAfterUpgrade] != "" {
@@ -226,11 +228,12 @@ func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.
 	seen := t.alerts[a.ID]
 	t.mu.Unlock()
 	active := a.Active && !change.Closed
-	// An alert whose input is stale, or that users have set aside, counts once that is over.
+	// An alert whose input is stale, or that is shelved or in maintenance, counts once that is over.
 	held := a.Unknown || a.Suppressed == alerts.SuppressedShelved || a.Suppressed == alerts.SuppressedMaintenance
 	if active == seen || active && held {
 		return true
 	}
+
 	who, err := t.s.author(d)
 	if err != nil {
 		t.report(triggerAlert, err)
@@ -240,6 +243,7 @@ func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.
 	if active && !visible {
 		return true
 	}
+
 	var c *cause
 	firesOnRaise := active && raises
 	firesOnClear := !a.Active && clears && visible
@@ -254,9 +258,9 @@ func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.
 
 // markAlert stores whether an alert is active, in one commit with the run that it causes, if any.
 func (t *task) markAlert(ctx context.Context, d *definition, id string, active bool, c *cause) bool {
-	mark := t.delete(sortAlert, id)
+	mark := t.delete(prefixAlert, id)
 	if active {
-		mark = t.put(sortAlert, id, true)
+		mark = t.put(prefixAlert, id, true)
 	}
 	if c == nil {
 		t.warnUnsaved(t.s.commit(ctx, mark))

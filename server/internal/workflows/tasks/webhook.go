@@ -58,6 +58,7 @@ func (s *Service) webhook(r *http.Request) (controller.Arguments, error) {
 	if query.Has("wait") && !valid {
 		return nil, model.Errorf(model.KindInvalid, "wait is true or false")
 	}
+
 	c, err := s.cfg.Router.Look(who, op, model.Address{Path: path})
 	if err != nil {
 		return nil, err
@@ -73,6 +74,7 @@ func (s *Service) webhook(r *http.Request) (controller.Arguments, error) {
 	case !utf8.Valid(body):
 		return nil, model.Errorf(model.KindInvalid, "the body is not UTF-8 text")
 	}
+
 	q := router.Request{Op: controller.OpCall, Path: path, Name: functionRun, Arguments: []model.Argument{
 		{Name: "input", Value: model.String(string(body))}, {Name: "async", Value: model.Bool(!wait)}, {Name: "webhook", Value: model.Bool(true)},
 	}}

@@ -49,7 +49,7 @@ type Options struct {
 	MaxBytes    int64
 	MaxAttempts int64 // 0 is unlimited
 	DedupWindow time.Duration
-	// Ordered hands out nothing while an earlier message is reserved or delayed.
+	// Ordered means that no message is delivered while an earlier one is reserved or delayed.
 	Ordered bool
 }
 
@@ -66,15 +66,15 @@ type Queue struct {
 	messages map[uint64]*Message
 	byState  [Dead + 1]*btree.BTreeG[*Message] // by ID
 	timers   *btree.BTreeG[*Message]           // delayed and reserved ones, by Until
-	seen     map[string]sighting               // by deduplication ID
-	expiries *btree.BTreeG[sighting]           // the same, oldest first
+	seen     map[string]dedupEntry             // by deduplication ID
+	expiries *btree.BTreeG[dedupEntry]         // the same, oldest first
 
 	writes     []Write
 	writeBytes int
 }
 
-// sighting records that a deduplication ID was used.
-type sighting struct {
+// dedupEntry records that a deduplication ID was used.
+type dedupEntry struct {
 	dedupID string
 	id      uint64
 	time    model.Time
@@ -83,12 +83,12 @@ type sighting struct {
 // New returns an empty queue. The name ties receipts to it.
 func New(name string) *Queue {
 	const degree = 32
-	q := &Queue{name: name, messages: map[uint64]*Message{}, seen: map[string]sighting{}}
+	q := &Queue{name: name, messages: map[uint64]*Message{}, seen: map[string]dedupEntry{}}
 	for s := range q.byState {
 		q.byState[s] = btree.NewG(degree, func(a, b *Message) bool { return a.ID < b.ID })
 	}
 	q.timers = btree.NewG(degree, func(a, b *Message) bool { return a.Until < b.Until || a.Until == b.Until && a.ID < b.ID })
-	q.expiries = btree.NewG(degree, func(a, b sighting) bool { return a.time < b.time || a.time == b.time && a.id < b.id })
+	q.expiries = btree.NewG(degree, func(a, b dedupEntry) bool { return a.time < b.time || a.time == b.time && a.id < b.id })
 	return q
 }
 
@@ -156,12 +156,12 @@ type Selection struct {
 }
 
 // List returns copies of the first selected messages, in the order of their IDs.
-func (q *Queue) List(of Selection, limit int) []Message {
+func (q *Queue) List(selection Selection, limit int) []Message {
 	var found []Message
-	for _, s := range of.States {
+	for _, s := range selection.States {
 		left := limit
-		q.byState[s].AscendGreaterOrEqual(&Message{ID: of.After + 1}, func(m *Message) bool {
-			if m.ID > of.Through {
+		q.byState[s].AscendGreaterOrEqual(&Message{ID: selection.After + 1}, func(m *Message) bool {
+			if m.ID > selection.Through {
 				return false
 			}
 			found = append(found, *m)
@@ -174,8 +174,8 @@ func (q *Queue) List(of Selection, limit int) []Message {
 }
 
 // Purge deletes the first selected messages and returns them.
-func (q *Queue) Purge(of Selection, limit int) []Message {
-	found := q.List(of, limit)
+func (q *Queue) Purge(selection Selection, limit int) []Message {
+	found := q.List(selection, limit)
 	for i := range found {
 		q.remove(q.messages[found[i].ID])
 	}
@@ -184,9 +184,9 @@ func (q *Queue) Purge(of Selection, limit int) []Message {
 
 // Redrive makes the first dead letters in the selection's range ready, and returns them. They
 // regain their place in the order, and start again with no attempts.
-func (q *Queue) Redrive(of Selection, limit int) []Message {
-	of.States = []State{Dead}
-	found := q.List(of, limit)
+func (q *Queue) Redrive(selection Selection, limit int) []Message {
+	selection.States = []State{Dead}
+	found := q.List(selection, limit)
 	for i := range found {
 		m := q.messages[found[i].ID]
 		m.Attempts, m.nonce, m.Reason = 0, 0, ""
@@ -216,11 +216,12 @@ func (q *Queue) Tick(now model.Time) {
 				continue
 			}
 		}
-		q.move(m, Ready, 0) // needs no record: after a restart the same time has passed
+		q.move(m, Ready, 0) // needs no record: after a restart, the stored time has passed too
 	}
+
 	for len(q.writes) < limit {
 		s, found := q.expiries.Min()
-		if !found || q.remembers(s, now) {
+		if !found || q.inWindow(s, now) {
 			break
 		}
 		q.expiries.Delete(s)

@@ -25,7 +25,7 @@ func (q *Queue) Put(now model.Time, inputs []Input) (ids []uint64, duplicates in
 	}
 	ids = make([]uint64, len(inputs))
 	for i, in := range inputs {
-		if s, known := q.seen[in.DedupID]; known && q.remembers(s, now) {
+		if s, known := q.seen[in.DedupID]; known && q.inWindow(s, now) {
 			ids[i] = s.id
 			duplicates++
 			continue
@@ -36,9 +36,9 @@ func (q *Queue) Put(now model.Time, inputs []Input) (ids []uint64, duplicates in
 		q.add(m)
 		q.write(BodyKey(m.ID), encodeBody(m, in.Body))
 		if in.DedupID != "" {
-			s := sighting{in.DedupID, m.ID, now}
+			s := dedupEntry{in.DedupID, m.ID, now}
 			q.remember(s)
-			q.write(dedupPrefix+s.dedupID, encodeSighting(s))
+			q.write(dedupPrefix+s.dedupID, encodeDedupEntry(s))
 		}
 	}
 	return ids, duplicates, nil
@@ -58,7 +58,7 @@ func (q *Queue) admit(now model.Time, inputs []Input) error {
 	fresh := map[string]bool{}
 	for _, in := range inputs {
 		if in.DedupID != "" {
-			if s, known := q.seen[in.DedupID]; known && q.remembers(s, now) || fresh[in.DedupID] {
+			if s, known := q.seen[in.DedupID]; known && q.inWindow(s, now) || fresh[in.DedupID] {
 				continue
 			}
 			fresh[in.DedupID] = true
@@ -66,6 +66,7 @@ func (q *Queue) admit(now model.Time, inputs []Input) error {
 		count++
 		bytes += int64(len(in.Body))
 	}
+
 	const hint = "consume or purge messages, including dead letters, or raise the setting"
 	switch {
 	case count == 0:
@@ -84,7 +85,7 @@ func full(hint, format string, args ...any) error {
 	return &model.Error{Kind: model.KindExhausted, Detail: "the queue is full: " + fmt.Sprintf(format, args...), Remedy: hint}
 }
 
-func (q *Queue) remember(s sighting) {
+func (q *Queue) remember(s dedupEntry) {
 	if old, known := q.seen[s.dedupID]; known {
 		q.expiries.Delete(old)
 	}
@@ -92,6 +93,6 @@ func (q *Queue) remember(s sighting) {
 	q.expiries.ReplaceOrInsert(s)
 }
 
-func (q *Queue) remembers(s sighting, now model.Time) bool {
+func (q *Queue) inWindow(s dedupEntry, now model.Time) bool {
 	return now < s.time+model.Time(q.DedupWindow)
 }

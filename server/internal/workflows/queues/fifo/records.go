@@ -9,16 +9,16 @@ import (
 	"banyan/model"
 )
 
-// The records of a queue. A body is written once, and what changes is in a small record of its own.
-// Numbers are big-endian. The prefixes sort in the order in which Load needs them.
+// The records of a queue. A body is written once, and a message's changing state has a small record
+// of its own. Numbers are big-endian. The prefixes sort in the order in which Load needs them.
 const (
 	dedupPrefix = "d/" // + deduplication ID: message ID (8), time (8)
 	bodyPrefix  = "m/" // + ID: time (8), due (8), body
 	statePrefix = "s/" // + ID: state (1), attempts (4), nonce (4), until (8), reason
 
-	sightingSize = 16
-	bodyHeader   = 16
-	stateHeader  = 17
+	dedupEntrySize = 16
+	bodyHeader     = 16
+	stateHeader    = 17
 )
 
 var order = binary.BigEndian
@@ -58,7 +58,7 @@ func encodeBody(m *Message, body string) []byte {
 	return append(order.AppendUint64(record, uint64(m.due)), body...)
 }
 
-func encodeSighting(s sighting) []byte {
+func encodeDedupEntry(s dedupEntry) []byte {
 	return order.AppendUint64(order.AppendUint64(nil, s.id), uint64(s.time))
 }
 
@@ -83,10 +83,10 @@ func (q *Queue) Load(key string, record []byte) error {
 
 func (q *Queue) decode(key string, record []byte) bool {
 	if dedupID, found := strings.CutPrefix(key, dedupPrefix); found {
-		if dedupID == "" || len(record) != sightingSize {
+		if dedupID == "" || len(record) != dedupEntrySize {
 			return false
 		}
-		q.remember(sighting{dedupID, order.Uint64(record), model.Time(order.Uint64(record[8:]))})
+		q.remember(dedupEntry{dedupID, order.Uint64(record), model.Time(order.Uint64(record[8:]))})
 		return true
 	}
 	prefix, digits, _ := strings.Cut(key, "/")

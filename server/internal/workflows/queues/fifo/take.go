@@ -31,13 +31,13 @@ func Fit(messages []Message) []Message {
 
 // available selects the messages that can be taken now.
 func (q *Queue) available() Selection {
-	of := Selection{States: []State{Ready}, Through: math.MaxUint64}
+	selection := Selection{States: []State{Ready}, Through: math.MaxUint64}
 	if q.Ordered && q.Count(Reserved) > 0 {
-		of.Through = 0
+		selection.Through = 0
 	} else if m, found := q.byState[Delayed].Min(); q.Ordered && found {
-		of.Through = m.ID
+		selection.Through = m.ID
 	}
-	return of
+	return selection
 }
 
 // Available reports whether Take would return a message.
@@ -66,11 +66,11 @@ type Receipt struct {
 	nonce uint32
 }
 
-// Receipt is that of a message which Take returned.
+// Receipt returns the receipt of a message that Take returned.
 func (m *Message) Receipt() Receipt { return Receipt{m.ID, m.nonce} }
 
-// Text encodes a receipt of the named queue. It ends in a checksum: without one, a mistyped receipt
-// or one of another queue would pass for that of a message that is already acknowledged.
+// Text encodes a receipt of the named queue. It ends in a checksum. Without one, a mistyped receipt
+// or one of another queue would look like the receipt of a message that is already acknowledged.
 func (r Receipt) Text(queue string) string {
 	text := fmt.Sprintf("%d-%08x", r.ID, r.nonce)
 	return fmt.Sprintf("%s%08x", text, crc32.ChecksumIEEE([]byte(queue+text)))
@@ -93,7 +93,7 @@ func ParseReceipt(queue, text string) (Receipt, error) {
 // Ack deletes messages and returns how many. One that is already gone is not an error, so an
 // acknowledgement can be repeated. A late one counts unless the message was taken again.
 func (q *Queue) Ack(receipts []Receipt) (int, error) {
-	return q.settle(receipts, true, func(m *Message) bool {
+	return q.forEachValid(receipts, true, func(m *Message) bool {
 		q.remove(m)
 		return true
 	})
@@ -109,7 +109,7 @@ type Failure struct {
 
 // Release returns messages to their place in the queue, or makes them dead letters.
 func (q *Queue) Release(now model.Time, receipts []Receipt, f Failure) (int, error) {
-	return q.settle(receipts, true, func(m *Message) bool {
+	return q.forEachValid(receipts, true, func(m *Message) bool {
 		if m.Reason = f.Reason; f.Refund && m.Attempts > 0 {
 			m.Attempts--
 		}
@@ -128,7 +128,7 @@ func (q *Queue) Release(now model.Time, receipts []Receipt, f Failure) (int, err
 
 // Extend makes reservations that have not ended last for a timeout from now.
 func (q *Queue) Extend(now model.Time, receipts []Receipt, timeout time.Duration) (int, error) {
-	return q.settle(receipts, false, func(m *Message) bool {
+	return q.forEachValid(receipts, false, func(m *Message) bool {
 		if m.State != Reserved {
 			return false
 		}
@@ -138,8 +138,8 @@ func (q *Queue) Extend(now model.Time, receipts []Receipt, timeout time.Duration
 	})
 }
 
-// settle applies a change to each message whose receipt is valid. The error names the others.
-func (q *Queue) settle(receipts []Receipt, mayBeGone bool, change func(*Message) bool) (count int, err error) {
+// forEachValid applies a change to each message whose receipt is valid. The error names the others.
+func (q *Queue) forEachValid(receipts []Receipt, mayBeGone bool, change func(*Message) bool) (count int, err error) {
 	var lost []string
 	for _, r := range receipts {
 		switch m := q.messages[r.ID]; {

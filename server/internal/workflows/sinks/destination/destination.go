@@ -1,5 +1,5 @@
 // Package destination writes records to Kafka, NATS JetStream, PostgreSQL and Parquet files. It has
-// no queue and does not retry: its caller reads from a log, and knows where it was.
+// no queue and does not retry: its caller reads from a log, and tracks its own position.
 package destination
 
 import (
@@ -18,11 +18,11 @@ type Destination interface {
 	Open(ctx context.Context, layout *Layout) (Writer, error)
 }
 
-// Writer takes records in order. It is for one goroutine at a time. After an error only Flush and
+// Writer accepts records in order. It is not safe for concurrent use. After an error only Flush and
 // Close may be called.
 type Writer interface {
-	// Write sends records. Without an error, the destination has taken all that it has not refused.
-	// With one, the outcome still holds, and records that it does not name may have arrived or not.
+	// Write sends records. Without an error, the destination has accepted all that it has not refused.
+	// With an error, the outcome is still valid, and the records that it does not list may have arrived.
 	Write(ctx context.Context, records []Record) (Outcome, error)
 	// Flush returns nil if the records of all successful writes are stored by the destination.
 	Flush() error

@@ -15,8 +15,8 @@ import (
 
 const (
 	// maxKafkaBatch leaves room for the framing within the 1,000,012 bytes that every broker accepts
-	// by default. A broker may answer more by closing the connection, which looks like an outage, so
-	// a larger record is offered only when a user sends it again.
+	// by default. A broker may close the connection on a larger batch, which looks like an outage, so
+	// a larger record is sent only when a user resends it.
 	maxKafkaBatch = 999_000
 	// maxKafkaResent is more than the JSON of any record.
 	maxKafkaResent = 16 << 20

@@ -92,8 +92,8 @@ func (w *natsWriter) Write(ctx context.Context, records []Record) (o Outcome, er
 	return o, nil
 }
 
-// publish sends one window. It collects the answers behind a failure too, since the stream may have
-// stored those messages.
+// publish sends one window of records. It also collects the acknowledgements after a failure, since
+// the stream may have stored those messages.
 func (w *natsWriter) publish(ctx context.Context, records []Record, first int, o *Outcome) (failure error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -107,7 +107,7 @@ type parquetWriter struct {
 	file     *os.File // nil between files
 	rows     *parquet.GenericWriter[any]
 	buffered int   // bytes in the row group
-	failed   error // of a write, which spoils the earlier ones to the same file
+	failed   error // the error of a write, which also invalidates the earlier writes to the file
 }
 
 func (w *parquetWriter) begin() (err error) {

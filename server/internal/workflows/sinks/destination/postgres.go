@@ -45,8 +45,8 @@ func Postgres(server Server, database, table string) (Destination, error) {
 	return &postgres{Server: server, tls: config, database: database, table: table}, nil
 }
 
-// config sets everything itself, so that neither PG* variables nor ~/.pgpass lend the host's
-// credentials to a sink.
+// config sets every connection parameter explicitly, so that a sink cannot use the host's credentials
+// from PG* variables or ~/.pgpass.
 func (p *postgres) config() (*pgconn.Config, error) {
 	config, err := pgconn.ParseConfig("host=localhost port=5432 user=banyan password=none sslmode=disable target_session_attrs=read-write connect_timeout=10")
 	if err != nil {
@@ -60,11 +60,11 @@ func (p *postgres) config() (*pgconn.Config, error) {
 	for _, address := range p.Addresses {
 		host, port, _ := net.SplitHostPort(address) // Validate has checked both
 		number, _ := strconv.ParseUint(port, 10, 16)
-		one := &pgconn.FallbackConfig{Host: host, Port: uint16(number), TLSConfig: p.tls.Clone()}
-		if one.TLSConfig != nil {
-			one.TLSConfig.ServerName = host
+		server := &pgconn.FallbackConfig{Host: host, Port: uint16(number), TLSConfig: p.tls.Clone()}
+		if server.TLSConfig != nil {
+			server.TLSConfig.ServerName = host
 		}
-		all = append(all, one)
+		all = append(all, server)
 	}
 	config.Host = all[0].Host
 	config.Port = all[0].Port
@@ -84,6 +84,7 @@ func (p *postgres) Open(ctx context.Context, layout *Layout) (Writer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	table := `"` + strings.ReplaceAll(p.table, ".", `"."`) + `"`
 	w := &postgresWriter{conn: conn, layout: layout, table: table, insert: insertStatement(table, *layout)}
 	// CREATE TABLE IF NOT EXISTS needs the right to create, even where the table exists.
@@ -95,10 +96,12 @@ func (p *postgres) Open(ctx context.Context, layout *Layout) (Writer, error) {
 		w.Close()
 		return nil, fmt.Errorf("creating the table %s: %w", p.table, err)
 	}
+
 	if err := w.skipRepeats(ctx); err != nil {
 		w.Close()
 		return nil, fmt.Errorf("reading the indexes of %s: %w", p.table, err)
 	}
+
 	// An empty batch shows at once whether the columns and rights fit.
 	if _, err := w.Write(ctx, nil); err != nil {
 		w.Close()

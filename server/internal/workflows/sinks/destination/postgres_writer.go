@@ -143,5 +143,5 @@ func postgresRefuses(err error) bool {
 func (w *postgresWriter) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_ = w.conn.Close(ctx) // all that counts was confirmed before
+	_ = w.conn.Close(ctx) // all writes were confirmed before
 }

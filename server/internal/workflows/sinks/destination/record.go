@@ -25,7 +25,7 @@ type Column struct {
 	Type Type
 }
 
-// Layout is the columns of one type of record. The first is the record's ID, as text.
+// Layout lists the columns of one type of record. The first is the record's ID, as text.
 type Layout []Column
 
 // Record is one event, alert transition or sample.

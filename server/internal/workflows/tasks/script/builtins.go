@@ -24,7 +24,7 @@ type invocation struct {
 	kwargs []starlark.Tuple
 }
 
-// globals are all names that a script can use besides Starlark's own.
+// globals returns all names that a script can use besides Starlark's own.
 func (s *session) globals(input, trigger starlark.Value) starlark.StringDict {
 	all := starlark.StringDict{
 		"input": input, "trigger": trigger, "json": json.Module, "math": math.Module, "time": startime.Module,
@@ -46,7 +46,7 @@ func (c *invocation) unpack(pairs ...any) error {
 	return starlark.UnpackArgs(c.name, c.args, c.kwargs, pairs...)
 }
 
-// send asks the node, with those of the named arguments that the script gave.
+// send sends a request to the node, with those of the named arguments that the script gave.
 func (c *invocation) send(op, target string, named starlark.StringDict) ([]Record, error) {
 	maps.DeleteFunc(named, func(_ string, v starlark.Value) bool { return v == nil })
 	var arguments []starlark.Tuple

@@ -47,6 +47,7 @@ func runChild() error {
 	if err != nil {
 		return fmt.Errorf("its limits could not be set: %w", err)
 	}
+
 	s := &session{replies: make(chan reply, 1), expired: make(chan struct{})}
 	go func() {
 		for {
@@ -101,14 +102,15 @@ func (s *session) run(job Job, checkMemory func()) Outcome {
 	if err == nil {
 		return Outcome{Status: OK, Result: result}
 	}
+
 	select {
 	case <-s.expired:
-		// Starlark records places only for operations that can fail. The place of a script that is
-		// stopped while it computes may be that of an earlier line.
+		// Starlark records positions only for operations that can fail. For a script that is stopped
+		// while it computes, the position may be that of an earlier line, so it is omitted.
 		if !errors.Is(err, errExpired) {
-			return Outcome{Status: Timeout, Error: overTime(job.Timeout)}
+			return Outcome{Status: Timeout, Error: timeLimitMessage(job.Timeout)}
 		}
-		return Outcome{Status: Timeout, Error: position(err) + overTime(job.Timeout)}
+		return Outcome{Status: Timeout, Error: position(err) + timeLimitMessage(job.Timeout)}
 	default:
 		text := capped{limit: maxError}
 		_, _ = text.Write([]byte(position(err) + err.Error())) // it cannot fail

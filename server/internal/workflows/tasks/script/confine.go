@@ -27,12 +27,14 @@ type memoryGuard struct{ limit uint64 }
 // confine limits the calling process. The guard enforces the exact memory limit within moments;
 // the kernel refuses a single allocation far beyond it, and any new file or socket.
 func confine(job Job) (*memoryGuard, error) {
-	// Two courtesies that some containers refuse: the node gets the CPU first, and is killed last.
+	// Best effort, since some containers refuse both: the script is killed first when memory runs
+	// out, and gets a lower CPU priority than the node.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 	if syscall.Getpgrp() == os.Getpid() {
 		_ = syscall.Setpriority(syscall.PRIO_PGRP, 0, niceness) // the group covers all threads
 	}
-	// Reading a file also makes the runtime create its poller while it still may.
+
+	// Reading a file also makes the runtime create its poller, before RLIMIT_NOFILE forbids that.
 	statm, err := os.ReadFile("/proc/self/statm")
 	var pages uint64
 	if err == nil {
@@ -51,12 +53,12 @@ func confine(job Job) (*memoryGuard, error) {
 		}
 	}()
 	return g, errors.Join(
-		lower(syscall.RLIMIT_AS, pages*uint64(os.Getpagesize())+2*uint64(job.Memory)+addressSlack),
-		lower(syscall.RLIMIT_CORE, 0), lower(syscall.RLIMIT_NOFILE, 0),
+		lowerLimit(syscall.RLIMIT_AS, pages*uint64(os.Getpagesize())+2*uint64(job.Memory)+addressSlack),
+		lowerLimit(syscall.RLIMIT_CORE, 0), lowerLimit(syscall.RLIMIT_NOFILE, 0),
 	)
 }
 
-func lower(resource int, to uint64) error {
+func lowerLimit(resource int, to uint64) error {
 	var now syscall.Rlimit
 	if err := syscall.Getrlimit(resource, &now); err != nil {
 		return err

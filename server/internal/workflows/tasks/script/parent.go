@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// startWithin bounds the start of the process, which does not count against the script's time.
-	startWithin = 30 * time.Second
-	// killAfter is how long a script may take to stop by itself, which tells the line it waited at.
+	// startTimeout bounds the start of the process, which does not count against the script's time.
+	startTimeout = 30 * time.Second
+	// killAfter is how long a script may take to stop by itself, which lets it report its current line.
 	killAfter = time.Second
 )
 
@@ -37,6 +37,7 @@ func Run(ctx context.Context, job Job, host Host) Outcome {
 	if zone, set := os.LookupEnv("TZ"); set {
 		cmd.Env = append(cmd.Env, "TZ="+zone)
 	}
+
 	crash := &capped{limit: maxError}
 	cmd.Stderr = crash
 	to, err := cmd.StdinPipe()
@@ -53,7 +54,7 @@ func Run(ctx context.Context, job Job, host Host) Outcome {
 		return canceled()
 	}
 
-	p := &parent{job: job, host: host, output: capped{limit: MaxOutput}, overdue: time.AfterFunc(startWithin, func() { kill(errOverdue) })}
+	p := &parent{job: job, host: host, output: capped{limit: MaxOutput}, overdue: time.AfterFunc(startTimeout, func() { kill(errOverdue) })}
 	done := p.serve(alive, json.NewEncoder(to), from)
 	p.overdue.Stop()
 	overdue := errors.Is(context.Cause(alive), errOverdue)
@@ -61,19 +62,19 @@ func Run(ctx context.Context, job Job, host Host) Outcome {
 	_ = cmd.Wait() // the exit status is read below
 
 	var o Outcome
-	switch said := crash.String(); {
+	switch stderr := crash.String(); {
 	case done != nil:
 		o = *done
 	case ctx.Err() != nil:
 		o = canceled()
 	case overdue && p.deadline.IsZero():
-		o = Outcome{Status: Failed, Error: "the script's process did not start within " + startWithin.String()}
+		o = Outcome{Status: Failed, Error: "the script's process did not start within " + startTimeout.String()}
 	case overdue:
-		o = Outcome{Status: Timeout, Error: overTime(job.Timeout)}
-	case strings.Contains(said, outOfMemory) || strings.Contains(said, "cannot allocate memory"):
+		o = Outcome{Status: Timeout, Error: timeLimitMessage(job.Timeout)}
+	case strings.Contains(stderr, outOfMemory) || strings.Contains(stderr, "cannot allocate memory"):
 		o = Outcome{Status: OutOfMemory, Error: fmt.Sprintf("the script exceeded its memory limit of %d MiB and was stopped", job.Memory>>20)}
 	default:
-		first, _, _ := strings.Cut(said, "\n")
+		first, _, _ := strings.Cut(stderr, "\n")
 		o = Outcome{Status: Failed, Error: strings.TrimSpace(fmt.Sprintf("the script's process ended unexpectedly (%s) %s", cmd.ProcessState, first))}
 	}
 	o.Output = p.output.String()
@@ -82,7 +83,7 @@ func Run(ctx context.Context, job Job, host Host) Outcome {
 
 func canceled() Outcome { return Outcome{Status: Canceled, Error: "the run was canceled"} }
 
-func overTime(limit time.Duration) string {
+func timeLimitMessage(limit time.Duration) string {
 	return fmt.Sprintf("the script exceeded its time limit of %s and was stopped", limit)
 }
 

@@ -87,7 +87,7 @@ func TestTimeoutNamesNoWrongLine(t *testing.T) {
 	} {
 		// On a busy machine the script may be stopped before it sleeps, and then has no place.
 		o := Run(t.Context(), Job{Source: source, Timeout: limit, Memory: 32 << 20}, echo)
-		if strings.TrimPrefix(o.Error, place) != overTime(limit) {
+		if strings.TrimPrefix(o.Error, place) != timeLimitMessage(limit) {
 			t.Errorf("%q: got %q, want the place %q", source, o.Error, place)
 		}
 	}

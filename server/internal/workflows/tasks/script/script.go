@@ -2,8 +2,8 @@
 // memory. It does not know the tree or any rights: whatever a script wants from the node is a
 // Request to the Host that the caller supplies.
 //
-// Starlark cannot limit its own memory, and one built-in call can run for minutes, so a goroutine
-// would not do. The child is the running program itself, started with Command as its first argument.
+// Starlark cannot limit its own memory, and one built-in call can run for minutes, so a goroutine is
+// not enough. The child is the running program itself, started with Command as its first argument.
 package script
 
 import (

@@ -15,7 +15,7 @@ import (
 	"go.starlark.net/starlarkstruct"
 )
 
-// maxNesting bounds what is converted to JSON, and with that ends a list that contains itself.
+// maxNesting bounds the depth of a value that is converted to JSON, which also stops a cyclic list.
 const maxNesting = 100
 
 // fromModel converts a value for a script. A table becomes a list of dicts.

@@ -12,8 +12,9 @@ import (
 	"banyan/store"
 )
 
-// asideSpace has for each sink its totals ("SINK t"), an entry for each record ("SINK e NUMBER"), and
-// the content in parts ("SINK c NUMBER OFFSET"), since it can exceed the size of a stored record.
+// asideSpace is the record space for dead letters. For each sink it has the totals ("SINK t"), an
+// entry for each record ("SINK e NUMBER"), and the record's content in parts
+// ("SINK c NUMBER OFFSET"), since the content can exceed the size of a stored record.
 const asideSpace = "sinks-aside"
 
 // Limits of what one sink sets aside.
@@ -51,15 +52,15 @@ type totals struct {
 	LastDiscard model.Time `json:"last_discard,omitzero"`
 }
 
-// aside holds the records that a sink's destination has refused: its dead letters. Each is committed
-// before the position passes it, and stays until it is sent again or discarded. When it is full, the
-// sink waits.
-type aside struct {
+// deadLetters holds the records that a sink's destination has refused, which the API calls set aside.
+// Each is committed before the sink's position passes it, and stays until it is resent or discarded.
+// When the store is full, the sink waits.
+type deadLetters struct {
 	store  *store.Store
 	commit func(context.Context, []store.Change) error
 	sink   string
 
-	settling sync.Mutex // held during resend and discard, so that no record is sent twice
+	updating sync.Mutex // held during resend and discard, so that no record is sent twice
 
 	mu      sync.Mutex // guards the rest
 	loaded  bool       // false after a failed commit, which may have taken effect
@@ -69,15 +70,15 @@ type aside struct {
 	size    int
 }
 
-func newAside(s *store.Store, commit func(context.Context, []store.Change) error, sink model.ContextID) *aside {
-	return &aside{store: s, commit: commit, sink: sink.String()}
+func newDeadLetters(s *store.Store, commit func(context.Context, []store.Change) error, sink model.ContextID) *deadLetters {
+	return &deadLetters{store: s, commit: commit, sink: sink.String()}
 }
 
-func (a *aside) key(sort string, e *entry) string {
-	return fmt.Sprintf("%s %s %016x", a.sink, sort, e.Number)
+func (a *deadLetters) key(prefix string, e *entry) string {
+	return fmt.Sprintf("%s %s %016x", a.sink, prefix, e.Number)
 }
 
-func (a *aside) partKey(e *entry, offset int) string {
+func (a *deadLetters) partKey(e *entry, offset int) string {
 	return fmt.Sprintf("%s %08x", a.key("c", e), offset)
 }
 
@@ -86,13 +87,13 @@ func putAside(key string, value any) store.Change {
 	return store.PutRecord{Space: asideSpace, Key: key, Value: encoded}
 }
 
-func (a *aside) load(ctx context.Context) error {
+func (a *deadLetters) load(ctx context.Context) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.loadLocked(ctx)
 }
 
-func (a *aside) loadLocked(ctx context.Context) error {
+func (a *deadLetters) loadLocked(ctx context.Context) error {
 	if a.loaded {
 		return nil
 	}
@@ -121,10 +122,10 @@ func (a *aside) loadLocked(ctx context.Context) error {
 }
 
 // save commits changes with the new totals. The caller holds mu.
-func (a *aside) save(ctx context.Context, next totals, changes []store.Change) error {
-	within, cancel := withGrace(ctx, commitWithin)
+func (a *deadLetters) save(ctx context.Context, next totals, changes []store.Change) error {
+	callCtx, cancel := withGrace(ctx, commitGrace)
 	defer cancel()
-	if err := a.commit(within, append(changes, putAside(a.sink+" t", next))); err != nil {
+	if err := a.commit(callCtx, append(changes, putAside(a.sink+" t", next))); err != nil {
 		a.loaded = false
 		return fmt.Errorf("storing the records that are set aside: %w", err)
 	}
@@ -132,14 +133,14 @@ func (a *aside) save(ctx context.Context, next totals, changes []store.Change) e
 	return nil
 }
 
-func (a *aside) has(id string) bool {
+func (a *deadLetters) has(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.ids[id]
 }
 
 // add numbers a record and stores it, unless its ID is there already.
-func (a *aside) add(ctx context.Context, e entry, c content) error {
+func (a *deadLetters) add(ctx context.Context, e entry, c content) error {
 	head, err := json.Marshal(c)
 	if err != nil {
 		return err
@@ -176,7 +177,7 @@ func (a *aside) add(ctx context.Context, e entry, c content) error {
 }
 
 // list returns the entries, oldest first.
-func (a *aside) list(ctx context.Context) ([]entry, error) {
+func (a *deadLetters) list(ctx context.Context) ([]entry, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	err := a.loadLocked(ctx)
@@ -184,7 +185,7 @@ func (a *aside) list(ctx context.Context) ([]entry, error) {
 }
 
 // read returns the content of an entry, unless that was removed meanwhile.
-func (a *aside) read(ctx context.Context, e *entry) (c content, found bool, err error) {
+func (a *deadLetters) read(ctx context.Context, e *entry) (c content, found bool, err error) {
 	var encoded []byte
 	err = a.store.Records(ctx, asideSpace, a.key("c", e), func(_ string, part []byte) error {
 		encoded = append(encoded, part...)
@@ -200,9 +201,9 @@ func (a *aside) read(ctx context.Context, e *entry) (c content, found bool, err 
 	return c, err == nil, err
 }
 
-// settle removes some entries, replaces others, and updates the totals, in one commit. The caller
-// holds settling.
-func (a *aside) settle(ctx context.Context, removed, replaced []entry, count func(*totals)) error {
+// update removes some entries, replaces others, and updates the totals, in one commit. The caller
+// holds updating.
+func (a *deadLetters) update(ctx context.Context, removed, replaced []entry, count func(*totals)) error {
 	var changes []store.Change
 	for _, e := range replaced {
 		changes = append(changes, putAside(a.key("e", &e), e))
@@ -235,7 +236,7 @@ func (a *aside) settle(ctx context.Context, removed, replaced []entry, count fun
 }
 
 // addTo adds the totals to the counts of a position, and returns how many records are set aside.
-func (a *aside) addTo(p *position, now model.Time) int64 {
+func (a *deadLetters) addTo(p *position, now model.Time) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	p.Sent += a.totals.Resent
@@ -245,7 +246,8 @@ func (a *aside) addTo(p *position, now model.Time) int64 {
 		p.drop(a.totals.LastDiscard, 0, "records that the destination had refused were discarded")
 	}
 
-	// Health checks read a recent loss from last_drop, so what can still be sent does not replace it.
+	// Health checks read a recent loss from last_drop, so a record that can still be resent must not
+	// replace it.
 	if len(a.entries) > 0 && !isRecent(p.LastDropTime, now) {
 		if at := a.entries[len(a.entries)-1].Time; at > p.LastDropTime {
 			p.drop(at, 0, dropSetAside)
