@@ -25,10 +25,10 @@ type Config struct {
 	// Of returns the checks of a running device, as devices.Checked does.
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
 	Drivers  []devices.Driver
-	Profiles func(controller.View) *profiles.Registry // as a batch would leave them
+	Profiles func(controller.View) *profiles.Registry // includes the view's uncommitted changes
 	// Neighbours returns the names of what a port of a device is cabled to.
 	Neighbours func(device, port model.Path) []string
-	// BackUpSoon is called when what checks have learned has changed in a way that a backup should have.
+	// BackUpSoon is called when the learned state has changed in a way that is worth a backup.
 	BackUpSoon func()
 	// Engine returns what evaluates the checks, which is made after this module.
 	Engine func() Engine
@@ -39,8 +39,8 @@ type Config struct {
 type Engine interface {
 	// CheckStates returns the state of each check at or below a path, in no order.
 	CheckStates(below model.Path) []State
-	// AcceptChecks makes the checks at or below a path forget the parts that are lost or not in use now, and
-	// ends their alerts. It counts those that it leaves alone for lack of good data.
+	// AcceptChecks makes the checks at or below a path forget the parts that are lost or not in use
+	// now, and ends their alerts. unknown counts the parts that it skips for lack of good data.
 	AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error)
 	// ChecksProblem says why no check can run in the scope of a path, or is empty.
 	ChecksProblem(path model.Path) string
@@ -62,7 +62,7 @@ type State struct {
 	Detail    string
 	Alert     string     // the ID of its active alert
 	InUse     bool       // it fails although its part is in use, so accepting it changes nothing
-	Lost      bool       // it has applied, and its part is gone, unreadable or no longer qualifies
+	Lost      bool       // the check once applied, but its part is gone, unreadable or no longer qualifies
 	LostSince model.Time // for Lapsed
 }
 
@@ -81,7 +81,7 @@ type Service struct {
 	cfg     Config
 	Learned *Learned
 	windows windows
-	editing sync.Mutex // one call at a time looks for an override and then creates it
+	editing sync.Mutex // serializes looking for an override and creating it
 
 	mu sync.Mutex // guards the resolver
 	resolver
@@ -105,7 +105,7 @@ func (s *Service) Module() controller.Module {
 			if err := s.createQuiet(ctx); err != nil {
 				return err
 			}
-			if err := s.quietenAdded(ctx); err != nil {
+			if err := s.silenceAddedChecks(ctx); err != nil {
 				return err
 			}
 			if err := s.windows.load(ctx); err != nil {

@@ -12,15 +12,16 @@ import (
 	"banyan/server/internal/core/tags"
 )
 
-// DeviceDown stands for the built-in definition of that name, so that an override can give some devices
-// a delay of their own. The definition still decides everything else.
+// DeviceDown is a pseudo-check for the built-in definition of that name, so that an override can
+// set the delay for some devices. The definition still decides everything else.
 var DeviceDown = profiles.DeviceCheck{
 	Name: "device-down", Variable: devices.VariableState, Critical: profiles.Level{When: "false"},
 	Description: "The device has not answered for longer than the delay.",
 }
 
-// availability is what `banyan add` calls DeviceDown. The functions set and unset accept that name too.
-const availability = "availability"
+// availabilityAlias is what `banyan add` calls DeviceDown. The functions set and unset accept that
+// name too.
+const availabilityAlias = "availability"
 
 // DownRule returns DeviceDown with the overrides that select a device, or nil if none sets a delay.
 func (s *Service) DownRule(path model.Path) *rule.Rule {
@@ -61,8 +62,8 @@ func (s *Service) DownRulesChanged() bool {
 	return changed
 }
 
-// fitsDeviceDown refuses an override of DeviceDown that sets anything but the delay.
-func (o *override) fitsDeviceDown() error {
+// validateDeviceDown refuses an override of DeviceDown that sets anything but the delay.
+func (o *override) validateDeviceDown() error {
 	others := []model.Value{o.Warning, o.Critical, o.Hysteresis, o.Enabled}
 	if o.Severity != 0 || slices.ContainsFunc(others, func(v model.Value) bool { return !v.IsNone() }) {
 		return invalid.Setting(settingCheck, "to stop watching a device, disable it", "only the delay of %s can be overridden", DeviceDown.Name)

@@ -23,7 +23,7 @@ var drillSetting = model.Setting{
 	Description: "Whether operators may start drills of these devices.",
 }
 
-// drillFunction is here because a right on a device extends to the functions of its checks.
+// drillFunction is a function of /checks because a right on a device extends to those functions.
 var drillFunction = model.Function{
 	Name: "drill", Right: model.RightOperate, Description: "Raises a marked test alert that takes the routes of a device's failure, and ends by itself.",
 	Parameters: []model.Field{
@@ -40,6 +40,7 @@ var drillFunction = model.Function{
 // KnowsDrills reports whether every member of a cluster can tell a drill from an alert.
 func (s *Service) KnowsDrills() bool { return s.cfg.Releases.AllCan(releases.Drills) }
 
+// drill validates a call of drillFunction and starts the drill.
 func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Principal, path model.Path, asked model.Value, cutOff bool) ([]model.Argument, error) {
 	if err := mayBelow(s.cfg.Tree, s.cfg.Router.Decider(), by, path, model.RightOperate); err != nil {
 		return nil, err

@@ -41,9 +41,10 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	if _, mounted := controller.MountPoints(f.cfg.Tree).At(path); mounted {
 		return nil, invalid.Input("that node must be of this release, and export its /checks", "the path belongs to another node")
 	}
-	if function != functionUnset && path != Beside(path, controller.DevicesPath) && !f.shown(by, path) {
+	if function != functionUnset && path != Beside(path, controller.DevicesPath) && !f.hasVisible(by, path) {
 		return nil, invalid.Input("`banyan checks` lists the paths", "there is no such device, row or folder")
 	}
+
 	switch function {
 	case functionList:
 		return f.list(by, path, int(given["offset"].Int64()), given["problems"].Bool())
@@ -59,8 +60,8 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	return f.edit(ctx, by, at.Path, function == functionUnset, given)
 }
 
-// shown reports whether there is anything at or below a path that the caller may see, even if it is lost.
-func (s *Service) shown(who access.Principal, path model.Path) (found bool) {
+// hasVisible reports whether the caller may see anything at or below a path, including lost parts.
+func (s *Service) hasVisible(who access.Principal, path model.Path) (found bool) {
 	d := s.cfg.Router.Decider()
 	s.cfg.Tree.Walk(path, nil, func(c *tree.Context) bool {
 		found = found || controller.Sees(d, who, c)
@@ -69,8 +70,9 @@ func (s *Service) shown(who access.Principal, path model.Path) (found bool) {
 	return found || slices.ContainsFunc(s.Lapsed(path), func(lost State) bool { return may(d, who, lost.Path, lost.Kind, lost.Rule.Variable, model.RightView) })
 }
 
-// Relay applies this node's rules to a call that it forwards. The owner knows only its export, and
-// would list or change devices that the caller has no right to here.
+// Relay applies this node's access rules to a call that it forwards. The owner knows only the
+// rights of its export, and would otherwise list or change devices to which the caller has no right
+// here.
 func (f functions) Relay(who access.Principal, q *router.Request, forward func() (router.Response, error)) (router.Response, error) {
 	if q.Name == FunctionCoverage || q.Name == FunctionReplay { // every release that has them applies the caller's restriction
 		return forward()
@@ -91,6 +93,8 @@ func (f functions) Relay(who access.Principal, q *router.Request, forward func()
 		}
 		return forward()
 	}
+
+	// Filter the rows of the owner's list.
 	response, err := forward()
 	for i, result := range response.Results {
 		if result.Value.Type() != model.TypeTable {
@@ -119,6 +123,7 @@ func may(d *access.Decider, who access.Principal, path model.Path, kind, variabl
 		d.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: kind, Sort: model.EntryVariable, Name: variable}, Need: model.RightView}).Allowed)
 }
 
+// accept checks the caller's rights, and accepts the current state of the parts below a path.
 func (s *Service) accept(ctx context.Context, by access.Principal, path model.Path, dryRun bool) ([]model.Argument, error) {
 	d := s.cfg.Router.Decider()
 	if err := mayBelow(s.cfg.Tree, d, by, path, model.RightOperate); err != nil {
@@ -131,6 +136,7 @@ func (s *Service) accept(ctx context.Context, by access.Principal, path model.Pa
 	if err = cmp.Or(err, s.Learned.flush(ctx)); err != nil {
 		return nil, err
 	}
+
 	parts := &model.Table{Columns: columns[:1]}
 	for _, part := range accepted[:min(len(accepted), pageRows)] {
 		parts.Rows = append(parts.Rows, []model.Value{model.Ref(model.Address{Path: part})})
@@ -140,15 +146,17 @@ func (s *Service) accept(ctx context.Context, by access.Principal, path model.Pa
 	}, nil
 }
 
-// edit creates, changes or removes the override with a selection, as a request of the caller.
+// edit creates, changes or removes the override for the given check and selection, with the
+// caller's rights.
 func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Path, unset bool, given controller.Arguments) ([]model.Argument, error) {
 	values := controller.Arguments{settingCheck: given[settingCheck], settingTarget: given[parameterPath], settingTags: given[settingTags]}
 	for _, name := range selectors {
 		values[name] = given[name]
 	}
-	if values[settingCheck].Text() == availability && s.declared(s.cfg.Tree, Scope(folder))[availability] == nil {
+	if values[settingCheck].Text() == availabilityAlias && s.declared(s.cfg.Tree, Scope(folder))[availabilityAlias] == nil {
 		values[settingCheck] = model.String(DeviceDown.Name)
 	}
+
 	wanted, err := parseOverride(folder, func(name string) model.Value { return values[name] })
 	if err != nil {
 		return nil, err
@@ -156,15 +164,17 @@ func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Pa
 	if err := s.removeUnits(by, wanted, given); err != nil {
 		return nil, err
 	}
+
 	s.editing.Lock()
 	defer s.editing.Unlock()
 	edit := router.Edit{Op: controller.OpCreate, Kind: KindOverride, Path: s.freePath(folder, wanted)}
-	if c, _ := wanted.twin(s.cfg.Tree, folder); c != nil {
+	if c, _ := wanted.findDuplicate(s.cfg.Tree, folder); c != nil {
 		edit = router.Edit{Op: controller.OpSet, Path: c.Path}
 		for _, p := range parameters {
 			values[p.Name] = c.SettingNamed(p.Name)
 		}
 	}
+
 	changes, err := changesOf(given, values)
 	switch empty := !slices.ContainsFunc(parameters, func(p model.Setting) bool { return !values[p.Name].IsNone() }); {
 	case err != nil:
@@ -183,6 +193,7 @@ func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Pa
 		}
 		edit.Settings = changes
 	}
+
 	for _, name := range append([]string{settingCheck, settingTarget, settingTags}, selectors...) {
 		if edit.Op == controller.OpCreate && !values[name].IsNone() {
 			edit.Settings = append(edit.Settings, model.Argument{Name: name, Value: values[name]})
@@ -211,13 +222,15 @@ func changesOf(given, values controller.Arguments) (changes []model.Argument, er
 	return changes, nil
 }
 
-// checkOrder refuses one threshold that lies on the wrong side of the other in every row that it
-// decides. The controller cannot do this: a settings file must not fail because of what a device reports.
+// checkOrder handles an override that sets only one threshold. It refuses the override if warning
+// and critical would be reversed in every row that it affects. The controller cannot do this,
+// because a settings file must not fail on account of what a device reports.
 func (s *Service) checkOrder(o *override, values controller.Arguments) (err error) {
 	warning, critical := values[settingWarning], values[settingCritical]
 	if warning.IsNone() == critical.IsNone() {
 		return nil
 	}
+
 	reader, states := tags.NewNodeReader(s.cfg.Tree), s.cfg.Engine().CheckStates(o.target)
 	applies := func(o *override, state *State) bool {
 		s.mu.Lock()
@@ -225,12 +238,13 @@ func (s *Service) checkOrder(o *override, values controller.Arguments) (err erro
 		d := s.devices[state.Rule.Device]
 		return d != nil && s.selects(o, d, state.Path, func() model.Tags { return reader.At(state.Path) })
 	}
-	before := slices.DeleteFunc(s.before(o), func(b *override) bool {
+	before := slices.DeleteFunc(s.precedingOverrides(o), func(b *override) bool {
 		if warning.IsNone() { // exactly one threshold is given, and b matters if it sets the same one
 			return b.Critical.IsNone()
 		}
 		return b.Warning.IsNone()
 	})
+
 	for _, state := range states {
 		if state.Rule.Name != o.check || !rule.HasNumber(state.Rule.DeviceCheck) || !applies(o, &state) {
 			continue
@@ -247,7 +261,7 @@ func (s *Service) checkOrder(o *override, values controller.Arguments) (err erro
 		if !l.Reversed() {
 			return nil
 		}
-		err = reversed(o.check, &l)
+		err = errReversed(o.check, &l)
 	}
 	return err
 }

@@ -18,9 +18,9 @@ type Failure struct {
 	Warning         float64 // its threshold, or 0
 }
 
-// Infer reconstructs what the checks of a mounted device have learned, for a node that cannot be asked.
-// A part is in use if its last known values show that, or if a check of it has an alert. contexts are the
-// device and then its parts.
+// Infer reconstructs what the checks of a mounted device have learned, for when its node cannot be
+// asked. A part is in use if its last known values show that, or if one of its checks has an alert.
+// contexts holds the device and then its parts.
 func (s *Service) Infer(contexts []tree.Context, failures []Failure) (ms Memos) {
 	device := &contexts[0]
 	learners := s.learners(device.Schema.Kind)

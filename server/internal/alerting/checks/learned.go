@@ -20,12 +20,12 @@ import (
 
 const (
 	learnedSpace = "checks-learned"
-	// learnedRest lets the ports of many devices collect for one commit.
-	learnedRest  = 200 * time.Millisecond
-	learnedBatch = 1000
-	pruneEvery   = time.Hour
-	// absentFor is how long what was learned outlasts its row. A device that restarts lists its ports
-	// late, and one that comes back down must not pass for unused.
+	// learnedCommitDelay lets the changes of many devices accumulate for one commit.
+	learnedCommitDelay = 200 * time.Millisecond
+	learnedBatch       = 1000
+	pruneEvery         = time.Hour
+	// absentFor is how long learned state is kept after its row has gone. A restarting device lists
+	// its ports late, and a port that is down when it reappears must not count as unused.
 	absentFor = 24 * time.Hour
 )
 
@@ -42,6 +42,7 @@ func checkKey(name, variable string) string { return name + " " + variable }
 // key is the key of the part's records.
 func (p Part) key() string { return p.Device.String() + " " + p.Row.String() + " " + p.Check }
 
+// partOf parses the result of Part.key.
 func partOf(key string) (p Part, ok bool) {
 	device, rest, _ := strings.Cut(key, " ")
 	row, check, _ := strings.Cut(rest, " ")
@@ -62,7 +63,7 @@ func (p Part) in(t *tree.Tree) (device, row bool) {
 
 // Memo is what a check has learned of a part. The zero value is nothing.
 type Memo struct {
-	InUse bool    `json:"in_use,omitempty"` // Learn has held
+	InUse bool    `json:"in_use,omitempty"` // the check's Learn condition has been true
 	Peak  float64 `json:"peak,omitempty"`
 
 	// Expected says that the check has applied, so that the loss of the part counts. Kind and Label
@@ -78,8 +79,8 @@ type Memo struct {
 	Neighbours string `json:"neighbours,omitempty"` // the names at the other end of a port, one on each line
 }
 
-// Learned is what checks know of parts. Each Memo is a record, so it survives a restart and a
-// failover, and is written when it changes rather than at each poll.
+// Learned holds what checks know about parts. Each Memo is a record, so it survives a restart and a
+// failover. It is written when it changes, not at each poll.
 type Learned struct {
 	env      controller.Env
 	backUp   func() // see Config.BackUpSoon
@@ -88,11 +89,11 @@ type Learned struct {
 
 	absent map[Part]time.Time // since when rows have been missing; only prune uses it
 
-	mu      sync.Mutex // guards the rest
-	parts   map[Part]Memo
-	unsaved map[Part]bool
-	vital   bool                                    // a restore would miss a fault without one of the unsaved changes
-	lapsed  map[model.ContextID]map[Part]model.Time // by device: since when expected parts have not been checked
+	mu          sync.Mutex // guards the rest
+	parts       map[Part]Memo
+	unsaved     map[Part]bool
+	needsBackup bool                                    // without an unsaved change, a restored backup would miss a fault
+	lapsed      map[model.ContextID]map[Part]model.Time // by device: since when expected parts have not been checked
 }
 
 func newLearned(env controller.Env, backUp func()) *Learned {
@@ -133,7 +134,7 @@ func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
 	if m == l.parts[p] {
 		return m
 	}
-	l.vital = l.vital || m.InUse != l.parts[p].InUse || m.Peak != l.parts[p].Peak
+	l.needsBackup = l.needsBackup || m.InUse != l.parts[p].InUse || m.Peak != l.parts[p].Peak
 	l.parts[p] = m
 	l.unsaved[p] = true
 	if m == (Memo{}) {
@@ -143,7 +144,8 @@ func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
 	return m
 }
 
-// SetLapsed notes whether an expected part has stopped being checked, and reports whether that is news.
+// SetLapsed records whether an expected part has stopped being checked, and reports whether that is
+// a change.
 func (l *Learned) SetLapsed(p Part, lapsed bool) (changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -156,15 +158,15 @@ func (l *Learned) SetLapsed(p Part, lapsed bool) (changed bool) {
 }
 
 func (l *Learned) setLapsed(p Part, lapsed bool) {
-	of := l.lapsed[p.Device]
+	ofDevice := l.lapsed[p.Device]
 	switch {
-	case lapsed && of == nil:
+	case lapsed && ofDevice == nil:
 		l.lapsed[p.Device] = map[Part]model.Time{p: model.TimeOf(l.env.Now())}
 	case lapsed:
-		of[p] = model.TimeOf(l.env.Now())
+		ofDevice[p] = model.TimeOf(l.env.Now())
 	default:
-		delete(of, p)
-		if len(of) == 0 {
+		delete(ofDevice, p)
+		if len(ofDevice) == 0 {
 			delete(l.lapsed, p.Device)
 		}
 	}
@@ -200,9 +202,9 @@ func (l *Learned) flush(ctx context.Context) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
 	l.mu.Lock()
-	taken, vital := l.unsaved, l.vital
+	taken, needsBackup := l.unsaved, l.needsBackup
 	l.unsaved = map[Part]bool{}
-	l.vital = false
+	l.needsBackup = false
 	changes := make([]store.Change, 0, len(taken))
 	for p := range taken {
 		if m, known := l.parts[p]; known {
@@ -213,17 +215,19 @@ func (l *Learned) flush(ctx context.Context) error {
 		}
 	}
 	l.mu.Unlock()
+
 	for some := range slices.Chunk(changes, learnedBatch) {
 		if _, err := l.env.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			maps.Copy(l.unsaved, taken)
-			l.vital = l.vital || vital
+			l.needsBackup = l.needsBackup || needsBackup
 			controller.Signal(l.wake)
 			return err
 		}
 	}
-	if vital {
+
+	if needsBackup {
 		l.backUp()
 	}
 	return nil
@@ -249,11 +253,11 @@ func (l *Learned) prune() {
 	l.absent = absent
 }
 
-// run stores changes until ctx ends, and once more then.
+// run stores changes until ctx ends, and once more at shutdown.
 func (l *Learned) run(ctx context.Context) error {
 	ticker := time.NewTicker(pruneEvery)
 	defer ticker.Stop()
-	for l.prune(); ctx.Err() == nil; backoff.Sleep(ctx, learnedRest) {
+	for l.prune(); ctx.Err() == nil; backoff.Sleep(ctx, learnedCommitDelay) {
 		select {
 		case <-l.wake:
 		case <-ticker.C:
@@ -266,6 +270,7 @@ func (l *Learned) run(ctx context.Context) error {
 			backoff.Sleep(ctx, time.Second)
 		}
 	}
+
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
 	if err := l.flush(last); err != nil {

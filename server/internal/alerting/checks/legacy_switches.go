@@ -11,15 +11,16 @@ import (
 	"banyan/store"
 )
 
-// The record that says that the node has run with the checks that are marked as added.
+// The key of the record which says that the node has already run with the checks marked as Added.
 const (
 	editionSpace = "checks-edition"
 	editionKey   = "added"
 )
 
-// quietenAdded keeps new checks from notifying after an upgrade, wherever devices have had the older
-// ones notified. A new node has no devices at its first start.
-func (s *Service) quietenAdded(ctx context.Context) error {
+// silenceAddedChecks keeps new checks from notifying after an upgrade, in each scope that has
+// devices and whose older checks notify. A new node is not affected, since it has no devices at its
+// first start.
+func (s *Service) silenceAddedChecks(ctx context.Context) error {
 	_, done, err := s.cfg.Store.Record(ctx, editionSpace, editionKey)
 	if done || err != nil {
 		return err
@@ -39,7 +40,8 @@ func (s *Service) quietenAdded(ctx context.Context) error {
 	return nil
 }
 
-// finishUpgrade stores the switches as soon as it can: a member of an earlier release could not lead with them.
+// finishUpgrade stores notify_new as soon as all cluster members support it. A member on an earlier
+// release could not lead with that setting.
 func (s *Service) finishUpgrade(ctx context.Context) error {
 	for !s.cfg.Releases.AllCan(releases.AddedChecks) || s.storeUpgrade(ctx) != nil {
 		if !backoff.Sleep(ctx, time.Second) {
@@ -50,6 +52,7 @@ func (s *Service) finishUpgrade(ctx context.Context) error {
 	return nil
 }
 
+// storeUpgrade commits notify_new for the upgraded scopes, once.
 func (s *Service) storeUpgrade(ctx context.Context) error {
 	if _, done, err := s.cfg.Store.Record(ctx, editionSpace, editionKey); done || err != nil {
 		return err

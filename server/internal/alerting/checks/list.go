@@ -46,11 +46,13 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 	if offset < 0 {
 		return nil, invalid.Input("pass the result next of the previous page", "the offset is negative")
 	}
+
 	d := s.cfg.Router.Decider()
 	states := append(s.cfg.Engine().CheckStates(path), s.awaitedStates(path)...)
 	if problem := s.cfg.Engine().ChecksProblem(path); problem != "" {
 		return nil, &model.Error{Kind: model.KindUnavailable, Detail: "checks do not run: " + problem, Remedy: "see `banyan get " + Beside(path, DefinitionPath).String() + "` on that node"}
 	}
+
 	visible := make([]*State, 0, len(states))
 	for i := range states {
 		if state := &states[i]; may(d, by, state.Path, state.Kind, state.Rule.Variable, model.RightView) {
@@ -63,6 +65,7 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 		}
 		return cmp.Or(strings.Compare(a.Rule.Name, b.Rule.Name), strings.Compare(a.Rule.Variable, b.Rule.Variable))
 	})
+
 	table, next, size := &model.Table{Columns: columns}, 0, 0
 	for i := offset; i < len(visible) && next == 0; i++ {
 		switch state := visible[i]; {
@@ -84,7 +87,8 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 	}, nil
 }
 
-// awaitedStates has a row for each device whose checks are not known, or it would look healthy.
+// awaitedStates returns an unknown state for each device whose checks are not known yet, which
+// would otherwise look healthy.
 func (s *Service) awaitedStates(path model.Path) (states []State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,6 +104,7 @@ func (s *Service) awaitedStates(path model.Path) (states []State) {
 	return states
 }
 
+// row formats a state as a table row, in the order of columns.
 func (s *Service) row(state *State) []model.Value {
 	r := state.Rule
 	c, _ := s.cfg.Tree.Lookup(state.Path)
@@ -110,6 +115,7 @@ func (s *Service) row(state *State) []model.Value {
 	} else if warning+critical == "" && len(r.Overrides) > 0 {
 		source = rule.FromOverride
 	}
+
 	unit, value := r.Unit, ""
 	if unit == "" && c.Schema != nil && c.Schema.VariableIndex(r.Variable) >= 0 {
 		unit = c.Schema.Variables[c.Schema.VariableIndex(r.Variable)].Unit
@@ -128,6 +134,7 @@ func (s *Service) row(state *State) []model.Value {
 	if !rule.HasNumber(r.DeviceCheck) {
 		l.Hysteresis = rule.None
 	}
+
 	detail := state.explanation(&l)
 	severity := ""
 	if r.Severity != 0 {
@@ -177,8 +184,8 @@ func (s *State) failsWithin(l *rule.Limits) bool {
 	return false
 }
 
-// plain reports whether the thresholds of a check apply to its variable as it is, so that an alert
-// definition with the same limit, and Where as its condition, would raise the same alerts as they do.
+// plain reports whether the thresholds of a check apply directly to its variable. An alert
+// definition with the same limits, and Where as its condition, would then raise the same alerts.
 func plain(c *profiles.DeviceCheck) bool {
 	derived := c.Measure != "" || c.Learn != ""
 	timed := c.ClearAfter != 0 || c.Window != 0

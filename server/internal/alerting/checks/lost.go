@@ -13,9 +13,9 @@ import (
 	"banyan/tree"
 )
 
-// PartLost is the check that every device with checks has in addition. It fails while others have
-// lost their parts, so that a line card with a hundred sensors is one alert. The engine evaluates it.
-// Its delay outlasts the start of a large device, which lists its parts late.
+// PartLost is an extra check of every device that has checks. It fails while other checks have lost
+// their parts, so that the loss of a line card with a hundred sensors is one alert. The engine
+// evaluates it. Its delay outlasts the start of a large device, which lists its parts late.
 var PartLost = profiles.DeviceCheck{
 	Name: "part-lost", Variable: devices.VariableState, Warning: profiles.Level{When: "false"}, Delay: 15 * time.Minute, Transient: "true", Live: true, Added: true,
 	Message:     "{device}: {measure}",
@@ -28,8 +28,9 @@ var neutralSettings = []string{devices.SettingPollInterval, devices.SettingTimeo
 // addressSettings say where a device is. Another address may be other hardware in its place.
 var addressSettings = []string{"address", "host", "server", "port"}
 
-// noteSettings excuses the parts that go in the first poll after a user has changed what a device reads.
-// Parts that go with a change of its address are not excused: the new hardware lacks them.
+// noteSettings detects that a user has changed what a device reads. Parts that disappear in the
+// next poll then do not count as lost. They do after a change of address, which means that the new
+// hardware lacks them.
 func (d *device) noteSettings(c *tree.Context, now time.Time) {
 	var reads, address strings.Builder
 	for _, s := range c.Schema.Settings {
@@ -54,7 +55,7 @@ func (d *device) noteSettings(c *tree.Context, now time.Time) {
 
 var settingsSeed = maphash.MakeSeed()
 
-// Lapse notes that a check no longer finds its part, and returns what is known of it then. It stays
+// Lapse records that a check no longer finds its part, and returns the updated Memo. The part stays
 // expected, unless a change of the device's settings explains its loss.
 func (s *Service) Lapse(p Part, r *rule.Rule) Memo {
 	s.mu.Lock()
@@ -67,7 +68,7 @@ func (s *Service) Lapse(p Part, r *rule.Rule) Memo {
 	return s.Learned.Of(p)
 }
 
-// Unexpect is the change after which the loss of a part does not count.
+// Unexpect is an edit for Learned.Change after which the loss of a part is not reported.
 func Unexpect(m *Memo) { m.Expected = false }
 
 // Lapsed returns the expected checks at or below a path that are not being evaluated, as if their rows
@@ -127,8 +128,8 @@ var classes = [][2]string{
 	{"raid", "arrays"}, {"filesystem", "file systems"}, {"redundancy", "redundancy"}, {"port-down", "ports"},
 }
 
-// unwatched names the classes of parts for which a device has none of these checks. It is empty for
-// anything but a piece of equipment, which is a device that could have such a check.
+// unwatched names the classes of parts for which a device has no enabled check. It is empty unless
+// the device is hardware, meaning that it declares a check of one of the classes, or "reboot".
 func (s *Service) unwatched(path model.Path, states []*State) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

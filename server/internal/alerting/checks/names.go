@@ -57,7 +57,7 @@ func allNamed(list []profiles.DeviceCheck, names map[string]bool) bool {
 	return true
 }
 
-// nothingStored is a view without stored profiles, which not every user may see.
+// nothingStored is an empty view. It leaves out stored profiles, which not every user may see.
 type nothingStored struct{}
 
 func (nothingStored) Lookup(model.Path) (tree.Context, bool) { return tree.Context{}, false }

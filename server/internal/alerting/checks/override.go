@@ -23,8 +23,9 @@ import (
 const (
 	maxOverrides = 10_000
 	maxDelay     = 366 * 24 * time.Hour
-	// onceCounted had thresholds in an older release. Settings files that give them must still apply.
-	onceCounted = "systemd-unit"
+	// legacyThresholdCheck had thresholds in an older release. Settings files that set them must
+	// still apply.
+	legacyThresholdCheck = "systemd-unit"
 )
 
 // override is the parsed settings of a context of the kind KindOverride. It is immutable.
@@ -52,6 +53,7 @@ func parseOverride(path model.Path, get func(string) model.Value) (o *override, 
 	o = &override{path: path, check: get(settingCheck).Text(), Override: rule.Override{
 		Name: path.Base(), Warning: get(settingWarning), Critical: get(settingCritical), Hysteresis: get(settingHysteresis), Delay: get(settingDelay), Enabled: get(settingEnabled),
 	}}
+
 	if o.check == "" {
 		return nil, invalid.Setting(settingCheck, "`banyan checks` lists the names", "the override names no check")
 	}
@@ -67,6 +69,7 @@ func parseOverride(path model.Path, get func(string) model.Value) (o *override, 
 			return nil, err
 		}
 	}
+
 	if text := get(settingSeverity).Text(); text != "" {
 		if o.Severity, err = model.ParseSeverity(text); err != nil {
 			return nil, invalid.In(settingSeverity, err)
@@ -101,9 +104,9 @@ func targetOf(at model.Path, v model.Value) (model.Path, error) {
 	return to.Path, nil
 }
 
-// twin returns another override in a folder that is for the same check of the same rows, or nil,
-// and how many contexts the folder has.
-func (o *override) twin(in controller.View, folder model.Path) (twin *tree.Context, count int) {
+// findDuplicate returns another override in a folder for the same check and the same rows, or nil,
+// and the number of contexts in the folder.
+func (o *override) findDuplicate(in controller.View, folder model.Path) (twin *tree.Context, count int) {
 	all := controller.DirectlyBelow(in, folder)
 	for i := range all {
 		c := &all[i]
@@ -143,6 +146,7 @@ func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
+
 	if folder, usable := folderOf(p.Tree, p.Path); p.Path.Parent() != folder || !usable {
 		return controller.Misplaced(KindOverride, folder)
 	}
@@ -150,13 +154,14 @@ func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
+
 	if _, mounted := controller.MountPoints(p.Tree).At(o.target); mounted {
 		return invalid.Setting(settingTarget, "create the override below the /checks of that node", "the target belongs to another node")
 	}
-	if err := cmp.Or(mayBelow(p.Tree, p.Rights, p.By, o.target, model.RightConfigure), s.fits(p.Tree, o)); err != nil {
+	if err := cmp.Or(mayBelow(p.Tree, p.Rights, p.By, o.target, model.RightConfigure), s.validateOverride(p.Tree, o)); err != nil {
 		return err
 	}
-	switch twin, count := o.twin(p.Tree, p.Path.Parent()); {
+	switch twin, count := o.findDuplicate(p.Tree, p.Path.Parent()); {
 	case twin != nil:
 		return &model.Error{Kind: model.KindConflict, Detail: "the override " + twin.Path.Base() + " has the same check, target and tags", Remedy: "change or remove that one"}
 	case p.Op == controller.OpCreate && count >= maxOverrides:
@@ -165,24 +170,26 @@ func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
 	return nil
 }
 
-// fits compares an override with the checks of its name.
-func (s *Service) fits(in controller.View, o *override) error {
+// validateOverride checks an override against the declared checks of its name.
+func (s *Service) validateOverride(in controller.View, o *override) error {
 	all := s.declared(in, Scope(o.path))
 	named := all[o.check]
 	switch {
 	case len(named) > 0:
 	case o.check == DeviceDown.Name:
-		return o.fitsDeviceDown()
-	case o.check == availability:
+		return o.validateDeviceDown()
+	case o.check == availabilityAlias:
 		return invalid.Setting(settingCheck, "write "+DeviceDown.Name, "there is no check %q", o.check)
 	default:
 		return invalid.Setting(settingCheck, yamlfile.DidYouMean(o.check, slices.Sorted(maps.Keys(all))), "there is no check %.64q", o.check)
 	}
+
 	named = slices.DeleteFunc(named, func(c *profiles.DeviceCheck) bool { return !rule.HasNumber(c) })
 	setsNumber := !o.Warning.IsNone() || !o.Critical.IsNone() || !o.Hysteresis.IsNone()
-	if setsNumber && len(named) == 0 && o.check != onceCounted {
+	if setsNumber && len(named) == 0 && o.check != legacyThresholdCheck {
 		return invalid.Setting(settingCheck, "set only delay, severity and enabled", "the check %s looks at a state, and has no thresholds", o.check)
 	}
+
 	if len(named) == 0 || o.Warning.IsNone() || o.Critical.IsNone() {
 		return nil
 	}
@@ -193,10 +200,10 @@ func (s *Service) fits(in controller.View, o *override) error {
 			return nil
 		}
 	}
-	return reversed(o.check, &l)
+	return errReversed(o.check, &l)
 }
 
-func reversed(check string, l *rule.Limits) error {
+func errReversed(check string, l *rule.Limits) error {
 	hint := "high values are bad for " + check + ", so warning must not be above critical; set both"
 	if l.Below {
 		hint = "low values are bad for " + check + ", so warning must not be below critical; set both"

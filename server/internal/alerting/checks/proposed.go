@@ -14,8 +14,9 @@ import (
 	"banyan/tree"
 )
 
-// FunctionReplay is how a node asks one below it to try changes on its history. It is here because a
-// right on devices with related includes this context.
+// FunctionReplay is the function with which a node asks one below it to replay changes on its
+// history. It belongs to this context because a right on devices with "related" includes this
+// context.
 const FunctionReplay = "replay"
 
 var replayFunction = model.Function{
@@ -66,8 +67,8 @@ func (s *Service) ProposeFirst(c *tree.Context) (*Proposed, error) {
 	return p, nil
 }
 
-// parseProposed compares an override only with the checks of profiles and drivers. A refusal could
-// otherwise name those that a hidden device reports.
+// parseProposed parses an override, and validates it only against the checks of profiles and
+// drivers. Otherwise an error could reveal the checks of a hidden device.
 func (s *Service) parseProposed(c *tree.Context) (*override, error) {
 	o, err := parseOverride(c.Path, c.SettingNamed)
 	if err != nil {
@@ -75,12 +76,12 @@ func (s *Service) parseProposed(c *tree.Context) (*override, error) {
 	}
 	isNamed := func(listed profiles.DeviceCheck) bool { return listed.Name == o.check }
 	if slices.ContainsFunc(slices.Concat(s.listed(s.cfg.Tree)...), isNamed) {
-		err = s.fits(s.cfg.Tree, o)
+		err = s.validateOverride(s.cfg.Tree, o)
 	}
 	return o, err
 }
 
-// Rule returns what would become of one of the rules of a device or a row.
+// Rule returns a stored rule of a device or a row as it would be with the proposed overrides.
 func (p *Proposed) Rule(row *tree.Context, stored *rule.Rule) *rule.Rule {
 	s := p.service
 	tagsOf := sync.OnceValue(func() model.Tags { return tags.NewNodeReader(s.cfg.Tree).At(row.Path) })
@@ -88,8 +89,8 @@ func (p *Proposed) Rule(row *tree.Context, stored *rule.Rule) *rule.Rule {
 	var applied []*rule.Override
 	for _, o := range p.byCheck[stored.Name] {
 		selected := o.target.Contains(row.Path) && (o.tagsText == "" || o.tags.Matches(tagsOf()))
-		if selected && o.byFacts() {
-			selected = row.Path != stored.Device && o.selectsFacts(s.peekFacts(stored.Device, row))
+		if selected && o.usesPatterns() {
+			selected = row.Path != stored.Device && o.matchesAttributes(s.peekAttributes(stored.Device, row))
 		}
 		if selected {
 			applied = append(applied, &o.Override)
@@ -98,12 +99,13 @@ func (p *Proposed) Rule(row *tree.Context, stored *rule.Rule) *rule.Rule {
 	return rule.New(stored.Check, stored.Device, applied)
 }
 
-// peekFacts is factsOf without its effects: it neither follows the row nor stores its neighbours.
-func (s *Service) peekFacts(device model.Path, row *tree.Context) facts {
+// peekAttributes is attributesOf without side effects: it neither tracks the row nor stores its
+// neighbours.
+func (s *Service) peekAttributes(device model.Path, row *tree.Context) rowAttributes {
 	owner, _ := s.cfg.Tree.Lookup(device)
 	below, _ := device.Below(row.Path)
 	learned := s.Learned.Of(Part{Device: owner.ID, Row: below, Check: settingNeighbour})
 	seen := strings.Join(s.cfg.Neighbours(device, row.Path), "\n")
 	alias := s.cfg.Variable(row.Path, settingAlias).Text()
-	return facts{name: row.Label, segment: row.Path.Base(), alias: alias, neighbours: cmp.Or(seen, learned.Neighbours)}
+	return rowAttributes{name: row.Label, segment: row.Path.Base(), alias: alias, neighbours: cmp.Or(seen, learned.Neighbours)}
 }

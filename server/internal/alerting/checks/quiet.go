@@ -13,8 +13,8 @@ import (
 	"banyan/tree"
 )
 
-// switches are the settings of a context of the kind checks.
-type switches struct {
+// notifySettings holds the settings of a context of the kind checks.
+type notifySettings struct {
 	at                model.Path
 	notify, notifyNew bool
 }
@@ -23,8 +23,8 @@ type switches struct {
 // upgrade would let the new checks notify without a review.
 func implied(_ *tree.Context, setting string) bool { return setting == SettingNotifyNew }
 
-// Quiet returns the context that keeps the alerts of checks in the scope of a path from being
-// notified, or the root.
+// Quiet returns the context whose setting silences the alerts of checks in the scope of a path, or
+// the root if they notify.
 func (s *Service) Quiet(path model.Path) model.Path { return s.QuietFor(path, false) }
 
 // QuietFor is Quiet for one check, which may have been added by an upgrade.
@@ -58,6 +58,7 @@ func (s *Service) allScopes() (all []tree.Context) {
 	return all
 }
 
+// findings tells `banyan doctor` whether checks run and notify.
 func (s *Service) findings(_ context.Context, by access.Principal) []doctor.Finding {
 	c, there := Of(s.cfg.Tree, model.Root)
 	problem := s.cfg.Engine().ChecksProblem(model.Root)

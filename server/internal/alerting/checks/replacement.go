@@ -12,8 +12,8 @@ import (
 	"banyan/tree"
 )
 
-// replaced reports whether another row has taken the place of one that is gone. If it is the same part
-// under a new name, it gets what the checks have learned.
+// replaced reports whether another row has taken the place of one that is gone. If it is the same
+// part under a new name, the new row inherits what the checks have learned.
 func (s *Service) replaced(path model.Path, p Part, r *rule.Rule) bool {
 	m := s.Learned.Of(p)
 	_, hasTable := s.cfg.Tree.Lookup(path.Parent())
@@ -31,13 +31,14 @@ func (s *Service) replaced(path model.Path, p Part, r *rule.Rule) bool {
 		return sameLabel || m.Identity != "" && s.Identity(row.Path, r) == m.Identity
 	})
 	if at >= 0 {
-		s.passOn(p, r.Device, rows[at].Path)
+		s.inheritFromRenamed(p, r.Device, rows[at].Path)
 	}
 	return at >= 0
 }
 
-// passOn gives a row what all checks have learned of a part under its former name.
-func (s *Service) passOn(former Part, device, to model.Path) {
+// inheritFromRenamed copies to a row what all checks have learned about the part under its former
+// name.
+func (s *Service) inheritFromRenamed(former Part, device, to model.Path) {
 	keys := []string{settingNeighbour}
 	rules, _ := s.Rules(to)
 	for _, r := range rules {
@@ -53,8 +54,9 @@ func (s *Service) passOn(former Part, device, to model.Path) {
 	s.rebind(device)
 }
 
-// formerCheck stands in for the check of a used part that is gone together with its check, as when other
-// hardware gets another profile. It is nil if a user has chosen the profile, and so has ended the check.
+// formerCheck returns a placeholder for the check of a used part that has disappeared together with
+// its check, as when replacement hardware gets another profile. It returns nil if a user chose the
+// profile, and so ended the check on purpose.
 func (s *Service) formerCheck(path model.Path, p Part) *rule.Rule {
 	s.mu.Lock()
 	d := s.deviceAt(path)
@@ -72,7 +74,8 @@ func (s *Service) formerCheck(path model.Path, p Part) *rule.Rule {
 	return rule.New(&rule.Check{DeviceCheck: &profiles.DeviceCheck{Name: name, Variable: variable}}, d.path, nil)
 }
 
-// Identity returns the values by which a check knows a row under any name. It is empty if one of them is.
+// Identity returns the values by which a check recognizes a row after a rename. It is empty if any
+// of them is empty.
 func (s *Service) Identity(row model.Path, r *rule.Rule) string {
 	var values []string
 	for _, name := range controller.SplitList(r.Identity) {

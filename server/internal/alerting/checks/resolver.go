@@ -17,29 +17,29 @@ import (
 	"banyan/tree"
 )
 
-// maxAwaited is how many devices with unknown checks are asked at every call of Changed.
+// maxAwaited is the largest number of devices with unknown checks that every call of Changed polls.
 const maxAwaited = 256
 
 // resolver finds the rules for a context. The engine feeds it the same changes of the tree that it
 // applies itself, so a device and the overrides that moved with it are never seen apart.
 type resolver struct {
-	compiler   rule.Compiler
-	partLost   *rule.Check
-	deviceDown *rule.Check
-	devices    map[model.Path]*device
-	awaited    map[*device]bool // their checks are not known yet
-	overrides  map[model.Path]*override
-	byCheck    map[string][]*override // most specific first
-	tagged     map[model.Path]string  // Extra, which holds the tags, of the contexts that have any
-	byTags     bool                   // an override selects by tags
-	byFacts    bool                   // one selects by patterns
-	factsRead  time.Time
-	quiet      map[model.Path]switches // by scope
-	upgraded   map[model.Path]bool     // the switches whose notify_new is yet to be stored as false
+	compiler         rule.Compiler
+	partLost         *rule.Check
+	deviceDown       *rule.Check
+	devices          map[model.Path]*device
+	awaited          map[*device]bool // their checks are not known yet
+	overrides        map[model.Path]*override
+	byCheck          map[string][]*override // most specific first
+	tagged           map[model.Path]string  // Extra, which holds the tags, of the contexts that have any
+	byTags           bool                   // an override selects by tags
+	anyPatterns      bool                   // an override selects by patterns
+	attributesReadAt time.Time
+	quiet            map[model.Path]notifySettings // by scope
+	upgraded         map[model.Path]bool           // the switches whose notify_new is yet to be stored as false
 
 	affected    map[model.Path]bool // devices that Changed has yet to return
-	scopes      map[model.Path]bool // those that Sync has yet to return
-	reorder     bool                // during Sync
+	scopes      map[model.Path]bool // scopes that Sync has yet to return
+	reorder     bool                // Sync must call order
 	downChanged bool                // see DownRulesChanged
 }
 
@@ -47,11 +47,11 @@ func newResolver() resolver {
 	return resolver{
 		partLost: new(rule.Compiler).Compile(&PartLost), deviceDown: new(rule.Compiler).Compile(&DeviceDown),
 		devices: map[model.Path]*device{}, awaited: map[*device]bool{}, overrides: map[model.Path]*override{}, tagged: map[model.Path]string{},
-		quiet: map[model.Path]switches{}, scopes: map[model.Path]bool{}, affected: map[model.Path]bool{},
+		quiet: map[model.Path]notifySettings{}, scopes: map[model.Path]bool{}, affected: map[model.Path]bool{},
 	}
 }
 
-// device is an own device with the checks that it reported last. They stay while it restarts.
+// device is a local device with the checks that it last reported. They are kept while it restarts.
 type device struct {
 	id       model.ContextID
 	path     model.Path
@@ -60,13 +60,14 @@ type device struct {
 	byTable  map[string][]*rule.Rule // without overrides; nil until they are known
 	rows     map[model.Path]*knownRow
 
-	settings     uint64 // a digest of those that decide which parts it shows
-	address      string // those that say where it is
-	excusedUntil time.Time
+	settings     uint64    // a digest of the settings that decide which parts it shows
+	address      string    // its addressSettings, concatenated
+	excusedUntil time.Time // parts that disappear before this time do not count as lost
 }
 
-// Sync applies changes of the tree. It returns the scopes in which the rules of any context may differ
-// now; if only those of single devices do, Changed returns them. With missed, the delta may lack removals.
+// Sync applies changes of the tree. It returns the scopes in which the rules of any context may
+// have changed; Changed returns changes that affect only single devices. missed means that the
+// delta may lack removals.
 func (s *Service) Sync(delta *tree.Delta, missed bool) (scopes []model.Path) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,12 +108,12 @@ func (s *Service) drop(path model.Path) {
 	}
 }
 
-// apply takes note of an own context.
+// apply records a new or changed context of this node.
 func (s *Service) apply(c *tree.Context) {
 	switch {
 	case c.Schema.Kind == Kind:
 		scope := Scope(c.Path)
-		quiet := switches{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
+		quiet := notifySettings{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
 		if !quiet.notifyNew {
 			delete(s.upgraded, c.Path)
 		}
@@ -197,11 +198,11 @@ func (r *resolver) deviceAt(path model.Path) (d *device) {
 func (r *resolver) order() {
 	r.byCheck = map[string][]*override{}
 	r.byTags = false
-	r.byFacts = false
+	r.anyPatterns = false
 	for _, o := range r.overrides {
 		r.byCheck[o.check] = append(r.byCheck[o.check], o)
 		r.byTags = r.byTags || o.tagsText != ""
-		r.byFacts = r.byFacts || o.byFacts()
+		r.anyPatterns = r.anyPatterns || o.usesPatterns()
 	}
 	for _, list := range r.byCheck {
 		slices.SortFunc(list, func(a, b *override) int {
@@ -214,8 +215,8 @@ func bySpecificity(a, b *override) int {
 	return cmp.Or(b.target.Depth()-a.target.Depth(), b.conditions()-a.conditions())
 }
 
-// before returns the overrides of the same check that take precedence over one.
-func (s *Service) before(o *override) []*override {
+// precedingOverrides returns the overrides of the same check that take precedence over one.
+func (s *Service) precedingOverrides(o *override) []*override {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.byCheck[o.check]), func(other *override) bool { return bySpecificity(other, o) >= 0 })
@@ -234,7 +235,7 @@ func (d *device) hasCompiled(declared []profiles.DeviceCheck) bool {
 func (s *Service) Changed(all bool) (paths []model.Path) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ask := func(d *device) {
+	reload := func(d *device) {
 		declared, known := s.cfg.Of(d.id)
 		if !known || d.hasCompiled(declared) {
 			return
@@ -255,22 +256,24 @@ func (s *Service) Changed(all bool) (paths []model.Path) {
 			d.byTable[""] = append(d.byTable[""], rule.New(s.partLost, d.path, nil))
 		}
 	}
+
 	if all {
-		s.followFacts()
+		s.refreshAttributes()
 		for _, d := range s.devices {
-			ask(d)
+			reload(d)
 		}
 	} else if len(s.awaited) <= maxAwaited {
 		for d := range s.awaited {
-			ask(d)
+			reload(d)
 		}
 	}
+
 	paths = slices.Collect(maps.Keys(s.affected))
 	clear(s.affected)
 	return paths
 }
 
-// Availability says whether the rules of a path can be told.
+// Availability says whether the rules of a path are known.
 type Availability uint8
 
 // What Rules can say of a path's device.
@@ -296,6 +299,7 @@ func (s *Service) Rules(path model.Path) ([]*rule.Rule, Availability) {
 	case path.Parent() == d.path:
 		return nil, Known // a table
 	}
+
 	table := ""
 	if path != d.path {
 		below, _ := d.path.Below(path.Parent())

@@ -56,8 +56,9 @@ const (
 	parameterPath  = "path"
 )
 
-// FunctionCoverage is how a node asks one below it for its part of a coverage report. It is here
-// because a right on devices with related includes this context.
+// FunctionCoverage is the function with which a node asks one below it for its part of a coverage
+// report. It belongs to this context because a right on devices with "related" includes this
+// context.
 const FunctionCoverage = "coverage"
 
 // parameters are the settings of an override that change a check.

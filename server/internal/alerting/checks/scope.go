@@ -7,14 +7,14 @@ import (
 	"banyan/tree"
 )
 
-// Scope returns the tenant that a path is or lies below, or the root. Each scope has its own
-// devices, switch, overrides and alert definition, at the paths that a node has them below its root.
+// Scope returns the tenant that contains a path, or the root. Each scope has its own devices,
+// notify settings, overrides and alert definition, at the same relative paths as a node has them.
 func Scope(path model.Path) model.Path {
 	tenant, _ := isolation.PlaceOf(path)
 	return tenant
 }
 
-// Beside returns what a node has at a place, such as /devices, in the scope of a path.
+// Beside returns the path of a standard place, such as /devices, in the scope of another path.
 func Beside(path, place model.Path) model.Path {
 	joined, _ := Scope(path).Join(place) // four segments always fit
 	return joined

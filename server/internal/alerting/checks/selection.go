@@ -13,10 +13,11 @@ import (
 
 const (
 	maxPatternBytes = 2000
-	// factsEvery is how soon overrides follow a changed alias or neighbour.
-	factsEvery = 5 * time.Second
-	// bareFor is how long a port must be up without a neighbour before its last one is forgotten.
-	bareFor = 10 * time.Minute
+	// attributesEvery is how soon overrides pick up a changed alias or neighbour.
+	attributesEvery = 5 * time.Second
+	// forgetNeighbourAfter is how long a port must be up without a neighbour before its last one is
+	// forgotten.
+	forgetNeighbourAfter = 10 * time.Minute
 )
 
 // selectors are the settings of an override that select rows by patterns.
@@ -47,13 +48,14 @@ func parsePatterns(setting, text string) (p patterns, err error) {
 			with = append(with, expression)
 		}
 	}
-	whole := func(expressions []string) (compiled *regexp.Regexp) {
+
+	compile := func(expressions []string) (compiled *regexp.Regexp) {
 		if len(expressions) > 0 && err == nil {
 			compiled, err = regexp.Compile("(?is)^(?:" + strings.Join(expressions, "|") + ")$")
 		}
 		return compiled
 	}
-	p = patterns{text: strings.Join(slices.Sorted(slices.Values(terms)), ","), with: whole(with), without: whole(without)}
+	p = patterns{text: strings.Join(slices.Sorted(slices.Values(terms)), ","), with: compile(with), without: compile(without)}
 	if err != nil {
 		return p, invalid.Setting(setting, "write UTF-8 text with * and ?", "%v", err)
 	}
@@ -69,39 +71,40 @@ func (p *patterns) selects(texts ...string) bool {
 	return included && (p.without == nil || !matches(p.without))
 }
 
-// facts is what patterns are matched against. A port keeps its alias and neighbours while it or its
-// device is down, which is when they matter.
-type facts struct {
+// rowAttributes is what patterns are matched against. A port keeps its alias and neighbours while
+// it or its device is down, which is when they matter.
+type rowAttributes struct {
 	name, segment, alias, neighbours string
 }
 
-// byFacts reports whether the override selects rows by patterns.
-func (o *override) byFacts() bool { return o.name.text+o.alias.text+o.neighbour.text != "" }
+// usesPatterns reports whether the override selects rows by patterns.
+func (o *override) usesPatterns() bool { return o.name.text+o.alias.text+o.neighbour.text != "" }
 
-func (o *override) selectsFacts(f facts) bool {
+func (o *override) matchesAttributes(f rowAttributes) bool {
 	return o.name.selects(f.name, f.segment) && o.alias.selects(f.alias) && o.neighbour.selects(strings.Split(f.neighbours, "\n")...)
 }
 
-// knownRow is a row whose facts an override has needed.
+// knownRow is a row whose attributes an override has needed.
 type knownRow struct {
-	facts
-	bareSince time.Time // since when it has been up without a neighbour
+	rowAttributes
+	noNeighbourSince time.Time // since when it has been up without a neighbour
 }
 
-// factsOf returns the facts of a row, and has them followed from now on. The caller holds the lock.
-func (s *Service) factsOf(d *device, path model.Path) facts {
+// attributesOf returns the attributes of a row, and tracks them from now on. The caller holds the
+// lock.
+func (s *Service) attributesOf(d *device, path model.Path) rowAttributes {
 	if d.rows[path] == nil {
 		if d.rows == nil {
 			d.rows = map[model.Path]*knownRow{}
 		}
 		d.rows[path] = &knownRow{}
-		s.readFacts(d, path)
+		s.readAttributes(d, path)
 	}
-	return d.rows[path].facts
+	return d.rows[path].rowAttributes
 }
 
-// readFacts brings the facts of a row up to date, and reports whether the row is there.
-func (s *Service) readFacts(d *device, path model.Path) bool {
+// readAttributes updates the attributes of a row, and reports whether the row exists.
+func (s *Service) readAttributes(d *device, path model.Path) bool {
 	k := d.rows[path]
 	c, there := s.cfg.Tree.Lookup(path)
 	k.name = c.Label
@@ -115,33 +118,34 @@ func (s *Service) readFacts(d *device, path model.Path) bool {
 	seen := strings.Join(s.cfg.Neighbours(d.path, path), "\n")
 	link, _ := s.cfg.Tree.Read(model.Address{Path: path, Name: "oper_status"})
 	if up := link.Sample.Quality.Level == model.Good && link.Sample.Value.Text() == "up"; seen != "" || !up {
-		k.bareSince = time.Time{}
-	} else if k.bareSince.IsZero() {
-		k.bareSince = time.Now()
+		k.noNeighbourSince = time.Time{}
+	} else if k.noNeighbourSince.IsZero() {
+		k.noNeighbourSince = time.Now()
 	}
 	k.neighbours = s.Learned.Change(part, func(m *Memo) {
-		if seen != "" || !k.bareSince.IsZero() && time.Since(k.bareSince) >= bareFor {
+		if seen != "" || !k.noNeighbourSince.IsZero() && time.Since(k.noNeighbourSince) >= forgetNeighbourAfter {
 			m.Neighbours = seen
 		}
 	}).Neighbours
 	return there
 }
 
-// followFacts notes the devices in which the facts of a row have changed. The caller holds the lock.
-func (s *Service) followFacts() {
-	if time.Since(s.factsRead) < factsEvery {
+// refreshAttributes marks the devices in which the attributes of a row have changed. The caller
+// holds the lock.
+func (s *Service) refreshAttributes() {
+	if time.Since(s.attributesReadAt) < attributesEvery {
 		return
 	}
-	s.factsRead = time.Now()
+	s.attributesReadAt = time.Now()
 	for _, d := range s.devices {
-		if !s.byFacts {
+		if !s.anyPatterns {
 			d.rows = nil
 		}
 		for path, k := range d.rows {
-			before := k.facts
-			if !s.readFacts(d, path) {
+			before := k.rowAttributes
+			if !s.readAttributes(d, path) {
 				delete(d.rows, path)
-			} else if k.facts != before {
+			} else if k.rowAttributes != before {
 				s.affected[d.path] = true
 			}
 		}
@@ -153,5 +157,5 @@ func (s *Service) selects(o *override, d *device, path model.Path, tagsOf func()
 	if !o.target.Contains(path) || o.tagsText != "" && !o.tags.Matches(tagsOf()) {
 		return false
 	}
-	return !o.byFacts() || path != d.path && o.selectsFacts(s.factsOf(d, path))
+	return !o.usesPatterns() || path != d.path && o.matchesAttributes(s.attributesOf(d, path))
 }

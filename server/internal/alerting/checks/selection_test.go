@@ -55,11 +55,11 @@ func TestPortKeepsItsNeighbourWhileItIsDown(t *testing.T) {
 			live.Publish(&batch)
 			reported = step.reported
 			d := &device{id: model.ContextID{Number: 1}, path: model.MustPath("/devices/s")} // as after a restart
-			s.factsOf(d, port[0].Path)
+			s.attributesOf(d, port[0].Path)
 			time.Sleep(step.lasts)
-			s.readFacts(d, port[0].Path)
-			if s.factsOf(d, port[0].Path).neighbours != step.want {
-				t.Errorf("%+v: the neighbour is %q", step, s.factsOf(d, port[0].Path).neighbours)
+			s.readAttributes(d, port[0].Path)
+			if s.attributesOf(d, port[0].Path).neighbours != step.want {
+				t.Errorf("%+v: the neighbour is %q", step, s.attributesOf(d, port[0].Path).neighbours)
 			}
 		}
 	})

@@ -16,8 +16,8 @@ func StateName(level rule.Level, unknown, unused bool) string {
 	return level.String()
 }
 
-// Listed returns the state as lists show it: without numbers that are not good, and with the reason
-// why a level that is delayed does not count yet.
+// Listed returns the state as lists show it. It omits values that are not good, and explains why a
+// level does not count yet if delayed is set.
 func (s State) Listed(quality model.Quality, delayed bool) State {
 	if quality.Level != model.Good {
 		s.Value = model.Value{}

@@ -16,7 +16,7 @@ import (
 	"banyan/tree"
 )
 
-// The functions with which a handover takes what checks have learned from one node to another.
+// The functions with which a handover copies the learned state of checks from one node to another.
 const (
 	FunctionExportLearned = "export_learned"
 	FunctionImportLearned = "import_learned"
@@ -50,7 +50,7 @@ type RowMemo struct {
 // Memos are what the checks of one device have learned.
 type Memos []RowMemo
 
-// Value encodes the memos as FieldLearned. Of a very large device, only the parts in use fit.
+// Value encodes the memos as FieldLearned. If they are too large, it keeps only the parts in use.
 func (ms Memos) Value() (model.Value, error) {
 	data, err := json.Marshal(ms)
 	if len(data) > model.MaxValueBytes {
@@ -106,7 +106,7 @@ func (s *Service) configurable(by access.Principal, path model.Path) (model.Cont
 var errHiddenPart = model.Errorf(model.KindDenied, "configure is needed on the device, and on all the parts that it has had")
 
 // mayTransfer reports whether a principal may configure the part of a memo, which may be gone, and
-// sees the variables that the memo tells of.
+// may see the variables that the memo reveals.
 func (s *Service) mayTransfer(by access.Principal, device model.Path, m *RowMemo) bool {
 	path, err := device.Join(m.Row)
 	if err != nil {
@@ -199,6 +199,7 @@ func (s *Service) Relearn(ctx context.Context, device *tree.Context, data []byte
 	return s.inheritAll(ctx, device.ID, device.Path, ms)
 }
 
+// inheritAll merges memos into those of a device, and stores the result.
 func (s *Service) inheritAll(ctx context.Context, id model.ContextID, device model.Path, ms Memos) error {
 	for _, from := range ms {
 		p := Part{Device: id, Row: from.Row, Check: from.Check}
@@ -225,7 +226,7 @@ func (m *Memo) inherit(from Memo) {
 	}
 }
 
-// rebind has the engine read again what the checks of a device have learned.
+// rebind makes the engine reload what the checks of a device have learned.
 func (s *Service) rebind(device model.Path) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -24,9 +24,10 @@ const (
 	windowMaxAge = 7 * 24 * time.Hour
 )
 
-// windows holds the recent samples of the checks that need them, so that they outlast a restart of
+// windows holds the recent samples of the checks that need them, so that they survive a restart of
 // their device. They are stored only when the node stops, since they change with each poll. The
-// records are deleted after the next start: after a crash they would claim that nothing came since.
+// records are deleted after the next start, because after a later crash they would wrongly imply
+// that no samples had arrived since.
 type windows struct {
 	env    controller.Env
 	stored []string // the keys of the records; used by load, then by run
@@ -84,6 +85,7 @@ func (w *windows) run(ctx context.Context) error {
 			}
 		}
 	}
+
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), windowSaveTime)
 	defer cancel()
 	if err := w.save(last); err != nil {
@@ -106,8 +108,8 @@ func (w *windows) deleteStored(ctx context.Context) error {
 	return nil
 }
 
-// save stores as many windows as its limits allow, the shortest first: those are the checks on a
-// change, which would miss one for good.
+// save stores as many windows as its limits allow, the shortest first. Short windows belong to
+// checks that detect a change, which would otherwise miss it permanently.
 func (w *windows) save(ctx context.Context) error {
 	memories, now := w.all(), model.TimeOf(w.env.Now())
 	sizes := map[Part]int{}
@@ -116,6 +118,7 @@ func (w *windows) save(ctx context.Context) error {
 			sizes[p] = m.Len()
 		}
 	}
+
 	var changes []store.Change
 	batch, total := 0, 0
 	parts := slices.SortedFunc(maps.Keys(sizes), func(a, b Part) int { return sizes[a] - sizes[b] })

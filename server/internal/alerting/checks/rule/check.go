@@ -59,10 +59,10 @@ func (k *Compiler) Compile(declared *profiles.DeviceCheck) *Check {
 	c.clearWhen = k.parse(c, c.ClearWhen, false)
 	c.unless = k.parse(c, c.Unless, false)
 
-	var apart Check // it is evaluated only once for a row
-	c.transient = k.parse(&apart, c.Transient, false)
-	c.TransientVars = apart.Vars
-	c.invalid = cmp.Or(c.invalid, apart.invalid)
+	var separate Check // Transient is evaluated only once per row, so keep its inputs separate
+	c.transient = k.parse(&separate, c.Transient, false)
+	c.TransientVars = separate.Vars
+	c.invalid = cmp.Or(c.invalid, separate.invalid)
 
 	slices.Sort(c.Vars)
 	slices.Sort(c.Settings)
@@ -71,6 +71,8 @@ func (k *Compiler) Compile(declared *profiles.DeviceCheck) *Check {
 	return c
 }
 
+// parse compiles an expression, or takes it from the cache, and adds its inputs to c. It records an
+// error in c.invalid.
 func (k *Compiler) parse(c *Check, text string, measure bool) *condition.OnValue {
 	if text == "" {
 		return nil
@@ -112,7 +114,7 @@ type Reading struct {
 	State             Level   // by the conditions on states
 	Excluded          bool    // Where does not select the row, or it is suspended
 	Suspended         bool    // Unless holds
-	Held              bool    // ClearWhen does not hold
+	Held              bool    // ClearWhen is false, so an alert stays at its level
 	Unsure            error   // why ClearWhen cannot be evaluated
 }
 
@@ -125,6 +127,7 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 	if c.invalid != nil {
 		return r, c.invalid
 	}
+
 	if c.where != nil {
 		if selected, err := c.where.Holds(in); err != nil || !selected {
 			r.Excluded = err == nil
@@ -138,6 +141,7 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 			return r, err
 		}
 	}
+
 	for level, when := range [...]*condition.OnValue{Warning: c.warningWhen, Critical: c.criticalWhen} {
 		if when == nil {
 			continue
@@ -148,6 +152,7 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 			r.State = Level(level)
 		}
 	}
+
 	if c.warningMax != nil {
 		r.Warning, _ = c.warningMax.Number(in) // a limit that fails is NaN, and the default applies
 	}
@@ -159,6 +164,7 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 		r.Held = !clears
 		r.Unsure = err
 	}
+
 	var err error
 	if c.measure != nil {
 		r.Measure, err = c.measure.Number(in)

@@ -14,9 +14,10 @@ import (
 )
 
 // Memory is what a check remembers of one row between evaluations. The zero value is ready for use.
-// It starts anew if the check's declaration changes. Only Save, Len and Age may run beside its other uses.
+// It is reset if the check's declaration changes. Only Save, Len and Age may be called concurrently
+// with its other uses.
 type Memory struct {
-	of           *profiles.DeviceCheck
+	declared     *profiles.DeviceCheck
 	failingSince model.Time
 
 	mu     sync.Mutex
@@ -51,16 +52,16 @@ func (m *Memory) Age(now model.Time) time.Duration {
 	return m.recent.Age(now)
 }
 
-// Evaluate records an input as the sample of a time, and reads it. active tells whether the row has
-// an alert, which a clear_when without a result must not end.
+// Evaluate records an input as the sample at a time, and evaluates the check. active says whether
+// the row has an alert, which a clear_when that cannot be evaluated must not end.
 func (r *Rule) Evaluate(m *Memory, at model.Time, in *condition.Input, active bool) (Reading, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.of != nil && m.of != r.DeviceCheck && !reflect.DeepEqual(m.of, r.DeviceCheck) {
+	if m.declared != nil && m.declared != r.DeviceCheck && !reflect.DeepEqual(m.declared, r.DeviceCheck) {
 		m.recent = condition.Recent{}
 		m.failingSince = 0
 	}
-	m.of = r.DeviceCheck
+	m.declared = r.DeviceCheck
 	m.recent.Record(r.Windows, at, in)
 	reading, err := r.Read(in)
 	if err != nil || !r.Fails(&reading) {
@@ -72,7 +73,8 @@ func (r *Rule) Evaluate(m *Memory, at model.Time, in *condition.Input, active bo
 	return reading, err
 }
 
-// Undecided explains an error of Evaluate that is no mistake in the check. Otherwise it is empty.
+// Undecided explains an error of Evaluate that is caused by the data, not by a mistake in the
+// check. For other errors it returns "".
 func Undecided(err error, in *condition.Input) string {
 	switch {
 	case errors.Is(err, condition.ErrUndefined):

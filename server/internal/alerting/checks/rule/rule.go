@@ -23,9 +23,9 @@ type Rule struct {
 	Enabled   bool
 	Wait      time.Duration  // the delay
 	Severity  model.Severity // of its alert at any level; 0 if that follows the level
-	Overrides []string       // the names of those that decide anything, most specific first
+	Overrides []string       // the names of the overrides that set anything, most specific first
 
-	set Override
+	set Override // the merged overrides
 }
 
 // New applies overrides, which are ordered from the most specific, to a check of a device.
@@ -64,10 +64,10 @@ func New(c *Check, device model.Path, overrides []*Override) *Rule {
 }
 
 // Limits returns the thresholds that apply to a reading, and where each comes from.
-func (r *Rule) Limits(of *Reading) (l Limits, warning, critical Source) {
+func (r *Rule) Limits(reading *Reading) (l Limits, warning, critical Source) {
 	l = Limits{Hysteresis: r.Hysteresis, Below: r.Below, Strict: r.Strict}
-	l.Warning, warning = threshold(r.set.Warning, of.Warning, r.Warning.Threshold)
-	l.Critical, critical = threshold(r.set.Critical, of.Critical, r.Critical.Threshold)
+	l.Warning, warning = threshold(r.set.Warning, reading.Warning, r.Warning.Threshold)
+	l.Critical, critical = threshold(r.set.Critical, reading.Critical, r.Critical.Threshold)
 	if r.Peak && warning == FromDevice {
 		warning = FromLearned
 	}
@@ -93,24 +93,25 @@ func (r *Rule) Limits(of *Reading) (l Limits, warning, critical Source) {
 	return l, warning, critical
 }
 
-func threshold(override model.Value, own float64, usual *float64) (float64, Source) {
+// threshold picks the first that exists of the override, the device's own limit and the default.
+func threshold(override model.Value, fromDevice float64, fallback *float64) (float64, Source) {
 	switch {
 	case !override.IsNone():
 		return override.Float64(), FromOverride
-	case !math.IsNaN(own):
-		return own, FromDevice
-	case usual != nil:
-		return *usual, FromDefault
+	case !math.IsNaN(fromDevice):
+		return fromDevice, FromDevice
+	case fallback != nil:
+		return *fallback, FromDefault
 	}
 	return None, ""
 }
 
 // Level returns the level of a reading, given the level that the row is at. With a Severity, all
 // failures have one level.
-func (r *Rule) Level(of *Reading, was Level) Level {
-	l, _, _ := r.Limits(of)
-	level := max(of.State, l.Level(of.Measure, was))
-	if of.Held {
+func (r *Rule) Level(reading *Reading, was Level) Level {
+	l, _, _ := r.Limits(reading)
+	level := max(reading.State, l.Level(reading.Measure, was))
+	if reading.Held {
 		level = max(level, was)
 	}
 	switch {
@@ -122,9 +123,10 @@ func (r *Rule) Level(of *Reading, was Level) Level {
 	return Warning
 }
 
-// Basis is a text that changes with everything but the row's own values that could end an alert.
-func (r *Rule) Basis(of *Reading) string {
-	l, warning, critical := r.Limits(of)
+// Basis returns a text that changes with everything that could end an alert, except the row's own
+// values.
+func (r *Rule) Basis(reading *Reading) string {
+	l, warning, critical := r.Limits(reading)
 	if warning == FromDevice || warning == FromLearned {
 		l.Warning = 0
 	}
@@ -156,12 +158,12 @@ func (r *Rule) Condition(threshold string) string {
 // revisitAfter is when a check that reads other variables is evaluated without a sample of its own.
 const revisitAfter = 2 * time.Minute
 
-// Due reports whether a check has to be evaluated without a new sample, so long after the last time.
-// It reads other variables when its own arrives, since a poll publishes them together: once a second
-// would be too costly.
+// Due reports whether a check must be evaluated without a new sample, given the time since its last
+// evaluation. Other variables are normally read when the check's own sample arrives, since a poll
+// publishes them together; reading them every second would be too costly.
 func (r *Rule) Due(since time.Duration) bool {
 	return r.Clock || len(r.Vars) > 0 && since >= revisitAfter
 }
 
 // Fails reports whether a reading would raise an alert.
-func (r *Rule) Fails(of *Reading) bool { return r.Level(of, OK) > OK }
+func (r *Rule) Fails(reading *Reading) bool { return r.Level(reading, OK) > OK }
