@@ -10,7 +10,7 @@ import (
 )
 
 type subscriber struct {
-	at      netip.AddrPort
+	address netip.AddrPort
 	process uint64
 }
 
@@ -49,8 +49,8 @@ func (o *object) expireSubscriptions() {
 	})
 }
 
-// reported returns the properties in a notification (table 13-1), or nil if the object has no COV.
-func (o *object) reported() []wire.Property {
+// covProperties returns the properties in a notification (table 13-1), or nil if the object has no COV.
+func (o *object) covProperties() []wire.Property {
 	switch o.id.Type() {
 	case wire.AccessDoor:
 		return []wire.Property{wire.PresentValue, wire.StatusFlags, wire.DoorAlarmState}
@@ -69,7 +69,7 @@ func (o *object) reported() []wire.Property {
 // serveSubscribe is SubscribeCOV (clause 13.14).
 func (d *Device) serveSubscribe(r Request) *wire.APDU {
 	o := d.objectAt(r.Args.Field(1))
-	who := subscriber{r.From, number(r.Args.Field(0))}
+	sub := subscriber{r.From, number(r.Args.Field(0))}
 	confirmed, subscribes := r.Args.Field(2).Bool()
 	full := d.options.MaxSubscriptions > 0 && d.countSubscriptions() >= d.options.MaxSubscriptions
 
@@ -77,11 +77,11 @@ func (d *Device) serveSubscribe(r Request) *wire.APDU {
 	case o == nil:
 		return r.Refuse(wire.ErrUnknownObject)
 	case !subscribes:
-		delete(o.subscriptions, who)
+		delete(o.subscriptions, sub)
 		return r.Ack()
-	case o.reported() == nil:
+	case o.covProperties() == nil:
 		return r.Refuse(wire.ErrOptional)
-	case full && o.subscriptions[who] == nil:
+	case full && o.subscriptions[sub] == nil:
 		return r.Refuse(wire.ErrNoSpace)
 	}
 
@@ -89,24 +89,25 @@ func (d *Device) serveSubscribe(r Request) *wire.APDU {
 	if lifetime := number(r.Args.Field(3)); lifetime > 0 {
 		s.expires = time.Now().Add(time.Duration(lifetime) * time.Second)
 	}
-	o.subscriptions[who] = s
+	o.subscriptions[sub] = s
 	return r.Ack()
 }
 
-// notifySubscribers notifies those for whom the object, if any, has changed (clause 13.6).
+// notifySubscribers notifies each subscriber for which the object has changed (clause 13.6). The
+// object may be nil.
 func (d *Device) notifySubscribers(o *object) {
 	if o == nil {
 		return
 	}
 
 	o.expireSubscriptions()
-	for who, s := range o.subscriptions {
+	for sub, s := range o.subscriptions {
 		if !o.differsFrom(s.sent) {
 			continue
 		}
 
 		var values wire.List
-		for _, p := range o.reported() {
+		for _, p := range o.covProperties() {
 			s.sent[p] = o.properties[p]
 			if o.has(p) {
 				values = append(values, wire.Enum(uint64(p)).In(0), wire.Group(2, s.sent[p]...))
@@ -118,8 +119,8 @@ func (d *Device) notifySubscribers(o *object) {
 			apdu = wire.APDU{Type: wire.ConfirmedRequest, Service: wire.ConfirmedCOV}
 		}
 		remaining := uint64(max(0, math.Ceil(time.Until(s.expires).Seconds())))
-		d.notify(who.at, apdu, wire.List{
-			wire.Unsigned(who.process).In(0), wire.ID(d.id).In(1), wire.ID(o.id).In(2),
+		d.notify(sub.address, apdu, wire.List{
+			wire.Unsigned(sub.process).In(0), wire.ID(d.id).In(1), wire.ID(o.id).In(2),
 			wire.Unsigned(remaining).In(3), wire.Group(4, values...),
 		})
 	}
@@ -127,7 +128,7 @@ func (d *Device) notifySubscribers(o *object) {
 
 func (o *object) differsFrom(sent Properties) bool {
 	increment, _ := o.first(wire.COVIncrement).Float()
-	for _, p := range o.reported() {
+	for _, p := range o.covProperties() {
 		before, wasFloat := sent[p].At(0).Float()
 		now, isFloat := o.first(p).Float()
 		slight := wasFloat && isFloat && math.Abs(now-before) < increment

@@ -87,7 +87,7 @@ func (d *Device) Add(id wire.Object, name string, with ...Properties) wire.Objec
 
 // Remove removes an object, and raises the database revision.
 func (d *Device) Remove(id wire.Object) {
-	d.with(id, func(*object) {
+	d.withObject(id, func(*object) {
 		d.remove(id)
 		d.objects[d.id].increment(wire.DatabaseRevision)
 	})
@@ -103,7 +103,7 @@ func (d *Device) remove(id wire.Object) {
 // Set stores a property unchecked, and notifies subscribers. The status flags follow the event state,
 // the reliability and out-of-service. An array has one element for each index.
 func (d *Device) Set(id wire.Object, property wire.Property, value ...wire.Element) {
-	d.with(id, func(o *object) {
+	d.withObject(id, func(o *object) {
 		o.set(property, slices.Clone(value)...)
 		d.notifySubscribers(o)
 	})
@@ -111,19 +111,19 @@ func (d *Device) Set(id wire.Object, property wire.Property, value ...wire.Eleme
 
 // Get returns a property, or nothing if the object lacks it.
 func (d *Device) Get(id wire.Object, property wire.Property) (value wire.List) {
-	d.with(id, func(o *object) { value = slices.Clone(d.value(o, property)) })
+	d.withObject(id, func(o *object) { value = slices.Clone(d.value(o, property)) })
 	return value
 }
 
 // Delete removes a property.
 func (d *Device) Delete(id wire.Object, property wire.Property) {
-	d.with(id, func(o *object) { delete(o.properties, property) })
+	d.withObject(id, func(o *object) { delete(o.properties, property) })
 }
 
 // Command writes to a Commandable object at a priority from 1 to 16, as another workstation or the
 // device's own program would. wire.Null releases the priority.
 func (d *Device) Command(id wire.Object, priority int, value wire.Element) {
-	d.with(id, func(o *object) { d.command(o, priority, value) })
+	d.withObject(id, func(o *object) { d.command(o, priority, value) })
 }
 
 // SetHook replaces the hook; nil removes it.
@@ -135,7 +135,7 @@ func (d *Device) SetClock(offset time.Duration) { d.locked(func() { d.offset = o
 // Restart forgets all subscriptions, and updates time-of-device-restart unless it was deleted.
 func (d *Device) Restart() {
 	d.ForgetSubscriptions()
-	d.with(d.id, func(self *object) {
+	d.withObject(d.id, func(self *object) {
 		if self.has(wire.TimeOfDeviceRestart) {
 			self.set(wire.TimeOfDeviceRestart, d.timeStamp())
 		}
@@ -152,7 +152,8 @@ func (d *Device) locked(do func()) {
 	do()
 }
 
-func (d *Device) with(id wire.Object, do func(*object)) {
+// withObject calls do with mu held. It panics if the device has no such object.
+func (d *Device) withObject(id wire.Object, do func(*object)) {
 	d.locked(func() {
 		if d.objects[id] == nil {
 			panic(fmt.Sprintf("simulated: %s has no %s", d.id, id))

@@ -34,7 +34,7 @@ const (
 	notifyAcknowledgement
 )
 
-// never is the time stamp of what has not happened.
+// never is the time stamp of a transition that has not happened.
 var never = wire.Group(2, wire.Primitive(wire.TagDate, 255, 255, 255, 255), wire.Primitive(wire.TagTime, 255, 255, 255, 255))
 
 // ReportsTo gives an object its notification class. Without it, that is notification-class-1.
@@ -50,12 +50,12 @@ func ReportsTo(class wire.Object) Properties {
 // Transition changes an object's event state, and notifies subscribers and the recipients of its class.
 // By default, alarms and faults have priority 100 and need an acknowledgement, and normal does not.
 func (d *Device) Transition(id wire.Object, state uint64, message string) {
-	d.with(id, func(o *object) { d.transition(o, state, message) })
+	d.withObject(id, func(o *object) { d.transition(o, state, message) })
 }
 
 // Access reports a key of wire.AccessEvents at an access point, to subscribers and recipients.
 func (d *Device) Access(point wire.Object, event uint64, credential wire.Object) {
-	d.with(point, func(o *object) {
+	d.withObject(point, func(o *object) {
 		o.set(wire.AccessEvent, wire.Enum(event))
 		o.increment(wire.AccessEventTag)
 		o.set(accessEventTime, d.timeStamp())
@@ -67,12 +67,12 @@ func (d *Device) Access(point wire.Object, event uint64, credential wire.Object)
 
 // Acknowledge acknowledges the last transition to a state, as another workstation would.
 func (d *Device) Acknowledge(id wire.Object, state uint64, source string) {
-	d.with(id, func(o *object) { d.acknowledge(o, transitionTo(state), source) })
+	d.withObject(id, func(o *object) { d.acknowledge(o, transitionTo(state), source) })
 }
 
 // AcknowledgedBy returns the source of the last acknowledgement since the object's last alarm or fault.
 func (d *Device) AcknowledgedBy(id wire.Object) (source string) {
-	d.with(id, func(o *object) { source = o.acknowledgedBy })
+	d.withObject(id, func(o *object) { source = o.acknowledgedBy })
 	return source
 }
 
@@ -124,7 +124,7 @@ func (d *Device) transition(o *object, state uint64, message string) {
 	})
 }
 
-// announce sends an event notification (clause 13.8), given from its field 6 on.
+// announce sends an event notification (clause 13.8). rest holds its fields from number 6 on.
 func (d *Device) announce(o *object, kind int, stamp wire.Element, rest wire.List) {
 	class := d.classOf(o)
 	d.distribute(class, kind, append(wire.List{
@@ -175,7 +175,7 @@ func (d *Device) serveAcknowledge(r Request) *wire.APDU {
 		return r.Refuse(errNoAlarm)
 	case !equal(r.Args.Field(3).List, wire.List{o.properties[wire.EventTimeStamps].At(kind)}):
 		return r.Refuse(wire.ErrTimeStamp)
-	case state != o.announced[kind] && state != Offnormal: // which stands for any such state
+	case state != o.announced[kind] && state != Offnormal: // Offnormal stands for any off-normal state
 		return r.Refuse(errEventState)
 	}
 

@@ -26,7 +26,7 @@ type link struct {
 	device  *Device
 	station wire.Station
 	wake    chan struct{}
-	waiting sync.Map // from a transaction to the chan wire.APDU for its peer's replies
+	waiting sync.Map // maps a transaction to the chan wire.APDU for its peer's replies
 
 	outbox []message // guarded by device.mu
 }

@@ -72,7 +72,8 @@ func (d *Device) serveListChange(r Request) *wire.APDU {
 	return r.Ack()
 }
 
-// distribute sends an event notification, given from its field 1 on, to the recipients of a class.
+// distribute sends an event notification to the recipients of a class. args holds its fields from
+// number 1 on.
 func (d *Device) distribute(class *object, transition int, args wire.List) {
 	for entry := range slices.Chunk(class.properties[wire.RecipientList], destinationLength) {
 		to, reachable := d.addressOf(entry.At(recipient).List)

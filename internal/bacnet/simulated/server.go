@@ -14,7 +14,7 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
-// reasonNoRoute is that of a Reject-Message-To-Network for an unknown network (clause 6.4.4).
+// reasonNoRoute is the reason in a Reject-Message-To-Network for an unknown network (clause 6.4.4).
 const reasonNoRoute = 1
 
 // notBBMD has the result codes for functions that only a BBMD performs (Annex J.2.1).
@@ -33,7 +33,7 @@ type Server struct {
 	Network uint16
 }
 
-// port is a Server for as long as it has one connection.
+// port is the state of a Server while it serves one connection.
 type port struct {
 	Server
 	conn   net.PacketConn

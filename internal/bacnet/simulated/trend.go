@@ -44,7 +44,7 @@ func (d *Device) Log(log wire.Object, datum wire.Element, statusFlags uint64) {
 		flags = wire.Bits(4, statusFlags).In(2)
 	}
 
-	d.with(log, func(o *object) {
+	d.withObject(log, func(o *object) {
 		at := d.now().Truncate(10 * time.Millisecond)
 		o.records = append(o.records, record{at, wire.List{wire.Group(0, wire.DateTime(at)...), wire.Group(1, datum), flags}})
 		o.records = o.records[max(0, len(o.records)-LogSize):]
