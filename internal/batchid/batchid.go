@@ -1,6 +1,7 @@
-// Package batchid makes request IDs that say which requests belong together, such as those of one
-// settings file for several nodes. A request keeps its ID on every node of every release, so the
-// owners can group its changes without a new field. An ID is a label, and gives no right.
+// Package batchid makes request IDs that show which requests belong together, such as those of one
+// settings file for several nodes. A request keeps its ID on every node of every release, so the nodes
+// that own the changed contexts can group the changes without a new field. An ID is only a label, and
+// does not grant any right.
 package batchid
 
 import "crypto/rand"
@@ -10,19 +11,20 @@ type Source byte
 
 // The sources. Their numbers are part of the IDs.
 const (
-	Single     Source = iota // an ordinary ID, of a request that stands alone
+	Single     Source = iota // an ordinary ID, of a request that is in no batch
 	Bulk                     // an apply, an import or a bulk edit, which may have parts at several nodes
 	Handover                 // the handover of a device
 	Assignment               // a fleet assignment
-	Trial                    // a site that takes back a staged assignment
+	Trial                    // a site that reverts a staged assignment
 	Undo                     // an undo at one node
 )
 
-// Enforced is the document of an assignment's request if the assignment reverts other changes. That is
-// no part of the ID, which must stay the same when the setting changes.
+// Enforced is the document of an assignment's request if the assignment reverts other changes. This is
+// not encoded in the ID, which must stay the same when the setting changes.
 const Enforced = "enforced assignment"
 
-// An ID has six random bytes that its batch shares, the mark, the source, and six of its own.
+// An ID consists of six random bytes that its batch shares, the mark, the source, and six random bytes
+// of its own.
 const (
 	sharedBytes = 6
 	mark        = "\xba\x7c\x4e"
