@@ -38,7 +38,7 @@ const (
 type Server struct {
 	Network string // tcp, udp or unix
 	Address string
-	// Intact leaves out wrong values, for a server that is part of the operating system.
+	// Intact leaves out the fault that corrupts bytes, for a server that is part of the operating system.
 	Intact bool
 	// Rewrite may change an answer, such as one that names the server's address instead of the proxy's.
 	Rewrite func(answer []byte, proxy string) []byte

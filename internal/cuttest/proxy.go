@@ -31,7 +31,7 @@ type proxy struct {
 
 	mu     sync.Mutex // guards the rest
 	sent   int
-	began  time.Time // to answer
+	began  time.Time // when the server began to answer
 	open   []io.Closer
 	closed bool
 }
@@ -163,7 +163,7 @@ func (p *proxy) pass(answer []byte) (_ []byte, broken bool) {
 		return answer[:max(at, 0)], true
 	}
 	if at >= 0 {
-		answer[at] ^= 0x7f // as the first byte of a length, this is as large as a signed number gets
+		answer[at] ^= 0x7f // in the first byte of a length, this gives a huge positive number
 	}
 	return answer, false
 }
