@@ -29,7 +29,7 @@ type Ticket struct {
 	Resolution                 string // Jira
 	MergedInto                 int    // Zammad; see Desk.Merge
 	Deleted                    bool
-	movedIDs                   map[int]int // of comments that came from another ticket, by position
+	movedIDs                   map[int]int // the IDs of comments that came from another ticket, by position
 	created                    time.Time
 }
 
@@ -58,12 +58,12 @@ type Desk struct {
 	Fail           func(operation string, body map[string]any) *Fault
 	IgnoreStatus   bool
 	IgnoreComments bool
-	// Statuses are those for open, in progress, done, and cancelled. Zammad has none for the
+	// Statuses are the names for open, in progress, done, and cancelled. Zammad has none for the
 	// second and the last. Jira and ServiceNow have a fifth: closed for good.
 	Statuses []string
 
 	Jira Jira
-	// ServiceNow's access rules hide the rows of the journal, and these fields of a ticket.
+	// These imitate ServiceNow's access rules, which can hide the rows of the journal, and fields of a ticket.
 	HideJournal bool
 	HideFields  []string
 
@@ -130,7 +130,7 @@ func (d *Desk) handle(pattern, operation string, answer func(call) any) {
 		var result any
 		switch {
 		case d.Jira.Expired:
-			result = asVisitor(r, operation)
+			result = anonymousAnswer(r, operation)
 		case r.Header.Get(d.header) != d.credential:
 			result = refusal{http.StatusUnauthorized, "wrong credentials: " + r.Header.Get(d.header)}
 		case r.PathValue("id") != "" && c.ticket == nil:
@@ -161,6 +161,7 @@ func respond(w http.ResponseWriter, result any) {
 	_ = json.NewEncoder(w).Encode(result) // the client may be gone
 }
 
+// constant serves a fixed answer at a path.
 func (d *Desk) constant(path string, answer any) {
 	d.handle("GET "+path, "other", func(call) any { return answer })
 }

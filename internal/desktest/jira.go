@@ -13,11 +13,11 @@ import (
 type Jira struct {
 	Type            string
 	Screen          []string      // the fields of a new issue
-	Required        []string      // among those
+	Required        []string      // those of Screen that must be set
 	Flow            map[int][]int // the transitions, by index in Desk.Statuses
-	NeedsResolution bool          // to complete an issue
-	Denied          string        // a permission
-	Expired         bool          // the token has
+	NeedsResolution bool          // an issue cannot be completed without a resolution
+	Denied          string        // a permission that the account lacks
+	Expired         bool          // the token has expired
 }
 
 const jiraAPI = "/rest/api/2"
@@ -25,8 +25,8 @@ const jiraAPI = "/rest/api/2"
 // jiraStatuses are the untranslated names. Changing Desk.Statuses translates them.
 var jiraStatuses = []string{"Open", "Work in progress", "Completed", "Canceled", "Closed"}
 
-// asVisitor is what Jira answers to a token that has expired.
-func asVisitor(r *http.Request, operation string) any {
+// anonymousAnswer is what Jira answers to a token that has expired.
+func anonymousAnswer(r *http.Request, operation string) any {
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/myself"):
 		return refusal{http.StatusUnauthorized, "sign in"}

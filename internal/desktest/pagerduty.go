@@ -22,7 +22,7 @@ type pagerIncident struct {
 	changed               time.Time // by Move
 }
 
-// Statuses returns those of all incidents, oldest first. Each incident has paged.
+// Statuses returns the status of each incident, oldest first. Each incident has paged someone.
 func (p *PagerDuty) Statuses() (statuses []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

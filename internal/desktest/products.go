@@ -10,6 +10,7 @@ import (
 	"time"
 )
 
+// listed returns an object with an ID and a name for each name. IDs begin at 1.
 func listed(names []string) (list []object) {
 	for i, name := range names {
 		list = append(list, object{"id": i + 1, "name": name})
