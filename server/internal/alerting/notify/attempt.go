@@ -10,19 +10,21 @@ import (
 	"banyan/server/internal/alerting/notify/transport"
 )
 
-// attempted records the result of the lane's attempt.
+// attempted records the result of the lane's attempt. refused is nil if it succeeded.
 func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Time) {
-	sent, proven := l.busy, l.succeeded
-	l.busy = nil
+	sent, proven := l.inFlight, l.succeeded
+	l.inFlight = nil
 	l.attempted = sent.Attempted
-	later, partly := l.leftOut(sent, refused)
-	lasting := lastingRefusals(refused, partly)
+	later, partly := l.recipientsToRetry(sent, refused)
+	permanent := permanentRefusals(refused, partly)
 	if partly {
-		refused = nil // the others have it, and those who were deferred get copies
+		refused = nil // the others have it, and the deferred recipients get copies
 	}
-	l.note(answer, refused, now)
-	l.problem = cmp.Or(lasting, l.problem)
+
+	l.recordResult(answer, refused, now)
+	l.problem = cmp.Or(permanent, l.problem)
 	l.noteReach(refused, now)
+
 	switch {
 	case sent.key == "" && sent.covers == nil: // a refresh
 	case refused == nil:
@@ -35,9 +37,9 @@ func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Tim
 	q.store(l)
 }
 
-// lastingRefusals words the problem of an attempt that some recipients have refused for good, while
-// others have accepted or deferred it. It is empty for any other attempt.
-func lastingRefusals(refused *failure, partly bool) string {
+// permanentRefusals returns the problem text for an attempt that some recipients refused
+// permanently while others accepted or deferred it. It is empty for any other attempt.
+func permanentRefusals(refused *failure, partly bool) string {
 	switch {
 	case refused == nil || refused.Refused == "":
 		return ""
@@ -49,31 +51,31 @@ func lastingRefusals(refused *failure, partly bool) string {
 	return ""
 }
 
-// note updates the lane's health and pauses after an attempt.
-func (l *lane) note(answer string, refused *failure, now time.Time) {
+// recordResult updates the lane's health and backoff after an attempt.
+func (l *lane) recordResult(answer string, refused *failure, now time.Time) {
 	if l.problem == "" {
 		l.failingSince = l.attempted
 	}
 
 	switch l.succeeded = refused == nil; {
 	case refused == nil:
-		l.failures, l.problem, l.owedAt = 0, "", time.Time{}
+		l.failures, l.problem, l.undeliveredRetryAt = 0, "", time.Time{}
 		if strings.Contains(answer, transport.NotDeliveredTo) {
 			l.problem = answer
 		}
 	case refused.Permanent:
-		l.failures, l.problem, l.owedAt = 0, refused.Text, now.Add(owedRetry)
+		l.failures, l.problem, l.undeliveredRetryAt = 0, refused.Text, now.Add(undeliveredRetry)
 	default:
 		l.failures, l.problem = l.failures+1, refused.Text
 		l.notBefore = now.Add(max(refused.RetryAfter, backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(l.failures)))
 	}
 }
 
-// carries reports whether a merged notification has the news of a delivery about an alert.
+// carries reports whether the digest d includes what the delivery part says about an alert.
 func (d *delivery) carries(part *delivery, id string) bool { return part.order() <= d.covers[id] }
 
-// carried returns the waiting deliveries that an attempt stood for, oldest first. One that a digest
-// had only in part is split: the rest keeps its place in the lane.
+// carried returns the waiting deliveries that an attempt included, oldest first. One that a digest
+// included only in part is split, and the rest keeps its place in the lane.
 func (q *queue) carried(l *lane, sent *delivery) []*delivery {
 	if sent.covers == nil {
 		sent.Attempts++
@@ -92,8 +94,8 @@ func (q *queue) carried(l *lane, sent *delivery) []*delivery {
 	return all
 }
 
-// detach takes some alerts out of a waiting delivery, and returns them as one whose ID depends on
-// salt. If they are all that it has, it returns the delivery itself.
+// detach takes the alerts selected by in out of a waiting delivery, and returns them as a new
+// delivery whose ID depends on salt. If all are selected, it returns the delivery itself.
 func (q *queue) detach(l *lane, d *delivery, in func(id string) bool, salt string) *delivery {
 	rest := d.narrowed(func(id string) bool { return !in(id) })
 	if len(rest.Alerts) == 0 {
@@ -106,31 +108,35 @@ func (q *queue) detach(l *lane, d *delivery, in func(id string) bool, salt strin
 	return part
 }
 
-// delivered ends what an attempt has delivered. The recipients in later still have to get it.
+// delivered finishes the deliveries of a successful attempt. The recipients in later have not
+// received it yet.
 func (q *queue) delivered(l *lane, sent *delivery, answer string, later map[string]string, now time.Time) {
 	if l.channel != nil && l.channel.limit.count > 0 {
 		l.sent = append(l.sent[max(len(l.sent)+1-l.channel.limit.count, 0):], now.UTC())
 	} else {
 		l.sent = nil
 	}
-	debts, parts := l.debtsIn(sent), q.carried(l, sent)
-	for _, d := range debts {
-		q.settleDebt(l, d.AlertIDs[0])
+
+	undelivered, parts := l.undeliveredIn(sent), q.carried(l, sent)
+	for _, d := range undelivered {
+		q.forgetUndelivered(l, d.AlertIDs[0])
 	}
 	if sent.covers == nil {
-		debts = nil // it is newer than they are
+		undelivered = nil // the delivery is newer than they are
 	}
+
 	if len(later) > 0 {
-		q.passOn(l, slices.Concat(debts, parts), later, now)
+		q.copyToRecipients(l, slices.Concat(undelivered, parts), later, now)
 		return
 	}
-	if len(debts) > 0 {
+	if len(undelivered) > 0 {
 		late := sent.narrowed(func(id string) bool {
-			return slices.ContainsFunc(debts, func(d *delivery) bool { return d.AlertIDs[0] == id })
+			return slices.ContainsFunc(undelivered, func(d *delivery) bool { return d.AlertIDs[0] == id })
 		})
 		late.Attempts = 1
 		q.finish(l, late, outcomeDelivered, answer+"; the latest state, after a failure", now)
 	}
+
 	if sent.covers != nil {
 		answer += "; merged into " + sent.ID
 	}
@@ -139,27 +145,27 @@ func (q *queue) delivered(l *lane, sent *delivery, answer string, later map[stri
 	}
 }
 
-// refused fails what the receiver has refused for good. proven says that it accepted the attempt
-// before this one, so that the fault may lie in the message and not in the channel.
+// refused fails the deliveries that the receiver has refused permanently. proven means that it
+// accepted the previous attempt, so the fault may lie in the message and not in the channel.
 func (q *queue) refused(l *lane, sent *delivery, refused *failure, proven bool, now time.Time) {
-	for _, d := range l.debtsIn(sent) {
+	for _, d := range l.undeliveredIn(sent) {
 		if d.blocks = sent.blocks; proven && sent.covers != nil {
 			d.Attempts++
 		}
-		if d.Attempts >= maxOwedRefusals || refused.Partial {
-			q.settleDebt(l, d.AlertIDs[0])
+		if d.Attempts >= maxUndeliveredRefusals || refused.Partial {
+			q.forgetUndelivered(l, d.AlertIDs[0])
 		}
 	}
 	for _, d := range q.carried(l, sent) {
 		if !refused.Partial {
-			q.owe(l, d)
+			q.recordUndelivered(l, d)
 		}
 		q.finish(l, d, outcomeFailed, refused.Text, now)
 	}
 }
 
-// postponed marks what will be tried again. Of a digest's deliveries only the first is rewritten
-// each time: that is enough to keep the pause across a restart.
+// postponed marks the deliveries that will be retried. For a digest, only the first is stored again
+// each time, which is enough to keep the backoff across a restart.
 func (q *queue) postponed(l *lane, sent *delivery, reason string, now time.Time) {
 	parts := l.waiting
 	if sent.covers == nil {

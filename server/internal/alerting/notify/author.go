@@ -36,43 +36,44 @@ func (s *Service) signRoute(p *controller.Proposal) error {
 	return nil
 }
 
-// sight is what the rights of a route's author say about an alert.
-type sight uint8
+// visibility says whether the rights of a route's author allow it to send an alert.
+type visibility uint8
 
 const (
-	sightVisible sight = iota
-	sightHidden
-	// sightOwnFailure is the alert about a route that has lost its author. The route sends it whatever its
-	// filters say, so that it does not fall silent unnoticed.
-	sightOwnFailure
+	alertVisible visibility = iota
+	alertHidden
+	// alertOwnFailure is the alert about a route that has lost its author. The route sends it
+	// regardless of its filters, so that it does not stop unnoticed.
+	alertOwnFailure
 )
 
-func (s *Service) sightOf(r *route, a *alerts.Alert) sight {
+func (s *Service) visibilityOf(r *route, a *alerts.Alert) visibility {
 	switch state, rights := s.authorshipOf(r); {
 	case r.author == nil:
-		return sightVisible
+		return alertVisible
 	case state != authorPresent && a.Path.String() == r.path:
-		return sightOwnFailure
+		return alertOwnFailure
 	case state == authorLost || !alerts.Visible(rights, r.author.Principal, a):
-		return sightHidden
+		return alertHidden
 	}
-	return sightVisible
+	return alertVisible
 }
 
-// orphaned reports whether the whole route has stopped with its author.
+// orphaned reports whether the whole route has stopped because its author is gone.
 func (s *Service) orphaned(r *route) bool {
 	state, _ := s.authorshipOf(r)
 	return state == authorLost
 }
 
-// outlived reports whether the route goes on without its author.
+// outlived reports whether the route still notifies rotas and users although its author is gone.
 func (s *Service) outlived(r *route) bool {
 	state, _ := s.authorshipOf(r)
 	return state == authorOutlived
 }
 
-// stopped reports whether one of a route's targets has stopped with its author. A channel has no rights
-// of its own that could limit what it gets, and the author may still read it.
+// stopped reports whether a route no longer sends to a target because its author is gone. Channels
+// always stop: they have no rights of their own to limit what they get, and the former author may
+// still be able to read them.
 func (s *Service) stopped(r *route, target string) bool {
 	state, _ := s.authorshipOf(r)
 	return state == authorLost || state == authorOutlived && !s.cfg.OnCall.StandsForUser(target)
@@ -95,7 +96,7 @@ func (d *dispatcher) reauthorize(ctx context.Context, now time.Time) {
 		}
 		for id, a := range d.open {
 			known := r.tracker.Entry(id)
-			taken, allowed := known != nil && !known.Closed, d.sightOf(r.route, a) != sightHidden
+			taken, allowed := known != nil && !known.Closed, d.visibilityOf(r.route, a) != alertHidden
 			nowHidden := taken && !allowed
 			nowVisible := !taken && allowed && a.Active
 			if nowHidden || nowVisible {
@@ -105,7 +106,7 @@ func (d *dispatcher) reauthorize(ctx context.Context, now time.Time) {
 	}
 }
 
-// reviewAuthor returns the finding of doctor about a route that lacks an author.
+// reviewAuthor returns the `banyan doctor` finding for a route that lacks an author.
 func (s *Service) reviewAuthor(r *route) []doctor.Finding {
 	var problem string
 	switch {

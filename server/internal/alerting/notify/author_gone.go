@@ -15,13 +15,14 @@ import (
 // authorPrefix + the author's key is the record of the last rights of a route's author.
 const authorPrefix = "a/"
 
-// lastRights has what the authors of routes could see while they had an account. An author who was gone
-// before that was recorded has none, so a route that has stopped does not start again by itself.
+// lastRights holds the rights that the authors of routes had while their accounts existed. An
+// author who was removed before these were recorded has none, so a route that has stopped does not
+// start again by itself.
 type lastRights struct {
-	mu       sync.Mutex // guards the rest
-	stored   map[string][]byte
-	basis    *access.Decider            // of deciders
-	deciders map[string]*access.Decider // nil for an author without last rights
+	mu        sync.Mutex // guards the rest
+	stored    map[string][]byte
+	cachedFor *access.Decider            // the authorizer from which deciders were derived
+	deciders  map[string]*access.Decider // nil for an author without last rights
 }
 
 // put replaces an author's rights, or with nil forgets them. It reports whether they have changed.
@@ -32,7 +33,7 @@ func (l *lastRights) put(key string, rights []byte) bool {
 		return false
 	}
 
-	l.stored[key], l.basis = bytes.Clone(rights), nil
+	l.stored[key], l.cachedFor = bytes.Clone(rights), nil
 	if rights == nil {
 		delete(l.stored, key)
 	}
@@ -44,8 +45,8 @@ func (s *Service) lastRightsOf(a *runas.Author, current *access.Decider) *access
 	l := &s.lastRights
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.basis != current {
-		l.basis, l.deciders = current, map[string]*access.Decider{}
+	if l.cachedFor != current {
+		l.cachedFor, l.deciders = current, map[string]*access.Decider{}
 	}
 
 	decider, known := l.deciders[a.Key()]
@@ -56,7 +57,7 @@ func (s *Service) lastRightsOf(a *runas.Author, current *access.Decider) *access
 	return decider
 }
 
-// authorship is how much of a route works, given what has become of its author.
+// authorship says how much of a route works, depending on the state of its author's account.
 type authorship uint8
 
 const (
@@ -65,7 +66,7 @@ const (
 	authorLost                // it has stopped
 )
 
-// authorshipOf also returns the authorizer that decides what the route's author sees.
+// authorshipOf returns a route's authorship, and the authorizer that decides what its author sees.
 func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 	current := s.cfg.Router.Decider()
 	if r.author == nil {
@@ -77,7 +78,7 @@ func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 	}
 
 	last := s.lastRightsOf(r.author, current)
-	namesPeople := slices.ContainsFunc(r.uses(), func(u use) bool { return s.cfg.OnCall.StandsForUser(u.channel) })
+	namesPeople := slices.ContainsFunc(r.targetRefs(), func(u targetRef) bool { return s.cfg.OnCall.StandsForUser(u.channel) })
 	outlives := last != nil && namesPeople && r.author.Sees(last, path, KindRoute)
 	if outlives && !fault.Planted(fault.RouteStopsWithAuthor) {
 		return authorOutlived, last
@@ -85,13 +86,14 @@ func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 	return authorLost, current
 }
 
-// rememberRights records the rights of the authors who are present, and forgets those of no route.
+// rememberRights records the rights of the existing authors, and forgets those of users who no
+// longer author a route.
 func (d *dispatcher) rememberRights() {
 	decider := d.cfg.Router.Decider()
-	if decider == d.remembered || !d.cfg.Releases.AllCan(releases.RoutesReachSomebody) { // an older leader would let the records become outdated
+	if decider == d.rightsRecordedFrom || !d.cfg.Releases.AllCan(releases.RoutesReachSomebody) { // an older leader would let the records become outdated
 		return
 	}
-	d.remembered = decider
+	d.rightsRecordedFrom = decider
 
 	needed := map[string]bool{}
 	for _, r := range d.routes {
@@ -111,9 +113,10 @@ func (d *dispatcher) rememberRights() {
 	}
 }
 
-// isOwnFailure reports whether an alert is about a route or one of its rotas. Even a channel that has stopped
-// gets it, since nobody else may be left to hear that the route reaches nobody.
+// isOwnFailure reports whether an alert is about a route or one of its rotas. Even a stopped
+// channel gets such an alert, since there may be no other way to report that the route reaches
+// nobody.
 func (s *Service) isOwnFailure(r *route, a *Alert) bool {
-	isNamed := slices.ContainsFunc(r.uses(), func(u use) bool { return u.channel == a.Path })
+	isNamed := slices.ContainsFunc(r.targetRefs(), func(u targetRef) bool { return u.channel == a.Path })
 	return a.Path == r.path || isNamed && s.cfg.OnCall.StandsForUser(a.Path)
 }

@@ -99,7 +99,7 @@ func (b *bench) run(duration time.Duration) {
 				b.q.attempted(l, "ok", b.send(l, d), b.now)
 			}
 		}
-		b.q.tidy(func(string) bool { return true })
+		b.q.pruneLanes(func(string) bool { return true })
 		b.save()
 	}
 }

@@ -9,10 +9,11 @@ import (
 	"banyan/server/internal/core/tags"
 )
 
-// problemOnlyPeople is why a webhook or a pager is not sent the alert of a blind limit. It is no failure.
+// problemOnlyPeople is the reason why a blind-limit alert is not sent to a webhook or a pager. It
+// does not count as a failure.
 const problemOnlyPeople = "the route takes it only for its limit, so it goes to people and chats alone"
 
-// limitsOf returns the alerts that the limits of a blind-limit can no longer raise.
+// limitsOf returns, for a blind-limit alert, the alerts that its blind limits can no longer raise.
 func (s *Service) limitsOf(a *alerts.Alert) (limits []*observed) {
 	if !a.IsBlindLimit() {
 		return nil
@@ -35,8 +36,9 @@ func (r *route) takesForLimit(o *observed) bool {
 	return r.within.Contains(o.definition) && slices.ContainsFunc(o.limits, r.matches)
 }
 
-// isOnlyForPeople reports whether a route has the alert of a blind limit although its filters do not
-// match that. A program behind a webhook was written for what they match.
+// isOnlyForPeople reports whether a route has taken a blind-limit alert only because it matches one
+// of the blind limits. A program behind a webhook expects only alerts that match the route's
+// filters.
 func (r *route) isOnlyForPeople(a *Alert) bool {
 	o := &observed{}
 	o.definition, _ = model.ParsePath(a.Definition) // the root if it is none

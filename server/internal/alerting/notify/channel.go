@@ -25,11 +25,11 @@ type channel struct {
 	enabled    bool
 	timeout    time.Duration
 	retryFor   time.Duration
-	batch      int  // alerts in one notification
+	batch      int  // maximum alerts in one notification
 	stateful   bool // the receiver keeps an alert open until it hears of its end
 	merges     bool // people read it, so a backlog is merged into a digest
 	limit      rateLimit
-	recipients []string // who can be retried one by one; nil if the channel has one address
+	recipients []string // addresses that can be retried one by one; nil if there is only one
 	wording    message.Wording
 	sender     sender
 	secrets    []string            // never shown, even if a receiver repeats them
@@ -53,6 +53,7 @@ func newSharedChannel(kind string, get settings) (*channel, error) {
 	if c.retryFor < time.Second || c.retryFor > 30*24*time.Hour {
 		return nil, invalid.Setting(settingRetryFor, "use 1s to 720h", "%s is out of range", c.retryFor)
 	}
+
 	var err error
 	if c.wording, err = message.NewWording(get); err != nil {
 		return nil, err
@@ -60,6 +61,7 @@ func newSharedChannel(kind string, get settings) (*channel, error) {
 	if c.limit, err = parseRateLimit(get(settingRateLimit).Text()); err != nil {
 		return nil, err
 	}
+
 	switch kind {
 	case KindWebhook:
 		c.sender, err = transport.NewWebhook(get)
@@ -78,6 +80,7 @@ func newSharedChannel(kind string, get settings) (*channel, error) {
 		c.sender, err = transport.NewAlertmanager(get)
 		c.stateful = true
 	}
+
 	if several, is := c.sender.(transport.Several); is && err == nil {
 		c.recipients = several.Recipients()
 	}
@@ -135,8 +138,8 @@ func (c *channel) preview(n *Notification) (worded *Notification, body string, e
 	return worded, body, err
 }
 
-// bound returns the context for one attempt, with the channel's timeout and allow-list.
-func (c *channel) bound(ctx context.Context) (context.Context, context.CancelFunc) {
+// attemptContext returns the context for one attempt, with the channel's timeout and allow-list.
+func (c *channel) attemptContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	if c.allowed != nil {
 		ctx = egress.With(ctx, c.allowed())
 	}
@@ -150,9 +153,9 @@ func (c *channel) attempt(ctx context.Context, n *Notification) (string, *failur
 		return "", &failure{Text: detailOnlyPersonal, Permanent: true}
 	}
 	if n.Recipients != nil && len(n.Recipients) == 0 {
-		return "", nil // each has a lane of their own
+		return "", nil // every recipient has a separate lane
 	}
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.attemptContext(ctx)
 	defer cancel()
 	answer, err := c.sender.Send(ctx, c.wording.RenderOrDefault(n))
 	return c.outcome(ctx, answer, err)
@@ -164,12 +167,13 @@ func (c *channel) probe(ctx context.Context) *failure {
 	if !can {
 		return nil
 	}
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.attemptContext(ctx)
 	defer cancel()
 	_, refused := c.outcome(ctx, "", prober.Probe(ctx))
 	return refused
 }
 
+// outcome converts the result of a sender into an answer or a failure, with secrets masked.
 func (c *channel) outcome(ctx context.Context, answer string, err error) (string, *failure) {
 	if err == nil {
 		return c.mask(answer), nil
@@ -192,6 +196,7 @@ func (c *channel) outcome(ctx context.Context, answer string, err error) (string
 	return "", refused
 }
 
+// mask returns a text as one short line without the channel's secrets.
 func (c *channel) mask(text string) string {
 	for _, secret := range c.secrets {
 		text = strings.ReplaceAll(text, secret, transport.Masked)

@@ -99,6 +99,7 @@ func (s *Service) test(ctx context.Context, at *tree.Context, by access.Principa
 		}
 		ch = ch.to(address)
 	}
+
 	began := time.Now()
 	n := sample(newID(), s.cfg.Name, eventTest, model.SeverityInfo.String(), "Test of "+at.Path.String()+" by "+by.Chain.String(), s.cfg.Now())
 	answer, refused := ch.attempt(ctx, n)
@@ -114,12 +115,14 @@ func (s *Service) test(ctx context.Context, at *tree.Context, by access.Principa
 			answer += "; resolving it failed: " + refused.Text
 		}
 	}
+
 	if err := s.inLoop(ctx, func(d *dispatcher) { d.queue.tested(at.Path.String(), s.cfg.Now()) }); err != nil {
 		return nil, err
 	}
 	return []model.Argument{{Name: "outcome", Value: model.String("delivered: " + answer)}, {Name: "took", Value: model.Duration(took)}}, nil
 }
 
+// preview renders a sample notification without sending it.
 func (s *Service) preview(ctx context.Context, at *tree.Context, given controller.Arguments) ([]model.Argument, error) {
 	event := cmp.Or(given["event"].Text(), eventRaised)
 	severity := cmp.Or(given["severity"].Text(), model.SeverityCritical.String())
@@ -156,6 +159,7 @@ func (s *Service) deliveries(ctx context.Context, path string, given controller.
 			return nil, invalid.Setting("limit", "use 1 to 1000", "%d is out of range", limit)
 		}
 	}
+
 	found, tenant := map[string]*delivery{}, s.tenantOf(path)
 	// The log comes last: a delivery that finishes in between is then seen twice, and not missed.
 	for _, prefix := range []string{queuePrefix, logPrefix} {
@@ -171,6 +175,7 @@ func (s *Service) deliveries(ctx context.Context, path string, given controller.
 			return nil, err
 		}
 	}
+
 	all := make([]*delivery, 0, len(found))
 	for _, d := range found {
 		all = append(all, d)
@@ -186,13 +191,14 @@ func (s *Service) deliveries(ctx context.Context, path string, given controller.
 	return []model.Argument{{Name: "deliveries", Value: model.TableValue(table)}, {Name: "total", Value: model.Int64(int64(len(all)))}}, nil
 }
 
-// resend is for a receiver that has refused or lost notifications and works again.
+// resend retries a channel's queue and sends a reminder of its active alerts. It is for a receiver
+// that has refused or lost notifications and works again.
 func (s *Service) resend(ctx context.Context, path string) ([]model.Argument, error) {
 	var alerts []Alert
 	err := s.inLoop(ctx, func(d *dispatcher) {
 		alerts = d.firing(path)
 		d.queue.retryNow(d.queue.lane(path))
-		d.queue.add(d.confined(delivery{Notification: Notification{Event: eventReminder, Sender: s.cfg.Name, Alerts: alerts}, Channel: path}), s.cfg.Now())
+		d.queue.add(d.restrictToRemote(delivery{Notification: Notification{Event: eventReminder, Sender: s.cfg.Name, Alerts: alerts}, Channel: path}), s.cfg.Now())
 	})
 	return []model.Argument{{Name: "alerts", Value: model.Int64(int64(len(alerts)))}}, err
 }
@@ -218,7 +224,7 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
-	for _, use := range r.uses() {
+	for _, use := range r.targetRefs() {
 		if _, given := p.Given(use.setting); given {
 			if err := checkChannel(p, use, c.service.isTarget); err != nil {
 				return err
@@ -233,7 +239,9 @@ func (s *Service) isTarget(kind string) bool {
 	return isChannel(kind) || oncall.IsTarget(kind) && s.cfg.Releases.AllCan(releases.PersonalChannels)
 }
 
-func checkChannel(p *controller.Proposal, use use, accepts func(kind string) bool) error {
+// checkChannel refuses a target that does not exist on this node, has the wrong kind, or may not be
+// operated by the caller.
+func checkChannel(p *controller.Proposal, use targetRef, accepts func(kind string) bool) error {
 	path, err := model.ParsePath(use.channel)
 	if err != nil || path.String() != use.channel {
 		return invalid.Setting(use.setting, "write the channel's full path, like /channels/ops", "%.80q is not a path", use.channel)

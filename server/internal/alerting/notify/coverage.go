@@ -24,7 +24,8 @@ func mayBeBelow(patterns []model.Pattern, path model.Path) bool {
 	return selects(patterns, path) || slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.MayMatchBelow(path) })
 }
 
-// exists reports whether the patterns select a context at or below a path that is wanted.
+// exists reports whether there is a context at or below a path that the patterns select and for
+// which wanted is true.
 func (s *Service) exists(below model.Path, patterns []model.Pattern, wanted func(*tree.Context) bool) (found bool) {
 	starts := []model.Path{below}
 	if len(patterns) > 0 {
@@ -96,7 +97,7 @@ func (s *Service) withDependents(a *alerts.Alert) []model.Path {
 // coverageEvery is how often a route is compared with a tree that keeps changing.
 const coverageEvery = 10 * time.Second
 
-// coverage is the result of that comparison.
+// coverage is the cached result of comparing a route's filters with the tree.
 type coverage struct {
 	change  uint64
 	at      time.Time
@@ -105,8 +106,8 @@ type coverage struct {
 	labels  labelCoverage
 }
 
-// selectsAnAlert reports whether the route's paths lead to one of the alerts that it tracks.
-func (r *routed) selectsAnAlert() bool {
+// selectsAnAlert reports whether the route's paths match one of the alerts that it tracks.
+func (r *activeRoute) selectsAnAlert() bool {
 	for e := range r.tracker.Entries() {
 		if path, _ := model.ParsePath(e.Alert.Path); e.Match == paging.Reached || selects(r.route.paths, path) {
 			return true
@@ -115,7 +116,8 @@ func (r *routed) selectsAnAlert() bool {
 	return false
 }
 
-func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
+// coverageOf returns a route's coverage, and recomputes it at intervals if the tree has changed.
+func (d *dispatcher) coverageOf(r *activeRoute, now time.Time) coverage {
 	c := &r.coverage
 	wait := coverageEvery
 	if c.problem+c.warning != "" { // a repair should show soon
@@ -130,18 +132,19 @@ func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
 // danglingPath names one of several paths or definitions of a route, if it matches nothing.
 func (s *Service) danglingPath(r *route) string {
 	for i := 0; i < len(r.paths) && len(r.paths) > 1; i++ {
-		if one := (&route{Policy: r.Policy, path: r.path, paths: r.paths[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
+		if single := (&route{Policy: r.Policy, path: r.path, paths: r.paths[i : i+1], within: r.within, author: r.author}); s.selectsNothing(single) != "" {
 			return r.paths[i].String() + " matches no context that its author may see"
 		}
 	}
 	for i := 0; i < len(r.definitions) && len(r.definitions) > 1; i++ {
-		if one := (&route{Policy: r.Policy, path: r.path, definitions: r.definitions[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
+		if single := (&route{Policy: r.Policy, path: r.path, definitions: r.definitions[i : i+1], within: r.within, author: r.author}); s.selectsNothing(single) != "" {
 			return r.definitions[i].String() + " matches no definition"
 		}
 	}
 	return ""
 }
 
+// selectsNothing says why a route's definitions, paths or tags match nothing, or is empty.
 func (s *Service) selectsNothing(r *route) string {
 	if len(r.definitions) > 0 && !s.exists(r.within, r.definitions, func(c *tree.Context) bool { return c.Schema.Kind == alerts.KindDefinition }) {
 		return "it can match no alert: no definition matches its definitions; write them like /**/alerts/hot"
@@ -177,16 +180,17 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 	decider := s.cfg.Router.Decider()
 	ctx, cancel := context.WithTimeout(ctx, 2*saveTimeout)
 	defer cancel()
+
 	var unrouted []string
 	routes := 0
 	err := s.inLoop(ctx, func(d *dispatcher) {
-		var all []*bound
+		var all []*boundContext
 		for _, c := range d.channels {
 			all = append(all, c)
 		}
 		for _, r := range d.routes {
-			all, routes = append(all, &r.bound), routes+1
-			if doubt := r.doubt(); doubt != "" && controller.Sees(decider, by, &r.context) {
+			all, routes = append(all, &r.boundContext), routes+1
+			if doubt := r.warning(); doubt != "" && controller.Sees(decider, by, &r.context) {
 				found = append(found, doctor.Found(check, doctor.Warning, "correct it, unless what it names is yet to come", "%s may have a misspelt setting: %s", r.context.Path, doubt))
 			}
 			if r.works() && controller.Sees(decider, by, &r.context) {
@@ -205,6 +209,7 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 			}
 		}
 	})
+
 	slices.SortFunc(found, func(a, b doctor.Finding) int { return strings.Compare(a.Detail, b.Detail) })
 	slices.Sort(unrouted)
 	switch {
@@ -227,8 +232,8 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 	return found
 }
 
-// doubt returns the warning of a route that is not failing.
-func (r *routed) doubt() string {
+// warning returns the warning of a route that is not failing.
+func (r *activeRoute) warning() string {
 	if len(r.published) < 2 || r.published[0].Text() == stateFailing || r.published[1].Text() == detailOutlived {
 		return ""
 	}

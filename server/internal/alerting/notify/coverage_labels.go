@@ -50,7 +50,7 @@ func (o *labelOrigins) update(t *tree.Tree) {
 		o.byPath[c.Path] = labelOriginOf(c)
 	}
 	maps.DeleteFunc(o.byPath, func(path model.Path, origin *labelOrigin) bool {
-		if !origin.own && origin.Values == nil { // it tells nothing, and sites have many
+		if !origin.own && origin.Values == nil { // it has no labels, and sites have many such
 			return true
 		}
 		c, there := t.Lookup(path)
@@ -78,13 +78,13 @@ func labelOriginOf(c *tree.Context) *labelOrigin {
 type labelCoverage struct {
 	at               time.Time
 	problem, warning string
-	// seen has labels of the route that only alerts have shown, such as those from Alertmanager. They
-	// stay known after the alerts have closed.
+	// seen holds the route's labels that are known only from alerts, such as those from
+	// Alertmanager. They stay known after the alerts have closed.
 	seen map[[2]string]bool
 }
 
 // labelCoverageOf reviews a route at intervals, since profile files and alerts can change what is known.
-func (d *dispatcher) labelCoverageOf(r *routed, now time.Time) *labelCoverage {
+func (d *dispatcher) labelCoverageOf(r *activeRoute, now time.Time) *labelCoverage {
 	c := &r.coverage.labels
 	if !c.at.IsZero() && now.Sub(c.at).Abs() < coverageEvery {
 		return c
@@ -116,7 +116,8 @@ func (r *route) takesFrom(definition model.Path) bool {
 	return r.within.Contains(definition) && selects(r.definitions, definition)
 }
 
-// addOrigins adds what the route's author may see. What is hidden counts as unknown, whatever it holds.
+// addOrigins adds the labels of the definitions and profiles that the route's author may see.
+// Hidden ones count as unknown.
 func (d *dispatcher) addOrigins(review *labelcheck.Review, r *route) {
 	_, decider := d.authorshipOf(r)
 	readable := func(path model.Path, kind string, settings ...string) bool {
@@ -174,7 +175,7 @@ func (d *dispatcher) addAlerts(review *labelcheck.Review, r *route, c *labelCove
 	for _, a := range d.open {
 		matches := r.labels.Matches(a.Labels)
 		relevant := r.takesFrom(a.Definition) && (matches || review.Learns(a.Labels))
-		if !relevant || d.sightOf(r, a) != sightVisible {
+		if !relevant || d.visibilityOf(r, a) != alertVisible {
 			continue
 		}
 		if matches { // it may have been raised before its rule changed

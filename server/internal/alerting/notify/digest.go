@@ -43,18 +43,18 @@ func parseRateLimit(text string) (rateLimit, error) {
 	return rateLimit{count, period}, nil
 }
 
-// behind reports whether the lane's backlog should go out as a digest. A digest is made anew for
+// needsDigest reports whether the lane's backlog should go out as a digest. A digest is rebuilt for
 // each attempt and is not stored, so the deliveries in it keep their own expiry and fallback.
-func (l *lane) behind(now time.Time) bool {
+func (l *lane) needsDigest(now time.Time) bool {
 	switch {
-	case l.channel.stateful || len(l.waiting) < 2 && !l.owes(now):
+	case l.channel.stateful || len(l.waiting) < 2 && !l.hasUndeliveredDue(now):
 		return false
 	case len(l.waiting) > 0 && l.waiting[0].Time.Before(l.limitEnd()):
 		return true
 	case !l.channel.merges:
 		return false
 	}
-	return l.owes(now) || slices.ContainsFunc(l.waiting, func(d *delivery) bool { return d.Attempts > 0 || now.Sub(d.Time) >= backlogAge })
+	return l.hasUndeliveredDue(now) || slices.ContainsFunc(l.waiting, func(d *delivery) bool { return d.Attempts > 0 || now.Sub(d.Time) >= backlogAge })
 }
 
 // single returns an ordinary notification of one of a delivery's alerts.
@@ -68,21 +68,22 @@ func (d *delivery) single(a Alert) Notification {
 	return n
 }
 
-// singles takes a digest apart for a receiver that keeps incidents. What the digest only mentions is
-// left out, since nothing would end it.
+// singles splits a digest into one delivery per alert, for a receiver that keeps incidents. It
+// omits the alerts that the digest only mentions, since nothing would end their incidents.
 func (d *delivery) singles() (all []*delivery) {
 	for _, a := range d.Alerts {
 		if !a.Missed && !a.Restart {
-			one := *d
-			one.Notification = d.single(a)
-			one.ID = derivedID(d.ID, a.ID)
-			all = append(all, &one)
+			part := *d
+			part.Notification = d.single(a)
+			part.ID = derivedID(d.ID, a.ID)
+			all = append(all, &part)
 		}
 	}
 	return all
 }
 
-// thread is what a lane has to tell about one alert, over all its occurrences, oldest first.
+// thread is everything that a lane has to send about one alert, over all its occurrences, oldest
+// first.
 type thread []mention
 
 // mention is an alert in a delivery.
@@ -93,31 +94,32 @@ type mention struct {
 
 func (t thread) latest() mention { return t[len(t)-1] }
 
-// news reports whether the receiver hears of the occurrence for the first time.
-func (m mention) news() bool {
+// isFirstReport reports whether the receiver hears of the occurrence for the first time.
+func (m mention) isFirstReport() bool {
 	firstRaise := m.event() == eventRaised && m.alert.Was == ""
 	return firstRaise || m.Untold || m.alert.Missed
 }
 
-// event is the alert's own in a digest, and else that of the delivery.
+// event returns the alert's own event if it is in a digest, and otherwise that of the delivery.
 func (m mention) event() string { return cmp.Or(m.alert.Event, m.Event) }
 
-func (m mention) over() bool { return message.IsEnd(m.event()) }
+func (m mention) isEnd() bool { return message.IsEnd(m.event()) }
 
-// rank puts what needs attention first, then what has ended, then what came and went.
+// rank orders threads: active and unacknowledged, acknowledged, ended, and last those that began
+// and ended unreported.
 func (t thread) rank() int {
 	switch last := t.latest(); {
-	case !last.over() && last.alert.AcknowledgedBy == "":
+	case !last.isEnd() && last.alert.AcknowledgedBy == "":
 		return 0
-	case !last.over():
+	case !last.isEnd():
 		return 1
-	case !t[0].news():
+	case !t[0].isFirstReport():
 		return 2
 	}
 	return 3
 }
 
-// threadsOf sorts deliveries by alert, the most urgent alert first.
+// threadsOf groups deliveries by alert, the most urgent alert first.
 func threadsOf(deliveries []*delivery) []thread {
 	slices.SortFunc(deliveries, func(a, b *delivery) int { return strings.Compare(a.order(), b.order()) })
 	bySeries := map[string]thread{}
@@ -142,9 +144,9 @@ func (t thread) transitions() []Alert {
 	return all
 }
 
-// present lists the latest state of each occurrence. One that still needs attention stays "raised"
-// if the receiver has yet to hear that.
-func (t thread) present() []Alert {
+// latestStates lists the latest state of each occurrence. An active, unacknowledged one keeps the
+// event "raised" if the receiver has not got that yet.
+func (t thread) latestStates() []Alert {
 	var all []Alert
 	at, news := map[string]int{}, map[string]bool{}
 	for _, m := range t {
@@ -152,11 +154,11 @@ func (t thread) present() []Alert {
 		i, seen := at[a.ID]
 		if !seen {
 			i = len(all)
-			at[a.ID], news[a.ID] = i, m.news()
+			at[a.ID], news[a.ID] = i, m.isFirstReport()
 			all = append(all, Alert{})
 		}
-		a.Event, a.Missed = m.event(), news[a.ID] && m.over()
-		needsAttention := !m.over() && a.AcknowledgedBy == ""
+		a.Event, a.Missed = m.event(), news[a.ID] && m.isEnd()
+		needsAttention := !m.isEnd() && a.AcknowledgedBy == ""
 		if needsAttention && (news[a.ID] || all[i].Event == eventRaised) {
 			a.Event, a.Was = eventRaised, cmp.Or(all[i].Was, a.Was)
 		}
@@ -171,10 +173,10 @@ func (t thread) present() []Alert {
 // digest merges all that the lane has to send, or as much of it as one notification holds.
 func (l *lane) digest(now time.Time) *delivery {
 	all := slices.Clone(l.waiting)
-	if len(l.owed) > 0 {
+	if len(l.undelivered) > 0 {
 		waiting := l.waitingSeries()
-		for _, d := range l.owed {
-			if l.owes(now) || d.about(waiting) {
+		for _, d := range l.undelivered {
+			if l.hasUndeliveredDue(now) || d.about(waiting) {
 				all = append(all, d)
 			}
 		}
@@ -182,20 +184,22 @@ func (l *lane) digest(now time.Time) *delivery {
 	return l.merge(threadsOf(all), l.channel.merges)
 }
 
-// merge makes one notification of the first threads. It is an ordinary one if they have the same
-// event. Its ID follows from its content, so a repeat after a crash has the same.
-func (l *lane) merge(threads []thread, present bool) *delivery {
+// merge makes one notification of as many threads as fit. With latestOnly it has each alert's
+// latest state instead of every transition. It is an ordinary notification if all have the same
+// event. Its ID is derived from its content, so a repeat after a crash has the same ID.
+func (l *lane) merge(threads []thread, latestOnly bool) *delivery {
 	first := threads[0].latest()
 	d := &delivery{Notification: first.Notification, Channel: first.Channel, Recipient: first.Recipient, Tenant: first.Tenant, covers: map[string]string{}}
 	d.Rota = first.Rota
 	d.Alerts = nil
+
 	var parts []string
 	for _, t := range threads {
 		if len(d.Alerts) >= l.channel.batch || d.size >= maxNotificationBytes {
 			break
 		}
-		entries := t.present
-		if !present {
+		entries := t.latestStates
+		if !latestOnly {
 			t = t[:min(len(t), l.channel.batch-len(d.Alerts))]
 			entries = t.transitions
 		}
@@ -214,12 +218,13 @@ func (l *lane) merge(threads []thread, present bool) *delivery {
 			}
 		}
 	}
+
 	d.ID = derivedID(parts...)
 	d.Event = d.Alerts[0].Event
 	d.Severity = first.alert.Severity
 	if slices.ContainsFunc(d.Alerts, func(a Alert) bool { return a.Event != d.Event || a.Missed || a.Restart }) {
 		d.Event = eventDigest
 	}
-	d.Summary = nil // what it says is back may be down again
+	d.Summary = nil // what it reports as recovered may be down again
 	return d
 }

@@ -22,25 +22,25 @@ const (
 type dispatcher struct {
 	*Service
 	queue    *queue
-	routes   map[string]*routed // by the ID of the route's context
-	channels map[string]*bound  // by path
+	routes   map[string]*activeRoute  // by the ID of the route's context
+	channels map[string]*boundContext // by path
 	open     map[string]*alerts.Alert
-	closed   map[string]*alerts.Alert // while users' rights on them may be asked for
+	closed   map[string]*alerts.Alert // retained while users' rights on them may still be checked
 	notes    map[model.ContextID][]alerts.Note
 
-	results    chan result
-	work       sync.WaitGroup
-	vanished   map[string]vanishing // by the alert's ID
-	retagged   coverage
-	origins    labelOrigins
-	decider    *access.Decider     // that the open alerts were last compared with
-	named      map[string][]string // the routes and heartbeats that name each channel
-	remembered *access.Decider     // that the authors' last rights were recorded from
-	stranded   map[stranded]bool   // as of the latest scan
-	unstored   unstored
-	scanAt     time.Time
-	saveAt     time.Time
-	missing    bool // some alerts that routes have sent are neither open nor known to have ended
+	results            chan result
+	work               sync.WaitGroup
+	vanished           map[string]vanishing // by the alert's ID
+	retagged           coverage             // when retag last ran
+	origins            labelOrigins
+	decider            *access.Decider     // the authorizer that reauthorize last applied
+	usersOfChannel     map[string][]string // the routes and heartbeats that name each channel
+	rightsRecordedFrom *access.Decider     // that the authors' last rights were recorded from
+	stranded           map[stranded]bool   // as of the latest scan
+	unstored           unstored
+	scanAt             time.Time
+	saveAt             time.Time // when to retry a failed save; zero after a success
+	missing            bool      // some alerts that routes have sent are neither open nor known to have ended
 }
 
 // result is the end of an attempt.
@@ -53,7 +53,7 @@ type result struct {
 // Run sends notifications until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	d := &dispatcher{
-		Service: s, routes: map[string]*routed{}, channels: map[string]*bound{}, open: map[string]*alerts.Alert{},
+		Service: s, routes: map[string]*activeRoute{}, channels: map[string]*boundContext{}, open: map[string]*alerts.Alert{},
 		notes: map[model.ContextID][]alerts.Note{}, results: make(chan result), vanished: map[string]vanishing{},
 		closed: map[string]*alerts.Alert{}, stranded: map[stranded]bool{},
 	}
@@ -63,6 +63,7 @@ func (s *Service) Run(ctx context.Context) error {
 	if err := d.load(context.WithoutCancel(ctx), feed.Next()); err != nil {
 		return fmt.Errorf("loading the notification queue: %w", err)
 	}
+
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for ctx.Err() == nil {
@@ -89,7 +90,7 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-// stop waits for the attempts, which were cancelled, and saves those that succeeded after all.
+// stop waits for the cancelled attempts, and saves those that succeeded anyway.
 func (d *dispatcher) stop(ctx context.Context) {
 	go func() {
 		d.work.Wait()
@@ -103,7 +104,7 @@ func (d *dispatcher) stop(ctx context.Context) {
 	d.save(ctx, d.cfg.Now())
 }
 
-// step does what is due, and returns when to look again; zero if nothing depends on time.
+// step does all work that is due, and returns when to run next, or zero if nothing is scheduled.
 func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 	now := d.cfg.Now()
 	sooner := func(t time.Time) {
@@ -111,10 +112,13 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 			next = t
 		}
 	}
+
 	scan := !now.Before(d.scanAt) || d.scanAt.Sub(now) > scanInterval // or the clock was set back
 	if scan {
 		d.scanAt = now.Add(scanInterval)
 	}
+
+	// Apply changes of rights, and do the periodic checks.
 	hasRemote := d.reviewRemote(ctx)
 	if len(d.routes) > 0 {
 		d.rememberRights()
@@ -128,6 +132,8 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 	if scan && d.missing {
 		d.closeMissing(now)
 	}
+
+	// Queue what the routes have to send.
 	for _, r := range d.routes {
 		if r.tracker == nil {
 			continue
@@ -141,13 +147,16 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 		d.enqueue(ctx, r, out, now)
 		sooner(due)
 	}
+
 	for _, l := range d.queue.lanes {
-		d.attend(l, now)
+		d.applyRecipientRules(l, now)
 	}
 	if scan {
 		d.queue.expire(now)
 		d.forgetClosed()
 	}
+
+	// Store the queue before anything is sent.
 	if !now.Before(d.saveAt) || d.saveAt.Sub(now) > saveTimeout {
 		d.save(ctx, now)
 	}
@@ -161,6 +170,7 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 			}
 		}
 	}
+
 	mayDeliver := len(d.routes) > 0 || hasRemote
 	if mayDeliver || len(d.queue.journal) > 0 || d.changed.Load() {
 		sooner(d.scanAt)
@@ -169,10 +179,11 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 	return next
 }
 
-func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Message, now time.Time) {
+// enqueue turns a route's messages into deliveries.
+func (d *dispatcher) enqueue(ctx context.Context, r *activeRoute, out []paging.Message, now time.Time) {
 	for _, o := range out {
 		d.addCurrent(o.Alerts)
-		d.restateReach(o.Alerts)
+		d.refreshChannelDetail(o.Alerts)
 		next := delivery{Notification: Notification{ID: o.ID, Event: o.Event, Sender: d.cfg.Name, Route: r.route.path, Alerts: o.Alerts, Summary: o.Summary}, Channel: o.Channel}
 		if o.Fallback != "" {
 			next.Fallback, next.FallbackAt = o.Fallback, now.Add(r.route.fallbackAfter)
@@ -183,8 +194,8 @@ func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Messag
 	d.escalate(ctx, r)
 }
 
-// reachesPeople reports whether a channel is mail or a chat. One that cannot be used does not count,
-// so that its notifications go to the fallback at once.
+// reachesPeople reports whether a target is a user, mail or a chat. An unusable channel does not
+// count, so that its notifications go to the fallback at once.
 func (d *dispatcher) reachesPeople(channel string) bool {
 	if paging.RecipientOf(channel).User != "" {
 		return true
@@ -203,8 +214,9 @@ func (d *dispatcher) isPager(channel string) bool {
 // escalation is an alert that a route has sent to a step.
 type escalation struct{ alert, target string }
 
-// escalate marks own alerts as escalated, which runs their on_escalate. A route has no rights on other nodes.
-func (d *dispatcher) escalate(ctx context.Context, r *routed) {
+// escalate marks own alerts as escalated, which runs their on_escalate. A route has no rights on
+// other nodes.
+func (d *dispatcher) escalate(ctx context.Context, r *activeRoute) {
 	due := r.escalated
 	r.escalated = nil
 	if len(due) == 0 || d.outlived(r.route) {
@@ -241,11 +253,12 @@ func (d *dispatcher) refresh(path string, l *lane, now time.Time) {
 		return
 	}
 	l.refreshAt = now.Add(refreshInterval)
-	l.refreshes = l.split(d.confined(delivery{Notification: Notification{Event: eventReminder, Time: now, Alerts: d.firing(path)}, Channel: path}))
+	l.refreshes = l.split(d.restrictToRemote(delivery{Notification: Notification{Event: eventReminder, Time: now, Alerts: d.firing(path)}, Channel: path}))
 }
 
+// start begins the lane's next attempt in a goroutine, if one is due.
 func (d *dispatcher) start(ctx context.Context, l *lane, now time.Time) {
-	d.attend(l, now) // a fallback may just have added to it
+	d.applyRecipientRules(l, now) // a fallback may just have added to it
 	next := l.take(now)
 	if next == nil {
 		return
@@ -258,32 +271,32 @@ func (d *dispatcher) start(ctx context.Context, l *lane, now time.Time) {
 }
 
 // report adds a delivery's outcome to the timeline of each of its alerts.
-func (d *dispatcher) report(of *delivery) {
-	if of.Outcome == outcomeDelivered || of.Outcome == outcomeFailed {
-		d.outcomes.WithLabelValues(of.Outcome).Inc()
+func (d *dispatcher) report(finished *delivery) {
+	if finished.Outcome == outcomeDelivered || finished.Outcome == outcomeFailed {
+		d.outcomes.WithLabelValues(finished.Outcome).Inc()
 	}
-	if of.troubled() {
-		d.cfg.Log.Warn("a notification was not delivered", "channel", of.Channel, "outcome", of.Outcome, "alerts", len(of.AlertIDs), "error", of.Detail)
+	if finished.troubled() {
+		d.cfg.Log.Warn("a notification was not delivered", "channel", finished.Channel, "outcome", finished.Outcome, "alerts", len(finished.AlertIDs), "error", finished.Detail)
 	}
-	if of.Tenant != "" && of.Tenant != d.tenantOf(of.Channel) {
+	if finished.Tenant != "" && finished.Tenant != d.tenantOf(finished.Channel) {
 		return // its tenant is gone, and what is at the path now belongs to another
 	}
 	var owner model.ContextID
-	if c := d.channels[of.Channel]; c != nil {
+	if c := d.channels[finished.Channel]; c != nil {
 		owner = c.context.ID
-	} else if r := d.routeAt(of.Route); r != nil {
+	} else if r := d.routeAt(finished.Route); r != nil {
 		owner = r.context.ID
 	} else {
 		return // both are gone; the node's log has it
 	}
-	note := d.noteOf(of)
-	for _, id := range of.AlertIDs {
+	note := d.noteOf(finished)
+	for _, id := range finished.AlertIDs {
 		note.Alert = id
 		d.notes[owner] = append(d.notes[owner], note)
 	}
 }
 
-func (d *dispatcher) routeAt(path string) *routed {
+func (d *dispatcher) routeAt(path string) *activeRoute {
 	for _, r := range d.routes {
 		if r.context.Path.String() == path {
 			return r

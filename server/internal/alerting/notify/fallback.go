@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// fallBack gives the fallback channel a copy of a delivery, once. What the route has queued since
-// about the same alerts follows at once: if the first channel delivered that in time, the fallback
-// would be left with an alert that has ended.
+// fallBack gives the fallback channel a copy of a delivery, once. It also copies what the route has
+// queued since about the same alerts. Otherwise, if the first channel delivered those in time, the
+// fallback would never learn that an alert has ended.
 func (q *queue) fallBack(l *lane, first *delivery, now time.Time) {
 	fallback := first.Fallback
 	if fallback == "" {
 		return
 	}
+
 	chain := []*delivery{first}
 	series := first.series()
 	overtaken := map[string]bool{}
@@ -30,6 +31,7 @@ func (q *queue) fallBack(l *lane, first *delivery, now time.Time) {
 			}
 		}
 	}
+
 	for _, d := range chain {
 		news := d.narrowed(func(id string) bool { return !overtaken[id] })
 		copied := delivery{Notification: news.Notification, Channel: fallback, Copy: true}
@@ -50,7 +52,8 @@ func (l *lane) after(d *delivery) []*delivery {
 	return l.waiting[at:]
 }
 
-// clearFallback notes that a delivery has been copied, also in its copies for other recipients.
+// clearFallback records that a delivery has gone to its fallback, also in its copies for other
+// recipients.
 func (q *queue) clearFallback(l *lane, d *delivery) {
 	all := []*delivery{d}
 	for _, own := range cmp.Or(l.parent, l).deferred {

@@ -74,7 +74,8 @@ func (s *Service) Forecast(ctx context.Context, by access.Principal) (*Forecast,
 	return f, err
 }
 
-// noteChannel leaves out the receiver's own words, which an export may hide.
+// noteChannel records why a channel does not deliver. It omits the receiver's own error text, which
+// an export may hide.
 func (f *Forecast) noteChannel(path string, l *lane) {
 	problem := ""
 	switch {
@@ -119,7 +120,8 @@ func (f *Forecast) Of(a *alerts.Alert) (all []Prospect) {
 	return all
 }
 
-// reacher is Service.reaches, after cheap tests that rule out most routes.
+// reacher returns a function like Service.reaches, with cheap tests first that rule out most
+// routes.
 func (f *Forecast) reacher(covers []model.Path) func(*route) bool {
 	var below []model.Path
 	return func(r *route) bool {
@@ -138,7 +140,7 @@ func (f *Forecast) reacher(covers []model.Path) func(*route) bool {
 	}
 }
 
-// withTagged adds the contexts below these paths that may have other tags than they do.
+// withTagged adds the contexts below these paths whose tags may differ from those of the paths.
 func (f *Forecast) withTagged(covers []model.Path) []model.Path {
 	all := slices.Clone(covers)
 	for _, cover := range covers {
@@ -154,6 +156,7 @@ func (f *Forecast) withTagged(covers []model.Path) []model.Path {
 	return all
 }
 
+// withDependents adds all devices that depend on the covered ones through their parents.
 func (f *Forecast) withDependents(covers []model.Path) []model.Path {
 	all := slices.Clone(covers)
 	for i := 0; i < len(all); i++ {
@@ -166,7 +169,8 @@ func (f *Forecast) withDependents(covers []model.Path) []model.Path {
 	return all
 }
 
-// appendSteps supposes that nobody acknowledges the alert.
+// appendSteps appends a prospect for each stage of a route, assuming that nobody acknowledges the
+// alert.
 func (f *Forecast) appendSteps(all []Prospect, r *route, a *alerts.Alert) []Prospect {
 	var after time.Duration // of the latest step
 	awaited, fallsBack := false, false
@@ -186,7 +190,7 @@ func (f *Forecast) appendSteps(all []Prospect, r *route, a *alerts.Alert) []Pros
 		}
 
 		p := f.prospectOf(r, st, a)
-		waits := strings.HasPrefix(p.Problem, prospectWaits) && a.Severity < cannotWait
+		waits := strings.HasPrefix(p.Problem, prospectWaits) && a.Severity < minUrgentSeverity
 		fallsBack = fallsBack || p.Problem != "" && !waits
 		awaited = awaited || p.Problem == ""
 		all = append(all, p)
@@ -218,7 +222,7 @@ func (f *Forecast) prospectOf(r *route, st stage, a *alerts.Alert) Prospect {
 	return p
 }
 
-// refusalOf is empty if one of a user's addresses works.
+// refusalOf says why a user cannot be reached, or is empty if one of their addresses works.
 func (f *Forecast) refusalOf(user string) (problem string) {
 	for _, channel := range f.service.cfg.OnCall.Channels(user) {
 		if problem = f.refusing[laneKey{channel, user}]; problem == "" {
@@ -231,24 +235,25 @@ func (f *Forecast) refusalOf(user string) (problem string) {
 // Stopped lists the routes, and the channels of routes, that have stopped with their author.
 func (f *Forecast) Stopped() (all []Prospect) {
 	for _, r := range f.routes {
-		whole := Prospect{Route: model.MustPath(r.path), Problem: stateStopped}
+		entire := Prospect{Route: model.MustPath(r.path), Problem: stateStopped}
 		var parts []Prospect
 		for _, st := range r.stages() {
 			if f.service.stopped(r, st.target) {
-				part := whole
+				part := entire
 				part.Target, _ = model.ParsePath(st.target) // the root if it is none
 				parts = append(parts, part)
 			}
 		}
 		if len(parts) == len(r.stages()) {
-			parts = []Prospect{whole}
+			parts = []Prospect{entire}
 		}
 		all = append(all, parts...)
 	}
 	return all
 }
 
-// Gaps lists the routes that will reach nobody when the next gap in one of their rotas begins. Problem is that time.
+// Gaps lists the routes that will reach nobody when the next gap in one of their rotas begins.
+// Problem holds that time.
 func (f *Forecast) Gaps() (all []Prospect) {
 	for _, r := range f.routes {
 		for _, st := range r.stages() {

@@ -31,7 +31,7 @@ func (d *dispatcher) channelState(path string) (state, detail string) {
 		}
 		return stateFailing, detail
 	}
-	if l.last.IsZero() {
+	if l.lastDelivered.IsZero() {
 		return stateIdle, ""
 	}
 	return stateOK, ""
@@ -58,7 +58,7 @@ func (l *lane) nearlyFull() bool {
 	return len(l.waiting) > maxQueued*9/10 || l.bytes > maxQueuedBytes*9/10
 }
 
-// reaches reports whether nothing is known against one recipient of a channel, or one user.
+// reaches reports whether one recipient of a channel, or one user, has no known problem.
 func (l *lane) reaches(recipient string) bool {
 	own := l.deferred[recipient]
 	return own == nil || own.problem == ""
@@ -79,11 +79,11 @@ func (l *lane) reachesOwn() bool {
 // delivers reports whether a channel works, apart from single recipients and users.
 func (l *lane) delivers() bool { return l.reachesOwn() && !l.nearlyFull() }
 
-// reachesSome reports whether a failing channel is known to deliver. A user's failure may be that of the
-// whole server, until the channel has delivered something else.
+// reachesSome reports whether a failing channel is known to deliver to somebody. A failure for one
+// user may be a failure of the whole server, until the channel has delivered something else.
 func (l *lane) reachesSome() bool {
 	for _, own := range l.deferred {
-		deliveredSince := !l.last.IsZero() && !l.last.Before(own.failingSince)
+		deliveredSince := !l.lastDelivered.IsZero() && !l.lastDelivered.Before(own.failingSince)
 		if own.user != "" && own.problem != "" && !deliveredSince {
 			return false
 		}
@@ -91,9 +91,10 @@ func (l *lane) reachesSome() bool {
 	return l.delivers()
 }
 
-// restateReach gives the alert about a channel that reached some recipients the channel's present
-// detail. The alert keeps its first message, although the channel may reach nobody by now.
-func (s *Service) restateReach(alerts []Alert) {
+// refreshChannelDetail puts the channel's current detail into a channel-failing alert that says it
+// reaches some recipients. The alert keeps its first message, but the channel may reach nobody by
+// now.
+func (s *Service) refreshChannelDetail(alerts []Alert) {
 	for i := range alerts {
 		a := &alerts[i]
 		what, _, partly := strings.Cut(a.Message, message.ReachesSome)
@@ -120,7 +121,7 @@ func (d *dispatcher) noteUsers(contexts []tree.Context) {
 			}
 		}
 	}
-	d.named = users
+	d.usersOfChannel = users
 	for path, c := range d.channels {
 		c.usedBy = clip(strings.Join(slices.Compact(slices.Sorted(slices.Values(users[path]))), ", "), 2000)
 	}
@@ -129,7 +130,7 @@ func (d *dispatcher) noteUsers(contexts []tree.Context) {
 // publishChannels updates the variables of channels.
 func (d *dispatcher) publishChannels(now time.Time) {
 	// A channel that a route still names may be created again, and is then sent what it has missed.
-	d.queue.tidy(func(path string) bool { return d.channels[path] != nil || d.named[path] != nil })
+	d.queue.pruneLanes(func(path string) bool { return d.channels[path] != nil || d.usersOfChannel[path] != nil })
 	total := 0
 	for path, c := range d.channels {
 		l, last := d.queue.lane(path), model.Value{}
@@ -137,8 +138,8 @@ func (d *dispatcher) publishChannels(now time.Time) {
 		for _, own := range l.deferred {
 			queued += len(own.waiting)
 		}
-		if total += queued; !l.last.IsZero() {
-			last = model.Instant(model.TimeOf(l.last))
+		if total += queued; !l.lastDelivered.IsZero() {
+			last = model.Instant(model.TimeOf(l.lastDelivered))
 		}
 		state, detail := d.channelState(path)
 		d.publishValues(c, now, model.String(state), model.String(detail), model.Int64(int64(queued)), model.Int64(l.delivered), model.Int64(l.failed), last, model.String(c.usedBy))

@@ -38,7 +38,7 @@ func TestChannelSaysWhetherItReachesSome(t *testing.T) {
 		b.save()
 
 		for range 2 {
-			d := &dispatcher{queue: b.q, channels: map[string]*bound{"ops": {}}}
+			d := &dispatcher{queue: b.q, channels: map[string]*boundContext{"ops": {}}}
 			state, detail := d.channelState("ops")
 			saysSome := strings.HasPrefix(detail, message.ReachesSome)
 			if state != stateFailing || saysSome != c.some || !strings.Contains(detail, c.names) {

@@ -92,7 +92,7 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 	}
 	if _, given := p.Given(settingChannel); given {
 		for _, path := range h.channels {
-			if err := checkChannel(p, use{settingChannel, path}, isChannel); err != nil {
+			if err := checkChannel(p, targetRef{settingChannel, path}, isChannel); err != nil {
 				return err
 			}
 		}
@@ -151,8 +151,9 @@ func (s *Service) runHeartbeats(ctx context.Context) error {
 	}
 }
 
+// runHeartbeat calls the outside service at the heartbeat's interval, until ctx ends.
 func (s *Service) runHeartbeat(ctx context.Context, c *tree.Context) {
-	shown := &bound{context: *c}
+	shown := &boundContext{context: *c}
 	delivered := int64(0)
 	last := model.Value{}
 	show := func(state, detail string) {
@@ -167,7 +168,7 @@ func (s *Service) runHeartbeat(ctx context.Context, c *tree.Context) {
 	retry := backoff.Policy{First: min(5*time.Second, interval), Max: interval}
 	for failures := 0; ; {
 		next := time.Now().Add(interval)
-		switch err := s.beat(ctx, c); {
+		switch err := s.sendHeartbeat(ctx, c); {
 		case ctx.Err() != nil:
 			return
 		case err != nil: // one lost request should not alarm the outside service
@@ -186,8 +187,8 @@ func (s *Service) runHeartbeat(ctx context.Context, c *tree.Context) {
 	}
 }
 
-// beat calls the outside service if every stage that an alert passes is working.
-func (s *Service) beat(ctx context.Context, c *tree.Context) error {
+// sendHeartbeat calls the outside service if every stage of the alerting pipeline works.
+func (s *Service) sendHeartbeat(ctx context.Context, c *tree.Context) error {
 	get, err := s.settingsOf(ctx, c)
 	if err != nil {
 		return err
@@ -204,7 +205,7 @@ func (s *Service) beat(ctx context.Context, c *tree.Context) error {
 		return fmt.Errorf("stopped: %w", err)
 	}
 
-	ctx, cancel := h.limits.bound(ctx)
+	ctx, cancel := h.limits.attemptContext(ctx)
 	defer cancel()
 	body := marshal(map[string]any{"event": "heartbeat", "sender": s.cfg.Name, "time": s.cfg.Now().UTC()})
 	answer, err := h.Post(ctx, body, http.Header{"Content-Type": {transport.MediaJSON}})
@@ -214,10 +215,10 @@ func (s *Service) beat(ctx context.Context, c *tree.Context) error {
 	return nil
 }
 
-// checkAlarmPath passes through the alert engine, the dispatcher's loop and a commit of the queue.
-// It returns the receivers that the heartbeat depends on, if none is known to fail.
+// checkAlarmPath exercises the alert engine, the dispatcher's loop and a commit of the queue. It
+// returns the receivers that the heartbeat depends on, if none is known to fail.
 func (s *Service) checkAlarmPath(ctx context.Context, h *heartbeat) (receivers, error) {
-	ctx, cancel := h.limits.bound(ctx)
+	ctx, cancel := h.limits.attemptContext(ctx)
 	defer cancel()
 	if err := s.cfg.Pulse(ctx); err != nil {
 		return nil, fmt.Errorf("the node cannot store alerts: %w", err)

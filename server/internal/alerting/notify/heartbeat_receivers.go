@@ -13,7 +13,8 @@ import (
 	"banyan/server/internal/alerting/notify/paging"
 )
 
-// receivers are the channels, rotas and users that a heartbeat depends on, by path. One channel of each must work.
+// receivers are the channels, rotas and users that a heartbeat depends on, by path. One channel of
+// each must work.
 type receivers map[string][]*channel
 
 // probe connects to their servers, because a channel with nothing to send has not noticed an outage.
@@ -32,10 +33,11 @@ func (all receivers) probe(ctx context.Context) error {
 	return nil
 }
 
-// receiversOf fails if what a heartbeat names is known not to reach anybody.
+// receiversOf returns the receivers of a heartbeat. It fails if a channel or route that the
+// heartbeat names is known to reach nobody.
 func (d *dispatcher) receiversOf(h *heartbeat, now time.Time) (receivers, error) {
 	needed, channels := receivers{}, slices.Clone(h.channels)
-	var routes []*routed
+	var routes []*activeRoute
 	for _, text := range h.routes {
 		path, _ := model.ParsePath(text) // the root if it is none
 		r := d.routeAt(path.String())
@@ -49,7 +51,7 @@ func (d *dispatcher) receiversOf(h *heartbeat, now time.Time) (receivers, error)
 		routes = append(routes, r)
 		for _, target := range r.route.Channels {
 			if d.cfg.OnCall.StandsForUser(target) {
-				needed[target] = d.waysTo(target, now)
+				needed[target] = d.channelsFor(target, now)
 			} else {
 				channels = append(channels, target)
 			}
@@ -57,7 +59,7 @@ func (d *dispatcher) receiversOf(h *heartbeat, now time.Time) (receivers, error)
 	}
 
 	for _, path := range channels {
-		if needed[path] = d.waysTo(path, now); len(needed[path]) == 0 {
+		if needed[path] = d.channelsFor(path, now); len(needed[path]) == 0 {
 			state, detail := d.channelState(path)
 			return nil, fmt.Errorf("%s cannot deliver: %s", path, cmp.Or(detail, state))
 		}
@@ -70,8 +72,9 @@ func (d *dispatcher) receiversOf(h *heartbeat, now time.Time) (receivers, error)
 	return needed, d.checkRoutesTo(h, now)
 }
 
-// checkRoutesTo looks at the routes that use a heartbeat's channels. One of them must work, and none may
-// have a step that these channels fail. A channel that no route uses may serve reports or tasks.
+// checkRoutesTo checks the routes that use a heartbeat's channels. At least one must work, and none
+// may have a step that fails because of these channels. A channel that no route uses is fine: it
+// may serve reports or tasks.
 func (d *dispatcher) checkRoutesTo(h *heartbeat, now time.Time) (dead error) {
 	personal := slices.ContainsFunc(h.channels, func(path string) bool { return d.queue.lane(path).channel.medium != "" })
 	served := func(target string) bool {
@@ -79,9 +82,9 @@ func (d *dispatcher) checkRoutesTo(h *heartbeat, now time.Time) (dead error) {
 	}
 
 	oneWorks := len(h.routes) > 0
-	byPath := func(a, b *routed) int { return a.context.Path.Compare(b.context.Path) }
+	byPath := func(a, b *activeRoute) int { return a.context.Path.Compare(b.context.Path) }
 	for _, r := range slices.SortedFunc(maps.Values(d.routes), byPath) {
-		related := r.route != nil && slices.ContainsFunc(r.route.uses(), func(u use) bool { return served(u.channel) })
+		related := r.route != nil && slices.ContainsFunc(r.route.targetRefs(), func(u targetRef) bool { return served(u.channel) })
 		if !related || d.inTenant(r.context.Path) {
 			continue
 		}
@@ -100,27 +103,28 @@ func (d *dispatcher) checkRoutesTo(h *heartbeat, now time.Time) (dead error) {
 }
 
 // checkAlive fails if a route can send nothing at all. One that is failing may still reach somebody.
-func (d *dispatcher) checkAlive(r *routed, now time.Time) error {
-	reached := func(u use) bool { return d.getsThrough(r.route, u.channel, now) }
+func (d *dispatcher) checkAlive(r *activeRoute, now time.Time) error {
+	reached := func(u targetRef) bool { return d.getsThrough(r.route, u.channel, now) }
 	switch {
 	case r.route.Disabled:
 		return fmt.Errorf("the route %s is disabled", r.context.Path)
 	case !r.works(), d.orphaned(r.route), d.matchProblem(r, now) != "":
 		return fmt.Errorf("the route %s is failing", r.context.Path)
-	case r.route.schedule.covers(now) && !slices.ContainsFunc(r.route.uses(), reached):
+	case r.route.schedule.covers(now) && !slices.ContainsFunc(r.route.targetRefs(), reached):
 		return fmt.Errorf("the route %s reaches nobody", r.context.Path)
 	}
 	return nil
 }
 
-// checkSteps fails if the messages to a user on call fail, or those of a whole step, as far as that
-// concerns the targets that count. A gap in a rota is no such failure: it has an alert of its own.
-func (d *dispatcher) checkSteps(r *routed, counts func(target string) bool, now time.Time) error {
+// checkSteps fails if messages to a user on call fail, or all messages of a step. It considers only
+// the targets for which counts is true. A gap in a rota is not such a failure, since it has an
+// alert of its own.
+func (d *dispatcher) checkSteps(r *activeRoute, counts func(target string) bool, now time.Time) error {
 	if !r.works() || !r.route.schedule.covers(now) {
 		return nil
 	}
 
-	reached := func(target string) bool { return len(d.waysTo(target, now)) > 0 }
+	reached := func(target string) bool { return len(d.channelsFor(target, now)) > 0 }
 	for _, step := range r.route.steps() {
 		for _, target := range step {
 			user, gap := d.cfg.OnCall.Who(target, now)
@@ -136,7 +140,8 @@ func (d *dispatcher) checkSteps(r *routed, counts func(target string) bool, now 
 	return nil
 }
 
-// steps lists the targets that a route notifies at one time, beginning with its channels.
+// steps groups a route's targets by the time at which they are notified, beginning with its
+// channels.
 func (r *route) steps() [][]string {
 	all := [][]string{r.Channels}
 	var latest paging.Step
@@ -152,11 +157,11 @@ func (r *route) steps() [][]string {
 
 // getsThrough reports whether a route can notify one of its targets.
 func (d *dispatcher) getsThrough(r *route, target string, now time.Time) bool {
-	return !d.stopped(r, target) && d.targetProblem(target, now) == "" && len(d.waysTo(target, now)) > 0
+	return !d.stopped(r, target) && d.targetProblem(target, now) == "" && len(d.channelsFor(target, now)) > 0
 }
 
-// waysTo returns the channels that are not known to fail for a channel, a rota or a user.
-func (d *dispatcher) waysTo(target string, now time.Time) (ways []*channel) {
+// channelsFor returns the channels that are not known to fail for a channel, a rota or a user.
+func (d *dispatcher) channelsFor(target string, now time.Time) (ways []*channel) {
 	if l := d.queue.lanes[target]; l != nil && l.delivers() {
 		return []*channel{l.channel}
 	}

@@ -38,6 +38,7 @@ func (j journal) save(ctx context.Context, commit func(context.Context, store.Co
 			keys = append(keys, key)
 		}
 	}
+
 	for keys = append(keys, deleted...); len(keys) > 0; {
 		var changes []store.Change
 		for size := 0; len(changes) < min(len(keys), commitChanges) && size < commitBytes; {

@@ -94,7 +94,8 @@ func secret(name, description string) model.Setting {
 	return s
 }
 
-// wordingSettings takes the default time zone. That of a webhook is UTC, since a program may read it.
+// wordingSettings returns the settings for the text of messages, with a default time zone. Webhooks
+// use UTC, since a program may read them.
 func wordingSettings(zone string) []model.Setting {
 	return []model.Setting{
 		text(message.SettingTitle, "Go template of the title or subject, like {{.Severity}}: {{.Alert.Message}}. Empty uses the default."),

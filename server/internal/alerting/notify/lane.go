@@ -13,8 +13,8 @@ import (
 // lanePrefix + the lane's name is the key of a laneRecord.
 const lanePrefix = "c/"
 
-// lane is the queue of one channel, of one user, or of one recipient whom the channel's server has
-// deferred. It makes one attempt at a time.
+// lane is the delivery queue of one channel, of one user, or of one recipient whom the channel's
+// server has deferred. It makes one attempt at a time.
 type lane struct {
 	path     string   // of the channel
 	channel  *channel // nil if it cannot be used
@@ -27,26 +27,26 @@ type lane struct {
 	audience  []string         // the channel's recipients when the attempt began
 	personal
 
-	waiting   []*delivery // oldest first
-	bytes     int
-	busy      *delivery
-	notBefore time.Time
-	failures  int         // temporary ones in a row
-	unreached time.Time   // since when no attempt has had an answer
-	attempted time.Time   // when the latest attempt that has ended began
-	sent      []time.Time // the latest messages, as many as the rate limit allows
+	waiting        []*delivery // oldest first
+	bytes          int
+	inFlight       *delivery
+	notBefore      time.Time   // the end of the backoff
+	failures       int         // consecutive temporary failures
+	unreachedSince time.Time   // since when no attempt has had an answer
+	attempted      time.Time   // when the latest attempt that has ended began
+	sent           []time.Time // times of the latest messages, for the rate limit
 
-	owed      map[string]*delivery // by alert
-	owedAt    time.Time            // they wait until then, or until something is delivered
-	succeeded bool                 // the latest attempt did
+	undelivered        map[string]*delivery // by alert ID; see undelivered.go
+	undeliveredRetryAt time.Time            // or earlier, once something is delivered
+	succeeded          bool                 // the latest attempt succeeded
 
-	refreshes []*delivery
+	refreshes []*delivery // reposts of the active alerts to Alertmanager
 	refreshAt time.Time
 
 	problem           string    // of the latest attempt
 	failingSince      time.Time // while it has a problem: when the first such attempt began, if that is known
 	delivered, failed int64
-	last              time.Time
+	lastDelivered     time.Time
 	stored            string // its record, as last written
 }
 
@@ -69,13 +69,17 @@ func (l *lane) append(d *delivery) {
 }
 
 // idle reports whether the lane has nothing to send, now or later.
-func (l *lane) idle() bool { return len(l.waiting) == 0 && len(l.owed) == 0 && l.busy == nil }
+func (l *lane) idle() bool {
+	return len(l.waiting) == 0 && len(l.undelivered) == 0 && l.inFlight == nil
+	// followClock shortens the waits after the clock was set back, which would otherwise last until it
+	// had caught up.
+}
 
 // followClock shortens the waits that would last until a clock that was set back has caught up.
 func (l *lane) followClock(now time.Time) {
 	isAhead := func(t time.Time) bool { return t.Sub(now) > store.ClockStep }
 	l.sent = slices.DeleteFunc(l.sent, isAhead)
-	l.owedAt = unlessAhead(l.owedAt, now.Add(owedRetry))
+	l.undeliveredRetryAt = unlessAhead(l.undeliveredRetryAt, now.Add(undeliveredRetry))
 	l.refreshAt = unlessAhead(l.refreshAt, now.Add(refreshInterval))
 
 	for _, d := range l.waiting {
@@ -94,32 +98,33 @@ func (l *lane) followClock(now time.Time) {
 func (l *lane) take(now time.Time) *delivery {
 	l.inherit()
 	switch {
-	case l.busy != nil || l.channel == nil || now.Before(l.notBefore), l.resting:
+	case l.inFlight != nil || l.channel == nil || now.Before(l.notBefore), l.inQuietHours:
 		return nil
-	case len(l.waiting) > 0 || l.owes(now):
+	case len(l.waiting) > 0 || l.hasUndeliveredDue(now):
 		if now.Before(l.limitEnd()) {
 			return nil
 		}
 		// A refresh that was prepared earlier could bring back an alert that this delivery ends.
-		if l.busy = l.next(now); len(l.refreshes) > 0 {
+		if l.inFlight = l.next(now); len(l.refreshes) > 0 {
 			l.refreshes, l.refreshAt = nil, now
 		}
-		l.busy.Recipients = l.recipients()
-		l.busy.Attempted = now
+		l.inFlight.Recipients = l.recipients()
+		l.inFlight.Attempted = now
 		l.audience = l.channel.recipients
 	case len(l.refreshes) > 0:
-		l.busy, l.refreshes = l.refreshes[0], l.refreshes[1:]
+		l.inFlight, l.refreshes = l.refreshes[0], l.refreshes[1:]
 	}
-	return l.busy
+	return l.inFlight
 }
 
 // next chooses what to send: a digest if the lane is behind, or else what is most severe.
 func (l *lane) next(now time.Time) *delivery {
-	if l.behind(now) {
+	if l.needsDigest(now) {
 		return l.digest(now)
 	}
 	first := l.mostSevere()
 	if owed := l.catchUp(first, now); owed != nil {
+		// An earlier delivery about one of the same alerts goes first, whatever its severity.
 		return owed
 	}
 	// An earlier delivery about one of the same alerts goes first, however mild it is.
@@ -129,7 +134,7 @@ func (l *lane) next(now time.Time) *delivery {
 			first, series = earlier, earlier.series()
 		}
 	}
-	return cmp.Or(l.owedBefore(first, series), first)
+	return cmp.Or(l.undeliveredBefore(first, series), first)
 }
 
 // mostSevere returns the oldest of the most severe deliveries that wait, or nil.
@@ -148,12 +153,14 @@ func (l *lane) limitEnd() time.Time {
 		return l.sent[len(l.sent)-limit.count].Add(limit.period)
 	}
 	return time.Time{}
+	// retryNow ends the backoff of a channel that may have been repaired. If nothing is left to retry,
+	// it also clears the problem, since no attempt would.
 }
 
 // retryNow ends the pauses of a channel that may have been repaired. With nothing left to retry,
 // no attempt would clear its problem, so this does.
 func (q *queue) retryNow(l *lane) {
-	if l.notBefore, l.owedAt = (time.Time{}), (time.Time{}); l.idle() {
+	if l.notBefore, l.undeliveredRetryAt = (time.Time{}), (time.Time{}); l.idle() {
 		l.problem = ""
 		q.store(l)
 	}
@@ -165,7 +172,7 @@ func (q *queue) retryNow(l *lane) {
 // tested notes that a channel has delivered a test.
 func (q *queue) tested(path string, now time.Time) {
 	l := q.lane(path)
-	l.last = now
+	l.lastDelivered = now
 	q.retryNow(l)
 }
 
@@ -173,17 +180,19 @@ func (q *queue) tested(path string, now time.Time) {
 func (q *queue) store(l *lane) {
 	var record []byte
 	if l.problem != "" || len(l.sent) > 0 {
-		record = marshal(laneRecord{Channel: l.path, Recipient: l.recipient, Tenant: l.tenant, Problem: l.problem, Sent: l.sent, OwedAt: l.owedAt})
+		record = marshal(laneRecord{Channel: l.path, Recipient: l.recipient, Tenant: l.tenant, Problem: l.problem, Sent: l.sent, OwedAt: l.undeliveredRetryAt})
 	}
 	if string(record) != l.stored {
 		q.journal[lanePrefix+l.name()], l.stored = record, string(record)
 	}
+	// restoreLane reads a lane's record or one of its undelivered states. It returns false for the key
+	// of a delivery.
 }
 
 // restoreLane reads a record of a lane, or of what it owes. It returns false for a delivery's key.
 func (q *queue) restoreLane(key string, value []byte) (bool, error) {
-	if strings.HasPrefix(key, owedPrefix) {
-		return true, q.restoreOwed(key, value)
+	if strings.HasPrefix(key, undeliveredPrefix) {
+		return true, q.restoreUndelivered(key, value)
 	}
 	if !strings.HasPrefix(key, lanePrefix) {
 		return key == heartbeatKey, nil
@@ -195,7 +204,7 @@ func (q *queue) restoreLane(key string, value []byte) (bool, error) {
 	l := q.laneOf(&delivery{Channel: r.Channel, Recipient: r.Recipient, Tenant: r.Tenant})
 	l.problem = r.Problem
 	l.sent = r.Sent
-	l.owedAt = r.OwedAt
+	l.undeliveredRetryAt = r.OwedAt
 	l.stored = string(value)
 	if l.name() != strings.TrimPrefix(key, lanePrefix) { // its tenant is gone
 		q.journal[key], l.stored = nil, ""
@@ -203,24 +212,24 @@ func (q *queue) restoreLane(key string, value []byte) (bool, error) {
 	return true, nil
 }
 
-// tidy drops the lanes that are not needed any more: those of channels that do not exist, once
+// pruneLanes drops the lanes that are not needed any more: those of channels that do not exist, once
 // their deliveries have failed, and those of recipients who have caught up or were removed.
-func (q *queue) tidy(exists func(path string) bool) {
+func (q *queue) pruneLanes(exists func(path string) bool) {
 	for key, l := range q.lanes {
-		whole := cmp.Or(l.parent, l)
-		gone := !exists(whole.path) || q.lanes[whole.path] != whole || l.removedRecipient()
+		channelLane := cmp.Or(l.parent, l)
+		gone := !exists(channelLane.path) || q.lanes[channelLane.path] != channelLane || l.removedRecipient()
 		rateLimited := l.user != "" && len(l.sent) > 0
-		hasState := len(l.owed) > 0 || rateLimited
+		hasState := len(l.undelivered) > 0 || rateLimited
 		needed := !gone && (l.parent == nil || hasState)
-		if len(l.waiting) > 0 || l.busy != nil || needed {
+		if len(l.waiting) > 0 || l.inFlight != nil || needed {
 			continue
 		}
-		for id := range l.owed {
-			q.settleDebt(l, id)
+		for id := range l.undelivered {
+			q.forgetUndelivered(l, id)
 		}
 		l.problem, l.sent = "", nil
 		q.store(l)
-		delete(whole.deferred, l.recipient)
+		delete(channelLane.deferred, l.recipient)
 		delete(q.lanes, key)
 	}
 }

@@ -12,14 +12,14 @@ import (
 // Letter is a mail with one attachment that another module sends.
 type Letter = transport.Letter
 
-// Receipt is the outcome of a letter that some recipients have got.
+// Receipt is the outcome of a letter that at least some recipients have received.
 type Receipt = transport.Receipt
 
 // CheckAddresses validates the To of a letter.
 func CheckAddresses(to string) error { return transport.CheckAddresses(to) }
 
-// Mail makes one attempt to send a letter through an email channel, past the queue, and returns the
-// server's answer. The caller has checked the rights.
+// Mail makes one attempt to send a letter through an email channel, bypassing the queue, and
+// returns the server's answer. The caller has checked the rights.
 func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (Receipt, error) {
 	ch, err := s.channelOf(ctx, at)
 	if err != nil {
@@ -35,7 +35,7 @@ func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (Re
 	if ch.onlyPersonal && letter.To == "" {
 		return Receipt{}, model.Errorf(model.KindUnavailable, detailOnlyPersonal)
 	}
-	ctx, cancel := ch.bound(ctx)
+	ctx, cancel := ch.attemptContext(ctx)
 	defer cancel()
 	receipt, err := post.Mail(ctx, letter, s.cfg.Now())
 	answer, refused := ch.outcome(ctx, receipt.Answer, err)

@@ -17,6 +17,7 @@ func (s *Service) ConsoleURL() string {
 	return consoleURL(s.cfg.Address(), controller.APIHosts(s.cfg.Tree))
 }
 
+// isReachable reports whether other machines could use a host name or address.
 func isReachable(host string) bool {
 	ip, _ := netip.ParseAddr(host) // a name gives the zero address
 	isLocal := host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
@@ -32,7 +33,8 @@ func ifReachable(console string) string {
 	return console
 }
 
-// consoleURL prefers a host of the certificate that other machines can reach.
+// consoleURL builds the console's address. It prefers a host of the certificate that other machines
+// can reach.
 func consoleURL(listener string, hosts []string) string {
 	host, port, err := net.SplitHostPort(listener)
 	if err != nil {

@@ -13,18 +13,19 @@ type observed struct {
 	path, definition model.Path
 	severity, peak   model.Severity
 
-	sight    func(*route) sight
-	affected func(*route) int // as the route's author may know it; nil if the alert has no count
-	// reaches reports whether a route selects anything for which it is the root cause. It may be nil.
+	visibility func(*route) visibility
+	affected   func(*route) int // as the route's author may know it; nil if the alert has no count
+	// reaches reports whether a route selects anything for which this alert is the root cause. It
+	// may be nil.
 	reaches func(*route) bool
-	limits  []*observed // the alerts that cannot be raised, if it says that limits are blind
+	limits  []*observed // for a blind-limit alert: the alerts that cannot be raised
 }
 
 // offer matches an alert with a route, and passes it to the route's tracker. For adopted, see
 // paging.Observation.
-func (r *routed) offer(state *observed, adopted bool, now time.Time) {
-	seen := state.sight(r.route)
-	if seen == sightHidden {
+func (r *activeRoute) offer(state *observed, adopted bool, now time.Time) {
+	seen := state.visibility(r.route)
+	if seen == alertHidden {
 		r.tracker.Conceal(state.Alert.ID, reasonHidden, now)
 		return
 	}
@@ -35,14 +36,14 @@ func (r *routed) offer(state *observed, adopted bool, now time.Time) {
 		o.Alert.Affected = o.affected(r.route)
 	}
 	r.route.match(&o, r.tracker.Entry(o.Alert.ID))
-	if seen == sightOwnFailure {
+	if seen == alertOwnFailure {
 		o.Match = paging.Direct
 	}
 	r.tracker.Observe(o.Observation, now)
 }
 
-// match sets how the route selects an alert. known is its entry, or nil. An alert that was sent keeps
-// the tags that it was routed by, so that its end is sent even if its context is gone.
+// match sets o.Match. known is the route's entry for the alert, or nil. An alert that was sent
+// keeps the tags by which it was routed, so that its end is sent even if its context is gone.
 func (r *route) match(o *observed, known *paging.Entry) {
 	if known != nil && known.Told() {
 		o.severity = max(o.severity, o.peak) // or a value around a threshold would leave and enter the route each time

@@ -12,7 +12,7 @@ import (
 // matcher offers alerts to one route.
 type matcher struct {
 	*testing.T
-	routed
+	activeRoute
 	now time.Time
 }
 
@@ -22,12 +22,12 @@ func newMatcher(t *testing.T, pairs ...string) *matcher {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &matcher{T: t, routed: routed{route: r, tracker: paging.NewTracker(&r.Policy)}, now: noon}
+	return &matcher{T: t, activeRoute: activeRoute{route: r, tracker: paging.NewTracker(&r.Policy)}, now: noon}
 }
 
 // set offers an active warning about /devices/ID.
 func (m *matcher) set(id string, changes ...func(*observed)) {
-	o := &observed{path: model.MustPath("/devices/" + id), severity: model.SeverityWarning, sight: func(*route) sight { return sightVisible }}
+	o := &observed{path: model.MustPath("/devices/" + id), severity: model.SeverityWarning, visibility: func(*route) visibility { return alertVisible }}
 	o.definition = model.MustPath("/alerts/hot")
 	o.Alert = Alert{ID: id, Severity: "warning", Active: true}
 	for _, change := range changes {

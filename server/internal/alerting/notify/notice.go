@@ -49,14 +49,14 @@ func (s *Service) Tell(ctx context.Context, n Notice) error {
 		if to := d.recipient(nil, path.String(), &a, now); to.User != "" {
 			d.send(delivery{Notification: Notification{ID: a.ID, Event: message.EventRaised, Sender: s.cfg.Name, Alerts: []Alert{a}}, Channel: to.String()}, now)
 		} else {
-			d.noteUntold(user.ID, a.ID, to)
+			d.noteUnsentNotice(user.ID, a.ID, to)
 		}
 		d.save(ctx, now)
 	})
 }
 
-// noteUntold records why a notice was not sent, for those who may see its user.
-func (d *dispatcher) noteUntold(user model.ContextID, id string, to paging.Recipient) {
+// noteUnsentNotice records why a notice was not sent, for those who may see its user.
+func (d *dispatcher) noteUnsentNotice(user model.ContextID, id string, to paging.Recipient) {
 	entry := alerts.Entry{Time: model.TimeOf(d.cfg.Now()), Text: "no message was sent to " + to.Target + ": " + to.Problem}
 	d.notes[user] = append(d.notes[user], alerts.Note{Alert: id, Failed: true, Entry: entry})
 }

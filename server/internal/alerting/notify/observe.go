@@ -17,12 +17,13 @@ import (
 	"banyan/server/internal/core/tags"
 )
 
-// Mirrors are written behind, so after a crash an alert of another node can be missing until its
-// link is back. It is not reported as withdrawn before this time has passed since the start.
+// mirrorGrace is how long after the start a missing alert of another node is not reported as
+// withdrawn. Mirrors are stored asynchronously, so after a crash such an alert can be missing until
+// its link is back.
 const mirrorGrace = 2 * time.Minute
 
 // vanishGrace is how long an alert of another node may be missing without a record of its end. A
-// tier in between that has lost it in a crash says a moment later that its mirror is stale.
+// tier in between that has lost the alert in a crash marks its mirror as stale a moment later.
 const vanishGrace = 3 * time.Second
 
 // vanishing is why and when such an alert went missing.
@@ -73,7 +74,8 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Site: a.Root, Blind: a.Blind, Covers: a.Covers},
 	}
 	o.Lapsed = pagerduty.Lapsed(a)
-	o.sight = func(r *route) sight { return s.sightOf(r, a) }
+	o.visibility = func(r *route) visibility { return s.visibilityOf(r, a) }
+
 	o.Alert = Alert{
 		ID: a.ID, Key: a.Context.String(), Path: a.Path.String(), Variable: a.Variable, Definition: a.Definition.String(), Node: a.Node,
 		Severity: a.Severity.String(), Message: clip(a.Message, maxMessageBytes), Value: clip(a.Value, maxValueBytes), Affected: a.Affected,
@@ -81,6 +83,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		Site: s.siteOf(a), Label: a.Label, Unit: a.Unit, Limit: a.Limit, Description: a.Description, Runbook: a.Runbook,
 		Reason: clip(a.UnknownReason, maxMessageBytes), Tags: tags.NewNodeReader(s.cfg.Tree).At(a.Path),
 	}
+
 	if !a.Active || closed {
 		o.Alert.Reason = a.EndReason
 		o.Alert.Unknown = false
@@ -95,6 +98,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	if len(a.Labels) > 0 {
 		o.Alert.Labels = a.Labels
 	}
+
 	if a.Suppressed == alerts.SuppressedRootCause {
 		o.Cause = a.Cause
 	}
@@ -107,6 +111,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 			return a.AffectedFor(s.cfg.Tree, rights, r.author.Principal)
 		}
 	}
+
 	if len(a.Covers) > 0 {
 		o.Began = s.lostAt(a)
 		covers := sync.OnceValue(func() []model.Path { return s.withDependents(a) })
@@ -118,6 +123,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	if a.Definition.Base() == builtin.NotStored { // it stands for every alert of its site
 		o.reaches = func(r *route) bool { return s.reaches(r, []model.Path{a.Path.Parent()}) }
 	}
+
 	for _, p := range a.Pending {
 		switch {
 		case p.Action == "shelve":
@@ -152,7 +158,8 @@ func (s *Service) lostAt(a *alerts.Alert) time.Time {
 		at = overlay.Since
 	}
 
-	// A much earlier time says that this node was down itself, or that the alert has another reason.
+	// A much earlier time means that this node itself was down, or that the alert has another
+	// cause.
 	const maxDelay = 5 * time.Minute
 	if ahead := time.Duration(a.Since - at); !a.Active || ahead < 0 || ahead > maxDelay {
 		return time.Time{}
@@ -203,7 +210,8 @@ func (s *Service) addCurrent(list []Alert) {
 	}
 }
 
-// ended completes an alert that is no longer open from the record that tells of its end.
+// ended fills in how an alert that is no longer open ended, and reports whether a record of that
+// exists.
 func (s *Service) ended(a *Alert) bool {
 	at, _ := model.ParsePath(a.Key)
 	end, known := s.cfg.Alerts.EndAt(a.ID, at)
@@ -228,6 +236,7 @@ func (d *dispatcher) closeMissing(now time.Time) {
 		awaitsMirror := a.Node != d.cfg.Name && now.Sub(d.cfg.Started) < mirrorGrace
 		return awaitsMirror || unreachable
 	}
+
 	d.missing = false
 	for _, r := range d.routes {
 		if r.tracker != nil && r.tracker.CloseMissing(func(id string) bool { return d.open[id] != nil }, mayReturn) {
@@ -239,7 +248,7 @@ func (d *dispatcher) closeMissing(now time.Time) {
 	}
 }
 
-// retagEvery is how often routes that select by tags look again at a tree that keeps changing.
+// retagEvery is the minimum interval at which routes that select by tags are matched again.
 const retagEvery = 2 * time.Second
 
 // retag offers open alerts to the routes that select by tags, which can change while an alert does not.

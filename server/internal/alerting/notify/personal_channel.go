@@ -14,8 +14,8 @@ import (
 	"banyan/server/internal/core/isolation"
 )
 
-// Each user has a lane of their own at a personal channel, and so their own digests, retries and
-// rate limit. Its recipient is userMark and the name: the queue never stores a user's address.
+// Each user has a separate lane at a personal channel, and so separate digests, retries and rate
+// limit. The lane's recipient is userMark plus the user's name: the queue never stores an address.
 const userMark = "@"
 
 const detailOnlyPersonal = "the channel has no recipients of its own, and delivers only to rotas and users"
@@ -54,7 +54,8 @@ func newChannel(kind string, get settings) (*channel, error) {
 	return c, nil
 }
 
-// checkPersonal guards where a personal channel connects: that server gets every user's address and pages.
+// checkPersonal restricts who may set where a personal channel connects, since that server gets
+// every user's address and pages.
 func checkPersonal(p *controller.Proposal) error {
 	if !redirects(p) || !p.After(contact.SettingPersonal).Bool() {
 		return nil
@@ -80,17 +81,17 @@ func (c *channel) to(address string) *channel {
 	return &own
 }
 
-// personal is the part of a lane that only a user's has.
+// personal holds the fields that only a user's lane uses.
 type personal struct {
-	user    string
-	address string
-	source  *channel        // that the lane's channel was made from
-	decider *access.Decider // that its deliveries were last checked with
-	resting bool            // quiet hours hold it
+	user         string
+	address      string
+	source       *channel        // the shared channel from which the lane's channel was derived
+	decider      *access.Decider // the authorizer with which its deliveries were last checked
+	inQuietHours bool            // quiet hours hold it
 }
 
-// followUser gives a user's lane the channel's present settings and the user's present address.
-func (l *lane) followUser() {
+// syncUser gives a user's lane the channel's present settings and the user's present address.
+func (l *lane) syncUser() {
 	source, address := l.parent.channel, ""
 	if source != nil {
 		address = source.addressOf(l.user)
@@ -107,7 +108,7 @@ func (l *lane) followUser() {
 		l.channel.wording.ReaderZone = func() *time.Location { return source.zoneOf(l.user) }
 	}
 	if corrected := l.address != "" && address != l.address; corrected {
-		l.notBefore, l.owedAt = time.Time{}, time.Time{}
+		l.notBefore, l.undeliveredRetryAt = time.Time{}, time.Time{}
 	}
 	l.source, l.address = source, address
 }

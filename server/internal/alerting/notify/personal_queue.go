@@ -7,16 +7,17 @@ import (
 	"banyan/model"
 )
 
-// restGrace is how long a notification has after quiet hours before it counts as late.
-const restGrace = 30 * time.Second
+// quietHoursGrace is how long a notification has after quiet hours before it counts as late.
+const quietHoursGrace = 30 * time.Second
 
-// cannotWait is the severity from which the fallback gets what quiet hours hold. A dead device has it.
-const cannotWait = model.SeverityError
+// minUrgentSeverity is the lowest severity that goes to the fallback while quiet hours hold it.
+// device-down has this severity.
+const minUrgentSeverity = model.SeverityError
 
-// attend applies a user's present rights and quiet hours to what waits in their lane.
-func (d *dispatcher) attend(l *lane, now time.Time) {
-	d.attendRemote(l, now)
-	if l.user == "" || l.busy != nil || l.idle() {
+// applyRecipientRules applies a user's present rights and quiet hours to what waits in their lane.
+func (d *dispatcher) applyRecipientRules(l *lane, now time.Time) {
+	d.applyRemoteRights(l, now)
+	if l.user == "" || l.inFlight != nil || l.idle() {
 		return
 	}
 	l.inherit()
@@ -28,25 +29,27 @@ func (d *dispatcher) attend(l *lane, now time.Time) {
 		l.decider = decider
 		d.dropHidden(l, d.userAsReader(l.user), mayNotView(l.user), now)
 	}
-	if l.resting = d.cfg.OnCall.Resting(l.user, now); l.resting {
+	if l.inQuietHours = d.cfg.OnCall.Resting(l.user, now); l.inQuietHours {
 		d.queue.hold(l, now)
 	} else {
 		d.queue.release(l, d.isActive, now)
 	}
 }
 
+// dropHidden fails the queued alerts that a reader may no longer view.
 func (d *dispatcher) dropHidden(l *lane, r reader, why string, now time.Time) {
 	for _, w := range slices.Clone(l.waiting) {
 		d.queue.finishPart(l, w, d.hiddenFrom(r, w), outcomeFailed, why, now)
 	}
-	for id, debt := range l.owed {
-		if d.hiddenFrom(r, debt)(id) {
-			d.queue.settleDebt(l, id)
+	for id, state := range l.undelivered {
+		if d.hiddenFrom(r, state)(id) {
+			d.queue.forgetUndelivered(l, id)
 		}
 	}
 }
 
-// isActive asks the routes, which still know a mounted alert that is missing after a restart.
+// isActive reports whether an alert is active. It asks the routes, which still know a mounted alert
+// that is missing after a restart.
 func (d *dispatcher) isActive(id string) bool {
 	for _, r := range d.routes {
 		if r.tracker == nil {
@@ -73,8 +76,8 @@ func (q *queue) hold(l *lane, now time.Time) {
 	}
 }
 
-// release lets go of what quiet hours have held. Of an alert that is over, the user gets only the
-// end, and only if they had heard of it before.
+// release frees the deliveries that quiet hours have held. For an alert that is over, the user gets
+// only its end, and only if they were notified of it before.
 func (q *queue) release(l *lane, isActive func(id string) bool, now time.Time) {
 	type routedAlert struct{ route, id string }
 	unheard := map[routedAlert]bool{}
@@ -86,7 +89,7 @@ func (q *queue) release(l *lane, isActive func(id string) bool, now time.Time) {
 		d.Held = false
 		d.Released = now.UTC()
 		if d.Fallback != "" {
-			d.FallbackAt = now.Add(restGrace)
+			d.FallbackAt = now.Add(quietHoursGrace)
 		}
 		q.journal[d.key] = marshal(d)
 
@@ -94,8 +97,8 @@ func (q *queue) release(l *lane, isActive func(id string) bool, now time.Time) {
 		for i := range d.Alerts {
 			m := mention{d, &d.Alerts[i]}
 			key := routedAlert{d.Route, m.alert.ID}
-			unheard[key] = unheard[key] || m.news() || slices.Contains(d.Introduces, key.id)
-			obsolete[key.id] = !isActive(key.id) && (unheard[key] || !m.over())
+			unheard[key] = unheard[key] || m.isFirstReport() || slices.Contains(d.Introduces, key.id)
+			obsolete[key.id] = !isActive(key.id) && (unheard[key] || !m.isEnd())
 		}
 		q.finishPart(l, d, func(id string) bool { return obsolete[id] }, outcomeSkipped, "the alert ended during quiet hours", now)
 	}

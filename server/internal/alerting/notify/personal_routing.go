@@ -21,8 +21,9 @@ func isRota(target string) bool {
 	return path.Parent() == oncall.Folder
 }
 
-// recipient returns whom a target of a route stands for. The route may be nil if it was removed.
-func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time) paging.Recipient {
+// recipient resolves a route's target to a channel or a user. r may be nil if the route was
+// removed.
+func (d *dispatcher) recipient(r *activeRoute, target string, a *Alert, now time.Time) paging.Recipient {
 	to := paging.Recipient{Target: target}
 	hasRoute := r != nil && r.route != nil
 	outlived := hasRoute && d.outlived(r.route)
@@ -32,14 +33,14 @@ func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time
 	if d.channels[target] != nil {
 		if hasRoute && d.isForPrograms(target) && r.route.isOnlyForPeople(a) {
 			to.Problem = problemOnlyPeople
-		} else if remote := d.readerAt(target); remote != nil && !d.shows(*remote, a, r.hasTold(to, a.ID)) {
+		} else if remote := d.readerAt(target); remote != nil && !d.mayView(*remote, a, r.hasNotified(to, a.ID)) {
 			to.Problem = problemNotExported
 		}
 		return to
 	}
 
 	to.User, to.Problem = d.cfg.OnCall.Who(target, now)
-	if to.User == "" || d.shows(d.userAsReader(to.User), a, r.hasTold(to, a.ID)) {
+	if to.User == "" || d.mayView(d.userAsReader(to.User), a, r.hasNotified(to, a.ID)) {
 		return to
 	}
 	if r != nil && d.routeAt(a.Path) == nil { // or the alert about a failing route would keep it failing
@@ -48,7 +49,7 @@ func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time
 	return paging.Recipient{Target: target, Problem: mayNotView(to.User)}
 }
 
-func (r *routed) hasTold(to paging.Recipient, id string) bool {
+func (r *activeRoute) hasNotified(to paging.Recipient, id string) bool {
 	if r == nil || r.tracker == nil {
 		return false
 	}
@@ -60,16 +61,17 @@ func (s *Service) userAsReader(user string) reader {
 	return reader{s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name)}
 }
 
-// shows reports whether a reader may view an alert. Of one that closed a while ago, only the paths
-// are known. They decide if the reader was admitted to it earlier, or sees all alerts of its definition.
-func (d *dispatcher) shows(r reader, a *Alert, admitted bool) bool {
+// mayView reports whether a reader may view an alert. For one that closed a while ago, only the
+// paths are known. They suffice only if the reader was allowed to see it earlier (admitted), or
+// sees all alerts of its definition.
+func (d *dispatcher) mayView(r reader, a *Alert, admitted bool) bool {
 	if isNotice(a.ID) {
 		return d.mayViewNotice(r, a)
 	}
 
 	decider, who := r.decider, r.who
-	if whole := cmp.Or(d.open[a.ID], d.closed[a.ID]); whole != nil {
-		return alerts.Visible(decider, who, whole)
+	if full := cmp.Or(d.open[a.ID], d.closed[a.ID]); full != nil {
+		return alerts.Visible(decider, who, full)
 	}
 
 	supposed := &alerts.Alert{}
@@ -116,7 +118,7 @@ func (d *dispatcher) send(next delivery, now time.Time) {
 	next.Channel = to.Target
 	switch {
 	case to.IsChannel():
-		d.queue.add(d.confined(next), now)
+		d.queue.add(d.restrictToRemote(next), now)
 	case to.User != "":
 		d.sendToUser(next, to, now)
 	case to.Problem == problemOnlyPeople:
@@ -136,7 +138,7 @@ func (d *dispatcher) sendToUser(next delivery, to paging.Recipient, now time.Tim
 	hidden := d.hiddenFrom(d.userAsReader(to.User), &next)
 	d.queue.fail(*next.narrowed(hidden), mayNotView(to.User), now)
 	own := *next.narrowed(func(id string) bool { return !hidden(id) })
-	d.tailor(&own, d.userAsReader(to.User))
+	d.redact(&own, d.userAsReader(to.User))
 
 	own.ID = derivedID(own.ID, to.User)
 	own.Recipient = userMark + to.User
@@ -148,17 +150,17 @@ func (d *dispatcher) sendToUser(next delivery, to paging.Recipient, now time.Tim
 	}
 }
 
-// hiddenFrom tells which alerts of a delivery a reader may no longer view.
-func (d *dispatcher) hiddenFrom(r reader, of *delivery) func(id string) bool {
+// hiddenFrom returns a predicate for the alerts of a delivery that a reader may no longer view.
+func (d *dispatcher) hiddenFrom(r reader, pending *delivery) func(id string) bool {
 	hidden := map[string]bool{}
-	for i := range of.Alerts {
-		hidden[of.Alerts[i].ID] = !d.shows(r, &of.Alerts[i], true)
+	for i := range pending.Alerts {
+		hidden[pending.Alerts[i].ID] = !d.mayView(r, &pending.Alerts[i], true)
 	}
 	return func(id string) bool { return hidden[id] }
 }
 
-// tailor removes what a notification says of other contexts, unless a reader sees them.
-func (d *dispatcher) tailor(own *delivery, r reader) {
+// redact removes what a notification says about other contexts, unless the reader may see them.
+func (d *dispatcher) redact(own *delivery, r reader) {
 	decider, who := r.decider, r.who
 	if decider.Covers(who, model.Everything, model.RightView) {
 		return
@@ -168,8 +170,8 @@ func (d *dispatcher) tailor(own *delivery, r reader) {
 	tagged := tags.NewReader(d.cfg.Tree, decider, who)
 	for i := range own.Alerts {
 		a, visible := &own.Alerts[i], 0
-		if whole := d.open[a.ID]; whole != nil {
-			visible = whole.AffectedFor(d.cfg.Tree, decider, who)
+		if full := d.open[a.ID]; full != nil {
+			visible = full.AffectedFor(d.cfg.Tree, decider, who)
 		}
 		a.Affected = min(a.Affected, visible)
 
@@ -185,7 +187,7 @@ func (d *dispatcher) sendCopy(copied delivery, now time.Time) {
 	for i := range copied.Alerts {
 		a := &copied.Alerts[i]
 		to := d.recipient(r, copied.Channel, a, now)
-		a.Introduced = !r.hasTold(to, a.ID)
+		a.Introduced = !r.hasNotified(to, a.ID)
 		recipients[a.ID] = to.String()
 	}
 

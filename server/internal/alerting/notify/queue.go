@@ -54,22 +54,23 @@ type delivery struct {
 	Held       bool      `json:"held,omitempty"`       // by quiet hours
 	Released   time.Time `json:"released,omitzero"`    // when those ended
 
-	// These are set if it is owed: see owed.go.
+	// These are set for an undelivered state: see undelivered.go.
 	Of     string `json:"of,omitempty"`     // the key of the delivery that failed
 	Untold bool   `json:"untold,omitempty"` // the notification that raised the alert failed too
 
 	key     string // of its record; empty for a refresh or a digest, which are not stored
 	size    int
 	urgency model.Severity
-	blocks  string            // of what is owed: the key of the delivery that it was last sent ahead of
+	blocks  string            // for an undelivered state: the key of the delivery that it was last sent ahead of
 	covers  map[string]string // of a digest: the order of the newest delivery in it, by alert
 }
 
-// order sorts the deliveries of a lane by the time at which they were queued.
+// order returns a key that sorts the deliveries of a lane by the time at which they were queued.
 func (d *delivery) order() string { return cmp.Or(d.Of, d.key) }
 
 func (d *delivery) troubled() bool { return d.Outcome == outcomeFailed || d.Outcome == outcomeRetrying }
 
+// series returns the series of d's alerts. A series is one alert across its occurrences.
 func (d *delivery) series() map[string]bool {
 	all := map[string]bool{}
 	for i := range d.Alerts {
@@ -104,6 +105,7 @@ func (d *delivery) narrowed(keep func(id string) bool) *delivery {
 	return &part
 }
 
+// logged is the record of a finished delivery.
 type logged struct {
 	key  string
 	size int
@@ -113,8 +115,8 @@ type logged struct {
 // goes into the journal, and the caller makes the attempts.
 //
 // A receiver gets the notifications about one alert in order. If one is given up, because it was
-// refused, expired or found the queue full, the channel owes the receiver the alert's latest state
-// and sends that once it works again.
+// refused, expired or found the queue full, the lane keeps the alert's latest state and sends that
+// once the channel works again.
 type queue struct {
 	cutoff func(age time.Duration) time.Time // as in controller.Env; optional
 
@@ -124,7 +126,7 @@ type queue struct {
 	log      []logged // oldest first
 	logBytes int
 
-	report   func(d *delivery)               // is told of the first failed attempt and of the outcome
+	report   func(d *delivery)               // called for the first failed attempt and for the outcome
 	sendCopy func(d delivery, now time.Time) // queues the copy for a fallback, which is its Channel
 }
 
@@ -201,13 +203,13 @@ func (q *queue) push(l *lane, d *delivery, now time.Time) {
 	q.journal[d.key] = marshal(d)
 	l.append(d)
 	for len(l.waiting) > maxQueued || l.bytes > maxQueuedBytes {
-		var least *delivery
+		var leastSevere *delivery
 		for _, d := range l.waiting {
-			if d != l.busy && (least == nil || d.urgency < least.urgency) {
-				least = d
+			if d != l.inFlight && (leastSevere == nil || d.urgency < leastSevere.urgency) {
+				leastSevere = d
 			}
 		}
-		q.giveUp(l, least, "dropped: the channel's queue is full", now)
+		q.giveUp(l, leastSevere, "dropped: the channel's queue is full", now)
 	}
 }
 
@@ -227,16 +229,16 @@ func (q *queue) remove(l *lane, d *delivery) {
 
 // giveUp fails a delivery that nobody has received.
 func (q *queue) giveUp(l *lane, d *delivery, detail string, now time.Time) {
-	q.owe(l, d)
+	q.recordUndelivered(l, d)
 	q.finish(l, d, outcomeFailed, detail, now)
 }
 
 // finish moves a delivery from the queue to the log.
 func (q *queue) finish(l *lane, d *delivery, outcome, detail string, now time.Time) {
-	if whole := cmp.Or(l.parent, l); outcome == outcomeDelivered {
-		whole.delivered, whole.last = whole.delivered+1, now
+	if channelLane := cmp.Or(l.parent, l); outcome == outcomeDelivered {
+		channelLane.delivered, channelLane.lastDelivered = channelLane.delivered+1, now
 	} else if outcome == outcomeFailed {
-		whole.failed++
+		channelLane.failed++
 		q.fallBack(l, d, now)
 	}
 	q.remove(l, d)
@@ -262,12 +264,12 @@ func (q *queue) expire(now time.Time) {
 		for _, d := range slices.Clone(l.waiting) {
 			switch {
 			case d.Alerts == nil: // pushed out by a copy for this channel
-			case d != l.busy && l.channel == nil:
+			case d != l.inFlight && l.channel == nil:
 				q.giveUp(l, d, l.unusable, now)
-			case d.Held && d.urgency >= cannotWait && d.Urgent():
+			case d.Held && d.urgency >= minUrgentSeverity && d.Urgent():
 				q.fallBack(l, d, now)
 			case d.Held: // it is not late
-			case d != l.busy && l.failures > 0 && q.isOlder(d, l.channel.retryFor, now):
+			case d != l.inFlight && l.failures > 0 && q.isOlder(d, l.channel.retryFor, now):
 				q.giveUp(l, d, "gave up after "+l.channel.retryFor.String()+": "+l.problem, now)
 			case d.Fallback != "" && !now.Before(d.FallbackAt):
 				q.fallBack(l, d, now)
@@ -282,7 +284,7 @@ func (q *queue) isOlder(d *delivery, age time.Duration, now time.Time) bool {
 	return now.Sub(since) >= age && (q.cutoff == nil || !since.After(q.cutoff(age)))
 }
 
-// restore puts a stored delivery back into its queue. A pause that the receiver asked for holds.
+// restore puts a stored delivery back into its queue, and keeps any backoff that it had.
 func (q *queue) restore(key string, d *delivery, size int) {
 	l := q.laneOf(d)
 	d.key, d.size = key, size

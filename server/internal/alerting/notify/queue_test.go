@@ -118,7 +118,7 @@ func TestQueueAndLogAreBounded(t *testing.T) {
 	for _, record := range q.journal {
 		stored += min(len(record), 1)
 	}
-	if len(l.waiting) != maxQueued || l.waiting[0] != busy || len(*reported) != maxLogged+3 || len(l.owed) != 1 || stored != maxQueued+maxLogged+1 {
+	if len(l.waiting) != maxQueued || l.waiting[0] != busy || len(*reported) != maxLogged+3 || len(l.undelivered) != 1 || stored != maxQueued+maxLogged+1 {
 		t.Errorf("%d wait, %d were reported as failed, %d are stored", len(l.waiting), len(*reported), stored)
 	}
 }

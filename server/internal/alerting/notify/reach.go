@@ -21,18 +21,19 @@ func (s *Service) ReachesMore(ctx context.Context, supposed *alerts.Alert, other
 	return more
 }
 
-// firstTargets returns where the routes that are on duty send an alert first, and where it was sent already.
+// firstTargets returns where the routes that are on duty send an alert first, and where it was sent
+// already.
 func (d *dispatcher) firstTargets(a *alerts.Alert) (targets []string) {
 	o := d.observedOf(a, false)
 	for _, r := range d.routes {
-		if !r.works() || o.sight(r.route) == sightHidden {
+		if !r.works() || o.visibility(r.route) == alertHidden {
 			continue
 		}
 
 		known := r.tracker.Entry(a.ID)
-		told := known != nil && known.Told()
+		sent := known != nil && known.Told()
 		onDuty := r.route.schedule.covers(d.cfg.Now()) && !r.standsBy()
-		if told || onDuty && r.route.matches(o) {
+		if sent || onDuty && r.route.matches(o) {
 			targets = append(targets, r.route.Channels...)
 		}
 	}

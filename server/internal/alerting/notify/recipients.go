@@ -9,22 +9,22 @@ import (
 	"banyan/server/internal/alerting/notify/explanation"
 )
 
-// A recipient whom the server defers, while it accepts others, gets a lane of their own. The others
-// are then neither kept waiting nor sent duplicates. Until that lane is empty, whatever the channel
+// A recipient whom the server defers, while it accepts others, gets a separate lane. The others are
+// then neither kept waiting nor sent duplicates. Until that lane is empty, whatever the channel
 // delivers is copied to it, so this recipient too gets each alert's messages in order.
 
 // recipientLane returns the lane of one recipient of a channel.
-func (q *queue) recipientLane(whole *lane, recipient string) *lane {
-	l := whole.deferred[recipient]
+func (q *queue) recipientLane(channelLane *lane, recipient string) *lane {
+	l := channelLane.deferred[recipient]
 	if l == nil {
-		l = &lane{path: whole.path, tenant: whole.tenant, parent: whole, recipient: recipient}
+		l = &lane{path: channelLane.path, tenant: channelLane.tenant, parent: channelLane, recipient: recipient}
 		if user, is := strings.CutPrefix(recipient, userMark); is {
 			l.user = user
 		}
-		if whole.deferred == nil {
-			whole.deferred = map[string]*lane{}
+		if channelLane.deferred == nil {
+			channelLane.deferred = map[string]*lane{}
 		}
-		whole.deferred[recipient], q.lanes[l.name()] = l, l
+		channelLane.deferred[recipient], q.lanes[l.name()] = l, l
 		l.inherit()
 	}
 	return l
@@ -35,7 +35,7 @@ func (l *lane) inherit() {
 	switch {
 	case l.parent == nil:
 	case l.user != "":
-		l.followUser()
+		l.syncUser()
 	case l.removedRecipient():
 		l.channel, l.unusable = nil, "no longer a recipient of the channel"
 	default:
@@ -50,7 +50,7 @@ func (l *lane) removedRecipient() bool {
 	return l.parent != nil && l.parent.channel != nil && !slices.Contains(l.parent.channel.recipients, l.recipient)
 }
 
-// describe names the recipient in what is said of a recipient's lane.
+// describe adds the recipient's name to a detail text of a recipient's lane.
 func (l *lane) describe(detail string) string {
 	if l.user != "" {
 		return explanation.ToUser(l.user, detail)
@@ -78,10 +78,10 @@ func (l *lane) recipients() []string {
 	})
 }
 
-// leftOut returns the recipients who need a copy of an attempt, each with the server's refusal, or
-// with "" if they were skipped. partly says that the refusal concerns only them: if the server has
-// deferred everybody, the whole channel waits instead.
-func (l *lane) leftOut(sent *delivery, refused *failure) (later map[string]string, partly bool) {
+// recipientsToRetry returns the recipients who need a copy of an attempt, each with the server's
+// refusal, or with "" if they were skipped. partly says that the refusal concerns only them: if the
+// server has deferred everybody, the whole channel waits instead.
+func (l *lane) recipientsToRetry(sent *delivery, refused *failure) (later map[string]string, partly bool) {
 	if l.parent != nil {
 		return nil, false
 	}
@@ -97,14 +97,14 @@ func (l *lane) leftOut(sent *delivery, refused *failure) (later map[string]strin
 	return later, partly
 }
 
-// passOn replaces deliveries by copies for the recipients who have not got them. The copies keep
-// the ID and the fallback, and their outcome is the one that is logged.
-func (q *queue) passOn(l *lane, deliveries []*delivery, later map[string]string, now time.Time) {
+// copyToRecipients replaces deliveries with copies for the recipients who have not received them.
+// The copies keep the ID and the fallback, and their outcome is the one that is logged.
+func (q *queue) copyToRecipients(l *lane, deliveries []*delivery, later map[string]string, now time.Time) {
 	slices.SortFunc(deliveries, func(a, b *delivery) int { return strings.Compare(a.order(), b.order()) })
 	for recipient, reason := range later {
 		own := q.recipientLane(l, recipient)
 		if reason != "" {
-			own.note("", &failure{Text: reason}, now)
+			own.recordResult("", &failure{Text: reason}, now)
 			q.store(own)
 		}
 		for _, d := range deliveries {

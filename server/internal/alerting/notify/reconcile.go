@@ -27,8 +27,8 @@ const (
 	stateOffDuty  = "off-duty"
 )
 
-// bound is the context of a channel or a route, with the values that were last published for it.
-type bound struct {
+// boundContext is the context of a channel or a route, with the values that were last published for it.
+type boundContext struct {
 	context   tree.Context
 	problem   string // why its settings cannot be used
 	usedBy    string // of a channel
@@ -37,12 +37,12 @@ type bound struct {
 	// These are for a remote channel.
 	remote   bool
 	reader   *reader         // nil if it has stopped
-	reviewed *access.Decider // that reader follows from
+	reviewed *access.Decider // the authorizer from which reader was derived
 }
 
-// routed is a route at work.
-type routed struct {
-	bound
+// activeRoute is the runtime state of a route.
+type activeRoute struct {
+	boundContext
 	route         *route
 	tracker       *paging.Tracker // nil while the route cannot be used
 	notifications int64
@@ -50,7 +50,7 @@ type routed struct {
 	escalated     []escalation // yet to be marked
 	unseenBy      string       // a user who may not view an unacknowledged alert that is for them
 	watch         standby.Watch
-	cutOff        bool // its way has been cut for standby_after
+	cutOff        bool // the path to the node above has been down for standby_after
 }
 
 // reconcile brings channels and routes up to date with their settings. While the node is running,
@@ -73,8 +73,9 @@ func (d *dispatcher) reconcile(ctx context.Context, running bool) {
 			d.reconcileChannel(ctx, c)
 		}
 	}
+
 	d.noteUsers(contexts)
-	d.remembered = nil
+	d.rightsRecordedFrom = nil
 	for id, r := range d.routes {
 		if !present[id] {
 			delete(d.routes, id)
@@ -83,6 +84,7 @@ func (d *dispatcher) reconcile(ctx context.Context, running bool) {
 			d.followWay(id, r, standby.Way{})
 		}
 	}
+
 	for path := range d.channels {
 		if !present[path] {
 			l := d.queue.lane(path)
@@ -101,7 +103,7 @@ func (d *dispatcher) reconcileChannel(ctx context.Context, c *tree.Context) {
 	if was := d.channels[path]; was != nil && was.context.Change == c.Change {
 		return
 	}
-	b, l := &bound{context: *c}, d.queue.claim(path, d.tenantOf(path))
+	b, l := &boundContext{context: *c}, d.queue.claim(path, d.tenantOf(path))
 	d.channels[path] = b
 	d.queue.retryNow(l) // the change may be the repair
 
@@ -124,18 +126,20 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	id := c.ID.String()
 	r := d.routes[id]
 	if r == nil {
-		r = &routed{}
+		r = &activeRoute{}
 		d.routes[id] = r
 	} else if r.context.Change == c.Change {
 		return
 	}
-	r.bound, r.coverage = bound{context: *c}, coverage{}
+
+	r.boundContext, r.coverage = boundContext{context: *c}, coverage{}
 	settings, err := newRoute(c.Path.String(), c.SettingNamed)
 	if err != nil {
 		r.problem = err.Error()
 		d.forget(id, r)
 		return
 	}
+
 	d.followWay(id, r, settings.way)
 	settings.StandsBy = r.holdsBack
 	settings.Version = fmt.Sprint(c.ID, c.Version)
@@ -154,6 +158,7 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		r.tracker.Resolve = func(target string, a *Alert, now time.Time) paging.Recipient { return d.recipient(r, target, a, now) }
 		r.tracker.MayGather = func() bool { return d.cfg.Releases.AllCan(releases.OutageSummaries) }
 	}
+
 	r.route = settings
 	r.tracker.SetPolicy(&settings.Policy)
 	if running {
@@ -166,7 +171,7 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 
 // withdraw tells the receivers of a removed route that it will not send the end of its alerts, unless
 // another route will. present has the paths of the channels that exist.
-func (d *dispatcher) withdraw(ctx context.Context, r *routed, present map[string]bool) {
+func (d *dispatcher) withdraw(ctx context.Context, r *activeRoute, present map[string]bool) {
 	if r.tracker == nil {
 		return
 	}
@@ -185,7 +190,7 @@ func (d *dispatcher) withdraw(ctx context.Context, r *routed, present map[string
 	}
 }
 
-// sends reports whether a route has sent an alert to a channel, or is about to.
+// sends reports whether any route has sent an alert to a channel, or is about to.
 func (d *dispatcher) sends(id, channel string) bool {
 	for _, r := range d.routes {
 		if r.tracker == nil {
@@ -205,10 +210,10 @@ func (d *dispatcher) sends(id, channel string) bool {
 }
 
 // works reports whether the route is enabled and can be used.
-func (r *routed) works() bool { return r.tracker != nil && !r.route.Disabled }
+func (r *activeRoute) works() bool { return r.tracker != nil && !r.route.Disabled }
 
 // forget drops what a route has recorded.
-func (d *dispatcher) forget(id string, r *routed) {
+func (d *dispatcher) forget(id string, r *activeRoute) {
 	if r.tracker == nil {
 		return
 	}
@@ -222,11 +227,12 @@ func (d *dispatcher) publish(now time.Time) {
 	d.publishChannels(now)
 	for _, r := range d.routes {
 		state, detail, alerts := d.routeState(r, now)
-		d.publishValues(&r.bound, now, model.String(state), model.String(detail), model.Int64(int64(alerts)), model.Int64(r.notifications))
+		d.publishValues(&r.boundContext, now, model.String(state), model.String(detail), model.Int64(int64(alerts)), model.Int64(r.notifications))
 	}
 }
 
-func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string, alerts int) {
+// routeState returns the values of a route's variables state, detail and alerts.
+func (d *dispatcher) routeState(r *activeRoute, now time.Time) (state, detail string, alerts int) {
 	switch {
 	case r.problem != "":
 		return stateFailing, r.problem, 0
@@ -235,9 +241,10 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	case d.orphaned(r.route):
 		return stateFailing, detailOrphan, 0
 	}
+
 	alerts = r.tracker.Len()
 	outlived := d.outlived(r.route)
-	for _, use := range r.route.uses() {
+	for _, use := range r.route.targetRefs() {
 		if outlived && d.stopped(r.route, use.channel) {
 			return stateFailing, detailOutlived, alerts
 		}
@@ -251,6 +258,7 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	if r.unseenBy != "" {
 		return stateFailing, r.unseenBy + " is not notified of an alert that they may not view", alerts
 	}
+
 	enabled := func(channel string) bool {
 		state, _ := d.channelState(channel)
 		return channel != "" && state != stateDisabled
@@ -276,7 +284,7 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 }
 
 // matchProblem says why a route can match no alert, or is empty.
-func (d *dispatcher) matchProblem(r *routed, now time.Time) string {
+func (d *dispatcher) matchProblem(r *activeRoute, now time.Time) string {
 	if problem := d.coverageOf(r, now).problem; problem != "" && !r.selectsAnAlert() {
 		return problem
 	}
@@ -284,7 +292,7 @@ func (d *dispatcher) matchProblem(r *routed, now time.Time) string {
 }
 
 // publishValues publishes the values that have changed. They are in the order of the schema.
-func (s *Service) publishValues(b *bound, now time.Time, values ...model.Value) {
+func (s *Service) publishValues(b *boundContext, now time.Time, values ...model.Value) {
 	if slices.EqualFunc(b.published, values, model.Value.Equal) {
 		return
 	}

@@ -17,8 +17,9 @@ import (
 	"banyan/tree"
 )
 
-// A remote channel is one that a user of another node has created, which its author shows. It stays
-// remote after any edit, because what that user has set must not come to reach this node's own host.
+// A remote channel is one that a user of another node has created, as its stored author shows. It
+// stays remote after any edit, because an address that this user has set must never be able to
+// reach this node's own host.
 
 const problemNotExported = "the channel was created over a link whose export does not include the alert"
 
@@ -60,7 +61,8 @@ func redirects(p *controller.Proposal) bool {
 	})
 }
 
-// readerOf returns what a remote channel may carry, or why it has stopped. It is nil for any other channel.
+// readerOf returns the rights that limit what a remote channel may carry, or an error if it has
+// stopped. It returns nil for any other channel.
 func (s *Service) readerOf(c *tree.Context) (*reader, error) {
 	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil || author.Principal.Link == "" {
@@ -74,7 +76,8 @@ func (s *Service) readerOf(c *tree.Context) (*reader, error) {
 	return &reader{decider, author.Principal}, nil
 }
 
-// reviewRemote stops and starts the remote channels when rights have changed. It reports whether there are any.
+// reviewRemote stops and starts the remote channels when rights have changed. It reports whether
+// there are any.
 func (d *dispatcher) reviewRemote(ctx context.Context) (exist bool) {
 	decider := d.cfg.Router.Decider()
 	for path, b := range d.channels {
@@ -103,8 +106,8 @@ func (d *dispatcher) readerAt(path string) *reader {
 	return nil
 }
 
-// confined returns what a notification's channel may carry of it.
-func (d *dispatcher) confined(next delivery) delivery {
+// restrictToRemote removes from a notification what its channel, if remote, may not carry.
+func (d *dispatcher) restrictToRemote(next delivery) delivery {
 	r := d.readerAt(next.Channel)
 	if r == nil {
 		return next
@@ -112,15 +115,15 @@ func (d *dispatcher) confined(next delivery) delivery {
 
 	hidden := d.hiddenFrom(*r, &next)
 	visible := next.narrowed(func(id string) bool { return !hidden(id) })
-	d.tailor(visible, *r)
+	d.redact(visible, *r)
 	return *visible
 }
 
-// attendRemote applies a remote channel's present rights to what waits in one of its lanes. That may
+// applyRemoteRights applies a remote channel's present rights to what waits in one of its lanes. That may
 // have been queued before they were narrowed, or for an earlier channel at the same path.
-func (d *dispatcher) attendRemote(l *lane, now time.Time) {
+func (d *dispatcher) applyRemoteRights(l *lane, now time.Time) {
 	r := d.readerAt(l.path)
-	if r == nil || l.busy != nil || l.decider == r.decider {
+	if r == nil || l.inFlight != nil || l.decider == r.decider {
 		return
 	}
 
@@ -128,9 +131,9 @@ func (d *dispatcher) attendRemote(l *lane, now time.Time) {
 	l.refreshes, l.refreshAt = nil, time.Time{}
 	d.dropHidden(l, *r, problemNotExported, now)
 	for _, w := range l.waiting {
-		d.tailor(w, *r)
+		d.redact(w, *r)
 	}
-	for _, debt := range l.owed {
-		d.tailor(debt, *r)
+	for _, state := range l.undelivered {
+		d.redact(state, *r)
 	}
 }

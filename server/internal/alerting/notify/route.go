@@ -28,8 +28,8 @@ type route struct {
 	tags, labels       tags.Selector
 	schedule           schedule
 	fallbackAfter      time.Duration
-	standbyAfter       time.Duration // 0 unless it waits for a cut on its way
-	way                standby.Way
+	standbyAfter       time.Duration // 0 unless it is a standby route
+	way                standby.Way   // the links to the node whose loss activates it
 }
 
 // maxGather bounds how long a new alert can wait for the summary of an outage.
@@ -43,6 +43,7 @@ func newRoute(path string, get settings) (*route, error) {
 		SendAcknowledged: get(settingSendAcknowledged).Bool(), SendResolved: get(settingSendResolved).Bool(), Combine: get(settingCombine).Bool(),
 	}}
 	r.OnDuty = r.schedule.covers
+
 	for _, d := range []struct {
 		name string
 		to   *time.Duration
@@ -62,6 +63,7 @@ func newRoute(path string, get settings) (*route, error) {
 			return nil, invalid.Setting(settingGroupBy, yamlfile.DidYouMean(field, append(slices.Clone(groupFields), "labels.NAME", "tags.NAME")), "alerts have no field %.40q", field)
 		}
 	}
+
 	var err error
 	if text := get(runas.SettingPrincipal).Text(); text != "" {
 		if r.author, err = runas.Parse(text); err != nil {
@@ -73,6 +75,7 @@ func newRoute(path string, get settings) (*route, error) {
 			return nil, invalid.Setting(settingSeverity, "use debug, info, notice, warning, error or critical", "there is no severity %.40q", text)
 		}
 	}
+
 	if r.paths, err = parsePatterns(settingPaths, get(settingPaths).Text()); err != nil {
 		return nil, err
 	}
@@ -155,19 +158,19 @@ func parseSchedule(text, zone string) (s schedule, err error) {
 // covers compares wall-clock time, so periods follow daylight saving time.
 func (s *schedule) covers(now time.Time) bool { return s.periods.Covers(now.In(s.zone)) }
 
-// use is a channel that a route names, and the setting that does.
-type use struct{ setting, channel string }
+// targetRef is a channel, rota or user that a route names, and the setting that names it.
+type targetRef struct{ setting, channel string }
 
-func (r *route) uses() []use {
-	var uses []use
+func (r *route) targetRefs() []targetRef {
+	var uses []targetRef
 	for _, channel := range r.Channels {
-		uses = append(uses, use{settingChannel, channel})
+		uses = append(uses, targetRef{settingChannel, channel})
 	}
 	for _, s := range r.Steps {
-		uses = append(uses, use{settingEscalate, s.Channel})
+		uses = append(uses, targetRef{settingEscalate, s.Channel})
 	}
 	if r.Fallback != "" {
-		uses = append(uses, use{settingFallback, r.Fallback})
+		uses = append(uses, targetRef{settingFallback, r.Fallback})
 	}
 	return uses
 }

@@ -61,6 +61,7 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 	if s.inTenant(at.Path) {
 		r.within, _ = isolation.PlaceOf(at.Path)
 	}
+
 	o := &observed{}
 	subject, inside := given["path"].Ref()
 	definition, defined := given["definition"].Ref()
@@ -79,6 +80,7 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 	if window, covered := maintenance.Find(s.cfg.Tree, decider, by, o.path, when); matches && covered {
 		reason, matches = "the maintenance window "+window.String()+" covers it", false
 	}
+
 	supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
 	supposed.Root, supposed.Context = s.placeOfAlert(o)
 	if problem := s.withholds(r, supposed, when.Std()); matches && problem != "" {
@@ -87,6 +89,7 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 	if !inside || !defined && !given["definition"].IsNone() {
 		reason, matches = "its node does not see that alert", false
 	}
+
 	table := &model.Table{Columns: routeTestColumns}
 	for _, st := range r.stages() {
 		if !matches {
@@ -108,7 +111,7 @@ const (
 	roleFallback   = "fallback"
 )
 
-// What a test says of a route and of its stages.
+// Texts in the result of a route test.
 const (
 	reasonOffDuty    = "it is off duty then"
 	stateMissing     = "missing"
@@ -117,7 +120,7 @@ const (
 	prospectWaits    = "waits for the end of the quiet hours of "
 )
 
-// stage is a channel, a rota or a user in one of its roles.
+// stage is a channel, a rota or a user in one of its roles in a route.
 type stage struct {
 	target, role string
 	after        time.Duration
@@ -146,7 +149,7 @@ func (r *route) takes(o *observed) bool {
 // withholds says why a route would not send an alert that its filters select, or is empty.
 func (s *Service) withholds(r *route, a *alerts.Alert, raised time.Time) string {
 	switch {
-	case s.sightOf(r, a) == sightHidden:
+	case s.visibilityOf(r, a) == alertHidden:
 		return "its author may not see that alert"
 	case !r.schedule.covers(raised):
 		return reasonOffDuty

@@ -15,7 +15,8 @@ import (
 	"banyan/tree"
 )
 
-// standbyPrefix + a route's ID is the record of what the relays have reported to it.
+// standbyPrefix + a route's ID is the key of what the relays have reported to it. A standby route
+// notifies only while a node above is unreachable. Its "way" is the chain of links to that node.
 const standbyPrefix = "w/"
 
 // The limits of standby_after. A link that is lost for a moment takes up to ten seconds to return.
@@ -40,7 +41,8 @@ func impliedOfRoute(c *tree.Context, setting string) bool {
 	return setting == standby.SettingWay || runas.Implied(c, setting)
 }
 
-// recordWay stores the way by which standby_after is set. An edit at the route's own node keeps it.
+// recordWay stores the way over which standby_after is set. An edit at the route's own node keeps
+// it.
 func recordWay(p *controller.Proposal) error {
 	if _, given := p.Given(standby.SettingWay); given {
 		return invalid.Setting(standby.SettingWay, "leave it out", "this setting is written by the node")
@@ -75,21 +77,22 @@ func (r *route) isStandby() bool { return r.standbyAfter > 0 }
 
 func (r *route) standbyCondition() string { return "only while " + r.way.Top() + " is unreachable" }
 
-// isOwnLink reports whether a path is that of the first link on the route's way, whose loss puts it on duty.
+// isOwnLink reports whether a path is that of the first link on the route's way, whose loss puts it
+// on duty.
 func (r *route) isOwnLink(path model.Path) bool {
 	return path.Parent() == controller.LinksPath && path.Base() == r.way.Link
 }
 
-// standsBy reports whether the route waits for a cut.
-func (r *routed) standsBy() bool { return r.route.isStandby() && !r.cutOff }
+// standsBy reports whether the route is a standby route that is not active now.
+func (r *activeRoute) standsBy() bool { return r.route.isStandby() && !r.cutOff }
 
 // holdsBack is paging.Policy.StandsBy.
-func (r *routed) holdsBack(a *Alert) bool {
+func (r *activeRoute) holdsBack(a *Alert) bool {
 	return r.standsBy() && !lifecycle.IsCutOffDrill(a.ID, a.Labels)
 }
 
 // followWay forgets what the relays have reported once the route has another way, or none.
-func (d *dispatcher) followWay(id string, r *routed, way standby.Way) {
+func (d *dispatcher) followWay(id string, r *activeRoute, way standby.Way) {
 	if r.watch.Way.String() == way.String() {
 		return
 	}
@@ -99,7 +102,8 @@ func (d *dispatcher) followWay(id string, r *routed, way standby.Way) {
 	r.watch, r.cutOff = standby.Watch{Way: way}, false
 }
 
-func (d *dispatcher) watchWay(r *routed, now time.Time) {
+// watchWay updates whether a standby route's way has been down for standby_after.
+func (d *dispatcher) watchWay(r *activeRoute, now time.Time) {
 	if r.route.isStandby() {
 		r.cutOff = r.watch.Observe(d.standby.Link(r.route.way.Link), now) >= r.route.standbyAfter
 	}

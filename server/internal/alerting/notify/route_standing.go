@@ -16,7 +16,7 @@ import (
 	"banyan/tree"
 )
 
-// standing answers what a route is doing about an alert now, as the caller may see it.
+// standing returns what a route is doing about an alert now, as the caller may see it.
 func (s *Service) standing(ctx context.Context, at *tree.Context, id string, by access.Principal) ([]model.Argument, error) {
 	if by.Link != "" && (by.Restriction == nil || by.Restriction.Partial) {
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "a node on the way is too old to pass on the caller's rights", Remedy: "upgrade it"}
@@ -42,7 +42,7 @@ func (s *Service) standing(ctx context.Context, at *tree.Context, id string, by 
 	return found.Results(viewer), err
 }
 
-func (d *dispatcher) standingOf(r *routed, id string, now time.Time) (s explanation.Standing) {
+func (d *dispatcher) standingOf(r *activeRoute, id string, now time.Time) (s explanation.Standing) {
 	a := d.open[id]
 	switch {
 	case r.tracker == nil:
@@ -99,7 +99,7 @@ func (d *dispatcher) whyNotTaken(r *route, a *alerts.Alert, now time.Time) (pagi
 		return paging.ReasonUnmatched, text
 	case r.Disabled:
 		return paging.ReasonDisabled, paging.ReasonDisabled.Text()
-	case d.sightOf(r, a) == sightHidden:
+	case d.visibilityOf(r, a) == alertHidden:
 		return explanation.ReasonAuthor, "its author is gone, or may not see the alert"
 	}
 	return paging.ReasonUnmatched, "it has only just begun to match, or the alert had ended by then"
@@ -130,19 +130,19 @@ func (d *delivery) shown() explanation.Delivery {
 }
 
 // noteOf is the timeline entry for a delivery's outcome, without its alert.
-func (d *dispatcher) noteOf(of *delivery) alerts.Note {
+func (d *dispatcher) noteOf(finished *delivery) alerts.Note {
 	var route model.ContextID
-	if r := d.routeAt(of.Route); r != nil {
+	if r := d.routeAt(finished.Route); r != nil {
 		route = r.context.ID
 	}
 
-	note := alerts.Note{Failed: of.troubled(), Entry: alerts.Entry{Time: model.TimeOf(of.Updated)}}
-	note.Text, note.Fields = explanation.DeliveryNote(route, of.shown())
+	note := alerts.Note{Failed: finished.troubled(), Entry: alerts.Entry{Time: model.TimeOf(finished.Updated)}}
+	note.Text, note.Fields = explanation.DeliveryNote(route, finished.shown())
 	return note
 }
 
 // noteUnsent records in an alert's timeline why a route has not sent it.
-func (d *dispatcher) noteUnsent(r *routed, alert string, why paging.Grounds) {
+func (d *dispatcher) noteUnsent(r *activeRoute, alert string, why paging.Grounds) {
 	route := r.context.ID
 	if d.routes[route.String()] != r {
 		return // it was removed

@@ -187,7 +187,8 @@ func (s *Service) inLoop(ctx context.Context, f func(*dispatcher)) error {
 	}
 }
 
-// SharedIncidents returns the further alerts that the incidents at a pager list, by the ID of each one's first alert.
+// SharedIncidents returns the further alerts that the incidents at a pager list, by the ID of each
+// one's first alert.
 func (s *Service) SharedIncidents(ctx context.Context, channel string) (map[string][]string, error) {
 	listed := map[string][]string{}
 	err := s.inLoop(ctx, func(d *dispatcher) {

@@ -84,7 +84,7 @@ func (d *dispatcher) restoreRoute(id, key string, value []byte, restore func(*pa
 }
 
 // journalRoute passes what has changed in a route's tracker to the journal.
-func (d *dispatcher) journalRoute(id string, r *routed) {
+func (d *dispatcher) journalRoute(id string, r *activeRoute) {
 	for alert, record := range r.tracker.Changes() {
 		d.queue.journal[trackedPrefix+id+"/"+alert] = record
 	}

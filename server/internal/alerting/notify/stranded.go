@@ -8,20 +8,20 @@ import (
 	"banyan/server/internal/core/releases"
 )
 
-// stranded is a call to act that a lane cannot deliver at present.
+// stranded is an urgent notification that a lane cannot deliver at present.
 type stranded struct{ channel, user, alert string }
 
 // findStranded lists what was given up, waits for the end of quiet hours, or is late at a failing
 // receiver. It reads the queue instead of following its events, so a restart changes nothing.
 func (d *dispatcher) findStranded(now time.Time) {
 	clear(d.stranded)
-	patience := map[string]time.Duration{}
+	lateAfter := map[string]time.Duration{}
 	for _, r := range d.routes {
 		if r.route != nil && len(r.route.Steps) > 0 {
-			patience[r.route.path] = r.route.fallbackAfter
+			lateAfter[r.route.path] = r.route.fallbackAfter
 		}
 	}
-	if len(patience) == 0 {
+	if len(lateAfter) == 0 {
 		return
 	}
 
@@ -29,11 +29,11 @@ func (d *dispatcher) findStranded(now time.Time) {
 		if l.parent != nil && l.user == "" {
 			continue // the channel's other recipients have it
 		}
-		for id := range l.owed {
+		for id := range l.undelivered {
 			d.stranded[stranded{l.path, l.user, id}] = true
 		}
 		for _, w := range l.waiting {
-			limit, escalates := patience[w.Route]
+			limit, escalates := lateAfter[w.Route]
 			late := l.problem != "" && now.Sub(w.Time) >= limit
 			stuck := w.Held || late
 			if !stuck || !escalates || !w.Urgent() {

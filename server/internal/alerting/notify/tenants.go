@@ -5,7 +5,7 @@ import (
 	"banyan/server/internal/core/isolation"
 )
 
-// Queues and the delivery log go by a channel's path, so that they outlive a channel that is
+// Queues and the delivery log are keyed by a channel's path, so that they outlive a channel that is
 // replaced. They must not pass to a new tenant with the name of a removed one.
 
 // tenantOf returns the ID of the tenant that a channel's path lies below, or "".

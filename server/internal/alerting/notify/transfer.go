@@ -13,9 +13,10 @@ import (
 	"banyan/store"
 )
 
-// Only a cluster's leader delivers. If a receiver gives it no answer, the fault may lie in its own
-// network. It asks the voters that have not had a turn yet to try the receiver, and passes the
-// leadership to one that gets an answer. A receiver that is gone for all causes no election.
+// Only a cluster's leader delivers. If a receiver does not answer it, the fault may lie in the
+// leader's own network. The leader then asks the voters that have not had a turn yet to try the
+// receiver, and transfers leadership to one that gets an answer. A receiver that no member can
+// reach causes no election.
 
 const (
 	// transferAfter is how long a receiver must stay unreachable after the first failed attempt.
@@ -27,13 +28,13 @@ const (
 	roundPauseFactor = 4
 	maxRoundPause    = 24 * time.Hour
 
-	// The record has the turns of each channel, by its path. An older leader would drop it from the
-	// module's own space.
+	// The record holds the turns of each channel, by path. It has its own space because an older
+	// leader would delete it from the module's space.
 	transferSpace = "notify-transfers"
 	transferKey   = "turns"
 )
 
-// turns is which members have failed to reach one channel's receiver.
+// turns records which members have failed to reach one channel's receiver.
 type turns struct {
 	Tried []string      `json:"tried"` // in this round
 	At    time.Time     `json:"at"`    // of the latest transfer

@@ -41,13 +41,13 @@ func (q *inquiry) next(s silence, now time.Time) step {
 
 	failedSince := s.attempted.After(q.began)
 	switch {
-	// The receiver is gone for all, but it may come back only for the others.
+	// No member reaches the receiver, but it may come back for the others only.
 	case q.successor == "" && failedSince && now.Sub(q.began).Abs() >= askAgainAfter:
 		return stepAsk
 	case q.successor == "":
 		return stepWait
 
-	// The receiver may just have come back for all.
+	// The receiver may just have come back for all members.
 	case !failedSince:
 		return stepRetry
 	case s.cutOff:

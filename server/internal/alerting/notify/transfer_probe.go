@@ -98,7 +98,7 @@ func (p *Prober) Serve(ctx context.Context, request []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.attemptContext(ctx)
 	defer cancel()
 	_, refused := c.outcome(ctx, "", transport.Ping(ctx, c.sender))
 	return marshal(probeReply{Answered: refused == nil || !refused.Unreached}), nil

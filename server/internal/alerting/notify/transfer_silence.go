@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// silence is the state of a channel with a page whose receiver has given the leader no answer.
+// silence is the state of a channel that has an urgent notification waiting, and whose receiver
+// does not answer the leader.
 type silence struct {
 	delivered time.Time // when this leader last reached the receiver
 	attempted time.Time // when its latest failed attempt began
@@ -16,16 +17,16 @@ type silence struct {
 
 func (l *lane) noteReach(refused *failure, now time.Time) {
 	if refused != nil && refused.Unreached {
-		l.unreached = cmp.Or(l.unreached, now)
+		l.unreachedSince = cmp.Or(l.unreachedSince, now)
 	} else {
-		l.unreached = time.Time{}
+		l.unreachedSince = time.Time{}
 	}
 }
 
 // isSilentFor reports whether a page has waited so long for a receiver that gives no answer. A tenant's
 // channel does not count, or a tenant could cause elections.
 func (l *lane) isSilentFor(span time.Duration, now time.Time) bool {
-	if l.tenant != "" || l.unreached.IsZero() || now.Sub(l.unreached) < span {
+	if l.tenant != "" || l.unreachedSince.IsZero() || now.Sub(l.unreachedSince) < span {
 		return false
 	}
 	return slices.ContainsFunc(l.waiting, func(d *delivery) bool { return d.Urgent() && !d.Held && now.Sub(d.Time) >= span })
@@ -41,7 +42,7 @@ func (q *queue) silences(now time.Time) map[string]silence {
 			continue
 		}
 		s := all[l.path]
-		s.delivered = cmp.Or(l.parent, l).last
+		s.delivered = cmp.Or(l.parent, l).lastDelivered
 		s.cutOff = s.cutOff || l.isCutOff(now)
 		if l.attempted.After(s.attempted) {
 			s.attempted = l.attempted
@@ -54,7 +55,7 @@ func (q *queue) silences(now time.Time) map[string]silence {
 // retrySilent ends the backoff of a silent channel.
 func (q *queue) retrySilent(path string) {
 	for _, l := range q.lanes {
-		if l.path == path && !l.unreached.IsZero() {
+		if l.path == path && !l.unreachedSince.IsZero() {
 			l.notBefore = time.Time{}
 		}
 	}
@@ -64,7 +65,7 @@ func (q *queue) retrySilent(path string) {
 func (d *dispatcher) forgetPauses(ctx context.Context, now time.Time) {
 	for _, l := range d.queue.lanes {
 		for _, w := range l.waiting {
-			if !l.unreached.IsZero() && w.NotBefore.After(now) {
+			if !l.unreachedSince.IsZero() && w.NotBefore.After(now) {
 				w.NotBefore = time.Time{}
 				d.queue.journal[w.key] = marshal(w)
 			}

@@ -19,7 +19,7 @@ var notStoredPath = model.MustPath("/alerts/" + builtin.NotStored)
 // the routes: the top node has no tier above that could raise it.
 type unstored struct {
 	alert  *alerts.Alert // nil while alerts are stored
-	lastAt time.Time     // when they last were not
+	lastAt time.Time     // when storing last failed
 }
 
 // reportUnstored raises and clears that alert.
@@ -45,7 +45,8 @@ func (d *dispatcher) reportUnstored(now time.Time) {
 	}
 }
 
-// newUnstoredAlert also reports whether the definition is enabled, and no maintenance covers the node.
+// newUnstoredAlert builds that alert. It also reports whether to raise it: the definition is
+// enabled, and no maintenance window covers the node.
 func (s *Service) newUnstoredAlert(now model.Time) (*alerts.Alert, bool) {
 	a := &alerts.Alert{
 		ID: lifecycle.NewID(now), Path: controller.SystemPath, Definition: notStoredPath, Node: s.cfg.Name, Label: s.cfg.Name,

@@ -44,9 +44,9 @@ type explainer struct {
 // finding is what is known of one route.
 type finding struct {
 	Standing
-	past    bool // the reason is why it did not send, and not why it does not
-	assumed bool
-	gap     string
+	past    bool   // the reason refers to an alert that the route has finished with
+	assumed bool   // inferred from the route's current settings
+	gap     string // one of the Gap constants, or empty
 }
 
 func (x *explainer) explain(ctx context.Context, found *apiv1.GetAlertResponse, events []*apiv1.Event) *apiv1.ExplainAlertResponse {
@@ -93,6 +93,7 @@ func (x *explainer) explain(ctx context.Context, found *apiv1.GetAlertResponse, 
 	return answer
 }
 
+// findAll asks all routes concurrently.
 func (x *explainer) findAll(ctx context.Context, routes []tree.Context, a *apiv1.Alert, records map[model.ContextID]record) []finding {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -110,7 +111,8 @@ func (x *explainer) findAll(ctx context.Context, routes []tree.Context, a *apiv1
 	return findings
 }
 
-// find prefers what a route says now, then what it has recorded, and only then its present settings.
+// find determines what a route has done. It prefers the route's live answer, then its recorded
+// notes, and only then an inference from its current settings.
 func (x *explainer) find(ctx context.Context, route *tree.Context, a *apiv1.Alert, r record) (f finding) {
 	f.Standing, f.gap = x.ask(ctx, route, a.GetId())
 	f.past = f.State == StateSkipped
@@ -130,7 +132,8 @@ func (x *explainer) find(ctx context.Context, route *tree.Context, a *apiv1.Aler
 	return f
 }
 
-// show applies this node's rules to a finding. cause is nil if the caller may not see it.
+// show converts a finding for the API, applying this node's access rules. cause is nil if the
+// caller may not see it.
 func (x *explainer) show(f finding, deliveries []Delivery, cause *apiv1.Alert) *apiv1.AlertRouting {
 	if !x.sees(f.Window) {
 		f.Window = model.Root
@@ -155,13 +158,13 @@ func (x *explainer) show(f finding, deliveries []Delivery, cause *apiv1.Alert) *
 	for _, d := range x.deliveries(f.Next) {
 		shown.Next = append(shown.Next, &apiv1.AlertNextStep{Time: d.GetTime(), Channel: d.GetChannel(), Event: d.GetEvent()})
 	}
-	if f.Reason == paging.ReasonUpToDate { // the route's view, which a delivery that has failed belies
+	if f.Reason == paging.ReasonUpToDate { // only the route's view, which a failed delivery can contradict
 		shown.Reason, shown.Text = "", ""
 	}
 	return shown
 }
 
-// deliveries converts those to visible channels, oldest first.
+// deliveries converts the deliveries to visible channels for the API, oldest first.
 func (x *explainer) deliveries(list []Delivery) (shown []*apiv1.AlertDelivery) {
 	slices.SortStableFunc(list, func(a, b Delivery) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Channel.String(), b.Channel.String()))
@@ -205,6 +208,7 @@ func addGap(answer *apiv1.ExplainAlertResponse, node, reason string) {
 	}
 }
 
+// addGaps adds a gap for each node whose routes or notes could not be read.
 func (x *explainer) addGaps(answer *apiv1.ExplainAlertResponse, found *apiv1.GetAlertResponse, nodes map[tree.Hop]model.Path, routes []tree.Context) {
 	searched := map[string]bool{x.node: true} // other nodes have no notes about the alert
 	for node, through := range nodes {
@@ -231,7 +235,7 @@ func (x *explainer) addGaps(answer *apiv1.ExplainAlertResponse, found *apiv1.Get
 	}
 }
 
-// summaryOf answers in one sentence. It claims no more than the caller can know.
+// summaryOf sums the answer up in one sentence. It claims no more than the caller can know.
 func summaryOf(answer *apiv1.ExplainAlertResponse, seesAll bool) string {
 	deliveries := slices.Clone(answer.GetOtherDeliveries())
 	states := map[string]int{stateOf(deliveries): 1}

@@ -47,11 +47,11 @@ func UnsentNote(t *tree.Tree, route *tree.Context, why paging.Grounds) (text str
 	}
 	fields = lifecycle.TextFields(fieldRoute, idText(route.ID), fieldReason, string(why.Reason), fieldCause, why.Cause, fieldWindow, idText(window))
 
-	told := paging.Grounds{Reason: why.Reason}
+	shown := paging.Grounds{Reason: why.Reason}
 	if hasCause(why.Reason) {
-		told.Reason = ReasonHeldBack
+		shown.Reason = ReasonHeldBack
 	}
-	return "not sent by " + route.Path.String() + ": " + textOf(told, true), fields
+	return "not sent by " + route.Path.String() + ": " + textOf(shown, true), fields
 }
 
 func idText(id model.ContextID) string {
@@ -67,8 +67,8 @@ type record struct {
 	unsent     paging.Grounds
 }
 
-// recordsOf sorts the notes among an alert's events, newest first, by route. The zero ID has those
-// that name none.
+// recordsOf groups the notes among an alert's events by route. The events are newest first. The
+// zero ID holds the notes that name no route.
 func recordsOf(v Viewer, events []*apiv1.Event) map[model.ContextID]record {
 	records := map[model.ContextID]record{}
 	for _, e := range slices.Backward(events) {
@@ -109,8 +109,8 @@ func parseDelivery(text string) (Delivery, bool) {
 	return d, err == nil
 }
 
-// channelOf returns the path here of a note's channel. If that was missing or has been removed, it
-// returns the path that the note names, which is one of the node that wrote it.
+// channelOf returns the local path of a note's channel. If the channel was missing or has been
+// removed, it returns the path in the note, which belongs to the tree of the node that wrote it.
 func channelOf(v Viewer, e *apiv1.Event, named model.Path) model.Path {
 	path, _ := model.ParsePath(e.GetPath()) // the root if it is none
 	if c, there := v.Tree.Lookup(path); path.IsRoot() || there && c.Schema.Kind == kindRoute {

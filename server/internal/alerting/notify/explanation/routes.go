@@ -46,7 +46,7 @@ func originOf(a *apiv1.Alert) model.Path {
 	return cmp.Or(definition, subject)
 }
 
-// nodesOf returns the nodes below this one that have an alert, each with a path here that leads
+// nodesOf returns the nodes below this one that have an alert, each with a local path that leads
 // through its tree.
 func nodesOf(t *tree.Tree, a *apiv1.Alert) map[tree.Hop]model.Path {
 	paths := []model.Path{originOf(a)}
@@ -93,7 +93,7 @@ func routesOf(v Viewer, a *apiv1.Alert, nodes map[tree.Hop]model.Path) (routes [
 	})
 }
 
-// ownerOf is zero for an own context.
+// ownerOf returns the node that owns a mounted context, or zero for a local one.
 func ownerOf(c *tree.Context) tree.Hop {
 	if len(c.Route) == 0 {
 		return tree.Hop{}
@@ -117,7 +117,7 @@ func (v Viewer) isUnreachable(path model.Path) bool {
 	return stale && overlay.Before == 0
 }
 
-// ask returns what a route is doing about the alert, or the gap that keeps it from saying so.
+// ask calls a route to learn what it is doing about the alert. If it cannot answer, gap says why.
 func (x *explainer) ask(ctx context.Context, route *tree.Context, id string) (s Standing, gap string) {
 	switch {
 	case route.Schema.FunctionIndex(Function.Name) < 0:
@@ -139,7 +139,8 @@ func (x *explainer) ask(ctx context.Context, route *tree.Context, id string) (s 
 	return s, GapUnreachable
 }
 
-// suppose asks a route of which nothing is recorded whether it would take a closed alert today.
+// suppose asks a route that has recorded nothing whether its current settings would match a closed
+// alert.
 func (x *explainer) suppose(ctx context.Context, route *tree.Context, a *apiv1.Alert) (s Standing, assumed bool) {
 	subject, _ := model.ParsePath(a.GetPath())
 	definition, _ := model.ParsePath(a.GetDefinition())

@@ -32,7 +32,7 @@ var deliveryColumns = []model.Column{
 	{Name: "outcome", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}, {Name: "fallback", Type: model.TypeBool},
 }
 
-// stepColumns is how many of those a delivery has that is yet to come.
+// stepColumns is how many of those columns a future delivery has.
 const stepColumns = 3
 
 // Delivery is one notification to one channel.

@@ -26,8 +26,8 @@ func (v Viewer) sees(path model.Path) bool {
 // pathOf returns a visible path of a context, which may have been removed; or the root.
 func (v Viewer) pathOf(id model.ContextID) model.Path {
 	paths := v.Tree.ByID(id)
-	if stone, removed := v.Tree.Removed(id); removed {
-		paths = append(paths, stone.Path)
+	if tombstone, removed := v.Tree.Removed(id); removed {
+		paths = append(paths, tombstone.Path)
 	}
 	for _, path := range paths {
 		if v.sees(path) {

@@ -29,8 +29,8 @@ import (
 // about, unless the request names another.
 const Definition = "/alerts/external"
 
-// roomForLinks is the number of labels from which no links are added: they must not push an alert
-// over the limit on labels.
+// roomForLinks is the number of labels at which no more link labels are added, so that they cannot
+// push an alert over the limit on labels.
 const roomForLinks = 32
 
 // incoming is the body of Alertmanager's webhook, version 4.
@@ -114,6 +114,7 @@ func (s *Receiver) receive(r *http.Request) error {
 	if err := s.checkSource(auth.CallerOf(r.Context()).Principal, path); err != nil {
 		return err
 	}
+
 	var expires model.Time
 	if text := query.Get("expire"); text != "" {
 		after, err := time.ParseDuration(text)
@@ -122,6 +123,7 @@ func (s *Receiver) receive(r *http.Request) error {
 		}
 		expires = model.TimeOf(s.Now().Add(after))
 	}
+
 	body, err := io.ReadAll(r.Body) // the listener bounds it
 	if err != nil {
 		return err
@@ -133,12 +135,13 @@ func (s *Receiver) receive(r *http.Request) error {
 	if truncated > 0 {
 		s.Log.Warn("Alertmanager left alerts out of its webhook; set its max_alerts to 0", "missing", truncated)
 	}
+
 	var wanted []alerts.External
 	for _, e := range all {
 		if lifecycle.IsDrill(e.Labels[transport.LabelID]) {
 			continue // it must not come back as a real alert
 		}
-		// An alert that this node already shows has only been to Alertmanager and back.
+		// An alert that this node already shows is an echo of one that it sent to Alertmanager.
 		if _, echo := s.Alerts.Lookup(e.Labels[transport.LabelID]); !echo || !e.Active {
 			e.Expires = expires
 			wanted = append(wanted, e)

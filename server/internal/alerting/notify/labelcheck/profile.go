@@ -4,7 +4,7 @@ import "go.yaml.in/yaml/v4"
 
 const maxProfileBytes = 1 << 20
 
-// OfProfile returns the source that the checks of a stored profile are. It reads only their names,
+// OfProfile returns the Source for the checks of a stored profile. It reads only their names,
 // because the profile may belong to a node with other drivers, or of another release.
 func OfProfile(text string) Source {
 	var document yaml.Node

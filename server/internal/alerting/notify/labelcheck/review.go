@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxDoubts = 3    // that a verdict names
-	maxKnown  = 5000 // names, and values of one name
+	maxWarnings = 3    // in one verdict
+	maxKnown    = 5000 // names, and values of one name
 )
 
 // Review collects what is known about the labels that one route names.
@@ -20,7 +20,7 @@ type Review struct {
 	terms   []tags.Term
 	groupBy []string
 
-	possible bool            // some source can meet the terms
+	possible bool            // some source can satisfy the terms
 	names    map[string]bool // of all labels that are known
 	labels   map[string]*label
 }
@@ -46,10 +46,10 @@ func NewReview(selector tags.Selector, groupBy []string) *Review {
 	return r
 }
 
-// AddUnknown takes note of alerts about whose labels nothing is known.
+// AddUnknown records that there are alerts whose labels are unknown.
 func (r *Review) AddUnknown() { r.possible = true }
 
-// Add takes note of a source.
+// Add records the labels of a source.
 func (r *Review) Add(s *Source) {
 	r.possible = r.possible || s.allows(r.terms)
 	for name, values := range s.Values {
@@ -72,7 +72,7 @@ func (r *Review) Learns(labels map[string]string) bool {
 	return false
 }
 
-// AddLabel takes note of a label that an alert has had.
+// AddLabel records a label that an alert has had.
 func (r *Review) AddLabel(name, value string) { r.note(name, value) }
 
 func (r *Review) note(name string, values ...string) {
@@ -98,23 +98,23 @@ func (r *Review) Uses(name string) bool { return r.labels[name] != nil }
 // Verdict returns a problem if no alert can match the selector, and otherwise a warning if the route
 // names something unknown. At most one of them is not empty.
 func (r *Review) Verdict() (problem, warning string) {
-	var doubts []string
+	var warnings []string
 	for _, t := range r.terms {
-		if doubt := r.doubtTerm(t); doubt != "" {
-			doubts = append(doubts, doubt)
+		if doubt := r.checkTerm(t); doubt != "" {
+			warnings = append(warnings, doubt)
 		}
 	}
 	for _, name := range r.groupBy {
-		if doubt := r.doubtName(name); doubt != "" {
-			doubts = append(doubts, "in group_by, "+doubt)
+		if doubt := r.checkName(name); doubt != "" {
+			warnings = append(warnings, "in group_by, "+doubt)
 		}
 	}
 
-	doubts = slices.Compact(doubts)
-	if more := len(doubts) - maxDoubts; more > 0 {
-		doubts = append(doubts[:maxDoubts], fmt.Sprintf("and %d more", more))
+	warnings = slices.Compact(warnings)
+	if more := len(warnings) - maxWarnings; more > 0 {
+		warnings = append(warnings[:maxWarnings], fmt.Sprintf("and %d more", more))
 	}
-	switch text := strings.Join(doubts, "; "); {
+	switch text := strings.Join(warnings, "; "); {
 	case r.possible:
 		return "", text
 	case text == "":
@@ -124,7 +124,8 @@ func (r *Review) Verdict() (problem, warning string) {
 	}
 }
 
-func (r *Review) doubtName(name string) string {
+// checkName returns a warning if no alert is known to have a label, or "".
+func (r *Review) checkName(name string) string {
 	if l := r.labels[name]; r.names[name] || l != nil && l.hinted {
 		return ""
 	}
@@ -132,13 +133,15 @@ func (r *Review) doubtName(name string) string {
 	return fmt.Sprintf("no alert is known to have the label %.64q%s", name, hint)
 }
 
-func (r *Review) doubtTerm(t tags.Term) string {
+// checkTerm returns a warning if no alert is known to have a term's label or value, or "".
+func (r *Review) checkTerm(t tags.Term) string {
 	l := r.labels[t.Key]
-	if doubt := r.doubtName(t.Key); doubt != "" || t.Value == "" || l.values[t.Value] {
+	if doubt := r.checkName(t.Key); doubt != "" || t.Value == "" || l.values[t.Value] {
 		return doubt
 	}
 
-	// Where values cannot be listed, only one that is near another is suspect; web2 is no misspelt web1.
+	// Where values cannot be listed, only one that is close to a known value is suspect. Digits do
+	// not count: web2 is not a misspelling of web1.
 	known, anyValue := slices.Collect(maps.Keys(l.values)), l.free || l.hinted
 	if anyValue {
 		stem := withoutDigits(t.Value)

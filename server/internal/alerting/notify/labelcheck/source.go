@@ -18,7 +18,7 @@ const LabelCheck = "check"
 // Source describes the labels of the alerts of one origin, such as a definition. The zero value is
 // that of alerts without labels. It is immutable.
 type Source struct {
-	Values map[string][]string // the names that are known, with the values that are
+	Values map[string][]string // the known names, with their known values
 	Free   map[string]bool     // those of them that can have other values too
 	Hinted []string            // names that it probably has, with any value
 	Open   bool                // it can have any label that is not in Values
@@ -29,8 +29,9 @@ var seriesLabels = []string{"path", "kind", "node", "node_id", "job", "instance"
 
 var word = regexp.MustCompile(`[A-Za-z_]\w*`)
 
-// OfDefinition returns the source that a definition is, unless it is a built-in one that holds the alerts
-// of checks or of other systems. Alerts on a query have the labels of its series, which can be any.
+// OfDefinition returns the Source for a definition. It is not for the built-in ones that hold the
+// alerts of checks or of other systems. Alerts on a query have the labels of its series, which can
+// be any.
 func OfDefinition(get func(string) model.Value) Source {
 	query := get(series.SettingQuery).Text()
 	if query == "" {
@@ -73,7 +74,7 @@ func (s *Source) Fixes(name string) bool {
 	return known && !s.Free[name]
 }
 
-// allows reports whether an alert of the source can meet the terms that ask for a label.
+// allows reports whether an alert of the source can satisfy the terms that require a label.
 func (s *Source) allows(terms []tags.Term) bool {
 	met := map[string]bool{}
 	for _, t := range terms {

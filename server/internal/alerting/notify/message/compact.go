@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// variedFirst moves the first alert of each kind before further ones of the same severity and section,
-// so that twenty ports do not bury one UPS. The alerts are sorted by those two already.
+// variedFirst moves the first alert of each kind ahead of repeats within the same severity and
+// section, so that twenty ports do not bury one UPS. The alerts must already be sorted by severity
+// and section.
 func variedFirst(alerts []*Alert) []*Alert {
 	type place struct{ run, repeat int }
 	places, seen, run := map[*Alert]place{}, map[string]int{}, 0
@@ -38,15 +39,15 @@ func Fit(n *Notification, maxBytes, maxLines int) string {
 
 	all := compactSections(n.local())
 	text := ""
-	for each := min(len(n.Alerts), maxLines); each > 0; each-- {
-		if text = compactText(n, all, each); fits(text) {
+	for perSection := min(len(n.Alerts), maxLines); perSection > 0; perSection-- {
+		if text = compactText(n, all, perSection); fits(text) {
 			break
 		}
 	}
 	return Clip(text, maxBytes)
 }
 
-// compactSections has a line in place of each card.
+// compactSections is sections with a single line in place of each card.
 func compactSections(n *Notification) []section {
 	all := sections(n)
 	for i := range all {
@@ -63,8 +64,8 @@ func compactSections(n *Notification) []section {
 	return all
 }
 
-// compactText has at most so many lines of each section.
-func compactText(n *Notification, all []section, each int) string {
+// compactText renders at most perSection lines of each section.
+func compactText(n *Notification, all []section, perSection int) string {
 	const maxLineBytes = 200
 
 	var lines []string
@@ -75,11 +76,11 @@ func compactText(n *Notification, all []section, each int) string {
 		if s.Heading != "" && s.Len() > 0 {
 			lines = append(lines, "", fmt.Sprintf("%s (%d)", s.Heading, s.Len()))
 		}
-		for _, l := range s.Lines[:min(each, len(s.Lines))] {
+		for _, l := range s.Lines[:min(perSection, len(s.Lines))] {
 			lines = append(lines, Clip(l.Text, maxLineBytes))
 		}
-		if len(s.Lines) > each {
-			lines = append(lines, fmt.Sprintf("… and %d more", len(s.Lines)-each))
+		if len(s.Lines) > perSection {
+			lines = append(lines, fmt.Sprintf("… and %d more", len(s.Lines)-perSection))
 		}
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n"))

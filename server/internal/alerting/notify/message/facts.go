@@ -32,7 +32,8 @@ func (s section) alerts() (all []*Alert) {
 	return all
 }
 
-// card is what the text and the HTML say about one alert. All of it is single lines of plain text.
+// card is what the text and the HTML say about one alert. Every field is a single line of plain
+// text.
 type card struct {
 	State, Message, Link string
 	Facts                []fact
@@ -63,21 +64,23 @@ func sections(n *Notification) []section {
 		}
 		return []section{all}
 	}
+
 	all := []section{sectionActive: {Heading: "Active now"}, sectionEnded: {Heading: "Ended"}, sectionMissed: {Heading: "Came and went"}}
 	latest := map[string]int{}
 	occurrences := map[string]map[string]bool{}
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for i := range n.Alerts {
 		a := &n.Alerts[i]
 		series := a.Series()
 		if occurrences[series] == nil {
-			occurrences[series], told[series] = map[string]bool{}, !a.Missed && (a.Event != EventRaised || a.Was != "")
+			occurrences[series], reported[series] = map[string]bool{}, !a.Missed && (a.Event != EventRaised || a.Was != "")
 		}
 		latest[series], occurrences[series][a.ID] = i, true
 	}
+
 	for _, i := range slices.Sorted(maps.Values(latest)) {
 		a, at := &n.Alerts[i], sectionActive
-		if IsEnd(a.Event) && told[a.Series()] {
+		if IsEnd(a.Event) && reported[a.Series()] {
 			at = sectionEnded
 		} else if IsEnd(a.Event) || a.Restart {
 			at = sectionMissed
@@ -91,6 +94,7 @@ func sections(n *Notification) []section {
 	return all
 }
 
+// cardOf builds the card for an event of an alert.
 func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 	what, cause := headline(a)
 	if IsEnd(event) {
@@ -107,6 +111,7 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 			c.Facts = append(c.Facts, fact{name, value})
 		}
 	}
+
 	add("State", stateOf(a, event))
 	if !IsEnd(event) {
 		add("Flapping", flappingOf(a))
@@ -122,6 +127,7 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 	if detailed {
 		add("Limit", a.Limit)
 	}
+
 	if event == EventResolved {
 		ended := a.Ended
 		if ended.IsZero() {
@@ -145,7 +151,7 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 	return c
 }
 
-// stateOf explains what the event's name does not.
+// stateOf returns an explanation of the alert's state, if the event's name is not enough.
 func stateOf(a *Alert, event string) string {
 	switch {
 	case event == EventResolved && regraded(a):
@@ -189,8 +195,8 @@ func valueAdds(a *Alert, event string) bool {
 	return true
 }
 
-// valueOf never gives the value that raised an alert, or one that has waited in the queue, as the
-// current one.
+// valueOf describes an alert's current value and the one that raised it. It labels a value as "now"
+// only if it has not waited in the queue.
 func valueOf(a *Alert, event string, attempted time.Time) string {
 	var now, then string
 	if a.Current != "" && !a.Unknown && event != EventWithdrawn {
@@ -247,8 +253,9 @@ func formatDuration(d time.Duration) string {
 	return strings.TrimSuffix(fmt.Sprintf("%d d %d h", s/86400, s%86400/3600), " 0 h")
 }
 
-// defaultTitle differs between the events of an alert only in its tag, which mail programs ignore
-// when they group by subject, unless the message itself changes.
+// defaultTitle returns the title for a notification without a template. Unless the message changes,
+// the titles of one alert's events differ only in their tag, which mail programs ignore when they
+// group by subject.
 func defaultTitle(n *Notification) string {
 	if n.Summary != nil {
 		return summaryTitle(n)

@@ -60,7 +60,7 @@ func withoutHint(cause string) string {
 	return cause
 }
 
-// subject says where and what, and names the site, the device and the part once each.
+// subject says where and what the problem is, naming the site, the device and the part once each.
 func subject(a *Alert) string {
 	what, _ := headline(a)
 	labels := strings.Split(a.Label, ", ") // the device, then its part
@@ -82,7 +82,7 @@ func subject(a *Alert) string {
 	return joined(": ", joined(" / ", site, label), what)
 }
 
-// mentions reports whether a text has a name, other than as a part of a longer one.
+// mentions reports whether a text contains a name, other than as a part of a longer one.
 func mentions(text, name string) bool {
 	if name == "" {
 		return false

@@ -20,7 +20,8 @@ var mailTemplate = template.Must(template.New("mail").Funcs(template.FuncMap{
 	"runbook": func(f fact) bool { return f.Name == "Runbook" && webAddress.MatchString(f.Value) },
 }).Parse(mailSource))
 
-// colorOf is green for a recovery only. Each has a contrast of at least 4.5 to white.
+// colorOf returns a card's colour, which is green only for a recovery. Each has a contrast of at
+// least 4.5 against white.
 func colorOf(c card) string {
 	switch {
 	case c.event == EventResolved:

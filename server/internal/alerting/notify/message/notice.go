@@ -8,7 +8,7 @@ import (
 // NoticePrefix begins the ID of an Alert that is only a message to a user about the incident at its Path.
 const NoticePrefix = "notice-"
 
-// IsNotice reports whether no real alert stands behind a.
+// IsNotice reports whether a is only a notice, not a real alert.
 func (a *Alert) IsNotice() bool { return strings.HasPrefix(a.ID, NoticePrefix) }
 
 func (a *Alert) incidentID() string { return path.Base(a.Path) }

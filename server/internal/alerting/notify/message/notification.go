@@ -54,11 +54,11 @@ type Alert struct {
 
 	// These are set in a notification that was merged from several.
 	Event  string `json:"event,omitempty"`
-	Missed bool   `json:"missed,omitempty"` // it came and went before the receiver could be told
+	Missed bool   `json:"missed,omitempty"` // it began and ended before the receiver could be notified
 
 	// These are set for an alert in the summary of an outage, or one that is flapping.
 	Restart       bool      `json:"restart,omitempty"`     // it only says that a device has restarted; its end is not sent
-	Occurrences   int       `json:"occurrences,omitempty"` // that this mention stands for
+	Occurrences   int       `json:"occurrences,omitempty"` // how many occurrences this entry covers
 	Flapping      bool      `json:"flapping,omitempty"`
 	FlappingSince time.Time `json:"flapping_since,omitzero"`
 	Settled       bool      `json:"settled,omitempty"` // it has stopped flapping
@@ -75,7 +75,8 @@ type Alert struct {
 	Description string    `json:"description,omitempty"`
 	Runbook     string    `json:"runbook,omitempty"`
 
-	// Was is the severity that the receiver last heard of, if the alert is raised again because it got worse.
+	// Was is the severity that the receiver last heard of, if the alert is raised again because it
+	// got worse.
 	Was     string    `json:"was,omitempty"`
 	Comment string    `json:"comment,omitempty"` // of the acknowledgement
 	Reason  string    `json:"reason,omitempty"`  // why it is unknown, was withdrawn, or ended by a user or a timer
@@ -106,7 +107,7 @@ type Notification struct {
 	Alerts   []Alert   `json:"alerts"`         // most severe first, never empty
 	Summary  *Summary  `json:"summary,omitempty"`
 
-	Recipients []string  `json:"-"` // those of the channel's who get this attempt; nil for all
+	Recipients []string  `json:"-"` // the channel's recipients who get this attempt; nil for all
 	Attempted  time.Time `json:"-"` // the time of this attempt
 
 	zone   *time.Location // of the times in its texts; nil is UTC

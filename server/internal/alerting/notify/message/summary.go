@@ -16,7 +16,7 @@ type Summary struct {
 	Back []Return `json:"back,omitempty"` // the longest outage first
 }
 
-// Return is the end of the outage of one link or device, or of its flapping.
+// Return is the recovery of one link or device from an outage, or the end of its flapping.
 type Return struct {
 	Alert string    `json:"alert"` // the ID of its latest occurrence
 	Name  string    `json:"name"`
@@ -28,7 +28,7 @@ type Return struct {
 	Earlier int           `json:"earlier,omitempty"`
 	Between time.Duration `json:"between,omitempty"`
 	Drops   int           `json:"drops,omitempty"` // if it was flapping
-	Down    bool          `json:"down,omitempty"`  // it has settled down, or is down again
+	Down    bool          `json:"down,omitempty"`  // it has stopped flapping and stays down, or is down again
 	Again   time.Time     `json:"again,omitzero"`  // since when it is down again
 	// Uncounted means that there may have been more drops, and that the last was before Ended.
 	Uncounted bool `json:"uncounted,omitempty"`
@@ -65,11 +65,12 @@ func CompareInSummary(a, b *Alert) int {
 	if a.Restart && b.Restart {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), Compare(a, b))
 	}
-	return cmp.Or(cmp.Compare(summarySection(a), summarySection(b)), cmp.Compare(interest(b), interest(a)), Compare(a, b))
+	return cmp.Or(cmp.Compare(summarySection(a), summarySection(b)), cmp.Compare(summaryRank(b), summaryRank(a)), Compare(a, b))
 }
 
-// interest puts a root cause before the alerts that are unknown behind it.
-func interest(a *Alert) int {
+// summaryRank orders alerts within a section, highest first. It puts a root cause before the alerts
+// that are unknown because of it.
+func summaryRank(a *Alert) int {
 	switch {
 	case a.Settled:
 		return 2
@@ -86,7 +87,7 @@ type line struct{ Text, Link string }
 func summarySections(n *Notification) []section {
 	intro := section{}
 	for _, r := range n.Summary.Back[:min(len(n.Summary.Back), maxReturns)] {
-		intro.Lines = append(intro.Lines, line{Text: OneLine(r.story(n.Time.Location()))})
+		intro.Lines = append(intro.Lines, line{Text: OneLine(r.describe(n.Time.Location()))})
 	}
 	if more := len(n.Summary.Back) - maxReturns; more > 0 {
 		intro.Lines = append(intro.Lines, line{Text: fmt.Sprintf("And %d more.", more)})
@@ -96,7 +97,7 @@ func summarySections(n *Notification) []section {
 		summaryNew: {Heading: "New"}, summaryKnown: {Heading: "Still active"},
 		summaryMissed: {Heading: "Came and went"}, summaryEnded: {Heading: "Ended"}, summaryRestarted: {Heading: "Restarted"},
 	}
-	for i, a := range newsIn(n) {
+	for i, a := range reportableAlerts(n) {
 		if at := summarySection(a); at <= summaryKnown {
 			event := a.Event
 			if event == EventKnown { // the heading says that
@@ -131,8 +132,9 @@ func (s *section) foldLines() {
 	s.Lines = []line{{Text: strings.Join(names, ", ")}}
 }
 
-// newsIn returns a summary's alerts, without the outage of each device that only took its time to restart.
-func newsIn(n *Notification) (news []*Alert) {
+// reportableAlerts returns a summary's alerts, without the outages of devices that were only
+// restarting.
+func reportableAlerts(n *Notification) (news []*Alert) {
 	restarted := map[string]bool{}
 	for i := range n.Alerts {
 		if a := &n.Alerts[i]; a.Restart {
@@ -183,7 +185,8 @@ func (r Return) subject() string {
 	return joined(" / ", Clip(r.Site, 60), Clip(r.Name, 60))
 }
 
-func (r Return) story(zone *time.Location) string {
+// describe returns one sentence about the outage.
+func (r Return) describe(zone *time.Location) string {
 	since, ended := formatTime(r.Since.In(zone)), formatTime(r.Ended.In(zone))
 	name := r.subject()
 	if r.Link {
@@ -209,8 +212,8 @@ func (r Return) story(zone *time.Location) string {
 	return fmt.Sprintf("%s went down %d times since %s, and has stayed %s since %s.", name, r.Drops, since, state, ended)
 }
 
-// summaryTitle begins with the worst that is still open, because a phone shows little more. What is back
-// follows, and then what came and went.
+// summaryTitle begins with the worst alert that is still open, because a phone shows little more.
+// It continues with what has recovered, and then with what came and went.
 func summaryTitle(n *Notification) string {
 	back := n.Summary.Back
 	fresh := inSection(n, summaryNew)
@@ -226,7 +229,7 @@ func summaryTitle(n *Notification) string {
 		tag = "recovered"
 	}
 
-	if len(back) == 1 && back[0].Down { // whatIsBack says that
+	if len(back) == 1 && back[0].Down { // recoveryTitle says that
 		itself := func(a *Alert) bool { return a.Occurrences > 1 && cmp.Or(a.Label, path.Base(a.Path)) == back[0].Name }
 		fresh = slices.DeleteFunc(fresh, itself)
 		known = slices.DeleteFunc(known, itself)
@@ -235,8 +238,8 @@ func summaryTitle(n *Notification) string {
 		missed = slices.DeleteFunc(missed, func(a *Alert) bool { return a.Level() < model.SeverityCritical })
 	}
 
-	lead := whatIsBack(back)
-	if settled := slices.DeleteFunc(newsIn(n), func(a *Alert) bool { return !a.Settled }); lead == "" && len(settled) > 0 {
+	lead := recoveryTitle(back)
+	if settled := slices.DeleteFunc(reportableAlerts(n), func(a *Alert) bool { return !a.Settled }); lead == "" && len(settled) > 0 {
 		named, state := worstOf(settled), "active"
 		if IsEnd(named.Event) {
 			state = named.Event
@@ -260,9 +263,10 @@ func summaryTitle(n *Notification) string {
 }
 
 func inSection(n *Notification, wanted int) []*Alert {
-	return slices.DeleteFunc(newsIn(n), func(a *Alert) bool { return summarySection(a) != wanted })
+	return slices.DeleteFunc(reportableAlerts(n), func(a *Alert) bool { return summarySection(a) != wanted })
 }
 
+// firstOf returns "WHAT: " followed by the worst of the alerts and the number of others, or "".
 func firstOf(alerts []*Alert, what string) string {
 	switch len(alerts) {
 	case 0:
@@ -273,7 +277,8 @@ func firstOf(alerts []*Alert, what string) string {
 	return fmt.Sprintf("%s: %s (+%d)", what, subject(worstOf(alerts)), len(alerts)-1)
 }
 
-func whatIsBack(back []Return) string {
+// recoveryTitle returns the part of a title about the links and devices that have recovered.
+func recoveryTitle(back []Return) string {
 	if len(back) == 0 {
 		return ""
 	}

@@ -108,7 +108,7 @@ func ParseTemplate(setting, source string, escape Escaper) (*template.Template, 
 }
 
 // prepare appends the escape function to every action that prints. It returns the first node that
-// could make the template run without bound.
+// could make the template run without bound, with the reason.
 func prepare(list *parse.ListNode, loops int) (parse.Node, string) {
 	if list == nil {
 		return nil, ""

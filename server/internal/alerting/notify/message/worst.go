@@ -21,14 +21,14 @@ func worstOf(alerts []*Alert) *Alert {
 			lastIf(a.Drill(), b.Drill()),
 			lastIf(!a.isEquipmentFault(), !b.isEquipmentFault()),
 			cmp.Compare(b.Level(), a.Level()),
-			lastIf(a.isOwnTrouble(), b.isOwnTrouble()),
+			lastIf(a.isSelfMonitoring(), b.isSelfMonitoring()),
 			lastIf(a.Unknown, b.Unknown),
 			lastIf(a.AcknowledgedBy != "", b.AcknowledgedBy != ""),
 		)
 	})
 }
 
-// lastIf orders that of two last for which a condition holds.
+// lastIf is a comparison that sorts true after false.
 func lastIf(a, b bool) int {
 	switch {
 	case a == b:
@@ -39,14 +39,17 @@ func lastIf(a, b bool) int {
 	return -1
 }
 
-// isEquipmentFault reports whether an alert comes before even the critical troubles of Banyan itself.
-func (a *Alert) isEquipmentFault() bool { return a.Level() >= model.SeverityError && !a.isOwnTrouble() }
+// isEquipmentFault reports whether an alert is an error or worse on monitored equipment. These rank
+// before even critical alerts about Banyan itself.
+func (a *Alert) isEquipmentFault() bool {
+	return a.Level() >= model.SeverityError && !a.isSelfMonitoring()
+}
 
 // ofEquipment are the built-in definitions that stand for equipment although their subject is no device.
 var ofEquipment = []string{"link-down", "alert-log", builtin.BlindLimit, builtin.External, builtin.IncidentWaiting}
 
-// isOwnTrouble reports whether an alert is about Banyan itself, such as a channel or a backup.
-func (a *Alert) isOwnTrouble() bool {
+// isSelfMonitoring reports whether an alert is about Banyan itself, such as a channel or a backup.
+func (a *Alert) isSelfMonitoring() bool {
 	name := a.builtinName()
 	return name != "" && !slices.Contains(ofEquipment, name) && !strings.Contains(a.Path, "/devices/")
 }
@@ -58,6 +61,8 @@ func (a *Alert) builtinName() string {
 		return ""
 	}
 	return name
+	// tagOf returns the title's tag for some open alerts: their highest severity, with "acknowledged"
+	// added if all are.
 }
 
 // tagOf gives the highest severity of some open alerts, and says if none of them waits for anybody.

@@ -24,7 +24,8 @@ const (
 // alertID strips the severity from the key of an alert that got worse.
 func (ack acknowledgement) alertID() string { return strings.TrimSuffix(ack.key, "-"+ack.severity) }
 
-// withListed repeats what happened to a shared incident for each further alert that it lists.
+// withListed adds a copy of each acknowledgement for every further alert that its shared incident
+// lists.
 func withListed(found []acknowledgement, shared map[string][]string) []acknowledgement {
 	all := slices.Clone(found)
 	for _, ack := range found {
@@ -41,7 +42,8 @@ func (ack acknowledgement) applies(a *alerts.Alert) bool {
 	return a.AcknowledgedBy == "" && !pending && ack.isCurrent(a)
 }
 
-// isCurrent reports whether nothing has happened to the alert that the incident does not show.
+// isCurrent reports whether the acknowledgement is for the alert's current state: the alert has not
+// got worse or been unacknowledged since.
 func (ack acknowledgement) isCurrent(a *alerts.Alert) bool {
 	severity, _ := model.ParseSeverity(ack.severity) // an unknown one is the lowest
 	if lesserPage := a.Worsened > 0 && severity < a.Severity; lesserPage {
@@ -78,6 +80,7 @@ func (ack acknowledgement) token() string {
 	return fmt.Sprintf("%x", sum[:12])
 }
 
+// act sends an action to the alert's owner, unless its record shows it already.
 func (m *module) act(ctx context.Context, who access.Principal, a *alerts.Alert, action *lifecycle.Action) error {
 	action.Alert = a.IDAtOwner()
 	if a.Shows(action) {

@@ -29,7 +29,8 @@ type incident struct {
 	}
 }
 
-// latest ignores what a service has acknowledged, which includes the channel's own events.
+// latest returns the most recent acknowledgement by a user. It ignores those by a service, which
+// include the channel's own events.
 func (in incident) latest() (found acknowledgement) {
 	for _, a := range in.Acknowledgements {
 		byUser := a.Acknowledger.Type == "user_reference" || a.Acknowledger.Type == "user"
@@ -40,7 +41,8 @@ func (in incident) latest() (found acknowledgement) {
 	return found
 }
 
-// lapse has the time at which a triggered incident became so again. It is zero for one that always was.
+// lapse returns the time at which an incident went back to triggered. It is zero for one that was
+// never acknowledged.
 func (in incident) lapse() (found acknowledgement) {
 	if in.Changed.After(in.Created) {
 		found.time = in.Changed
@@ -58,7 +60,7 @@ type alert struct {
 // client reads the REST API v2.
 type client struct {
 	api   *jsonapi.Client
-	known map[string]map[string][]acknowledgement // by status, then by incident and time, so that its alerts are fetched once
+	known map[string]map[string][]acknowledgement // alerts by status, then by incident and time; avoids fetching them again
 }
 
 func (c *client) incidents(ctx context.Context, status string) ([]incident, error) {
@@ -85,8 +87,8 @@ func (c *client) lapses(ctx context.Context) ([]acknowledgement, error) {
 	return c.collect(ctx, "triggered", incident.lapse)
 }
 
-// collect repeats the latest change of each incident in a status for its alerts. With an error, it
-// still returns what it could read.
+// collect returns the latest change of each incident in a status, once for each of its alerts. With
+// an error, it still returns what it could read.
 func (c *client) collect(ctx context.Context, status string, changeOf func(incident) acknowledgement) (all []acknowledgement, failed error) {
 	incidents, err := c.incidents(ctx, status)
 	if err != nil {
@@ -114,7 +116,7 @@ func (c *client) collect(ctx context.Context, status string, changeOf func(incid
 	return all, failed
 }
 
-// covered repeats an acknowledgement for each alert that its incident had by then.
+// covered returns a copy of an acknowledgement for each alert that its incident had by then.
 func (c *client) covered(ctx context.Context, id string, ack acknowledgement) (all []acknowledgement, err error) {
 	alerts, err := jsonapi.Pages(func(offset int) ([]alert, bool, error) {
 		var page struct {

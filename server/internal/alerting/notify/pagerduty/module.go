@@ -104,6 +104,7 @@ func (m *module) start(ctx context.Context, c *tree.Context) (stop func()) {
 	}
 }
 
+// loop polls for one webhook, with backoff after failures, until ctx ends.
 func (m *module) loop(ctx context.Context, c *tree.Context) {
 	interval := max(c.SettingNamed(settingInterval).Duration(), time.Second)
 	retries := backoff.Policy{First: interval, Max: max(interval, 2*time.Minute)}
@@ -146,6 +147,8 @@ func (m *module) clientOf(ctx context.Context, c *tree.Context) (*client, error)
 	})
 }
 
+// poll applies PagerDuty's acknowledgements and their lapses, with the rights of the channel's
+// author.
 func (m *module) poll(ctx context.Context, c *tree.Context, from *client) error {
 	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil || !author.Present(m.Tree, m.Router.Decider(), c.Path, kindWebhook) {
@@ -168,6 +171,7 @@ func (m *module) poll(ctx context.Context, c *tree.Context, from *client) error 
 	return err
 }
 
+// publish sets the channel's variable api_problem.
 func (m *module) publish(c *tree.Context, problem error) {
 	value := model.String("")
 	if problem != nil {

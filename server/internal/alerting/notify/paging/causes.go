@@ -8,27 +8,28 @@ import (
 )
 
 const (
-	// causeGrace is how long an alert stays hidden after its root cause has ended, while it waits for
-	// its first input. Otherwise all that is about to clear would be announced first.
+	// causeGrace is how long an alert stays hidden after its root cause has ended, while it waits
+	// for its first input. Otherwise alerts that are about to clear would be notified first.
 	causeGrace = time.Minute
 	// maxCauses bounds a walk from cause to cause, which a misconfiguration can make circular.
 	maxCauses = 8
 )
 
 // causes is what a tracker knows of root causes. A root cause hides an alert only on a route that
-// reports that cause, and the cause is then reported with the severity of the worst that it hides.
+// reports that cause. The cause is then reported with the severity of the worst alert that it
+// hides.
 type causes struct {
-	consequences map[string]*Entry         // the alerts that have a root cause
-	urgency      map[string]model.Severity // by the ID of a cause
-	dark         map[model.Path]darkness   // the trees below the links that were reported as down
+	consequences   map[string]*Entry         // the alerts that have a root cause
+	hiddenSeverity map[string]model.Severity // the worst severity that each cause hides, by its ID
+	linkOutages    map[model.Path]linkOutage // by the mount points of the links that were reported as down
 }
 
 func newCauses() causes {
-	return causes{consequences: map[string]*Entry{}, urgency: map[string]model.Severity{}, dark: map[model.Path]darkness{}}
+	return causes{consequences: map[string]*Entry{}, hiddenSeverity: map[string]model.Severity{}, linkOutages: map[model.Path]linkOutage{}}
 }
 
-// explanation returns the root cause that stands in for an alert on this route, or nil.
-func (t *Tracker) explanation(e *Entry) *Entry {
+// rootCauseOf returns the root cause that this route reports in place of an alert, or nil.
+func (t *Tracker) rootCauseOf(e *Entry) *Entry {
 	c := e
 	for range maxCauses {
 		c = t.entries[c.Cause]
@@ -37,14 +38,14 @@ func (t *Tracker) explanation(e *Entry) *Entry {
 		}
 
 		switch {
-		// It was reported urgently enough.
+		// The cause was reported with a high enough severity.
 		case c.Told() && c.Sent.Severity >= e.Alert.Level():
 			return c
-		// A further cause may stand in for both.
+		// The cause is itself hidden, and its own cause may explain both.
 		case c.Hiding == BehindCause && c.Cause != "":
 			continue
-		// It will not be reported, or not again.
-		case c.held(), c.Phase == PhaseHandled, c.Told() && c.acknowledged(), !c.Told() && c.doubtful():
+		// The cause will not be reported, or not again.
+		case c.held(), c.Phase == PhaseHandled, c.Told() && c.acknowledged(), !c.Told() && c.unconfirmed():
 			return nil
 		}
 		return c
@@ -52,20 +53,20 @@ func (t *Tracker) explanation(e *Entry) *Entry {
 	return nil
 }
 
-// updateHiding decides whether a root cause hides an alert. When that ends, an alert that was sent
-// before is repeated only after the single outage of a device. A link's outage changes nothing at its
-// site, and whatever flaps would repeat it each time.
+// updateHiding decides whether a root cause hides an alert. When the hiding ends, an alert that was
+// sent before gets a reminder only if the cause was a single outage of a device. A link's outage
+// changes nothing at its site, and a flapping cause would trigger a reminder each time.
 func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	if t.entries[e.Alert.ID] != e {
 		return
 	}
 	was := e.Hiding
 
-	switch cause := t.explanation(e); {
+	switch cause := t.rootCauseOf(e); {
 	case cause != nil:
 		e.Hiding = BehindCause
 		e.hiddenBy = cause.Alert.ID
-		e.repeatAfterCause = !cause.ofLink() && !t.flaps[cause.Alert.Series()].recurring()
+		e.repeatAfterCause = !cause.isLinkCause() && !t.flaps[cause.Alert.Series()].recurring()
 	case e.Cause != "" && fault.Planted(fault.UntoldCauseSuppresses):
 		e.Hiding = BehindCause
 	case was == BehindCause && e.Blind:
@@ -75,29 +76,29 @@ func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	case was != Shown:
 		e.Hiding = Shown
 		if e.repeatAfterCause {
-			e.outdate(ReasonSuppressionEnded)
+			e.forceReminder(ReasonSuppressionEnded)
 		}
 	}
 
 	if e.Hiding != was {
-		t.touch(e)
+		t.markDirty(e)
 	}
 }
 
-// weigh finds for each root cause the worst alert that it hides and that needs attention.
-func (t *Tracker) weigh() {
-	clear(t.urgency)
+// updateCauseSeverities finds, for each root cause, the worst unattended alert that it hides.
+func (t *Tracker) updateCauseSeverities() {
+	clear(t.hiddenSeverity)
 	for _, e := range t.consequences {
 		if !e.live() || e.held() || e.acknowledged() {
 			continue
 		}
-		if c := t.explanation(e); c != nil {
-			t.urgency[c.Alert.ID] = max(t.urgency[c.Alert.ID], e.Alert.Level())
+		if c := t.rootCauseOf(e); c != nil {
+			t.hiddenSeverity[c.Alert.ID] = max(t.hiddenSeverity[c.Alert.ID], e.Alert.Level())
 		}
 	}
 }
 
 // severityOf is the severity with which an alert is reported.
 func (t *Tracker) severityOf(e *Entry) model.Severity {
-	return max(e.Alert.Level(), t.urgency[e.Alert.ID])
+	return max(e.Alert.Level(), t.hiddenSeverity[e.Alert.ID])
 }

@@ -13,21 +13,24 @@ import (
 )
 
 const (
-	// powerCutWithin is how long after a UPS has reported a power cut the failures at its site belong to that.
+	// powerCutWithin is how long after a UPS has reported a power cut the failures at its site are
+	// attributed to it.
 	powerCutWithin = time.Hour
 	// maxCombined is how many alerts one incident lists. Further ones get another incident.
 	maxCombined = 500
-	// maxListedBytes limits the message of each in that list.
+	// maxListedBytes limits the message of each alert in that list.
 	maxListedBytes = 200
 )
 
-// Deferral is a pager that was not sent an alert, so that an outage opens few incidents there.
+// Deferral records that an alert was not sent to a pager, so that an outage opens few incidents
+// there.
 type Deferral struct {
 	Channel string    `json:"channel"`
 	Since   time.Time `json:"since"`            // when it began to wait
-	Lead    string    `json:"lead,omitempty"`   // the alert whose incident stands for it; empty while it waits
+	Lead    string    `json:"lead,omitempty"`   // the alert whose incident covers it; empty while it waits
 	Listed  bool      `json:"listed,omitempty"` // that incident names it
-	// Ended is the lead once that has recovered. Its incident stays open until all that it lists have.
+	// Ended is the lead alert once it has recovered. Its incident stays open until all the alerts
+	// that it lists have recovered too.
 	Ended *message.Alert `json:"ended,omitempty"`
 }
 
@@ -39,8 +42,8 @@ func (s *Sent) endDeferral(channel string) {
 	s.Deferred = slices.DeleteFunc(slices.Clone(s.Deferred), func(d Deferral) bool { return d.Channel == channel })
 }
 
-// combine takes a call to act that was just recorded, and returns the channels that are sent it now.
-// informed are those that knew of the alert before.
+// combine takes a raise, escalation or reminder that was just recorded, and returns the channels to
+// send it to now. informed are the channels that already knew of the alert.
 func (t *Tracker) combine(e *Entry, why Reason, to, informed []string, s Situation) (now []string) {
 	for _, channel := range to {
 		if slices.Contains(informed, channel) || !t.defers(e, why, channel, s) {
@@ -54,7 +57,8 @@ func (t *Tracker) combine(e *Entry, why Reason, to, informed []string, s Situati
 	return now
 }
 
-// defers decides whether a channel is not sent an alert that is new to it, and notes that in the entry.
+// defers decides whether to withhold an alert from a channel that does not know of it yet, and
+// records that in the entry.
 func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool {
 	d := Deferral{Channel: channel, Since: s.Now}
 	switch {
@@ -62,14 +66,14 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 		return false
 
 	// No incident lists it, so nobody there has heard of it.
-	case why == ReasonRepeat && !e.restart() && !e.isListedAt(channel):
+	case why == ReasonRepeat && !e.isRestart() && !e.isListedAt(channel):
 		return false
 	case e.Sent.deferralAt(channel) >= 0:
 		return true
 
-	case e.ofLink():
+	case e.isLinkCause():
 		lead := t.pagedOn(channel, func(other *Entry) bool {
-			return slices.Contains(e.Covers, other.Site) && other.foretells(e) && other.Sent.Severity >= s.Severity
+			return slices.Contains(e.Covers, other.Site) && other.isPowerCutBefore(e) && other.Sent.Severity >= s.Severity
 		})
 		if lead == nil {
 			return false
@@ -79,10 +83,11 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 	case t.isCriticalNews(e):
 		return false
 
-	// Its switch has just booted, and a device that the outage has left dead is probably at its other end.
-	case e.ofPort() && t.isStarting(e, s.Now):
+	// The port's switch has just booted, and the port probably leads to a device that is still down
+	// from the outage.
+	case e.isPortDown() && t.isStarting(e, s.Now):
 		lead := t.pagedOn(channel, func(other *Entry) bool {
-			return other.ofDevice() && other.Site == e.Site && other.Sent.Severity >= s.Severity
+			return other.isDeviceCause() && other.Site == e.Site && other.Sent.Severity >= s.Severity
 		})
 		if lead != nil {
 			d.Lead = lead.Alert.ID
@@ -95,36 +100,39 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 	return true
 }
 
-func (e *Entry) ofPort() bool { return e.Alert.Labels["check"] == "port-down" }
+func (e *Entry) isPortDown() bool { return e.Alert.Labels["check"] == "port-down" }
 
 // isStarting reports whether devices at an alert's site have just restarted after an outage.
 func (t *Tracker) isStarting(e *Entry, now time.Time) bool {
 	for _, other := range t.deferred {
-		if other.restart() && other.Site == e.Site && now.Sub(other.Sent.First) <= startUp {
+		if other.isRestart() && other.Site == e.Site && now.Sub(other.Sent.First) <= startupPeriod {
 			return true
 		}
 	}
 	return false
 }
 
+// belongsToOutage reports whether an alert is part of an outage that is known, or that has an open
+// incident at the pager.
 func (t *Tracker) belongsToOutage(e *Entry, channel string) bool {
 	o := t.outageOf(e)
 	switch {
-	case o != nil && e.restart():
+	case o != nil && e.isRestart():
 		return true
 	case o != nil && len(o.Back) > 0 && !o.brief(t.policy.Gather):
 		return true
-	case !e.ofDevice():
+	case !e.isDeviceCause():
 		return false
 	}
 	return t.pagedOn(channel, func(other *Entry) bool {
-		failedWithIt := other != e && other.ofDevice() && other.Alert.Since.Sub(e.Alert.Since).Abs() <= together
-		return other.Site == e.Site && (failedWithIt || other.foretells(e))
+		failedWithIt := other != e && other.isDeviceCause() && other.Alert.Since.Sub(e.Alert.Since).Abs() <= sameCauseWithin
+		return other.Site == e.Site && (failedWithIt || other.isPowerCutBefore(e))
 	}) != nil
 }
 
-// foretells reports whether the alert is that of a power cut, shortly before a failure.
-func (e *Entry) foretells(failure *Entry) bool {
+// isPowerCutBefore reports whether e is the alert of a power cut within powerCutWithin of a
+// failure.
+func (e *Entry) isPowerCutBefore(failure *Entry) bool {
 	ofPower := e.Alert.Labels["check"] == "ups-on-battery"
 	return ofPower && failure.Alert.Since.Sub(e.Alert.Since).Abs() <= powerCutWithin
 }
@@ -179,8 +187,8 @@ func (t *Tracker) combined(s Situation) (out []Message) {
 	return out
 }
 
-// needsIncident reports whether a deferred alert is to be in the next incident. One whose lead no
-// longer stands for it begins to wait again.
+// needsIncident reports whether a deferred alert belongs in the next incident. If its lead's
+// incident no longer covers it, its wait starts again.
 func (t *Tracker) needsIncident(e *Entry, d *Deferral, s Situation) bool {
 	if d.Ended != nil {
 		return false
@@ -192,14 +200,15 @@ func (t *Tracker) needsIncident(e *Entry, d *Deferral, s Situation) bool {
 	}
 	if d.Lead != "" && (lead == nil || !lead.outstandingOn(d.Channel)) {
 		*d = Deferral{Channel: d.Channel, Since: s.Now}
-		t.touch(e)
+		t.markDirty(e)
 	}
 
-	asksToAct := !e.restart() && !e.acknowledged() && e.muted(s) == ""
+	asksToAct := !e.isRestart() && !e.acknowledged() && e.muted(s) == ""
 	return asksToAct && d.Lead == "" && slices.Contains(s.reached(e.Sent.Steps), d.Channel)
 }
 
-// deferredUntil is the end of a wait, which lasts while the site's devices are still coming back.
+// deferredUntil returns when a deferral ends. It is extended while the site's devices are still
+// recovering.
 func (t *Tracker) deferredUntil(e *Entry, d *Deferral) time.Time {
 	until := d.Since.Add(t.policy.Gather)
 	if o := t.outageOf(e); o != nil && len(o.Back) > 0 && o.Due.After(until) {
@@ -215,10 +224,10 @@ func (t *Tracker) incidentOf(entries []*Entry, channel string, s Situation) Mess
 	for _, e := range entries {
 		fmt.Fprintf(&list, "%s: %s\n", e.Alert.Path, clip.Marked(e.Alert.Message, maxListedBytes, "…"))
 		e.Sent.Deferred[e.Sent.deferralAt(channel)] = Deferral{Channel: channel, Since: s.Now, Lead: lead.Alert.ID, Listed: true}
-		t.touch(e)
+		t.markDirty(e)
 	}
 	lead.Sent.endDeferral(channel)
-	lead.Sent.entrust(channel)
+	lead.Sent.addRecipients(channel)
 	lead.Sent.Chain = DeriveID(lead.Sent.Chain, channel)
 
 	shown := lead.Alert

@@ -12,12 +12,12 @@ type Situation struct {
 	*Policy
 	Now       time.Time
 	OnDuty    bool
-	Standby   bool                                  // why it is not on duty
+	Standby   bool                                  // it is off duty because it is a standby route
 	Resolve   Resolver                              // may be nil
 	Unreached func(to Recipient, alert string) bool // as in Tracker
 	Severity  model.Severity                        // of the alert, or of the worst that it hides
-	Flapping  bool                                  // it keeps ending and returning, and nobody has acknowledged that
-	Withheld  bool                                  // people have yet to hear of it, in the summary of an outage or once it has settled
+	Flapping  bool                                  // it is flapping, and nobody has acknowledged that
+	Withheld  bool                                  // it is held back for the summary of an outage, or until it stops flapping
 }
 
 // Decision is what to send about an alert, and why.
@@ -50,11 +50,11 @@ func Decide(e *Entry, s Situation) Decision {
 	}
 
 	switch {
-	// Nothing that was done about a lesser state covers a worse one.
+	// An acknowledgement of a less severe state does not cover a worse one.
 	case e.worse(s) && e.muted(s) == "":
 		return send(message.EventRaised, ReasonWorse)
 
-	// Its occurrences may all be too short to escalate while they are active.
+	// The occurrences of a flapping alert may all be too short to escalate while they are active.
 	case s.Flapping && e.escalationDue(s):
 		return send(message.EventEscalated, ReasonUnattended)
 
@@ -71,23 +71,25 @@ func Decide(e *Entry, s Situation) Decision {
 	return decideActive(e, s)
 }
 
-// decideUntold is for an alert that no receiver knows of.
+// decideUntold decides on an alert that has not been sent to any receiver.
 func decideUntold(e *Entry, s Situation) Decision {
 	if why := e.muted(s); why != "" {
 		return nothing(why)
 	}
 
-	// It may have closed long ago. A restart resets the watch, so a quarter is enough once the doubt is old.
+	// An alert that only a stale mirror shows may have closed long ago, so wait for its owner to
+	// confirm it. A restart resets unknownSince, so a quarter of the wait is enough if Doubted is
+	// old.
 	watched := s.Now.Sub(e.unknownSince)
 	oldDoubt := s.Now.Sub(e.Doubted) >= confirmWithin
 	waited := watched >= confirmWithin || oldDoubt && watched >= confirmWithin/4
-	if e.doubtful() && !waited {
+	if e.unconfirmed() && !waited {
 		return nothing(ReasonUnconfirmed)
 	}
 	return send(message.EventRaised, ReasonNew)
 }
 
-// decideActive is for an alert that was sent, and is still active.
+// decideActive decides on an alert that was sent and is still active.
 func decideActive(e *Entry, s Situation) Decision {
 	muted := e.muted(s)
 	unattended := !e.acknowledged()
@@ -98,7 +100,8 @@ func decideActive(e *Entry, s Situation) Decision {
 	case s.Withheld:
 		return nothing(ReasonGathered)
 
-	// A root cause does not stop an escalation: the problem was there before, and nobody has taken it.
+	// A root cause does not stop an escalation: the problem existed before, and nobody has
+	// acknowledged it.
 	case e.escalationDue(s):
 		return send(message.EventEscalated, ReasonUnattended)
 	case e.stepReachesNobody(s):
@@ -126,7 +129,7 @@ func decideActive(e *Entry, s Situation) Decision {
 	return nothing(ReasonUpToDate)
 }
 
-// muted is why nobody is asked to attend to the alert now, or empty.
+// muted returns the reason why the alert must not be raised or reminded of now, or "".
 func (e *Entry) muted(s Situation) Reason {
 	switch {
 	case e.held():
@@ -143,6 +146,7 @@ func (e *Entry) muted(s Situation) Reason {
 	return ""
 }
 
+// worse reports whether the alert has got worse since it was sent.
 func (e *Entry) worse(s Situation) bool {
 	return e.live() && (e.Worsened > e.Sent.Worsened || s.Severity > e.Sent.Severity)
 }
@@ -210,9 +214,9 @@ func (e *Entry) record(event string, s Situation) (shown message.Alert, to []str
 		e.Phase = PhaseEnded
 	}
 
-	if message.AsksToAct(event) { // all else goes to those who were asked
+	if message.AsksToAct(event) { // other events go to those who got the earlier ones
 		to = e.resolve(to, s)
-		sent.entrust(to...)
+		sent.addRecipients(to...)
 	}
 	shown.Announced = sent.Severities
 	return shown, to

@@ -17,15 +17,15 @@ type Entry struct {
 
 	Phase   Phase
 	Skipped Reason    // why it is in PhaseSkipped
-	Hold    Reason    // what holds back all but its end: shelving, maintenance or the route; or empty
+	Hold    Reason    // why all but its end is held back: shelving, maintenance or the route; or empty
 	Hiding  Hiding    // by a root cause
-	Doubted time.Time // since when only a stale mirror has shown it; zero once its owner has
+	Doubted time.Time // since when only a stale mirror has shown it; zero once its owner confirms it
 	Sent    Sent
 
-	watch
+	volatileState
 }
 
-// Facts is what an alert's state says beyond what receivers are shown.
+// Facts is the part of an alert's state that receivers are not shown.
 type Facts struct {
 	Serial   uint64     // grows with each transition
 	Worsened int        // grows each time that it gets worse
@@ -45,10 +45,10 @@ type Phase uint8
 
 // The phases.
 const (
-	PhaseUntold       Phase = iota // it will be sent once nothing holds it back
+	PhaseUntold       Phase = iota // not sent yet; it will be once nothing holds it back
 	PhaseHandled                   // it was acknowledged before the route could send it
-	PhaseMissed                    // it came and went while its site was unreachable, which is yet to be mentioned
-	PhaseSkipped                   // it ended untold, and is not sent any more
+	PhaseMissed                    // it began and ended while its site was unreachable; a digest will mention it
+	PhaseSkipped                   // it ended without being sent, and never will be
 	PhaseTold                      // it was sent as raised
 	PhaseAcknowledged              // its acknowledgement was sent too
 	PhaseEnded                     // it was sent, and has ended
@@ -60,11 +60,11 @@ type Match uint8
 // The matches.
 const (
 	Direct    Match = iota
-	Reached         // it is the root cause for something that they select
-	Unmatched       // they do not select it, or no longer
+	Reached         // it is the root cause for something that the filters select
+	Unmatched       // the filters do not select it, or no longer do
 )
 
-// Hiding says whether a root cause stands in for an alert.
+// Hiding says whether a root cause is reported in place of an alert.
 type Hiding uint8
 
 // The states of hiding.
@@ -74,13 +74,13 @@ const (
 	AwaitingInput        // the cause has ended, and the alert has had no input since
 )
 
-// Sent is what the receivers know.
+// Sent records what the route has sent about an alert.
 type Sent struct {
-	Channels   []string  // that know of it, and will hear of its end
+	Channels   []string  // the recipients that know of it, and will be sent its end
 	First      time.Time // when it was sent as raised, or as worse; escalation counts from then
 	Last       time.Time // when the wait for the next reminder began
-	Steps      int       // of escalation
-	Unmarked   bool      // Tracker.Escalated has yet to hear of the latest step
+	Steps      int       // escalation steps sent
+	Unmarked   bool      // Tracker.Escalated has not been called for the latest step
 	Deferred   []Deferral
 	Severity   model.Severity
 	Worsened   int      // Facts.Worsened at First
@@ -88,10 +88,10 @@ type Sent struct {
 	Input      Input
 	Outdated   Reason // why the last message is out of date, so that a reminder is due at once; or empty
 	Folded     bool   // it is a restart that an outage's summary lists; people are sent nothing more
-	Chain      string // identifies the latest message by all that came before it
+	Chain      string // a hash chain over all its messages, from which their IDs are derived
 }
 
-// Input is what the receivers last heard of an alert's input.
+// Input is the state of an alert's input as last sent to the receivers.
 type Input uint8
 
 // The states of input.
@@ -108,8 +108,9 @@ func inputOf(a *message.Alert) Input {
 	return InputKnown
 }
 
-// watch is not stored, so its timers count only the time for which this process has watched.
-type watch struct {
+// volatileState is the part of an entry that is not stored. Its timers count only the time that
+// this process has been running.
+type volatileState struct {
 	inputLost        time.Time
 	unknownSince     time.Time // inputLost, or the end of the planned restart that explains it
 	causeEnded       time.Time // in AwaitingInput
@@ -117,9 +118,9 @@ type watch struct {
 	holdEnds         time.Time // of a hold that a stale mirror no longer shows
 	ackSeen          bool      // an observation has had the acknowledgement
 
-	hiddenBy   string     // the ID of the root cause that last stood in for it
+	hiddenBy   string     // the ID of the root cause that last hid it
 	window     model.Path // the maintenance window that last covered it
-	unreported bool       // it was skipped, and Tracker.Unsent has not heard of that
+	unreported bool       // it was skipped, and Tracker.Unsent has not been called yet
 }
 
 // Told reports whether the route has sent the alert.
@@ -135,7 +136,7 @@ func (e *Entry) live() bool { return e.Alert.Active && !e.Closed && !e.Finished(
 func (e *Entry) held() bool { return e.Hold != "" }
 
 func (e *Entry) acknowledged() bool { return e.Alert.AcknowledgedBy != "" }
-func (e *Entry) doubtful() bool     { return !e.Doubted.IsZero() }
+func (e *Entry) unconfirmed() bool  { return !e.Doubted.IsZero() }
 
 // skip finishes an alert that was never sent. The first reason stands.
 func (e *Entry) skip(why Reason) {
@@ -146,21 +147,21 @@ func (e *Entry) skip(why Reason) {
 	}
 }
 
-// suppression is what keeps an untold alert from being sent, apart from the schedule; or empty.
+// suppression returns what keeps an unsent alert from being sent, apart from the schedule, or "".
 func (e *Entry) suppression() Reason {
 	switch {
 	case e.held():
 		return e.Hold
 	case e.Hiding != Shown:
 		return ReasonRootCause
-	case e.doubtful():
+	case e.unconfirmed():
 		return ReasonUnconfirmed
 	}
 	return ""
 }
 
-// outdate makes a reminder due at once, if the alert was sent.
-func (e *Entry) outdate(why Reason) {
+// forceReminder makes a reminder due at once, if the alert was sent.
+func (e *Entry) forceReminder(why Reason) {
 	if e.Told() {
 		e.Sent.Outdated = why
 	}

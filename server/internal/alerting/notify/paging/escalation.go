@@ -6,7 +6,7 @@ import (
 	"banyan/fault"
 )
 
-// escalates reports whether the alert is still on its way through the steps.
+// escalates reports whether the alert is subject to escalation now.
 func (e *Entry) escalates(s Situation) bool { return !e.acknowledged() && !e.held() && s.OnDuty }
 
 func (e *Entry) escalationDue(s Situation) bool {
@@ -17,7 +17,8 @@ func (e *Entry) isTimeFor(step int, s Situation) bool {
 	return step < len(s.Steps) && s.Now.Sub(e.Sent.First) >= s.Steps[step].After
 }
 
-// stepReachesNobody reports whether there is a further step, and no use in waiting for the latest one.
+// stepReachesNobody reports whether the latest step has reached nobody, so that the next one should
+// be sent at once.
 func (e *Entry) stepReachesNobody(s Situation) bool {
 	if s.Unreached == nil || fault.Planted(fault.EmptyStepIsAwaited) {
 		return false
@@ -39,15 +40,15 @@ func (e *Entry) stepReachesNobody(s Situation) bool {
 	})
 }
 
-// markEscalated reports the latest step to Tracker.Escalated, once the time of the first step has come.
-// What follows from that may act on equipment, so a step that was skipped does not bring it forward.
+// markEscalated reports the latest step to Tracker.Escalated, but not before the first step is due.
+// That call may run a corrective action on equipment, so skipping a step must not bring it forward.
 func (t *Tracker) markEscalated(e *Entry, s Situation) {
 	if !e.Sent.Unmarked || !e.escalates(s) || !e.isTimeFor(0, s) {
 		return
 	}
 
 	e.Sent.Unmarked = false
-	t.touch(e)
+	t.markDirty(e)
 	if step := min(e.Sent.Steps, len(s.Steps)); step > 0 && t.Escalated != nil {
 		t.Escalated(e.Alert.ID, s.Steps[step-1].Channel)
 	}

@@ -16,36 +16,37 @@ const (
 	flapSettle = 5 * time.Minute
 	// settledWait lets alerts that flapped together share one summary.
 	settledWait = 10 * time.Second
-	// settledID is the outage without a scope that sums up the settled alerts other than root causes.
+	// settledID is the ID of a pseudo-outage without a scope. Its summary reports the alerts, other
+	// than root causes, that have stopped flapping.
 	settledID = "settled"
 )
 
-// flap follows an alert over its occurrences.
+// flap tracks an alert across its occurrences, to detect flapping.
 type flap struct {
 	Key     string      `json:"key"`
 	Raises  []time.Time `json:"raises"` // within flapWindow
 	Changed time.Time   `json:"changed"`
-	Steps   int         `json:"steps,omitempty"` // of escalation
+	Steps   int         `json:"steps,omitempty"` // escalation steps sent
 	stored  bool
 
 	// These are set while it flaps.
 	Since   time.Time `json:"since,omitzero"`
-	Lasted  time.Time `json:"lasted,omitzero"`  // when people were last told of an occurrence that stayed
-	Renewed time.Time `json:"renewed,omitzero"` // when that began the escalation anew
+	Lasted  time.Time `json:"lasted,omitzero"`  // when people were last notified of a lasting occurrence
+	Renewed time.Time `json:"renewed,omitzero"` // when such an occurrence restarted the escalation
 	Drops   int       `json:"drops,omitempty"`
 	// Uncounted is set once its definition's flap_count holds it active, so that changes are not seen.
 	Uncounted    bool           `json:"uncounted,omitempty"`
 	Muted        bool           `json:"muted,omitempty"` // it has also changed while it was held, which Drops does not count
-	Told         time.Time      `json:"told,omitzero"`   // when people last heard of it
+	Told         time.Time      `json:"told,omitzero"`   // when people were last notified of it
 	Severity     model.Severity `json:"severity,omitempty"`
 	Acknowledged bool           `json:"acknowledged,omitempty"`
-	Channels     []string       `json:"channels,omitempty"` // of people, who will hear how it settles
+	Channels     []string       `json:"channels,omitempty"` // the people who will be sent how it settles
 	Latest       *storedEntry   `json:"latest,omitempty"`   // its latest occurrence
 }
 
 func (f *flap) flapping() bool { return f != nil && f.Drops > 0 }
 
-// mark adds to an alert that it flaps, if it does.
+// mark sets an alert's flapping fields, if it is flapping.
 func (f *flap) mark(shown *message.Alert) {
 	if f.flapping() {
 		shown.Flapping = true
@@ -57,8 +58,8 @@ func (f *flap) mark(shown *message.Alert) {
 // recurring reports whether it has had more than one outage lately.
 func (f *flap) recurring() bool { return f != nil && len(f.Raises) > 1 || f.flapping() }
 
-// noteRaise counts a new occurrence. One that flaps continues the escalation of those
-// before it, since none of them may last long enough to escalate.
+// noteRaise counts a new occurrence. An occurrence of a flapping alert continues the escalation of
+// the earlier ones, since none of them may last long enough to escalate.
 func (t *Tracker) noteRaise(e *Entry, s Situation) {
 	f := t.flaps[e.Alert.Series()]
 	if f == nil {
@@ -68,7 +69,7 @@ func (t *Tracker) noteRaise(e *Entry, s Situation) {
 	f.Raises = slices.DeleteFunc(append(f.Raises, s.Now), func(at time.Time) bool { return s.Now.Sub(at).Abs() > flapWindow })
 	f.Raises = f.Raises[max(len(f.Raises)-flapRaises, 0):]
 	f.Changed = s.Now
-	t.touchFlap(f)
+	t.markFlapDirty(f)
 
 	switch {
 	case f.flapping():
@@ -78,7 +79,7 @@ func (t *Tracker) noteRaise(e *Entry, s Situation) {
 	case len(f.Raises) == flapRaises:
 		f.Since = f.Raises[0]
 		f.Drops = flapRaises
-		t.takeOver(f)
+		t.removeFromOutage(f)
 
 	// It is a new problem, which escalates from the start.
 	case len(f.Raises) == 1 && !t.notes[f.Key].stillDown(e):
@@ -97,11 +98,11 @@ func (e *Entry) continueEscalation(first time.Time, steps int, s Situation) {
 	e.Sent.First = first
 	e.Sent.Steps = steps
 	e.Sent.Unmarked = steps > 0 && !e.isTimeFor(0, s)
-	e.Sent.entrust(e.resolve(s.reached(steps), s)...)
+	e.Sent.addRecipients(e.resolve(s.reached(steps), s)...)
 }
 
-// takeOver removes an alert that begins to flap from the outage that was gathering it.
-func (t *Tracker) takeOver(f *flap) {
+// removeFromOutage removes an alert that begins to flap from the outage that was gathering it.
+func (t *Tracker) removeFromOutage(f *flap) {
 	if n := t.notes[f.Key]; n != nil {
 		f.Channels = n.Channels
 		t.dropNote(n)
@@ -109,12 +110,12 @@ func (t *Tracker) takeOver(f *flap) {
 	for _, o := range t.outages {
 		if _, has := o.Back[f.Key]; has {
 			delete(o.Back, f.Key)
-			t.touchOutage(o)
+			t.markOutageDirty(o)
 		}
 	}
 }
 
-// noteFlapping keeps what a flapping alert needs of its latest occurrence.
+// noteFlapping records the latest occurrence of a flapping alert.
 func (t *Tracker) noteFlapping(e *Entry) {
 	f := t.flaps[e.Alert.Series()]
 	mentioned := e.Told() || e.Skipped == ReasonDuringOutage
@@ -128,7 +129,7 @@ func (t *Tracker) noteFlapping(e *Entry) {
 		f.Uncounted = f.Uncounted || e.Alert.Flapping
 	}
 	f.Steps = max(f.Steps, e.Sent.Steps)
-	t.touchFlap(f)
+	t.markFlapDirty(f)
 }
 
 // noteHeldChange keeps an alert from counting as steady while it goes on flapping in maintenance.
@@ -138,12 +139,12 @@ func (t *Tracker) noteHeldChange(e, before *Entry, now time.Time) {
 	if f := t.flaps[e.Alert.Series()]; f.flapping() && changed && unsent {
 		f.Changed = now
 		f.Muted = true
-		t.touchFlap(f)
+		t.markFlapDirty(f)
 	}
 }
 
-// passes reports whether people are sent an event of an alert that flaps. worse is set if that is
-// not by its severity.
+// passes reports whether people are sent an event of a flapping alert, and records that if so.
+// worse means that the alert has got worse without a change of severity.
 func (f *flap) passes(event string, worse bool, s Situation) bool {
 	switch event {
 	case message.EventEscalated, message.EventAcknowledged:
@@ -171,7 +172,7 @@ func (t *Tracker) settleFlaps(now time.Time) {
 		if f.unsettledBy(live) {
 			f.Changed = now
 		}
-		if t.hasComeToStay(f, live, now) {
+		if t.isLasting(f, live, now) {
 			t.announceLasting(f, live, now)
 		}
 		if now.Sub(f.Changed) >= f.steadyAfter() || !t.gathers() {
@@ -197,7 +198,7 @@ func (f *flap) unsettledBy(live *Entry) bool {
 	return false
 }
 
-// steadyAfter is how long it must not change before it is over.
+// steadyAfter returns how long the alert must stay unchanged before its flap is ended.
 func (f *flap) steadyAfter() time.Duration {
 	switch {
 	case f.Uncounted: // its definition has waited already
@@ -208,9 +209,10 @@ func (f *flap) steadyAfter() time.Duration {
 	return flapWindow
 }
 
-// settleFlap passes an alert that has flapped to an outage, whose summary says how it ended.
+// settleFlap ends a flap. If the alert was flapping, it is added to an outage, whose summary
+// reports its final state.
 func (t *Tracker) settleFlap(f *flap, now time.Time) {
-	t.touchFlap(f)
+	t.markFlapDirty(f)
 	delete(t.flaps, f.Key)
 	if !f.flapping() || f.Latest == nil || len(f.Channels) == 0 {
 		return
@@ -231,7 +233,7 @@ func (t *Tracker) settleFlap(f *flap, now time.Time) {
 		o.noteReturn(e, message.Return{Since: f.Since, Ended: f.Changed, Drops: f.Drops, Uncounted: f.Uncounted || f.Muted, Down: e.Alert.Active})
 	}
 	t.outages[o.ID] = o
-	t.limit(o, now.Add(settledWait))
+	t.gatherUntil(o, now.Add(settledWait))
 
 	n := &note{Outage: o.ID, Alert: e.Alert, Channels: f.Channels, Heard: f.Severity, Chain: DeriveID(e.Sent.Chain, "settled")}
 	n.Withheld = f.Acknowledged && e.live()

@@ -32,8 +32,8 @@ type group struct {
 	last    time.Time
 }
 
-// await puts an entry into its group.
-func (t *Tracker) await(e *Entry, now time.Time) {
+// addToGroup puts an entry into its group.
+func (t *Tracker) addToGroup(e *Entry, now time.Time) {
 	key := t.groupOf(e)
 	g := t.groups[key]
 	if g == nil {
@@ -71,7 +71,7 @@ func (t *Tracker) Flush(now time.Time) (out []Message, next time.Time) {
 	}
 
 	if len(due) > 0 {
-		t.weigh()
+		t.updateCauseSeverities()
 	}
 	slices.SortFunc(due, func(a, b *group) int { return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.key, b.key)) })
 	for _, g := range due {
@@ -81,7 +81,7 @@ func (t *Tracker) Flush(now time.Time) (out []Message, next time.Time) {
 	return append(out, t.combined(t.situation(now))...), next
 }
 
-// flushGroup reports every transition of the waiting alerts: one that was raised and has cleared
+// flushGroup reports every transition of the waiting alerts, so one that was raised and has cleared
 // meanwhile is in two messages. Each further occurrence of an alert goes into a later round, so
 // that the last message about it is about its latest occurrence.
 func (t *Tracker) flushGroup(g *group, s Situation) []Message {
@@ -91,7 +91,7 @@ func (t *Tracker) flushGroup(g *group, s Situation) []Message {
 	var rounds []round
 	used := map[string]int{} // rounds, by the alert's key
 	for _, latest := range waiting {
-		for _, e := range t.upTo(latest) {
+		for _, e := range t.withEarlier(latest) {
 			key := e.Alert.Key
 			if used[key] == len(rounds) {
 				rounds = append(rounds, nil)
@@ -114,8 +114,8 @@ func (t *Tracker) flushGroup(g *group, s Situation) []Message {
 	return out
 }
 
-// upTo returns the earlier occurrences of an alert, whatever their groups, followed by it.
-func (t *Tracker) upTo(e *Entry) []*Entry {
+// withEarlier returns the earlier occurrences of an alert, whatever their groups, followed by it.
+func (t *Tracker) withEarlier(e *Entry) []*Entry {
 	var list []*Entry
 	for _, other := range t.byKey[e.Alert.Key] {
 		earlier := !e.Closed || other.Serial < e.Serial
@@ -155,7 +155,7 @@ func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
 	} else {
 		shown, channels = e.record(event, s)
 	}
-	t.touch(e)
+	t.markDirty(e)
 	if event == message.EventEscalated {
 		t.markEscalated(e, s)
 	}
@@ -165,9 +165,9 @@ func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
 	}
 	e.Sent.Chain = DeriveID(e.Sent.Chain, e.Alert.ID, event, s.Version)
 
-	meant := len(channels)
+	intended := len(channels)
 	channels = t.gather(e, gatherAs, &shown, channels, s)
-	if event == message.EventRaised && shown.Was == "" && len(channels) < meant {
+	if event == message.EventRaised && shown.Was == "" && len(channels) < intended {
 		t.reportGathered(e)
 	}
 	if message.AsksToAct(event) {
@@ -188,10 +188,11 @@ func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
 	}
 }
 
-// round is messages that have at most one occurrence of each alert.
+// round is a set of messages with at most one occurrence of each alert.
 type round []Message
 
-// add puts an alert into the message that is like m.
+// add puts an alert into the round's message with m's channel, event and fallback, creating it if
+// needed.
 func (r *round) add(m Message, shown message.Alert, chain string) {
 	at := slices.IndexFunc(*r, func(other Message) bool {
 		return other.Channel == m.Channel && other.Event == m.Event && other.Fallback == m.Fallback

@@ -8,13 +8,13 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// gathered is what a tracker keeps from people for a while, so that an outage is one message.
-// Programs are sent every transition.
+// gathered is what a tracker holds back from people for a while, so that an outage results in one
+// message. Programs are sent every transition.
 type gathered struct {
 	outages  map[string]*outage         // by ID
 	notes    map[string]*note           // by the alert's key
 	flaps    map[string]*flap           // by the alert's key
-	failures map[model.Path][]time.Time // of the latest messages about dead devices, by site; not stored
+	failures map[model.Path][]time.Time // times of the latest messages about dead devices, by site; not stored
 	deferred map[string]*Entry          // those that have a Deferral, by the alert's ID
 	changed  map[string]bool            // the names of records to store or delete
 }
@@ -26,21 +26,21 @@ func newGathered() gathered {
 	}
 }
 
-// note is what people have yet to hear about one alert, over all its occurrences.
+// note is the unsent news for people about one alert, over all its occurrences.
 type note struct {
 	Outage   string         `json:"outage"`
 	Alert    message.Alert  `json:"alert"` // its latest state, with its event
 	Chain    string         `json:"chain"`
 	Channels []string       `json:"channels"`
-	Heard    model.Severity `json:"heard,omitempty"` // at which they believe it to be active; 0 if they do not
+	Heard    model.Severity `json:"heard,omitempty"` // the severity at which they believe it to be active, or 0
 	// First is when the escalation of its latest occurrence began.
 	First time.Time `json:"first,omitzero"`
 	// Withheld is set if no channel at all was sent its latest occurrence.
 	Withheld bool `json:"withheld,omitempty"`
 }
 
-// stillDown reports whether a root cause is back that people have not heard to have ended, and that
-// nobody had taken. They are right about it, and its escalation goes on.
+// stillDown reports whether e is a new occurrence of an unacknowledged root cause whose end people
+// were not yet sent. What they believe is then correct again, and its escalation continues.
 func (n *note) stillDown(e *Entry) bool {
 	if n == nil || len(e.Covers) == 0 {
 		return false
@@ -53,11 +53,13 @@ func (n *note) heardAt(severity model.Severity, e *Entry) bool {
 	return n.stillDown(e) && n.Heard >= severity
 }
 
+// gathers reports whether the route holds messages back for summaries.
 func (t *Tracker) gathers() bool {
 	return t.policy.Gather > 0 && t.MayGather != nil && t.MayGather()
 }
 
-// gather takes an event that was just recorded, and returns the channels that are sent it now.
+// gather takes an event that was just recorded, and returns the channels to send it to now. The
+// other channels get it later, in a summary.
 func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []string, s Situation) []string {
 	if e.Alert.Drill() { // it must neither prolong an outage nor count in its summary
 		return to
@@ -101,11 +103,11 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 
 	o := t.gatheringFor(e, event, fresh, s)
 	if o == nil {
-		t.overtake(e, event, people)
+		t.dropSuperseded(e, event, people)
 		return to
 	}
 	known := t.notes[e.Alert.Series()].stillDown(e)
-	n := t.keep(o, e, event, *shown, people, s.Now)
+	n := t.gatherEvent(o, e, event, *shown, people, s.Now)
 	if fresh {
 		n.Withheld = len(programs) == 0 && !known
 	}
@@ -116,7 +118,7 @@ func (t *Tracker) reachesPeople(channel string) bool {
 	return t.ReachesPeople != nil && t.ReachesPeople(channel)
 }
 
-// gatheringFor returns the outage that keeps an event for its summary, or nil if it is sent now.
+// gatheringFor returns the outage that holds an event back for its summary, or nil to send it now.
 func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) *outage {
 	n := t.notes[e.Alert.Series()]
 	switch {
@@ -138,29 +140,30 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 		return nil
 	}
 
-	if fresh && e.ofDevice() {
+	if fresh && e.isDeviceCause() {
 		t.noteFailure(e, s.Now)
 	}
 	o := t.outageOf(e)
-	if cause := t.darknessOf(e.Alert.Definition).cause; o == nil && cause != nil && isRecovery(e, event) {
-		o = t.outageFor(cause, s.Now) // what a site has to tell can arrive before its link counts as up
+	if cause := t.linkOutageOf(e.Alert.Definition).cause; o == nil && cause != nil && isRecovery(e, event) {
+		o = t.outageFor(cause, s.Now) // a site's alerts can arrive before its link counts as up
 	}
 
 	switch {
 	case o == nil:
 		return nil
 
-	// A link that was down for a moment explains no fault. Only if more follow is it an outage after all.
+	// A link that was down only for a moment explains no fault. It counts as an outage only if more
+	// faults follow.
 	case fresh && t.passesBriefOutage(o, e):
 		return nil
 
 	// Devices are still returning or failing, so more is to come.
-	case isRecovery(e, event), o.gathering() && e.ofDevice():
+	case isRecovery(e, event), o.gathering() && e.isDeviceCause():
 		t.prolong(o, s.Now)
 
 	// A device that has restarted raises alerts while it starts up.
 	case fresh && s.Now.Before(o.Starting):
-		t.limit(o, s.Now.Add(t.policy.Gather))
+		t.gatherUntil(o, s.Now.Add(t.policy.Gather))
 
 	// Nothing else waits once the summary has gone out.
 	case !o.gathering():
@@ -176,7 +179,7 @@ func (t *Tracker) passesBriefOutage(o *outage, e *Entry) bool {
 		return false
 	}
 	o.Passed++
-	t.touchOutage(o)
+	t.markOutageDirty(o)
 	return true
 }
 
@@ -187,7 +190,7 @@ func (t *Tracker) isCriticalNews(e *Entry) bool {
 	}
 	for _, hidden := range t.consequences {
 		untold := hidden.Alert.Level() == model.SeverityCritical && hidden.Sent.Severity < model.SeverityCritical
-		if untold && hidden.live() && t.explanation(hidden) == e {
+		if untold && hidden.live() && t.rootCauseOf(hidden) == e {
 			return true
 		}
 	}
@@ -200,12 +203,12 @@ func isRecovery(e *Entry, event string) bool {
 	case message.EventResolved, message.EventDigest:
 		return true
 	case message.EventRaised:
-		return e.restart()
+		return e.isRestart()
 	}
 	return false
 }
 
-// heardBefore is the severity at which people knew of an alert before an event, or 0 if they did not.
+// heardBefore returns the severity at which people knew of an alert before an event, or 0.
 func heardBefore(e *Entry, event string, shown *message.Alert) model.Severity {
 	switch {
 	// It got worse.
@@ -220,8 +223,8 @@ func heardBefore(e *Entry, event string, shown *message.Alert) model.Severity {
 	return e.Sent.Severity
 }
 
-// keep adds an event to the note about its alert.
-func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, people []string, now time.Time) *note {
+// gatherEvent merges an event into the note about its alert.
+func (t *Tracker) gatherEvent(o *outage, e *Entry, event string, shown message.Alert, people []string, now time.Time) *note {
 	n := t.notes[e.Alert.Series()]
 	if n == nil {
 		n = &note{Outage: o.ID, Heard: heardBefore(e, event, &shown)}
@@ -256,11 +259,11 @@ func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, p
 		shown.Occurrences++
 	}
 
-	if e.restart() && n.Heard == 0 && e.Told() {
+	if e.isRestart() && n.Heard == 0 && e.Told() {
 		shown.Restart = true
 		e.Sent.Folded = true
-		o.Starting = now.Add(startUp)
-		t.touchOutage(o)
+		o.Starting = now.Add(startupPeriod)
+		t.markOutageDirty(o)
 	}
 
 	n.Alert = shown
@@ -271,8 +274,8 @@ func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, p
 	return n
 }
 
-// overtake drops what was gathered about an alert for the people who are now sent something newer.
-func (t *Tracker) overtake(e *Entry, event string, people []string) {
+// dropSuperseded removes from an alert's note the people who are now sent something newer.
+func (t *Tracker) dropSuperseded(e *Entry, event string, people []string) {
 	n := t.notes[e.Alert.Series()]
 	if n == nil {
 		return
@@ -299,7 +302,7 @@ func (t *Tracker) noteUnsentEnd(e *Entry) {
 	t.noteFlapping(e)
 }
 
-// Gathering is what people have yet to hear about an alert.
+// Gathering describes the messages about an alert that are held back from people.
 type Gathering struct {
 	Reason   Reason // ReasonGathered or ReasonFlapping
 	Channels []string

@@ -9,7 +9,7 @@ func (e *Entry) noteHandBack(o *Observation) {
 
 	takenBack := e.Told() && e.acknowledged() && o.Worsened == e.Worsened
 	if takenBack {
-		e.outdate(ReasonUnacknowledged)
+		e.forceReminder(ReasonUnacknowledged)
 	}
 	o.Alert.HandedBack = e.Alert.HandedBack || takenBack && !o.Lapsed
 }

@@ -13,8 +13,9 @@ import (
 // lastsAfter is how long an occurrence of a critical alert can be held back as flapping.
 const lastsAfter = 30 * time.Second
 
-// hasComeToStay reports whether people are to be told of an occurrence, which may be nil, although its alert flaps.
-func (t *Tracker) hasComeToStay(f *flap, live *Entry, now time.Time) bool {
+// isLasting reports whether people should be notified of an occurrence although its alert is
+// flapping, because it is critical and has lasted. live may be nil.
+func (t *Tracker) isLasting(f *flap, live *Entry, now time.Time) bool {
 	switch {
 	case live == nil, !f.flapping(), fault.Planted(fault.LastingAlarmCountsAsFlapping):
 		return false
@@ -28,20 +29,20 @@ func (t *Tracker) hasComeToStay(f *flap, live *Entry, now time.Time) bool {
 	case now.Sub(raised).Abs() < lastsAfter:
 		return false
 
-	// They believe that it is in hand.
+	// People believe that somebody is handling it.
 	case f.Acknowledged:
 		return true
 
 	// It is still escalating, and a poor link often stays down for a while.
-	case live.ofLink():
+	case live.isLinkCause():
 		return false
 	default:
 		return f.Told.Before(raised) && now.Sub(f.Lasted).Abs() >= flapWindow
 	}
 }
 
-// announceLasting sends such an occurrence to people as new. The alert still counts as flapping, so they
-// are not sent each further change.
+// announceLasting sends a lasting occurrence to people as new. The alert still counts as flapping,
+// so they are not sent each further change.
 func (t *Tracker) announceLasting(f *flap, e *Entry, now time.Time) {
 	renews := f.Acknowledged
 	if renews {
@@ -50,7 +51,7 @@ func (t *Tracker) announceLasting(f *flap, e *Entry, now time.Time) {
 	f.Acknowledged = false
 	f.Told, f.Lasted = now, now
 	f.Steps = e.Sent.Steps
-	t.touchFlap(f)
+	t.markFlapDirty(f)
 
 	people := slices.DeleteFunc(slices.Clone(e.Sent.Channels), func(channel string) bool { return !t.reachesPeople(channel) })
 	if len(people) == 0 {
@@ -58,7 +59,7 @@ func (t *Tracker) announceLasting(f *flap, e *Entry, now time.Time) {
 	}
 	o := cmp.Or(t.outages[settledID], &outage{ID: settledID})
 	t.outages[o.ID] = o
-	t.limit(o, now)
+	t.gatherUntil(o, now)
 
 	n := &note{Outage: o.ID, Alert: e.Alert, Channels: oncePerUser(people), Withheld: renews, Chain: DeriveID(e.Sent.Chain, "lasting")}
 	n.Alert.Event = message.EventRaised

@@ -8,51 +8,54 @@ import (
 	"banyan/model"
 )
 
-// darkness is an outage of a link that the route has reported. It is remembered for causeGrace.
-type darkness struct {
+// linkOutage is an outage of a link that the route has reported. It is remembered for causeGrace
+// after its end.
+type linkOutage struct {
 	cause *Entry
 	until time.Time
 }
 
-// noteDark remembers what a reported link covers.
-func (t *Tracker) noteDark(e *Entry, now time.Time) {
-	if !e.Told() || !e.live() || !e.ofLink() {
+// noteLinkOutage records the mount points of a link that was reported as down.
+func (t *Tracker) noteLinkOutage(e *Entry, now time.Time) {
+	if !e.Told() || !e.live() || !e.isLinkCause() {
 		return
 	}
 	for _, cover := range e.Covers {
-		t.dark[cover] = darkness{e, now}
+		t.linkOutages[cover] = linkOutage{e, now}
 	}
 }
 
-func (t *Tracker) forgetDark(now time.Time) {
-	maps.DeleteFunc(t.dark, func(_ model.Path, d darkness) bool { return now.Sub(d.until).Abs() > causeGrace })
+func (t *Tracker) forgetLinkOutages(now time.Time) {
+	maps.DeleteFunc(t.linkOutages, func(_ model.Path, d linkOutage) bool { return now.Sub(d.until).Abs() > causeGrace })
 }
 
-// darknessOf returns the latest outage of the site that has a definition, if there is one.
-func (t *Tracker) darknessOf(definition string) (latest darkness) {
-	if len(t.dark) == 0 {
+// linkOutageOf returns the latest outage of the site that owns a definition, or the zero value.
+func (t *Tracker) linkOutageOf(definition string) (latest linkOutage) {
+	if len(t.linkOutages) == 0 {
 		return latest
 	}
 	path, _ := model.ParsePath(definition) // the root if it is none
 	for ; !path.IsRoot(); path = path.Parent() {
-		if d := t.dark[path]; d.until.After(latest.until) {
+		if d := t.linkOutages[path]; d.until.After(latest.until) {
 			latest = d
 		}
 	}
 	return latest
 }
 
-// endedInTheDark reports whether an alert is from a site whose outage the route has reported, and
-// ended during that outage. The outage did not cause it: what it causes is raised above the link.
-func (t *Tracker) endedInTheDark(o *Observation) bool {
-	d := t.darknessOf(o.Alert.Definition)
+// endedDuringLinkOutage reports whether an alert is from a site whose outage the route has
+// reported, and ended during that outage. The outage did not cause it: alerts caused by an outage
+// are raised above the link.
+func (t *Tracker) endedDuringLinkOutage(o *Observation) bool {
+	d := t.linkOutageOf(o.Alert.Definition)
 	return d.cause != nil && !o.Alert.Ended.After(d.until.Add(ScanInterval))
 }
 
-// miss decides whether an untold alert is mentioned that ended while its owner was unreachable.
-func (t *Tracker) miss(e *Entry, o *Observation) {
+// markMissed handles an alert that was never sent and ended while its owner was unreachable. It is
+// either skipped, or marked to be mentioned in a digest.
+func (t *Tracker) markMissed(e *Entry, o *Observation) {
 	unreachable := e.Doubted
-	if d := t.darknessOf(o.Alert.Definition); d.cause != nil && d.cause.Alert.Since.Before(unreachable) {
+	if d := t.linkOutageOf(o.Alert.Definition); d.cause != nil && d.cause.Alert.Since.Before(unreachable) {
 		unreachable = d.cause.Alert.Since
 	}
 
@@ -62,8 +65,9 @@ func (t *Tracker) miss(e *Entry, o *Observation) {
 	case o.Quiet:
 		e.skip(ReasonSuppressed)
 
-	// An old mirror can show what was sent, closed and forgotten long ago, or has recurred since.
-	case e.doubtful() && !o.Unseen && o.Alert.Ended.Before(unreachable.Add(-together)), t.superseded(o):
+	// A stale mirror can show an alert that was sent, closed and forgotten long ago, or that has
+	// recurred since.
+	case e.unconfirmed() && !o.Unseen && o.Alert.Ended.Before(unreachable.Add(-sameCauseWithin)), t.superseded(o):
 		e.skip(ReasonUnconfirmed)
 	default:
 		e.Phase = PhaseMissed

@@ -9,35 +9,39 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// confirmWithin is how long an alert that only a stale mirror shows waits for its owner's word.
+// confirmWithin is how long an alert that only a stale mirror shows waits for its owner to confirm
+// it.
 const confirmWithin = time.Minute
 
-// returnWithin is how long an alert that went out of sight must be back as it was, before it counts.
+// returnWithin is how long an alert that disappeared must be back, unchanged, before it counts
+// again.
 const returnWithin = 5 * time.Second
 
 // rememberClosed is how long a tracker knows of an alert of another node that has closed.
 const rememberClosed = 10 * time.Minute
 
-// mirrors is what a tracker needs to see through mirrors that go back in time. A tier in between
-// that has crashed passes on its older state a moment before it marks that as stale.
+// mirrors is the state with which a tracker copes with mirrors that go back in time. A tier in
+// between that has crashed passes on its older state a moment before it marks that as stale.
 type mirrors struct {
-	over   map[string]closure    // by the alert's ID
-	newest map[string]closure    // the latest of those, by the alert's key
-	held   map[string]regression // states that are older than what is known, and not marked as stale
+	closed      map[string]closedAlert // by the alert's ID
+	newest      map[string]closedAlert // the latest of those, by the alert's key
+	regressions map[string]regression  // states that are older than what is known, and not marked as stale
 }
 
 func newMirrors() mirrors {
-	return mirrors{over: map[string]closure{}, newest: map[string]closure{}, held: map[string]regression{}}
+	return mirrors{closed: map[string]closedAlert{}, newest: map[string]closedAlert{}, regressions: map[string]regression{}}
 }
 
-type closure struct {
+// closedAlert is what is remembered of a mounted alert after its entry is dropped.
+type closedAlert struct {
 	key    string
 	serial uint64
 	at     time.Time
-	ended  bool // it cleared; otherwise it may only be out of sight
+	ended  bool // it cleared; otherwise it may only have disappeared
 	chain  string
 }
 
+// regression is an older state of an alert. It is accepted once it has lasted for wait.
 type regression struct {
 	state Observation
 	since time.Time
@@ -47,11 +51,11 @@ type regression struct {
 // holdBack reports whether a state is to be ignored for now, because a later one is known.
 func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
 	id := o.Alert.ID
-	since := cmp.Or(t.held[id].since, now)
-	delete(t.held, id)
+	since := cmp.Or(t.regressions[id].since, now)
+	delete(t.regressions, id)
 
 	e := t.entries[id]
-	closed, dropped := t.over[id]
+	closed, dropped := t.closed[id]
 	dropped = dropped && e == nil
 	current := !o.Stale && !o.Closed
 	outOfSight := dropped && !closed.ended
@@ -68,34 +72,35 @@ func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
 	// A stale mirror is no sign that it is back.
 	case dropped && o.Stale:
 		closed.at = now
-		t.over[id] = closed
+		t.closed[id] = closed
 		t.dirty[id] = true
 		return true
 
-	// It is back in sight, as after the correction of an export, or a crashed tier shows it for a moment.
+	// It has reappeared, as after an export was corrected, or a crashed tier shows it for a moment.
 	case outOfSight && o.Serial == closed.serial && current:
-		t.held[id] = regression{*o, since, returnWithin}
+		t.regressions[id] = regression{*o, since, returnWithin}
 		return true
 
 	// It has gone back in time, which counts only if it lasts.
 	case dropped && o.Serial <= closed.serial, olderThanEntry && current:
 		if current {
-			t.held[id] = regression{*o, since, confirmWithin}
+			t.regressions[id] = regression{*o, since, confirmWithin}
 		}
 		return true
 	}
 	return false
 }
 
-// Awaits reports whether the tracker has been shown an alert, and waits to see if that lasts.
+// Awaits reports whether the tracker holds back a state of a matching alert to see whether it
+// lasts.
 func (t *Tracker) Awaits(id string) bool {
-	r, held := t.held[id]
+	r, held := t.regressions[id]
 	return held && r.state.Match != Unmatched
 }
 
 // noteClosed remembers an alert of another node that the tracker drops.
 func (t *Tracker) noteClosed(e *Entry, now time.Time) {
-	c := closure{key: e.Alert.Key, serial: e.Serial, at: now, ended: !e.Alert.Active, chain: e.Sent.Chain}
+	c := closedAlert{key: e.Alert.Key, serial: e.Serial, at: now, ended: !e.Alert.Active, chain: e.Sent.Chain}
 	if c.ended {
 		c.serial++
 	}
@@ -104,8 +109,8 @@ func (t *Tracker) noteClosed(e *Entry, now time.Time) {
 	}
 }
 
-func (t *Tracker) remember(id string, c closure) {
-	t.over[id] = c
+func (t *Tracker) remember(id string, c closedAlert) {
+	t.closed[id] = c
 	if c.key != "" && c.serial >= t.newest[c.key].serial {
 		t.newest[c.key] = c
 	}
@@ -119,19 +124,19 @@ func (t *Tracker) superseded(o *Observation) bool {
 	return t.newest[o.Alert.Key].serial > o.Serial || slices.ContainsFunc(t.byKey[o.Alert.Key], later)
 }
 
-// acceptRegressions takes an older state for the truth once it has lasted: its owner was restored
-// from a backup.
+// acceptRegressions accepts each older state that has lasted, which means that its owner was
+// restored from a backup. It also forgets old closed alerts.
 func (t *Tracker) acceptRegressions(now time.Time) {
-	for id, c := range t.over {
+	for id, c := range t.closed {
 		if now.Sub(c.at) > rememberClosed {
-			delete(t.over, id)
+			delete(t.closed, id)
 			t.dirty[id] = true
 		}
 	}
 
-	maps.DeleteFunc(t.newest, func(_ string, c closure) bool { return now.Sub(c.at) > rememberClosed })
+	maps.DeleteFunc(t.newest, func(_ string, c closedAlert) bool { return now.Sub(c.at) > rememberClosed })
 
-	for id, r := range t.held {
+	for id, r := range t.regressions {
 		if now.Sub(r.since) < r.wait {
 			continue
 		}
@@ -144,14 +149,14 @@ func (t *Tracker) acceptRegressions(now time.Time) {
 			e.Sent.Worsened = min(e.Sent.Worsened, r.state.Worsened)
 		}
 
-		t.over[id] = closure{at: now, chain: t.over[id].chain}
+		t.closed[id] = closedAlert{at: now, chain: t.closed[id].chain}
 		r.state.Adopted = false
 		t.Observe(r.state, now)
 	}
 }
 
-// keepNewer corrects a state from a stale mirror with what is already known. Mirrors are written
-// behind, so after a crash or a failover they can show the past.
+// keepNewer corrects a state from a stale mirror with what is already known. Mirrors are stored
+// asynchronously, so after a crash or a failover they can show the past.
 func (e *Entry) keepNewer(o *Observation, now time.Time) {
 	e.holdEnds = time.Time{}
 	switch {
@@ -186,10 +191,11 @@ func copyAcknowledgement(to, from *message.Alert) {
 	to.Comment = from.Comment
 }
 
-// vanish closes an alert whose end was not observed. It is resolved only if a record says so.
-func (t *Tracker) vanish(e *Entry, reason string) {
+// closeUnobserved closes an alert whose end was not observed. It counts as resolved only if a
+// record says so.
+func (t *Tracker) closeUnobserved(e *Entry, reason string) {
 	e.Closed = true
-	t.touch(e)
+	t.markDirty(e)
 	if e.Alert.Active && !t.endIsRecorded(&e.Alert) {
 		e.Alert.Reason = reason
 	}
@@ -203,9 +209,9 @@ func (t *Tracker) vanish(e *Entry, reason string) {
 
 func (t *Tracker) endIsRecorded(a *message.Alert) bool { return t.Ended != nil && t.Ended(a) }
 
-// CloseMissing closes the alerts that have closed while this node was down, and reports whether
-// some are still in doubt. An alert that is not open is waited for as long as it may come back.
-// mayReturn also sets the reason with which it would be withdrawn.
+// CloseMissing closes the alerts that closed while this node was down, and reports whether some are
+// still in doubt. An alert that is not open is kept as long as mayReturn is true for it. mayReturn
+// also sets the reason with which the alert would be withdrawn.
 func (t *Tracker) CloseMissing(open func(id string) bool, mayReturn func(*message.Alert) bool) (waiting bool) {
 	for id, e := range t.entries {
 		switch final := e.Alert; {
@@ -213,7 +219,7 @@ func (t *Tracker) CloseMissing(open func(id string) bool, mayReturn func(*messag
 		case mayReturn(&final) && !t.endIsRecorded(&final):
 			waiting = true
 		default:
-			t.vanish(e, final.Reason)
+			t.closeUnobserved(e, final.Reason)
 		}
 	}
 	return waiting

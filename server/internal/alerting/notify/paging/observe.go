@@ -19,8 +19,8 @@ type Observation struct {
 	Window     model.Path // the maintenance window that silences it, or the root
 	Quiet      bool       // it cleared while it was silenced
 	Stale      bool       // its owner is unreachable, and the mirror may be older than what was sent
-	Unseen     bool       // it came and went while its owner was unreachable
-	AckPending bool       // its acknowledgement waits on this node for the owner
+	Unseen     bool       // it began and ended while its owner was unreachable
+	AckPending bool       // its acknowledgement is queued on this node for the owner
 	Lapsed     bool       // its last acknowledgement ran out at a receiver, which is paging again by itself
 
 	// Adopted is set if the route is new or was changed. It then picks up alerts that still need
@@ -49,7 +49,7 @@ func (t *Tracker) Observe(o Observation, now time.Time) {
 
 	t.update(e, &o, now)
 	if !reflect.DeepEqual(&before, e) {
-		t.touch(e)
+		t.markDirty(e)
 	}
 	e.ackSeen = e.ackSeen || ackSeen
 	e.window = cmp.Or(o.Window, e.window)
@@ -62,8 +62,9 @@ func (t *Tracker) Observe(o Observation, now time.Time) {
 	t.review(e, t.situation(now))
 }
 
+// newEntry creates the entry for an alert that the tracker does not know yet.
 func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
-	e := &Entry{Sent: Sent{Chain: t.over[o.Alert.ID].chain}}
+	e := &Entry{Sent: Sent{Chain: t.closed[o.Alert.ID].chain}}
 	if o.Stale {
 		e.Doubted = now
 	}
@@ -75,8 +76,8 @@ func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
 		e.skip(ReasonBeforeRoute)
 
 	// It came and went while its owner was unreachable.
-	case over && (closedUnseen || t.endedInTheDark(o)):
-		t.miss(e, o)
+	case over && (closedUnseen || t.endedDuringLinkOutage(o)):
+		t.markMissed(e, o)
 	case o.Adopted && o.Alert.AcknowledgedBy != "":
 		e.Phase = PhaseHandled
 	}
@@ -98,8 +99,8 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 	}
 
 	if e.Phase == PhaseUntold && !o.Alert.Active {
-		if e.doubtful() || e.Hiding != Shown && t.endedInTheDark(o) {
-			t.miss(e, o)
+		if e.unconfirmed() || e.Hiding != Shown && t.endedDuringLinkOutage(o) {
+			t.markMissed(e, o)
 		}
 	}
 	e.updatePhase(o)
@@ -110,9 +111,9 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 	}
 	switch {
 	case e.held() && hold == "":
-		e.outdate(ReasonSuppressionEnded)
+		e.forceReminder(ReasonSuppressionEnded)
 	case o.Adopted && slices.ContainsFunc(t.policy.Channels, lacking):
-		e.outdate(ReasonNewChannel)
+		e.forceReminder(ReasonNewChannel)
 	}
 
 	e.updateDoubt(o, now)
@@ -126,7 +127,7 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 // updatePhase makes the transitions that need no message.
 func (e *Entry) updatePhase(o *Observation) {
 	switch {
-	// It was out of sight for a moment.
+	// It disappeared for a moment.
 	case e.Phase == PhaseSkipped && e.Closed && !o.Closed:
 		e.Phase = PhaseUntold
 		e.Skipped = ""
@@ -151,17 +152,17 @@ func (e *Entry) updatePhase(o *Observation) {
 	}
 	if e.Phase == PhaseAcknowledged {
 		e.Phase = PhaseTold
-		e.outdate(ReasonUnacknowledged)
+		e.forceReminder(ReasonUnacknowledged)
 	}
 }
 
 // updateDoubt notes whether only a stale mirror has shown the alert.
 func (e *Entry) updateDoubt(o *Observation, now time.Time) {
-	ownerStarting := e.doubtful() && o.Alert.Unknown && !e.Told() // it cannot confirm the alert yet
+	ownerStarting := e.unconfirmed() && o.Alert.Unknown && !e.Told() // it cannot confirm the alert yet
 	switch {
 	case !o.Stale && !ownerStarting:
 		e.Doubted = time.Time{}
-	case !e.doubtful() && o.Alert.Active && !e.Told():
+	case !e.unconfirmed() && o.Alert.Active && !e.Told():
 		e.Doubted = now
 	}
 }
@@ -170,7 +171,7 @@ func (e *Entry) updateDoubt(o *Observation, now time.Time) {
 func (t *Tracker) closeEarlier(e *Entry, now time.Time) {
 	for _, earlier := range slices.Clone(t.byKey[e.Alert.Key]) {
 		if !earlier.Closed && earlier.Serial < e.Serial {
-			t.vanish(earlier, "a later occurrence has replaced it")
+			t.closeUnobserved(earlier, "a later occurrence has replaced it")
 			t.review(earlier, t.situation(now))
 		}
 	}
@@ -178,11 +179,11 @@ func (t *Tracker) closeEarlier(e *Entry, now time.Time) {
 
 // Conceal withdraws an alert that the route may no longer send, without its present value.
 func (t *Tracker) Conceal(id, reason string, now time.Time) {
-	delete(t.held, id)
+	delete(t.regressions, id)
 	if e := t.entries[id]; e != nil && !e.Closed {
 		e.Alert.Value = ""
 		e.Alert.Current = ""
-		t.vanish(e, reason)
+		t.closeUnobserved(e, reason)
 		t.review(e, t.situation(now))
 	}
 }

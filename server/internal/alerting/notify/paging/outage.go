@@ -11,21 +11,22 @@ import (
 )
 
 const (
-	// together is how close in time outages begin if they are taken to have one cause.
-	together = 2 * time.Minute
+	// sameCauseWithin is how close in time outages must begin to be attributed to one cause.
+	sameCauseWithin = 2 * time.Minute
 	// massOutage is how many devices of a site must fail together for that to be one outage.
 	massOutage = 3
 	// maxGatherings limits the wait for a summary, in units of Policy.Gather.
 	maxGatherings = 3
-	// startUp is how long after a restart a device's new alerts belong to it. Checks of ports and
-	// neighbours begin to judge some minutes after a boot.
-	startUp = 7 * time.Minute
+	// startupPeriod is how long after a device's restart its new alerts are attributed to that.
+	// Checks of ports and neighbours begin only some minutes after a boot.
+	startupPeriod = 7 * time.Minute
 	// aftermath is how long late recoveries and restarts still belong to an outage.
 	aftermath = 30 * time.Minute
 )
 
-// outage is the end of an outage of links, or the beginning or end of one of many devices. While it
-// gathers, people are not sent the messages in its scope: they get one summary when it is quiet.
+// outage is the recovery of some links, or the failure or recovery of many devices. While it
+// gathers, the messages in its scope are held back from people, who get one summary once it is
+// quiet.
 type outage struct {
 	ID     string       `json:"id"`
 	Site   model.Path   `json:"site"` // the root of the node that owns its root causes
@@ -35,7 +36,7 @@ type outage struct {
 
 	// Back has the root causes that have ended since the last summary, by their keys.
 	Back map[string]message.Return `json:"back,omitempty"`
-	// Passed counts the errors that have not waited for the next summary.
+	// Passed counts the errors that were sent without waiting for the next summary.
 	Passed int `json:"passed,omitempty"`
 
 	Due      time.Time `json:"due,omitzero"`      // of the summary; zero while it does not gather
@@ -62,9 +63,9 @@ func (o *outage) ofDevicesAt(site model.Path) bool {
 }
 
 // includes reports whether an alert is in the outage's scope. The devices behind a dead one are not
-// all known, so the scope of devices has every outage and restart of a device at their site.
+// all known, so an outage of devices includes every device outage and restart at their site.
 func (o *outage) includes(e *Entry) bool {
-	if o.ofDevicesAt(e.Site) && (e.ofDevice() || e.restart()) {
+	if o.ofDevicesAt(e.Site) && (e.isDeviceCause() || e.isRestart()) {
 		return true
 	}
 
@@ -74,16 +75,16 @@ func (o *outage) includes(e *Entry) bool {
 	})
 }
 
-// ofLink reports whether the alert is the root cause for another node's tree.
-func (e *Entry) ofLink() bool {
+// isLinkCause reports whether the alert is the root cause for another node's tree.
+func (e *Entry) isLinkCause() bool {
 	return len(e.Covers) > 0 && e.Covers[0].String() != e.Alert.Path
 }
 
-// ofDevice reports whether the alert is the root cause for its own subject.
-func (e *Entry) ofDevice() bool { return len(e.Covers) > 0 && !e.ofLink() }
+// isDeviceCause reports whether the alert is the root cause for its own subject.
+func (e *Entry) isDeviceCause() bool { return len(e.Covers) > 0 && !e.isLinkCause() }
 
-// restart reports whether the alert only says that a device has restarted.
-func (e *Entry) restart() bool { return e.Alert.Labels["check"] == "reboot" }
+// isRestart reports whether the alert only says that a device has restarted.
+func (e *Entry) isRestart() bool { return e.Alert.Labels["check"] == "reboot" }
 
 // outageOf returns the outage that has an alert in its scope, or nil. One that gathers comes first,
 // then the oldest.
@@ -111,13 +112,13 @@ func (t *Tracker) outageOf(e *Entry) (found *outage) {
 func (t *Tracker) outageFor(cause *Entry, now time.Time) *outage {
 	o := t.outageOf(cause)
 	for _, other := range t.outages {
-		joins := other.Links && cause.ofLink() && other.Site == cause.Site
-		if o == nil && joins && other.Since.Sub(cause.Alert.Since).Abs() <= together {
+		joins := other.Links && cause.isLinkCause() && other.Site == cause.Site
+		if o == nil && joins && other.Since.Sub(cause.Alert.Since).Abs() <= sameCauseWithin {
 			o = other
 		}
 	}
 	if o == nil {
-		o = &outage{ID: cause.Alert.ID, Site: cause.Site, Links: cause.ofLink(), Since: cause.Alert.Since, Expires: now.Add(aftermath)}
+		o = &outage{ID: cause.Alert.ID, Site: cause.Site, Links: cause.isLinkCause(), Since: cause.Alert.Since, Expires: now.Add(aftermath)}
 		t.outages[o.ID] = o
 	}
 
@@ -126,10 +127,10 @@ func (t *Tracker) outageFor(cause *Entry, now time.Time) *outage {
 			o.Covers = append(o.Covers, cover)
 		}
 	}
-	if cause.ofLink() {
+	if cause.isLinkCause() {
 		o.Expires = now.Add(aftermath)
 	}
-	t.touchOutage(o)
+	t.markOutageDirty(o)
 	return o
 }
 
@@ -142,20 +143,20 @@ func (t *Tracker) prolong(o *outage, now time.Time) {
 	if o.Due.After(o.Deadline) {
 		o.Due = o.Deadline
 	}
-	t.touchOutage(o)
+	t.markOutageDirty(o)
 }
 
-// limit makes an outage gather for a fixed time, unless it gathers already.
-func (t *Tracker) limit(o *outage, until time.Time) {
+// gatherUntil makes an outage gather for a fixed time, unless it gathers already.
+func (t *Tracker) gatherUntil(o *outage, until time.Time) {
 	if !o.gathering() {
 		o.Due = until
 		o.Deadline = until
-		t.touchOutage(o)
+		t.markOutageDirty(o)
 	}
 }
 
-// noteRecovery takes the end of a reported alert. That of a root cause starts gathering, unless it is
-// of a single device.
+// noteRecovery records the end of a reported alert. The end of a root cause starts gathering,
+// unless it concerns only a single device.
 func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
 	if e.Alert.Active || !t.gathers() {
 		return
@@ -163,23 +164,24 @@ func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
 	f := t.flaps[e.Alert.Series()]
 	if f != nil {
 		f.Changed = now
-		t.touchFlap(f)
+		t.markFlapDirty(f)
 	}
 
 	switch {
 	case f.flapping(), len(e.Covers) == 0:
-	case e.ofLink(), e.Alert.Affected > 0, f.recurring(), t.outageOf(e) != nil, t.failedTogether(e):
+	case e.isLinkCause(), e.Alert.Affected > 0, f.recurring(), t.outageOf(e) != nil, t.failedTogether(e):
 		o := t.outageFor(e, now)
 		o.noteReturn(e, message.Return{Since: cmp.Or(e.Began, e.Alert.Since), Ended: e.Alert.Ended})
 		t.prolong(o, now)
 	}
 }
 
-// noteReturn completes and remembers the end of a root cause, which may have ended before.
+// noteReturn fills in r and records it as the recovery of a root cause, merged with any earlier
+// one.
 func (o *outage) noteReturn(cause *Entry, r message.Return) {
 	r.Name = cmp.Or(cause.Alert.Label, path.Base(cause.Alert.Path))
 	r.Site = cause.Alert.Site
-	r.Link = cause.ofLink()
+	r.Link = cause.isLinkCause()
 	r.Alert = cause.Alert.ID
 	if before, known := o.Back[cause.Alert.Series()]; known && r.Drops == 0 {
 		r.Earlier = before.Earlier
@@ -201,8 +203,8 @@ func (o *outage) noteReturn(cause *Entry, r message.Return) {
 func (t *Tracker) failedTogether(e *Entry) bool {
 	count := 0
 	for _, other := range t.entries {
-		sibling := other.Told() && other.ofDevice() && other.Site == e.Site
-		if sibling && other.Alert.Since.Sub(e.Alert.Since).Abs() <= together {
+		sibling := other.Told() && other.isDeviceCause() && other.Site == e.Site
+		if sibling && other.Alert.Since.Sub(e.Alert.Since).Abs() <= sameCauseWithin {
 			count++
 		}
 	}
@@ -216,9 +218,9 @@ func (t *Tracker) noteFailure(e *Entry, now time.Time) {
 		return
 	}
 
-	sent := slices.DeleteFunc(t.failures[e.Site], func(at time.Time) bool { return now.Sub(at).Abs() > together || at.Equal(now) })
+	sent := slices.DeleteFunc(t.failures[e.Site], func(at time.Time) bool { return now.Sub(at).Abs() > sameCauseWithin || at.Equal(now) })
 	t.failures[e.Site] = append(sent, now)
 	if len(sent)+1 >= massOutage {
-		t.limit(t.outageFor(e, now), now.Add(t.policy.Gather))
+		t.gatherUntil(t.outageFor(e, now), now.Add(t.policy.Gather))
 	}
 }

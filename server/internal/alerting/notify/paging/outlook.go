@@ -26,6 +26,7 @@ func (e *Entry) Grounds(why Reason) Grounds {
 	return g
 }
 
+// reportSkip calls Tracker.Unsent once for an entry that was skipped.
 func (t *Tracker) reportSkip(e *Entry) {
 	if e.unreported && e.Phase == PhaseSkipped && t.Unsent != nil {
 		t.Unsent(e.Alert.ID, e.Grounds(e.Skipped))
@@ -33,7 +34,8 @@ func (t *Tracker) reportSkip(e *Entry) {
 	e.unreported = false
 }
 
-// reportGathered is needed because a summary names only the latest occurrence of an alert.
+// reportGathered calls Tracker.Unsent for an occurrence that was gathered, because a summary names
+// only the latest occurrence of an alert.
 func (t *Tracker) reportGathered(e *Entry) {
 	if g, kept := t.Gathering(e.Alert.Series()); kept && t.Unsent != nil {
 		t.Unsent(e.Alert.ID, Grounds{Reason: g.Reason})
@@ -65,7 +67,7 @@ type Upcoming struct {
 	At       time.Time
 }
 
-// Outlook lists what time alone will make the route send next about an entry.
+// Outlook lists what the route will send next about an entry if the alert does not change.
 func (t *Tracker) Outlook(e *Entry, now time.Time) (next []Upcoming) {
 	add := func(event string, channels []string, due time.Time) {
 		if at, ever := t.policy.onDutyFrom(due, now); ever {
@@ -86,7 +88,7 @@ func (t *Tracker) Outlook(e *Entry, now time.Time) (next []Upcoming) {
 	}
 
 	for _, d := range e.Sent.Deferred {
-		if d.Lead == "" && !e.restart() {
+		if d.Lead == "" && !e.isRestart() {
 			add(message.EventRaised, []string{d.Channel}, t.deferredUntil(e, &d))
 		}
 	}
@@ -112,7 +114,7 @@ func (t *Tracker) groupDue(e *Entry) time.Time {
 	return time.Time{}
 }
 
-// onDutyFrom returns the first time on duty that is before neither due nor now.
+// onDutyFrom returns the first time at or after both due and now at which the route is on duty.
 func (p *Policy) onDutyFrom(due, now time.Time) (time.Time, bool) {
 	if due.Before(now) {
 		due = now

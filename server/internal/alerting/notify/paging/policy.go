@@ -7,7 +7,7 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// Policy is the part of a route's settings that says who is told, and when. It is immutable.
+// Policy is the part of a route's settings that says who is notified, and when. It is immutable.
 type Policy struct {
 	Version  string // identifies the route and its settings, on every member of a cluster
 	Channels []string
@@ -21,10 +21,11 @@ type Policy struct {
 	GroupWait     time.Duration
 	GroupInterval time.Duration
 
-	// Disabled routes take no alerts, and send only the acknowledgement and the end of those that they have sent.
+	// Disabled routes take no alerts, and send only the acknowledgement and the end of those that
+	// they have sent.
 	Disabled bool
 
-	Gather           time.Duration // the quiet after an outage until its summary; 0 gathers nothing
+	Gather           time.Duration // the quiet time after an outage before its summary; 0 gathers nothing
 	Combine          bool          // the alerts of an outage share an incident at a pager
 	Repeat           time.Duration // 0 sends no reminders
 	UnknownAfter     time.Duration // 0 never reports unknown input
@@ -38,7 +39,7 @@ type Step struct {
 	Channel string
 }
 
-// reached returns the first channels and those of so many escalation steps.
+// reached returns the route's first channels plus those of the given number of escalation steps.
 func (p *Policy) reached(steps int) []string {
 	channels := p.Channels
 	for _, step := range p.Steps[:min(steps, len(p.Steps))] {

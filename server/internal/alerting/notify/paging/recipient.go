@@ -9,15 +9,16 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// Recipient is whom a target of a route stood for when something was sent. A channel stands for
-// itself. A rota or a user stands for a user, or has a problem. Lists of channels hold it as text.
+// Recipient is a route's target as resolved when something was sent. A channel resolves to itself.
+// A rota or a user resolves to a user, or to a problem. Lists of channels hold recipients in their
+// String form.
 type Recipient struct {
 	Target  string // the path that the route names
 	User    string
-	Problem string // why nobody can be told
+	Problem string // why nobody can be notified
 }
 
-// Resolver returns whom a target stands for at a time, with regard to one alert.
+// Resolver resolves a target at a time, for one alert.
 type Resolver func(target string, a *message.Alert, now time.Time) Recipient
 
 // RecipientOf is the inverse of String.
@@ -53,7 +54,7 @@ func latestFor(channels []string, target string) string {
 	return ""
 }
 
-// resolve returns whom targets, or those of earlier recipients, stand for now.
+// resolve returns the current recipients for a list of targets or of earlier recipients.
 func (e *Entry) resolve(channels []string, s Situation) (present []string) {
 	if s.Resolve == nil {
 		return channels
@@ -64,7 +65,8 @@ func (e *Entry) resolve(channels []string, s Situation) (present []string) {
 	return present
 }
 
-// successors returns who has taken over a target since it was last asked to attend to the alert.
+// successors returns the users who have come on call for a target since it was last paged for the
+// alert.
 func (e *Entry) successors(s Situation) []string {
 	var last []string
 	for _, channel := range e.Sent.Channels {
@@ -76,8 +78,9 @@ func (e *Entry) successors(s Situation) []string {
 	return slices.DeleteFunc(e.resolve(last, s), func(channel string) bool { return slices.Contains(last, channel) })
 }
 
-// entrust makes each recipient the latest of its target. Earlier users stay, to be sent the end.
-func (s *Sent) entrust(channels ...string) {
+// addRecipients makes each recipient the latest of its target. Earlier users stay in the list, to
+// be sent the end.
+func (s *Sent) addRecipients(channels ...string) {
 	for _, channel := range channels {
 		if r := RecipientOf(channel); !r.IsChannel() || !slices.Contains(s.Channels, channel) {
 			s.Channels = slices.DeleteFunc(slices.Clone(s.Channels), func(other string) bool {
@@ -89,10 +92,10 @@ func (s *Sent) entrust(channels ...string) {
 	}
 }
 
-// recordHandover is record for the reminder that only successors get. It restarts no timer.
+// recordHandover is like record, for the reminder that only successors get. It restarts no timer.
 func (e *Entry) recordHandover(s Situation) (shown message.Alert, to []string) {
 	to = e.successors(s)
-	e.Sent.entrust(to...)
+	e.Sent.addRecipients(to...)
 
 	shown = e.Alert
 	shown.Severity = s.Severity.String()
@@ -138,14 +141,14 @@ func (t *Tracker) Dismiss(reason string, now time.Time) []Message {
 
 		for _, d := range e.Sent.Deferred {
 			e.Sent.endDeferral(d.Channel)
-			e.Sent.entrust(t.Resolve(d.Channel, &e.Alert, now).String())
-			t.touch(e)
+			e.Sent.addRecipients(t.Resolve(d.Channel, &e.Alert, now).String())
+			t.markDirty(e)
 		}
 		for _, channel := range e.Sent.Channels {
 			if e.live() && dismissed(&e.Alert)(channel) {
 				last.add(Message{Channel: channel, Event: message.EventWithdrawn}, shown, e.Sent.Chain+reason)
 				e.Sent.Channels = append(without(e.Sent.Channels, channel), t.Resolve(channel, &e.Alert, now).String())
-				t.touch(e)
+				t.markDirty(e)
 			}
 		}
 	}
@@ -157,7 +160,7 @@ func (t *Tracker) Dismiss(reason string, now time.Time) []Message {
 	for _, f := range t.flaps {
 		if f.Latest != nil {
 			f.Channels = slices.DeleteFunc(slices.Clone(f.Channels), dismissed(&f.Latest.Alert))
-			t.touchFlap(f)
+			t.markFlapDirty(f)
 		}
 	}
 	return last.sorted()

@@ -23,13 +23,14 @@ func (t *Tracker) listedBy(lead, channel string) (found []*Entry) {
 	return found
 }
 
-// keepShared returns the channels that are sent a recovery: those where no other alert needs its incident.
+// keepShared returns the channels to send a recovery to: those at which no other alert still needs
+// its incident.
 func (t *Tracker) keepShared(recovered message.Alert, to []string) []string {
 	return slices.DeleteFunc(slices.Clone(to), func(channel string) bool {
 		others := t.listedBy(recovered.ID, channel)
 		for _, e := range others {
 			e.Sent.Deferred[e.Sent.deferralAt(channel)].Ended = &recovered
-			t.touch(e)
+			t.markDirty(e)
 		}
 		return len(others) > 0
 	})
@@ -60,7 +61,8 @@ func (r round) has(channel, event, alert string) bool {
 	})
 }
 
-// AddListed adds the active alerts that the shared incidents at a channel list, by the ID of each one's first alert.
+// AddListed adds the active alerts that the shared incidents at a channel list, by the ID of each
+// one's first alert.
 func (t *Tracker) AddListed(to map[string][]string, channel string) {
 	for id, e := range t.deferred {
 		if e.live() && e.isListedAt(channel) {

@@ -10,9 +10,9 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// storedEntry is the stored form of an Entry, or of a closure. Older releases read and write
-// it too, and lead a cluster in turns with later ones during an upgrade. So their fields keep their
-// meaning, and an added field only refines them: an older leader drops it.
+// storedEntry is the stored form of an Entry or a closedAlert. Older releases read and write it
+// too, and during an upgrade they alternate with later ones as cluster leader. So existing fields
+// keep their meaning, and a new field may only refine them, because an older leader drops it.
 type storedEntry struct {
 	Alert    message.Alert `json:"alert"`
 	Serial   uint64        `json:"serial,omitempty"`
@@ -67,7 +67,7 @@ func storedOf(e *Entry) *storedEntry {
 
 		Handled: e.Phase == PhaseHandled, AckSent: e.Phase == PhaseAcknowledged,
 		Done: e.Finished() || e.Phase == PhaseMissed, DoneFor: e.Skipped, Missed: e.Phase == PhaseMissed,
-		Held: e.held(), HeldFor: e.Hold, Hidden: e.Hiding != Shown, Doubtful: e.doubtful(), Doubted: e.Doubted,
+		Held: e.held(), HeldFor: e.Hold, Hidden: e.Hiding != Shown, Doubtful: e.unconfirmed(), Doubted: e.Doubted,
 
 		Channels: sent.Channels, First: sent.First, Last: sent.Last, Steps: sent.Steps,
 		Told: sent.Severity, ToldWorse: sent.Worsened, Announced: sent.Severities, Chain: sent.Chain,
@@ -153,7 +153,7 @@ func (t *Tracker) Restore(record []byte) error {
 	if s.Dropped.IsZero() {
 		t.put(s.entry())
 	} else {
-		t.remember(s.Alert.ID, closure{key: s.Alert.Key, serial: s.Serial, at: s.Dropped, ended: !s.Alert.Active, chain: s.Chain})
+		t.remember(s.Alert.ID, closedAlert{key: s.Alert.Key, serial: s.Serial, at: s.Dropped, ended: !s.Alert.Active, chain: s.Chain})
 	}
 	return nil
 }
@@ -175,7 +175,7 @@ func (t *Tracker) recordOf(id string) []byte {
 	if e := t.entries[id]; e != nil {
 		return message.Marshal(storedOf(e))
 	}
-	if c, over := t.over[id]; over {
+	if c, over := t.closed[id]; over {
 		alert := message.Alert{ID: id, Key: c.key, Active: !c.ended}
 		return message.Marshal(&storedEntry{Alert: alert, Closed: true, Done: true, Serial: c.serial, Chain: c.chain, Dropped: c.at})
 	}
@@ -187,17 +187,17 @@ func (t *Tracker) Forget() {
 	for id := range t.entries {
 		t.dirty[id] = true
 	}
-	for id := range t.over {
+	for id := range t.closed {
 		t.dirty[id] = true
 	}
 	for _, o := range t.outages {
-		t.touchOutage(o)
+		t.markOutageDirty(o)
 	}
 	for _, n := range t.notes {
 		t.dropNote(n)
 	}
 	for _, f := range t.flaps {
-		t.touchFlap(f)
+		t.markFlapDirty(f)
 	}
 
 	empty := NewTracker(t.policy)

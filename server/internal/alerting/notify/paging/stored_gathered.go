@@ -18,10 +18,11 @@ type storedGathered struct {
 	Flap   *flap   `json:"flap,omitempty"`
 }
 
-func (t *Tracker) touchOutage(o *outage) { t.changed["outage "+o.ID] = true }
+func (t *Tracker) markOutageDirty(o *outage) { t.changed["outage "+o.ID] = true }
 
-// touchFlap stores nothing for a single occurrence, which most alerts are.
-func (t *Tracker) touchFlap(f *flap) {
+// markFlapDirty queues a flap for storing. It stores nothing for a single occurrence, which most
+// alerts are.
+func (t *Tracker) markFlapDirty(f *flap) {
 	f.stored = f.stored || f.recurring()
 	if f.stored {
 		t.changed["flap "+f.Key] = true

@@ -15,7 +15,7 @@ func (t *Tracker) summaries(now time.Time) (out []Message) {
 	for _, id := range slices.Sorted(maps.Keys(t.outages)) {
 		o := t.outages[id]
 		o.Due = UnlessAhead(o.Due, now.Add(max(t.policy.Gather, settledWait)))
-		o.Starting = UnlessAhead(o.Starting, now.Add(startUp))
+		o.Starting = UnlessAhead(o.Starting, now.Add(startupPeriod))
 		o.Expires = UnlessAhead(o.Expires, now.Add(aftermath))
 
 		switch {
@@ -23,7 +23,7 @@ func (t *Tracker) summaries(now time.Time) (out []Message) {
 			out = append(out, t.summarize(o, now)...)
 		case !o.gathering() && now.After(o.Expires):
 			delete(t.outages, id)
-			t.touchOutage(o)
+			t.markOutageDirty(o)
 		}
 	}
 	return out
@@ -55,29 +55,30 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 		if e := t.entries[n.Alert.ID]; e != nil && n.Withheld { // escalation counts from the first message
 			e.Sent.First = now
 			e.Sent.Last = now
-			t.touch(e)
+			t.markDirty(e)
 		}
 		t.dropNote(n)
 	}
 	o.Back = nil
 	o.Passed = 0
 	o.Due = time.Time{}
-	t.touchOutage(o)
+	t.markOutageDirty(o)
 	return out
 }
 
-// noteUnknownShown makes a message follow when the input is back of what a summary shows as unknown.
+// noteUnknownShown records which alerts a summary shows as unknown, so that a message follows when
+// their input is back.
 func (t *Tracker) noteUnknownShown(alerts []message.Alert) {
 	for i := range alerts {
 		if e := t.entries[alerts[i].ID]; e != nil && alerts[i].Unknown && e.Sent.Input == InputKnown {
 			e.Sent.Input = InputMixed
-			t.touch(e)
+			t.markDirty(e)
 		}
 	}
 }
 
-// dropIfHeld drops a note that would ask for attention to an alert that has been shelved, put in
-// maintenance or left by its route since. The end of that hold sends a reminder.
+// dropIfHeld drops the note about an active alert that has since been shelved, put in maintenance
+// or unmatched by its route. A reminder is sent when that hold ends.
 func (t *Tracker) dropIfHeld(n *note) bool {
 	e := t.entries[n.Alert.ID]
 	held := e != nil && e.live() && e.held()
@@ -88,7 +89,7 @@ func (t *Tracker) dropIfHeld(n *note) bool {
 
 	if n.Heard == 0 { // they do not know it, so they need not hear of its end
 		e.Sent.Channels = slices.DeleteFunc(slices.Clone(e.Sent.Channels), func(channel string) bool { return slices.Contains(n.Channels, channel) })
-		t.touch(e)
+		t.markDirty(e)
 	}
 	t.dropNote(n)
 	return true
@@ -133,8 +134,8 @@ func (e *Entry) outstandingOn(channel string) bool {
 	return outstanding && slices.Contains(e.Sent.Channels, channel)
 }
 
-// mentions reports whether an outage's summary lists an alert that is still active. That of devices
-// also has whatever else is critical at their site.
+// mentions reports whether an outage's summary lists an alert that is still active. The summary of
+// a device outage also lists everything else that is critical at its site.
 func (o *outage) mentions(e *Entry) bool {
 	criticalThere := o.ofDevicesAt(e.Site) && e.Alert.Level() == model.SeverityCritical
 	return criticalThere || o.includes(e)
@@ -204,7 +205,7 @@ func (t *Tracker) liveOccurrence(key string) *Entry {
 	return nil
 }
 
-// presentEvent is the event that describes a told alert as it is now.
+// presentEvent returns the event that describes the current state of an alert that was sent.
 func (e *Entry) presentEvent() string {
 	switch {
 	case !e.Alert.Active:

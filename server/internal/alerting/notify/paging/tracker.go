@@ -14,7 +14,8 @@ const ScanInterval = time.Second
 
 // Tracker holds the entries of one route. It is for one goroutine.
 type Tracker struct {
-	// Ended completes an alert that is no longer open, if it can tell how that ended. It may be nil.
+	// Ended fills in how an alert that is no longer open ended, and reports whether that is known.
+	// It may be nil.
 	Ended func(*message.Alert) bool
 	// ReachesPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
 	ReachesPeople func(channel string) bool
@@ -22,15 +23,19 @@ type Tracker struct {
 	IsPager func(channel string) bool
 	// Unreached reports whether an alert that was sent to a recipient cannot get there now. It may be nil.
 	Unreached func(to Recipient, alert string) bool
-	// Escalated hears of the steps that an alert was sent to, but not before the first is due. It may be nil.
+	// Escalated is called for the steps that an alert was sent to, but not before the first is due.
+	// It may be nil.
 	Escalated func(alert, target string)
 	// Resolve may be nil if all targets are channels.
 	Resolve Resolver
-	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
+	// MayGather reports whether every possible next leader can read the gathered records. If it is
+	// nil, nothing is gathered.
 	MayGather func() bool
-	// Restarting reports whether a planned restart explains that an input has been lost for so long. It may be nil.
+	// Restarting reports whether a planned restart explains that an input has been lost for so
+	// long. It may be nil.
 	Restarting func(a *message.Alert, lost time.Duration) bool
-	// Unsent hears once of an alert that ends unsent, or whose raising is kept from people. It may be nil.
+	// Unsent is called once for an alert that ends unsent, or whose raise is held back from people.
+	// It may be nil.
 	Unsent func(id string, why Grounds)
 
 	policy  *Policy
@@ -88,7 +93,7 @@ func (t *Tracker) decide(e *Entry, s Situation) Decision {
 	return Decide(e, s)
 }
 
-func (t *Tracker) touch(e *Entry) { t.dirty[e.Alert.ID] = true }
+func (t *Tracker) markDirty(e *Entry) { t.dirty[e.Alert.ID] = true }
 
 // put indexes an entry that is new or has changed.
 func (t *Tracker) put(e *Entry) {
@@ -126,12 +131,12 @@ func (t *Tracker) dropKey(e *Entry) {
 func (t *Tracker) Scan(now time.Time) {
 	s := t.situation(now)
 	t.acceptRegressions(now)
-	t.weigh()
+	t.updateCauseSeverities()
 	for _, e := range t.entries {
-		t.noteDark(e, now)
+		t.noteLinkOutage(e, now)
 		t.review(e, s)
 	}
-	t.forgetDark(now)
+	t.forgetLinkOutages(now)
 	t.settleFlaps(now)
 }
 
@@ -153,8 +158,8 @@ func (t *Tracker) review(e *Entry, s Situation) {
 	if !e.holdEnds.IsZero() && s.Now.After(e.holdEnds) {
 		e.Hold = ""
 		e.holdEnds = time.Time{}
-		e.outdate(ReasonSuppressionEnded)
-		t.touch(e)
+		e.forceReminder(ReasonSuppressionEnded)
+		t.markDirty(e)
 	}
 	t.updateHiding(e, s.Now)
 	t.watchInput(e, s.Now)
@@ -170,7 +175,7 @@ func (t *Tracker) review(e *Entry, s Situation) {
 	if d := t.decide(e, s); d.Event == "" {
 		t.settle(e, d.Reason, s.Now)
 	} else {
-		t.await(e, s.Now)
+		t.addToGroup(e, s.Now)
 	}
 }
 
@@ -178,7 +183,7 @@ func (t *Tracker) review(e *Entry, s Situation) {
 func (t *Tracker) settle(e *Entry, why Reason, now time.Time) {
 	defer t.reportSkip(e)
 
-	seenAsItIs := e.Told() && e.acknowledged()
+	acknowledgedAsSent := e.Told() && e.acknowledged()
 	switch {
 	case t.entries[e.Alert.ID] != e:
 		return
@@ -192,14 +197,14 @@ func (t *Tracker) settle(e *Entry, why Reason, now time.Time) {
 		t.finish(e, why)
 	case e.Phase == PhaseUntold && e.acknowledged():
 		e.Phase = PhaseHandled
-	case seenAsItIs && (e.Sent.Outdated != "" || e.Worsened > e.Sent.Worsened):
+	case acknowledgedAsSent && (e.Sent.Outdated != "" || e.Worsened > e.Sent.Worsened):
 		e.Sent.Outdated = ""
 		e.Sent.Worsened = e.Worsened
 		e.Sent.Severity = max(e.Sent.Severity, e.Alert.Level())
 	default:
 		return
 	}
-	t.touch(e)
+	t.markDirty(e)
 }
 
 // finish ends an entry without a message.
@@ -221,7 +226,7 @@ func (t *Tracker) Withdraw(reason string, now time.Time) []Message {
 	t.MayGather = nil
 	for _, e := range t.entries {
 		if !e.Closed {
-			t.vanish(e, reason)
+			t.closeUnobserved(e, reason)
 		}
 	}
 	t.Scan(now)
@@ -233,12 +238,12 @@ func (t *Tracker) Withdraw(reason string, now time.Time) []Message {
 	return out
 }
 
-// Informed notes that a fallback channel got these alerts, so that it also hears of their end.
+// Informed records that a fallback channel got these alerts, so that it is also sent their end.
 func (t *Tracker) Informed(channel string, alerts []message.Alert) {
 	for i := range alerts {
 		if e := t.entries[alerts[i].ID]; e != nil {
-			e.Sent.entrust(channel)
-			t.touch(e)
+			e.Sent.addRecipients(channel)
+			t.markDirty(e)
 		}
 	}
 }

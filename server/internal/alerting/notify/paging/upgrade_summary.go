@@ -2,7 +2,8 @@ package paging
 
 import "time"
 
-// What new checks find in the first minutes after an upgrade was there before, and is sent as one message.
+// Problems that new checks find in the first minutes after an upgrade existed before, so they are
+// sent as one message.
 const (
 	upgradeGroup = "after_upgrade"
 	// upgradeWait is as long as a node marks such alerts.

@@ -23,7 +23,7 @@ const (
 	changesAtOnce = 1000
 )
 
-// Node is this node's part in the ways of standby routes.
+// Node is this node's role in standby routes: it reports the state of its links to the sites below.
 type Node struct {
 	controller.Env
 	Router *router.Router
@@ -43,7 +43,7 @@ func (n *Node) Link(name string) Link {
 	return Down
 }
 
-// reported is what a mounted route was last told.
+// reported is the state that was last reported to a mounted route.
 type reported struct {
 	consumer string
 
@@ -58,7 +58,7 @@ type reported struct {
 func (n *Node) Run(ctx context.Context) error {
 	var work sync.WaitGroup
 	defer work.Wait()
-	places := make(chan struct{}, maxReporting)
+	slots := make(chan struct{}, maxReporting)
 	routes, seen := map[model.Path]*reported{}, uint64(0)
 
 	for ticks := time.Tick(passEvery); ; {
@@ -84,10 +84,10 @@ func (n *Node) Run(ctx context.Context) error {
 			if overlay, stale := n.Tree.Staleness(path); stale && overlay.Before == 0 || !r.begin(up) {
 				continue
 			}
-			places <- struct{}{}
+			slots <- struct{}{}
 			work.Go(func() {
 				r.finish(up, n.report(ctx, path, up))
-				<-places
+				<-slots
 			})
 		}
 	}
@@ -124,8 +124,8 @@ func (n *Node) consumers() (found []tree.Context) {
 	return found
 }
 
-// reaches reports whether one of the links leads to a consumer who is shown a route. The site names
-// the consumer, and must learn nothing of the others.
+// reaches reports whether one of the links leads to the named consumer, and that consumer may see
+// the route. The site names the consumer, and must learn nothing about the others.
 func (n *Node) reaches(consumers []tree.Context, name string, route *tree.Context) bool {
 	for i := range consumers {
 		c := &consumers[i]

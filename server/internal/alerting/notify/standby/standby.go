@@ -25,7 +25,7 @@ const (
 	ParameterUp    = "up"
 )
 
-// Way is how a request from the top reaches a site.
+// Way is the chain of nodes over which a request from the top reaches a site.
 type Way struct {
 	Link  string   `json:"link"`  // of the site
 	Nodes []string `json:"nodes"` // from the top to the site's peer, each named as the node below it does
@@ -57,7 +57,7 @@ func (w Way) String() string {
 // Top returns the name of the node that is to be reached.
 func (w Way) Top() string { return w.Nodes[0] }
 
-// Above returns the consumer of the relay that is so many links above the site.
+// Above returns the consumer of the relay that is distance links above the site.
 func (w Way) Above(distance int) (consumer string, isRelay bool) {
 	if distance < 1 || distance >= len(w.Nodes) {
 		return "", false
@@ -75,7 +75,8 @@ const (
 	Up
 )
 
-// Watch is what a site knows of a way. Its exported fields are stored, because a relay reports only changes.
+// Watch is what a site knows of a way. Its exported fields are stored, because a relay reports only
+// changes.
 type Watch struct {
 	Way Way `json:"way"`
 	// Open has the bit 1<<n set if the relay n links above has reported its link as up.
@@ -84,12 +85,12 @@ type Watch struct {
 	lostAt time.Time // zero while the top is reachable
 }
 
-// Report takes a relay's word on its link. Users cannot report, and neither can nodes off the way.
+// Report records a relay's report on its link. It refuses users, and nodes that are not on the way.
 func (w *Watch) Report(by access.Principal, up bool) error {
-	came := WayOf(by)
-	distance := len(came.Nodes)
+	callerWay := WayOf(by)
+	distance := len(callerWay.Nodes)
 	_, isRelay := w.Way.Above(distance)
-	onTheWay := isRelay && came.Link == w.Way.Link && slices.Equal(came.Nodes, w.Way.Nodes[len(w.Way.Nodes)-distance:])
+	onTheWay := isRelay && callerWay.Link == w.Way.Link && slices.Equal(callerWay.Nodes, w.Way.Nodes[len(w.Way.Nodes)-distance:])
 	if !onTheWay || by.Chain.Person.Name != "" {
 		return model.Errorf(model.KindDenied, "only the relays on the route's way report their links")
 	}
@@ -101,8 +102,8 @@ func (w *Watch) Report(by access.Principal, up bool) error {
 	return nil
 }
 
-// Observe takes the state of the site's own link, and returns for how long the top has been unreachable.
-// A planned restart begins no cut, and ends none.
+// Observe takes the state of the site's own link, and returns how long the top has been
+// unreachable. A planned restart neither starts nor ends that time.
 func (w *Watch) Observe(own Link, now time.Time) time.Duration {
 	allRelays := uint32(1)<<len(w.Way.Nodes) - 2
 	switch {
