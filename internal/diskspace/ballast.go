@@ -16,7 +16,7 @@ const (
 	// The ballast is a file that holds disk space, so that a node can free some to start on a full
 	// disk. Its size is a quarter of the reserve, and at most maxBallast.
 	maxBallast = 8 << 20
-	// ballastParts is how many starts the ballast lasts for if another program takes all that is freed.
+	// ballastParts is for how many starts the ballast lasts if another program takes all that is freed.
 	ballastParts = 8
 	ballastEvery = time.Minute
 )
@@ -24,7 +24,7 @@ const (
 func (d Disk) ballast() int64 { return min(d.Reserve()/4, maxBallast) }
 
 // ReleaseBallast frees a part of the ballast in a node's directory if the disk is nearly full, and
-// reports whether it did. A node runs on with a full disk, but has to write in order to start. If
+// reports whether it did. A running node survives a full disk, but has to write in order to start. If
 // the part is not enough, the next start frees another.
 func ReleaseBallast(dir string) bool {
 	d, name := Of(dir), filepath.Join(dir, ballastFile)

@@ -87,8 +87,8 @@ func Write(ctx context.Context, dir string, minSize int64, floor Floor, write fu
 	return watchedWrite(ctx, Of, dir, minSize, floor, write)
 }
 
-func watchedWrite(ctx context.Context, of func(dir string) Disk, dir string, minSize int64, floor Floor, write func(context.Context) error) error {
-	before := of(dir)
+func watchedWrite(ctx context.Context, statDisk func(dir string) Disk, dir string, minSize int64, floor Floor, write func(context.Context) error) error {
+	before := statDisk(dir)
 	if err := before.check(dir, minSize, floor); err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func watchedWrite(ctx context.Context, of func(dir string) Disk, dir string, min
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		for d := before; d.Size > 0; d = of(dir) {
+		for d := before; d.Size > 0; d = statDisk(dir) {
 			if d.Free < stopAt {
 				cancel(stopped)
 			}
