@@ -8,7 +8,7 @@ import (
 	"github.com/yuin/goldmark/ast"
 )
 
-// part is Guides or Reference in the navigation.
+// part is a top-level part of the navigation: Guides or Reference.
 type part struct {
 	Title  string
 	Groups []group

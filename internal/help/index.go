@@ -9,7 +9,8 @@ import (
 	"github.com/yuin/goldmark/ast"
 )
 
-// How much a term counts by where it is. Any number of uses in the text count less than maxTextWeight.
+// The weight of a term depends on where it occurs. Any number of uses in the text count less than
+// maxTextWeight.
 const (
 	headingWeight = 2.0
 	titleWeight   = 1.0 // of the page, for each of its sections
@@ -58,7 +59,7 @@ func (m *manual) buildIndex() *index {
 	x := &index{postings: map[string][]posting{}}
 	for _, address := range slices.Sorted(maps.Keys(m.pages)) {
 		if address == "" {
-			continue // it would match every query, and the summaries stand for it
+			continue // the front page would match every query, and its summaries are indexed with their pages
 		}
 		for _, s := range m.load(address).sections() {
 			x.add(s, summaries[address])

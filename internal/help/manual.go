@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// manual is the served files, and what has been made of them so far. An address is a URL relative
-// to /help/, such as "guides/backup". The address of the front page is empty.
+// manual holds the served files, and what has been rendered from them so far. An address is a URL
+// relative to /help/, such as "guides/backup". The address of the front page is empty.
 type manual struct {
 	files fs.FS
 	// pages has the Markdown file of each address.
@@ -17,7 +17,7 @@ type manual struct {
 	// resources has the pages, pictures and assets by address. Each is made once, on request.
 	resources map[string]func() resource
 	contents  func() []part
-	// frontNavigation is that of the front page, for the results of searches.
+	// frontNavigation is the navigation of the front page, which search results also use.
 	frontNavigation func() template.HTML
 
 	// searching serializes searches, so that together they use at most one CPU.

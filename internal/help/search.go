@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// How much another term counts in place of the one that was typed.
+	// The weight of a synonym or a completion, relative to the term that was typed.
 	synonymShare    = 0.8
 	completionShare = 0.7
 
@@ -21,7 +21,7 @@ const (
 	// An unknown word of at least minCorrected letters may be a typo.
 	minCorrected = 6
 
-	// namedBoost raises a section whose heading of several words is all in the query.
+	// namedBoost raises the score of a section if its heading has several words and the query has all.
 	namedBoost = 1.6
 
 	resultsPerPage = 2

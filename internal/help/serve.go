@@ -61,7 +61,7 @@ func (m *manual) search(ctx context.Context, query string, limit int) []result {
 	defer m.searching.Unlock()
 
 	if ctx.Err() != nil {
-		return nil // the client has typed on, or gone
+		return nil // the client has sent a newer query, or gone
 	}
 	return m.index().search(query, limit)
 }

@@ -41,7 +41,7 @@ func termsOf(text string) []string {
 	return terms
 }
 
-// stopWords make a question, and say nothing about its subject.
+// stopWords are words that form a question, and say nothing about its subject.
 var stopWords = strings.Fields(`a about an and are as at banyan be by can could do does for from get how i if in is it
 	make many me much my need of on or our s should something t tell that the there this to
 	too use using want we what when where which why will with you your`)
@@ -66,7 +66,7 @@ func stem(word string) string {
 		}
 	}
 
-	// "logging" and "log" meet here, as do "installed" and "install".
+	// This gives "logging" and "log" the same stem, and likewise "installed" and "install".
 	if n := len(word); n > minStem && word[n-1] == word[n-2] {
 		return word[:n-1]
 	}
