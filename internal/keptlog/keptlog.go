@@ -48,7 +48,7 @@ type Entry struct {
 type Log struct {
 	dir     string
 	waiting chan logging.Line
-	missed  atomic.Int64
+	dropped atomic.Int64
 	budget  atomic.Pointer[rate.Limiter]
 
 	mu      sync.Mutex // guards the rest, and the files
@@ -76,7 +76,7 @@ func (l *Log) Add(line logging.Line) {
 	select {
 	case l.waiting <- line:
 	default:
-		l.missed.Add(1)
+		l.dropped.Add(1)
 	}
 }
 
@@ -93,7 +93,7 @@ func (l *Log) Run(ctx context.Context) {
 
 	for ctx.Err() == nil || len(l.waiting) > 0 {
 		var gapDue <-chan time.Time
-		if l.missed.Load() > 0 {
+		if l.dropped.Load() > 0 {
 			gapDue = time.After(time.Minute)
 		}
 		select {
@@ -144,14 +144,14 @@ func (l *Log) store(line logging.Line) {
 
 	// After a flood, writing resumes only once the budget allows several lines in a row.
 	budget := l.budget.Load()
-	isRecovering := l.missed.Load() > 0 && budget.Tokens() < 4*maxTextBytes
+	isRecovering := l.dropped.Load() > 0 && budget.Tokens() < 4*maxTextBytes
 	if isRecovering || !budget.AllowN(time.Now(), len(encoded)) {
-		l.missed.Add(1)
+		l.dropped.Add(1)
 		return
 	}
 	l.noteGap()
 	if !l.write(encoded) {
-		l.missed.Add(1)
+		l.dropped.Add(1)
 	}
 }
 
@@ -163,16 +163,16 @@ func shorten(text string) string {
 }
 
 func (l *Log) noteGap() {
-	missed := l.missed.Swap(0)
-	if missed == 0 {
+	dropped := l.dropped.Swap(0)
+	if dropped == 0 {
 		return
 	}
 	encoded, _ := json.Marshal(logging.Line{ // texts and a time always encode
 		Time: time.Now(), Level: "warn", Message: "lines are missing here, because they came too fast or the disk failed",
-		Fields: [][2]string{{"count", strconv.FormatInt(missed, 10)}},
+		Fields: [][2]string{{"count", strconv.FormatInt(dropped, 10)}},
 	})
 	if !l.write(encoded) {
-		l.missed.Add(missed)
+		l.dropped.Add(dropped)
 	}
 }
 
