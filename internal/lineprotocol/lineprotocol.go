@@ -170,12 +170,12 @@ func (s *scanner) value() (any, bool) {
 	}
 
 	if digits, signed := strings.CutSuffix(text, "i"); signed {
-		whole, err := strconv.ParseInt(digits, 10, 64)
-		return json.Number(strconv.FormatInt(whole, 10)), err == nil
+		n, err := strconv.ParseInt(digits, 10, 64)
+		return json.Number(strconv.FormatInt(n, 10)), err == nil
 	}
 	if digits, unsigned := strings.CutSuffix(text, "u"); unsigned {
-		whole, err := strconv.ParseUint(digits, 10, 64)
-		return json.Number(strconv.FormatUint(whole, 10)), err == nil
+		n, err := strconv.ParseUint(digits, 10, 64)
+		return json.Number(strconv.FormatUint(n, 10)), err == nil
 	}
 	if !float.MatchString(text) {
 		return nil, slices.Contains(noValue, strings.ToLower(strings.TrimLeft(text, "+-")))
