@@ -33,17 +33,17 @@ var Process = Memory{Headroom: memlimit.Headroom, Collect: memlimit.Collect}
 
 // Guard stops one kind of work when the process reaches its limit.
 type Guard struct {
-	memory  Memory
-	refusal model.Error
-	again   chan struct{}                 // capacity 1: held during a second attempt
-	reached atomic.Pointer[chan struct{}] // closed and replaced when the limit is reached
+	memory   Memory
+	refusal  model.Error
+	retrying chan struct{}                 // capacity 1: held during a second attempt
+	reached  atomic.Pointer[chan struct{}] // closed and replaced when the limit is reached
 }
 
 // New returns a guard for work such as "the query". hint says how to make that smaller.
 func New(memory Memory, work, hint string) *Guard {
 	refusal := *model.Errorf(model.KindExhausted, "%s needs %w", work, ErrNoMemory)
 	refusal.Remedy = hint + ", or give the node more memory"
-	g := &Guard{memory: memory, refusal: refusal, again: make(chan struct{}, 1)}
+	g := &Guard{memory: memory, refusal: refusal, retrying: make(chan struct{}, 1)}
 	g.reached.Store(new(make(chan struct{})))
 	return g
 }
@@ -61,14 +61,14 @@ func (g *Guard) Run(ctx context.Context, work func(context.Context) error) error
 	}
 
 	select {
-	case g.again <- struct{}{}:
-		defer func() { <-g.again }()
+	case g.retrying <- struct{}{}:
+		defer func() { <-g.retrying }()
 	case <-ctx.Done():
 		return new(g.refusal)
 	}
 	g.memory.Collect() // the garbage of the previous caller
 	err = g.Once(ctx, work)
-	if err != nil && ctx.Err() != nil { // with more memory, it would not have begun twice
+	if err != nil && ctx.Err() != nil { // it ran out of time only because of the second attempt
 		return new(g.refusal)
 	}
 	return err
