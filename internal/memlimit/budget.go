@@ -59,7 +59,8 @@ func readUsage(own int64) usage {
 	return usage{own: own, runtime: total - released, reclaimable: free + max(objects-live, 0), live: live}
 }
 
-// budget returns the status under some limits, and the soft limit for the runtime; 0 without any.
+// budget returns the status under some limits, and the soft limit for the runtime, which is 0 if there
+// are no limits.
 func budget(limits []limit, u usage) (s Status, soft int64) {
 	for _, l := range limits {
 		others := max(l.used-u.own, 0)

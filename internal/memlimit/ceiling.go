@@ -11,7 +11,7 @@ import (
 // idleWindow is the minimum time for which the lowest Status.Needed is remembered. No query takes longer.
 const idleWindow = 30 * time.Second
 
-// ceiling works out how much of its own memory the process may have before users' work is stopped.
+// ceiling works out how much memory the process may use before users' requests are stopped.
 type ceiling struct {
 	current, previous int64 // the lowest need in this window, and in the one before
 	began             time.Time
@@ -36,12 +36,12 @@ func (c *ceiling) idle() int64 { return lowest(c.current, c.previous) }
 // Headroom returns how many more bytes the process can take at this moment, or math.MaxInt64 if no
 // limit is known. Garbage counts as used. Below 0, work that can be refused must stop.
 func Headroom() int64 {
-	most := process.maxOwn.Load()
-	if most == 0 {
+	maxOwn := process.maxOwn.Load()
+	if maxOwn == 0 {
 		return math.MaxInt64
 	}
 	own, swapped := (&detector{root: os.DirFS("/")}).own()
-	return most - own - swapped
+	return maxOwn - own - swapped
 }
 
 // Collect returns all garbage to the kernel, and calls Update.

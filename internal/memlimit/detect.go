@@ -19,8 +19,8 @@ const (
 const (
 	// unlimited and above is how cgroup v1 says that there is no limit.
 	unlimited = 1 << 62
-	// smallMachine is the most RAM at which other programs count against it. Larger machines often
-	// have caches that give way on demand but are reported as used, such as that of ZFS.
+	// smallMachine is the largest RAM size at which the memory of other programs counts against the limit.
+	// Larger machines often have caches that shrink on demand but are reported as used, such as that of ZFS.
 	smallMachine = 4 << 30
 )
 

@@ -38,9 +38,9 @@ type limiter struct {
 
 var process limiter
 
-// Keep limits the process to the settings, or to what the system allows if that is less. Without
-// Settings.Runtime, GOMEMLIMIT remains the runtime's soft limit. Until Keep is called, the package
-// knows no limit.
+// Keep starts to enforce the memory limit: that in the settings, or what the system allows if that is
+// less. Without Settings.Runtime, GOMEMLIMIT remains the runtime's soft limit. Until Keep is called, the
+// package knows no limit.
 func Keep(settings Settings) {
 	setSoft := debug.SetMemoryLimit
 	if settings.Runtime == 0 && os.Getenv("GOMEMLIMIT") != "" {
@@ -64,38 +64,38 @@ func Update() {
 	}
 }
 
-func (k *limiter) update(read func(own int64) usage) (Status, []*func(Status)) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.detector == nil {
+func (lim *limiter) update(read func(own int64) usage) (Status, []*func(Status)) {
+	lim.mu.Lock()
+	defer lim.mu.Unlock()
+	if lim.detector == nil {
 		return Status{}, nil
 	}
 
-	limits := k.detector.limits(k.settings.Process)
-	k.size.Store(smallest(limits))
-	if k.setSoft != nil {
-		hard := lowest(k.settings.Process, k.detector.memoryMax())
-		k.declared.Store(cmp.Or(k.settings.Runtime, hard/10*9, math.MaxInt64))
+	limits := lim.detector.limits(lim.settings.Process)
+	lim.size.Store(smallest(limits))
+	if lim.setSoft != nil {
+		hard := lowest(lim.settings.Process, lim.detector.memoryMax())
+		lim.declared.Store(cmp.Or(lim.settings.Runtime, hard/10*9, math.MaxInt64))
 	}
 
 	var soft, maxOwn int64
-	own, swapped := k.detector.own()
+	own, swapped := lim.detector.own()
 	u := read(own)
-	k.status, soft = budget(limits, u)
-	if k.status.Limit > 0 {
+	lim.status, soft = budget(limits, u)
+	if lim.status.Limit > 0 {
 		// Swap space counts here: a query that swaps is slow, but causes no OOM kill.
-		hard := lowest(k.status.Allowed+k.detector.swap(swapped), k.settings.Process)
-		maxOwn = k.ceiling.next(time.Now(), k.status, u, hard)
+		hard := lowest(lim.status.Allowed+lim.detector.swap(swapped), lim.settings.Process)
+		maxOwn = lim.ceiling.next(time.Now(), lim.status, u, hard)
 	}
-	k.maxOwn.Store(maxOwn)
-	k.idle.Store(k.ceiling.idle())
+	lim.maxOwn.Store(maxOwn)
+	lim.idle.Store(lim.ceiling.idle())
 
-	soft = cmp.Or(lowest(soft, k.settings.Runtime), math.MaxInt64)
-	if differs := max(soft-k.soft, k.soft-soft) > soft/256; differs && k.setSoft != nil {
-		k.soft = soft
-		k.setSoft(soft)
+	soft = cmp.Or(lowest(soft, lim.settings.Runtime), math.MaxInt64)
+	if differs := max(soft-lim.soft, lim.soft-soft) > soft/256; differs && lim.setSoft != nil {
+		lim.soft = soft
+		lim.setSoft(soft)
 	}
-	return k.status, slices.Collect(maps.Keys(k.watchers))
+	return lim.status, slices.Collect(maps.Keys(lim.watchers))
 }
 
 func smallest(limits []limit) (bytes int64) {
@@ -126,7 +126,7 @@ func Spare() int64 {
 // a query or a plugin run, so it is safe for deciding whether to evict stored data.
 func SteadySpare() int64 { return Size() - process.idle.Load() }
 
-// Watch has a function called by each Update. One call may still arrive after stop.
+// Watch registers a function that each Update calls. One call may still arrive after stop.
 func Watch(watch func(Status)) (stop func()) {
 	process.mu.Lock()
 	defer process.mu.Unlock()
