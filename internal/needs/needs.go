@@ -49,7 +49,7 @@ func require(t testing.TB, need string, present bool) {
 	t.Helper()
 	full := os.Getenv(Variable) == "1"
 	switch {
-	case !full && !chosen(t):
+	case !full && !selectedByName(t):
 		t.Skipf("it needs %s; %s=1 runs it", need, Variable)
 	case !present && full:
 		t.Fatalf("the test needs %s; see docs/develop/testing.md", need)
@@ -58,8 +58,8 @@ func require(t testing.TB, need string, present bool) {
 	}
 }
 
-// chosen reports whether the person who runs the tests has asked for this one in particular.
-func chosen(t testing.TB) bool {
+// selectedByName reports whether the user has asked for this test in particular.
+func selectedByName(t testing.TB) bool {
 	if os.Getenv(Variable) == "0" {
 		return false
 	}
