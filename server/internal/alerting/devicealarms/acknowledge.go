@@ -18,10 +18,11 @@ const eventRefused = "acknowledgement_refused"
 
 var retries = backoff.Policy{First: time.Second, Max: 30 * time.Second}
 
-// refusedPause spaces the repetitions of an acknowledgement that a device has refused, and still awaits.
+// refusedPause is the time between retries of an acknowledgement that a device has refused but
+// still awaits.
 const refusedPause = 5 * time.Minute
 
-// temporary are the kinds of errors that are no refusal.
+// temporary lists the kinds of errors that do not count as a refusal.
 var temporary = []model.ErrorKind{model.KindUnavailable, model.KindTimeout, model.KindCanceled, model.KindExhausted, model.KindUnknownFate}
 
 // isDue reports whether an acknowledgement is to be sent now. A driver that has not reported the alarm
@@ -75,7 +76,7 @@ func (s *Service) send(ctx context.Context, r *lifecycle.Record) error {
 	isNews := refusal == nil || !wasRefused(r)
 	if refusal != nil && isNews {
 		text = lifecycle.Shorten("the device has refused "+what+": "+router.ReasonOf(refusal), lifecycle.MaxValueBytes)
-		if err := s.announce(ctx, r, text); err != nil {
+		if err := s.logRefusal(ctx, r, text); err != nil {
 			return err
 		}
 	}
@@ -98,8 +99,9 @@ func (s *Service) send(ctx context.Context, r *lifecycle.Record) error {
 	})
 }
 
-// announce writes a refusal to the alert log, since nobody reads the timeline of an alert that they have dealt with.
-func (s *Service) announce(ctx context.Context, r *lifecycle.Record, text string) error {
+// logRefusal writes a refusal to the alert log, since nobody reads the timeline of an alert that
+// they have already dealt with.
+func (s *Service) logRefusal(ctx context.Context, r *lifecycle.Record, text string) error {
 	about := r.Subject
 	if len(s.Tree.ByID(about)) == 0 { // the reason might name an object that is hidden from the device's readers
 		about, text = r.Alarm.Device, "the device has refused an acknowledgement"

@@ -10,7 +10,8 @@ import (
 	"banyan/server/internal/core/subjects"
 )
 
-// atDevice stands for the person who acknowledged at the device. No user has this name, since it lacks a node.
+// atDevice stands for the person who acknowledged at the device. No user has this name, since it
+// lacks a node.
 const atDevice = "a user at the device"
 
 // needsAlert reports whether an alarm that has no alert yet gets one.
@@ -40,7 +41,7 @@ func apply(m *lifecycle.Machine, s lifecycle.Step, a *devices.Alarm) {
 	case staysActive && a.Awaiting == devices.AwaitingNone:
 		m.Record.Alarm.Awaiting = 0
 		update(m, s, a)
-	// It needs an ID of its own, or an acknowledgement that is still on its way would cover it.
+	// The new occurrence needs its own ID, or an acknowledgement still in transit would cover it.
 	case needsAlert(a):
 		if !a.Active {
 			resolve(m, s)
@@ -59,8 +60,9 @@ func apply(m *lifecycle.Machine, s lifecycle.Step, a *devices.Alarm) {
 
 // drop ends the alert of an alarm that a complete list lacks.
 func drop(m *lifecycle.Machine, s lifecycle.Step) {
-	// One that was over was listed only for its acknowledgement. An active one may have been lost in a
-	// restart of the device, and still needs a reader.
+	// An inactive alarm was listed only because it awaited acknowledgement, so it has been
+	// acknowledged at the device. An active one may have been lost in a restart of the device, and
+	// still needs a user's attention.
 	if m.Record.Alarm.Listed && !m.Active() && !m.Record.Alarm.Announced {
 		adoptAcknowledgement(m, s)
 	}
@@ -90,14 +92,15 @@ func (d describer) Describe(r *lifecycle.Record) {
 	r.Severity = cmp.Or(d.alarm.Severity, r.Severity)
 	r.Message = messageOf(d.alarm)
 	r.Clearable = true // for a device that no longer reports alarms
-	remember(r, d.alarm)
+	copyAlarm(r, d.alarm)
 }
 
 func messageOf(a *devices.Alarm) string {
 	return lifecycle.Shorten(strings.ToValidUTF8(cmp.Or(a.Message, a.Key), "?"), lifecycle.MaxMessageBytes)
 }
 
-func remember(r *lifecycle.Record, a *devices.Alarm) {
+// copyAlarm stores an alarm's state in its alert's record.
+func copyAlarm(r *lifecycle.Record, a *devices.Alarm) {
 	r.Alarm.Child = a.Child
 	r.Alarm.Occurrence = cmp.Or(a.Occurrence, r.Alarm.Occurrence)
 	r.Alarm.Awaiting = uint8(a.Awaiting)
@@ -133,10 +136,11 @@ func update(m *lifecycle.Machine, s lifecycle.Step, a *devices.Alarm) {
 	if a.Awaiting != devices.AwaitingAlarm && !unidentified && credible {
 		adoptAcknowledgement(m, s)
 	}
-	remember(r, a)
+	copyAlarm(r, a)
 }
 
-// adoptAcknowledgement acknowledges an alert whose alarm has stopped awaiting that, unless this node is why.
+// adoptAcknowledgement acknowledges an alert whose alarm was acknowledged at the device. It does
+// nothing if this node sent that acknowledgement.
 func adoptAcknowledgement(m *lifecycle.Machine, s lifecycle.Step) {
 	r := m.Record
 	byThisNode := r.Alarm.Answer.To != 0 && !r.Alarm.Answer.Refused

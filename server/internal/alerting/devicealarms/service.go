@@ -106,7 +106,7 @@ func applyAll(x *alerts.AlarmEditor, device *tree.Context, known map[string]aler
 			continue
 		}
 
-		if exists && a.Child == "" { // a driver that has just started may not know it, but it must stay hidden with it
+		if exists && a.Child == "" { // a driver that has just started may not know the child, which decides who sees the alert
 			a.Child = alert.Record().Alarm.Child
 		}
 		subject, err := subjectOf(device, a.Child)
@@ -131,6 +131,7 @@ func subjectOf(device *tree.Context, child string) (model.Path, error) {
 	return device.Path.Child(child)
 }
 
+// run reviews the alerts and starts a sender for each device that is owed acknowledgements.
 func (s *Service) run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()

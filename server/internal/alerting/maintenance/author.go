@@ -25,7 +25,7 @@ func (s *windows) authorProblem(c *tree.Context) string {
 		return "its settings cannot be read"
 	}
 
-	p := probe{window: w, decider: s.cfg.Decider(), definitions: s.cfg.Definitions(), alertPath: s.cfg.AlertPath}
+	p := rightsProbe{window: w, decider: s.cfg.Decider(), definitions: s.cfg.Definitions(), alertPath: s.cfg.AlertPath}
 	if !w.AuthorPresent(s.cfg.Tree, p.decider) {
 		return runas.Gone
 	}
@@ -38,17 +38,17 @@ func (s *windows) authorProblem(c *tree.Context) string {
 	return ""
 }
 
-// probe finds out whether a window's author could shelve alerts, which need not exist.
-type probe struct {
+// rightsProbe tests whether a window's author could shelve hypothetical alerts.
+type rightsProbe struct {
 	window      *Window
 	decider     *access.Decider
 	definitions []model.Path // of this node
 	alertPath   func(definition, subject model.Path, key string) model.Path
 }
 
-// silencesAny reports whether the author could shelve some alert at or below a pattern. An author who
-// has lost a part keeps the rest, which is no problem.
-func (p probe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
+// silencesAny reports whether the author could shelve some alert at or below a pattern. It is not a
+// problem if the author has lost access to only a part.
+func (p rightsProbe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
 	if p.silencesOwn(pattern.Prefix()) {
 		return true
 	}
@@ -80,13 +80,15 @@ func (p probe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
 	})
 }
 
-// silencesOwn tries the alerts that this node could raise about a subject.
-func (p probe) silencesOwn(subject model.Path) bool {
+// silencesOwn reports whether the author could shelve any alert that this node could raise about a
+// subject.
+func (p rightsProbe) silencesOwn(subject model.Path) bool {
 	return slices.ContainsFunc(p.definitions, func(definition model.Path) bool { return p.silences(definition, subject, subject) })
 }
 
-// silencesMounted tries an alert of the subject's owner, whose tree may begin at any ancestor.
-func (p probe) silencesMounted(subject model.Path) bool {
+// silencesMounted does the same for a device-down alert of the subject's owner. It tries each
+// ancestor as the owner's root.
+func (p rightsProbe) silencesMounted(subject model.Path) bool {
 	for root := subject; !root.IsRoot(); root = root.Parent() {
 		definition, err := root.Join(deviceDownPath)
 		if atOwner, _ := root.Below(subject); err == nil && p.silences(definition, atOwner, subject) {
@@ -98,7 +100,7 @@ func (p probe) silencesMounted(subject model.Path) bool {
 
 var deviceDownPath = model.MustPath("/alerts/device-down")
 
-func (p probe) silences(definition, atOwner, subject model.Path) bool {
+func (p rightsProbe) silences(definition, atOwner, subject model.Path) bool {
 	return p.window.authorMayOperate(p.decider, alertAt(p.alertPath(definition, atOwner, ""), subject, nil))
 }
 

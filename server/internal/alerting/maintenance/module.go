@@ -20,7 +20,7 @@ type Config struct {
 
 	// Folder is the usual place for windows, which they share with alert definitions.
 	Folder model.Path
-	// CheckPlace refuses the paths at which no alert definition can be either.
+	// CheckPlace refuses the paths that are also forbidden for alert definitions.
 	CheckPlace func(*controller.Proposal) error
 	// Definitions lists this node's alert definitions.
 	Definitions func() []model.Path
@@ -60,11 +60,12 @@ func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
-	if err := w.fitRights(p); err != nil {
+	if err := w.narrowToRights(p); err != nil {
 		return err
 	}
 
-	// Whoever ends one occurrence should not decide with their rights about all later ones.
+	// A user who only ends one occurrence does not become the author, whose rights apply to all
+	// later ones.
 	endsThisTime := len(p.Settings) == 1 && p.Settings[0].Name == schedule.SettingEndedEarly
 	if p.Op != controller.OpCreate && endsThisTime {
 		return nil

@@ -11,10 +11,10 @@ import (
 	"banyan/tree"
 )
 
-// fitRights refuses a window that covers more than its author may put into maintenance. To someone
-// who sees only some devices of a node, those are the whole site, so their new window is narrowed
-// to them.
-func (w *Window) fitRights(p *controller.Proposal) error {
+// narrowToRights refuses a window that covers more than its author may put into maintenance. The
+// exception is a user who sees only some of a node's devices: to them those are the whole site, so
+// their new window is narrowed to those devices.
+func (w *Window) narrowToRights(p *controller.Proposal) error {
 	mayConfigure := func(e access.Entity) bool {
 		return p.Rights.Decide(access.Question{Principal: p.By, Entity: e, Need: model.RightConfigure}).Allowed
 	}

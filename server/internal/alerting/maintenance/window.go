@@ -90,9 +90,9 @@ func Find(t *tree.Tree, d *access.Decider, who access.Principal, path model.Path
 // Set holds the windows that are in effect.
 type Set []*Window
 
-// Covering returns the first window that covers an alert, or the root path. The alert's context is
-// at, and related lists what the alert is the cause of, and the device that is its cause. A window
-// silences only what its author could shelve.
+// Covering returns the first window that covers an alert, or the root path. at is the alert's
+// context. related lists the subtrees for which the alert is the root cause, and the device that is
+// its own cause. A window silences only what its author could shelve.
 func (s *Set) Covering(d *access.Decider, at, subject model.Path, related []model.Path) model.Path {
 	for _, w := range *s {
 		selected := w.selects(subject) || w.selects(at) || slices.ContainsFunc(related, w.selects)

@@ -21,10 +21,12 @@ import (
 )
 
 const (
-	lookEvery = time.Second
-	// headStart is how long, for each tier in between, the alert is left to those tiers.
+	scanEvery = time.Second
+	// headStart is how long this node waits, per tier in between, for a lower tier to raise the
+	// alert.
 	headStart = 5 * time.Second
-	// clearAfter outlasts a disk that is freed and filled again, and the start of a node on the way.
+	// clearAfter outlasts a disk that is freed and filled again, and the restart of a node in
+	// between.
 	clearAfter = 30 * time.Second
 )
 
@@ -42,19 +44,20 @@ type Service struct {
 	cfg   Config
 	nodes atomic.Pointer[[]peering.MuteNode]
 
-	// sites has those that are reported or have an alert of this node, by the path of their /system. It
-	// belongs to the goroutine of run.
+	// sites holds the sites that are reported as mute or have an alert of this node, by the path of
+	// their /system. It belongs to the goroutine of run.
 	sites map[model.Path]*site
 	// gatherUntil is when the first findings after an upgrade are reported. It is zero from then on.
 	gatherUntil time.Time
 }
 
+// site is a node below that cannot store alerts, or a summary of several.
 type site struct {
 	peering.MuteNode
 	first time.Time // when it was first reported
-	last  time.Time // when it was last reported, or could not be
+	last  time.Time // when it was last reported, or was unreachable
 
-	summary *site        // whose alert stands for it, or nil
+	summary *site        // the summary whose alert covers it, or nil
 	members []model.Path // of a summary
 	names   []string     // of its members
 }
@@ -94,7 +97,7 @@ func (s *Service) run(ctx context.Context) error {
 		s.gatherUntil = time.Now().Add(gatherFor)
 	}
 
-	for backoff.Sleep(ctx, lookEvery) {
+	for backoff.Sleep(ctx, scanEvery) {
 		s.collect()
 		if now := time.Now(); s.track(now) {
 			s.updateAlerts(ctx, now)
@@ -123,7 +126,7 @@ func (s *Service) collect() {
 	s.nodes.Store(&nodes)
 }
 
-// track notes the sites that are reported now, and reports whether there are any to attend to.
+// track records the sites that are reported now, and reports whether alerts may need updating.
 func (s *Service) track(now time.Time) bool {
 	for _, n := range s.Nodes() {
 		path, err := n.Path.Join(controller.SystemPath)
@@ -162,28 +165,29 @@ func (s *Service) raised() (own, below map[model.Path]bool) {
 	return own, below
 }
 
-// updateAlerts ignores errors, since the next look tries again: a user may have disabled the definition, or
-// this node cannot store alerts either. It must go on reporting then, so it does not wait for long.
+// updateAlerts raises and clears the alerts of the sites. It ignores errors, since the next scan
+// retries: a user may have disabled the definition, or this node may be unable to store alerts too.
+// It must keep reporting in that case, hence the short timeout.
 func (s *Service) updateAlerts(ctx context.Context, now time.Time) {
-	ctx, cancel := context.WithTimeout(ctx, lookEvery)
+	ctx, cancel := context.WithTimeout(ctx, scanEvery)
 	defer cancel()
 
 	own, below := s.raised()
-	for path, at := range s.sites {
+	for path, entry := range s.sites {
 		overlay, stale := s.cfg.Tree.Staleness(path)
-		recovered := now.Sub(at.last) >= clearAfter
+		recovered := now.Sub(entry.last) >= clearAfter
 
 		switch {
-		// Silence is no recovery.
+		// An unreachable site has not recovered.
 		case stale && overlay.Before == 0:
-			at.stillMute(now)
+			entry.stillMute(now)
 		case recovered && own[path]:
 			_ = s.cfg.Alerts.ReceiveAs(ctx, builtin.NotStored, path, []alerts.External{{}})
 		case recovered:
 			delete(s.sites, path)
-		case at.isDue(now) && !own[path] && !below[path]:
-			alert := alerts.External{Active: true, Label: at.Name, Message: at.Name + " cannot store alerts", Description: at.description(), Named: at.members}
-			if len(at.members) == 0 {
+		case entry.isDue(now) && !own[path] && !below[path]:
+			alert := alerts.External{Active: true, Label: entry.Name, Message: entry.Name + " cannot store alerts", Description: entry.description(), Named: entry.members}
+			if len(entry.members) == 0 {
 				alert.Message += ": check its disk"
 			}
 			_ = s.cfg.Alerts.ReceiveAs(ctx, builtin.NotStored, path, []alerts.External{alert})

@@ -80,7 +80,8 @@ func (s *Service) Warnings(by access.Principal, after controller.View) (warnings
 	return warnings
 }
 
-// leaversIn returns the users who still have turns in a rota, in a view where they are newly disabled or removed.
+// leaversIn returns the users who still have turns in a rota, in a view where they are newly
+// disabled or removed.
 func (s *Service) leaversIn(path model.Path, after controller.View) (users []string) {
 	c, there := after.Lookup(path)
 	if !there {

@@ -67,7 +67,8 @@ func (c *Config) ruleFor(decider *access.Decider, who access.Principal, a *alert
 	return rule
 }
 
-// withVisibleText returns an alert without the texts that may quote an address which the caller may not read.
+// withVisibleText returns an alert without the texts that may quote an address which the caller may
+// not read.
 func withVisibleText(a *alerts.Alert, who access.Principal) *alerts.Alert {
 	if !who.Scope.HidesTextOf(new(a.Entity())) {
 		return a

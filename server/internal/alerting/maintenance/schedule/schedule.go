@@ -126,9 +126,10 @@ func (s *Schedule) Spans(from, until time.Time) iter.Seq2[time.Time, time.Time] 
 	}
 }
 
-// instantsOf returns when the clocks of a zone show a reading, which is given as if it were in UTC. A
-// reading that they repeat has two instants, and one that they skip moves forward by the gap. time.Date
-// would choose one side of the change, and another one west of Greenwich than east of it.
+// instantsOf returns the instants at which a zone's clocks show a wall-clock time, which is given
+// as if it were in UTC. A time that a DST change repeats has two instants, and one that it skips
+// moves forward by the gap. time.Date would choose just one side of the change, and a different
+// side west of Greenwich than east of it.
 func instantsOf(reading time.Time, zone *time.Location) []time.Time {
 	withOffsetAt := func(near time.Time) (at time.Time, shown bool) {
 		_, assumed := near.In(zone).Zone()
