@@ -43,7 +43,7 @@ func sanitizeSVG(file []byte, nesting int) ([]byte, error) {
 		line, _ := p.decoder.InputPos()
 		return nil, fmt.Errorf("line %d: %w", line, err)
 	}
-	if p.expanded(root, map[*element]int{}) > maxSVGElements {
+	if p.expandedCount(root, map[*element]int{}) > maxSVGElements {
 		return nil, errors.New("its <use> elements refer to themselves, or expand to more than 200,000 elements")
 	}
 	var out bytes.Buffer
@@ -160,7 +160,7 @@ func (p *svgParser) attribute(e *element, attr xml.Attr) (err error) {
 		err = checkCSS(value)
 	}
 	if e.attr(name) != nil {
-		return err // href and xlink:href
+		return err // it has both href and xlink:href
 	}
 	if name == "id" && p.ids[value] == nil {
 		p.ids[value] = e
@@ -169,7 +169,8 @@ func (p *svgParser) attribute(e *element, attr xml.Attr) (err error) {
 	return err
 }
 
-// reference admits a part of the same file and, for an <image>, an embedded picture.
+// reference checks the target of an href. It allows a part of the same file and, for an <image>, an
+// embedded picture.
 func (p *svgParser) reference(e *element, target string) (string, error) {
 	isImage := e.name.Local == "image" || e.name.Local == "feImage"
 	if strings.HasPrefix(target, "#") && e.name.Local != "image" {
@@ -190,18 +191,19 @@ func (p *svgParser) reference(e *element, target string) (string, error) {
 	return "data:" + mediaType + ";base64," + base64.StdEncoding.EncodeToString(file), nil
 }
 
-// expanded counts the elements that e draws, up to just above the limit, which a cycle reaches too.
-func (p *svgParser) expanded(e *element, counted map[*element]int) int {
+// expandedCount counts the elements that e draws once each <use> is expanded. It stops just above the
+// limit, which is also the result for a cycle.
+func (p *svgParser) expandedCount(e *element, counted map[*element]int) int {
 	if count, known := counted[e]; known || e == nil || e.name.Local == "" {
 		return count
 	}
 	counted[e] = maxSVGElements + 1
 	count := 1
 	if href := e.attr("href"); href != nil && e.name.Local == "use" {
-		count += p.expanded(p.ids[fragment(href.Value)], counted)
+		count += p.expandedCount(p.ids[fragment(href.Value)], counted)
 	}
 	for _, child := range e.children {
-		count = min(count+p.expanded(child, counted), maxSVGElements+1)
+		count = min(count+p.expandedCount(child, counted), maxSVGElements+1)
 	}
 	counted[e] = count
 	return count

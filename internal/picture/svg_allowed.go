@@ -75,8 +75,8 @@ func checkCSS(text string) error {
 		return errors.New("has a backslash escape, which is not allowed")
 	}
 	text = strings.ToLower(text)
-	for _, at := range cssWord.FindAllStringIndex(text, -1) {
-		word, rest := text[at[0]:at[1]], text[at[1]:]
+	for _, span := range cssWord.FindAllStringIndex(text, -1) {
+		word, rest := text[span[0]:span[1]], text[span[1]:]
 		switch {
 		case word == "url(" && !ownURL.MatchString(rest):
 			target, _, _ := strings.Cut(rest, ")")
