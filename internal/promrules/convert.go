@@ -18,7 +18,7 @@ import (
 
 // Limits that a node applies to a rule.
 const (
-	MaxPairs      = 32  // labels, and again annotations
+	MaxPairs      = 32  // labels of a rule, and likewise its annotations
 	MaxRecords    = 500 // recording rules of one model
 	maxQueryBytes = 16 << 10
 	maxDelay      = 366 * 24 * time.Hour
@@ -41,7 +41,7 @@ func (n Note) String() string { return fmt.Sprintf("%s:%d: %s", n.File, n.Line, 
 
 // Import collects the converted rules of one or more files.
 type Import struct {
-	// Interval is that of groups which have none: Prometheus's evaluation_interval.
+	// Interval applies to groups that have none, like Prometheus's evaluation_interval.
 	Interval time.Duration
 	// Name is the folder of the rules. The default is the name of their file or Kubernetes object.
 	Name string
@@ -78,7 +78,7 @@ func segment(name string) string {
 	return cmp.Or(strings.Trim(fmt.Sprintf("%.80s", notInSegment.ReplaceAllString(name, "-")), "-."), "rules")
 }
 
-// unique numbers the second and later uses of a path.
+// unique returns a path that is not taken yet, by numbering the second and later uses.
 func (im *Import) unique(path string) string {
 	free := path
 	for n := 2; im.taken[free]; n++ {
@@ -93,30 +93,30 @@ func (im *Import) addGroup(r *reader, g *group, source string) {
 	g.interval = cmp.Or(g.interval, im.Interval, time.Minute)
 	var records [][]pair
 	for i := range g.rules {
-		u := &g.rules[i]
+		rl := &g.rules[i]
 		for _, l := range g.labels {
-			if !slices.ContainsFunc(u.labels, func(own pair) bool { return own.name == l.name }) {
-				u.labels = append(u.labels, l)
+			if !slices.ContainsFunc(rl.labels, func(own pair) bool { return own.name == l.name }) {
+				rl.labels = append(rl.labels, l)
 			}
 		}
-		what := fmt.Sprintf("rule %.100q", u.alert+u.record)
-		err := check(g, u)
-		if err == nil && u.record != "" && len(records) == MaxRecords {
+		what := fmt.Sprintf("rule %.100q", rl.alert+rl.record)
+		err := check(g, rl)
+		if err == nil && rl.record != "" && len(records) == MaxRecords {
 			err = fmt.Errorf("a group has at most %d recording rules", MaxRecords)
 		}
-		if err == nil && nativeOnly.MatchString(u.expr) {
-			r.note(u.at, "%s needs native histograms, which can be pushed to a node, but not scraped by it", what)
+		if err == nil && nativeOnly.MatchString(rl.expr) {
+			r.note(rl.at, "%s needs native histograms, which can be pushed to a node, but not scraped by it", what)
 		}
 		switch {
 		case err != nil:
 			im.Refused++
-			r.note(u.at, "%s is not converted: %s", what, err)
-		case u.record != "":
-			records = append(records, []pair{{"name", u.record}, {"query", u.expr}, {"labels", selectorOf(u.labels)}})
+			r.note(rl.at, "%s is not converted: %s", what, err)
+		case rl.record != "":
+			records = append(records, []pair{{"name", rl.record}, {"query", rl.expr}, {"labels", selectorOf(rl.labels)}})
 		default:
-			im.addAlert(g, u, im.unique("/alerts"+folder+"/"+segment(u.alert)))
-			for _, text := range differences(u) {
-				r.note(u.at, "%s: %s", what, text)
+			im.addAlert(g, rl, im.unique("/alerts"+folder+"/"+segment(rl.alert)))
+			for _, text := range differences(rl) {
+				r.note(rl.at, "%s: %s", what, text)
 			}
 		}
 	}
@@ -126,33 +126,33 @@ func (im *Import) addGroup(r *reader, g *group, source string) {
 }
 
 // check refuses what a node would refuse, so that one rule cannot fail the whole settings file.
-func check(g *group, u *rule) error {
-	hasAlertKeys := u.hold != 0 || u.keep != 0 || u.annotations != nil
+func check(g *group, rl *rule) error {
+	hasAlertKeys := rl.forDuration != 0 || rl.keepFiringFor != 0 || rl.annotations != nil
 	switch {
-	case u.refusal != "":
-		return errors.New(u.refusal)
-	case (u.alert == "") == (u.record == ""):
+	case rl.refusal != "":
+		return errors.New(rl.refusal)
+	case (rl.alert == "") == (rl.record == ""):
 		return errors.New("a rule has either alert or record")
-	case u.record != "" && hasAlertKeys:
+	case rl.record != "" && hasAlertKeys:
 		return errors.New("a recording rule cannot have for, keep_firing_for or annotations")
-	case u.record != "" && !MetricName.MatchString(u.record):
+	case rl.record != "" && !MetricName.MatchString(rl.record):
 		return errors.New("the name of a metric has 1 to 200 letters, digits, underscores and colons")
 	case g.interval < time.Second || g.interval > 24*time.Hour || g.offset > time.Hour:
 		return errors.New("the interval of its group must be 1s to 24h, and query_offset at most 1h")
-	case max(u.hold, u.keep) > maxDelay:
+	case max(rl.forDuration, rl.keepFiringFor) > maxDelay:
 		return errors.New("for and keep_firing_for are at most 366d")
-	case max(len(u.labels), len(u.annotations)) > MaxPairs || max(len(u.alert), len(g.name)) > 255:
+	case max(len(rl.labels), len(rl.annotations)) > MaxPairs || max(len(rl.alert), len(g.name)) > 255:
 		return fmt.Errorf("a rule has at most %d labels and annotations, and names of 255 bytes", MaxPairs)
 	}
-	for _, p := range slices.Concat(u.labels, u.annotations) {
+	for _, p := range slices.Concat(rl.labels, rl.annotations) {
 		if !LabelName.MatchString(p.name) || p.name == "__name__" {
 			return fmt.Errorf("%.64q cannot be the name of a label or an annotation", p.name)
 		}
-		if _, err := ParseTemplate(p.value); err != nil && u.alert != "" {
+		if _, err := ParseTemplate(p.value); err != nil && rl.alert != "" {
 			return fmt.Errorf("the template of %s: %w", p.name, err)
 		}
 	}
-	return checkQuery(u.expr)
+	return checkQuery(rl.expr)
 }
 
 func checkQuery(text string) error {
@@ -178,19 +178,19 @@ func checkQuery(text string) error {
 var nativeOnly = lazyregexp.New(`\bhistogram_(avg|count|sum|stddev|stdvar)\s*\(`)
 
 var (
-	external = lazyregexp.New(`\{\{[^}]*\b([eE]xternal(Labels|URL)|pathPrefix)`)
-	ofValue  = lazyregexp.New(`\{\{[^}]*(\$value|\.Value)`)
+	usesExternal = lazyregexp.New(`\{\{[^}]*\b([eE]xternal(Labels|URL)|pathPrefix)`)
+	usesValue    = lazyregexp.New(`\{\{[^}]*(\$value|\.Value)`)
 )
 
 // differences lists where a converted alerting rule does not work as in Prometheus.
-func differences(u *rule) (all []string) {
-	for _, p := range slices.Concat(u.labels, u.annotations) {
-		if external.MatchString(p.value) {
+func differences(rl *rule) (all []string) {
+	for _, p := range slices.Concat(rl.labels, rl.annotations) {
+		if usesExternal.MatchString(p.value) {
 			all = append(all, p.name+" uses Prometheus's external labels or URL, which are empty here")
 		}
 	}
-	for _, p := range u.labels {
-		if ofValue.MatchString(p.value) {
+	for _, p := range rl.labels {
+		if usesValue.MatchString(p.value) {
 			all = append(all, "the label "+p.name+" depends on the value: when it changes, the alert continues, where Prometheus begins a new one")
 		} else if p.name == "severity" && !strings.Contains(p.value, "{{") && severity.OfAlert(p.value) == 0 {
 			all = append(all, fmt.Sprintf("the severity %.64q is not known: the alert is a warning, and keeps the label", p.value))
@@ -199,22 +199,22 @@ func differences(u *rule) (all []string) {
 	return all
 }
 
-func (im *Import) addAlert(g *group, u *rule, path string) {
+func (im *Import) addAlert(g *group, rl *rule, path string) {
 	c := Context{Path: path, Kind: "alert"}
-	c.set("alertname", u.alert)
+	c.set("alertname", rl.alert)
 	c.set("group", g.name)
-	c.set("query", u.expr)
+	c.set("query", rl.expr)
 	c.setDuration("every", g.interval)
 	c.setDuration("query_offset", g.offset)
-	c.setDuration("delay", u.hold)
-	c.setDuration("clear_delay", u.keep)
-	level, labels := model.SeverityWarning, u.labels
+	c.setDuration("delay", rl.forDuration)
+	c.setDuration("clear_delay", rl.keepFiringFor)
+	level, labels := model.SeverityWarning, rl.labels
 	if i := slices.IndexFunc(labels, func(p pair) bool { return p.name == "severity" }); i >= 0 {
 		level = cmp.Or(severity.OfAlert(labels[i].value), level)
 	}
 	c.set("severity", level.String())
 	c.setPairs("labels", labels)
-	c.setPairs("annotations", u.annotations)
+	c.setPairs("annotations", rl.annotations)
 	im.Contexts, im.Alerts = append(im.Contexts, c), im.Alerts+1
 }
 

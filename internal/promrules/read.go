@@ -34,15 +34,15 @@ type group struct {
 }
 
 type rule struct {
-	at                  yamlfile.Mark
-	alert, record, expr string
-	hold, keep          time.Duration
-	labels, annotations []pair
-	refusal             string // why it cannot be converted
+	at                         yamlfile.Mark
+	alert, record, expr        string
+	forDuration, keepFiringFor time.Duration
+	labels, annotations        []pair
+	refusal                    string // why it cannot be converted
 }
 
-// reader reads one file. What breaks the structure of the file is a problem of the Reader, and
-// stops the import; a mistake within a rule refuses only that rule.
+// reader reads one file. An error in the structure of the file is reported to the Reader, and stops the
+// import; a mistake within a rule refuses only that rule.
 type reader struct {
 	yamlfile.Reader
 	groups []group
@@ -153,6 +153,7 @@ func unknown(f map[string]*yaml.Node, known ...string) (others []string) {
 	return others
 }
 
+// readGroups reads a list of rule groups. source is the name of their Kubernetes object, if any.
 func (r *reader) readGroups(list *yaml.Node, source string) {
 	for _, n := range r.list(list, "groups") {
 		f := r.fields(n, "a group")
@@ -180,19 +181,19 @@ func (r *reader) readGroups(list *yaml.Node, source string) {
 
 func (r *reader) readRule(n *yaml.Node) rule {
 	f := r.fields(n, "a rule")
-	u := rule{
+	rl := rule{
 		at: yamlfile.MarkOf(n), alert: r.text(f["alert"], "alert"), record: r.text(f["record"], "record"), expr: strings.TrimSpace(r.text(f["expr"], "expr")),
 		labels: r.pairs(f["labels"], "labels"), annotations: r.pairs(f["annotations"], "annotations"),
 	}
 	var wrongHold, wrongKeep string
-	u.hold, wrongHold = r.duration(f["for"], "for")
-	u.keep, wrongKeep = r.duration(f["keep_firing_for"], "keep_firing_for")
-	u.refusal = cmp.Or(wrongHold, wrongKeep)
+	rl.forDuration, wrongHold = r.duration(f["for"], "for")
+	rl.keepFiringFor, wrongKeep = r.duration(f["keep_firing_for"], "keep_firing_for")
+	rl.refusal = cmp.Or(wrongHold, wrongKeep)
 	known := []string{"alert", "record", "expr", "for", "keep_firing_for", "labels", "annotations"}
 	if others := unknown(f, known...); others != nil {
-		u.refusal = fmt.Sprintf("a rule has no key %.64q (%s)", others[0], yamlfile.DidYouMean(others[0], known))
+		rl.refusal = fmt.Sprintf("a rule has no key %.64q (%s)", others[0], yamlfile.DidYouMean(others[0], known))
 	}
-	return u
+	return rl
 }
 
 func (r *reader) duration(n *yaml.Node, what string) (d time.Duration, wrong string) {

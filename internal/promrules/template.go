@@ -43,18 +43,18 @@ func ParseTemplate(text string) (Template, error) {
 		return Template{text, true}, nil
 	}
 	if err := (Template{text: variables + text}).expander(context.Background(), Input{}).ParseTest(); err != nil {
-		return Template{}, plain(err)
+		return Template{}, cleanError(err)
 	}
 	tree, all := parse.New(templateName), map[string]*parse.Tree{}
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse(variables+text, "", "", all); err != nil {
-		return Template{}, plain(err)
+		return Template{}, cleanError(err)
 	}
 	if len(all) > 1 || !guard(tree.Root) {
 		return Template{}, errors.New("it cannot define or include another template")
 	}
 	t := Template{text: tree.Root.String()}
-	return t, plain(t.expander(context.Background(), Input{}, guards()).ParseTest())
+	return t, cleanError(t.expander(context.Background(), Input{}, guards()).ParseTest())
 }
 
 // IsLiteral reports whether the text has no actions.
@@ -100,8 +100,8 @@ func guard(node parse.Node) bool {
 	return true
 }
 
-// wide finds a verb of printf whose width or precision could take much memory.
-var wide = lazyregexp.New(`%[^a-zA-Z%]*(\*|\d{3})`)
+// wideVerb finds a verb of printf whose width or precision could take much memory.
+var wideVerb = lazyregexp.New(`%[^a-zA-Z%]*(\*|\d{3})`)
 
 // guards returns the functions that count the steps of one expansion.
 func guards() map[string]any {
@@ -128,7 +128,7 @@ func guards() map[string]any {
 		// Maps within maps could double in size at each step.
 		"args": func(...any) (any, error) { return nil, errors.New("args is only for including templates") },
 		"printf": func(format string, values ...any) (string, error) {
-			if wide.MatchString(strings.ReplaceAll(format, "%%", "")) {
+			if wideVerb.MatchString(strings.ReplaceAll(format, "%%", "")) {
 				return "", errors.New("a width or precision is at most 99")
 			}
 			return fmt.Sprintf(format, values...), nil
@@ -158,23 +158,23 @@ func (t Template) expander(ctx context.Context, in Input, functions ...map[strin
 	return e
 }
 
-// Expand renders the template. As in Prometheus, an error takes the place of the text, so that it
-// does not cost the alert.
+// Expand renders the template. As in Prometheus, an error takes the place of the text, so that the
+// alert is still raised.
 func (t Template) Expand(ctx context.Context, in Input) string {
 	if t.literal {
 		return t.text
 	}
 	text, err := t.expander(ctx, in, guards()).Expand()
 	if err != nil {
-		return "<error expanding template: " + plain(err).Error() + ">"
+		return "<error expanding template: " + cleanError(err).Error() + ">"
 	}
 	return strings.ToValidUTF8(text, "?")
 }
 
 var position = lazyregexp.New(`^(error executing template t: )?template: t:(\d+)(:\d+)?: (executing "t" )?`)
 
-// plain takes the template's internal name out of an error.
-func plain(err error) error {
+// cleanError takes the template's internal name out of an error.
+func cleanError(err error) error {
 	if err == nil {
 		return nil
 	}

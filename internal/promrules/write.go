@@ -60,7 +60,7 @@ func (c *Context) setPairs(name string, pairs []pair) {
 	}
 }
 
-// durationText is short, like 5m. Settings files know no years.
+// durationText formats a duration briefly, like 5m. Settings files have no unit for years.
 func durationText(d time.Duration) string {
 	if d >= 365*24*time.Hour {
 		return d.String()
@@ -68,7 +68,8 @@ func durationText(d time.Duration) string {
 	return common.Duration(d).String()
 }
 
-// Quoted writes a text as YAML. It prefers single quotes, in which PromQL and templates stay readable. Go's escapes are also YAML's.
+// Quoted writes a text as YAML. It prefers single quotes, in which PromQL and templates stay readable.
+// Otherwise it uses Go's escapes, which YAML shares.
 func Quoted(text string) string {
 	if bytes.ContainsFunc([]byte(text), func(r rune) bool { return r == '\'' || !strconv.IsPrint(r) }) {
 		return strconv.Quote(text)
