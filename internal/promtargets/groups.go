@@ -38,7 +38,8 @@ func ParserOf(name string) func(string, []byte) ([]Group, error) {
 	return nil
 }
 
-// IsFilePattern reports whether a text is an absolute path that has a parser, with wildcards only in its last element.
+// IsFilePattern reports whether a text is an absolute path that has a parser, with wildcards only in its
+// last element.
 func IsFilePattern(pattern string) bool {
 	_, err := filepath.Match(pattern, "")
 	canonical := filepath.IsAbs(pattern) && filepath.Clean(pattern) == pattern
@@ -60,7 +61,7 @@ func ParseJSON(name string, source []byte) ([]Group, error) {
 	}
 	source = bytes.TrimPrefix(source, []byte("\uFEFF"))
 	line, counted := 1, 0
-	at := func(offset int) string { // offsets only grow
+	position := func(offset int) string { // offsets only grow
 		offset = min(max(offset, counted), len(source))
 		line, counted = line+bytes.Count(source[counted:offset], []byte("\n")), offset
 		return fmt.Sprintf("%s:%d", name, line)
@@ -68,7 +69,7 @@ func ParseJSON(name string, source []byte) ([]Group, error) {
 	if err := json.Unmarshal(source, new(json.RawMessage)); err != nil {
 		syntax := &json.SyntaxError{}
 		errors.As(err, &syntax)
-		return nil, fmt.Errorf("%s: this is not JSON: %w", at(int(syntax.Offset)-1), err)
+		return nil, fmt.Errorf("%s: this is not JSON: %w", position(int(syntax.Offset)-1), err)
 	}
 	decoder := json.NewDecoder(bytes.NewReader(source))
 	decoder.DisallowUnknownFields()
@@ -76,12 +77,12 @@ func ParseJSON(name string, source []byte) ([]Group, error) {
 	if first, _ := decoder.Token(); first == nil { // null, as Go programs write an empty list
 		return nil, nil
 	} else if first != json.Delim('[') {
-		return nil, fmt.Errorf("%s: expected a list like %s", at(0), form)
+		return nil, fmt.Errorf("%s: expected a list like %s", position(0), form)
 	}
 	var all []Group
 	for decoder.More() {
 		rest := bytes.TrimLeft(source[decoder.InputOffset():], ", \t\r\n")
-		g := &Group{At: at(len(source) - len(rest))}
+		g := &Group{At: position(len(source) - len(rest))}
 		where := g.At
 		var mismatch *json.UnmarshalTypeError
 		switch err := decoder.Decode(&g); {

@@ -56,7 +56,7 @@ func urlOf(set labels.Labels, params url.Values) (string, error) {
 	case u.Host == "":
 		return "", errors.New("a target has no __address__")
 	case !isHost(u.Host):
-		return "", notHost(u.Host)
+		return "", invalidHostError(u.Host)
 	case u.Scheme != "http" && u.Scheme != "https":
 		return "", fmt.Errorf("__scheme__ is http or https, not %.40q", u.Scheme)
 	case set.Has("__unix_socket__"):
@@ -80,8 +80,8 @@ func urlOf(set labels.Labels, params url.Values) (string, error) {
 	return u.String(), nil
 }
 
-// notHost says why a text is no address.
-func notHost(text string) error {
+// invalidHostError says why a text is not a valid address.
+func invalidHostError(text string) error {
 	if host, port, err := net.SplitHostPort(text); err == nil && !strings.Contains(port, "/") && isHost(net.JoinHostPort(host, "80")) {
 		return fmt.Errorf("the target %.80q has the port %.20q: write a whole number from 1 to 65535", text, port)
 	}
@@ -127,9 +127,9 @@ func seriesLabels(set labels.Labels) (string, error) {
 }
 
 // ownDuration returns the duration in a label, or 0 if it is that of the job.
-func ownDuration(set labels.Labels, name string, ofJob time.Duration) (time.Duration, error) {
+func ownDuration(set labels.Labels, name string, jobValue time.Duration) (time.Duration, error) {
 	text := set.Get(name)
-	if text == names.Duration(ofJob).String() {
+	if text == names.Duration(jobValue).String() {
 		return 0, nil
 	}
 
