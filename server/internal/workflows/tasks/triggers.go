@@ -210,7 +210,7 @@ func (t *task) watchAlerts(ctx context.Context, d *definition) {
 	}
 }
 
-// startsFor reports whether a pattern selects an alert. A blind limit, whose value cannot be read, is
+// startsFor reports whether a pattern selects an alert. An alert that limits can no longer be judged is
 // selected only by a pattern that names its definition, so that a task for failures does not act on it.
 func startsFor(p model.Pattern, a *alerts.Alert) bool {
 	namesIt := strings.HasSuffix(p.String(), "/"+a.Definition.Base())
