@@ -16,7 +16,8 @@ const EventName = "quarantined"
 const maxBytes = 250 << 10
 
 // Event returns a warning with a record's bytes, and without a time. where says how to find the record
-// at its sender. That field also keeps a retry from reading the bytes as another node's event.
+// at its sender. It is stored in the field "record", which also keeps a retry from reading the bytes as
+// another node's event.
 func Event[Bytes string | []byte](where string, record Bytes, why error) model.Event {
 	message := fmt.Sprintf("%s cannot be decoded: %.500v", where, why)
 	if len(record) > maxBytes {
