@@ -22,7 +22,7 @@ const (
 	SignatureFile = "manifest.json.minisig"
 )
 
-// Platform is that of this program.
+// Platform is the operating system and architecture of this program.
 const Platform = runtime.GOOS + "/" + runtime.GOARCH
 
 // MaxFileBytes limits a compressed program.
@@ -32,7 +32,7 @@ const maxManifestBytes = 16 << 10
 
 // Manifest describes a release. Old versions read those of new ones, so fields are only added.
 type Manifest struct {
-	Product  string             `json:"product"` // so that nothing else which the key signs is taken for a release
+	Product  string             `json:"product"` // so that no other file signed with the key can pass as a release
 	Version  string             `json:"version"`
 	Programs map[string]Program `json:"programs"` // by platform
 }

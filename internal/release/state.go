@@ -37,8 +37,8 @@ type State struct {
 type Trial struct {
 	Version string      `json:"version"`
 	Rollout string      `json:"rollout"`
-	Starts  int         `json:"starts"` // that did not end with an orderly stop
-	Roles   []string    `json:"roles"`  // of the links that were up before
+	Starts  int         `json:"starts"` // how many starts did not end with an orderly stop
+	Roles   []string    `json:"roles"`  // the roles of the links that were up before the upgrade
 	Formats formats.Set `json:"formats"`
 	Ended   string      `json:"ended,omitempty"` // how the last start ended, if the service was stopped with it
 }
@@ -92,12 +92,13 @@ func (f Folder) Prune(s State) {
 type Host struct {
 	// Refusal says why the node cannot be upgraded here, and Problem why it does not run its downloaded version.
 	Refusal, Problem string
-	// Restart stops the node, and has the program started that the State names.
+	// Restart stops the node, and causes the program that the State names to be started.
 	Restart func()
-	// CheckRestart says why the node would not start again.
+	// CheckRestart returns an error if the node would not start again.
 	CheckRestart func() error
 
-	// The rest is set during a trial only. The node calls Report every second, and restarts on a signal from Ended.
+	// The remaining fields are set during a trial only. The node calls Report every second, and restarts on
+	// a signal from Ended.
 	Trial  *Trial
 	Report func(linked bool)
 	Ended  <-chan os.Signal
