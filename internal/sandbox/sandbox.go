@@ -35,21 +35,21 @@ func Hint(path string, err error) string {
 		path = target
 	}
 	if errno == syscall.EACCES {
-		return here().hintForGroup(readingGroup(path))
+		return currentService().hintForGroup(readingGroup(path))
 	}
-	return here().hintForPath(path, errno)
+	return currentService().hintForPath(path, errno)
 }
 
 // HintForOutput returns a hint if the output of a failed program shows that the sandbox has stopped it, or "".
 func HintForOutput(output string) string {
-	if !strings.Contains(output, sudoSays) && !strings.Contains(output, readOnlySays) {
+	if !strings.Contains(output, sudoMessage) && !strings.Contains(output, readOnlyMessage) {
 		return ""
 	}
-	return here().hintForOutput(output)
+	return currentService().hintForOutput(output)
 }
 
 // IsTemporary reports whether a path is in the service's own /tmp or /var/tmp, which end with it.
-func IsTemporary(path string) bool { return here().mountOf(path).isPrivateTmp() }
+func IsTemporary(path string) bool { return currentService().mountOf(path).isPrivateTmp() }
 
 func (s service) hintForPath(path string, errno syscall.Errno) string {
 	switch m := s.mountOf(path); {
@@ -72,8 +72,8 @@ func (s service) hintForGroup(group string) string {
 
 // What programs print when the sandbox stops them.
 const (
-	sudoSays     = "sudo: "
-	readOnlySays = "Read-only file system"
+	sudoMessage     = "sudo: "
+	readOnlyMessage = "Read-only file system"
 )
 
 // allowingSudo turns off NoNewPrivileges, and each setting that implies it before systemd 255.
@@ -85,9 +85,9 @@ var allowingSudo = []string{
 
 func (s service) hintForOutput(output string) string {
 	switch {
-	case strings.Contains(output, sudoSays) && s.noNewPrivileges:
+	case strings.Contains(output, sudoMessage) && s.noNewPrivileges:
 		return s.hint("forbids sudo", allowingSudo...)
-	case strings.Contains(output, readOnlySays) && s.mountOf("/").isProtected():
+	case strings.Contains(output, readOnlyMessage) && s.mountOf("/").isProtected():
 		return s.hint("makes most folders read-only", "ReadWritePaths=-/THE/FOLDER")
 	}
 	return ""

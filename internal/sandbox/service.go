@@ -10,7 +10,7 @@ import (
 
 // service is what a process can see of its own sandbox.
 type service struct {
-	name            string // without ".service"; empty if the process is none
+	name            string // without ".service"; empty if the process is not a service
 	noNewPrivileges bool
 	mounts          []mount
 }
@@ -18,11 +18,11 @@ type service struct {
 // mount is a line of /proc/self/mountinfo.
 type mount struct {
 	root, point, kind string
-	readOnly          bool // this mount is
-	diskReadOnly      bool // its whole file system is
+	readOnly          bool // this mount is read-only
+	diskReadOnly      bool // its whole file system is read-only
 }
 
-func here() service { return serviceIn(os.DirFS("/")) }
+func currentService() service { return serviceIn(os.DirFS("/")) }
 
 func serviceIn(root fs.FS) (s service) {
 	read := func(name string) string {
@@ -45,13 +45,15 @@ func serviceIn(root fs.FS) (s service) {
 		own, disk := strings.Fields(before), strings.Fields(after)
 		if len(own) >= 6 && len(disk) >= 2 {
 			point := strings.ReplaceAll(own[4], `\040`, " ")
-			s.mounts = append(s.mounts, mount{own[3], point, disk[0], saysReadOnly(own[5]), saysReadOnly(disk[len(disk)-1])})
+			s.mounts = append(s.mounts, mount{own[3], point, disk[0], hasReadOnlyOption(own[5]), hasReadOnlyOption(disk[len(disk)-1])})
 		}
 	}
 	return s
 }
 
-func saysReadOnly(options string) bool { return slices.Contains(strings.Split(options, ","), "ro") }
+func hasReadOnlyOption(options string) bool {
+	return slices.Contains(strings.Split(options, ","), "ro")
+}
 
 // mountOf returns the mount that a path is on. Of two at the same place, the later one covers the other.
 func (s service) mountOf(file string) (found mount) {
@@ -64,7 +66,8 @@ func (s service) mountOf(file string) (found mount) {
 	return found
 }
 
-// isProtected tells ProtectSystem and ProtectHome from a disk that is read-only, as after an error.
+// isProtected reports whether ProtectSystem or ProtectHome has made the mount read-only, as opposed to
+// the disk being read-only, as after an error.
 func (m mount) isProtected() bool { return m.readOnly && !m.diskReadOnly }
 
 func (m mount) isPrivateTmp() bool { return strings.Contains(m.root, "/systemd-private-") }
@@ -72,8 +75,8 @@ func (m mount) isPrivateTmp() bool { return strings.Contains(m.root, "/systemd-p
 // isPrivateDev relies on the machine's own /dev being a devtmpfs.
 func (m mount) isPrivateDev() bool { return m.point == "/dev" && m.kind == "tmpfs" }
 
-// RequiredPaths returns the paths in the drop-ins of this service without which systemd does not start it.
-func RequiredPaths() []string { return here().requiredPaths(os.DirFS("/")) }
+// RequiredPaths returns the paths in this service's drop-ins that must exist for systemd to start it.
+func RequiredPaths() []string { return currentService().requiredPaths(os.DirFS("/")) }
 
 func (s service) requiredPaths(root fs.FS) (paths []string) {
 	dropIns, _ := fs.Glob(root, "etc/systemd/system/"+s.name+".service.d/*.conf")
