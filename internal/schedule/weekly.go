@@ -99,12 +99,12 @@ func ParseWeekly(text string) (Weekly, error) {
 	for part := range strings.SplitSeq(text, ";") {
 		p, timed := Period{Until: minutesPerDay}, false
 		words := wordPattern.FindAllStringIndex(part, -1)
-		for _, at := range words {
-			switch word := part[at[0]:at[1]]; {
+		for _, span := range words {
+			switch word := part[span[0]:span[1]]; {
 			case !timed && p.setTimes(word):
 				timed = true
 			case timed || !p.Days.add(word):
-				return nil, invalid.Input("write it like mon-fri 08:00-18:00; sat,sun 22:00-06:00", "at character %d: unexpected %.40q", offset+at[0]+1, word)
+				return nil, invalid.Input("write it like mon-fri 08:00-18:00; sat,sun 22:00-06:00", "at character %d: unexpected %.40q", offset+span[0]+1, word)
 			}
 		}
 		if p.Days == (Days{}) {
@@ -149,8 +149,8 @@ func (w Weekly) Covers(now time.Time) bool {
 // horizon bounds the search of After.
 const horizon = 366 * 24 * time.Hour
 
-// After returns the time at which the periods have covered a duration since a start, in the zone of
-// that start. Beyond a year from the start, all time counts.
+// After returns the time at which the duration d has passed since start, counting only time within the
+// periods. It uses the zone of start. Beyond a year from the start, all time counts.
 func (w Weekly) After(start time.Time, d time.Duration) time.Time {
 	at := start
 	for len(w) > 0 && at.Sub(start) < horizon {
