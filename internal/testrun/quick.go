@@ -49,12 +49,12 @@ func programSizes(dirs []string) (map[string]int, error) {
 	for _, dir := range dirs {
 		arguments = append(arguments, "./"+dir)
 	}
-	var complaints strings.Builder
+	var stderr strings.Builder
 	list := exec.Command("go", arguments...)
-	list.Stderr = &complaints
+	list.Stderr = &stderr
 	out, err := list.Output()
 	if err != nil {
-		return nil, fmt.Errorf("listing the packages of the tests: %w\n%s", err, &complaints)
+		return nil, fmt.Errorf("listing the packages of the tests: %w\n%s", err, &stderr)
 	}
 
 	// A package is listed after those that it depends on.

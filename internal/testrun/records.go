@@ -82,15 +82,15 @@ func readRecords(plan testplan.Plan) ([]record, error) {
 // due names the suites that failed, or else those that ran longest ago.
 func due(records []record) []string {
 	oldestFirst := func(a, b record) int { return a.Started.Compare(b.Started) }
-	var all, red []string
+	var all, failedSuites []string
 	for _, r := range slices.SortedStableFunc(slices.Values(records), oldestFirst) {
 		all = append(all, r.suite)
 		if r.Result == failed {
-			red = append(red, r.suite)
+			failedSuites = append(failedSuites, r.suite)
 		}
 	}
-	if len(red) > 0 {
-		return red
+	if len(failedSuites) > 0 {
+		return failedSuites
 	}
 	return all[:min(oldestDue, len(all))]
 }

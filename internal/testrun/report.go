@@ -45,8 +45,8 @@ type report struct {
 	quick    bool // skipped tests are expected; they and warnings are not printed
 	verbose  bool // the output of every test is printed
 
-	// fullOutput has all that unfinished top-level tests have printed, also in subtests that passed. In
-	// the key, a package's own output has no test, and that of builds no package.
+	// fullOutput has all that unfinished top-level tests have printed, also in subtests that passed. The
+	// key for a package's own output has no test, and the key for build output has no package.
 	fullOutput map[failure][]byte
 	// save stores the full output of a failure. It may be nil.
 	save func(f failure, output []byte)

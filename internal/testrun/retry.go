@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// maxFlaky is how many failed tests get a second run. More than that are not bad luck.
+// maxFlaky is how many failed tests get a second run. More failures than that are not put down to flakiness.
 const maxFlaky = 3
 
 // retry runs each failed test once more, alone and with the same seed. It prints those that then

@@ -28,8 +28,8 @@ const (
 	racesFolder = "bin/races"
 )
 
-// narrowing matches the flags of `go test` with which a caller leaves tests out on purpose.
-var narrowing = regexp.MustCompile(`^--?(test\.)?(run|skip|list|race)\b`)
+// narrowingFlag matches the flags of `go test` with which a caller leaves tests out on purpose.
+var narrowingFlag = regexp.MustCompile(`^--?(test\.)?(run|skip|list|race)\b`)
 
 // goTest runs `go test` with the flags and the environment of one set of tests.
 type goTest struct {
@@ -64,7 +64,7 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 			return err
 		}
 	}
-	if slices.ContainsFunc(flags, narrowing.MatchString) {
+	if slices.ContainsFunc(flags, narrowingFlag.MatchString) {
 		chosen.owned = nil
 	}
 
@@ -116,7 +116,7 @@ func newGoTest(suite testplan.Suite, full bool, flags []string, races string, ou
 		env = append(env, needs.Variable+"=1")
 	case flagValue(flags, "run") != "": // the caller's names count, as they do for plain `go test`
 		env = append(env, needs.Variable+"=")
-	default: // the names that selection.arguments gives do not
+	default: // the names that selection.arguments adds do not count
 		env = append(env, needs.Variable+"=0")
 	}
 
@@ -125,7 +125,7 @@ func newGoTest(suite testplan.Suite, full bool, flags []string, races string, ou
 	return goTest{flags: append(common, flags...), env: env, seed: seed, full: full, out: out}
 }
 
-// newReport returns a report that keeps the output of each failure in a file.
+// newReport returns a report that saves the output of each failure in a file.
 func (g goTest) newReport() *report {
 	r := newReport(g.out)
 	r.quick = !g.full
