@@ -19,12 +19,12 @@ import (
 type Chunk struct {
 	Offset int64
 	Data   []byte        // empty after PollTime
-	Waited time.Duration // for the data, at the site
+	Waited time.Duration // how long the site waited for the data
 }
 
 // Calls are the calls of an open session. They are made concurrently.
 type Calls interface {
-	Read(ctx context.Context, most int) (Chunk, error)
+	Read(ctx context.Context, maxBytes int) (Chunk, error)
 	Write(ctx context.Context, offset int64, data []byte) error
 }
 
@@ -54,8 +54,8 @@ func NewClient(ctx context.Context, calls Calls) (*Client, error) {
 	return &Client{calls: calls, pipe: pipe, conn: conn, up: newPacer(), down: newPacer(), flowing: make(chan struct{}, 1)}, nil
 }
 
-// Run moves the session's bytes until a call fails or ctx ends. Its first call of ended says why, before
-// the connections are reset, so that their errors do not hide the cause.
+// Run moves the session's bytes until a call fails or ctx ends. Its first call of ended gives the cause.
+// That call comes before the connections are reset, so that their errors do not hide the cause.
 func (c *Client) Run(ctx context.Context, ended func(error)) {
 	defer c.pipe.Close()
 	ctx, stop := context.WithCancel(ctx)
@@ -78,8 +78,8 @@ func (c *Client) Run(ctx context.Context, ended func(error)) {
 }
 
 func (c *Client) write(ctx context.Context, lane int) error {
-	most := c.up.chunk(ctx, lane)
-	offset, data, err := c.pipe.Take(ctx, most)
+	maxBytes := c.up.chunk(ctx, lane)
+	offset, data, err := c.pipe.Take(ctx, maxBytes)
 	if err != nil {
 		return err
 	}
@@ -88,21 +88,21 @@ func (c *Client) write(ctx context.Context, lane int) error {
 	defer stop()
 	began := time.Now()
 	err = c.calls.Write(ctx, offset, data)
-	c.up.observe(time.Since(began), len(data) == most)
+	c.up.observe(time.Since(began), len(data) == maxBytes)
 	return err
 }
 
 // read reads one chunk. While nothing comes, only the first lane polls.
 func (c *Client) read(ctx context.Context, lane int) error {
-	most := c.down.chunk(ctx, lane)
+	maxBytes := c.down.chunk(ctx, lane)
 	bounded, stop := context.WithTimeout(ctx, callTime)
 	defer stop()
 	began := time.Now()
-	chunk, err := c.calls.Read(bounded, most)
+	chunk, err := c.calls.Read(bounded, maxBytes)
 	if err != nil {
 		return err
 	}
-	c.down.observe(max(0, time.Since(began)-chunk.Waited), len(chunk.Data) == most)
+	c.down.observe(max(0, time.Since(began)-chunk.Waited), len(chunk.Data) == maxBytes)
 
 	if len(chunk.Data) > 0 {
 		select {
@@ -131,7 +131,8 @@ func (c *Client) Carry(ctx context.Context, local Conn) error {
 }
 
 func (c *Client) carry(ctx context.Context, local Conn) error {
-	// Closing a body waits for a read of it, and a pipe ends that read whatever local is.
+	// Closing a request's body waits for a pending read of it. With an io.Pipe in between, that read ends
+	// whatever type local has.
 	body, feed := io.Pipe()
 	go func() {
 		_, err := io.Copy(feed, pacedReader{local, c.pipe})

@@ -10,7 +10,8 @@ import (
 const (
 	minChunk = 2 << 10
 	minLanes = 2
-	// fairChunk is the size that chunks reach before a lane is added, since a call costs over 1 KiB of its own.
+	// fairChunk is the size that chunks reach before a lane is added, since a call has over 1 KiB of
+	// overhead.
 	fairChunk = 8 << 10
 	// targetDelay is how long a session lets bytes queue on the links, and so delays alerts and values.
 	targetDelay = 70 * time.Millisecond
@@ -23,11 +24,11 @@ const (
 // waited in a queue, and the window shrinks so that other traffic takes precedence.
 // A lane is one of the calls that can be in flight at once.
 type pacer struct {
-	mu       sync.Mutex // guards the fields below
-	window   float64
-	widened  chan struct{} // closed and replaced when a lane is added
-	quickest time.Duration
-	recent   []time.Duration // their minimum has less jitter
+	mu         sync.Mutex // guards the fields below
+	window     float64
+	widened    chan struct{} // closed and replaced when a lane is added
+	minLatency time.Duration
+	recent     []time.Duration // their minimum has less jitter
 }
 
 func newPacer() *pacer { return &pacer{window: minLanes * minChunk, widened: make(chan struct{})} }
@@ -56,15 +57,15 @@ func (p *pacer) chunk(ctx context.Context, lane int) int {
 func (p *pacer) observe(took time.Duration, full bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.recent) == 0 || took < p.quickest {
-		p.quickest = took
+	if len(p.recent) == 0 || took < p.minLatency {
+		p.minLatency = took
 	}
 	p.recent = append(p.recent[max(0, len(p.recent)-1):], took)
 
-	queued, before := slices.Min(p.recent)-p.quickest, p.lanes()
-	room := max(-1, float64(targetDelay-queued)/float64(targetDelay))
-	if full || room < 0 {
-		p.window = min(Lanes*MaxChunk, max(minLanes*minChunk, p.window*(1+gain*room/float64(before))))
+	queued, before := slices.Min(p.recent)-p.minLatency, p.lanes()
+	slack := max(-1, float64(targetDelay-queued)/float64(targetDelay))
+	if full || slack < 0 {
+		p.window = min(Lanes*MaxChunk, max(minLanes*minChunk, p.window*(1+gain*slack/float64(before))))
 	}
 	if p.lanes() > before {
 		close(p.widened)

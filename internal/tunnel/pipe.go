@@ -86,12 +86,12 @@ func (r pacedReader) Read(data []byte) (int, error) {
 	p := r.pipe
 	p.mu.Lock()
 	err := p.await(context.Background(), func() bool { return len(p.outgoing) < p.readAhead })
-	most := min(len(data), p.readAhead)
+	maxBytes := min(len(data), p.readAhead)
 	p.mu.Unlock()
 	if err != nil {
 		return 0, err
 	}
-	return r.from.Read(data[:most])
+	return r.from.Read(data[:maxBytes])
 }
 
 // Take waits for outgoing bytes, and returns up to maxBytes of them with their offset.
