@@ -13,8 +13,9 @@ type unit struct {
 	scale, offset float64
 }
 
-// table has no unit that means different things in different places, such as gal, ton, KB or C.
-// It uses strings.Fields: a loop over FieldsSeq, inlined at each call, takes seconds to compile.
+// table maps names to units. It has no unit that means different things in different places, such as
+// gal, ton, KB or C. It uses strings.Fields, because a loop over FieldsSeq, inlined at each call, takes
+// seconds to compile.
 var table = sync.OnceValue(func() map[string]unit {
 	all := map[string]unit{}
 	add := func(quantity string, scale float64, spellings string) {
