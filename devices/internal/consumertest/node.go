@@ -116,7 +116,7 @@ func (n *Node) Fails(text string) {
 	}
 }
 
-// Crash runs the stream until it has stored a batch, and lets it tell the broker nothing.
+// Crash runs the stream until it has stored a batch, and ends it before it commits to the broker.
 func (n *Node) Crash() {
 	n.T.Helper()
 	n.AfterWrite(func() error { return model.Errorf(model.KindUnavailable, "leadership lost") })
@@ -143,7 +143,7 @@ func (n *Node) Await(variable string, want int64) {
 	})
 }
 
-// Messages returns those of the events with a name.
+// Messages returns the messages of the events with a name.
 func (n *Node) Messages(name string) (messages []string) {
 	for _, e := range n.Events() {
 		if e.Name == name {

@@ -13,7 +13,8 @@ import (
 
 // Broker has one topic or stream, which is empty at first.
 type Broker interface {
-	// Node returns a new member of the group, not yet started. An impatient one has a short session.
+	// Node returns a new member of the group, not yet started. If impatient is set, its session timeout is
+	// short.
 	Node(impatient bool) *Node
 	// Produce returns once the records count towards the group's lag.
 	Produce(values ...string)
@@ -56,10 +57,10 @@ func takeover(t *testing.T, b Broker) {
 	b.Produce(Numbers(0, several)...)
 	dead := b.Node(true)
 	dead.Crash()
-	heir := b.Node(true).Start()
-	heir.Expect(Numbers(0, several))
-	heir.Reported("gap")
-	heir.Stop()
+	successor := b.Node(true).Start()
+	successor.Expect(Numbers(0, several))
+	successor.Reported("gap")
+	successor.Stop()
 
 	repeated := dead.Messages("message")
 	if len(repeated) > consumer.MaxRecords {
