@@ -50,14 +50,14 @@ func (r Range) Alerts(v float64) bool { return r.Text != "" && (v >= r.low && v 
 
 type parser struct {
 	metrics  []Metric
-	places   map[string]int // of metrics, by label
+	indexes  map[string]int // the index in metrics, by label
 	problems []string
 }
 
 // Parse splits an output. Performance data follow a | on any line, and after a | in the long output
 // they also fill the lines that have none. A malformed item spoils no other.
 func Parse(output []byte) Output {
-	p := parser{places: map[string]int{}}
+	p := parser{indexes: map[string]int{}}
 	var texts []string
 	continued := false
 	for i, line := range strings.Split(strings.TrimPrefix(string(output), "\uFEFF"), "\n") {
@@ -95,30 +95,31 @@ var itemPattern = lazyregexp.New(`^(?:'((?:[^']|'')*)' *|([^'=|][^=|]*))=( +[-+.
 // nextItem finds an item that follows the fields of another without a space.
 var nextItem = lazyregexp.New(`[,;]('|[^,;=]*=)`)
 
-func (p *parser) parseItems(number int, line string, at int) {
+// parseItems parses the items of a line, from a byte offset on. number is the line's number.
+func (p *parser) parseItems(number int, line string, offset int) {
 	for {
-		rest := strings.TrimLeft(line[at:], " ,;|")
-		if at = len(line) - len(rest); rest == "" {
+		rest := strings.TrimLeft(line[offset:], " ,;|")
+		if offset = len(line) - len(rest); rest == "" {
 			return
 		}
 		found := itemPattern.FindStringSubmatch(rest)
 		if text, _, more := strings.Cut(rest, "|"); found == nil && more {
-			at += len(text)
+			offset += len(text)
 			continue
 		}
 		if found == nil {
-			p.problems = append(p.problems, fmt.Sprintf("line %d, byte %d: %.40q is not label=value", number, at+1, rest))
+			p.problems = append(p.problems, fmt.Sprintf("line %d, byte %d: %.40q is not label=value", number, offset+1, rest))
 			return
 		}
 		if next := nextItem.FindStringIndex(found[3]); next != nil {
-			at -= len(found[3]) - next[0]
+			offset -= len(found[3]) - next[0]
 			found[3] = found[3][:next[0]]
 		}
 		label := strings.TrimSpace(strings.ReplaceAll(found[1], "''", "'") + found[2])
 		if err := p.parseItem(label, strings.TrimSpace(found[3])); err != nil {
-			p.problems = append(p.problems, fmt.Sprintf("line %d, byte %d: %.40q: %v", number, at+1, label, err))
+			p.problems = append(p.problems, fmt.Sprintf("line %d, byte %d: %.40q: %v", number, offset+1, label, err))
 		}
-		at += len(found[0])
+		offset += len(found[0])
 	}
 }
 
@@ -134,23 +135,23 @@ func (p *parser) parseItem(label, text string) error {
 	case len(fields) > 5+4:
 		return errors.New("it has more than five fields")
 	}
-	var errs [4]error // these spoil only their own field
+	var errs [4]error // an error here affects only its own field
 	m.Warning, errs[0] = parseRange(fields[1], m.Unit)
 	m.Critical, errs[1] = parseRange(fields[2], m.Unit)
 	m.Min, errs[2] = parseBound(fields[3], m.Unit, math.NaN())
 	m.Max, errs[3] = parseBound(fields[4], m.Unit, math.NaN())
-	switch at, twice := p.places[label]; {
-	case twice && (p.metrics[at].Value != m.Value || p.metrics[at].Unit != m.Unit):
-		p.metrics[at].Value = math.NaN()
+	switch i, twice := p.indexes[label]; {
+	case twice && (p.metrics[i].Value != m.Value || p.metrics[i].Unit != m.Unit):
+		p.metrics[i].Value = math.NaN()
 		return errors.New("it is printed twice, with different values")
 	case twice:
 	case len(p.metrics) == MaxMetrics:
 		return fmt.Errorf("there are more than %d metrics", MaxMetrics)
 	default:
-		p.places[label], p.metrics = len(p.metrics), append(p.metrics, m)
+		p.indexes[label], p.metrics = len(p.metrics), append(p.metrics, m)
 	}
-	if at := slices.IndexFunc(errs[:], func(err error) bool { return err != nil }); at >= 0 {
-		return errs[at]
+	if i := slices.IndexFunc(errs[:], func(err error) bool { return err != nil }); i >= 0 {
+		return errs[i]
 	}
 	return nil
 }
