@@ -87,7 +87,7 @@ func (f Folder) Verified(version, keys string) (string, error) {
 	return path, p.Unpacked.Check(path)
 }
 
-// Runs returns how many runs of a version on trial have begun and not ended in an orderly way.
+// Runs returns how many runs of a version on trial have begun and not exited on their own.
 func (f Folder) Runs(version string) int {
 	info, err := os.Stat(f.Path(programsFolder, version, runsFile))
 	if err != nil {
