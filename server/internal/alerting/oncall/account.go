@@ -22,8 +22,8 @@ import (
 
 const maxBodyBytes = 8 << 10
 
-// routes serve what belongs to a user's account. They are not functions, because a user needs no
-// right on their own context.
+// routes returns the HTTP routes for a user's own account. They are not functions of a context,
+// because a user needs no right on their own context.
 func (s *Service) routes() []controller.Route {
 	return []controller.Route{
 		s.accountRoute("GET /v1/contact", s.showContact),
@@ -65,8 +65,9 @@ func (s *Service) accountRoute(pattern string, answer func(r *http.Request, user
 	return controller.Route{Pattern: pattern, Requirement: access.Requirement{Who: access.Authenticated}, Handler: handler(serve)}
 }
 
-// accountOf returns the caller's user, or the one in the parameter user. Another's account needs
-// what setting their password does: whoever sets an address receives the alerts that its user sees.
+// accountOf returns the caller's user, or the one in the parameter "user". Managing another user's
+// account needs the same rights as setting their password, because whoever sets an address receives
+// the alerts that its user sees.
 func (s *Service) accountOf(r *http.Request) (tree.Context, error) {
 	who := auth.CallerOf(r.Context()).Principal
 	if who.Scope != nil {

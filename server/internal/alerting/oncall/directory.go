@@ -102,7 +102,8 @@ func (s *Service) Resting(name string, at time.Time) bool {
 	})
 }
 
-// usableCard is empty for a user who cannot be notified; problemOf says why.
+// usableCard returns a user's contact card. It is empty if the user cannot be notified; problemOf
+// says why.
 func (s *Service) usableCard(name string) *contact.Card {
 	if user, enabled := auth.EnabledUser(s.cfg.Tree, name); enabled {
 		if card, err := s.cardOf(&user); err == nil {

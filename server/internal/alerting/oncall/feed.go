@@ -29,8 +29,8 @@ const (
 	feedTimeout = 8 * time.Second
 )
 
-// feed is the record of one user's link to one rota, which may be mounted. IDs tie it to both, so
-// that new ones of the same names inherit nothing.
+// feed is the record of one user's calendar link to one rota, which may be mounted. It holds the
+// IDs of both, so that a new user or rota of the same name inherits nothing.
 type feed struct {
 	Hash    []byte          `json:"hash"`
 	Path    model.Path      `json:"path"`
@@ -68,7 +68,7 @@ func (s *Service) issueFeed(r *http.Request, user *tree.Context) (any, error) {
 	return map[string]string{"link": feedPath + "?token=" + token}, err
 }
 
-// revokeFeed needs no right on the rota, which the user may have lost.
+// revokeFeed deletes a link. It needs no right on the rota, which the user may have lost.
 func (s *Service) revokeFeed(r *http.Request, user *tree.Context) (any, error) {
 	path, err := model.ParsePath(r.URL.Query().Get("path"))
 	if err != nil {
@@ -102,8 +102,8 @@ func (s *Service) feedOf(ctx context.Context, token string) (string, *tree.Conte
 	return f.User, &c, nil
 }
 
-// serveFeed asks the rota's owner with the user's present rights, so it fails while the owner is
-// unreachable. The parameter only leaves out the shifts of all other users.
+// serveFeed serves a calendar. It asks the rota's owner with the user's current rights, so it fails
+// while the owner is unreachable. The parameter "only" restricts it to one user's shifts.
 func (s *Service) serveFeed(w http.ResponseWriter, r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), feedTimeout)
 	defer cancel()

@@ -20,7 +20,7 @@ const (
 	maxOverrides = 200
 	maxPeriod    = 366 * day // of an override, and of a schedule
 	maxShifts    = 5000      // in one answer
-	outlook      = 14 * day
+	lookahead    = 14 * day
 	// keepPast is how long an override is kept after its end, and how far back a feed goes.
 	keepPast = 30 * day
 )
@@ -44,8 +44,9 @@ func (s *Service) Call(ctx context.Context, at *tree.Context, function string, a
 	return nil, model.Errorf(model.KindUnsupported, "a rota has no function %s", function)
 }
 
-// periodOf evaluates from, until and for. usual is the length without the last two; 0 requires one.
-func (s *Service) periodOf(given controller.Arguments, zone *time.Location, usual time.Duration) (from, until time.Time, err error) {
+// periodOf evaluates the parameters from, until and for. defaultLength applies if neither until nor
+// for is given; 0 makes one of them required.
+func (s *Service) periodOf(given controller.Arguments, zone *time.Location, defaultLength time.Duration) (from, until time.Time, err error) {
 	from = s.cfg.Now().Truncate(time.Second)
 	if text := given.Text("from", ""); text != "" {
 		if from, err = rota.ParseTime(text, zone); err != nil {
@@ -60,8 +61,8 @@ func (s *Service) periodOf(given controller.Arguments, zone *time.Location, usua
 		}
 	case end == "" && !length.IsNone():
 		until = from.Add(length.Duration().Truncate(time.Second))
-	case end == "" && usual > 0:
-		until = from.Add(usual)
+	case end == "" && defaultLength > 0:
+		until = from.Add(defaultLength)
 	default:
 		return from, until, invalid.Setting("until", "", "give either until or for")
 	}
@@ -75,7 +76,7 @@ func (s *Service) periodOf(given controller.Arguments, zone *time.Location, usua
 func instant(at time.Time) model.Value { return model.Instant(model.TimeOf(at)) }
 
 func (s *Service) schedule(r *rota.Rota, given controller.Arguments) ([]model.Argument, error) {
-	from, until, err := s.periodOf(given, r.Zone, outlook)
+	from, until, err := s.periodOf(given, r.Zone, lookahead)
 	if err != nil {
 		return nil, err
 	}

@@ -30,14 +30,14 @@ type Service struct {
 	controller.Passive
 	cfg     Config
 	wake    chan struct{}
-	changed atomic.Bool // a rota, a user or a channel has, since the variables were computed
+	changed atomic.Bool // a rota, user or channel has changed since the variables were computed
 
 	rotas cache[*rota.Rota]
 	cards cache[*contact.Card]
 
 	mu       sync.Mutex // guards paths and carriers
 	paths    map[model.ContextID]model.Path
-	carriers map[model.ContextID]carrier
+	channels map[model.ContextID]personalChannel
 
 	editing sync.Mutex // held while overrides are read, changed and committed
 
@@ -45,15 +45,15 @@ type Service struct {
 	statuses   map[model.ContextID]status
 }
 
-// carrier is an enabled channel that delivers to users' addresses.
-type carrier struct {
+// personalChannel is an enabled channel that delivers to users' addresses.
+type personalChannel struct {
 	path   string
 	medium contact.Medium
 }
 
 // New makes the module.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, wake: make(chan struct{}, 1), paths: map[model.ContextID]model.Path{}, carriers: map[model.ContextID]carrier{}}
+	return &Service{cfg: cfg, wake: make(chan struct{}, 1), paths: map[model.ContextID]model.Path{}, channels: map[model.ContextID]personalChannel{}}
 }
 
 // Module describes the module to the node.
@@ -80,9 +80,9 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	touched := false
 	for i := range removed {
 		id, parent := removed[i].ID, removed[i].Path.Parent()
-		if _, carried := s.carriers[id]; carried || parent == Folder || parent == controller.UsersPath {
+		if _, carried := s.channels[id]; carried || parent == Folder || parent == controller.UsersPath {
 			delete(s.paths, id)
-			delete(s.carriers, id)
+			delete(s.channels, id)
 			s.rotas.entries.Delete(id)
 			s.cards.entries.Delete(id)
 			touched = true
@@ -107,10 +107,10 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 }
 
 func (s *Service) noteChannel(c *tree.Context) {
-	delete(s.carriers, c.ID)
+	delete(s.channels, c.ID)
 	medium := contact.MediumOf(c.Schema.Kind, c.SettingNamed("preset").Text())
 	if medium != "" && c.SettingNamed(contact.SettingPersonal).Bool() && c.SettingNamed("enabled").Bool() {
-		s.carriers[c.ID] = carrier{c.Path.String(), medium}
+		s.channels[c.ID] = personalChannel{c.Path.String(), medium}
 	}
 }
 
@@ -128,10 +128,10 @@ func (s *Service) ownRotas() (all []tree.Context) {
 	return all
 }
 
-func (s *Service) personalChannels() []carrier {
+func (s *Service) personalChannels() []personalChannel {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Collect(maps.Values(s.carriers))
+	return slices.Collect(maps.Values(s.channels))
 }
 
 func (s *Service) rotaAt(c *tree.Context) (*rota.Rota, error) {
@@ -146,15 +146,15 @@ type cached[T any] struct {
 	value  T
 }
 
-func (c *cache[T]) get(of *tree.Context, derive func() (T, error)) (T, error) {
-	stored, _ := c.entries.Load(of.ID)
-	if entry, known := stored.(cached[T]); known && entry.change == of.Change {
+func (c *cache[T]) get(source *tree.Context, derive func() (T, error)) (T, error) {
+	stored, _ := c.entries.Load(source.ID)
+	if entry, known := stored.(cached[T]); known && entry.change == source.Change {
 		return entry.value, nil
 	}
 
 	value, err := derive()
 	if err == nil {
-		c.entries.Store(of.ID, cached[T]{of.Change, value})
+		c.entries.Store(source.ID, cached[T]{source.Change, value})
 	}
 	return value, err
 }

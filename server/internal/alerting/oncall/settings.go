@@ -24,7 +24,8 @@ const (
 	baseLayer = "base"
 )
 
-// Check validates a rota. A user whom it already names may be gone, so that it stays editable.
+// Check validates a rota. It accepts a removed user whom the rota already names, so that the rota
+// stays editable.
 func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
@@ -55,8 +56,8 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	return nil
 }
 
-// Warnings says where somebody else would be on call at once, or nobody during some shifts, if the rotas
-// and users were as in another view.
+// Warnings describes the effects of a proposed change of rotas and users: where somebody else would
+// be on call at once, or nobody during some shifts.
 func (s *Service) Warnings(by access.Principal, after controller.View) (warnings []string) {
 	now := s.cfg.Now()
 	onCallIn := func(view controller.View, path model.Path) (user string) {
@@ -72,7 +73,7 @@ func (s *Service) Warnings(by access.Principal, after controller.View) (warnings
 			warnings = append(warnings, fmt.Sprintf("This puts %s on call for %s at once, in place of %s.", is, c.Path, was))
 		}
 		if controller.Sees(s.cfg.Router.Decider(), by, &c) {
-			for _, user := range s.leaversIn(c.Path, after) {
+			for _, user := range s.departingUsers(c.Path, after) {
 				warnings = append(warnings, fmt.Sprintf("Nobody will be on call for %s during the shifts of %s. Replace them in that rota.", c.Path, user))
 			}
 		}
@@ -80,9 +81,9 @@ func (s *Service) Warnings(by access.Principal, after controller.View) (warnings
 	return warnings
 }
 
-// leaversIn returns the users who still have turns in a rota, in a view where they are newly
-// disabled or removed.
-func (s *Service) leaversIn(path model.Path, after controller.View) (users []string) {
+// departingUsers returns the users who still have turns in a rota, but are newly disabled or
+// removed in the view after.
+func (s *Service) departingUsers(path model.Path, after controller.View) (users []string) {
 	c, there := after.Lookup(path)
 	if !there {
 		return nil
@@ -120,7 +121,7 @@ func namedBy(p *controller.Proposal) (users []string) {
 func rotaOf(get func(string) model.Value) (*rota.Rota, error) {
 	r := &rota.Rota{Overrides: overridesOf(get(settingOverrides))}
 	var err error
-	zone := get(settingTimezone).Text()
+	zone := get(settingTimezone).Text()                                        // other tiers could not show "Local"
 	if r.Zone, err = schedule.ParseZone(zone); err != nil || zone == "Local" { // which other tiers could not show
 		return nil, invalid.Setting(settingTimezone, "write it like Europe/Berlin or UTC", "%.60q is not the name of a time zone", zone)
 	}

@@ -14,8 +14,8 @@ type status struct {
 	from, until time.Time
 }
 
-// run keeps the variables up to date. It looks at each full second, instead of sleeping until the
-// next handover, so that it follows a clock that is set.
+// run keeps the variables up to date. It checks at each full second, instead of sleeping until the
+// next handover, so that it follows changes of the clock.
 func (s *Service) run(ctx context.Context) error {
 	for {
 		var tick <-chan time.Time
@@ -61,6 +61,7 @@ func (s *Service) publish() int {
 	return len(statuses)
 }
 
+// statusOf computes the variables of a rota.
 func (s *Service) statusOf(c *tree.Context, now time.Time) status {
 	found := status{from: now, until: now.Add(time.Minute)}
 	r, err := s.rotaAt(c)
@@ -69,7 +70,7 @@ func (s *Service) statusOf(c *tree.Context, now time.Time) status {
 		return found
 	}
 
-	shifts := r.Shifts(now, now.Add(outlook))
+	shifts := r.Shifts(now, now.Add(lookahead))
 	present := shifts[0]
 	if present.Until.Before(found.until) {
 		found.until = present.Until

@@ -21,32 +21,33 @@ const (
 	labelSeverity = "severity"
 )
 
-// withOthers adds a rule for each further definition of any tier that has an active alert which the caller
-// may see. Such a rule takes the alertname of its alerts, so one definition can give several.
+// withOthers adds a rule for each other definition, of any tier, that has an active alert which the
+// caller may see. Such a rule is named after the alertname of its alerts, so one definition can
+// yield several rules.
 func (c *Config) withOthers(who access.Principal, rules []series.Status) []series.Status {
 	listed := map[model.Path]bool{}
 	for i := range rules {
 		listed[rules[i].Path] = true
 	}
 
-	decider, places := c.Decider(), map[model.Address]int{}
+	decider, indexes := c.Decider(), map[model.Address]int{}
 	var added []identified
 	for _, a := range c.Open() {
 		if !a.Active || listed[a.Definition] || !alerts.Visible(decider, who, a) {
 			continue
 		}
 
-		one := alertOf(withVisibleText(a, who), a.SuppressedFor(decider, who))
-		key := model.Address{Path: a.Definition, Name: one.Labels[series.SettingAlertName]}
-		if _, found := places[key]; !found {
-			places[key] = len(rules)
+		converted := alertOf(withVisibleText(a, who), a.SuppressedFor(decider, who))
+		key := model.Address{Path: a.Definition, Name: converted.Labels[series.SettingAlertName]}
+		if _, found := indexes[key]; !found {
+			indexes[key] = len(rules)
 			rules = append(rules, c.ruleFor(decider, who, a, key.Name))
 		}
-		rule := &rules[places[key]]
-		rule.Alerts = append(rule.Alerts, one)
-		added = append(added, identified{a.ID, one.Labels})
+		rule := &rules[indexes[key]]
+		rule.Alerts = append(rule.Alerts, converted)
+		added = append(added, identified{a.ID, converted.Labels})
 	}
-	tellApart(added)
+	disambiguate(added)
 	return rules
 }
 
@@ -95,22 +96,22 @@ func labelsOf(a *alerts.Alert) map[string]string {
 func isEmpty(_, text string) bool { return text == "" }
 
 func alertOf(a *alerts.Alert, suppressed bool) series.Alert {
-	one := series.Alert{Firing: true, Since: a.Since.Std()}
-	one.Labels = labelsOf(a)
-	one.Annotations = map[string]string{"summary": a.Message, "description": a.Description, "runbook_url": a.Runbook}
-	maps.Copy(one.Annotations, a.Annotations())
+	converted := series.Alert{Firing: true, Since: a.Since.Std()}
+	converted.Labels = labelsOf(a)
+	converted.Annotations = map[string]string{"summary": a.Message, "description": a.Description, "runbook_url": a.Runbook}
+	maps.Copy(converted.Annotations, a.Annotations())
 	if suppressed {
-		one.Annotations["banyan_suppressed"] = a.Suppressed
+		converted.Annotations["banyan_suppressed"] = a.Suppressed
 	}
 	if a.Unknown {
-		one.Unknown = cmp.Or(a.UnknownReason, "its input is missing")
+		converted.Unknown = cmp.Or(a.UnknownReason, "its input is missing")
 	}
 	if number, err := strconv.ParseFloat(cmp.Or(a.Current, a.Value), 64); err == nil {
-		one.Value = strconv.FormatFloat(number, 'e', -1, 64)
+		converted.Value = strconv.FormatFloat(number, 'e', -1, 64)
 	}
 
-	maps.DeleteFunc(one.Annotations, isEmpty)
-	return one
+	maps.DeleteFunc(converted.Annotations, isEmpty)
+	return converted
 }
 
 type identified struct {
@@ -118,8 +119,8 @@ type identified struct {
 	labels map[string]string
 }
 
-// tellApart makes the labels of alerts distinct, because clients take alerts with equal labels for one.
-func tellApart(all []identified) {
+// disambiguate makes the labels of alerts distinct, because clients take alerts with equal labels for one.
+func disambiguate(all []identified) {
 	first := map[string]identified{}
 	for _, a := range all {
 		key := labels.FromMap(a.labels).String()

@@ -169,14 +169,14 @@ type alert struct {
 func appendAlerts(to []alert, r *series.Status) []alert {
 	first := len(to)
 	for _, a := range r.Alerts {
-		one := alert{object(a.Labels), object(a.Annotations), "pending", a.Since.UTC(), cmp.Or(a.Value, "NaN")}
+		converted := alert{object(a.Labels), object(a.Annotations), "pending", a.Since.UTC(), cmp.Or(a.Value, "NaN")}
 		if a.Firing {
-			one.State = "firing"
+			converted.State = "firing"
 		}
 		if a.Unknown != "" { // Prometheus has no such state
-			one.Annotations["banyan_unknown"] = a.Unknown
+			converted.Annotations["banyan_unknown"] = a.Unknown
 		}
-		to = append(to, one)
+		to = append(to, converted)
 	}
 	slices.SortFunc(to[first:], func(a, b alert) int { return labels.Compare(labels.FromMap(a.Labels), labels.FromMap(b.Labels)) })
 	return to

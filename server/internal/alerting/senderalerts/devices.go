@@ -31,8 +31,8 @@ var (
 	expired     = counter{"lost", "the broker deletes records before they are read", "Raise the broker's retention, or add consumers to the group.", ""}
 )
 
-// counters has those of each kind that takes data from senders without tokens. Refused connections and
-// datagrams that any client could cause are left out.
+// counters lists the loss counters of each kind that takes data from senders without tokens. It
+// omits refused connections and datagrams, which any client could cause.
 var counters = map[string][]counter{
 	"syslog": {overrun, unstored, {"expired_certificates", "a sender's certificate has expired", "Renew the sender's certificate.", ""}},
 	"flows":  {overrun, unstored},
@@ -89,6 +89,8 @@ func (s *service) countAt(device *tree.Context, last watched) {
 	}
 }
 
+// isFromKnownSender reports whether a device's loss can be attributed to a configured sender,
+// rather than to any client.
 func (s *service) isFromKnownSender(device *tree.Context, detail string) bool {
 	switch kind := device.Schema.Kind; {
 	case kind == kindBroker:

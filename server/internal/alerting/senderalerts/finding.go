@@ -16,7 +16,7 @@ import (
 	"banyan/tree"
 )
 
-// idleAfter is when the token of a frequent sender is no longer in use.
+// idleAfter is how long a frequent sender may be silent before its token counts as unused.
 const idleAfter = time.Hour
 
 // finding is what is wrong with a sender.
@@ -52,6 +52,7 @@ func (s *service) hasOtherAlert(o *senders.Outcome) bool {
 	}
 }
 
+// losses builds the finding for a sender whose data is not accepted.
 func (s *service) losses(sender *tree.Context, l *senders.Losses, lastTo model.Path) finding {
 	f := finding{to: cmp.Or(l.To, lastTo), seen: l.Last}
 	f.Description = l.Hint
@@ -81,7 +82,8 @@ func origin(sender *tree.Context) string {
 	return "sent to " + name
 }
 
-// expiry finds a token that is in use near its end, or whose sender goes on after it.
+// expiry returns a finding for a token that is in use and about to expire, or still used after it
+// has expired.
 func (s *service) expiry(token *tree.Context, h *senders.History) (f finding, found bool) {
 	if token.Schema.Kind != controller.KindToken {
 		return f, false

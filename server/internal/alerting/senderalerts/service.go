@@ -1,5 +1,6 @@
-// Package senderalerts raises one alert for each known sender that keeps losing data, or whose token is
-// about to expire. It does not see requests: the ways in report them to package senders.
+// Package senderalerts raises one alert for each known sender that keeps losing data, or whose
+// token is about to expire. It does not see requests: the ingestion endpoints report them to
+// package senders.
 package senderalerts
 
 import (
@@ -18,10 +19,11 @@ import (
 )
 
 const (
-	lookEvery = 2 * time.Second
+	scanEvery = 2 * time.Second
 	// rewordEvery limits how often an alert's text follows its cause, which can differ with each request.
 	rewordEvery = time.Minute
-	// unprovenFor is how long an alert from before the start stays if its sender does not succeed.
+	// unprovenFor is how long an alert from before the start stays active while its sender has not
+	// been seen to succeed.
 	unprovenFor = time.Hour
 
 	labelName = "sender"
@@ -57,12 +59,12 @@ func Module(cfg Config) controller.Module {
 
 func (s *service) run(ctx context.Context) error {
 	s.adopt()
-	for backoff.Sleep(ctx, lookEvery) {
+	for backoff.Sleep(ctx, scanEvery) {
 		s.countAtDevices()
 
 		all := s.Senders.All()
 		for id := range s.open {
-			if _, heard := all[id]; !heard {
+			if _, tracked := all[id]; !tracked {
 				all[id] = senders.History{}
 			}
 		}
@@ -99,8 +101,8 @@ func (s *service) update(ctx context.Context, id model.ContextID, h *senders.His
 		return
 	}
 
-	switch found, is := s.find(&sender, h); {
-	case is:
+	switch found, hasProblem := s.find(&sender, h); {
+	case hasProblem:
 		found.Labels = map[string]string{labelName: nameOf(&sender), labelID: id.String()}
 		s.raise(ctx, id, &found)
 	case s.open[id] != nil && !s.isUnproven(s.open[id], h):
@@ -115,7 +117,7 @@ func (s *service) isUnproven(r *raised, h *senders.History) bool {
 	return r.sent.IsZero() && !recovered && s.Now().Sub(s.Started) < unprovenFor
 }
 
-// raise raises or updates an alert. One that a user has cleared returns only if the sender goes on.
+// raise raises or updates an alert. One that a user has cleared returns only if the problem recurs.
 func (s *service) raise(ctx context.Context, id model.ContextID, f *finding) {
 	r := s.open[id]
 	if r == nil {
@@ -136,7 +138,8 @@ func (s *service) raise(ctx context.Context, id model.ContextID, f *finding) {
 	}
 }
 
-// subjectFor returns the destination, or else /system. An alert about a token would reach no other tier.
+// subjectFor returns the context that an alert is about: the data's destination, or else /system.
+// An alert about a token would reach no other tier.
 func (s *service) subjectFor(to model.Path) tree.Context {
 	c, there := s.Tree.Lookup(to)
 	if !there || to.IsRoot() || !controller.Own(&c) {
@@ -151,7 +154,8 @@ func (s *service) clear(ctx context.Context, id model.ContextID) {
 	}
 }
 
-// send fails while the definition is disabled or alerts cannot be stored. The next look tries again.
+// send passes an alert to the engine. It fails while the definition is disabled or alerts cannot be
+// stored; the next scan retries.
 func (s *service) send(ctx context.Context, id model.ContextID, a alerts.External) (stored bool) {
 	r := s.open[id]
 	if moved, there := s.lookUp(r.subject.ID); there {

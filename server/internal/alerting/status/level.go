@@ -23,7 +23,7 @@ func (l level) String() string {
 	return [...]string{"ok", "warning", "unknown", "error", "critical", "down"}[l]
 }
 
-// role is how the status of a context is found.
+// role says how the status of a context is determined.
 type role uint8
 
 const (
@@ -38,7 +38,8 @@ var serviceKinds = map[string]bool{
 	"xmpp": true, "heartbeat": true, "tenant": true, "tenant-probe": true, "desk": true,
 }
 
-// roleOf goes by the schema, because a mounted context may be of a driver that this node lacks.
+// roleOf returns the role for a schema. It recognizes devices by their variables, because a mounted
+// context may come from a driver that this node lacks.
 func roleOf(s *model.Schema) role {
 	switch {
 	case s.Kind == "link":
@@ -108,7 +109,8 @@ type tally struct {
 	down, unknown, alerts int32
 }
 
-// worsen keeps the first path of the worst level, so that the cause is the same in every answer.
+// worsen raises the tally to a level. Of equally bad paths it keeps the first in path order, so
+// that the cause is the same in every answer.
 func (t *tally) worsen(l level, cause model.Path) {
 	asBad := l == t.level && l != levelOK
 	if l > t.level || asBad && cause.Compare(t.cause) < 0 {

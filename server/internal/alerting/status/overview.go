@@ -23,20 +23,21 @@ const (
 	maxProblems     = 10_000
 )
 
-// site is the contexts that one node owns, as they came over one route.
+// site sums up the contexts that one node owns and that arrive over one route.
 type site struct {
 	tally
 	via         []string
-	path        model.Path // contains all of them
+	path        model.Path // the common ancestor of those contexts
 	devices     int32
 	unreachable model.Time
 	leftOut     bool // the user does not get the alerts of some of its devices
 
-	inMaintenance int32 // active alerts
-	outside       level // its status without them and the outages that they report
-	worked        bool  // maintenance covers an alert about its contexts, or its being unreachable
+	inMaintenance      int32 // active alerts
+	outsideMaintenance level // its status without those alerts and the outages that they report
+	underMaintenance   bool  // maintenance covers an alert about its contexts, or its being unreachable
 }
 
+// problem is a device, link or mount that does not work.
 type problem struct {
 	context tree.Context
 	role    role
@@ -49,7 +50,7 @@ type overview struct {
 	total    tally
 	sites    map[string]*site // by route
 	problems []problem
-	mounts   []problem // stale ones, which their links usually explain
+	mounts   []problem // stale mounts, which their links usually explain
 	planned  subtrees  // devices and links whose outages are in maintenance
 	cut      subtrees  // what is mounted over those links
 
@@ -65,25 +66,29 @@ func (o *overview) siteOf(via []string, path model.Path) *site {
 	return o.sites[key]
 }
 
+// add counts a context for its site and the total, and lists it if it is a problem.
 func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 	if o.site == nil || !slices.Equal(o.route, c.Route) {
 		o.route, o.site = c.Route, o.siteOf(c.Route.Names(), c.Path)
 	}
-	at := o.site
-	for !at.path.Contains(c.Path) {
-		at.path = at.path.Parent()
+	current := o.site
+	for !current.path.Contains(c.Path) {
+		current.path = current.path.Parent()
 	}
+
 	if r == roleDevice {
-		at.devices++
+		current.devices++
 	}
-	at.unreachable = cmp.Or(at.unreachable, s.Unreachable)
-	at.addContext(c.Path, r, l)
+	current.unreachable = cmp.Or(current.unreachable, s.Unreachable)
+	current.addContext(c.Path, r, l)
 	o.total.addContext(c.Path, r, l)
+
 	if s.Unreachable != 0 && o.cut.has(c.Path) {
-		at.worked = true
-	} else if l > at.outside && (s.Unreachable != 0 || !o.isPlanned(c)) { // a device's maintenance does not make its site known
-		at.outside = l
+		current.underMaintenance = true
+	} else if l > current.outsideMaintenance && (s.Unreachable != 0 || !o.isPlanned(c)) { // a device's maintenance does not make its site known
+		current.outsideMaintenance = l
 	}
+
 	isEquipment := r == roleDevice || r == roleLink
 	isFailing := l == levelDown || l == levelUnknown
 	if isEquipment && isFailing && s.Unreachable == 0 {
@@ -109,7 +114,7 @@ func (o *overview) addUnlinked(in controller.View) {
 // noteMute marks the site of the latest context as one that cannot store alerts.
 func (o *overview) noteMute() {
 	o.site.worsen(levelCritical, o.site.path)
-	o.site.outside = max(o.site.outside, levelCritical)
+	o.site.outsideMaintenance = max(o.site.outsideMaintenance, levelCritical)
 	o.total.worsen(levelCritical, o.site.path)
 }
 
@@ -150,28 +155,28 @@ func (s subtrees) has(path model.Path) bool {
 
 // addAlert counts an alert at its owner. subject is the site whose context it is about.
 func (o *overview) addAlert(a *alerts.Alert, subject *site) {
-	at := o.siteOf(a.Via, a.Root)
-	at.addAlert(a, a.Path)
+	owner := o.siteOf(a.Via, a.Root)
+	owner.addAlert(a, a.Path)
 	o.total.addAlert(a, a.Path)
 	if !a.InWindow {
-		at.outside = max(at.outside, alertLevel(a))
+		owner.outsideMaintenance = max(owner.outsideMaintenance, alertLevel(a))
 		return
 	}
-	at.inMaintenance++
-	if !slices.ContainsFunc(a.Covers, func(path model.Path) bool { return o.cut[path] }) { // else the work is at the link's far end
-		cmp.Or(subject, at).worked = true
+	owner.inMaintenance++
+	if !slices.ContainsFunc(a.Covers, func(path model.Path) bool { return o.cut[path] }) { // otherwise the maintenance is at the link's far end
+		cmp.Or(subject, owner).underMaintenance = true
 	}
 }
 
-func (at *site) message(name string) *apiv1.SiteStatus {
+func (st *site) message(name string) *apiv1.SiteStatus {
 	m := &apiv1.SiteStatus{
-		Name: name, Path: at.path.String(), Via: at.via, Status: at.level.String(), Stale: at.unreachable.String(),
-		Devices: at.devices, Down: at.down, Unknown: at.unknown, Alerts: at.alerts, InMaintenance: at.inMaintenance, AlertsLeftOut: at.leftOut,
+		Name: name, Path: st.path.String(), Via: st.via, Status: st.level.String(), Stale: st.unreachable.String(),
+		Devices: st.devices, Down: st.down, Unknown: st.unknown, Alerts: st.alerts, InMaintenance: st.inMaintenance, AlertsLeftOut: st.leftOut,
 	}
-	if at.worked && at.outside == levelOK {
+	if st.underMaintenance && st.outsideMaintenance == levelOK {
 		m.StatusOutsideMaintenance = "maintenance"
-	} else if at.worked || at.inMaintenance > 0 {
-		m.StatusOutsideMaintenance = at.outside.String()
+	} else if st.underMaintenance || st.inMaintenance > 0 {
+		m.StatusOutsideMaintenance = st.outsideMaintenance.String()
 	}
 	return m
 }
@@ -186,6 +191,7 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 	if limit < 1 || limit > maxProblems {
 		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, maxProblems)
 	}
+
 	v := s.viewOf(auth.CallerOf(ctx).Principal)
 	o := &overview{sites: map[string]*site{}, planned: subtrees{}, cut: subtrees{}}
 	var active []*alerts.Alert
@@ -195,6 +201,7 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 			o.notePlanned(a)
 		}
 	}
+
 	coverage := s.cfg.Subjects.Coverage(v.decider, v.who)
 	v.survey(path, func(c *tree.Context, summary *tree.Summary, r role, l level) {
 		if controller.Sees(v.decider, v.who, c) {
@@ -205,6 +212,7 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 			o.site.leftOut = o.site.leftOut || r == roleDevice && !coverage.Includes(c)
 		}
 	})
+
 	for _, a := range active {
 		var subject *site
 		if c, there := s.cfg.Tree.Lookup(a.Path); there && a.InWindow {
@@ -217,13 +225,14 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 	}
 
 	out := &apiv1.StatusResponse{Node: s.cfg.Name, Status: o.total.level.String(), Down: o.total.down, Unknown: o.total.unknown, Alerts: o.total.alerts}
-	for _, at := range slices.SortedFunc(maps.Values(o.sites), func(a, b *site) int {
+	for _, st := range slices.SortedFunc(maps.Values(o.sites), func(a, b *site) int {
 		return cmp.Or(cmp.Compare(min(len(a.via), 1), min(len(b.via), 1)), a.path.Compare(b.path), slices.Compare(a.via, b.via))
 	}) {
-		m := at.message(s.owner(at.via))
-		m.MaintenanceVia = v.maintenanceVia(at)
+		m := st.message(s.owner(st.via))
+		m.MaintenanceVia = v.maintenanceVia(st)
 		out.Sites = append(out.Sites, m)
 	}
+
 	o.addUnlinked(s.cfg.Tree)
 	slices.SortFunc(o.problems, func(a, b problem) int {
 		return cmp.Or(cmp.Compare(b.level, a.level), a.context.Path.Compare(b.context.Path))

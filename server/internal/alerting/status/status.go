@@ -45,7 +45,7 @@ func (s *Service) Module() controller.Module {
 	}}}
 }
 
-// view is one request's look at the node.
+// view is the state of one request.
 type view struct {
 	*Service
 	who     access.Principal
@@ -57,7 +57,8 @@ func (s *Service) viewOf(who access.Principal) *view {
 	return &view{Service: s, who: who, decider: s.cfg.Decider(), roles: map[*model.Schema]role{}}
 }
 
-// survey visits the contexts at and below path with their status. visit checks the right to see them.
+// survey visits the contexts at and below path with their status. visit must check the right to see
+// them.
 func (v *view) survey(path model.Path, visit func(c *tree.Context, s *tree.Summary, r role, l level)) {
 	descend := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Survey(path, descend, func(c *tree.Context, s *tree.Summary) {
@@ -82,17 +83,17 @@ func (v *view) seesAlert(a *alerts.Alert) bool {
 
 // maintenanceVia returns the roots of the nodes between this one and a site, where the user may
 // create windows. The operator of one site sees nothing else of those nodes.
-func (v *view) maintenanceVia(at *site) (roots []string) {
-	for root := at.path.Parent(); len(at.via) > 1 && !root.IsRoot(); root = root.Parent() {
+func (v *view) maintenanceVia(target *site) (roots []string) {
+	for root := target.path.Parent(); len(target.via) > 1 && !root.IsRoot(); root = root.Parent() {
 		definition, _ := root.Join(linkDown)
 		window, _ := root.Join(anyWindow)
 		c, there := v.cfg.Tree.Lookup(definition)
-		if !there || len(c.Route) == 0 || len(c.Route) >= len(at.via) {
+		if !there || len(c.Route) == 0 || len(c.Route) >= len(target.via) {
 			continue
 		}
 		if v.decider.Decide(access.Question{Principal: v.who, Entity: access.Entity{Path: window, Kind: access.KindMaintenance}, Need: model.RightConfigure}).Allowed {
 			if roots == nil {
-				roots = make([]string, len(at.via)-1)
+				roots = make([]string, len(target.via)-1)
 			}
 			roots[len(c.Route)-1] = root.String()
 		}
@@ -122,6 +123,7 @@ func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 	paths := make([]model.Path, len(entries))
 	coverage := s.cfg.Subjects.Coverage(v.decider, who)
 	windows := v.openWindows()
+
 	for i, e := range entries {
 		paths[i], _ = model.ParsePath(e.GetPath()) // the node wrote it
 		e.Maintenance = v.maintenanceOf(paths[i], windows)
@@ -142,6 +144,7 @@ func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 			}
 		})
 	}
+
 	for _, a := range s.cfg.Alerts() {
 		if !a.Active {
 			continue
@@ -157,6 +160,7 @@ func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 			}
 		}
 	}
+
 	for i, e := range entries {
 		t := tallies[paths[i]]
 		e.Status = t.level.String()

@@ -13,9 +13,9 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// validFor is how long Alertmanager holds an alert that is not posted again. It then calls it
-// resolved, and has no other way to end one. So this is long: neither an outage of the node nor a
-// withdrawn alert should read as a recovery while somebody may still be acting on it.
+// validFor is how long Alertmanager holds an alert that is not posted again. It then treats the
+// alert as resolved, which is its only way to end one. So this is long: neither an outage of the
+// node nor a withdrawn alert should look like a recovery while somebody may still be acting on it.
 const validFor = 24 * time.Hour
 
 // LabelID marks an alert in Alertmanager as one of Banyan's.
@@ -48,8 +48,9 @@ type postableAlert struct {
 	GeneratorURL string            `json:"generatorURL,omitempty"`
 }
 
-// postable converts a notification. Labels identify an alert there, so whatever can change during
-// an occurrence is an annotation, and one that got worse is an alert for each of its severities.
+// postable converts a notification. Alertmanager identifies an alert by its labels, so whatever can
+// change during an occurrence is an annotation. An alert that got worse is posted once for each
+// severity that it has had.
 func postable(n *message.Notification, now time.Time) []postableAlert {
 	var all []postableAlert
 	for i := range n.Alerts {

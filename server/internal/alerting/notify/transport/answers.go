@@ -9,11 +9,12 @@ import (
 	"banyan/internal/lazyregexp"
 )
 
-// The functions here find a failure in the body of a 2xx answer. A body that says nothing of one is
-// a success, because many other services imitate these and answer in their own way.
+// The functions here find a failure in the body of a 2xx answer. A body that reports no failure is
+// a success, because many other services imitate these APIs and answer in their own way.
 
-// service also refuses a web page, which comes from a proxy or a sign-in portal and not from an API.
-func service(check func(answer []byte) *Failure) func([]byte) *Failure {
+// rejectingHTML wraps a check so that it also fails for a web page, which comes from a proxy or a
+// sign-in portal and not from an API.
+func rejectingHTML(check func(answer []byte) *Failure) func([]byte) *Failure {
 	return func(answer []byte) *Failure {
 		if start := bytes.ToLower(bytes.TrimSpace(answer)); bytes.HasPrefix(start, []byte("<!doctype html")) || bytes.HasPrefix(start, []byte("<html")) {
 			return &Failure{Text: "a web page instead of an answer; check the address and the proxy"}
@@ -22,7 +23,7 @@ func service(check func(answer []byte) *Failure) func([]byte) *Failure {
 	}
 }
 
-// decoded returns the zero value for fields that a body does not have.
+// decoded parses a JSON answer, leaving zero values for whatever is missing or malformed.
 func decoded[T any](answer []byte) (fields T) {
 	_ = json.Unmarshal(answer, &fields) // see above
 	return fields
@@ -42,7 +43,7 @@ func slackFailure(answer []byte) *Failure {
 
 var teamsError = lazyregexp.New(`Microsoft Teams endpoint returned HTTP error (\d{3})|delivery failed`)
 
-// teamsFailure reads the sentence in which a connector passes on the status that it got.
+// teamsFailure parses the text in which a Teams connector passes on the HTTP status that it got.
 func teamsFailure(answer []byte) *Failure {
 	var refused *Failure
 	for _, found := range teamsError.FindAllSubmatch(answer, 2) {

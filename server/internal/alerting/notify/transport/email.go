@@ -55,6 +55,7 @@ func NewEmail(get Settings) (Sender, error) {
 	if e.mode == TLSNone && e.username != "" {
 		return nil, invalid.Setting(SettingTLS, "use starttls or tls, or leave username empty", "the password would be sent unencrypted")
 	}
+
 	var err error
 	if e.host, e.port, err = parseServer(get(SettingServer).Text(), port); err != nil {
 		return nil, err
@@ -80,7 +81,7 @@ func parseServer(text, defaultPort string) (string, int, error) {
 	if text == "" {
 		return "", 0, invalid.Setting(SettingServer, hint, "the channel needs an SMTP server")
 	}
-	if at := strings.IndexFunc(text, func(r rune) bool { return blank(r) || r == '/' || r == '@' }); at >= 0 {
+	if at := strings.IndexFunc(text, func(r rune) bool { return isBlank(r) || r == '/' || r == '@' }); at >= 0 {
 		return "", 0, invalid.Setting(SettingServer, hint, "character %d cannot be part of a host name", at+1)
 	}
 	host, port, err := net.SplitHostPort(text)
@@ -176,6 +177,7 @@ func (e *email) Probe(ctx context.Context) error {
 	return err
 }
 
+// submit signs in and sends m, unless it is nil. only restricts the recipients; nil means all.
 func (e *email) submit(ctx context.Context, m *mail.Msg, only []string) (answer string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the connection
@@ -224,6 +226,7 @@ func (e *email) connect(ctx context.Context, password string, mechanism mail.Opt
 		}
 		return conn, nil
 	}
+
 	policy := mail.NoTLS
 	if e.mode == TLSStartTLS {
 		policy = mail.TLSMandatory
@@ -235,6 +238,7 @@ func (e *email) connect(ctx context.Context, password string, mechanism mail.Opt
 	if e.username != "" {
 		options = append(options, mail.WithUsername(e.username), mail.WithPassword(password), mechanism)
 	}
+
 	client, err := mail.NewClient(e.host, options...)
 	if err != nil {
 		return nil, err
@@ -247,7 +251,7 @@ func (e *email) connect(ctx context.Context, password string, mechanism mail.Opt
 }
 
 // transfer sends the message to the recipients that the server accepts. The library's own Send
-// gives up if one is refused, and one deleted mailbox would then silence the whole channel.
+// gives up if one is refused, so one deleted mailbox would silence the whole channel.
 func transfer(client *smtp.Client, m *mail.Msg, only []string) (string, error) {
 	from, err := m.GetSender(false)
 	if err != nil {
@@ -256,6 +260,7 @@ func transfer(client *smtp.Client, m *mail.Msg, only []string) (string, error) {
 	if err := client.Mail(from); err != nil {
 		return "", err
 	}
+
 	var refused []string
 	var reason error // a temporary one if there is any
 	accepted, deferred := 0, map[string]string{}
@@ -276,11 +281,13 @@ func transfer(client *smtp.Client, m *mail.Msg, only []string) (string, error) {
 			deferred[to.Address], reason = smtpFailure(err).Error(), err
 		}
 	}
+
 	if accepted > 0 {
 		if err := writeData(client, m); err != nil {
 			return "", err
 		}
 	}
+
 	switch {
 	case len(deferred) > 0:
 		return "", &Failure{Text: smtpFailure(reason).Error(), Partial: accepted > 0, Deferred: &deferred, Refused: strings.Join(refused, ", ")}
@@ -316,6 +323,7 @@ func permanentSMTP(err error) bool {
 	return errors.As(err, &reply) && reply.Code >= 500
 }
 
+// smtpFailure converts an SMTP reply into a Failure, and returns other errors unchanged.
 func smtpFailure(err error) error {
 	if reply := (*textproto.Error)(nil); errors.As(err, &reply) {
 		return &Failure{Text: fmt.Sprintf("SMTP %d %s", reply.Code, reply.Msg), Permanent: permanentSMTP(err)}

@@ -59,13 +59,13 @@ func NewEndpoint(get Settings, example string) (*Endpoint, error) {
 	if user := get(SettingUsername).Text(); user != "" {
 		(&http.Request{Header: e.header}).SetBasicAuth(user, get(SettingPassword).Text())
 	}
-	if token := get(SettingToken).Text(); strings.ContainsFunc(token, blank) {
+	if token := get(SettingToken).Text(); strings.ContainsFunc(token, isBlank) {
 		return nil, invalid.Setting(SettingToken, "remove it; a file often ends with a line break", "it contains a space or a control character")
 	}
 	return e, nil
 }
 
-func blank(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
+func isBlank(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
 
 // useBearer sends the setting token, if there is one, as a bearer token.
 func (e *Endpoint) useBearer(get Settings) {
@@ -80,7 +80,7 @@ func parseURL(setting, text, example string) (*url.URL, error) {
 	if text == "" {
 		return nil, invalid.Setting(setting, hint, "the channel needs an address")
 	}
-	if at := strings.IndexFunc(text, blank); at >= 0 {
+	if at := strings.IndexFunc(text, isBlank); at >= 0 {
 		return nil, invalid.Setting(setting, "remove it, or write a space as %20", "character %d is a space or a control character", utf8.RuneCountInString(text[:at])+1)
 	}
 	scheme, _, _ := strings.Cut(strings.ToLower(text), "://")
@@ -88,6 +88,7 @@ func parseURL(setting, text, example string) (*url.URL, error) {
 		return nil, invalid.Setting(setting, hint, "at character 1: expected http:// or https://")
 	}
 	host := len(scheme) + len("://") + 1
+
 	address, err := url.Parse(text)
 	var escape url.EscapeError
 	switch {
@@ -139,6 +140,7 @@ func (e *Endpoint) Post(ctx context.Context, body []byte, header http.Header) (s
 		return "", httpclient.WithoutURL(err)
 	}
 	defer response.Body.Close()
+
 	answer, err := io.ReadAll(io.LimitReader(response.Body, 16<<10))
 	code := response.StatusCode
 	status := strings.TrimSpace("HTTP " + strconv.Itoa(code) + " " + http.StatusText(code))

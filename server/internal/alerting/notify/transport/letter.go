@@ -24,7 +24,7 @@ type Letter struct {
 	Recipients          []string // those of them who still need it; nil means all
 }
 
-// Receipt is the outcome of a letter that some recipients have got.
+// Receipt is the outcome of a letter that at least some recipients have received.
 type Receipt struct {
 	Answer   string
 	Deferred []string // the recipients who may get it in a later attempt

@@ -24,7 +24,8 @@ func prepareNtfy(w *webhook) error {
 		return invalid.Setting(SettingTo, "set it, or end the address with the topic", "ntfy needs a topic")
 	}
 
-	// With the slash, another topic that was taken for a prefix gives an error instead of raw JSON.
+	// The trailing slash makes ntfy return an error, instead of showing raw JSON, if a topic was
+	// mistaken for a prefix.
 	w.url.Path, w.url.RawPath = strings.TrimSuffix(root, "/")+"/", ""
 	if w.template != nil && !w.isJSON {
 		w.url.Path += w.to

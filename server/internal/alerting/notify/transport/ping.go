@@ -22,8 +22,9 @@ func Ping(ctx context.Context, s Sender) error {
 	return errors.ErrUnsupported
 }
 
-// ping sends OPTIONS * (RFC 9110, section 9.3.7), which concerns no resource, and accepts any status.
-// Probe would not do: a proxy or a forwarded port accepts connections for a server that is gone.
+// ping sends OPTIONS * (RFC 9110, section 9.3.7), which concerns no resource, and accepts any
+// status. Probe is not enough: a proxy or a forwarded port accepts connections for a server that is
+// gone.
 func (e *Endpoint) ping(ctx context.Context) error {
 	server := url.URL{Scheme: e.url.Scheme, Host: e.url.Host, Path: "/"}
 	request, err := http.NewRequestWithContext(ctx, http.MethodOptions, server.String(), nil)

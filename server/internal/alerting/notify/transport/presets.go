@@ -11,7 +11,7 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// Presets that a channel treats in a way of their own.
+// Presets that package notify treats specially.
 const (
 	PresetBanyan    = "banyan"
 	PresetPagerDuty = "pagerduty"
@@ -31,15 +31,15 @@ type preset struct {
 type object = map[string]any
 
 var presets = map[string]preset{
-	PresetBanyan:    {example: "https://example.com/hook", bearer: true, payloads: one(func(n *message.Notification, _, _ string) any { return n })},
-	"slack":         {example: "https://hooks.slack.com/services/..., in secret_url", payloads: one(slackPayload), check: service(slackFailure)},
-	"teams":         {example: "the https:// address of the workflow, in secret_url", payloads: one(teamsPayload), check: service(teamsFailure)},
-	"telegram":      {example: "https://api.telegram.org", prepare: prepareTelegram, payloads: one(telegramPayload), check: service(telegramFailure)},
-	"ntfy":          {example: "https://ntfy.sh/TOPIC", bearer: true, prepare: prepareNtfy, payloads: one(ntfyPayload), complete: withNtfyTopic, check: service(ntfyFailure)},
-	PresetPagerDuty: {example: "https://events.pagerduty.com/v2/enqueue", prepare: preparePagerDuty, payloads: pagerDutyEvents, check: service(pagerDutyFailure)},
+	PresetBanyan:    {example: "https://example.com/hook", bearer: true, payloads: singlePayload(func(n *message.Notification, _, _ string) any { return n })},
+	"slack":         {example: "https://hooks.slack.com/services/..., in secret_url", payloads: singlePayload(slackPayload), check: rejectingHTML(slackFailure)},
+	"teams":         {example: "the https:// address of the workflow, in secret_url", payloads: singlePayload(teamsPayload), check: rejectingHTML(teamsFailure)},
+	"telegram":      {example: "https://api.telegram.org", prepare: prepareTelegram, payloads: singlePayload(telegramPayload), check: rejectingHTML(telegramFailure)},
+	"ntfy":          {example: "https://ntfy.sh/TOPIC", bearer: true, prepare: prepareNtfy, payloads: singlePayload(ntfyPayload), complete: withNtfyTopic, check: rejectingHTML(ntfyFailure)},
+	PresetPagerDuty: {example: "https://events.pagerduty.com/v2/enqueue", prepare: preparePagerDuty, payloads: pagerDutyEvents, check: rejectingHTML(pagerDutyFailure)},
 }
 
-func one(payload func(n *message.Notification, token, to string) any) func(*message.Notification, string, string) []any {
+func singlePayload(payload func(n *message.Notification, token, to string) any) func(*message.Notification, string, string) []any {
 	return func(n *message.Notification, token, to string) []any { return []any{payload(n, token, to)} }
 }
 
@@ -112,12 +112,12 @@ func preparePagerDuty(w *webhook) error {
 	return nil
 }
 
-// pagerDutyEvents are events of the Events API v2. The alert's ID is the deduplication key, so
+// pagerDutyEvents builds events of the Events API v2. The alert's ID is the deduplication key, so
 // reminders open no second incident. An alert that gets worse opens another, because a trigger of
 // an acknowledged incident pages nobody.
 //
-// A trigger opens a new incident if somebody has resolved the last, so none is sent for an alert that
-// calls for nobody. Only a recovery leaves an alert without an open incident.
+// A trigger opens a new incident if somebody has resolved the last one, so none is sent for an
+// alert that needs no action. Only a recovery resolves an incident.
 func pagerDutyEvents(n *message.Notification, token, _ string) []any {
 	a := &n.Alerts[0]
 	keys := []string{a.ID}

@@ -71,9 +71,10 @@ type Failure struct {
 	RetryAfter time.Duration // what the receiver asked for, or 0
 	Partial    bool          // some recipients have it
 	Unreached  bool          // the receiver gave no answer at all
-	// Deferred has the reason for each recipient who may get it later, if all others are done with.
+	// Deferred maps each recipient with a temporary failure to its reason. It is set only if all
+	// others have either received the message or refused it permanently.
 	Deferred *map[string]string
-	// Refused names, with the reasons, those of the others who were refused for good.
+	// Refused lists those permanent refusals, with their reasons.
 	Refused string
 }
 

@@ -14,8 +14,8 @@ const (
 )
 
 // threads groups the mails about an alert (RFC 5322, section 3.6.4). Each refers to a message ID
-// that is made from the alert's, which needs no storage and is enough for most mail programs. Later
-// mails also answer the first one, for programs that want a parent they have seen.
+// derived from the alert's ID, which needs no storage and is enough for most mail programs. Later
+// mails also reply to the first one, for programs that need a parent that they have seen.
 type threads struct {
 	mu    sync.Mutex        // guards first
 	first map[string]string // the ID of the first notification, by alert
@@ -35,7 +35,7 @@ func (t *threads) references(n *message.Notification) []string {
 	return all
 }
 
-// sent notes an attempt.
+// sent remembers n as the first mail about each of its alerts that has none yet.
 func (t *threads) sent(n *message.Notification) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

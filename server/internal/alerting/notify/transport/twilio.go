@@ -44,7 +44,7 @@ func newTwilio(get Settings) (Sender, error) {
 		}
 		t.to = append(t.to, number)
 	}
-	t.to, t.check = slices.Compact(slices.Sorted(slices.Values(t.to))), service(twilioFailure)
+	t.to, t.check = slices.Compact(slices.Sorted(slices.Values(t.to))), rejectingHTML(twilioFailure)
 	switch account := get(SettingUsername).Text(); {
 	case len(t.to) > maxNumbers:
 		return nil, invalid.Setting(SettingTo, "remove some", "%d numbers, at most %d are allowed", len(t.to), maxNumbers)

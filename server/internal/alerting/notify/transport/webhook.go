@@ -71,7 +71,7 @@ func NewWebhook(get Settings) (Sender, error) {
 	return w, nil
 }
 
-// useTemplate chooses the escaping by the media type.
+// useTemplate parses the body's template, with the escaping that suits the media type.
 func (w *webhook) useTemplate(source, contentType string) error {
 	media, parameters, err := mime.ParseMediaType(contentType)
 	if err != nil || !strings.Contains(media, "/") {
@@ -120,6 +120,7 @@ func (w *webhook) payloads(n *message.Notification, token string) ([][]byte, err
 	return all, nil
 }
 
+// fill executes the template, and checks that the result is valid JSON if it should be.
 func (w *webhook) fill(n *message.Notification) ([]byte, error) {
 	body, err := message.Execute(w.template, n)
 	if err != nil || !w.isJSON {

@@ -77,7 +77,7 @@ func NewChat(get Settings) (Sender, error) {
 }
 
 func splitJIDs(setting, text string) ([]string, error) {
-	list := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || blank(r) })
+	list := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || isBlank(r) })
 	for _, jid := range list {
 		if !bareJID.MatchString(jid) {
 			return nil, invalid.Setting(setting, "write it like ops@example.com, and separate addresses by commas", "%.60q is not an XMPP address", jid)
@@ -95,15 +95,17 @@ func (*chat) Body(n *message.Notification) (string, error) {
 
 func (c *chat) Send(ctx context.Context, n *message.Notification) (string, error) {
 	text, _ := c.Body(n)
-	return "accepted by " + c.domain, c.converse(ctx, func(talk *conversation) error { return c.deliver(talk, text, n.Recipients) })
+	return "accepted by " + c.domain, c.withSession(ctx, func(talk *conversation) error { return c.deliver(talk, text, n.Recipients) })
 }
 
 // Probe signs in and sends nothing.
 func (c *chat) Probe(ctx context.Context) error {
-	return c.converse(ctx, func(*conversation) error { return nil })
+	return c.withSession(ctx, func(*conversation) error { return nil })
 }
 
-func (c *chat) converse(ctx context.Context, say func(*conversation) error) error {
+// withSession logs in and runs say. That happens in a goroutine, which is abandoned if ctx ends,
+// because the library cannot cancel a login.
+func (c *chat) withSession(ctx context.Context, say func(*conversation) error) error {
 	select {
 	case c.logins <- struct{}{}:
 	default:
@@ -112,7 +114,7 @@ func (c *chat) converse(ctx context.Context, say func(*conversation) error) erro
 	done := make(chan error, 1)
 	go func() {
 		defer func() { <-c.logins }()
-		defer survive(done)
+		defer recoverAsError(done)
 		client, err := c.login()
 		if err != nil {
 			done <- err
@@ -120,7 +122,7 @@ func (c *chat) converse(ctx context.Context, say func(*conversation) error) erro
 		}
 		talk := conversation{client: client, deferred: map[string]string{}}
 		timedOut := context.AfterFunc(ctx, func() {
-			defer survive(done)
+			defer recoverAsError(done)
 			_ = client.Close() // ends a Recv that waits
 		})
 		if err = ctx.Err(); err == nil {
@@ -140,9 +142,9 @@ func (c *chat) converse(ctx context.Context, say func(*conversation) error) erro
 	}
 }
 
-// survive reports a panic of the library, which trusts the form of what a server sends, as the outcome
-// of an attempt that has none yet.
-func survive(outcome chan<- error) {
+// recoverAsError turns a panic of the library, which trusts what a server sends, into the outcome
+// of the attempt, unless it has one already.
+func recoverAsError(outcome chan<- error) {
 	problem := recover()
 	if problem == nil {
 		return
@@ -179,10 +181,10 @@ func (c *chat) deliver(talk *conversation, text string, only []string) error {
 	to := slices.DeleteFunc(slices.Clone(c.to), skipped)
 	rooms := slices.DeleteFunc(slices.Clone(c.rooms), skipped)
 	for _, jid := range to {
-		talk.say(jid, "chat", text)
+		talk.send(jid, "chat", text)
 	}
 	// The server handles stanzas in order, so its answer comes after its errors about the messages.
-	talk.ask(c.domain)
+	talk.discover(c.domain)
 	nick, _, _ := strings.Cut(c.options.User, "@")
 	for _, room := range rooms {
 		talk.post(room, nick, text)
@@ -194,7 +196,7 @@ func (c *chat) deliver(talk *conversation, text string, only []string) error {
 		return nil
 	}
 	refused := &Failure{
-		Text: strings.Join(talk.refusals, "; "), Refused: strings.Join(talk.lasting, "; "),
+		Text: strings.Join(talk.refusals, "; "), Refused: strings.Join(talk.permanent, "; "),
 		Permanent: len(talk.deferred) == 0, Partial: len(talk.refusals) < len(to)+len(rooms),
 	}
 	deferred := map[string]string{}
@@ -212,15 +214,15 @@ func (c *chat) Recipients() []string {
 
 // conversation is one connection. After an error its methods do nothing.
 type conversation struct {
-	client   *xmpp.Client
-	err      error
-	broken   bool // receiving failed
-	refusals []string
-	lasting  []string          // those that will not pass
-	deferred map[string]string // those that may pass, by bare address in lower case
+	client    *xmpp.Client
+	err       error
+	broken    bool // receiving failed
+	refusals  []string
+	permanent []string          // the permanent refusals
+	deferred  map[string]string // the temporary ones, by bare address in lower case
 }
 
-func (t *conversation) say(to, kind, text string) {
+func (t *conversation) send(to, kind, text string) {
 	if t.err == nil {
 		_, _, t.err = t.client.Send(xmpp.Chat{Remote: to, Type: kind, Text: text})
 	}
@@ -243,8 +245,8 @@ func (t *conversation) await(matches func(stanza any) bool) {
 	}
 }
 
-// ask sends a service discovery query (XEP-0030), and returns the error condition of the answer.
-func (t *conversation) ask(jid string) (condition string) {
+// discover sends a service discovery query (XEP-0030), and returns the error condition of the answer.
+func (t *conversation) discover(jid string) (condition string) {
 	id := rand.Text()
 	if t.err == nil {
 		_, t.err = t.client.RawInformationQuery(t.client.JID(), jid, id, xmpp.IQTypeGet, xmpp.XMPPNS_DISCO_INFO, "")
@@ -262,7 +264,7 @@ func (t *conversation) ask(jid string) (condition string) {
 
 // post joins a room (XEP-0045), sends a message and waits until the room repeats it.
 func (t *conversation) post(room, nick, text string) {
-	condition := t.ask(room) // joining would create a room whose name is mistyped
+	condition := t.discover(room) // joining would create a room whose name is mistyped
 	if condition == "" && t.err == nil {
 		_, t.err = t.client.JoinMUCNoHistory(room, nick)
 		t.await(func(stanza any) bool {
@@ -280,7 +282,7 @@ func (t *conversation) post(room, nick, text string) {
 		t.refuse(room, condition)
 		return
 	}
-	t.say(room, "groupchat", text)
+	t.send(room, "groupchat", text)
 	t.await(func(stanza any) bool {
 		message, ok := stanza.(xmpp.Chat)
 		refused := message.Type == "error" && strings.EqualFold(message.Remote, room)
@@ -297,7 +299,7 @@ func (t *conversation) refuse(jid, condition string) {
 		bare, _, _ := strings.Cut(strings.ToLower(jid), "/")
 		t.deferred[bare] = condition
 	default:
-		t.lasting = append(t.lasting, refusal)
+		t.permanent = append(t.permanent, refusal)
 	}
 }
 

@@ -41,7 +41,7 @@ func ParseLayer(text LayerText) (Layer, error) {
 	if err != nil || !inRange || shift%time.Minute != 0 {
 		return l, invalid.Setting("shift", "use whole minutes from 1h to 90d, like 12h, 1d or 1w", "a shift cannot last %.40q", text.Shift)
 	}
-	l.shift = wall(shift / time.Second)
+	l.shift = wallTime(shift / time.Second)
 
 	if l.start, err = parseWall(text.Start); err != nil {
 		return l, invalid.In("start", err)
@@ -67,10 +67,10 @@ func ParseLayer(text LayerText) (Layer, error) {
 	return l, nil
 }
 
-func parseWall(text string) (wall, error) {
+func parseWall(text string) (wallTime, error) {
 	for _, layout := range []string{"2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
 		if at, err := time.Parse(layout, strings.TrimSpace(text)); err == nil {
-			return wall(at.Unix()), checkYear(at)
+			return wallTime(at.Unix()), checkYear(at)
 		}
 	}
 	return 0, invalid.Input("write it like 2030-01-07 09:00, in the rota's time zone", "%.40q is not a date and time", text)
@@ -117,6 +117,6 @@ func ParseHolidays(text string) (Holidays, error) {
 	return all, nil
 }
 
-func (h Holidays) include(now wall) bool {
+func (h Holidays) include(now wallTime) bool {
 	return len(h) > 0 && (h[now.calendar().Format(time.DateOnly)] || h[now.calendar().Format(yearly)])
 }

@@ -22,8 +22,8 @@ type Layer struct {
 	Name  string
 	Users []string
 
-	start, end wall // end is 0 for never
-	shift      wall
+	start, end wallTime // end is 0 for never
+	shift      wallTime
 	hours      schedule.Weekly
 	onHolidays string
 }
@@ -48,7 +48,7 @@ type Duty struct {
 	Layer    string // empty for an override
 	Override string // its ID
 
-	turn wall // when the layer's turn began
+	turn wallTime // when the layer's turn began
 }
 
 // Shift is a duty from From up to, but not including, Until.
@@ -65,7 +65,7 @@ func (r *Rota) At(at time.Time) Duty {
 		}
 	}
 
-	now := reached(at, r.Zone)
+	now := monotonicReading(at, r.Zone)
 	holiday := r.Holidays.include(now)
 	for _, l := range slices.Backward(r.Layers) {
 		if l.covers(now, holiday) {
@@ -76,7 +76,7 @@ func (r *Rota) At(at time.Time) Duty {
 	return Duty{}
 }
 
-func (l *Layer) covers(now wall, holiday bool) bool {
+func (l *Layer) covers(now wallTime, holiday bool) bool {
 	switch {
 	case now < l.start, l.end != 0 && now >= l.end:
 		return false
@@ -125,10 +125,10 @@ func (r *Rota) turnStart(at time.Time) time.Time {
 
 // nextEdge returns the next instant at which the duty may change: midnight at the latest.
 func (r *Rota) nextEdge(after time.Time) time.Time {
-	now := reached(after, r.Zone)
+	now := monotonicReading(after, r.Zone)
 	midnight := now - now%day
 	next := midnight + day
-	consider := func(edges ...wall) {
+	consider := func(edges ...wallTime) {
 		for _, edge := range edges {
 			if edge > now {
 				next = min(next, edge)
@@ -138,7 +138,7 @@ func (r *Rota) nextEdge(after time.Time) time.Time {
 	for _, l := range r.Layers {
 		consider(l.start, l.end, now-(now-l.start)%l.shift+l.shift)
 		for _, p := range l.hours {
-			consider(midnight+wall(p.From)*minute, midnight+wall(p.Until)*minute)
+			consider(midnight+wallTime(p.From)*minute, midnight+wallTime(p.Until)*minute)
 		}
 	}
 
