@@ -204,7 +204,7 @@ func TestHeavyDemoHasNoBlindLimit(t *testing.T) {
 		q.add(officeNode, "bacnet")
 		q.watch(officeNode, "/devices/**:*")
 		q.watch("hq", "/regions/*/sites/*/devices/*:*,/models/city:total_flow")
-		d := &director{buildings: map[string]building{}, report: q.Errorf}
+		d := &incidentRunner{buildings: map[string]building{}, report: q.Errorf}
 		for _, i := range incidents {
 			d.buildings[i.node] = building{q.at(i.node), noSyslog{}}
 		}

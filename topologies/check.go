@@ -82,8 +82,8 @@ func (p *parser) checkListeners() {
 }
 
 // checkLink validates a link and reports whether both of its nodes exist.
-func (p *parser) checkLink(at int, names []string) bool {
-	l := &p.topology.Links[at]
+func (p *parser) checkLink(index int, names []string) bool {
+	l := &p.topology.Links[index]
 	known := true
 	for _, end := range []struct {
 		what, name string
@@ -100,7 +100,7 @@ func (p *parser) checkLink(at int, names []string) bool {
 	if l.Self && l.Provider != l.Consumer {
 		p.Add(l.at.link, "leave self out", "self is set, and the link joins %s with %s", l.Provider, l.Consumer)
 	}
-	for i := range at {
+	for i := range index {
 		if other := &p.topology.Links[i]; other.Provider == l.Provider && other.Consumer == l.Consumer {
 			p.Add(l.at.link, "put what it exports into the other one, under also:", "there is a link from %s to %s already (%s)", l.Provider, l.Consumer, other.at.link)
 			break
@@ -143,47 +143,47 @@ func (p *parser) checkMounts() {
 			if part.mount == (yamlfile.Mark{}) {
 				continue
 			}
-			h := linkMount{l, part}
-			if clash, what, ok := p.ownContext(&h); ok {
-				p.Add(h.mount, "mount it at a place of its own, like /sites/"+l.Provider, "the mount %s of %s lies over %s, %s", h.Mount, l.Consumer, clash, what)
+			m := linkMount{l, part}
+			if clash, what, ok := p.overlappingContext(&m); ok {
+				p.Add(m.mount, "mount it at a place of its own, like /sites/"+l.Provider, "the mount %s of %s lies over %s, %s", m.Mount, l.Consumer, clash, what)
 			}
 			for j := range all {
-				p.checkNoOverlap(&h, &all[j])
+				p.checkNoOverlap(&m, &all[j])
 			}
-			all = append(all, h)
+			all = append(all, m)
 		}
 	}
 }
 
 // checkNoOverlap reports a mount that overlaps one declared earlier in the file.
-func (p *parser) checkNoOverlap(h, other *linkMount) {
-	if other.link.Consumer != h.link.Consumer || other.Mount.IsRoot() || h.Mount.IsRoot() {
+func (p *parser) checkNoOverlap(m, other *linkMount) {
+	if other.link.Consumer != m.link.Consumer || other.Mount.IsRoot() || m.Mount.IsRoot() {
 		return
 	}
 	switch {
-	case other.Mount == h.Mount:
-		p.Add(h.mount, "give each mount a path of its own", "%s is mounted at %s of %s, where %s is already (%s)", h.link.Provider, h.Mount, h.link.Consumer, other.link.Provider, other.mount)
-	case other.Mount.Contains(h.Mount):
-		p.Add(h.mount, "mount it beside the other", "the mount %s of %s lies below the mount %s (%s), and nothing local lies below a mount", h.Mount, h.link.Consumer, other.Mount, other.mount)
-	case h.Mount.Contains(other.Mount):
-		p.Add(h.mount, "mount it beside the other", "the mount %s of %s lies above the mount %s (%s), and nothing local lies below a mount", h.Mount, h.link.Consumer, other.Mount, other.mount)
+	case other.Mount == m.Mount:
+		p.Add(m.mount, "give each mount a path of its own", "%s is mounted at %s of %s, where %s is already (%s)", m.link.Provider, m.Mount, m.link.Consumer, other.link.Provider, other.mount)
+	case other.Mount.Contains(m.Mount):
+		p.Add(m.mount, "mount it beside the other", "the mount %s of %s lies below the mount %s (%s), and nothing local lies below a mount", m.Mount, m.link.Consumer, other.Mount, other.mount)
+	case m.Mount.Contains(other.Mount):
+		p.Add(m.mount, "mount it beside the other", "the mount %s of %s lies above the mount %s (%s), and nothing local lies below a mount", m.Mount, m.link.Consumer, other.Mount, other.mount)
 	}
 }
 
-// ownContext finds a local context of the consumer that the mount would hide or lie inside.
-func (p *parser) ownContext(h *linkMount) (model.Path, string, bool) {
-	if h.Mount.IsRoot() {
-		return h.Mount, "the root of its own tree", true
+// overlappingContext finds a local context of the consumer that the mount would hide or lie inside.
+func (p *parser) overlappingContext(m *linkMount) (model.Path, string, bool) {
+	if m.Mount.IsRoot() {
+		return m.Mount, "the root of its own tree", true
 	}
-	if n, ok := p.topology.Node(h.link.Consumer); ok {
+	if n, ok := p.topology.Node(m.link.Consumer); ok {
 		for i := range n.Devices {
-			if d := &n.Devices[i]; d.Path.Contains(h.Mount) || h.Mount.Contains(d.Path) {
+			if d := &n.Devices[i]; d.Path.Contains(m.Mount) || m.Mount.Contains(d.Path) {
 				return d.Path, "a device of its own", true
 			}
 		}
 	}
 	for _, own := range builtinPaths {
-		if own.Contains(h.Mount) || h.Mount.Contains(own) {
+		if own.Contains(m.Mount) || m.Mount.Contains(own) {
 			return own, "which is its own", true
 		}
 	}
@@ -191,8 +191,8 @@ func (p *parser) ownContext(h *linkMount) (model.Path, string, bool) {
 }
 
 // checkUser reports duplicate users. A foreign user must also exist at their home node, which must
-// have a route to this one.
-func (p *parser) checkUser(u *User, names []string, linked bool) {
+// have a route to this one. The route is checked only if linksValid is set.
+func (p *parser) checkUser(u *User, names []string, linksValid bool) {
 	for i := range p.topology.Users {
 		other := &p.topology.Users[i]
 		if other == u {
@@ -213,17 +213,17 @@ func (p *parser) checkUser(u *User, names []string, linked bool) {
 		p.Add(u.at, "write "+u.Name, "%s logs in here, at %s: the name is not foreign", u, u.Node)
 		return
 	}
-	people := []string{server.AdminName}
+	users := []string{server.AdminName}
 	for i := range p.topology.Users {
 		if other := &p.topology.Users[i]; other.Node == u.Home && !other.Foreign() {
-			people = append(people, other.Name)
+			users = append(users, other.Name)
 		}
 	}
-	if !slices.Contains(people, u.Name) {
-		p.Add(u.at, yamlfile.DidYouMean(u.Name, people), "%s: %s has no user %q", u, u.Home, u.Name)
+	if !slices.Contains(users, u.Name) {
+		p.Add(u.at, yamlfile.DidYouMean(u.Name, users), "%s: %s has no user %q", u, u.Home, u.Name)
 		return
 	}
-	if linked && slices.Contains(names, u.Node) && !p.reaches(u.Home, u.Node) {
+	if linksValid && slices.Contains(names, u.Node) && !p.reaches(u.Home, u.Node) {
 		p.Add(u.at, "add a link whose provider is "+u.Node+", or remove the rules", "no route leads from %s to %s, so that %s can never ask there", u.Home, u.Node, u)
 	}
 }
@@ -231,9 +231,9 @@ func (p *parser) checkUser(u *User, names []string, linked bool) {
 // reaches reports whether requests can be routed from a consumer down to a provider.
 func (p *parser) reaches(from, to string) bool {
 	reached := []string{from}
-	for at := 0; at < len(reached); at++ {
+	for next := 0; next < len(reached); next++ {
 		for i := range p.topology.Links {
-			if l := &p.topology.Links[i]; l.Consumer == reached[at] && !slices.Contains(reached, l.Provider) {
+			if l := &p.topology.Links[i]; l.Consumer == reached[next] && !slices.Contains(reached, l.Provider) {
 				reached = append(reached, l.Provider)
 			}
 		}

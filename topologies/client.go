@@ -124,8 +124,8 @@ func (c *Client) Metrics(ctx context.Context) (string, error) {
 	if response.StatusCode != http.StatusOK {
 		return "", model.Errorf(model.KindUnavailable, "%s answers %s", c.name, response.Status)
 	}
-	const mostBytes = 16 << 20
-	text, err := io.ReadAll(io.LimitReader(response.Body, mostBytes))
+	const maxBytes = 16 << 20
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxBytes))
 	return string(text), err
 }
 

@@ -225,7 +225,7 @@ links:
 		if failover.IsMember(c.dir("hq", 0)) {
 			return nil
 		}
-		return errors.Join(c.n.foundCluster(t.Context(), client, first), errors.New("not yet"))
+		return errors.Join(c.n.initCluster(t.Context(), client, first), errors.New("not yet"))
 	})
 	c.replace("hq", 1)
 	c.replace("hq", 2)

@@ -19,8 +19,8 @@ type configurer struct {
 	topology *Topology
 	nodes    map[string]*configTarget
 	// password returns a user's password at a node. fresh reports that it was just generated.
-	password func(node, user string) (text string, fresh bool, err error)
-	say      func(format string, args ...any)
+	password  func(node, user string) (text string, fresh bool, err error)
+	progressf func(format string, args ...any)
 }
 
 // configTarget is the configurer's state for one node.
@@ -89,7 +89,7 @@ func (c *configurer) applyDevice(ctx context.Context, target *configTarget, n *N
 		return err
 	}
 	if there && info.GetKind() != d.Kind {
-		c.say("%s: %s was a %s and becomes a %s", n.Name, d.Path, info.GetKind(), d.Kind)
+		c.progressf("%s: %s was a %s and becomes a %s", n.Name, d.Path, info.GetKind(), d.Kind)
 		if err := target.client.remove(ctx, d.Path); err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ func (c *configurer) removeUndeclared(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
-			c.say("%s: %s is not in the file any more, removed", name, path)
+			c.progressf("%s: %s is not in the file any more, removed", name, path)
 			delete(target.created, path)
 		}
 	}
@@ -209,8 +209,8 @@ func (c *configurer) declaredPaths() map[string]map[string]bool {
 	return wanted
 }
 
-// patterns formats an export's paths for its paths setting.
-func patterns(e *Export) string {
+// pathPatterns formats an export's paths for its paths setting.
+func pathPatterns(e *Export) string {
 	texts := make([]string, len(e.Paths))
 	for i, p := range e.Paths {
 		texts[i] = p.String()

@@ -28,11 +28,11 @@ func child(parent model.Path, name string) model.Path {
 // joins, because only the dialling node needs to reach the other.
 func (c *configurer) applyLink(ctx context.Context, l *Link) error {
 	inviter, joiner := c.inviteAndJoin(l)
-	agreed, err := c.linkMatches(ctx, l)
+	matches, err := c.linkMatches(ctx, l)
 	if err != nil {
 		return err
 	}
-	if !agreed {
+	if !matches {
 		for _, end := range []End{inviter, joiner} {
 			if err := c.removeLink(ctx, c.nodes[end.Node], end.Link); err != nil {
 				return err
@@ -46,7 +46,7 @@ func (c *configurer) applyLink(ctx context.Context, l *Link) error {
 		if err := c.join(ctx, l, inviter, joiner); err != nil {
 			return err
 		}
-		c.say("%s shows itself to %s, at %s there", l.Provider, l.Consumer, l.Mount)
+		c.progressf("%s shows itself to %s, at %s there", l.Provider, l.Consumer, l.Mount)
 	}
 	for _, end := range []End{inviter, joiner} {
 		c.nodes[end.Node].created[child(linksPath, end.Link).String()] = true
@@ -125,11 +125,11 @@ func (c *configurer) join(ctx context.Context, l *Link, inviter, joiner End) err
 		consumer, provider = redeem, invite
 	}
 	consumer["mount"] = l.Mount.String()
-	provider["right"], provider["paths"] = l.Export.Right.String(), patterns(&l.Export)
+	provider["right"], provider["paths"] = l.Export.Right.String(), pathPatterns(&l.Export)
 	if l.Export.hasFilters() {
 		provider["paths"] = "/" // export nothing more until the filters are set
 	}
-	if err := c.withoutRelated(ctx, l, provider); err != nil {
+	if err := c.disableRelated(ctx, l, provider); err != nil {
 		return err
 	}
 	invitation, err := c.nodes[inviter.Node].client.call(ctx, linksPath, "invite", invite)
@@ -200,8 +200,8 @@ func (c *configurer) applyHeartbeat(ctx context.Context, l *Link) error {
 	return nil
 }
 
-// applyExportsAndMounts applies a link's exports and mounts. An export's paths are set after its filters, so that
-// it never exposes too much.
+// applyExportsAndMounts applies a link's exports and mounts. An export's paths are set after its
+// filters, so that it never exposes too much.
 func (c *configurer) applyExportsAndMounts(ctx context.Context, l *Link) error {
 	for _, part := range l.Parts() {
 		if err := c.applyExport(ctx, l, &part); err != nil {
@@ -214,9 +214,9 @@ func (c *configurer) applyExportsAndMounts(ctx context.Context, l *Link) error {
 	return nil
 }
 
-// withoutRelated switches off an invitation's default, so that the file decides. Older releases
-// have no such parameter.
-func (c *configurer) withoutRelated(ctx context.Context, l *Link, arguments map[string]string) error {
+// disableRelated switches off the parameter related of an invitation, which is on by default, so that
+// the file decides. Older releases have no such parameter.
+func (c *configurer) disableRelated(ctx context.Context, l *Link, arguments map[string]string) error {
 	provider, _ := c.topology.Ends(l)
 	info, _, err := c.nodes[provider.Node].client.lookup(ctx, linksPath)
 	for _, f := range info.GetFunctions() {
@@ -244,7 +244,7 @@ func (c *configurer) applyExport(ctx context.Context, l *Link, part *Part) error
 	if now, _ := settingOf(info, "related"); e.Related || valueOf(now).Bool() { // older releases lack it
 		settings["related"] = model.Bool(e.Related)
 	}
-	paths := map[string]model.Value{"paths": model.String(patterns(e))}
+	paths := map[string]model.Value{"paths": model.String(pathPatterns(e))}
 	if part.Name != "" {
 		target.created[path.String()] = true
 	}

@@ -125,7 +125,7 @@ func (c *configurer) applyContext(ctx context.Context, target *configTarget, d *
 	return err
 }
 
-// differs reports whether a setting has to be sent. A secret cannot be read and always is.
+// differs reports whether a setting has to be sent. A secret cannot be read, so it is always sent.
 func differs(info *apiv1.ContextInfo, s *Setting) bool {
 	reading, known := settingOf(info, s.Name)
 	if !known {

@@ -25,7 +25,7 @@ func TestContexts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &configurer{topology: topology, nodes: map[string]*configTarget{"hq": hq}, say: t.Logf}
+		c := &configurer{topology: topology, nodes: map[string]*configTarget{"hq": hq}, progressf: t.Logf}
 		return c.run(t.Context())
 	}
 	revision := func(path string) string {

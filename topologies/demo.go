@@ -26,9 +26,10 @@ type DemoConfig struct {
 	// Config configures the network. If Dir is empty, a temporary directory is used and removed at
 	// the end; otherwise the data stays in Dir. Detach is ignored.
 	Config
-	// File is the topology; when empty, the built-in city, in which something goes wrong every 40 s.
+	// File is the topology. If it is empty, the built-in city is used, in which something goes wrong
+	// every 40 s.
 	File string
-	// Node is the one whose tree is shown; the first one of the file when empty.
+	// Node is the node whose tree is shown; the first one of the file when empty.
 	Node string
 	// Out receives the tree. A terminal is redrawn until the demo ends; any other output gets
 	// Refreshes frames.
@@ -97,7 +98,7 @@ func Demo(ctx context.Context, cfg DemoConfig) (err error) {
 	return errors.Join(err, n.Down(context.WithoutCancel(ctx), cfg.keep))
 }
 
-// prepareDir chooses the directory and the topology file. tidy removes the temporary ones.
+// prepareDir chooses the directory and the topology file. cleanUp removes the temporary ones.
 func (c *DemoConfig) prepareDir() (file string, cleanUp func() error, err error) {
 	base, err := os.MkdirTemp("", "banyan-demo-")
 	if err != nil {
@@ -165,11 +166,11 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		if err := shareRecoveryKey(ctx, n); err != nil {
 			return err
 		}
-		dismiss, err := setUpOnCall(ctx, n)
+		stopOnCall, err := setUpOnCall(ctx, n)
 		if err != nil {
 			return err
 		}
-		defer dismiss()
+		defer stopOnCall()
 		draw = overview{client: client, screen: screen}.draw
 		stop, err := startIncidents(ctx, n)
 		if err != nil {
@@ -229,8 +230,8 @@ func (s *screen) draw(head string, tree *branch) error {
 	width, height := s.size()
 	heads := append(strings.Split(head, "\n"), "")
 	rows := flatten(nonTerminalDetail.prune(tree), 0, nonTerminalDetail.variables, now)
-	for at := 0; s.terminal && at < len(details); at++ {
-		rows = flatten(details[at].prune(tree), 0, details[at].variables, now)
+	for i := 0; s.terminal && i < len(details); i++ {
+		rows = flatten(details[i].prune(tree), 0, details[i].variables, now)
 		if len(rows)+len(heads) <= height {
 			break
 		}

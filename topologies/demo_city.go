@@ -21,8 +21,8 @@ import (
 // maxShownAlerts is how many open alerts the overview lists; the rest are counted.
 const maxShownAlerts = 6
 
-// headline is the variables that the overview shows of a device, in this order.
-var headline = []string{
+// headlineVariables are the variables that the overview shows of a device, in this order.
+var headlineVariables = []string{
 	"cpu_percent", "memory_used_percent", "flow", "bearing_temperature", "supply_temperature", "power", "voltage", "open", "received",
 	"battery_charge", "pages", "subscribed", "polled",
 }
@@ -122,7 +122,7 @@ func (o overview) site(ctx context.Context, site *apiv1.SiteStatus, details bool
 	return lines, nil
 }
 
-// devices describes what is directly in a folder; one that is gone has nothing.
+// devices describes the direct children of a folder. A folder that is gone has none.
 func (o overview) devices(ctx context.Context, folder model.Path) ([]*apiv1.ContextInfo, error) {
 	list, err := callAPI(ctx, o.client, o.client.Tree.List, &apiv1.ListRequest{Path: folder.String()})
 	if err != nil && model.KindOf(err) != model.KindNotFound {
@@ -149,12 +149,12 @@ func (o overview) devices(ctx context.Context, folder model.Path) ([]*apiv1.Cont
 func (o overview) values(device *apiv1.ContextInfo) string {
 	var shown []string
 	problem := ""
-	for _, name := range headline {
-		at := slices.IndexFunc(device.GetVariables(), func(v *apiv1.VariableInfo) bool { return v.GetReading().GetName() == name })
-		if at < 0 || len(shown) == 2 {
+	for _, name := range headlineVariables {
+		i := slices.IndexFunc(device.GetVariables(), func(v *apiv1.VariableInfo) bool { return v.GetReading().GetName() == name })
+		if i < 0 || len(shown) == 2 {
 			continue
 		}
-		r := device.GetVariables()[at].GetReading()
+		r := device.GetVariables()[i].GetReading()
 		if r.GetReason() == model.ReasonUnsupported.String() {
 			continue
 		}

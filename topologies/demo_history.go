@@ -21,7 +21,8 @@ import (
 //go:embed demo
 var demoFiles embed.FS
 
-// demoDashboard has its widgets in demo/NAME.json, and the picture of its plan in the file plan.
+// demoDashboard is a dashboard of the demo. Its widgets are in demo/NAME.json, and plan names the file
+// with its picture, if it has one.
 type demoDashboard struct {
 	name, label, description, plan, variables string
 
@@ -106,7 +107,7 @@ func seedDemo(ctx context.Context, n *Network) error {
 	return errors.Join(failures...)
 }
 
-// addDashboard leaves alone what an earlier run in this directory has made.
+// addDashboard creates a dashboard, unless an earlier run in this directory has made it.
 func addDashboard(ctx context.Context, client *Client, d demoDashboard) error {
 	contexts, err := d.contexts()
 	if err != nil {
@@ -143,7 +144,8 @@ func (d demoDashboard) contexts() ([]demoContext, error) {
 	return append(contexts, demoContext{child(path, name), "site-plan", "", map[string]model.Value{"image": model.Bytes(image)}}), err
 }
 
-// historyTimes is a day in steps of two minutes, and of ten seconds in its last hour.
+// historyTimes returns the times of a day's samples: every two minutes, and every ten seconds in the
+// last hour.
 func historyTimes(now time.Time) (times []time.Time) {
 	for at := now.Add(-25 * time.Hour).Truncate(time.Hour); at.Before(now); {
 		times = append(times, at)

@@ -47,21 +47,22 @@ var routineSyslog = []string{
 
 var syslogPath = model.MustPath("/devices/syslog")
 
-// building is a site of the demo city that the director acts on.
+// building is a site of the demo city at which incidents happen.
 type building struct {
 	client *Client
 	syslog net.Conn
 }
 
-// director runs the scripted incidents of the demo city, through the API and syslog like any client.
-type director struct {
+// incidentRunner runs the scripted incidents of the demo city, through the API and syslog like any
+// client.
+type incidentRunner struct {
 	buildings map[string]building
 	report    func(format string, args ...any)
 }
 
 // startIncidents gives each building a syslog receiver on a free port, and starts the incidents.
 func startIncidents(ctx context.Context, n *Network) (stop func(), err error) {
-	d := &director{buildings: map[string]building{}, report: n.progressf}
+	d := &incidentRunner{buildings: map[string]building{}, report: n.progressf}
 	for _, i := range incidents {
 		if _, known := d.buildings[i.node]; known {
 			continue
@@ -104,7 +105,7 @@ func syslogAt(ctx context.Context, client *Client) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "udp", free[0])
 }
 
-func (d *director) close() {
+func (d *incidentRunner) close() {
 	for _, b := range d.buildings {
 		b.client.Close()
 		_ = b.syslog.Close()
@@ -112,17 +113,17 @@ func (d *director) close() {
 }
 
 // run sends routine syslog and starts incidents until ctx ends.
-func (d *director) run(ctx context.Context) {
+func (d *incidentRunner) run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	chatter, next := time.NewTicker(time.Second), time.NewTimer(0)
-	defer chatter.Stop()
+	routine, next := time.NewTicker(time.Second), time.NewTimer(0)
+	defer routine.Stop()
 	defer next.Stop()
 	for count := 0; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-chatter.C:
+		case <-routine.C:
 			for _, b := range d.buildings {
 				if rand.IntN(2) == 0 {
 					b.log(routineSyslog[rand.IntN(len(routineSyslog))], 2+rand.IntN(46))
@@ -146,7 +147,7 @@ func (b building) log(format string, args ...any) {
 	_, _ = fmt.Fprintf(b.syslog, format, append([]any{time.Now().Format(time.Stamp)}, args...)...)
 }
 
-func (d *director) start(ctx context.Context, i incident) error {
+func (d *incidentRunner) start(ctx context.Context, i incident) error {
 	b, path := d.buildings[i.node], model.MustPath(i.path)
 	b.log(i.syslog)
 	if i.function != "" {

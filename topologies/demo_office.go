@@ -27,25 +27,26 @@ var officeFaults = []struct {
 const officeQuiet, officeFaultLasts = 30 * time.Second, 70 * time.Second
 
 // openOffice starts the agents of a small site and the controllers of a building, adds them to the
-// office's node, and starts the faults. stop removes the devices again, since they end with the demo.
+// office's node, and starts the faults. stop removes the devices again, since their agents end with the
+// demo.
 func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 	site, err := refsite.Start(refsite.Config{Switches: refsite.Office})
 	if err != nil {
 		return nil, err
 	}
-	house, err := refbuilding.Start(0)
+	bldg, err := refbuilding.Start(0)
 	if err != nil {
 		site.Close()
 		return nil, err
 	}
 	client, err := n.Client(ctx, officeNode, server.AdminName)
 	if err != nil {
-		house.Close()
+		bldg.Close()
 		site.Close()
 		return nil, err
 	}
 
-	devices := officeDevices(site, house)
+	devices := officeDevices(site, bldg)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	stop = func() {
@@ -57,7 +58,7 @@ func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 			_ = client.remove(ctx, d.path) // the next demo in this directory adopts what is left
 		}
 		client.Close()
-		house.Close()
+		bldg.Close()
 		site.Close()
 	}
 	if err := addOffice(ctx, client, devices); err != nil {
@@ -72,12 +73,12 @@ func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 	return stop, nil
 }
 
-func officeDevices(site *refsite.Site, house *refbuilding.Building) (devices []demoContext) {
+func officeDevices(site *refsite.Site, bldg *refbuilding.Building) (devices []demoContext) {
 	for _, d := range site.Devices() {
 		settings := map[string]model.Value{"address": model.String(d.Address())}
 		devices = append(devices, demoContext{model.MustPath("/devices/" + d.Name), "snmp", d.Name, settings})
 	}
-	for _, c := range house.Controllers {
+	for _, c := range bldg.Controllers {
 		devices = append(devices, controllerContext(c))
 	}
 	return devices

@@ -207,7 +207,7 @@ func TestDemoTerminal(t *testing.T) {
 			if !strings.Contains(text, "\nmeanwhile: banyan --net ") {
 				t.Errorf("it does not tell, on a line of its own, how to look at it elsewhere: %.300q", text)
 			}
-			if end.name != "closed terminal" && !strings.Contains(text, firstPage) {
+			if end.name != "closed terminal" && !strings.Contains(text, leaveAltScreen) {
 				t.Error("the terminal is not as it was before")
 			}
 		})
@@ -305,8 +305,8 @@ func TestClip(t *testing.T) {
 		width int
 		want  string
 	}{
-		{"abc", 3, "abc"}, {"abcd", 3, "abc"}, {"ärger", 2, "är"}, {green + "abc" + plain, 3, green + "abc" + plain},
-		{green + "abcd" + plain, 3, green + "abc" + plain}, {"", 0, ""},
+		{"abc", 3, "abc"}, {"abcd", 3, "abc"}, {"ärger", 2, "är"}, {green + "abc" + resetStyle, 3, green + "abc" + resetStyle},
+		{green + "abcd" + resetStyle, 3, green + "abc" + resetStyle}, {"", 0, ""},
 	} {
 		if got := clip(test.line, test.width); got != test.want {
 			t.Errorf("%q at %d: %q, want %q", test.line, test.width, got, test.want)

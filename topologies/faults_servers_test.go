@@ -41,7 +41,7 @@ func background(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	// Pdeathsig comes when the starting thread ends, and another test's launcher may take and end any free one.
 	own, started := newLauncher(false), make(chan error)
 	t.Cleanup(own.close)
-	own.orders <- func() { started <- cmd.Start() }
+	own.requests <- func() { started <- cmd.Start() }
 	noError(t, <-started)
 
 	stop = func() {

@@ -42,19 +42,19 @@ func SendFlood(address string) error {
 	for i := range floodBatch {
 		lines = fmt.Appendf(lines, floodLine, 100+i)
 	}
-	cut := errors.New("not tried")
+	segmentErr := errors.New("not tried")
 	if err := raw.Control(func(fd uintptr) {
-		cut = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_SEGMENT, len(lines)/floodBatch)
-	}); err != nil || cut != nil {
-		return errors.Join(err, cut)
+		segmentErr = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_SEGMENT, len(lines)/floodBatch)
+	}); err != nil || segmentErr != nil {
+		return errors.Join(err, segmentErr)
 	}
-	var over atomic.Bool
+	var stopped atomic.Bool
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
-		over.Store(true)
+		stopped.Store(true)
 	}()
 	sent := 0
-	for began := time.Now(); !over.Load(); {
+	for began := time.Now(); !stopped.Load(); {
 		if float64(sent) > time.Since(began).Seconds()*floodRate {
 			<-time.After(time.Millisecond)
 			continue

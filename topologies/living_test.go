@@ -13,9 +13,9 @@ import (
 func TestSmallWindowShowsDevices(t *testing.T) {
 	t.Parallel()
 	reading := func(name string) []*apiv1.Reading { return []*apiv1.Reading{{Name: name}} }
-	tree := &branch{below: []*branch{{
+	tree := &branch{children: []*branch{{
 		segment: "devices", kind: server.KindDevices, variables: reading(devices.VariablePolls),
-		below: []*branch{{segment: "host", kind: "host", variables: reading("cpu_percent")}},
+		children: []*branch{{segment: "host", kind: "host", variables: reading("cpu_percent")}},
 	}}}
 	for _, d := range details {
 		var names []string

@@ -48,7 +48,7 @@ func processName(node string, index int) string {
 	return node + "." + memberName(index)
 }
 
-// processes are the node itself and its further members; none for a nil node.
+// processes returns the state of the node itself and of its further members, or nil for a nil node.
 func (s *nodeState) processes() []*nodeState {
 	if s == nil {
 		return nil
@@ -127,7 +127,7 @@ func (n *Network) formCluster(ctx context.Context, s *state, node string, member
 	for ; ctx.Err() == nil; sleep(ctx, 10*exitPollInterval) {
 		switch {
 		case !failover.IsMember(n.nodeDir(node)):
-			err = n.foundCluster(ctx, client, entry)
+			err = n.initCluster(ctx, client, entry)
 		case len(entry.processes()) < members:
 			if err = n.addMember(ctx, client, node, entry); err == nil {
 				err = s.write(n.cfg.Dir)
@@ -144,13 +144,14 @@ func (n *Network) formCluster(ctx context.Context, s *state, node string, member
 	return model.Errorf(model.KindTimeout, "the cluster has not formed: %w", errors.Join(err, ctx.Err()))
 }
 
-func (n *Network) foundCluster(ctx context.Context, client *Client, entry *nodeState) error {
+// initCluster turns a single node into a cluster with one member.
+func (n *Network) initCluster(ctx context.Context, client *Client, entry *nodeState) error {
 	if entry.Cluster == "" {
-		drawn, err := allocateAddresses(1)
+		allocated, err := allocateAddresses(1)
 		if err != nil {
 			return err
 		}
-		entry.Cluster = drawn[0]
+		entry.Cluster = allocated[0]
 	}
 	_, err := client.call(ctx, model.MustPath("/system"), "cluster_init", map[string]string{"member": memberName(0), "address": entry.Cluster})
 	return err
@@ -161,14 +162,14 @@ func (n *Network) addMember(ctx context.Context, client *Client, node string, en
 	if err != nil {
 		return err
 	}
-	drawn, err := allocateAddresses(4)
+	allocated, err := allocateAddresses(4)
 	if err != nil {
 		return err
 	}
 	index := len(entry.processes())
-	m := &nodeState{API: drawn[0], Links: drawn[1], Cluster: drawn[2], Ready: true}
+	m := &nodeState{API: allocated[0], Links: allocated[1], Cluster: allocated[2], Ready: true}
 	if entry.HTTP != "" {
-		m.HTTP = drawn[3]
+		m.HTTP = allocated[3]
 	}
 	dir := n.nodeDir(processName(node, index))
 	if err := os.RemoveAll(dir); err != nil {
@@ -202,7 +203,7 @@ func (n *Network) checkFormed(ctx context.Context, node string) error {
 	return err
 }
 
-// memberRows has a row for each member of a cluster, and none for a single node.
+// memberRows returns a row for each member of a cluster, and none for a single node.
 func (n *Network) memberRows(ctx context.Context, base Row, entry *nodeState) (rows []Row) {
 	if entry.Cluster == "" {
 		return nil

@@ -138,7 +138,7 @@ func (n *Network) withState(f func(s *state) error) error {
 		return err
 	}
 	err = f(s)
-	if _, gone := os.Stat(filepath.Join(n.cfg.Dir, stateFile)); errors.Is(gone, fs.ErrNotExist) {
+	if _, statErr := os.Stat(filepath.Join(n.cfg.Dir, stateFile)); errors.Is(statErr, fs.ErrNotExist) {
 		return err // f has removed the network
 	}
 	return errors.Join(err, s.write(n.cfg.Dir))
@@ -168,7 +168,7 @@ func (n *Network) Start(ctx context.Context, names ...string) error {
 		if err != nil {
 			return err
 		}
-		return n.readdress(ctx, s, started)
+		return n.updatePeerAddresses(ctx, s, started)
 	})
 }
 
@@ -209,8 +209,8 @@ func (n *Network) stopNodes(s *state, names []string) error {
 		delete(n.children, name) // do not report an expected exit
 	}
 	n.mu.Unlock()
-	const killing = time.Second
-	err := terminateAll(running, max(n.cfg.StopWithin-killing, killing))
+	const killTime = time.Second
+	err := terminateAll(running, max(n.cfg.StopWithin-killTime, killTime))
 	for _, name := range names {
 		if entry := processes[name]; !entry.alive() {
 			entry.processID, entry.Since = processID{}, time.Time{}
@@ -313,7 +313,7 @@ func (n *Network) client(ctx context.Context, node string, entry *nodeState, use
 		return nil, err
 	}
 	session := filepath.Join(n.cfg.Dir, secretsDir, node+"."+user+".session")
-	if kept, err := os.ReadFile(session); err == nil && c.resume(ctx, strings.TrimSpace(string(kept))) {
+	if stored, err := os.ReadFile(session); err == nil && c.resume(ctx, strings.TrimSpace(string(stored))) {
 		return c, nil
 	}
 	password, err := os.ReadFile(n.passwordFile(node, user))

@@ -61,35 +61,35 @@ func eachThread(do func(id int) error) error {
 
 // MakeNoise is the main loop of a load generator. It reads one instruction per line and repeats it
 // until the next line comes. It answers each line with the result of the previous instruction. An
-// empty line stops the load. once returns the function that carries out an instruction one time.
-func MakeNoise(in io.Reader, out io.Writer, once func(Noise) (func(context.Context) error, error)) error {
+// empty line stops the load. prepare returns the function that carries out an instruction one time.
+func MakeNoise(in io.Reader, out io.Writer, prepare func(Noise) (func(context.Context) error, error)) error {
 	if err := StandAside(); err != nil {
 		return err
 	}
-	silence := func() NoiseMade { return NoiseMade{} }
-	say := json.NewEncoder(out)
-	orders := bufio.NewScanner(in)
-	stop := silence
+	noLoad := func() NoiseMade { return NoiseMade{} }
+	encoder := json.NewEncoder(out)
+	instructions := bufio.NewScanner(in)
+	stop := noLoad
 	defer func() { stop() }()
-	for orders.Scan() {
-		made := stop()
-		stop = silence
-		if orders.Text() != "" {
+	for instructions.Scan() {
+		result := stop()
+		stop = noLoad
+		if instructions.Text() != "" {
 			var n Noise
-			if err := json.Unmarshal(orders.Bytes(), &n); err != nil {
+			if err := json.Unmarshal(instructions.Bytes(), &n); err != nil {
 				return err
 			}
-			do, err := once(n)
+			do, err := prepare(n)
 			if err != nil {
 				return err
 			}
 			stop = repeatUntilStopped(do)
 		}
-		if err := say.Encode(made); err != nil {
+		if err := encoder.Encode(result); err != nil {
 			return err
 		}
 	}
-	return orders.Err()
+	return instructions.Err()
 }
 
 // repeatUntilStopped calls do repeatedly until it is stopped.
@@ -97,18 +97,18 @@ func repeatUntilStopped(do func(context.Context) error) (stop func() NoiseMade) 
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan NoiseMade, 1)
 	go func() {
-		var made NoiseMade
+		var result NoiseMade
 		for ctx.Err() == nil {
-			made.Times++
+			result.Times++
 			if err := do(ctx); err != nil && ctx.Err() == nil {
-				made.Last = err.Error()
+				result.Last = err.Error()
 			}
 			select {
 			case <-time.After(time.Millisecond): // an immediate failure must not become a busy loop
 			case <-ctx.Done():
 			}
 		}
-		done <- made
+		done <- result
 	}()
 	return func() NoiseMade {
 		cancel()

@@ -101,8 +101,8 @@ func (p *parser) name(n *yaml.Node, what string) string {
 }
 
 func (p *parser) checkName(at yamlfile.Mark, text, what string) bool {
-	const most = 64
-	if model.CheckName(text) == nil && len(text) <= most && !strings.Contains(text, ".") {
+	const maxLength = 64
+	if model.CheckName(text) == nil && len(text) <= maxLength && !strings.Contains(text, ".") {
 		return true
 	}
 	p.Add(at, "use 1 to 64 of A-Z a-z 0-9 _ -", "%s is %.80q", what, text)
@@ -132,10 +132,10 @@ func (p *parser) node(e yamlfile.Entry) Node {
 				}
 			}
 		case "rules", "searches":
-			as := map[string]ruleSection{"rules": eventRules, "searches": searches}[e.Name]
+			section := map[string]ruleSection{"rules": eventRules, "searches": searches}[e.Name]
 			all, _ := p.Mapping(e.Value, e.Name)
 			for _, r := range all {
-				if rule, ok := p.ruleContext(r, as); ok {
+				if rule, ok := p.ruleContext(r, section); ok {
 					node.Rules = append(node.Rules, rule)
 				}
 			}
@@ -254,15 +254,15 @@ func (p *parser) parseSettings(d *Device, schema *model.Schema) (devices.Setting
 	given, marks := devices.Settings{}, map[string]yamlfile.Mark{}
 	for i := range d.Settings {
 		s := &d.Settings[i]
-		at := schema.SettingIndex(s.Name)
-		if at < 0 {
+		index := schema.SettingIndex(s.Name)
+		if index < 0 {
 			p.Add(s.at, yamlfile.DidYouMean(s.Name, names), "a %s has no setting %q", d.Kind, s.Name)
 			return nil, nil, false
 		}
 		var err error
-		s.Value, err = model.ParseText(schema.Settings[at].Type, s.Text)
+		s.Value, err = model.ParseText(schema.Settings[index].Type, s.Text)
 		if err != nil {
-			p.Fault(s.value, typeHint(schema.Settings[at].Type), &model.Error{Detail: s.Name, Err: err})
+			p.Fault(s.value, typeHint(schema.Settings[index].Type), &model.Error{Detail: s.Name, Err: err})
 			return nil, nil, false
 		}
 		given[s.Name], marks[s.Name] = s.Value, s.value
@@ -299,19 +299,19 @@ func (p *parser) pattern(n *yaml.Node) (model.Pattern, bool) {
 func (p *parser) users(n *yaml.Node) {
 	nodes, _ := p.Mapping(n, "users")
 	for _, node := range nodes {
-		people, _ := p.Mapping(node.Value, "the users of a node")
-		for _, person := range people {
-			p.user(node, person)
+		users, _ := p.Mapping(node.Value, "the users of a node")
+		for _, user := range users {
+			p.user(node, user)
 		}
 		p.userEntries = append(p.userEntries, node)
 	}
 }
 
 // user reads a user's access rules.
-func (p *parser) user(node, person yamlfile.Entry) {
-	u := User{Node: node.Name, Name: person.Name, at: yamlfile.MarkOf(person.Key)}
-	if strings.Contains(person.Name, "@") {
-		named, err := access.ParsePerson(person.Name)
+func (p *parser) user(node, entry yamlfile.Entry) {
+	u := User{Node: node.Name, Name: entry.Name, at: yamlfile.MarkOf(entry.Key)}
+	if strings.Contains(entry.Name, "@") {
+		named, err := access.ParsePerson(entry.Name)
 		if err != nil {
 			p.Fault(u.at, "a foreign person is written \"alice@hq\"", err)
 			return
@@ -324,7 +324,7 @@ func (p *parser) user(node, person yamlfile.Entry) {
 	if u.Name == server.AdminName && !u.Foreign() {
 		p.Add(u.at, "choose another name", "every node has the user %s already, its first administrator", server.AdminName)
 	}
-	rules, ok := p.List(person.Value, "rules")
+	rules, ok := p.List(entry.Value, "rules")
 	for _, rule := range rules {
 		if read, fine := p.rule(rule); fine {
 			u.Rules = append(u.Rules, read)

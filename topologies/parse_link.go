@@ -234,8 +234,8 @@ func refusedSetting(err error) (name, text string) {
 
 // settingHelp returns a setting's description, or the schema's if there is no such setting.
 func settingHelp(schema *model.Schema, name string) string {
-	if at := schema.SettingIndex(name); at >= 0 {
-		return schema.Settings[at].Description
+	if i := schema.SettingIndex(name); i >= 0 {
+		return schema.Settings[i].Description
 	}
 	return schema.Description
 }

@@ -13,9 +13,9 @@ import (
 // ruleSection describes a section whose contexts are declared by name. They are created in a fixed
 // folder, and validated before any node runs.
 type ruleSection struct {
-	what  string
-	below model.Path
-	kinds []string // the allowed kinds; the first is the default
+	what   string
+	folder model.Path
+	kinds  []string // the allowed kinds; the first is the default
 }
 
 var (
@@ -24,21 +24,21 @@ var (
 )
 
 // ruleContext reads an event rule, a processor or a saved search.
-func (p *parser) ruleContext(e yamlfile.Entry, as ruleSection) (Device, bool) {
-	rule := Device{Kind: as.kinds[0], at: yamlfile.MarkOf(e.Key)}
-	if !p.checkName(rule.at, e.Name, "a "+as.what+"'s name") {
+func (p *parser) ruleContext(e yamlfile.Entry, section ruleSection) (Device, bool) {
+	rule := Device{Kind: section.kinds[0], at: yamlfile.MarkOf(e.Key)}
+	if !p.checkName(rule.at, e.Name, "a "+section.what+"'s name") {
 		return rule, false
 	}
-	rule.Path, _ = as.below.Child(e.Name)
-	entries, ok := p.Mapping(e.Value, "a "+as.what)
+	rule.Path, _ = section.folder.Child(e.Name)
+	entries, ok := p.Mapping(e.Value, "a "+section.what)
 	if !ok {
 		return rule, false
 	}
 	for _, e := range entries {
 		if e.Name == "kind" {
-			rule.Kind, _ = p.Text(e.Value, "a "+as.what+"'s kind")
-			if !slices.Contains(as.kinds, rule.Kind) {
-				p.Add(yamlfile.MarkOf(e.Value), "use "+strings.Join(as.kinds, ", or "), "there is no kind of %s called %q", as.what, rule.Kind)
+			rule.Kind, _ = p.Text(e.Value, "a "+section.what+"'s kind")
+			if !slices.Contains(section.kinds, rule.Kind) {
+				p.Add(yamlfile.MarkOf(e.Value), "use "+strings.Join(section.kinds, ", or "), "there is no kind of %s called %q", section.what, rule.Kind)
 				return rule, false
 			}
 			continue
@@ -52,12 +52,12 @@ func (p *parser) ruleContext(e yamlfile.Entry, as ruleSection) (Device, bool) {
 		return rule, false
 	}
 	if err := server.CheckRule(rule.Kind, given); err != nil {
-		remedy := "docs/reference/events.md has examples"
+		hint := "docs/reference/events.md has examples"
 		var e *model.Error
 		if errors.As(err, &e) && e.Remedy != "" {
-			err, remedy = errors.New(e.Detail), e.Remedy
+			err, hint = errors.New(e.Detail), e.Remedy
 		}
-		p.Add(rule.at, remedy, "%s: %v", rule.Path, err)
+		p.Add(rule.at, hint, "%s: %v", rule.Path, err)
 		return rule, false
 	}
 	return rule, true

@@ -65,7 +65,7 @@ func assignAddresses(n *Node, s *nodeState, progressf func(format string, args .
 		what, fixed string
 		to          *string
 	}{{"links", n.Listeners.Links, &s.Links}, {"the API", n.Listeners.API, &s.API}, {"plain HTTP", n.Listeners.HTTP, &s.HTTP}} {
-		had := *listener.to
+		previous := *listener.to
 		switch {
 		case listener.to == &s.HTTP && listener.fixed == "":
 			s.HTTP = ""
@@ -79,16 +79,16 @@ func assignAddresses(n *Node, s *nodeState, progressf func(format string, args .
 			}
 			*listener.to = listener.fixed
 			continue
-		case had != "" && !portInUse(had):
+		case previous != "" && !portInUse(previous):
 			continue
 		}
-		drawn, err := allocateAddresses(1)
+		allocated, err := allocateAddresses(1)
 		if err != nil {
 			return err
 		}
-		*listener.to = drawn[0]
-		if had != "" {
-			progressf("%s: %s, for %s, is taken by another program; it is now %s", n.Name, had, listener.what, drawn[0])
+		*listener.to = allocated[0]
+		if previous != "" {
+			progressf("%s: %s, for %s, is taken by another program; it is now %s", n.Name, previous, listener.what, allocated[0])
 		}
 	}
 	return nil

@@ -25,11 +25,11 @@ import (
 // Each has an identity, a tree of contexts with ten variables each, and a hub that keeps a real TLS
 // link. None has settings or a store.
 type Probes struct {
-	cfg   ProbesConfig
-	all   []*probe
-	dials cuttableDialer
-	work  sync.WaitGroup
-	end   context.CancelFunc
+	cfg    ProbesConfig
+	all    []*probe
+	dialer cuttableDialer
+	work   sync.WaitGroup
+	cancel context.CancelFunc
 }
 
 // ProbesConfig configures Probes.
@@ -55,16 +55,16 @@ const (
 // JoinProbes creates the probes and returns when all have joined. They run until Close.
 func JoinProbes(ctx context.Context, cfg ProbesConfig) (*Probes, error) {
 	ctx, end := context.WithCancel(ctx)
-	p := &Probes{cfg: cfg, all: make([]*probe, len(cfg.Tokens)), end: end}
-	p.dials.open = make(map[net.Conn]bool)
+	p := &Probes{cfg: cfg, all: make([]*probe, len(cfg.Tokens)), cancel: end}
+	p.dialer.open = make(map[net.Conn]bool)
 	failed := make(chan error, len(p.all))
-	room := make(chan struct{}, probeJoins)
+	slots := make(chan struct{}, probeJoins)
 	for i := range p.all {
 		p.work.Go(func() {
-			room <- struct{}{}
+			slots <- struct{}{}
 			var err error
 			p.all[i], err = p.join(ctx, i)
-			<-room
+			<-slots
 			failed <- err
 		})
 	}
@@ -79,14 +79,14 @@ func JoinProbes(ctx context.Context, cfg ProbesConfig) (*Probes, error) {
 
 // Close ends all probes.
 func (p *Probes) Close() {
-	p.end()
+	p.cancel()
 	p.work.Wait()
 }
 
 // Up counts the probes whose link is up on a connection made after since.
 func (p *Probes) Up(since time.Time) (up int) {
-	for _, one := range p.all {
-		if status, there := one.hub.Status("centre"); there && status.State == peering.StateUp && status.Since.Std().After(since) {
+	for _, pr := range p.all {
+		if status, there := pr.hub.Status("centre"); there && status.State == peering.StateUp && status.Since.Std().After(since) {
 			up++
 		}
 	}
@@ -94,10 +94,10 @@ func (p *Probes) Up(since time.Time) (up int) {
 }
 
 // Cut resets all connections without notice.
-func (p *Probes) Cut() { p.dials.cut() }
+func (p *Probes) Cut() { p.dialer.cut() }
 
 // Dialled counts the connections established so far.
-func (p *Probes) Dialled() uint64 { return p.dials.count.Load() }
+func (p *Probes) Dialled() uint64 { return p.dialer.count.Load() }
 
 // cuttableDialer is a dialer that can reset all of its connections.
 type cuttableDialer struct {
@@ -136,8 +136,8 @@ func (p *Probes) join(ctx context.Context, number int) (*probe, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &probe{name: ProbeName(number)}
-	authority, err := pki.Create(filepath.Join(p.cfg.Dir, made.name), made.name, time.Now())
+	pr := &probe{name: ProbeName(number)}
+	authority, err := pki.Create(filepath.Join(p.cfg.Dir, pr.name), pr.name, time.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -146,42 +146,42 @@ func (p *Probes) join(ctx context.Context, number int) (*probe, error) {
 		return nil, err
 	}
 	epoch := model.Epoch{Ordinal: 1, Random: 1}
-	made.tree = tree.New(tree.Config{FirstChange: 1})
-	if err := FillProbe(made.tree, authority.ID(), epoch, p.cfg.Contexts); err != nil {
+	pr.tree = tree.New(tree.Config{FirstChange: 1})
+	if err := FillProbe(pr.tree, authority.ID(), epoch, p.cfg.Contexts); err != nil {
 		return nil, err
 	}
 	known := Known{}
-	made.hub = peering.NewHub(peering.HubConfig{
-		Self: tree.Hop{Node: authority.ID(), Name: made.name}, Epoch: epoch, Chain: model.Chain{{Epoch: epoch, First: 1}}, Tree: made.tree,
-		Certificate: leaf.Current, Pins: known, Dial: peering.DialEach(p.dials.dial), Logger: p.cfg.Logger, OfferEvents: offerNothing(epoch),
+	pr.hub = peering.NewHub(peering.HubConfig{
+		Self: tree.Hop{Node: authority.ID(), Name: pr.name}, Epoch: epoch, Chain: model.Chain{{Epoch: epoch, First: 1}}, Tree: pr.tree,
+		Certificate: leaf.Current, Pins: known, Dial: peering.DialEach(p.dialer.dial), Logger: p.cfg.Logger, OfferEvents: offerNothing(epoch),
 	})
-	p.work.Go(func() { _ = made.hub.Run(ctx, nil) })
+	p.work.Go(func() { _ = pr.hub.Run(ctx, nil) })
 	p.work.Go(func() { _ = leaf.Run(ctx) })
-	who, err := made.redeem(ctx, token, authority)
+	peer, err := pr.redeem(ctx, token, authority)
 	if err != nil {
-		return nil, fmt.Errorf("%s joins: %w", made.name, err)
+		return nil, fmt.Errorf("%s joins: %w", pr.name, err)
 	}
-	known[who.Node] = who.Root
-	made.hub.Reconcile([]peering.LinkConfig{{
-		Name: "centre", Peer: who.Node, Role: pki.RoleProvider, Dials: true, Addresses: token.Addresses,
-		Exports: []peering.Export{{Name: "all", View: follow.NewView(made.tree, model.Root, Everything{})}},
+	known[peer.Node] = peer.Root
+	pr.hub.Reconcile([]peering.LinkConfig{{
+		Name: "centre", Peer: peer.Node, Role: pki.RoleProvider, Dials: true, Addresses: token.Addresses,
+		Exports: []peering.Export{{Name: "all", View: follow.NewView(pr.tree, model.Root, Everything{})}},
 	}})
-	return made, nil
+	return pr, nil
 }
 
 // redeem presents an invitation and retries on failure. Repeating the same attempt is idempotent.
-func (p *probe) redeem(ctx context.Context, token pki.Token, authority *pki.Authority) (who pki.Peer, err error) {
+func (p *probe) redeem(ctx context.Context, token pki.Token, authority *pki.Authority) (peer pki.Peer, err error) {
 	secret := token.Secret.Reveal()
 	attempt := sha256.Sum256(secret)
 	for began := time.Now(); time.Since(began) < joinTime && ctx.Err() == nil; time.Sleep(joinPause) {
-		_, who, _, err = p.hub.Join(ctx, token, peering.Proxy{}, &linkv1.RedeemRequest{
+		_, peer, _, err = p.hub.Join(ctx, token, peering.Proxy{}, &linkv1.RedeemRequest{
 			Secret: secret, Name: p.name, Roots: [][]byte{authority.Root().Raw}, Attempt: attempt[:],
 		})
 		if err == nil {
-			return who, nil
+			return peer, nil
 		}
 	}
-	return who, err
+	return peer, err
 }
 
 // offerNothing answers a long poll for events like an idle node: with none, after the requested
@@ -194,8 +194,8 @@ func offerNothing(epoch model.Epoch) func(context.Context, string, *linkv1.Offer
 			return nil, ctx.Err()
 		}
 		answer := &linkv1.OfferEventsResponse{Epoch: proto.FromEpoch(epoch)}
-		for _, wish := range q.GetLogs() {
-			answer.Logs = append(answer.Logs, &linkv1.LogOffer{Log: wish.GetLog(), At: 1})
+		for _, wanted := range q.GetLogs() {
+			answer.Logs = append(answer.Logs, &linkv1.LogOffer{Log: wanted.GetLog(), At: 1})
 		}
 		return answer, nil
 	}

@@ -102,8 +102,8 @@ func (p processID) terminate(timeout time.Duration) error {
 	if err := send(syscall.SIGKILL); err != nil {
 		return err
 	}
-	const killing = 2 * time.Second
-	if !p.awaitExit(killing) {
+	const killTime = 2 * time.Second
+	if !p.awaitExit(killTime) {
 		return errors.New("process " + strconv.Itoa(p.PID) + " does not end")
 	}
 	return nil
@@ -130,24 +130,24 @@ type childProcess struct {
 // ends.
 type launcher struct {
 	detached bool
-	orders   chan func()
+	requests chan func()
 }
 
 // newLauncher returns a launcher, which must be closed. The kernel sends Pdeathsig when the thread
 // that started a child exits, so one dedicated thread starts them all.
 func newLauncher(detached bool) *launcher {
-	n := &launcher{detached: detached, orders: make(chan func())}
+	n := &launcher{detached: detached, requests: make(chan func())}
 	go func() {
 		runtime.LockOSThread() // and never unlocked: the thread ends with this goroutine
-		for order := range n.orders {
-			order()
+		for request := range n.requests {
+			request()
 		}
 	}()
 	return n
 }
 
 // close ends the launcher, which kills the remaining children unless it is detached.
-func (n *launcher) close() { close(n.orders) }
+func (n *launcher) close() { close(n.requests) }
 
 // start runs a command in a new session, out of reach of the terminal, and appends its output to a
 // file.
@@ -164,7 +164,7 @@ func (n *launcher) start(command []string, dir, output string) (*childProcess, e
 		cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	}
 	started := make(chan error)
-	n.orders <- func() { started <- cmd.Start() }
+	n.requests <- func() { started <- cmd.Start() }
 	if err := <-started; err != nil {
 		return nil, err
 	}

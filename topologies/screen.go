@@ -43,11 +43,11 @@ func (s *screen) size() (width, height int) {
 // Control sequences, see ECMA-48 and xterm's list.
 const (
 	enterAltScreen = "\x1b[?1049h\x1b[?25l" // also hides the cursor
-	firstPage      = "\x1b[?25h\x1b[?1049l"
+	leaveAltScreen = "\x1b[?25h\x1b[?1049l"
 	home           = "\x1b[H"
-	restLine       = "\x1b[K"
-	restPage       = "\x1b[J"
-	plain          = "\x1b[0m"
+	clearLine      = "\x1b[K"
+	clearScreen    = "\x1b[J"
+	resetStyle     = "\x1b[0m"
 
 	bold   = "\x1b[1m"
 	dim    = "\x1b[2m"
@@ -60,7 +60,7 @@ func (s *screen) paint(colour, text string) string {
 	if !s.colours || text == "" {
 		return text
 	}
-	return colour + text + plain
+	return colour + text + resetStyle
 }
 
 // frame prints lines, over the previous frame if the output is a terminal. It uses one write, to
@@ -79,13 +79,13 @@ func (s *screen) frame(lines []string, width int) error {
 			if i > 0 {
 				text.WriteString("\r\n")
 			}
-			text.WriteString(clip(line, width) + restLine)
+			text.WriteString(clip(line, width) + clearLine)
 		} else {
 			text.WriteString(strings.TrimRight(line, " ") + "\n")
 		}
 	}
 	if s.terminal {
-		text.WriteString(restPage)
+		text.WriteString(clearScreen)
 	} else {
 		text.WriteString("\n")
 	}
@@ -103,7 +103,7 @@ func clip(line string, width int) string {
 		case inside:
 			inside = c != 'm'
 		case shown == width:
-			return line[:i] + plainAfter(line[:i])
+			return line[:i] + resetIfStyled(line[:i])
 		default:
 			shown++
 		}
@@ -111,9 +111,9 @@ func clip(line string, width int) string {
 	return line
 }
 
-func plainAfter(line string) string {
+func resetIfStyled(line string) string {
 	if strings.Contains(line, "\x1b") {
-		return plain
+		return resetStyle
 	}
 	return ""
 }
@@ -122,6 +122,6 @@ func plainAfter(line string) string {
 func (s *screen) close() {
 	if s.open {
 		s.open = false
-		_, _ = io.WriteString(s.out, firstPage)
+		_, _ = io.WriteString(s.out, leaveAltScreen)
 	}
 }

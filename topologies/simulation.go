@@ -97,7 +97,7 @@ func (s *Simulation) start(ctx context.Context) error {
 
 // configure applies the topology and waits until the nodes are linked.
 func (s *Simulation) configure(ctx context.Context) error {
-	c := &configurer{topology: s.topology, nodes: map[string]*configTarget{}, password: s.password, say: func(string, ...any) {}}
+	c := &configurer{topology: s.topology, nodes: map[string]*configTarget{}, password: s.password, progressf: func(string, ...any) {}}
 	for _, name := range s.topology.Names() {
 		client, err := s.Client(ctx, name, server.AdminName)
 		if err != nil {

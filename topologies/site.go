@@ -29,8 +29,8 @@ type SiteConfig struct {
 	Recordings []string
 	// Settings is the settings file to write, which declares the devices for `banyan apply`.
 	Settings string
-	// Faults, if set, is a file of lines "DEVICE FAULT". The site has the faults that it lists at the
-	// moment; none while it is missing.
+	// Faults, if set, is a file of lines "DEVICE FAULT". The site has the faults that the file lists at
+	// any moment, and none while the file is missing.
 	Faults string
 	// Progress, if set, receives messages.
 	Progress func(line string)
@@ -64,7 +64,7 @@ func ServeSite(ctx context.Context, cfg SiteConfig) error {
 		return err
 	}
 	cfg.Progress(fmt.Sprintf("%d devices answer; add them to a node with `banyan apply %s`", len(site.Devices())+len(cfg.Recordings), cfg.Settings))
-	faults := faultFile{site: site, name: cfg.Faults, say: cfg.Progress}
+	faults := faultFile{site: site, name: cfg.Faults, progress: cfg.Progress}
 	for ; ctx.Err() == nil; sleep(ctx, 250*time.Millisecond) {
 		if err := faults.apply(); err != nil {
 			return err
@@ -97,9 +97,9 @@ func (c *SiteConfig) serveRecording(name string, ip netip.Addr) (*refsite.Agent,
 
 // faultFile keeps a site's faults equal to those that a file lists.
 type faultFile struct {
-	site *refsite.Site
-	name string
-	say  func(string)
+	site     *refsite.Site
+	name     string
+	progress func(string)
 
 	listed map[string]bool // the lines last read, and whether each was valid
 }
@@ -116,26 +116,26 @@ func (f *faultFile) apply() error {
 		}
 		valid, known := f.listed[line]
 		if !known {
-			valid = f.do("injected", line, f.site.Inject)
+			valid = f.change("injected", line, f.site.Inject)
 		}
 		listed[line] = valid
 		delete(gone, line)
 	}
 	for line, valid := range gone {
 		if valid {
-			f.do("repaired", line, f.site.Repair)
+			f.change("repaired", line, f.site.Repair)
 		}
 	}
 	f.listed = listed
 	return nil
 }
 
-func (f *faultFile) do(done, line string, change func(string, refsite.Fault) error) bool {
+func (f *faultFile) change(done, line string, apply func(string, refsite.Fault) error) bool {
 	device, fault, _ := strings.Cut(line, " ")
-	if err := change(device, refsite.Fault(fault)); err != nil {
-		f.say(f.name + ": " + err.Error())
+	if err := apply(device, refsite.Fault(fault)); err != nil {
+		f.progress(f.name + ": " + err.Error())
 		return false
 	}
-	f.say(done + ": " + line)
+	f.progress(done + ": " + line)
 	return true
 }

@@ -75,8 +75,8 @@ func (n *Network) Status(ctx context.Context) (Status, error) {
 	}
 	work.Wait()
 	status := Status{Network: n.topology.Name, Dir: n.cfg.Dir}
-	for _, of := range rows {
-		status.Rows = append(status.Rows, of...)
+	for _, nodeRows := range rows {
+		status.Rows = append(status.Rows, nodeRows...)
 	}
 	return status, nil
 }

@@ -177,11 +177,11 @@ func (u *User) String() string {
 
 // Node finds a node by its name.
 func (t *Topology) Node(name string) (*Node, bool) {
-	at := slices.IndexFunc(t.Nodes, func(n Node) bool { return n.Name == name })
-	if at < 0 {
+	i := slices.IndexFunc(t.Nodes, func(n Node) bool { return n.Name == name })
+	if i < 0 {
 		return nil, false
 	}
-	return &t.Nodes[at], true
+	return &t.Nodes[i], true
 }
 
 // Names are the names of all nodes in the order of the file.

@@ -20,7 +20,7 @@ type branch struct {
 	segment   string
 	kind      string
 	variables []*apiv1.Reading
-	below     []*branch
+	children  []*branch
 }
 
 // readBranch reads the subtree at path, leaving out contexts without values.
@@ -40,9 +40,9 @@ func readBranch(ctx context.Context, c *Client, path model.Path, entry *apiv1.En
 			}
 		}
 	}
-	const most = 1000
+	const pageSize = 1000
 	for after := ""; entry.GetParent(); {
-		list, err := callAPI(ctx, c, c.Tree.List, &apiv1.ListRequest{Path: path.String(), After: after, Limit: most})
+		list, err := callAPI(ctx, c, c.Tree.List, &apiv1.ListRequest{Path: path.String(), After: after, Limit: pageSize})
 		if model.KindOf(err) == model.KindNotFound {
 			return b, nil
 		}
@@ -50,18 +50,18 @@ func readBranch(ctx context.Context, c *Client, path model.Path, entry *apiv1.En
 			return nil, err
 		}
 		for _, e := range list.GetEntries() {
-			at, err := model.ParsePath(e.GetPath())
+			childPath, err := model.ParsePath(e.GetPath())
 			if err != nil {
 				return nil, err
 			}
-			inside, err := readBranch(ctx, c, at, e)
+			child, err := readBranch(ctx, c, childPath, e)
 			if err != nil {
 				return nil, err
 			}
-			if len(inside.variables) > 0 || len(inside.below) > 0 {
-				b.below = append(b.below, inside)
+			if len(child.variables) > 0 || len(child.children) > 0 {
+				b.children = append(b.children, child)
 			}
-			after = at.Base()
+			after = childPath.Base()
 		}
 		if !list.GetMore() {
 			break
@@ -86,7 +86,7 @@ var details = []detail{{8, true, true}, {6, true, true}, {4, true, true}, {4, fa
 // prune returns the tree without the hidden contexts, and without branches left empty by that.
 func (d detail) prune(b *branch) *branch {
 	pruned := *b
-	pruned.below = nil
+	pruned.children = nil
 	device := false
 	for _, r := range b.variables {
 		device = device || b.kind != server.KindDevices && r.GetName() == devices.VariablePolls // the folder has a total of polls too
@@ -95,12 +95,12 @@ func (d detail) prune(b *branch) *branch {
 	if !d.outside && structural {
 		pruned.variables = nil
 	}
-	for _, inside := range b.below {
+	for _, child := range b.children {
 		if device && !d.inside {
 			continue
 		}
-		if inside = d.prune(inside); len(inside.variables) > 0 || len(inside.below) > 0 {
-			pruned.below = append(pruned.below, inside)
+		if child = d.prune(child); len(child.variables) > 0 || len(child.children) > 0 {
+			pruned.children = append(pruned.children, child)
 		}
 	}
 	return &pruned
@@ -113,7 +113,7 @@ func (b *branch) hasUnpolledDevice() bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(b.below, (*branch).hasUnpolledDevice)
+	return slices.ContainsFunc(b.children, (*branch).hasUnpolledDevice)
 }
 
 // row is a line of the live tree view.
@@ -138,22 +138,22 @@ func flatten(b *branch, indent, maxVariables int, now time.Time) []row {
 		}
 		rows = append(rows, rowOfReading(r, indent, now))
 	}
-	for _, inside := range b.below {
-		name := inside.segment
-		for len(inside.variables) == 0 && len(inside.below) == 1 { // join intermediate segments on one line
-			inside = inside.below[0]
-			name += "/" + inside.segment
+	for _, child := range b.children {
+		name := child.segment
+		for len(child.variables) == 0 && len(child.children) == 1 { // join intermediate segments on one line
+			child = child.children[0]
+			name += "/" + child.segment
 		}
 		heading := row{indent: indent, name: name}
-		if inside.kind != "" {
-			heading.value = "(" + strings.Map(printable, inside.kind) + ")"
+		if child.kind != "" {
+			heading.value = "(" + strings.Map(printable, child.kind) + ")"
 		}
-		rows = append(append(rows, heading), flatten(inside, indent+1, maxVariables, now)...)
+		rows = append(append(rows, heading), flatten(child, indent+1, maxVariables, now)...)
 	}
 	return rows
 }
 
-// rank orders variables so that the most interesting come first.
+// rank orders variables so that the most useful ones come first.
 func rank(r *apiv1.Reading) int {
 	switch {
 	case r.GetName() == "cpu_percent":
@@ -171,13 +171,13 @@ func rowOfReading(r *apiv1.Reading, indent int, now time.Time) row {
 	if r.GetReason() != "" {
 		quality += "/" + r.GetReason()
 	}
-	const most = 28
+	const maxWidth = 28
 	v := valueOf(r)
 	value := strings.Map(printable, v.String())
 	if v.Type() == model.TypeFloat64 {
 		value = strconv.FormatFloat(v.Float64(), 'g', 6, 64) // rounded for display; the API has the exact value
 	}
-	value = truncate(value, most)
+	value = truncate(value, maxWidth)
 	if r.GetUnit() != "" {
 		value += " " + strings.Map(printable, r.GetUnit())
 	}

@@ -306,8 +306,8 @@ func logTail(name string, since int64) string {
 	if err != nil {
 		return err.Error()
 	}
-	const most = 2000
-	raw = raw[min(max(since, int64(len(raw)-most)), int64(len(raw))):]
+	const maxBytes = 2000
+	raw = raw[min(max(since, int64(len(raw)-maxBytes)), int64(len(raw))):]
 	return strings.TrimSpace(string(raw))
 }
 
@@ -337,7 +337,7 @@ func (n *Network) configure(ctx context.Context, s *state) error {
 
 // configurer returns a configurer that is logged in at the named nodes.
 func (n *Network) configurer(ctx context.Context, s *state, names []string) (*configurer, func(), error) {
-	c := &configurer{topology: n.topology, nodes: map[string]*configTarget{}, password: n.password, say: n.progressf}
+	c := &configurer{topology: n.topology, nodes: map[string]*configTarget{}, password: n.password, progressf: n.progressf}
 	closeAll := func() {
 		for _, entry := range c.nodes {
 			entry.client.Close()
@@ -360,20 +360,20 @@ func (n *Network) configurer(ctx context.Context, s *state, names []string) (*co
 
 // password returns a user's stored password. If there is none, it generates and stores one first.
 func (n *Network) password(node, user string) (string, bool, error) {
-	kept, err := os.ReadFile(n.passwordFile(node, user))
+	stored, err := os.ReadFile(n.passwordFile(node, user))
 	if err == nil {
-		return strings.TrimSpace(string(kept)), false, nil
+		return strings.TrimSpace(string(stored)), false, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		return "", false, err
 	}
-	drawn := rand.Text()
-	return drawn, true, durable.Replace(n.passwordFile(node, user), []byte(drawn+"\n"), 0o600)
+	generated := rand.Text()
+	return generated, true, durable.Replace(n.passwordFile(node, user), []byte(generated+"\n"), 0o600)
 }
 
-// readdress gives dialling nodes the current addresses of peers that were started. A stopped node
-// gets them when it starts.
-func (n *Network) readdress(ctx context.Context, s *state, started []string) error {
+// updatePeerAddresses gives dialling nodes the current addresses of peers that were started. A stopped
+// node gets them when it starts.
+func (n *Network) updatePeerAddresses(ctx context.Context, s *state, started []string) error {
 	for i := range n.topology.Links {
 		l := &n.topology.Links[i]
 		if !slices.Contains(started, l.Dialer()) && !slices.Contains(started, l.Listener()) || !s.Nodes[l.Dialer()].anyAlive() {

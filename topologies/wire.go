@@ -43,8 +43,8 @@ func (w *wires) setCut(on direction, cut bool) {
 	if w.cut[on] = cut; !cut {
 		delete(w.cut, on)
 	}
-	for l, of := range w.lanes {
-		if of == on {
+	for l, dir := range w.lanes {
+		if dir == on {
 			l.setBlocked(cut)
 		}
 	}
@@ -61,9 +61,9 @@ func (w *wires) sever(node string) {
 			l.shut()
 		}
 	}
-	for l, of := range w.lanes {
-		if of.from == node || of.to == node {
-			l.sever(of.from == node)
+	for l, dir := range w.lanes {
+		if dir.from == node || dir.to == node {
+			l.sever(dir.from == node)
 		}
 	}
 	w.notifyChanged()
@@ -202,10 +202,10 @@ type lane struct {
 	read, write deadline
 }
 
-func (l *lane) setBlocked(held bool) {
+func (l *lane) setBlocked(blocked bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.blocked = held
+	l.blocked = blocked
 	l.changed.Broadcast()
 }
 
@@ -224,9 +224,9 @@ func (l *lane) finished() bool {
 	return l.writerClosed && l.readerClosed
 }
 
-// take reads. Data sent before the other end closed is still delivered, unless the lane was
-// severed.
-func (l *lane) take(p []byte) (int, error) {
+// receive reads from the lane. Data sent before the other end closed is still delivered, unless the lane
+// was severed.
+func (l *lane) receive(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for {
@@ -252,8 +252,8 @@ func (l *lane) take(p []byte) (int, error) {
 	}
 }
 
-// give writes, and blocks while the buffer is full.
-func (l *lane) give(p []byte) (int, error) {
+// send writes to the lane, and blocks while the buffer is full.
+func (l *lane) send(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	written := 0
@@ -312,10 +312,10 @@ type wireConn struct {
 var _ net.Conn = (*wireConn)(nil)
 
 // Read waits for bytes.
-func (c *wireConn) Read(p []byte) (int, error) { return c.in.take(p) }
+func (c *wireConn) Read(p []byte) (int, error) { return c.in.receive(p) }
 
 // Write sends bytes.
-func (c *wireConn) Write(p []byte) (int, error) { return c.out.give(p) }
+func (c *wireConn) Write(p []byte) (int, error) { return c.out.send(p) }
 
 // Close ends both ways; what was written still arrives.
 func (c *wireConn) Close() error {
