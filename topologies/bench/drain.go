@@ -56,7 +56,7 @@ func runDrain(dir, address string, consumers int) error {
 }
 
 // drain runs one consumer until ctx ends, and counts the samples that it receives.
-func drain(ctx context.Context, authority *pki.Authority, sharer model.NodeID, known topologies.Known, address string, received *atomic.Uint64) error {
+func drain(ctx context.Context, authority *pki.Authority, provider model.NodeID, known topologies.Known, address string, received *atomic.Uint64) error {
 	leaf, err := authority.LinkLeaf(pki.LeafConfig{})
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func drain(ctx context.Context, authority *pki.Authority, sharer model.NodeID, k
 		return err
 	}
 	conn, _, err := pki.Connect(ctx, plain, pki.Config{
-		Certificate: leaf.Current, Protocols: []string{pki.ProtocolConsumer}, Node: sharer, Pins: known,
+		Certificate: leaf.Current, Protocols: []string{pki.ProtocolConsumer}, Node: provider, Pins: known,
 		Admit: func(pki.Peer) error { return nil },
 	})
 	if err != nil {

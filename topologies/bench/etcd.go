@@ -68,7 +68,7 @@ func etcdLoad(ctx context.Context, address string, members []int, duration time.
 		}
 		defer conns[i].Close()
 	}
-	// A PutRequest has the key in field 1 and the value in field 2, which spares a client library.
+	// A PutRequest has the key in field 1 and the value in field 2. Encoding it by hand avoids a client library.
 	put := func(ctx context.Context, writer int) error {
 		raw := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), fmt.Sprint("/devices/w", writer, ":poll_interval"))
 		raw = protowire.AppendString(protowire.AppendTag(raw, 2, protowire.BytesType), "1h0m0.001s")

@@ -28,13 +28,13 @@ import (
 // The provider's load: 10,000 variables, each updated 40 times a second, a tenth of a device at a
 // time.
 const (
-	sharedContexts = 100
-	sharedPerEach  = 100
-	sharedBatch    = 2000
-	sharedEvery    = 5 * time.Millisecond
-	sharedWarm     = 2 * time.Second
-	sharedOnce     = 2   // one consumer is measured this many times longer than fifty, as it yields fewer profile samples
-	profileRate    = 250 // samples a second: at 100 there are too few of what one consumer costs
+	sharedContexts  = 100
+	sharedVariables = 100
+	sharedBatch     = 2000
+	sharedEvery     = 5 * time.Millisecond
+	sharedWarm      = 2 * time.Second
+	sharedOnce      = 2   // one consumer is measured this many times longer than fifty, as it yields fewer profile samples
+	profileRate     = 250 // samples a second; at 100, one consumer yields too few
 )
 
 func consumerDir(dir string, number int) string {
@@ -46,9 +46,9 @@ func providerDir(dir string) string { return filepath.Join(dir, "sharer") }
 // providerReport is the provider process's final report.
 type providerReport struct {
 	Own     time.Duration // CPU time, excluding transport
-	Carried time.Duration
-	Samples uint64 // published meanwhile
-	All     uint64 // including the warm-up
+	Carried time.Duration // CPU time of the transport
+	Samples uint64        // published meanwhile
+	All     uint64        // including the warm-up
 }
 
 // runProvider runs a minimal provider that exports everything: a hub, a tree and a publisher, so that
@@ -146,10 +146,10 @@ func profileShared(t *tree.Tree, slots []tree.Slot, duration time.Duration, prof
 	return providerReport{Own: own, Carried: used - own, Samples: samples}, nil
 }
 
-// sharedContent makes the variables.
+// sharedContent creates the provider's variables, and returns their slots.
 func sharedContent(t *tree.Tree, node model.NodeID, epoch model.Epoch) ([]tree.Slot, error) {
 	wide := model.Schema{Kind: "wide"}
-	for i := range sharedPerEach {
+	for i := range sharedVariables {
 		wide.Variables = append(wide.Variables, model.Variable{Name: fmt.Sprintf("v%02d", i), Type: model.TypeFloat64})
 	}
 	schema, err := proto.NewSchema(wide)
@@ -163,7 +163,7 @@ func sharedContent(t *tree.Tree, node model.NodeID, epoch model.Epoch) ([]tree.S
 			Path: model.MustPath(fmt.Sprintf("/d%03d", i)), Schema: schema, Version: model.Version{Epoch: epoch, Number: 1},
 		}}
 		t.Apply(puts, nil)
-		for v := range sharedPerEach {
+		for v := range sharedVariables {
 			slots = append(slots, puts[0].Slots.First+tree.Slot(v))
 		}
 	}
@@ -173,7 +173,7 @@ func sharedContent(t *tree.Tree, node model.NodeID, epoch model.Epoch) ([]tree.S
 // publishShared publishes at a steady rate, and returns the number of samples.
 func publishShared(t *tree.Tree, slots []tree.Slot, duration time.Duration) (samples uint64) {
 	var batch tree.Batch
-	began, at := time.Now(), 0
+	began, next := time.Now(), 0
 	for due := began; ; {
 		due = due.Add(sharedEvery/2 + rand.N(sharedEvery)) // random, so that the profiler does not sample in step with the load
 		time.Sleep(time.Until(due))
@@ -184,12 +184,12 @@ func publishShared(t *tree.Tree, slots []tree.Slot, duration time.Duration) (sam
 		batch.Reset()
 		source := model.TimeOf(now)
 		for range sharedBatch {
-			batch.Slots = append(batch.Slots, slots[at])
+			batch.Slots = append(batch.Slots, slots[next])
 			batch.Bits = append(batch.Bits, math.Float64bits(float64(samples)))
 			batch.Source = append(batch.Source, source)
-			at++
-			if at == len(slots) {
-				at = 0
+			next++
+			if next == len(slots) {
+				next = 0
 			}
 			samples++
 		}

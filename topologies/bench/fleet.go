@@ -25,9 +25,9 @@ type fleet struct {
 	profiled bool
 }
 
-// startFleet starts the centre and joins count probes, with each contexts each.
-func startFleet(ctx context.Context, dir string, count, each int, profile string) (f *fleet, err error) {
-	f = &fleet{dir: dir, count: count, contextsEach: each, profiled: profile != ""}
+// startFleet starts the centre and joins count probes, each with contextsEach contexts.
+func startFleet(ctx context.Context, dir string, count, contextsEach int, profile string) (f *fleet, err error) {
+	f = &fleet{dir: dir, count: count, contextsEach: contextsEach, profiled: profile != ""}
 	if f.centre, err = startNode(ctx, dir, "centre", profile); err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func startFleet(ctx context.Context, dir string, count, each int, profile string
 		}
 		tokens = append(tokens, invitation["token"])
 	}
-	if f.probes, err = start("probes", "-dir", dir, "-contexts", fmt.Sprint(each), "-profile", profile); err != nil {
+	if f.probes, err = start("probes", "-dir", dir, "-contexts", fmt.Sprint(contextsEach), "-profile", profile); err != nil {
 		return nil, err
 	}
 	line, err := json.Marshal(tokens)
@@ -110,7 +110,7 @@ func (f *fleet) mount(ctx context.Context, number int, after time.Time) (state s
 	return answer.GetValue().GetStringValue(), at.After(after), nil
 }
 
-// spotCheck spot-checks that the centre has the probes' contexts and values.
+// spotCheck checks a sample of the probes' contexts and values at the centre.
 func (f *fleet) spotCheck(ctx context.Context) error {
 	for i := range 200 {
 		probe, context := i*7919%f.count, f.contextsEach-1-i*7919%f.contextsEach

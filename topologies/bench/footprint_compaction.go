@@ -34,11 +34,11 @@ type scrapedSeries struct {
 	jitter []int64 // milliseconds by which each sample is off the schedule, which costs bits in a chunk
 }
 
-// at continues the series for ever by repeating it. A counter repeats its increments.
-func (s *scrapedSeries) at(scrape int, counts bool) float64 {
+// at returns the value at any scrape, by repeating the series. A counter repeats its increments.
+func (s *scrapedSeries) at(scrape int, isCounter bool) float64 {
 	period := len(s.values) - 1
 	v := s.values[scrape%period]
-	if counts {
+	if isCounter {
 		v += float64(scrape/period) * (s.values[period] - s.values[0])
 	}
 	return v
@@ -97,8 +97,8 @@ type replay struct {
 	scrapes int // sent so far
 }
 
-// compactionWrites returns the bytes a day that Prometheus writes for some series beside its log: the
-// chunks of its head, checkpoints of the log, and blocks at all levels.
+// compactionWrites returns the bytes a day that Prometheus writes for some series besides its
+// write-ahead log: the chunks of its head, checkpoints of the log, and blocks at all levels.
 func compactionWrites(ctx context.Context, dir string, series []scrapedSeries, every time.Duration) (daily float64, err error) {
 	err = withPrometheus(ctx, dir, func(s metricsStore) error {
 		cycle := int64(compactionCycle.Seconds())
@@ -114,7 +114,8 @@ func compactionWrites(ctx context.Context, dir string, series []scrapedSeries, e
 	return daily, err
 }
 
-// runUntil replays up to an age, and returns all that Prometheus has written by then beside its log.
+// runUntil replays up to an age, and returns the bytes that Prometheus has written by then besides its
+// write-ahead log.
 func (r *replay) runUntil(ctx context.Context, age time.Duration) (float64, error) {
 	const perRequest = 10 * time.Minute
 	for time.Duration(r.scrapes)*r.every < age {
@@ -126,7 +127,7 @@ func (r *replay) runUntil(ctx context.Context, age time.Duration) (float64, erro
 		}
 	}
 
-	written, err := r.awaitRest(ctx)
+	written, err := r.awaitIdle(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -137,11 +138,11 @@ func (r *replay) runUntil(ctx context.Context, age time.Duration) (float64, erro
 func (r *replay) send(ctx context.Context, scrapes int) error {
 	var request prompb.WriteRequest
 	for _, s := range r.series {
-		samples, counts := make([]prompb.Sample, scrapes), slices.IsSorted(s.values)
+		samples, isCounter := make([]prompb.Sample, scrapes), slices.IsSorted(s.values)
 		for i := range samples {
 			scrape := r.scrapes + i
 			due := r.began.Add(time.Duration(scrape) * r.every).UnixMilli()
-			samples[i] = prompb.Sample{Timestamp: due + s.jitter[scrape%len(s.jitter)], Value: s.at(scrape, counts)}
+			samples[i] = prompb.Sample{Timestamp: due + s.jitter[scrape%len(s.jitter)], Value: s.at(scrape, isCounter)}
 		}
 		request.Timeseries = append(request.Timeseries, prompb.TimeSeries{Labels: s.labels, Samples: samples})
 	}
@@ -170,8 +171,8 @@ func (r *replay) awaitHead(ctx context.Context) error {
 	return fmt.Errorf("the head of Prometheus was not compacted at %s", newest)
 }
 
-// awaitRest waits until Prometheus has stopped writing, and returns how much it has written.
-func (r *replay) awaitRest(ctx context.Context) (float64, error) {
+// awaitIdle waits until Prometheus has stopped writing, and returns how much it has written.
+func (r *replay) awaitIdle(ctx context.Context) (float64, error) {
 	for before := 0.0; ; {
 		written, err := writtenBy(r.pid)
 		if err != nil || written == before {

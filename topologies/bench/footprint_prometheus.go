@@ -120,7 +120,7 @@ func (r *footprintResult) countPrometheus(ctx context.Context, server, exporter 
 	return errors.Join(err, exporterErr)
 }
 
-// queryNumber returns the result of a query that counts something, which must be there.
+// queryNumber returns the result of a query that counts something. It fails if the count is zero.
 func queryNumber(ctx context.Context, address, query string) (float64, error) {
 	text, err := fetch(ctx, http.DefaultClient, "http://"+address+"/api/v1/query?query="+url.QueryEscape(query), http.Header{})
 	if err != nil {

@@ -57,8 +57,8 @@ func runGauge(o *options) error {
 	w := &watcher{tally: newTally(true, math.MaxInt64), each: true}
 	failed := make(chan error, 1)
 	go func() { failed <- w.receive(stream) }()
-	orders := bufio.NewScanner(os.Stdin)
-	for orders.Scan() {
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Scan() {
 		select {
 		case err := <-failed:
 			return fmt.Errorf("watching: %w", err)
@@ -68,5 +68,5 @@ func runGauge(o *options) error {
 			return err
 		}
 	}
-	return orders.Err()
+	return lines.Err()
 }

@@ -25,6 +25,7 @@ type hardLimit struct {
 	killed time.Time
 }
 
+// enforce watches a process until it ends, and kills it if its memory exceeds a limit in bytes.
 func enforce(p *process, limit int64) *hardLimit {
 	h := &hardLimit{ended: make(chan struct{})}
 	go func() {

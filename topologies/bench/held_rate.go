@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	// maxOffers bounds how many rates are tried in each phase of highestHeld.
+	// maxOffers bounds how many rates are tried in each phase of highestSustained.
 	maxOffers = 10
-	// heldRuns is how many runs in a row must hold a rate, and how many measure latency.
-	heldRuns = 5
-	// heldShare is how much of an offered rate must arrive while it is offered.
-	heldShare = 0.9
+	// sustainedRuns is how many runs in a row must sustain a rate, and how many measure latency.
+	sustainedRuns = 5
+	// sustainedShare is how much of an offered rate must arrive while it is offered.
+	sustainedShare = 0.9
 	// rateStep is the precision of the search.
 	rateStep = 1.1
 )
@@ -21,8 +21,8 @@ const (
 // trialFunc offers a rate for some time, and returns what arrived and the CPU time of all processes.
 type trialFunc func(rate float64, lasts time.Duration, latency bool) (arrivalStats, time.Duration, error)
 
-// hold offers a rate once. The result is zero if the rate was not held.
-func (trial trialFunc) hold(rate float64, duration time.Duration) (result, error) {
+// try offers a rate once. The result is zero if the rate was not sustained.
+func (trial trialFunc) try(rate float64, duration time.Duration) (result, error) {
 	seen, used, err := trial(rate, duration, false)
 	if err != nil {
 		return result{}, err
@@ -31,26 +31,27 @@ func (trial trialFunc) hold(rate float64, duration time.Duration) (result, error
 	// Arrivals come in bursts, so their rate can seem higher than what was offered.
 	r := result{rate: min(seen.Rate, rate), cpu: used / time.Duration(max(1, seen.Count))}
 	fmt.Fprintf(os.Stderr, "  offered %.0f/s: %.0f/s, %d missed, %d ns of CPU time each\n", rate, seen.Rate, seen.Missed, r.cpu.Nanoseconds())
-	if seen.Missed > 0 || r.rate < heldShare*rate {
+	if seen.Missed > 0 || r.rate < sustainedShare*rate {
 		return result{}, nil
 	}
 	return r, nil
 }
 
-// highestHeld returns the medians of heldRuns runs at the highest rate that is held in all of them.
-func (trial trialFunc) highestHeld(from float64, duration time.Duration) (result, error) {
+// highestSustained returns the medians of sustainedRuns runs at the highest rate that is sustained in
+// all of them.
+func (trial trialFunc) highestSustained(from float64, duration time.Duration) (result, error) {
 	rate, err := trial.search(from, duration)
 	for offer := 0; offer < maxOffers && rate > 0 && err == nil; offer++ {
 		var rates, cpus []float64
-		for len(rates) < heldRuns {
+		for len(rates) < sustainedRuns {
 			var r result
-			if r, err = trial.hold(rate, duration); r.rate == 0 {
+			if r, err = trial.try(rate, duration); r.rate == 0 {
 				break
 			}
 			rates, cpus = append(rates, r.rate), append(cpus, float64(r.cpu))
 		}
 
-		if len(rates) == heldRuns {
+		if len(rates) == sustainedRuns {
 			return result{rate: median(rates), cpu: time.Duration(median(cpus))}, nil
 		}
 		rate /= rateStep
@@ -58,11 +59,11 @@ func (trial trialFunc) highestHeld(from float64, duration time.Duration) (result
 	return result{}, errors.Join(err, errors.New("no rate was held"))
 }
 
-// search finds the highest rate that is held once: in large steps, then by bisection.
+// search finds the highest rate that is sustained once: in large steps, then by bisection.
 func (trial trialFunc) search(rate float64, duration time.Duration) (passed float64, err error) {
 	failed := 0.0
 	for offer := 0; offer < maxOffers && (failed == 0 || failed > rateStep*passed); offer++ {
-		r, err := trial.hold(rate, duration)
+		r, err := trial.try(rate, duration)
 		if err != nil {
 			return 0, err
 		}
@@ -79,10 +80,10 @@ func (trial trialFunc) search(rate float64, duration time.Duration) (passed floa
 	return passed, nil
 }
 
-// latency returns the medians of the percentiles of heldRuns runs at 1,000 updates a second.
+// latency returns the medians of the percentiles of sustainedRuns runs at 1,000 updates a second.
 func (trial trialFunc) latency() (p50, p99 float64, err error) {
 	var p50s, p99s []float64
-	for range heldRuns {
+	for range sustainedRuns {
 		seen, _, err := trial(1000, 3*time.Second, true)
 		if err != nil {
 			return 0, 0, err

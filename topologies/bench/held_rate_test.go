@@ -17,7 +17,7 @@ func TestReportedRateIsHeldInEveryRun(t *testing.T) {
 		return seen, time.Second, nil
 	}
 
-	r, err := trial.highestHeld(100, time.Second)
+	r, err := trial.highestSustained(100, time.Second)
 	if err != nil || r.rate > 1000 || r.rate < 1000/rateStep {
 		t.Errorf("the rate is %.0f/s: %v", r.rate, err)
 	}

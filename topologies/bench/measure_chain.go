@@ -191,7 +191,7 @@ func measureAt(ctx context.Context, o *options) error {
 
 // highest returns the highest rate that the chain holds.
 func (c *chain) highest(ctx context.Context, duration time.Duration, from float64) (result, error) {
-	return c.trials(ctx).highestHeld(from, duration)
+	return c.trials(ctx).highestSustained(from, duration)
 }
 
 func (c *chain) trials(ctx context.Context) trialFunc {

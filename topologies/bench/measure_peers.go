@@ -109,7 +109,7 @@ func (p *peer) measure(what string, want map[string]bool, duration time.Duration
 	if want["P1"] || want["P3"] {
 		var seen arrivalStats
 		if seen, _, err = trial(0, duration, false); err == nil {
-			r, err = trial.highestHeld(max(seen.Rate, 1000), duration)
+			r, err = trial.highestSustained(max(seen.Rate, 1000), duration)
 		}
 	}
 	if err == nil && want["P2"] {
