@@ -32,7 +32,7 @@ func (r *restartsResult) report() {
 	fmt.Printf("RESTARTS %d sites of %d switches restart at once, and then HQ: it answers after %.1f s, and all ports are current after %.0f s\n",
 		r.sites, r.switches, r.ours.answers.Seconds(), r.ours.complete.Seconds())
 	fmt.Printf("RESTARTS links dropped %.0f times and were stale %.0f times, with %d link-down alerts after HQ's start (target: none): %s\n",
-		r.ours.drops, r.ours.outages, r.ours.pages, verdictOf(r.ours.drops == 0 && r.ours.outages == 0 && r.ours.pages == 0))
+		r.ours.drops, r.ours.outages, r.ours.linkDownAlerts, verdictOf(r.ours.drops == 0 && r.ours.outages == 0 && r.ours.linkDownAlerts == 0))
 }
 
 // countLinks adds the HQ's link counters to the result, or subtracts them if sign is -1.
@@ -108,7 +108,7 @@ func (r *hqResult) measureRestarts(ctx context.Context) error {
 			return err
 		}
 		hq.outages -= float64(r.sites)
-		if hq.pages, err = hq.node.alertsSince(ctx, began, "/alerts/link-down"); err != nil {
+		if hq.linkDownAlerts, err = hq.node.alertsSince(ctx, began, "/alerts/link-down"); err != nil {
 			return err
 		}
 		r.printProblems(ctx, hq, "its own restart")

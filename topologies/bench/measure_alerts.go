@@ -53,7 +53,7 @@ func (r *alertsResult) measureRate(ctx context.Context, dir string, o *options) 
 	}
 	var edits []*apiv1.Edit
 	for i := range r.definitions {
-		edits = append(edits, creation(fmt.Sprintf("/alerts/load-%03d", i), "alert", map[string]string{
+		edits = append(edits, createEdit(fmt.Sprintf("/alerts/load-%03d", i), "alert", map[string]string{
 			"watch": fmt.Sprintf("%s/*:p%03d", loadDevice, i), "when": fmt.Sprintf("value < -%d", i+1),
 		}))
 	}
@@ -70,7 +70,7 @@ func (r *alertsResult) measureRate(ctx context.Context, dir string, o *options) 
 	return err
 }
 
-func creation(path, kind string, texts map[string]string) *apiv1.Edit {
+func createEdit(path, kind string, texts map[string]string) *apiv1.Edit {
 	return &apiv1.Edit{Path: path, Operation: &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: kind, Texts: texts}}}
 }
 
@@ -135,12 +135,12 @@ func (r *alertsResult) measureStorm(ctx context.Context, dir string, o *options)
 	r.lasted = time.Duration(each*stormPoints) * time.Second / time.Duration(rate)
 	fmt.Fprintf(os.Stderr, "%d transitions in %s ...\n", r.offered, r.lasted.Round(time.Second))
 	_, err = c.edge().trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{
-		creation("/channels/count", "webhook", map[string]string{"url": receiver.URL}),
-		creation("/routes/storm", "route", map[string]string{"channel": "/channels/count", "definitions": "/alerts/storm"}),
-		creation("/alerts/storm", "alert", map[string]string{
+		createEdit("/channels/count", "webhook", map[string]string{"url": receiver.URL}),
+		createEdit("/routes/storm", "route", map[string]string{"channel": "/channels/count", "definitions": "/alerts/storm"}),
+		createEdit("/alerts/storm", "alert", map[string]string{
 			"watch": "/devices/storm/*:*", "when": fmt.Sprintf("value > %d && value <= %d && int(value) %% 2 == 1", stormWarmUp, stormWarmUp+each),
 		}),
-		creation("/devices/storm", "simulator", map[string]string{"points": fmt.Sprint(stormPoints), "group_size": "100", "rate": fmt.Sprint(rate), "poll_interval": "1h"}),
+		createEdit("/devices/storm", "simulator", map[string]string{"points": fmt.Sprint(stormPoints), "group_size": "100", "rate": fmt.Sprint(rate), "poll_interval": "1h"}),
 	}})
 	if err != nil {
 		return err

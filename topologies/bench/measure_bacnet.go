@@ -62,7 +62,7 @@ func (c *campus) run(ctx context.Context, dir string, o *options) error {
 		go simulated.Server{Direct: c.addController()}.Serve(conn)
 
 		settings := map[string]string{"address": conn.LocalAddr().String(), "instance": strconv.Itoa(i), "cov": strconv.FormatBool(c.cov)}
-		edits = append(edits, creation(fmt.Sprint("/devices/c", i), "bacnet", settings))
+		edits = append(edits, createEdit(fmt.Sprint("/devices/c", i), "bacnet", settings))
 	}
 
 	n, err := startNode(ctx, dir, "building", o.profile)

@@ -94,7 +94,7 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 			if round == 0 { // it creates the contexts
 				duration, ours, theirs = 0, &mqttRates{}, &mqttRates{}
 			}
-			last, err := ours.add(n.pid(), address, token, qos, duration)
+			last, err := ours.measureRound(n.pid(), address, token, qos, duration)
 			if err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 			if err != nil || got.GetValue().GetNumberValue() != float64(last) {
 				return errors.Join(err, fmt.Errorf("the tree has %v, not the last message %d", got.GetValue(), last))
 			}
-			if _, err := theirs.add(peer.servers[0].pid(), peer.first, "", qos, duration); err != nil {
+			if _, err := theirs.measureRound(peer.servers[0].pid(), peer.first, "", qos, duration); err != nil {
 				return err
 			}
 		}
@@ -154,9 +154,9 @@ func signInMQTT(address, client, token string, buffer int) (*mqttConn, error) {
 	return c, nil
 }
 
-// add publishes for a time, at least once on each topic, and returns the number of the last message.
+// measureRound publishes for a time, at least once on each topic, and returns the number of the last message.
 // The last one of each batch always has QoS 1, so that only what the broker has processed counts.
-func (m *mqttRates) add(pid int, address, token string, qos int, duration time.Duration) (sent int, err error) {
+func (m *mqttRates) measureRound(pid int, address, token string, qos int, duration time.Duration) (sent int, err error) {
 	c, err := signInMQTT(address, "publisher", token, 64<<10)
 	if err != nil {
 		return 0, err

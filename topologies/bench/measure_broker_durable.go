@@ -93,7 +93,7 @@ func durableRound(address string, duration time.Duration) (float64, error) {
 	var received int
 	done, began := make(chan error, 1), time.Now()
 	go func() { done <- c.acknowledgeUntilWill(&received) }()
-	sent, err := new(mqttRates).add(os.Getpid(), address, "", 1, duration)
+	sent, err := new(mqttRates).measureRound(os.Getpid(), address, "", 1, duration)
 	if err != nil {
 		return 0, err
 	}

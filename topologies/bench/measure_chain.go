@@ -171,8 +171,8 @@ func measureChain(ctx context.Context, want map[string]bool, o *options, hops, v
 	return r, err
 }
 
-// measureAt holds one rate over one hop, even if updates are missed: for profiling, or to compare two
-// builds.
+// measureAt runs one hop at a fixed rate, even if updates are missed. It is used for profiling, or
+// to compare two builds.
 func measureAt(ctx context.Context, o *options) error {
 	return inDirectory(func(dir string) error {
 		c, err := startChain(ctx, dir, 1, o.variables, loadGroup, o.profile)
@@ -189,7 +189,7 @@ func measureAt(ctx context.Context, o *options) error {
 	})
 }
 
-// highest returns the highest rate that the chain holds.
+// highest returns the highest rate that the chain sustains.
 func (c *chain) highest(ctx context.Context, duration time.Duration, from float64) (result, error) {
 	return c.trials(ctx).highestSustained(from, duration)
 }

@@ -118,7 +118,7 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 		return err
 	}
 	err = createMany(ctx, clients[0], clusterWriters, func(i int) *apiv1.Edit {
-		return creation(fmt.Sprint("/devices/w", i), "simulator", map[string]string{"group_size": "1", "poll_interval": "1h"})
+		return createEdit(fmt.Sprint("/devices/w", i), "simulator", map[string]string{"group_size": "1", "poll_interval": "1h"})
 	})
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 	if r.small, err = killLeaders(ctx, n, smallKills, set); err != nil {
 		return err
 	}
-	err = createMany(ctx, clients[0], r.contexts, func(i int) *apiv1.Edit { return creation(fmt.Sprint("/many/g", i/1000, "/c", i), "folder", nil) })
+	err = createMany(ctx, clients[0], r.contexts, func(i int) *apiv1.Edit { return createEdit(fmt.Sprint("/many/g", i/1000, "/c", i), "folder", nil) })
 	if err == nil {
 		r.large, err = killLeaders(ctx, n, largeKills, set)
 	}

@@ -205,7 +205,7 @@ func (s metricsStore) query(ctx context.Context, end time.Time) (all [][]float64
 // crowdNode adds series as a site has them: variables of devices, 50 to a context.
 func crowdNode(ctx context.Context, n *node) error {
 	for i := historySenders * senderSeries; i < crowdSeries; i += crowdBatch {
-		device := creation(fmt.Sprint("/devices/crowd-", i), "simulator", map[string]string{"points": fmt.Sprint(crowdBatch), "group_size": "50", "poll_interval": "1m"})
+		device := createEdit(fmt.Sprint("/devices/crowd-", i), "simulator", map[string]string{"points": fmt.Sprint(crowdBatch), "group_size": "50", "poll_interval": "1m"})
 		if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{device}}); err != nil {
 			return err
 		}
@@ -259,7 +259,7 @@ func (r *historyResult) measureNode(ctx context.Context, dir string, o *options,
 
 // receiverOf lets a node take remote writes.
 func receiverOf(ctx context.Context, n *node) (s metricsStore, err error) {
-	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/metrics/default", "metrics-receiver", nil)}}); err != nil {
+	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{createEdit("/metrics/default", "metrics-receiver", nil)}}); err != nil {
 		return s, err
 	}
 	s, err = storeOf(n)
@@ -274,7 +274,7 @@ func (r *historyResult) measurePrometheus(ctx context.Context, dir string, reque
 	})
 }
 
-// withPrometheus runs one that takes remote writes.
+// withPrometheus runs a Prometheus server that accepts remote writes.
 func withPrometheus(ctx context.Context, dir string, use func(metricsStore) error) error {
 	address, err := freeAddress()
 	if err != nil {
@@ -307,7 +307,7 @@ func (r *historyResult) measureYear(ctx context.Context, dir string, o *options)
 	defer n.stop()
 	s, err := storeOf(n)
 	if err == nil {
-		_, err = n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/devices/sim", "simulator", map[string]string{"points": "1", "poll_interval": "1h"})}})
+		_, err = n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{createEdit("/devices/sim", "simulator", map[string]string{"points": "1", "poll_interval": "1h"})}})
 	}
 	client := apiv1connect.NewHistoryServiceClient(s.client, s.url, bearerOf(s.token))
 	q := &apiv1.ImportHistoryRequest{Address: "/devices/sim:setpoint"}

@@ -33,7 +33,7 @@ type hqRun struct {
 	answers, complete time.Duration // after a kill
 	drops             float64       // connections lost
 	outages           float64       // times that a link was not up for a while, with or without a drop
-	pages             int           // link-down alerts after its own restart
+	linkDownAlerts    int           // link-down alerts after its own restart
 }
 
 type hqResult struct {
@@ -209,7 +209,7 @@ func (r *hqResult) report() {
 	fmt.Printf("P18 links that were stale for a while, dropped or not: %.0f, 0.3.0 %.0f (target: none): %s\n",
 		r.ours.outages, r.release.outages, verdictOf(r.ours.outages == 0))
 	fmt.Printf("P18 link-down alerts after the restart of HQ: %d, 0.3.0 %d (target: none): %s\n",
-		r.ours.pages, r.release.pages, verdictOf(r.ours.pages == 0))
+		r.ours.linkDownAlerts, r.release.linkDownAlerts, verdictOf(r.ours.linkDownAlerts == 0))
 	fmt.Printf("P18 topk over all ports, median: %.2f s, 0.3.0 %.2f\n", median(r.ours.topk), median(r.release.topk))
 	fmt.Printf("P18 sizing: files %.0f MB, 0.3.0 %.0f; traffic %.3f GB a day, 0.3.0 %.3f\n",
 		float64(r.ours.files)/1e6, float64(r.release.files)/1e6, r.daily(r.ours.used.traffic()), r.daily(r.release.used.traffic()))

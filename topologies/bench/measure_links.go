@@ -19,14 +19,14 @@ const (
 
 // linkedResult is what was measured.
 type linkedResult struct {
-	probes        int
-	alone         int64 // resident memory of a node without links, which has settled as long
-	joined        time.Duration
-	before, after idleLinks // and after the restart
-	start         time.Duration
-	returned      time.Duration
-	peak          int64 // of the restarted centre
-	pages         int   // link-down alerts after the restart
+	probes         int
+	alone          int64 // resident memory of a node without links, which has settled as long
+	joined         time.Duration
+	before, after  idleLinks // and after the restart
+	start          time.Duration
+	returned       time.Duration
+	peak           int64 // of the restarted centre
+	linkDownAlerts int   // link-down alerts after the restart
 }
 
 // idleLinks is the resource use of an idle centre.
@@ -85,7 +85,7 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 	if _, r.peak, err = memory(f.centre.pid()); err != nil {
 		return nil, err
 	}
-	if r.pages, err = f.centre.alertsSince(ctx, began, "/alerts/link-down"); err != nil {
+	if r.linkDownAlerts, err = f.centre.alertsSince(ctx, began, "/alerts/link-down"); err != nil {
 		return nil, err
 	}
 	r.after, err = f.idle()
@@ -93,28 +93,28 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 }
 
 // idle waits for the centre to settle, and measures its resource use.
-func (f *fleet) idle() (is idleLinks, err error) {
+func (f *fleet) idle() (load idleLinks, err error) {
 	time.Sleep(linkedSettle)
 	if f.profiled {
 		f.centre.signalIdle()
 	}
 	before, err := cpuOf(f.centre.pid())
 	if err != nil {
-		return is, err
+		return load, err
 	}
 	began := time.Now()
 	time.Sleep(linkedMeasured)
 	after, err := cpuOf(f.centre.pid())
 	if err != nil {
-		return is, err
+		return load, err
 	}
-	is.share = (after - before).Seconds() / time.Since(began).Seconds()
-	is.resident, _, err = memory(f.centre.pid())
+	load.share = (after - before).Seconds() / time.Since(began).Seconds()
+	load.resident, _, err = memory(f.centre.pid())
 	if f.profiled {
 		f.centre.signalMemoryProfile()
 	}
-	fmt.Fprintf(os.Stderr, "  idle: %.0f MiB, %.1f %% of a processor\n", mebibytes(is.resident), 100*is.share)
-	return is, err
+	fmt.Fprintf(os.Stderr, "  idle: %.0f MiB, %.1f %% of a processor\n", mebibytes(load.resident), 100*load.share)
+	return load, err
 }
 
 func (r *linkedResult) report() {
@@ -124,7 +124,7 @@ func (r *linkedResult) report() {
 		mebibytes(growth), mebibytes(allowedGrowth), r.verdict(growth <= allowedGrowth))
 	fmt.Printf("P7  after a kill it answers in %.1f s and peaks at %.0f MiB; all are back in %.1f s (target: at most %.0f s): %s\n",
 		r.start.Seconds(), mebibytes(r.peak), r.returned.Seconds(), allowedReturn.Seconds(), r.verdict(r.returned <= allowedReturn))
-	fmt.Printf("P7  link-down alerts meanwhile: %d\n", r.pages)
+	fmt.Printf("P7  link-down alerts meanwhile: %d\n", r.linkDownAlerts)
 }
 
 func (r *linkedResult) verdict(holds bool) string {

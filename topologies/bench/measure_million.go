@@ -29,7 +29,7 @@ type millionResult struct {
 	start          time.Duration // of the consumer after a kill, until it answers
 	returned       time.Duration // and until everything is good again
 	cpuStart       time.Duration // for that
-	again          int64         // peak resident memory after the restart
+	restartPeak    int64         // peak resident memory after the restart
 }
 
 func measureMillion(ctx context.Context, contexts int, profile string) (*millionResult, error) {
@@ -100,7 +100,7 @@ func (r *millionResult) restart(ctx context.Context, f *fleet, profile string) (
 	if err := f.spotCheck(ctx); err != nil {
 		return err
 	}
-	_, r.again, err = memory(f.centre.pid())
+	_, r.restartPeak, err = memory(f.centre.pid())
 	return err
 }
 
@@ -118,7 +118,7 @@ func (f *fleet) resume(ctx context.Context) (time.Duration, error) {
 }
 
 func (r *millionResult) report() {
-	peak := max(r.peak, r.again)
+	peak := max(r.peak, r.restartPeak)
 	fmt.Printf("P5  %d mounted contexts of %d variables: %.2f GiB at rest, %.2f GiB at the provider's peak, %.2f GiB at the consumer's (target: at most %.0f): %s\n",
 		r.contexts, topologies.ProbeVariables, mebibytes(r.resident)/1024, mebibytes(r.probePeak)/1024, mebibytes(peak)/1024, mebibytes(allowedPeak)/1024,
 		verdictOf(peak <= allowedPeak))

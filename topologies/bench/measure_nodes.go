@@ -178,7 +178,7 @@ func (n *node) awaitServing() error {
 // restart kills and restarts the node, and returns the time until it responds.
 func (n *node) restart(ctx context.Context, profile string) (time.Duration, error) {
 	if profile != "" {
-		n.stop() // else there is none
+		n.stop() // A killed node writes no profile.
 		profile = filepath.Join(profile, "again")
 		if err := os.MkdirAll(profile, 0o700); err != nil {
 			return 0, err

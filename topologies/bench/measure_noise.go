@@ -24,8 +24,8 @@ const (
 	noiseSettle   = 200 * time.Millisecond
 	noiseLoad     = 1000   // variables
 	allowedP99    = 10_000 // microseconds
-	ownProcessor  = 0
-	victimsPlace  = 1
+	observerCPU   = 0
+	victimCPU     = 1
 	consumersView = "/**"
 )
 
@@ -63,7 +63,7 @@ type noiseEffect struct {
 	missed, skips uint64    // updates during the noise that were missed, and reported as skipped
 	cores         float64   // CPU use of the node under test during the noise
 	times         int
-	said          string
+	lastError     string
 }
 
 func (f *noiseEffect) name() string {
@@ -88,13 +88,13 @@ func (f *noiseEffect) spread() float64 {
 
 // noiseScene is the node under test, a peer that publishes, a watcher, and the sources of noise.
 type noiseScene struct {
-	dir               string
-	chain             *chain
-	decoy             *node
-	gauge             gauge
-	thrower, attacker *process // that make noise
-	window            time.Duration
-	joined            int
+	dir                   string
+	chain                 *chain
+	decoy                 *node
+	gauge                 gauge
+	hostileNode, attacker *process // that make noise
+	window                time.Duration
+	joined                int
 }
 
 func measureNoise(ctx context.Context, o *options) (all noiseEffects, err error) {
@@ -140,8 +140,8 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 	for _, at := range []struct {
 		name string
 		cpu  int
-	}{{"edge", ownProcessor}, {"victim", victimsPlace}} {
-		n, err := startNodeAt(ctx, place{cpu: at.cpu, real: at.cpu == victimsPlace}, dir, at.name, o.profile)
+	}{{"edge", observerCPU}, {"victim", victimCPU}} {
+		n, err := startNodeAt(ctx, place{cpu: at.cpu, real: at.cpu == victimCPU}, dir, at.name, o.profile)
 		if err != nil {
 			return nil, err
 		}
@@ -150,7 +150,7 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 	if err := s.chain.link(ctx, noiseLoad, loadGroup); err != nil {
 		return nil, err
 	}
-	if s.decoy, err = startNodeAt(ctx, place{cpu: victimsPlace}, dir, "decoy", ""); err != nil {
+	if s.decoy, err = startNodeAt(ctx, place{cpu: victimCPU}, dir, "decoy", ""); err != nil {
 		return nil, err
 	}
 	for _, n := range []*node{s.chain.centre(), s.decoy} {
@@ -158,10 +158,10 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 			return nil, err
 		}
 	}
-	if s.gauge, err = startGauge(s.chain, place{cpu: ownProcessor}); err != nil {
+	if s.gauge, err = startGauge(s.chain, place{cpu: observerCPU}); err != nil {
 		return nil, err
 	}
-	if s.thrower, err = startGenerator(dir, "hostile"); err != nil {
+	if s.hostileNode, err = startGenerator(dir, "hostile"); err != nil {
 		return nil, err
 	}
 	if s.attacker, err = startGenerator(dir, "siege"); err != nil {
@@ -183,11 +183,11 @@ func startGenerator(dir, pkg string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, place{cpu: victimsPlace}.applyTo(p.pid())
+	return p, place{cpu: victimCPU}.applyTo(p.pid())
 }
 
 func (s *noiseScene) stop() {
-	for _, p := range []*process{s.thrower, s.attacker, s.gauge.process} {
+	for _, p := range []*process{s.hostileNode, s.attacker, s.gauge.process} {
 		if p != nil {
 			p.stop()
 		}
@@ -257,7 +257,7 @@ func (s *noiseScene) measureWithNoise(f *noiseEffect) error {
 	response, err := s.command(f.noise, "")
 	f.times += response.Times
 	if response.Last != "" {
-		f.said = response.Last
+		f.lastError = response.Last
 	}
 	return err
 }
@@ -272,7 +272,7 @@ func (s *noiseScene) measureOnce() (arrivalStats, error) {
 func (s *noiseScene) command(n *topologies.Noise, line string) (made topologies.NoiseMade, err error) {
 	maker := s.attacker
 	if n.Role != "" {
-		maker = s.thrower
+		maker = s.hostileNode
 	}
 	if err := maker.writeLine(line); err != nil {
 		return made, err
@@ -305,20 +305,20 @@ func (s *noiseScene) invite(ctx context.Context, f *noiseEffect) error {
 	return err
 }
 
-// holds reports whether the quiet link lost nothing and stayed fast enough during the noise.
-func (f *noiseEffect) holds() bool { return f.missed == 0 && median(f.with) <= allowedP99 }
+// meetsTarget reports whether the quiet link lost nothing and stayed fast enough during the noise.
+func (f *noiseEffect) meetsTarget() bool { return f.missed == 0 && median(f.with) <= allowedP99 }
 
 // line describes the effect of one noise.
 func (f *noiseEffect) line() string {
 	text := fmt.Sprintf("%-48s p99 %6.0f us without, %6.0f us with: %+6.1f %%; victim %.2f processors, %d times, %d of %d updates not seen",
 		f.name(), median(f.without), median(f.with), 100*f.loss(), f.cores, f.times, f.missed, noiseRounds*noiseRate)
-	if f.said != "" {
-		text += fmt.Sprintf("; it says %.60q", f.said)
+	if f.lastError != "" {
+		text += fmt.Sprintf("; it says %.60q", f.lastError)
 	}
 	if f.control {
 		return text
 	}
-	return text + ": " + verdictOf(f.holds())
+	return text + ": " + verdictOf(f.meetsTarget())
 }
 
 // noiseEffects is the quiet control, followed by each noise.
@@ -332,7 +332,7 @@ func (all noiseEffects) report() {
 	met := true
 	for _, f := range all[1:] {
 		fmt.Printf("R3  %s\n", f.line())
-		met = met && (f.control || f.holds())
+		met = met && (f.control || f.meetsTarget())
 	}
 	fmt.Printf("R3  all of them (target: no update lost, p99 at most %d ms): %s\n", allowedP99/1000, verdictOf(met))
 }

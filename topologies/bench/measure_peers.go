@@ -21,8 +21,8 @@ type peer struct {
 
 // startPeerChain starts a chain of servers. begin starts one, which accepts lower servers at leaves and
 // connects to above.
-func startPeerChain(hops int, publish, take string, begin func(number int, clients, leaves, above string) (*process, error)) (*peer, error) {
-	p := &peer{publish: publish, subscribe: take}
+func startPeerChain(hops int, publish, subscribe string, begin func(number int, clients, leaves, above string) (*process, error)) (*peer, error) {
+	p := &peer{publish: publish, subscribe: subscribe}
 	above := ""
 	for number := hops; number >= 0; number-- {
 		clients, err := freeAddress()
@@ -101,8 +101,8 @@ func (p *peer) trial(rate float64, duration time.Duration, latency bool) (seen a
 	return seen, after - before + publisher.cmd.ProcessState.UserTime() + publisher.cmd.ProcessState.SystemTime(), err
 }
 
-// measure finds the highest rate that a peer holds, with the same search as for nodes. The search
-// begins at the peer's full speed.
+// measure finds the highest rate that a peer sustains, with the same search as for nodes. The
+// search begins at the peer's full speed.
 func (p *peer) measure(what string, want map[string]bool, duration time.Duration) (r result, err error) {
 	defer func() { err = errors.Join(err, p.stop()) }()
 	var trial trialFunc = p.trial

@@ -58,7 +58,7 @@ func measureScrape(ctx context.Context, o *options) (*scrapeResult, error) {
 		target := httptest.NewServer(hosts[i])
 		defer target.Close()
 		addresses = append(addresses, strconv.Quote(target.Listener.Addr().String()))
-		edits = append(edits, creation(mockDevice(i), "prometheus",
+		edits = append(edits, createEdit(mockDevice(i), "prometheus",
 			map[string]string{"url": target.URL + "/metrics", "job": "node", "poll_interval": scrapeEvery.String()}))
 	}
 

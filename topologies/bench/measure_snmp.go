@@ -114,9 +114,9 @@ func (r *snmpResult) measureNode(ctx context.Context, dir, profile string, switc
 		return err
 	}
 	defer n.stop()
-	edits := []*apiv1.Edit{creation("/history/storage", "history-storage", map[string]string{"max_series": "200000"})}
+	edits := []*apiv1.Edit{createEdit("/history/storage", "history-storage", map[string]string{"max_series": "200000"})}
 	for _, d := range switches {
-		edits = append(edits, creation("/devices/"+d.Name, "snmp", map[string]string{"address": d.Address(), "poll_interval": switchesEvery.String()}))
+		edits = append(edits, createEdit("/devices/"+d.Name, "snmp", map[string]string{"address": d.Address(), "poll_interval": switchesEvery.String()}))
 	}
 	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits}); err != nil {
 		return err

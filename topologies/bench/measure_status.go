@@ -95,15 +95,15 @@ func prepareStatus(ctx context.Context, n *node, webhook string) error {
 	services := "name,device"
 	for i := range statusServices {
 		device := fmt.Sprintf("/devices/service-%d", i)
-		edits = append(edits, creation(device, "simulator", nil))
+		edits = append(edits, createEdit(device, "simulator", nil))
 		services += fmt.Sprintf("\nService %d,%s", i, device)
 	}
 	edits = append(edits,
-		creation("/status-pages/main", "status-page", map[string]string{"services": services}),
-		creation("/channels/clock", "webhook", map[string]string{"url": webhook}),
-		creation("/routes/clock", "route", map[string]string{"channel": "/channels/clock", "definitions": "/alerts/odd", "group_by": "alert", "group_wait": "0s", "gather": "0s"}),
-		creation("/devices/clock", "simulator", map[string]string{"points": "20", "rate": "40", "poll_interval": "1h"}),
-		creation("/alerts/odd", "alert", map[string]string{"watch": "/devices/clock/*:p*", "when": "int(value) % 2 == 1"}),
+		createEdit("/status-pages/main", "status-page", map[string]string{"services": services}),
+		createEdit("/channels/clock", "webhook", map[string]string{"url": webhook}),
+		createEdit("/routes/clock", "route", map[string]string{"channel": "/channels/clock", "definitions": "/alerts/odd", "group_by": "alert", "group_wait": "0s", "gather": "0s"}),
+		createEdit("/devices/clock", "simulator", map[string]string{"points": "20", "rate": "40", "poll_interval": "1h"}),
+		createEdit("/alerts/odd", "alert", map[string]string{"watch": "/devices/clock/*:p*", "when": "int(value) % 2 == 1"}),
 	)
 	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits}); err != nil {
 		return err

@@ -71,7 +71,7 @@ func (r *trunkResult) create(ctx context.Context, n *node, from, to int) error {
 	var edits []*apiv1.Edit
 	for i := from; i < to; i++ {
 		settings := map[string]string{"address": r.router, "instance": strconv.Itoa(i), "network": "5", "mac": strconv.Itoa(i)}
-		edits = append(edits, creation(fmt.Sprint("/devices/c", i), "bacnet", settings))
+		edits = append(edits, createEdit(fmt.Sprint("/devices/c", i), "bacnet", settings))
 	}
 	_, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits})
 	return err

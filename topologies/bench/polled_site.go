@@ -18,7 +18,7 @@ const switchPorts = 48
 func (n *node) poll(ctx context.Context, site *refsite.Site, every time.Duration) error {
 	var edits []*apiv1.Edit
 	for _, d := range site.Devices() {
-		edits = append(edits, creation("/devices/"+d.Name, "snmp", map[string]string{"address": d.Address(), "poll_interval": every.String()}))
+		edits = append(edits, createEdit("/devices/"+d.Name, "snmp", map[string]string{"address": d.Address(), "poll_interval": every.String()}))
 	}
 	_, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits})
 	return err

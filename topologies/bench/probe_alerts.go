@@ -20,8 +20,8 @@ const probeAlerts = 200
 // triggerEdits creates a device whose setpoint raises an alert that has the value in its message.
 func triggerEdits() []*apiv1.Edit {
 	return []*apiv1.Edit{
-		creation("/devices/trigger", "simulator", map[string]string{"poll_interval": "1h"}),
-		creation("/alerts/trigger", "alert", map[string]string{
+		createEdit("/devices/trigger", "simulator", map[string]string{"poll_interval": "1h"}),
+		createEdit("/alerts/trigger", "alert", map[string]string{
 			"watch": "/devices/trigger:setpoint", "when": "value > 0", "message": "trigger {value}", "close_after": "0s",
 		}),
 	}

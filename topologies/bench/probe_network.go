@@ -113,7 +113,7 @@ func (n *probeNetwork) startProbe(ctx context.Context, i int) (err error) {
 	edits := triggerEdits()
 	for _, kind := range []refsite.Kind{refsite.Switch, refsite.UPS, refsite.Linux} {
 		settings := map[string]string{"address": agents[kind][i%sharedAgents].Address(), "poll_interval": n.every.String()}
-		edits = append(edits, creation("/devices/"+string(kind), "snmp", settings))
+		edits = append(edits, createEdit("/devices/"+string(kind), "snmp", settings))
 	}
 	_, err = n.probes[i].trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits})
 	return err

@@ -58,7 +58,7 @@ func nodeCompaction(ctx context.Context, n *node, scraping float64) (cost compac
 		return cost, err
 	}
 	// Any change of history's settings starts a compaction, at the next flush.
-	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/history/storage", "history-storage", nil)}}); err != nil {
+	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{createEdit("/history/storage", "history-storage", nil)}}); err != nil {
 		return cost, err
 	}
 

@@ -42,7 +42,7 @@ func (o *overload) measure(ctx context.Context, p *smallProbe, atATime int) erro
 	var additions, removals []*apiv1.Edit
 	for _, d := range site.Devices()[:surplusSwitches] { // the switches come first
 		path := "/devices/surplus-" + d.Name
-		additions = append(additions, creation(path, "snmp", map[string]string{"address": d.Address()}))
+		additions = append(additions, createEdit(path, "snmp", map[string]string{"address": d.Address()}))
 		removals = append(removals, &apiv1.Edit{Path: path, Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: true}}})
 	}
 	if err := o.fill(ctx, p, additions, atATime); err != nil {
