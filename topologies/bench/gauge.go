@@ -14,8 +14,8 @@ import (
 // update.
 type gauge struct{ *process }
 
-func startGauge(c *chain, on place) (gauge, error) {
-	p, err := start("gauge", append(on.arguments(), "-address", c.centre().at.API, "-dir", c.centre().dir, "-path", c.path+loadDevice)...)
+func startGauge(c *chain, on placement) (gauge, error) {
+	p, err := start("gauge", append(on.arguments(), "-address", c.centre().addresses.API, "-dir", c.centre().dir, "-path", c.path+loadDevice)...)
 	if err != nil {
 		return gauge{}, err
 	}
@@ -54,7 +54,7 @@ func runGauge(o *options) error {
 		return err
 	}
 	defer end()
-	w := &watcher{tally: newTally(true, math.MaxInt64), each: true}
+	w := &watcher{tally: newTally(true, math.MaxInt64), latencyPerUpdate: true}
 	failed := make(chan error, 1)
 	go func() { failed <- w.receive(stream) }()
 	lines := bufio.NewScanner(os.Stdin)

@@ -132,7 +132,7 @@ func run() error {
 		listTargets()
 		return nil
 	}
-	if err := (place{*cpu, *real}).applyToSelf(); err != nil {
+	if err := (placement{*cpu, *real}).applyToSelf(); err != nil {
 		return err
 	}
 	if *role == "" {

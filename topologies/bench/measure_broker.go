@@ -188,8 +188,8 @@ func (m *mqttRates) measureRound(pid int, address, token string, qos int, durati
 		if inFlight == 0 {
 			break
 		}
-		if err = cmp.Or(err, c.to.Flush()); err == nil {
-			_, err = io.ReadFull(c.from, acks)
+		if err = cmp.Or(err, c.writer.Flush()); err == nil {
+			_, err = io.ReadFull(c.reader, acks)
 		}
 		if err != nil || acks[0] != mqttPublished {
 			return 0, errors.Join(err, errors.New("a batch was not acknowledged"))

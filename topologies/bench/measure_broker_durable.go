@@ -114,14 +114,14 @@ func (c *mqttConn) acknowledgeUntilWill(received *int) error {
 			return err
 		}
 		if kind != mqttPublishQoS1 { // the answer to a ping shows that the broker has all acknowledgements
-			err = cmp.Or(c.send(pingRequest, nil), c.to.Flush())
+			err = cmp.Or(c.send(pingRequest, nil), c.writer.Flush())
 			_, _, unanswered := c.next(buffer)
 			return cmp.Or(err, unanswered)
 		}
 
 		id := body[2+binary.BigEndian.Uint16(body):][:2]
-		if err = c.send(mqttPublished, id); err == nil && c.from.Buffered() == 0 {
-			err = c.to.Flush()
+		if err = c.send(mqttPublished, id); err == nil && c.reader.Buffered() == 0 {
+			err = c.writer.Flush()
 		}
 		if err != nil {
 			return err

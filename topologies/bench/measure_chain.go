@@ -117,7 +117,7 @@ func joinNodes(ctx context.Context, below, above *node, mount string) error {
 // trial publishes at a rate at the edge, and counts updates through the centre's API.
 func (c *chain) trial(ctx context.Context, rate int, duration time.Duration, latency bool) (arrivalStats, time.Duration, error) {
 	var seen arrivalStats
-	watcher, err := start("watcher", "-address", c.centre().at.API, "-dir", c.centre().dir, "-path", c.path+loadDevice, fmt.Sprintf("-latency=%v", latency), "-for", duration.String(),
+	watcher, err := start("watcher", "-address", c.centre().addresses.API, "-dir", c.centre().dir, "-path", c.path+loadDevice, fmt.Sprintf("-latency=%v", latency), "-for", duration.String(),
 		"-profile", c.profile)
 	if err != nil {
 		return seen, 0, err

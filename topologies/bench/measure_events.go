@@ -94,7 +94,7 @@ func measureEventStoreAt(ctx context.Context, above bool, duration time.Duration
 		pids = append(pids, n.pid())
 	}
 	edge := c.edge()
-	return runProducer(pids, duration, "events-producer", []string{"-address", edge.at.API, "-dir", edge.dir}, func(sent uint64) (found, arrived bool, err error) {
+	return runProducer(pids, duration, "events-producer", []string{"-address", edge.addresses.API, "-dir", edge.dir}, func(sent uint64) (found, arrived bool, err error) {
 		if !above {
 			late, err := edge.variable(ctx, "/events:unindexed")
 			return late == "0s", false, err

@@ -54,7 +54,7 @@ func siteLoadOf(o *options) (siteLoad, error) {
 		return l, err
 	case l.switches < 1:
 		return l, errors.New("-switches must be at least 1")
-	case l.every < time.Second || l.every%time.Second != 0 || !w.holdsWhole(l.every):
+	case l.every < time.Second || l.every%time.Second != 0 || !w.isMultipleOf(l.every):
 		return l, errors.New("-poll must be whole seconds, and -minutes a multiple of it")
 	}
 	return l, nil

@@ -107,7 +107,7 @@ func storeOf(n *node) (s metricsStore, err error) {
 	if err != nil {
 		return s, err
 	}
-	s = metricsStore{url: "https://" + n.at.API, token: string(token), pid: n.pid()}
+	s = metricsStore{url: "https://" + n.addresses.API, token: string(token), pid: n.pid()}
 	s.client, err = httpClient(filepath.Join(n.dir, "ca.pem"))
 	return s, err
 }

@@ -61,7 +61,7 @@ func (r *hqResult) run(ctx context.Context, o *options, steps ...func(context.Co
 	r.sites = o.sites
 	r.switches = o.switchesOr(hqSwitches)
 	r.every = cmp.Or(o.poll, time.Minute)
-	if min(r.sites, r.switches) < 1 || !r.holdsWhole(r.every) {
+	if min(r.sites, r.switches) < 1 || !r.isMultipleOf(r.every) {
 		return errors.New("-sites and -switches must be at least 1, and -minutes a multiple of -poll")
 	}
 
@@ -195,7 +195,7 @@ func (r *hqResult) report() {
 	fmt.Printf("P18 an HQ above %d sites of %d switches, polled every %s, in a window of %s; checkpoints come every %d minutes\n",
 		r.sites, r.switches, r.every, r.Duration, checkpointMinutes)
 	var hourly float64
-	if !r.holdsWhole(time.Hour) {
+	if !r.isMultipleOf(time.Hour) {
 		hourly = window{time.Hour}.daily(min(float64(r.sites*r.switches*switchVariables)*recentShare, recentBudget))
 	}
 	fmt.Printf("P18 hourly writes: %.2f GB a day are added to both, for a full recent copy that is saved outside the window\n", hourly)

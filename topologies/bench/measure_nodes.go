@@ -96,7 +96,7 @@ type node struct {
 	name           string
 	dir            string
 	user, password string
-	at             listenAddresses
+	addresses      listenAddresses
 	trees          apiv1connect.TreeServiceClient
 	events         apiv1connect.EventServiceClient
 	invitesTo      string // the address in its invitations, if not that of its listener for links
@@ -107,7 +107,7 @@ func startNode(ctx context.Context, parent, name, profile string, flags ...strin
 	return startNodeAt(ctx, anywhere, parent, name, profile, flags...)
 }
 
-func startNodeAt(ctx context.Context, on place, parent, name, profile string, flags ...string) (*node, error) {
+func startNodeAt(ctx context.Context, on placement, parent, name, profile string, flags ...string) (*node, error) {
 	n := &node{name: name, dir: filepath.Join(parent, name)}
 	made, err := server.Init(ctx, n.dir, name, nil)
 	if err != nil {
@@ -129,7 +129,7 @@ func (n *node) login(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	session, err := apiv1connect.NewSessionServiceClient(client, "https://"+n.at.API).Login(ctx, &apiv1.LoginRequest{Name: n.user, Password: n.password})
+	session, err := apiv1connect.NewSessionServiceClient(client, "https://"+n.addresses.API).Login(ctx, &apiv1.LoginRequest{Name: n.user, Password: n.password})
 	if err != nil {
 		return err
 	}
@@ -142,8 +142,8 @@ func (n *node) useToken(token string) error {
 	if err != nil {
 		return err
 	}
-	n.trees = apiv1connect.NewTreeServiceClient(client, "https://"+n.at.API, bearerOf(token))
-	n.events = apiv1connect.NewEventServiceClient(client, "https://"+n.at.API, bearerOf(token))
+	n.trees = apiv1connect.NewTreeServiceClient(client, "https://"+n.addresses.API, bearerOf(token))
+	n.events = apiv1connect.NewEventServiceClient(client, "https://"+n.addresses.API, bearerOf(token))
 	return os.WriteFile(filepath.Join(n.dir, "token"), []byte(token), 0o600)
 }
 
@@ -163,12 +163,12 @@ func (n *node) stop() { n.process.stop() }
 // awaitServing waits until the node answers.
 func (n *node) awaitServing() error {
 	if n.program == "" {
-		if err := n.readJSON(&n.at); err != nil {
+		if err := n.readJSON(&n.addresses); err != nil {
 			n.stop()
 			return err
 		}
 	}
-	if err := awaitListening(n.at.API); err != nil {
+	if err := awaitListening(n.addresses.API); err != nil {
 		n.stop()
 		return err
 	}
@@ -187,7 +187,7 @@ func (n *node) restart(ctx context.Context, profile string) (time.Duration, erro
 		n.kill()
 	}
 	began := time.Now()
-	if err := n.launch("-address", n.at.API, "-links", n.at.Links, "-profile", profile); err != nil {
+	if err := n.launch("-address", n.addresses.API, "-links", n.addresses.Links, "-profile", profile); err != nil {
 		return 0, err
 	}
 	if err := n.awaitServing(); err != nil {

@@ -141,7 +141,7 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 		name string
 		cpu  int
 	}{{"edge", observerCPU}, {"victim", victimCPU}} {
-		n, err := startNodeAt(ctx, place{cpu: at.cpu, real: at.cpu == victimCPU}, dir, at.name, o.profile)
+		n, err := startNodeAt(ctx, placement{cpu: at.cpu, realTime: at.cpu == victimCPU}, dir, at.name, o.profile)
 		if err != nil {
 			return nil, err
 		}
@@ -150,7 +150,7 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 	if err := s.chain.link(ctx, noiseLoad, loadGroup); err != nil {
 		return nil, err
 	}
-	if s.decoy, err = startNodeAt(ctx, place{cpu: victimCPU}, dir, "decoy", ""); err != nil {
+	if s.decoy, err = startNodeAt(ctx, placement{cpu: victimCPU}, dir, "decoy", ""); err != nil {
 		return nil, err
 	}
 	for _, n := range []*node{s.chain.centre(), s.decoy} {
@@ -158,7 +158,7 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 			return nil, err
 		}
 	}
-	if s.gauge, err = startGauge(s.chain, place{cpu: observerCPU}); err != nil {
+	if s.gauge, err = startGauge(s.chain, placement{cpu: observerCPU}); err != nil {
 		return nil, err
 	}
 	if s.hostileNode, err = startGenerator(dir, "hostile"); err != nil {
@@ -183,7 +183,7 @@ func startGenerator(dir, pkg string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, place{cpu: victimCPU}.applyTo(p.pid())
+	return p, placement{cpu: victimCPU}.applyTo(p.pid())
 }
 
 func (s *noiseScene) stop() {
@@ -286,8 +286,8 @@ func (s *noiseScene) invite(ctx context.Context, f *noiseEffect) error {
 	if f.control {
 		victim = s.decoy
 	}
-	n.API = victim.at.API
-	n.Links = victim.at.Links
+	n.API = victim.addresses.API
+	n.Links = victim.addresses.Links
 	n.Data = victim.dir
 	if n.Role == "" {
 		token, err := os.ReadFile(victim.dir + "/token")

@@ -37,12 +37,12 @@ func measureRoles(ctx context.Context, duration time.Duration, profile string) (
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	monitoring, err := startNodeAt(ctx, place{cpu: 0, real: true}, dir, "monitoring", profile)
+	monitoring, err := startNodeAt(ctx, placement{cpu: 0, realTime: true}, dir, "monitoring", profile)
 	if err != nil {
 		return nil, err
 	}
 	defer monitoring.stop()
-	reporting, err := startNodeAt(ctx, place{cpu: 1}, dir, "reporting", profile)
+	reporting, err := startNodeAt(ctx, placement{cpu: 1}, dir, "reporting", profile)
 	if err != nil {
 		return nil, err
 	}
@@ -88,8 +88,8 @@ func (c *chain) prepareRoles(ctx context.Context) error {
 // roleRound measures the monitoring server for one round.
 func (c *chain) roleRound(into map[string][]float64, readers bool, duration time.Duration) error {
 	if readers {
-		reader, err := start("reader", append(place{cpu: 1}.arguments(),
-			"-address", c.centre().at.API, "-dir", c.centre().dir, "-path", edgeMount+loadDevice)...)
+		reader, err := start("reader", append(placement{cpu: 1}.arguments(),
+			"-address", c.centre().addresses.API, "-dir", c.centre().dir, "-path", edgeMount+loadDevice)...)
 		if err != nil {
 			return err
 		}
@@ -98,8 +98,8 @@ func (c *chain) roleRound(into map[string][]float64, readers bool, duration time
 			return err
 		}
 	}
-	prober, err := start("prober", append(place{cpu: 1, real: true}.arguments(),
-		"-address", c.edge().at.API, "-dir", c.edge().dir, "-path", loadDevice, "-for", duration.String())...)
+	prober, err := start("prober", append(placement{cpu: 1, realTime: true}.arguments(),
+		"-address", c.edge().addresses.API, "-dir", c.edge().dir, "-path", loadDevice, "-for", duration.String())...)
 	if err != nil {
 		return err
 	}

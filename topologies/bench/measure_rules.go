@@ -16,7 +16,7 @@ const wantedRuleRate = 100_000
 
 type rulesResult struct{ indexed, unindexed float64 } // events a second
 
-var ruledLine = regexp.MustCompile(`index=(true|false)\S*\s.*?([0-9.]+) events/s`)
+var ruleRateLine = regexp.MustCompile(`index=(true|false)\S*\s.*?([0-9.]+) events/s`)
 
 func measureRules(ctx context.Context) (r *rulesResult, err error) {
 	run := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "Observe", "-benchtime", "3s", "-cpu", "1", "banyan/events/rules")
@@ -26,7 +26,7 @@ func measureRules(ctx context.Context) (r *rulesResult, err error) {
 		return nil, fmt.Errorf("the benchmark of rules, which needs the sources around: %w", err)
 	}
 	r = &rulesResult{}
-	for _, found := range ruledLine.FindAllStringSubmatch(string(out), -1) {
+	for _, found := range ruleRateLine.FindAllStringSubmatch(string(out), -1) {
 		rate, _ := strconv.ParseFloat(found[2], 64)
 		if found[1] == "true" {
 			r.indexed = rate

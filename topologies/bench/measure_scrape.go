@@ -120,7 +120,7 @@ func (r *scrapeResult) warmUp(ctx context.Context, n *node, targets []*apiv1.Edi
 	}
 	r.ours.url += "/prometheus"
 
-	idle, _ := writtenBy(n.pid()) // it fails if that is nothing; Prometheus is counted from its start
+	idle, _ := writtenBy(n.pid()) // It fails if nothing was written. Prometheus is counted from its start.
 	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: targets}); err != nil {
 		return err
 	}
@@ -199,9 +199,9 @@ func (s *scraper) observe(end time.Time) error {
 	}
 
 	after, failure := cpu(s.pid)
-	written, uncounted := writtenBy(s.pid)
+	written, writtenErr := writtenBy(s.pid)
 	s.used, s.written = after-before, written-writtenBefore
-	return errors.Join(err, failure, uncounted)
+	return errors.Join(err, failure, writtenErr)
 }
 
 // verify counts the stored samples of the measurement, and compares the last values with those served.
@@ -281,8 +281,8 @@ func (r *scrapeResult) share(s *scraper) float64 {
 	return s.used.Seconds()/r.lasted.Seconds() + s.compaction.used.Seconds()/s.compaction.period.Seconds()
 }
 
-// perNewSeries returns the bytes that a series wrote until the measurement, less those of the samples
-// since the last one arrived.
+// perNewSeries returns the bytes written per series before the measurement, minus the bytes of the
+// samples scraped during the warm-up.
 func (r *scrapeResult) perNewSeries(s *scraper) float64 {
 	samples := s.written * scrapeWarmUp.Seconds() / r.lasted.Seconds()
 	return (s.writtenAtFirst - samples) / (mockHosts * mockHostSeries)

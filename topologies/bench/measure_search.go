@@ -19,8 +19,8 @@ import (
 const (
 	defaultSearchEvents = 5_000_000  // events, of all nodes
 	targetSearchEvents  = 50_000_000 // the targets apply to this many
-	searchTimes         = 300
-	indexedWithin       = time.Hour
+	searchRepeats       = 300
+	indexTimeout        = time.Hour
 )
 
 // searches are the queries, with their p99 targets.
@@ -36,7 +36,7 @@ var searches = []struct {
 // The count by source over an hour of 400,000 events, and its target.
 const (
 	countedEvents = 400_000
-	countBar      = 200 * time.Millisecond
+	countTarget   = 200 * time.Millisecond
 )
 
 // fillStats records how the events were generated.
@@ -50,17 +50,17 @@ type fillStats struct {
 
 type searchResult struct {
 	fillStats
-	waited  [][]time.Duration
-	missing int // nodes that did not answer in time, of all searches
-	counts  []time.Duration
-	counted uint64 // events each time
+	latencies [][]time.Duration
+	missing   int // nodes that did not answer in time, of all searches
+	counts    []time.Duration
+	counted   uint64 // events each time
 }
 
 // measureSearch searches events that it generates, or that an earlier run left in a directory.
 func measureSearch(ctx context.Context, o *options) (*searchResult, error) {
 	r := &searchResult{}
-	if made := filepath.Join(o.data, "made.json"); o.data != "" {
-		star, err := resumeStar(ctx, made, o.profile, &r.fillStats)
+	if manifest := filepath.Join(o.data, "made.json"); o.data != "" {
+		star, err := resumeStar(ctx, manifest, o.profile, &r.fillStats)
 		defer star.stop()
 		if err != nil {
 			return nil, fmt.Errorf("what was made in %s; remove it to make it anew: %w", o.data, err)
@@ -85,16 +85,16 @@ func measureSearch(ctx context.Context, o *options) (*searchResult, error) {
 
 func (c *chain) measure(ctx context.Context, r *searchResult) error {
 	for i := range searches {
-		waited, missing, err := c.search(ctx, searches[i].filter)
+		latencies, missing, err := c.search(ctx, searches[i].filter)
 		if err != nil {
 			return fmt.Errorf("%s: %w", searches[i].what, err)
 		}
-		r.waited, r.missing = append(r.waited, waited), r.missing+missing
+		r.latencies, r.missing = append(r.latencies, latencies), r.missing+missing
 	}
 	return c.count(ctx, r)
 }
 
-// startStar starts a centre, the last one, and three nodes below it.
+// startStar starts three nodes and a centre above them. The centre is the last node of the chain.
 func startStar(ctx context.Context, dir, profile string) (*chain, error) {
 	c := &chain{}
 	for _, name := range []string{"north", "south", "west", "centre"} {
@@ -123,22 +123,22 @@ func startStar(ctx context.Context, dir, profile string) (*chain, error) {
 // fill stores each node's share of the events, two nodes at a time, and waits until all are indexed.
 func (c *chain) fill(ctx context.Context, events int, f *fillStats) error {
 	f.Events, f.Began = events, time.Now()
-	free, problems := make(chan struct{}, 2), make([]error, len(c.nodes))
+	slots, errs := make(chan struct{}, 2), make([]error, len(c.nodes))
 	var work sync.WaitGroup
 	for i, n := range c.nodes {
 		work.Go(func() {
-			free <- struct{}{}
-			defer func() { <-free }()
-			producer, err := start("events-producer", "-address", n.at.API, "-dir", n.dir, "-events", fmt.Sprint(events/len(c.nodes)))
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			producer, err := start("events-producer", "-address", n.addresses.API, "-dir", n.dir, "-events", fmt.Sprint(events/len(c.nodes)))
 			if err == nil {
 				err = producer.readJSON(&publisherReport{})
 				producer.stop()
 			}
-			problems[i] = err
+			errs[i] = err
 		})
 	}
 	work.Wait()
-	if err := errors.Join(problems...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 	f.Ended = time.Now()
@@ -153,34 +153,34 @@ func (c *chain) fill(ctx context.Context, events int, f *fillStats) error {
 func (c *chain) awaitIndexes(ctx context.Context) error {
 	began := time.Now()
 	for _, n := range c.nodes {
-		for late := ""; late != "0s"; time.Sleep(100 * time.Millisecond) {
+		for lag := ""; lag != "0s"; time.Sleep(100 * time.Millisecond) {
 			var err error
-			if late, err = n.variable(ctx, "/events:unindexed"); err != nil {
+			if lag, err = n.variable(ctx, "/events:unindexed"); err != nil {
 				return err
 			}
-			if time.Since(began) > indexedWithin {
-				return fmt.Errorf("the words of %s are not indexed: the oldest one that is not has waited for %s", n.name, late)
+			if time.Since(began) > indexTimeout {
+				return fmt.Errorf("the words of %s are not indexed: the oldest one that is not has waited for %s", n.name, lag)
 			}
 		}
 	}
 	return nil
 }
 
-func (c *chain) search(ctx context.Context, filter *apiv1.EventFilter) (waited []time.Duration, missing int, err error) {
+func (c *chain) search(ctx context.Context, filter *apiv1.EventFilter) (latencies []time.Duration, missing int, err error) {
 	q := &apiv1.SearchRequest{Filter: filter, Newest: true, Limit: 100}
-	for range searchTimes {
+	for range searchRepeats {
 		began := time.Now()
 		answer, err := c.centre().events.Search(ctx, q)
 		if err != nil {
 			return nil, 0, err
 		}
-		waited, missing = append(waited, time.Since(began)), missing+len(answer.GetMissing())
+		latencies, missing = append(latencies, time.Since(began)), missing+len(answer.GetMissing())
 		if len(answer.GetEvents()) != 100 {
 			return nil, 0, fmt.Errorf("%d events were found, not 100", len(answer.GetEvents()))
 		}
 	}
-	slices.Sort(waited)
-	return waited, missing, nil
+	slices.Sort(latencies)
+	return latencies, missing, nil
 }
 
 // count counts an hour's worth of events by source.
@@ -189,7 +189,7 @@ func (c *chain) count(ctx context.Context, r *searchResult) error {
 	from := r.Began.Add(lasted / 3)
 	until := from.Add(time.Duration(float64(lasted) * min(1, countedEvents/float64(r.Events))))
 	q := &apiv1.CountRequest{By: "source", From: from.UTC().Format(time.RFC3339Nano), Until: until.UTC().Format(time.RFC3339Nano)}
-	for range searchTimes / 3 {
+	for range searchRepeats / 3 {
 		began := time.Now()
 		answer, err := c.centre().events.Count(ctx, q)
 		if err != nil {
@@ -213,13 +213,13 @@ func (r *searchResult) verdict(inTime bool) string {
 }
 
 func (r *searchResult) report() {
-	for i, waited := range r.waited {
-		p99 := waited[len(waited)*99/100]
+	for i, latencies := range r.latencies {
+		p99 := latencies[len(latencies)*99/100]
 		fmt.Printf("SEARCH  %s of %d events on 4 nodes, asked at the centre: %.1f ms at the median, p99 %.1f ms, %d answers missed (bar: %d ms at 50 million): %s\n",
-			searches[i].what, r.Events, micros(waited[len(waited)/2])/1e3, micros(p99)/1e3, r.missing, searches[i].bar.Milliseconds(), r.verdict(p99 <= searches[i].bar))
+			searches[i].what, r.Events, micros(latencies[len(latencies)/2])/1e3, micros(p99)/1e3, r.missing, searches[i].bar.Milliseconds(), r.verdict(p99 <= searches[i].bar))
 	}
 	p99 := r.counts[len(r.counts)*99/100]
 	fmt.Printf("SEARCH  %d of them counted by source: %.1f ms at the median, p99 %.1f ms (bar: %d ms for 400,000 of 50 million): %s\n", r.counted, micros(r.counts[len(r.counts)/2])/1e3, micros(p99)/1e3,
-		countBar.Milliseconds(), r.verdict(p99 <= countBar))
+		countTarget.Milliseconds(), r.verdict(p99 <= countTarget))
 	fmt.Printf("SEARCH  until the words of the last event were indexed: %s after it was kept\n", r.Index.Round(100*time.Millisecond))
 }

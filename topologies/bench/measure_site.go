@@ -20,7 +20,7 @@ const (
 	wantedSampleDays = 14
 	wantedHourlyDays = 396 // 13 months
 	wantedStop       = 10 * time.Second
-	// switchVariables is the least that a switch has: 48 for each port.
+	// switchVariables is the minimum number of variables of a switch: 48 for each port.
 	switchVariables = 48 * 48
 )
 
@@ -106,7 +106,7 @@ func (r *siteRun) measure(ctx context.Context, dir string, o *options) error {
 	return err
 }
 
-// inspect asks a node what it records.
+// inspect reads the node's series and gap counts, and times a query.
 func (r *siteRun) inspect(ctx context.Context, n *node) (err error) {
 	if r.series, err = recordedSeries(ctx, n); err != nil {
 		return err

@@ -45,7 +45,7 @@ type sitesResult struct {
 	few, many           sitesSize
 	assignment, restart phase
 	drops, outages      float64
-	pages               int // alerts on links after the restart
+	linkAlerts          int // alerts on links after the restart
 }
 
 func measureSites(ctx context.Context, o *options) (*sitesResult, error) {
@@ -174,7 +174,7 @@ func (r *sitesResult) measureRestart(ctx context.Context) error {
 		return err
 	}
 
-	if r.pages, err = r.hq.alertsSince(ctx, began, r.linkDefinitions()...); err != nil {
+	if r.linkAlerts, err = r.hq.alertsSince(ctx, began, r.linkDefinitions()...); err != nil {
 		return err
 	}
 	return r.countOutages(ctx)
@@ -183,7 +183,7 @@ func (r *sitesResult) measureRestart(ctx context.Context) error {
 func (r *sitesResult) report() {
 	fmt.Printf("P21 an HQ above %d probes, half of them tenants', that each poll a switch, a UPS and a server every %s\n", r.many.probes, r.every)
 	fmt.Printf("P21 links were stale %.0f times and dropped %.0f times, with %d alerts on links after the restart (target: none): %s\n",
-		r.outages, r.drops, r.pages, verdictOf(r.outages == 0 && r.drops == 0 && r.pages == 0))
+		r.outages, r.drops, r.linkAlerts, verdictOf(r.outages == 0 && r.drops == 0 && r.linkAlerts == 0))
 
 	for _, size := range []*sitesSize{&r.few, &r.many} {
 		p99 := size.delays[(len(size.delays)*99-1)/100]

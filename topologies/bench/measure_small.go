@@ -143,7 +143,7 @@ func (r *smallResult) measure(ctx context.Context, p *smallProbe, every time.Dur
 	if err := p.edge().poll(ctx, site, every); err != nil {
 		return err
 	}
-	err = r.hold(ctx, p, every)
+	err = r.runSteady(ctx, p, every)
 	if p.limit.hasEnded() {
 		return fmt.Errorf("the probe has not survived %d switches; it reached %.0f MiB", r.switches, mebibytes(p.limit.peak.Load()))
 	}
@@ -153,8 +153,8 @@ func (r *smallResult) measure(ctx context.Context, p *smallProbe, every time.Dur
 	return r.gradual.measure(ctx, p, switchesAtATime)
 }
 
-// hold lets the probe run, and then adds the work that a day brings besides polling.
-func (r *smallResult) hold(ctx context.Context, p *smallProbe, every time.Duration) error {
+// runSteady lets the probe run, and then adds the load of a typical day besides polling.
+func (r *smallResult) runSteady(ctx context.Context, p *smallProbe, every time.Duration) error {
 	probe := p.edge()
 	select {
 	case <-p.limit.ended:
@@ -189,7 +189,8 @@ func (r *smallResult) hold(ctx context.Context, p *smallProbe, every time.Durati
 	return err
 }
 
-// applyPeakLoad has a node make a backup with history, sum the traffic of all ports and take logins, all at once.
+// applyPeakLoad makes a node run a backup with history, a query over all ports and several logins
+// concurrently.
 func applyPeakLoad(ctx context.Context, n *node) error {
 	s, err := storeOf(n)
 	if err != nil {

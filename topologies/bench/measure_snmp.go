@@ -214,7 +214,7 @@ func (r *snmpResult) measureExporter(ctx context.Context, dir string, switches [
 	return work.Wait()
 }
 
-// scrapeSwitch asks as Prometheus does: over a kept connection, and for a compressed answer.
+// scrapeSwitch scrapes as Prometheus does: over a persistent connection, with compression.
 func scrapeSwitch(ctx context.Context, exporter string, d *refsite.Device) error {
 	text, err := fetch(ctx, http.DefaultClient, "http://"+exporter+"/snmp?module=if_mib&target="+d.Address(), http.Header{})
 	if err == nil && strings.Count(text, "\nifXEntry6{") != 48 {

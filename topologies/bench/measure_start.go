@@ -23,7 +23,7 @@ const (
 	startRounds        = 5
 	createStallTimeout = 3 * time.Minute  // without one more device
 	saveTime           = 35 * time.Second // until last values are saved
-	answerTime         = time.Minute
+	responseTimeout    = time.Minute
 	idleSettle         = 30 * time.Second
 	allowedIdleNode    = 80 << 20
 )
@@ -132,11 +132,11 @@ func (r *startResult) measureStarts(ctx context.Context, dir, program, profile s
 func (n *node) profileStart(ctx context.Context, address, profile string) error {
 	defer n.stop()
 	n.program = ""
-	_, _, err := n.restartUntil(ctx, address, "-address", n.at.API, "-links", n.at.Links, "-profile", profile)
+	_, _, err := n.restartUntil(ctx, address, "-address", n.addresses.API, "-links", n.addresses.Links, "-profile", profile)
 	return err
 }
 
-// startProduct makes a node and runs the product's program for it.
+// startProduct initializes a node and runs it with the given banyan binary.
 func startProduct(ctx context.Context, parent, name, program string) (*node, error) {
 	return startLogging(ctx, parent, name, program, "warn")
 }
@@ -156,12 +156,12 @@ func startLogging(ctx context.Context, parent, name, program, level string) (*no
 		return nil, err
 	}
 	n.user, n.password = admin.User, admin.Password
-	for _, address := range []*string{&n.at.API, &n.at.Links} {
+	for _, address := range []*string{&n.addresses.API, &n.addresses.Links} {
 		if *address, err = freeAddress(); err != nil {
 			return nil, err
 		}
 	}
-	config := fmt.Sprintf("name: %s\ndata: .\nlisteners: {api: %q, links: %q}\nlog: {level: %s}\n", name, n.at.API, n.at.Links, level)
+	config := fmt.Sprintf("name: %s\ndata: .\nlisteners: {api: %q, links: %q}\nlog: {level: %s}\n", name, n.addresses.API, n.addresses.Links, level)
 	if err := os.WriteFile(filepath.Join(n.dir, "node.yaml"), []byte(config), 0o600); err != nil {
 		return nil, err
 	}
@@ -174,20 +174,20 @@ func startLogging(ctx context.Context, parent, name, program, level string) (*no
 	if err := n.login(ctx); err != nil {
 		return nil, err
 	}
-	// A session ends with the node; a token is known again as soon as the node answers.
-	made, err := n.call(ctx, "/users/"+n.user, "create_token", map[string]string{"name": "bench"})
+	// Sessions are lost in a restart, but a token is valid as soon as the node responds again.
+	result, err := n.call(ctx, "/users/"+n.user, "create_token", map[string]string{"name": "bench"})
 	if err != nil {
 		return nil, err
 	}
-	return n, n.useToken(made["token"])
+	return n, n.useToken(result["token"])
 }
 
 // populate creates devices at the edge, one by one, until the centre has a number of contexts. It
 // returns an address at the edge from the last device.
 func (c *chain) populate(ctx context.Context, contexts int) (last string, err error) {
-	for made := 0; made < contexts; made += startDevice {
-		device := fmt.Sprintf("/devices/load-%03d", made/startDevice)
-		groups := min(startDevice, contexts-made)
+	for created := 0; created < contexts; created += startDevice {
+		device := fmt.Sprintf("/devices/load-%03d", created/startDevice)
+		groups := min(startDevice, contexts-created)
 		_, err := c.edge().trees.Create(ctx, &apiv1.CreateRequest{Path: device, Kind: "simulator", Texts: map[string]string{
 			"points": fmt.Sprint(groups * startPoints), "group_size": fmt.Sprint(startPoints), "poll_interval": "1h", "timeout": "1m",
 		}})
@@ -205,8 +205,8 @@ func (c *chain) populate(ctx context.Context, contexts int) (last string, err er
 // awaitValue waits until the node serves the value at an address.
 func (n *node) awaitValue(ctx context.Context, address string, timeout time.Duration) (time.Duration, error) {
 	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
-		one, cancel := context.WithTimeout(ctx, 10*time.Second)
-		_, err := n.trees.Get(one, &apiv1.GetRequest{Address: address})
+		attemptCtx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		_, err := n.trees.Get(attemptCtx, &apiv1.GetRequest{Address: address})
 		cancel()
 		switch {
 		case err == nil:
@@ -225,7 +225,7 @@ func (n *node) restartUntil(ctx context.Context, address string, arguments ...st
 	if err := n.launch(arguments...); err != nil {
 		return 0, 0, err
 	}
-	if _, err := n.awaitValue(ctx, address, answerTime); err != nil {
+	if _, err := n.awaitValue(ctx, address, responseTimeout); err != nil {
 		return 0, 0, err
 	}
 	took = time.Since(began)

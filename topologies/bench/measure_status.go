@@ -142,10 +142,10 @@ func (r *statusResult) report() {
 	}
 	p95 := func(delays []float64) float64 { return slices.Sorted(slices.Values(delays))[len(delays)*95/100] }
 	rate := float64(r.Served) / r.Took.Seconds()
-	heldRate := r.Failed == 0 && rate >= 0.98*statusRate
+	sustained := r.Failed == 0 && rate >= 0.98*statusRate
 	fmt.Printf("STATUS %.0f requests a second for a page of %d services: %d served, %d failed; the node used %.2f of a CPU\n",
 		rate, statusServices, r.Served, r.Failed, r.cpu.Seconds()/r.Took.Seconds())
 	fmt.Printf("STATUS %d alerts took %.2f ms at the median and %.2f ms at p95; %d without visitors took %.2f ms and %.2f ms (%.2f of the median; target: 1.1): %s\n",
 		len(r.busy), median(r.busy), p95(r.busy), len(r.quiet), median(r.quiet), p95(r.quiet), median(r.busy)/median(r.quiet),
-		verdictOf(noSlower(r.busy, r.quiet) && heldRate))
+		verdictOf(noSlower(r.busy, r.quiet) && sustained))
 }

@@ -24,7 +24,7 @@ const (
 )
 
 type steadyResult struct {
-	highest, held     float64 // lines a second
+	highest, achieved float64 // lines a second
 	lines             int
 	took, cpu         time.Duration
 	backlog, resident []float64 // MiB, once a second
@@ -56,7 +56,7 @@ func measureSteady(ctx context.Context, o *options) (*steadyResult, error) {
 		}
 		r.highest = float64(lines) / indexed.Seconds()
 
-		if err := r.hold(ctx, n, address, text, steadyRounds*o.lasts); err != nil {
+		if err := r.runSteady(ctx, n, address, text, steadyRounds*o.lasts); err != nil {
 			return err
 		}
 		if err := awaitMetric(ctx, n, metricLinesStored, func(count float64) bool { return count >= float64(lines+r.lines) }); err != nil {
@@ -66,8 +66,8 @@ func measureSteady(ctx context.Context, o *options) (*steadyResult, error) {
 	})
 }
 
-// hold sends lines at the steady rate, and watches the node meanwhile.
-func (r *steadyResult) hold(ctx context.Context, n *node, address, text string, duration time.Duration) error {
+// runSteady sends lines at the steady rate, and watches the node meanwhile.
+func (r *steadyResult) runSteady(ctx context.Context, n *node, address, text string, duration time.Duration) error {
 	before, _ := cpu(n.pid())
 	began := time.Now()
 	work, ctx := errgroup.WithContext(ctx)
@@ -79,8 +79,8 @@ func (r *steadyResult) hold(ctx context.Context, n *node, address, text string, 
 	work.Go(func() error {
 		for time.Since(began) < duration {
 			backlog, err := metricOf(ctx, n, metricBacklog)
-			resident, _, another := memory(n.pid())
-			if err := errors.Join(err, another, pause(ctx, time.Second)); err != nil {
+			resident, _, memoryErr := memory(n.pid())
+			if err := errors.Join(err, memoryErr, pause(ctx, time.Second)); err != nil {
 				return err
 			}
 			r.backlog, r.resident = append(r.backlog, backlog/(1<<20)), append(r.resident, float64(resident>>20))
@@ -90,7 +90,7 @@ func (r *steadyResult) hold(ctx context.Context, n *node, address, text string, 
 
 	err := work.Wait()
 	after, _ := cpu(n.pid())
-	r.cpu, r.held = after-before, float64(r.lines)/r.took.Seconds()
+	r.cpu, r.achieved = after-before, float64(r.lines)/r.took.Seconds()
 	return err
 }
 
@@ -124,18 +124,18 @@ func sendPaced(ctx context.Context, name, address string, rate float64, duration
 }
 
 // thirds applies a function to each third of the samples.
-func thirds(samples []float64, of func([]float64) float64) (each [3]float64) {
+func thirds(samples []float64, aggregate func([]float64) float64) (each [3]float64) {
 	for i := range each {
 		from := i * len(samples) / 3
-		each[i] = of(samples[from:max((i+1)*len(samples)/3, from+1)])
+		each[i] = aggregate(samples[from:max((i+1)*len(samples)/3, from+1)])
 	}
 	return each
 }
 
 func (r *steadyResult) report() {
 	fmt.Printf("STEADY  %d lines in %s, all counted: %.0f/s, %.0f %% of the highest rate of %.0f/s, %.1f us of CPU time each (target: %.0f %%): %s\n",
-		r.lines, r.took.Round(time.Second), r.held, 100*r.held/r.highest, r.highest, micros(r.cpu)/float64(r.lines), 100*steadyShare,
-		verdictOf(r.held >= 0.99*steadyShare*r.highest))
+		r.lines, r.took.Round(time.Second), r.achieved, 100*r.achieved/r.highest, r.highest, micros(r.cpu)/float64(r.lines), 100*steadyShare,
+		verdictOf(r.achieved >= 0.99*steadyShare*r.highest))
 
 	backlog, resident := thirds(r.backlog, slices.Max), thirds(r.resident, median)
 	fmt.Printf("STEADY  largest compaction backlog in each third: %.0f MiB (target: the last within one segment of the first): %s\n",

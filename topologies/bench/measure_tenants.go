@@ -123,11 +123,11 @@ func addTenants(ctx context.Context, front *node, count int) (tokens []string, e
 			return nil, err
 		}
 		if i%max(count/tenantVisited, 1) == 0 {
-			made, err := front.call(ctx, path(i)+"/users", "create_token", map[string]string{"name": "admin"})
+			result, err := front.call(ctx, path(i)+"/users", "create_token", map[string]string{"name": "admin"})
 			if err != nil {
 				return nil, err
 			}
-			tokens = append(tokens, made["token"])
+			tokens = append(tokens, result["token"])
 		}
 	}
 	fmt.Fprintf(os.Stderr, "  %d tenants are placed\n", count)
@@ -154,7 +154,7 @@ func addTenants(ctx context.Context, front *node, count int) (tokens []string, e
 
 // restGet reads a REST resource of a node.
 func restGet(ctx context.Context, client *http.Client, n *node, token, resource string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+n.at.API+"/api/v1/"+resource, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+n.addresses.API+"/api/v1/"+resource, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -174,8 +174,8 @@ func restGet(ctx context.Context, client *http.Client, n *node, token, resource 
 // awaitDevices waits until the front node shows all devices as working.
 func awaitDevices(ctx context.Context, front *node, want int) error {
 	client, err := httpClient(filepath.Join(front.dir, "ca.pem"))
-	token, unread := os.ReadFile(filepath.Join(front.dir, "token"))
-	if err = errors.Join(err, unread); err != nil {
+	token, readErr := os.ReadFile(filepath.Join(front.dir, "token"))
+	if err = errors.Join(err, readErr); err != nil {
 		return err
 	}
 	for began := time.Now(); ; time.Sleep(time.Second) {

@@ -144,13 +144,13 @@ func withPair(ctx context.Context, transport, profile string, do func(*chain) er
 		}
 
 		centre := c.centre()
-		centre.invitesTo = centre.at.Links
+		centre.invitesTo = centre.addresses.Links
 		if transport == peering.TransportWebSocket {
 			address, err := freeAddress()
 			if err != nil {
 				return err
 			}
-			nginx, err := startNginx(dir, address, centre.at.HTTP)
+			nginx, err := startNginx(dir, address, centre.addresses.HTTP)
 			if err != nil {
 				return err
 			}

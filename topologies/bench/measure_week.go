@@ -25,7 +25,7 @@ const (
 	weekPart = 30 * time.Minute
 )
 
-// The first query is judged. The second needs every sample.
+// Only the first query is compared with the target. The second reads every sample.
 var weekQueries = []string{`1 - free_bytes{%[1]s} / size_bytes{%[1]s}`, `avg_over_time(free_bytes{%[1]s}[10m])`}
 
 type weekResult struct {
@@ -90,13 +90,14 @@ func (r *weekResult) measureNodes(ctx context.Context, dir string, o *options, e
 		weekChart{site, hall, weekHosts, &r.ours}, weekChart{hq, hall, weekHosts, &r.atHQ}, weekChart{hq, "", manyWeekHosts, &r.manyAtHQ})
 }
 
-// settle waits until the process has been nearly idle for a while, and so has compacted what it got.
+// settle waits until the process has been nearly idle for a while, which means that compaction has
+// finished.
 func (s metricsStore) settle() error {
 	_, err := s.quietFor(15 * time.Second)
 	return err
 }
 
-// quietFor waits until the process has been nearly idle for so long, and returns its CPU time.
+// quietFor waits until the process has been nearly idle for the duration, and returns its CPU time.
 func (s metricsStore) quietFor(quiet time.Duration) (time.Duration, error) {
 	for before := -quiet; ; time.Sleep(quiet) {
 		used, err := cpu(s.pid)
@@ -107,7 +108,8 @@ func (s metricsStore) quietFor(quiet time.Duration) (time.Duration, error) {
 	}
 }
 
-// writeWeek sends the memory of some hosts, which moves by pages. One scrape in five is a little late.
+// writeWeek writes a week of memory metrics for weekHosts hosts. Free memory changes in whole pages,
+// and one scrape in five is slightly late.
 func (s metricsStore) writeWeek(ctx context.Context, firstHost int, end time.Time) error {
 	rng, free := rand.New(rand.NewPCG(1, uint64(firstHost))), make([]int, weekHosts)
 	for from := end.Add(-week); from.Before(end); from = from.Add(weekPart) {
@@ -138,7 +140,7 @@ func hostSeries(name string, host int, samples []prompb.Sample) prompb.TimeSerie
 
 // weekChart is the hosts that a matcher selects at a server.
 type weekChart struct {
-	at      metricsStore
+	store   metricsStore
 	matcher string
 	hosts   int
 	times   *[]weekTimes // for each of weekQueries
@@ -171,20 +173,20 @@ func (c weekChart) time(ctx context.Context, text string, end time.Time, into *w
 		"step": {fmt.Sprint(week.Seconds() / weekSteps)},
 	}.Encode()
 
-	before, err := cpu(c.at.pid)
+	before, err := cpu(c.store.pid)
 	if err != nil {
 		return err
 	}
 
 	const pointBytes = 25 // at least
 	began := time.Now()
-	size, err := c.at.do(ctx, path, nil)
+	size, err := c.store.do(ctx, path, nil)
 	if err == nil && size < c.hosts*weekSteps*pointBytes {
 		err = fmt.Errorf("%s: the answer has only %d bytes", text, size)
 	}
 	into.took = append(into.took, time.Since(began).Seconds()*1000)
 
-	after, failure := cpu(c.at.pid)
+	after, failure := cpu(c.store.pid)
 	into.used += after - before
 	return errors.Join(err, failure)
 }

@@ -31,8 +31,8 @@ const (
 // mqttConn is a connection to a broker.
 type mqttConn struct {
 	net.Conn
-	from *bufio.Reader
-	to   *bufio.Writer
+	reader *bufio.Reader
+	writer *bufio.Writer
 }
 
 func newMQTTConn(conn net.Conn, buffer int) *mqttConn {
@@ -61,7 +61,7 @@ func (c *mqttConn) roundTrip(kind byte, body []byte, answer byte) error {
 	if err := c.send(kind, body); err != nil {
 		return err
 	}
-	if err := c.to.Flush(); err != nil {
+	if err := c.writer.Flush(); err != nil {
 		return err
 	}
 	got, body, err := c.next(nil)
@@ -74,26 +74,26 @@ func (c *mqttConn) roundTrip(kind byte, body []byte, answer byte) error {
 
 func (c *mqttConn) send(kind byte, body []byte) error {
 	head := [5]byte{kind}
-	_, err := c.to.Write(binary.AppendUvarint(head[:1], uint64(len(body))))
+	_, err := c.writer.Write(binary.AppendUvarint(head[:1], uint64(len(body))))
 	if err == nil {
-		_, err = c.to.Write(body)
+		_, err = c.writer.Write(body)
 	}
 	return err
 }
 
 // next reads the next packet, using buffer for its body if it fits.
 func (c *mqttConn) next(buffer []byte) (kind byte, body []byte, err error) {
-	if kind, err = c.from.ReadByte(); err != nil {
+	if kind, err = c.reader.ReadByte(); err != nil {
 		return 0, nil, err
 	}
-	size, err := binary.ReadUvarint(c.from)
+	size, err := binary.ReadUvarint(c.reader)
 	if err != nil || size > 1<<20 {
 		return 0, nil, errors.Join(err, errors.New("the packet is damaged"))
 	}
 	if uint64(cap(buffer)) < size {
 		buffer = make([]byte, size)
 	}
-	_, err = io.ReadFull(c.from, buffer[:size])
+	_, err = io.ReadFull(c.reader, buffer[:size])
 	return kind, buffer[:size], err
 }
 
@@ -123,12 +123,12 @@ func runMQTTPublisher(o *options) error {
 			}
 		}
 		if o.rate > 0 && o.rate <= 10_000 {
-			if err := conn.to.Flush(); err != nil {
+			if err := conn.writer.Flush(); err != nil {
 				return err
 			}
 		}
 	}
-	if err := conn.to.Flush(); err != nil {
+	if err := conn.writer.Flush(); err != nil {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(publisherReport{Sent: sent, Seconds: time.Since(began).Seconds()})
@@ -140,9 +140,9 @@ func runMQTTSubscriber(o *options) error {
 	if err != nil {
 		return err
 	}
-	var over atomic.Bool
+	var closing atomic.Bool
 	defer func() {
-		over.Store(true)
+		closing.Store(true)
 		_ = conn.Close()
 	}()
 	if err := conn.roundTrip(mqttSubscribe, append(append([]byte{0, 1}, mqttText("bench/#")...), 0), mqttSubscribed); err != nil {
@@ -151,10 +151,10 @@ func runMQTTSubscriber(o *options) error {
 	fmt.Println("ready")
 	seen := newTally(o.latency, o.lasts)
 	go func() {
-		room := make([]byte, 1<<10)
+		buffer := make([]byte, 1<<10)
 		for {
-			kind, body, err := conn.next(room)
-			if err != nil && over.Load() {
+			kind, body, err := conn.next(buffer)
+			if err != nil && closing.Load() {
 				return
 			}
 			if err != nil {

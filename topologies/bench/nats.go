@@ -84,7 +84,7 @@ func setAddress(address string, host *string, port *int) error {
 	return err
 }
 
-// natsTLS reads the throw-away certificate that both servers share, making it where it is missing.
+// natsTLS reads the throw-away certificate that both servers share. It creates one if none exists.
 func natsTLS(dir string) (tls.Certificate, *x509.CertPool, error) {
 	file := filepath.Join(dir, "nats.pem")
 	if _, err := os.Stat(file); err != nil {

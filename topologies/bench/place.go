@@ -9,28 +9,28 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// place is the CPU affinity and priority of a process.
-type place struct {
-	cpu  int  // -1 for any
-	real bool // real-time priority
+// placement is the CPU affinity and priority of a process.
+type placement struct {
+	cpu      int  // -1 for any
+	realTime bool // real-time priority
 }
 
 // anywhere is the default: no affinity and normal priority.
-var anywhere = place{cpu: -1}
+var anywhere = placement{cpu: -1}
 
-func (p place) arguments() []string {
-	return []string{"-cpu", strconv.Itoa(p.cpu), "-real=" + strconv.FormatBool(p.real)}
+func (p placement) arguments() []string {
+	return []string{"-cpu", strconv.Itoa(p.cpu), "-real=" + strconv.FormatBool(p.realTime)}
 }
 
 // applyToSelf applies the place to all threads of this process; new threads inherit it.
-func (p place) applyToSelf() error {
+func (p placement) applyToSelf() error {
 	if p == anywhere {
 		return nil
 	}
 	if p.cpu >= 0 {
 		runtime.GOMAXPROCS(1) // as if the process had started on one CPU; a second thread would spin
 	}
-	if p.real {
+	if p.realTime {
 		// A spinning thread would starve the one that it waits for, so server.KeepAnswering must add
 		// none.
 		if err := os.Setenv("GOMAXPROCS", "1"); err != nil {
@@ -53,7 +53,7 @@ func (p place) applyToSelf() error {
 				return fmt.Errorf("running on processor %d: %w", p.cpu, err)
 			}
 		}
-		if p.real {
+		if p.realTime {
 			if err := unix.SchedSetAttr(id, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 10}, 0); err != nil {
 				return fmt.Errorf("taking a real-time priority, which needs root: %w", err)
 			}
@@ -63,7 +63,7 @@ func (p place) applyToSelf() error {
 }
 
 // applyTo applies the place to another process, just after its start.
-func (p place) applyTo(pid int) error {
+func (p placement) applyTo(pid int) error {
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 	if err != nil {
 		return err

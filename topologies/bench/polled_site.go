@@ -30,7 +30,7 @@ type portCount struct {
 	NotCurrent int `json:"not_current"`
 }
 
-// ports asks what `banyan ports` asks.
+// ports makes the same request as `banyan ports`.
 func (n *node) ports(ctx context.Context) (count portCount, err error) {
 	s, err := storeOf(n)
 	if err != nil {
@@ -45,7 +45,8 @@ func (n *node) ports(ctx context.Context) (count portCount, err error) {
 	return count, err
 }
 
-// awaitPorts waits until a node lists the ports of so many switches, all with current rates.
+// awaitPorts waits until a node lists the ports of the given number of switches, all with current
+// rates.
 func (n *node) awaitPorts(ctx context.Context, switches int, timeout time.Duration) error {
 	for began := time.Now(); ; {
 		count, err := n.ports(ctx)

@@ -86,7 +86,7 @@ func (p *optionProbe) totals(ctx context.Context) (u optionUsage, err error) {
 	return u, err
 }
 
-// create makes the context of an option, of which a variable counts what it has handled.
+// create creates the context of an option. The variable named counter holds how much it has handled.
 func (p *optionProbe) create(ctx context.Context, n *node, path, kind, counter string, settings map[string]string) error {
 	p.handled = func(ctx context.Context) (float64, error) {
 		got, err := n.trees.Get(ctx, &apiv1.GetRequest{Address: path + ":" + counter})
@@ -159,7 +159,7 @@ func (p *optionProbe) receiveMQTT(ctx context.Context, acknowledged bool) error 
 		if err := conn.send(mqttPublish, slices.Concat(topic, payload)); err != nil {
 			return err
 		}
-		return conn.to.Flush()
+		return conn.writer.Flush()
 	})
 	p.handled = func(ctx context.Context) (float64, error) {
 		_, err := p.edge().trees.Get(ctx, &apiv1.GetRequest{Address: brokerPath + "/topics/sensors/room-0:humidity"})

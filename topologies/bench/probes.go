@@ -31,13 +31,13 @@ func runProbes(o *options) error {
 		return err
 	}
 	defer stopProfile()
-	orders := bufio.NewScanner(os.Stdin)
-	orders.Buffer(nil, 64<<20)
-	if !orders.Scan() {
+	commands := bufio.NewScanner(os.Stdin)
+	commands.Buffer(nil, 64<<20)
+	if !commands.Scan() {
 		return errors.New("there are no tokens")
 	}
 	var tokens []string
-	if err := json.Unmarshal(orders.Bytes(), &tokens); err != nil {
+	if err := json.Unmarshal(commands.Bytes(), &tokens); err != nil {
 		return err
 	}
 	probes, err := topologies.JoinProbes(context.Background(), topologies.ProbesConfig{
@@ -47,15 +47,15 @@ func runProbes(o *options) error {
 		return err
 	}
 	defer probes.Close()
-	say := json.NewEncoder(os.Stdout)
-	if err := say.Encode(probesResponse{}); err != nil {
+	out := json.NewEncoder(os.Stdout)
+	if err := out.Encode(probesResponse{}); err != nil {
 		return err
 	}
 	lines := make(chan string)
 	go func() {
 		defer close(lines)
-		for orders.Scan() {
-			lines <- orders.Text()
+		for commands.Scan() {
+			lines <- commands.Text()
 		}
 	}()
 	end := make(chan os.Signal, 1)
@@ -66,7 +66,7 @@ func runProbes(o *options) error {
 			if !more {
 				return nil // the parent has exited
 			}
-			if err := executeCommand(line, len(tokens), probes, say); err != nil {
+			if err := executeCommand(line, len(tokens), probes, out); err != nil {
 				return err
 			}
 		case <-end:
@@ -75,10 +75,10 @@ func runProbes(o *options) error {
 	}
 }
 
-// probesTime is how long all probes may take to be linked.
-const probesTime = 150 * time.Second
+// probesTimeout is how long all probes may take to be linked.
+const probesTimeout = 150 * time.Second
 
-// executeCommand executes one command.
+// executeCommand executes "up" or "cut", and writes the response once all probes are linked.
 func executeCommand(line string, count int, probes *topologies.Probes, out *json.Encoder) error {
 	began, since := time.Now(), time.Time{}
 	if line == "cut" {
@@ -86,8 +86,8 @@ func executeCommand(line string, count int, probes *topologies.Probes, out *json
 		probes.Cut()
 	}
 	for up := probes.Up(since); up < count; up = probes.Up(since) {
-		if time.Since(began) > probesTime {
-			return fmt.Errorf("after %s %d of %d probes are linked", probesTime, up, count)
+		if time.Since(began) > probesTimeout {
+			return fmt.Errorf("after %s %d of %d probes are linked", probesTimeout, up, count)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

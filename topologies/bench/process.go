@@ -90,7 +90,7 @@ func (p *process) writeLine(line string) error {
 	return err
 }
 
-// readLine is the next line that the process prints.
+// readLine returns the next line that the process prints.
 func (p *process) readLine() (string, error) {
 	if p.lines.Scan() {
 		return p.lines.Text(), nil

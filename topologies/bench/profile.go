@@ -145,8 +145,8 @@ var transportPackages = []string{
 	"syscall.", "internal/syscall/", "internal/runtime/syscall", "internal/poll.", "runtime/internal/syscall",
 }
 
-// kernel are the functions of the runtime that do nothing but a system call.
-var kernel = map[string]bool{
+// syscallWrappers are the functions of the runtime that do nothing but a system call.
+var syscallWrappers = map[string]bool{
 	"runtime.futex": true, "runtime.usleep": true, "runtime.osyield": true, "runtime.epollwait": true, "runtime.madvise": true, "runtime.sysMmap": true,
 	"runtime.munmap": true, "runtime.tgkill": true, "runtime.write1": true, "runtime.timer_settime": true,
 }
@@ -154,7 +154,7 @@ var kernel = map[string]bool{
 // isTransport reports whether a stack belongs to transport.
 func isTransport(stack []string) bool {
 	for _, function := range stack {
-		if kernel[function] {
+		if syscallWrappers[function] {
 			return true
 		}
 		for _, prefix := range transportPackages {

@@ -35,7 +35,7 @@ func runReader(address, dir, path string) error {
 	}
 	addresses := pointsOf(path, watchers*watched)
 	var work sync.WaitGroup
-	again := func(n int, what func(i int) error) {
+	repeat := func(n int, what func(i int) error) {
 		for i := range n {
 			work.Go(func() {
 				for ctx.Err() == nil {
@@ -47,7 +47,7 @@ func runReader(address, dir, path string) error {
 			})
 		}
 	}
-	again(watchers, func(i int) error {
+	repeat(watchers, func(i int) error {
 		stream, err := client.Watch(ctx, &apiv1.WatchRequest{Addresses: addresses[i*watched : (i+1)*watched]})
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ func runReader(address, dir, path string) error {
 		}
 		return stream.Err()
 	})
-	again(followers, func(int) error {
+	repeat(followers, func(int) error {
 		stream, err := client.Follow(ctx, &apiv1.FollowRequest{Path: path})
 		if err != nil {
 			return err
@@ -67,8 +67,8 @@ func runReader(address, dir, path string) error {
 		}
 		return stream.Err()
 	})
-	again(listers, func(int) error { return listAll(ctx, client, path) })
-	again(singleReaders, func(i int) error {
+	repeat(listers, func(int) error { return listAll(ctx, client, path) })
+	repeat(singleReaders, func(i int) error {
 		_, err := client.Get(ctx, &apiv1.GetRequest{Address: addresses[(i*7919+int(time.Now().UnixNano()))%len(addresses)]})
 		return err
 	})
@@ -91,7 +91,7 @@ func readerClient(address, dir string) (apiv1connect.TreeServiceClient, error) {
 	return apiv1connect.NewTreeServiceClient(client, "https://"+address, bearerOf(string(token))), nil
 }
 
-// pointsOf are addresses of a simulator's points, spread over all of them: it updates one after the other.
+// pointsOf returns n addresses spread evenly over a simulator's points, which it updates in order.
 func pointsOf(path string, n int) []string {
 	list := make([]string, n)
 	for i := range list {
@@ -136,13 +136,13 @@ func runProber(address, dir, path string, duration time.Duration) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var mu sync.Mutex
-	taken := map[string][]time.Duration{}
+	latencies := map[string][]time.Duration{}
 	var from time.Time
-	note := func(what string, took time.Duration) {
+	record := func(what string, took time.Duration) {
 		mu.Lock()
 		defer mu.Unlock()
 		if time.Now().After(from) {
-			taken[what] = append(taken[what], took)
+			latencies[what] = append(latencies[what], took)
 		}
 	}
 	addresses := pointsOf(path, probedPoints)
@@ -158,7 +158,7 @@ func runProber(address, dir, path string, duration time.Duration) error {
 			now := time.Now()
 			for _, r := range stream.Msg().GetReadings() {
 				if at, err := time.Parse(time.RFC3339Nano, r.GetTime()); err == nil {
-					note("watch", now.Sub(at))
+					record("watch", now.Sub(at))
 				}
 			}
 		}
@@ -177,7 +177,7 @@ func runProber(address, dir, path string, duration time.Duration) error {
 					fmt.Fprintln(os.Stderr, "prober:", err)
 					return
 				}
-				note(what, time.Since(began))
+				record(what, time.Since(began))
 			}
 		})
 	}
@@ -194,7 +194,7 @@ func runProber(address, dir, path string, duration time.Duration) error {
 	_ = stream.Close()
 	work.Wait()
 	p99 := func(what string) float64 {
-		list := taken[what]
+		list := latencies[what]
 		slices.Sort(list)
 		if len(list) < 30 {
 			return -1
@@ -203,7 +203,7 @@ func runProber(address, dir, path string, duration time.Duration) error {
 	}
 	result := proberReport{p99("get"), p99("set"), p99("watch")}
 	if result.Get < 0 || result.Set < 0 || result.Watch < 0 {
-		return fmt.Errorf("too little was measured: %s", strings.TrimSpace(fmt.Sprintln(len(taken["get"]), len(taken["set"]), len(taken["watch"]))))
+		return fmt.Errorf("too little was measured: %s", strings.TrimSpace(fmt.Sprintln(len(latencies["get"]), len(latencies["set"]), len(latencies["watch"]))))
 	}
 	return json.NewEncoder(os.Stdout).Encode(result)
 }

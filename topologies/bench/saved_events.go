@@ -42,14 +42,14 @@ func makeEvents(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
-	var kept savedStar
-	if err := star.fill(ctx, o.events, &kept.fillStats); err != nil {
+	var saved savedStar
+	if err := star.fill(ctx, o.events, &saved.fillStats); err != nil {
 		return err
 	}
 	for _, n := range star.nodes {
-		kept.Nodes = append(kept.Nodes, savedNode{n.name, n.user, n.password, n.at})
+		saved.Nodes = append(saved.Nodes, savedNode{n.name, n.user, n.password, n.addresses})
 	}
-	text, err := json.Marshal(kept)
+	text, err := json.Marshal(saved)
 	if err != nil {
 		return err
 	}
@@ -57,19 +57,19 @@ func makeEvents(ctx context.Context, o *options) error {
 }
 
 // resumeStar starts the nodes of a star again.
-func resumeStar(ctx context.Context, made, profile string, f *fillStats) (*chain, error) {
+func resumeStar(ctx context.Context, manifest, profile string, f *fillStats) (*chain, error) {
 	c := &chain{}
-	text, err := os.ReadFile(made)
+	text, err := os.ReadFile(manifest)
 	if err != nil {
 		return c, err
 	}
-	var kept savedStar
-	if err := json.Unmarshal(text, &kept); err != nil {
+	var saved savedStar
+	if err := json.Unmarshal(text, &saved); err != nil {
 		return c, err
 	}
-	*f = kept.fillStats
-	for _, k := range kept.Nodes {
-		n := &node{name: k.Name, dir: filepath.Join(filepath.Dir(made), k.Name), user: k.User, password: k.Password, at: k.At}
+	*f = saved.fillStats
+	for _, k := range saved.Nodes {
+		n := &node{name: k.Name, dir: filepath.Join(filepath.Dir(manifest), k.Name), user: k.User, password: k.Password, addresses: k.At}
 		if err := n.launch("-address", k.At.API, "-links", k.At.Links, "-profile", profile); err != nil {
 			return c, err
 		}

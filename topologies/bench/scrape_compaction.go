@@ -151,7 +151,7 @@ func (s metricsStore) write(ctx context.Context, series []prompb.TimeSeries) err
 }
 
 // compactHead sends one sample that is later than the time at which the head is full. It returns the
-// CPU time that Prometheus uses until it has made so many compactions in all.
+// CPU time that Prometheus uses until its total number of compactions reaches the given count.
 func (s metricsStore) compactHead(ctx context.Context, full time.Time, compactions int) (time.Duration, error) {
 	before, err := s.quietFor(time.Second)
 	if err != nil {

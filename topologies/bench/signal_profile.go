@@ -17,13 +17,13 @@ import (
 // profileOnSignal writes a heap profile, a goroutine dump and a breakdown of resident memory on a signal; at
 // exit, much of that would be gone. Another signal restarts the CPU profile for the idle phase.
 func profileOnSignal(ctx context.Context, dir, name string) {
-	tell := make(chan os.Signal, 1)
-	signal.Notify(tell, syscall.SIGUSR1, syscall.SIGUSR2)
-	defer signal.Stop(tell)
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGUSR1, syscall.SIGUSR2)
+	defer signal.Stop(signals)
 	for {
 		var received os.Signal
 		select {
-		case received = <-tell:
+		case received = <-signals:
 		case <-ctx.Done():
 			return
 		}

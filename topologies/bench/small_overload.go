@@ -16,12 +16,12 @@ const (
 	surplusSwitches  = 100
 	switchesAtATime  = 5
 	addSwitchesEvery = 30 * time.Second
-	// recoverWithin is how long the probe may take to die or to report that, and how long it must
-	// then run without the surplus.
+	// recoverWithin is how long the probe may take to be killed or to report the kill. It is also
+	// how long the probe must then run without the surplus switches.
 	recoverWithin = time.Minute
 )
 
-// overload is what HQ has learnt of a probe with more switches than fit.
+// overload records the alerts that HQ receives from a probe with more switches than fit in memory.
 type overload struct {
 	added, warnedAt int // switches
 	warned, killed  time.Time
@@ -32,7 +32,7 @@ type overload struct {
 
 // measure adds some switches at a time until the probe is killed. It then starts it again, and
 // removes them.
-func (o *overload) measure(ctx context.Context, p *smallProbe, atATime int) error {
+func (o *overload) measure(ctx context.Context, p *smallProbe, batchSize int) error {
 	site, err := refsite.Start(refsite.Config{Switches: surplusSwitches})
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (o *overload) measure(ctx context.Context, p *smallProbe, atATime int) erro
 		additions = append(additions, createEdit(path, "snmp", map[string]string{"address": d.Address()}))
 		removals = append(removals, &apiv1.Edit{Path: path, Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: true}}})
 	}
-	if err := o.fill(ctx, p, additions, atATime); err != nil {
+	if err := o.fill(ctx, p, additions, batchSize); err != nil {
 		return err
 	}
 
@@ -63,8 +63,8 @@ func (o *overload) measure(ctx context.Context, p *smallProbe, atATime int) erro
 }
 
 // fill returns when the probe has been killed.
-func (o *overload) fill(ctx context.Context, p *smallProbe, additions []*apiv1.Edit, atATime int) error {
-	for edits := range slices.Chunk(additions, atATime) {
+func (o *overload) fill(ctx context.Context, p *smallProbe, additions []*apiv1.Edit, batchSize int) error {
+	for edits := range slices.Chunk(additions, batchSize) {
 		if p.limit.hasEnded() {
 			break
 		}

@@ -19,8 +19,8 @@ type visits struct {
 	Took           time.Duration
 }
 
-// startVisitors runs them at the lowest priority. Real ones use other machines, so the CPU time for
-// sending requests must not be taken from the node.
+// startVisitors runs the visitors at the lowest priority. Real visitors use other machines, so the
+// CPU time for sending requests must not be taken from the node.
 func startVisitors(url string) (*process, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -33,8 +33,8 @@ func startVisitors(url string) (*process, error) {
 // answers are, and reports the totals.
 func runVisitors(o *options) error {
 	var total visits
-	orders := bufio.NewScanner(os.Stdin)
-	for orders.Scan() {
+	commands := bufio.NewScanner(os.Stdin)
+	for commands.Scan() {
 		var visitors sync.WaitGroup
 		var served atomic.Int64
 		began, count := time.Now(), int64(statusPhase.Seconds()*statusRate)
@@ -55,7 +55,7 @@ func runVisitors(o *options) error {
 			return err
 		}
 	}
-	return orders.Err()
+	return commands.Err()
 }
 
 func fetchesPage(url, visitor string) bool {
@@ -64,7 +64,7 @@ func fetchesPage(url, visitor string) bool {
 		return false
 	}
 	request.Header.Set("X-Forwarded-For", visitor)
-	request.Header.Set("Accept-Encoding", "gzip") // given here, it is not unpacked
+	request.Header.Set("Accept-Encoding", "gzip") // Setting this explicitly disables automatic decompression.
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return false

@@ -120,7 +120,7 @@ func (t *tally) since() arrivalStats {
 	return a
 }
 
-// percentiles are those of the latencies that were measured. mu is held.
+// percentiles sets the latency percentiles of a. The caller holds mu.
 func (t *tally) percentiles(a *arrivalStats) {
 	slices.Sort(t.latencies)
 	if n := len(t.latencies); n > 0 {

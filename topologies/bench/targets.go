@@ -144,8 +144,8 @@ func measure(ctx context.Context, o *options) error {
 	return nil
 }
 
-func verdictOf(holds bool) string {
-	if holds {
+func verdictOf(met bool) string {
+	if met {
 		return "met"
 	}
 	return "not met"

@@ -18,12 +18,12 @@ const (
 	recentShare  = 2048 // of a variable
 )
 
-// windowOf returns the window that -minutes asks for. One below a period serves to try a benchmark,
-// and gets no verdict on writes.
+// windowOf returns the window that -minutes asks for. A window shorter than a checkpoint period is a
+// trial run, and gets no verdict on writes.
 func windowOf(o *options) (window, error) {
 	w := window{time.Duration(o.minutes * float64(time.Minute))}
 	trial := o.minutes >= 1 && o.minutes < checkpointMinutes
-	if !trial && !w.holdsWhole(checkpointMinutes*time.Minute) {
+	if !trial && !w.isMultipleOf(checkpointMinutes*time.Minute) {
 		return w, fmt.Errorf("-minutes must be a multiple of %d, the period of checkpoints, or from 1 to %[1]d for a trial run", checkpointMinutes)
 	}
 	return w, nil
@@ -32,20 +32,20 @@ func windowOf(o *options) (window, error) {
 // window is how long usage is counted.
 type window struct{ time.Duration }
 
-func (w window) holdsWhole(period time.Duration) bool {
+func (w window) isMultipleOf(period time.Duration) bool {
 	return w.Duration > 0 && w.Duration%period == 0
 }
 
 // daily converts bytes in the window to GB a day.
 func (w window) daily(bytes float64) float64 { return bytes / 1e9 * 24 / w.Hours() }
 
-func (w window) hasVerdict() bool { return w.holdsWhole(checkpointMinutes * time.Minute) }
+func (w window) hasVerdict() bool { return w.isMultipleOf(checkpointMinutes * time.Minute) }
 
-func (w window) verdict(holds bool) string {
+func (w window) verdict(met bool) string {
 	if !w.hasVerdict() {
 		return "no verdict, the window is too short"
 	}
-	return verdictOf(holds)
+	return verdictOf(met)
 }
 
 // writtenBy returns the bytes that a process has sent to storage.

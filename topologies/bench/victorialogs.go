@@ -25,8 +25,8 @@ func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v 
 		}
 	}
 	api, err := freeAddress()
-	syslog, another := freeAddress()
-	if err := errors.Join(err, another); err != nil {
+	syslog, syslogErr := freeAddress()
+	if err := errors.Join(err, syslogErr); err != nil {
 		return v, err
 	}
 	data := filepath.Join(dir, "victorialogs")

@@ -89,12 +89,12 @@ func watch(ctx context.Context, o *options) (stream grpc.ClientStream, end func(
 
 // watcher checks counters.
 type watcher struct {
-	tally   *tally
-	last    []float64 // by key; below 0 before the first
-	ends    finalRange
-	columns proto.Samples
-	ready   bool
-	each    bool // record a latency per update, not per batch, or a stall would count only once
+	tally            *tally
+	last             []float64 // by key; below 0 before the first
+	ends             finalRange
+	columns          proto.Samples
+	ready            bool
+	latencyPerUpdate bool // record a latency per update, not per batch, or a stall would count only once
 }
 
 func (w *watcher) receive(stream grpc.ClientStream) error {
@@ -164,7 +164,7 @@ func (w *watcher) count(samples []byte) error {
 		} else {
 			w.tally.missed.Add(w.ends.recordReset(before, value))
 		}
-		if at = int64(w.columns.Source[i]); w.each {
+		if at = int64(w.columns.Source[i]); w.latencyPerUpdate {
 			w.tally.add(1, at)
 			continue
 		}
@@ -191,7 +191,7 @@ func (e *finalRange) recordReset(before, value float64) (missing uint64) {
 	if e.lowest == 0 {
 		e.lowest, e.highest = before, before
 	}
-	apart := max(e.highest-e.lowest, 1)
+	spread := max(e.highest-e.lowest, 1)
 	e.lowest, e.highest = min(e.lowest, before), max(e.highest, before)
-	return uint64(max(e.highest-e.lowest, 1) - apart)
+	return uint64(max(e.highest-e.lowest, 1) - spread)
 }

@@ -28,11 +28,11 @@ func measureWrites(ctx context.Context, duration time.Duration, members []int, w
 
 	var confirmed atomic.Int64
 	var writers sync.WaitGroup
-	problems, began := make([]error, clusterWriters), time.Now()
-	for i := range problems {
+	errs, began := make([]error, clusterWriters), time.Now()
+	for i := range errs {
 		writers.Go(func() {
-			for problems[i] == nil && time.Since(began) < duration {
-				problems[i] = write(ctx, i)
+			for errs[i] == nil && time.Since(began) < duration {
+				errs[i] = write(ctx, i)
 				confirmed.Add(1)
 			}
 		})
@@ -41,7 +41,7 @@ func measureWrites(ctx context.Context, duration time.Duration, members []int, w
 	rate := float64(confirmed.Load()) / time.Since(began).Seconds()
 
 	used, err := cpuOfEach(pids)
-	if err := cmp.Or(cmp.Or(problems...), err); err != nil {
+	if err := cmp.Or(cmp.Or(errs...), err); err != nil {
 		return writeLoad{}, err
 	}
 	for i := range used {
