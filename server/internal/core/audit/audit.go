@@ -27,12 +27,13 @@ type Log struct {
 	store   *store.Store
 	Now     func() time.Time
 	log     hclog.Logger
-	flood   flood
+	flood   floodLimiter
 	keep    atomic.Pointer[retention]
 }
 
+// New returns an audit log with the default retention.
 func New(c *controller.Commits, now func() time.Time, log hclog.Logger) *Log {
-	a := &Log{commits: c, store: c.Store, Now: now, log: log, flood: flood{now: now}}
+	a := &Log{commits: c, store: c.Store, Now: now, log: log, flood: floodLimiter{now: now}}
 	a.keep.Store(&retention{rows: defaultAuditRows, age: defaultAuditAge})
 	return a
 }
@@ -56,6 +57,7 @@ func (a *Log) Write(ctx context.Context, rows ...store.Audit) error {
 	return err
 }
 
+// AuditChanges converts rows to changes, so that they can be committed with what they record.
 func AuditChanges(rows ...store.Audit) []store.Change {
 	changes := make([]store.Change, len(rows))
 	for i, r := range rows {
@@ -155,10 +157,10 @@ func (a *Log) surplus(ctx context.Context) (uint64, error) {
 	keep := *a.keep.Load()
 	head := a.store.AuditHead().Seq
 	trimmed := a.store.AuditTrimmed().Seq
-	kept := head - trimmed
+	stored := head - trimmed
 	through := uint64(0)
-	if most := uint64(keep.rows); kept > most+most/100 {
-		through = head - most
+	if maxRows := uint64(keep.rows); stored > maxRows+maxRows/100 {
+		through = head - maxRows
 	}
 	old, err := a.store.AuditBefore(ctx, model.TimeOf(a.store.Cutoff(a.Now(), keep.age)), store.MaxAuditTrim)
 	if err != nil {

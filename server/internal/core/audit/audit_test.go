@@ -11,7 +11,7 @@ import (
 // TestFlood: how many rows a source gets, in whatever time.
 func TestFlood(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &flood{now: time.Now}
+		f := &floodLimiter{now: time.Now}
 		admitted := func(source string, tries int) int {
 			var count atomic.Int32
 			for range tries {

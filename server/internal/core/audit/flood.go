@@ -18,46 +18,47 @@ const (
 	maxSources    = 1_000
 )
 
-// flood rate-limits rows per source and in total, and counts those it suppresses.
-type flood struct {
+// floodLimiter rate-limits rows per source and in total, and counts those it suppresses.
+type floodLimiter struct {
 	now func() time.Time
 
-	mu      sync.Mutex // guards the fields below
-	all     bucket
-	sources map[string]*bucket
-	left    map[string]int // rows suppressed since the last drain, by source
+	mu               sync.Mutex // guards the fields below
+	all              bucket
+	sources          map[string]*bucket
+	suppressedCounts map[string]int // rows suppressed since the last drain, by source
 }
 
 // bucket is a token bucket.
 type bucket struct {
-	room float64
-	at   time.Time
+	tokens float64
+	at     time.Time
 }
 
-// take removes one token, if there is one. The bucket holds up to most tokens, and gains one per
-// interval every.
-func (b *bucket) take(now time.Time, most float64, every time.Duration) bool {
+// take removes one token, if there is one. The bucket holds up to capacity tokens, and gains one
+// each time the interval every passes.
+func (b *bucket) take(now time.Time, capacity float64, every time.Duration) bool {
 	if b.at.IsZero() {
-		b.room = most
+		b.tokens = capacity
 	} else {
-		b.room = min(most, b.room+float64(now.Sub(b.at))/float64(every))
+		b.tokens = min(capacity, b.tokens+float64(now.Sub(b.at))/float64(every))
 	}
 	b.at = now
-	if b.room < 1 {
+	if b.tokens < 1 {
 		return false
 	}
-	b.room--
+	b.tokens--
 	return true
 }
 
 // admit reports whether a row from source may be written. If not, it counts the row.
-func (f *flood) admit(source string) bool {
+func (f *floodLimiter) admit(source string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := f.now()
 	if f.sources == nil {
-		f.sources, f.left = map[string]*bucket{}, map[string]int{}
+		f.sources, f.suppressedCounts = map[string]*bucket{}, map[string]int{}
 	}
+
 	b := f.sources[source]
 	if b == nil {
 		if len(f.sources) >= maxSources {
@@ -71,15 +72,16 @@ func (f *flood) admit(source string) bool {
 			f.sources[source] = b
 		}
 	}
+
 	if b.take(now, FloodBurst, floodEvery) && f.all.take(now, floodAll, floodAllEvery) {
 		return true
 	}
-	f.left[source]++
+	f.suppressedCounts[source]++
 	return false
 }
 
 // forget drops sources whose buckets are full again.
-func (f *flood) forget(now time.Time) {
+func (f *floodLimiter) forget(now time.Time) {
 	maps.DeleteFunc(f.sources, func(_ string, b *bucket) bool {
 		return now.Sub(b.at) >= FloodBurst*floodEvery
 	})
@@ -92,13 +94,13 @@ type suppressed struct {
 }
 
 // drain returns and resets the counts of suppressed rows.
-func (f *flood) drain() []suppressed {
+func (f *floodLimiter) drain() []suppressed {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []suppressed
-	for _, source := range slices.Sorted(maps.Keys(f.left)) {
-		out = append(out, suppressed{source, f.left[source]})
+	for _, source := range slices.Sorted(maps.Keys(f.suppressedCounts)) {
+		out = append(out, suppressed{source, f.suppressedCounts[source]})
 	}
-	clear(f.left)
+	clear(f.suppressedCounts)
 	return out
 }

@@ -31,6 +31,7 @@ const (
 	FunctionVerifyAudit = "verify_audit"
 )
 
+// AuditSettings declares the audit log's settings of /system.
 var AuditSettings = []model.Setting{
 	{Name: SettingAuditRows, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(defaultAuditRows),
 		Description: "Number of rows that the audit log keeps, 1000 to 100000000. A row takes about 400 bytes."},
@@ -38,6 +39,7 @@ var AuditSettings = []model.Setting{
 		Description: "How long the audit log keeps a row, 24h to 876000h. The newest 1000 rows are always kept."},
 }
 
+// AuditFunctions declares the audit log's functions of /system.
 var AuditFunctions = []model.Function{
 	{
 		Name: FunctionAudit, Right: model.RightAdminister, Local: true, Idempotent: true,
@@ -122,6 +124,7 @@ func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Argume
 			return nil, err
 		}
 	}
+
 	rows, more, err := a.store.Audit(ctx, q)
 	if err != nil {
 		return nil, err
@@ -130,6 +133,7 @@ func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Argume
 	if err != nil {
 		return nil, err
 	}
+
 	table := &model.Table{Columns: auditTable}
 	size := 0
 	for i := range rows {
@@ -152,6 +156,7 @@ func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Argume
 			table.Rows[i], table.Rows[j] = table.Rows[j], table.Rows[i]
 		}
 	}
+
 	return []model.Argument{
 		{Name: "rows", Value: model.TableValue(table)}, {Name: "more", Value: model.Bool(more)}, {Name: "head", Value: model.String(a.store.AuditHead().String())},
 	}, nil
