@@ -43,6 +43,7 @@ func (a *Account) ChangePassword(ctx context.Context, q *apiv1.ChangePasswordReq
 	if err := checkPassword(q.GetPassword()); err != nil {
 		return nil, err
 	}
+
 	name := caller.Session.Name
 	user, _ := EnabledUser(s.tree, name) // first, so that a reset from here on fails the commit
 	row := store.Audit{
@@ -54,6 +55,7 @@ func (a *Account) ChangePassword(ctx context.Context, q *apiv1.ChangePasswordReq
 		s.audit.Refused(ctx, row)
 		return nil, err
 	}
+
 	hash, err := s.passwords.Hash(ctx, q.GetPassword())
 	if err != nil {
 		return nil, err
@@ -66,10 +68,13 @@ func (a *Account) ChangePassword(ctx context.Context, q *apiv1.ChangePasswordReq
 	if _, err := a.commits.Do(ctx, store.Commit{Changes: append(audit.AuditChanges(row), set)}); err != nil {
 		return nil, err
 	}
+
 	ended := s.EndWhere(func(open *Session) bool { return open.Name == name && open != caller.Session })
 	return &apiv1.ChangePasswordResponse{Ended: int64(ended)}, s.rekey(ctx, caller.Session, hash)
 }
 
+// verify checks the caller's current password. For a user with TOTP, a correct password uncounts
+// only this attempt; see lockout.refund.
 func (a *Account) verify(ctx context.Context, caller *Caller, password string) error {
 	s, name := a.sessions, caller.Session.Name
 	if err := s.recheck(ctx, caller, password); err != nil {

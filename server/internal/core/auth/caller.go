@@ -30,7 +30,7 @@ type Caller struct {
 	Allowance *Allowance    // rate limit state of the session or token; nil if unauthenticated
 }
 
-// Usage is what the limits on requests and streams count for one credential.
+// Usage holds the request rate and the open streams of one credential, for the rate limits.
 type Usage struct {
 	streams atomic.Int64
 	allowed Allowance

@@ -15,11 +15,11 @@ import (
 // sources together. Each source has MostTries.
 const maxLoginGuesses = 100
 
-// anySource is the key under which they are counted.
+// anySource is the key under which the wrong passwords of all sources are counted together.
 const anySource = "*"
 
-// deviceLogin checks the password of one login. Many devices may share it, so one with an old
-// password must not lock out the others, and neither must somebody who guesses.
+// deviceLogin checks the password of one login. Many devices may share a login, so neither a device
+// with an old password nor an attacker may lock out the others.
 type deviceLogin struct {
 	key  loginKey
 	hash string
@@ -27,7 +27,7 @@ type deviceLogin struct {
 	mu       sync.Mutex // held during a check, so that parallel guesses gain nothing
 	failures tries
 	proven   map[string]bool // the sources that have given the right password
-	verified []byte          // a salted digest of it, which spares a fleet that reconnects a slow hash each
+	verified []byte          // a salted digest of the right password; saves a slow hash per reconnection
 }
 
 func newDeviceLogin(key loginKey, hash string) *deviceLogin {
@@ -55,6 +55,8 @@ func (t *Tokens) LoginCaller(ctx context.Context, broker model.ContextID, name, 
 	return caller, nil
 }
 
+// check verifies a password, unless its source is locked out. The limit on all sources together
+// does not apply to a source that has given the right password before.
 func (l *deviceLogin) check(ctx context.Context, hasher *passwords, password, source string, now time.Time) (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -62,7 +62,7 @@ func (u *users) readLogin(ctx context.Context, by access.Principal, g controller
 	}
 
 	if g["lifetime"].IsNone() {
-		terms.lifetime = maxTokenLifetime // nobody visits every wall switch each quarter
+		terms.lifetime = maxTokenLifetime // devices are rarely reconfigured
 	}
 	if !terms.scoped {
 		below, err := model.ParsePattern(broker.Path.String() + "/*/**")

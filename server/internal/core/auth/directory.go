@@ -23,8 +23,8 @@ type Directories interface {
 	Authenticate(ctx context.Context, name, password string, admit func(*Identity) bool) Verdict
 }
 
-// Verdict is what the directories made of a name and a password. Only Cause may show that one of
-// them has the name.
+// Verdict is the directories' result for a name and a password. Only Cause may reveal that a
+// directory knows the name.
 type Verdict struct {
 	Identity *Identity // nil if none has accepted
 	// Cause is for administrators. It is empty if the name or the password is wrong.
@@ -35,7 +35,7 @@ type Verdict struct {
 	Unavailable bool // a directory has failed before that, or after it accepted the password
 }
 
-// UseDirectories has logins that no local user matches checked by d. Call it before the node serves.
+// UseDirectories makes d check the logins that match no local user. Call it before the node serves.
 func (e *External) UseDirectories(d Directories) {
 	e.directories = d
 	e.sessions.external = e
@@ -47,7 +47,8 @@ func (s *sessions) hasDirectory() bool {
 
 type holdKey struct{}
 
-// WithHold gives a login the means to keep its client's connection open while it waits for directories.
+// WithHold returns a context with a function that keeps the client's connection open while its
+// login waits for directories.
 func WithHold(ctx context.Context, hold func() (release func())) context.Context {
 	return context.WithValue(ctx, holdKey{}, hold)
 }
@@ -88,7 +89,7 @@ func (e *External) login(ctx context.Context, a *attempt, name, password string,
 	return token, expires, err
 }
 
-// refusal is what the unauthenticated client learns of a failure.
+// refusal returns the error that the unauthenticated client gets for a failed attempt.
 func (a *attempt) refusal(v *Verdict) error {
 	refusal := wrongPassword()
 	errors.As(a.locked, &refusal)
@@ -120,7 +121,8 @@ func (e *External) NeedsTOTP() bool {
 	return there && system.SettingNamed(settingRequireTOTP).Bool()
 }
 
-// signInWithoutCode keeps a directory from being an unnoticed way around require_totp.
+// signInWithoutCode signs in a user of a directory. It refuses if the node requires TOTP and the
+// directory is not exempt, so that a directory does not silently bypass require_totp.
 func (e *External) signInWithoutCode(ctx context.Context, id *Identity, address string) (string, model.Time, error) {
 	if e.NeedsTOTP() && !id.TOTPExempt {
 		return "", 0, &model.Error{

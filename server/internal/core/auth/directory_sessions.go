@@ -23,8 +23,8 @@ func (e *External) SignedInThrough(ctx context.Context, provider *tree.Context) 
 	// The sessions are listed before the roles are read, so the roles are at least as new.
 	open := map[string][]*Session{}
 	e.sessions.mu.Lock()
-	for _, one := range e.sessions.ByHash {
-		open[one.Name] = append(open[one.Name], one)
+	for _, session := range e.sessions.ByHash {
+		open[session.Name] = append(open[session.Name], session)
 	}
 	e.sessions.mu.Unlock()
 
@@ -46,15 +46,15 @@ func (e *External) SignedInThrough(ctx context.Context, provider *tree.Context) 
 	return found, nil
 }
 
-// SignOut ends the sessions that SignedInThrough found. A later one rests on a newer answer of the
-// provider, and stays.
+// SignOut ends the sessions that SignedInThrough found. A session opened since then stays, because
+// it is based on a newer response from the provider.
 func (e *External) SignOut(ctx context.Context, provider *tree.Context, who *SignedIn, reason string) error {
 	wait, cancel := context.WithTimeout(ctx, audit.RecordWait)
 	defer cancel()
 	err := e.sessions.audit.Write(wait, store.Audit{
 		Who: audit.Text(provider.Path.String()), Operation: "logout", Path: who.user.Path.String(), What: audit.Text(reason), Outcome: audit.OutcomeDone,
 	})
-	// They end even if a full disk keeps that from being recorded. sessions.run stores their end.
+	// The sessions end even if the audit row cannot be written. sessions.run stores their end.
 	e.sessions.EndWhere(func(open *Session) bool { return slices.Contains(who.sessions, open) })
 	return err
 }

@@ -31,14 +31,15 @@ type Identity struct {
 	TOTPExempt      bool          // lets a user of a directory sign in despite require_totp
 }
 
-// binding ties a user to an identity. It is a record under the user's ID, so no setting can make one.
+// binding ties a user to an identity. It is stored as a record under the user's ID, so changing
+// settings cannot create one.
 type binding struct {
 	Provider string `json:"provider"`
 	Issuer   string `json:"issuer"`
 	Subject  string `json:"subject"`
 }
 
-// External keeps the users of identity providers. An identity only ever signs in as the user that
+// External manages the users of identity providers. An identity only ever signs in as the user that
 // was created for it: names and mail addresses never select a user.
 type External struct {
 	env         controller.Env
@@ -101,20 +102,22 @@ func (e *External) EndSessions(ctx context.Context, provider string) error {
 	return cmp.Or(err, e.sessions.Sync(ctx))
 }
 
-// SignIn gives an identity's user the identity's roles, and opens a session. It creates the user if
-// there is none. Without roles it takes away those that the user had, ends the user's sessions, and
-// refuses.
+// SignIn updates the roles of an identity's user and opens a session, creating the user if
+// necessary. If the identity has no roles, it removes the user's roles, ends their sessions and
+// returns an error.
 func (e *External) SignIn(ctx context.Context, id *Identity, address string) (token string, expires model.Time, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if now, there := e.env.Tree.Lookup(id.Provider.Path); !there || now.ID != id.Provider.ID || now.Version != id.Provider.Version {
 		return "", 0, &model.Error{Kind: model.KindConflict, Detail: "the provider's settings changed during the sign-in", Remedy: "sign in again"}
 	}
+
 	b := binding{Provider: id.Provider.Path.Base(), Issuer: id.Issuer, Subject: id.Subject}
 	found, err := e.usersWhere(ctx, func(other binding) bool { return other == b })
 	if err != nil {
 		return "", 0, err
 	}
+
 	p := proof{how: "through " + b.Provider, lifetime: id.Lifetime}
 	switch {
 	case len(found) > 0:
@@ -126,6 +129,7 @@ func (e *External) SignIn(ctx context.Context, id *Identity, address string) (to
 	if err != nil {
 		return "", 0, err
 	}
+
 	if len(id.Roles) == 0 {
 		e.sessions.endOf(p.name)
 		return "", 0, cmp.Or(e.sessions.Sync(ctx), error(&model.Error{
@@ -142,7 +146,8 @@ func rolesOf(id *Identity) []store.Setting {
 	return []store.Setting{{Name: SettingRoles, Value: model.String(strings.Join(id.Roles, ","))}}
 }
 
-// commit changes a user in the provider's name.
+// commit commits changes to a user, audited as the provider's action. It fails if the provider's
+// settings have changed meanwhile.
 func (e *External) commit(ctx context.Context, id *Identity, op controller.Op, user model.Path, address string, changes ...store.Change) error {
 	row := store.Audit{
 		Who: audit.Text(id.Provider.Path.String()), From: audit.Text(address), Operation: op.String(), Path: user.String(),
@@ -182,9 +187,9 @@ func (e *External) create(ctx context.Context, b binding, id *Identity, address 
 var notInName = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
 
 // namesFor lists the names that a new user may get, best first.
-func namesFor(b binding, wish string) []string {
-	wish = strings.Trim(notInName.ReplaceAllString(strings.ToLower(wish), "_"), "_.-")
-	wish = cmp.Or(wish[:min(len(wish), 64)], "user")
+func namesFor(b binding, preferred string) []string {
+	preferred = strings.Trim(notInName.ReplaceAllString(strings.ToLower(preferred), "_"), "_.-")
+	preferred = cmp.Or(preferred[:min(len(preferred), 64)], "user")
 	digest := sha256.Sum256([]byte(b.Issuer + " " + b.Subject))
-	return []string{wish, wish + "." + b.Provider, fmt.Sprintf("%s.%x", wish, digest[:4])}
+	return []string{preferred, preferred + "." + b.Provider, fmt.Sprintf("%s.%x", preferred, digest[:4])}
 }

@@ -30,7 +30,7 @@ type lockout struct {
 	mu      sync.Mutex // guards the fields below
 	names   tries
 	sources tries
-	// The attempts among those that a directory could not check; see attempt.
+	// The subset of those attempts that a directory could not check; see attempt.
 	outageNames, outageSources tries
 }
 
@@ -67,10 +67,12 @@ func triedName(name string) string {
 	return name
 }
 
-// typedSalt keeps a password that was typed as a name from being guessed from the list of locks.
+// typedSalt salts the keys of invalid names. Such a name may be a password typed into the wrong
+// field, which must not be guessable from the list of locks.
 var typedSalt = rand.Text()
 
-// typedKey gives a name that only a directory can have, such as ann@example.org, a count of its own.
+// typedKey returns the lockout key of a name as typed. A name that only a directory can have, such
+// as ann@example.org, is hashed, so that it is counted separately.
 func typedKey(name string) string {
 	if triedName(name) != "" {
 		return name
@@ -78,13 +80,15 @@ func typedKey(name string) string {
 	return fmt.Sprintf("name-%.8x", sha256.Sum256([]byte(typedSalt+name)))
 }
 
-// identityKey has slashes, so that it is not the key of any name.
+// identityKey returns the lockout key of a directory entry. It contains slashes, so it cannot
+// collide with the key of a name.
 func identityKey(id *Identity) string {
 	return id.Provider.Path.Base() + "/" + id.Subject + "/" + strings.ToLower(id.Name)
 }
 
-// beginIdentity counts an attempt at an entry of a directory, and reports whether it is allowed. The
-// count by name is not enough, because many spellings and aliases find one entry. It follows Begin.
+// beginIdentity counts an attempt against a directory entry, and reports whether it is allowed.
+// Counting by name is not enough, because many spellings and aliases match one entry. Call it after
+// Begin.
 func (l *lockout) beginIdentity(id *Identity) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -121,8 +125,8 @@ func (l *lockout) refund(name, source string) {
 }
 
 func (t tries) dropLast(what string) {
-	if of := t[what]; len(of) > 1 {
-		t[what] = of[:len(of)-1]
+	if times := t[what]; len(times) > 1 {
+		t[what] = times[:len(times)-1]
 	} else {
 		delete(t, what)
 	}
@@ -143,10 +147,10 @@ func (l *lockout) Locks() []lock {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
-	collect := func(t tries, most int, name bool) []lock {
+	collect := func(t tries, limit int, name bool) []lock {
 		var found []lock
 		for what := range t {
-			if until := t.locked(what, now, most); !until.IsZero() {
+			if until := t.locked(what, now, limit); !until.IsZero() {
 				found = append(found, lock{what, name, len(t[what]), until, name && l.outageNames.count(what, now) > 0})
 			}
 		}
@@ -188,23 +192,23 @@ func (t tries) count(what string, now time.Time) int {
 }
 
 // locked returns when the lockout ends, or the zero time if another attempt is allowed.
-func (t tries) locked(what string, now time.Time, most int) time.Time {
+func (t tries) locked(what string, now time.Time, limit int) time.Time {
 	count := t.count(what, now)
-	if count < most {
+	if count < limit {
 		return time.Time{}
 	}
-	return t[what][count-most].Add(lockoutWindow)
+	return t[what][count-limit].Add(lockoutWindow)
 }
 
 func (t tries) add(what string, now time.Time) {
 	if t.count(what, now) == 0 && len(t) >= maxTracked {
-		t.makeRoom(now)
+		t.evict(now)
 	}
 	t[what] = append(t[what], now)
 }
 
-// makeRoom drops expired entries or, if there are none, the least recently used one.
-func (t tries) makeRoom(now time.Time) {
+// evict drops expired entries or, if there are none, the least recently used one.
+func (t tries) evict(now time.Time) {
 	oldest, since := "", now
 	for what, times := range t {
 		last := times[len(times)-1]

@@ -6,16 +6,20 @@ import (
 	"banyan/doorstep"
 )
 
-// An attempt that a broken directory could not check must not lock its user out. Yet it may have been
-// a guess at a local password, and uncounting it only for other names would show which are local.
-// So it is counted and answered alike for every name, and the lock that results closes only local
-// passwords. The directories are still asked, and the count of each entry limits the guesses there.
+// An attempt that a broken directory could not check must not lock its user out. However, it may
+// have been a guess at a local password, and uncounting it only for non-local names would reveal
+// which names are local.
+//
+// So such an attempt is counted and answered the same way for every name, and the resulting lock
+// blocks only local passwords. The directories are still asked, and the count per directory entry
+// limits the guesses there.
 
 // attempt is a login at a node that has directories.
 type attempt struct {
 	name, address string // name is a typedKey
 	began         time.Time
-	// locked, unless nil, is the answer to a failure, and forbids checking a local password.
+	// locked, if not nil, is the error to return for a failure. A local password must then not be
+	// checked.
 	locked error
 }
 
@@ -39,8 +43,8 @@ func (l *lockout) beginAttempt(name, address string) (*attempt, error) {
 	return a, nil
 }
 
-// attemptFailed notes what the directories could not check. That depends on neither the name being
-// local nor a directory having it.
+// attemptFailed records an attempt that a directory could not check. What it records does not
+// depend on whether the name is local or known to a directory.
 func (l *lockout) attemptFailed(a *attempt, v *Verdict) {
 	if !v.Skipped {
 		return
@@ -61,8 +65,9 @@ func (l *lockout) attemptFailed(a *attempt, v *Verdict) {
 	}
 }
 
-// attemptSucceeded uncounts a login at a directory. sharesName says that a local user has this name
-// and a password: clearing the name's count would allow unlimited guesses at that.
+// attemptSucceeded uncounts a successful login at a directory. sharesName means that a local user
+// has the same name and a password. The name's count is then not cleared, because that would allow
+// unlimited guesses at the local password.
 func (l *lockout) attemptSucceeded(a *attempt, id *Identity, sharesName bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -87,19 +87,19 @@ func (a *Auth) start(ctx context.Context) error {
 
 // observe marks what is derived from users and roles as outdated.
 func (a *Auth) observe(changed []tree.Context, removed []tree.Tombstone) {
-	people, rotas := false, false
+	usersChanged, rotasChanged := false, false
 	for i := range changed {
-		people = people || controller.UsersPath.Contains(changed[i].Path) || controller.RolesPath.Contains(changed[i].Path)
-		rotas = rotas || changed[i].Schema.Kind == kindRota && controller.Own(&changed[i])
+		usersChanged = usersChanged || controller.UsersPath.Contains(changed[i].Path) || controller.RolesPath.Contains(changed[i].Path)
+		rotasChanged = rotasChanged || changed[i].Schema.Kind == kindRota && controller.Own(&changed[i])
 	}
 	for i := range removed {
-		people = people || controller.UsersPath.Contains(removed[i].Path) || controller.RolesPath.Contains(removed[i].Path)
-		rotas = rotas || rotasPath.Contains(removed[i].Path)
+		usersChanged = usersChanged || controller.UsersPath.Contains(removed[i].Path) || controller.RolesPath.Contains(removed[i].Path)
+		rotasChanged = rotasChanged || rotasPath.Contains(removed[i].Path)
 	}
-	if rotas {
+	if rotasChanged {
 		a.Policies.Changed()
 	}
-	if people {
+	if usersChanged {
 		a.Policies.Changed()
 		a.Tokens.changed()
 	}

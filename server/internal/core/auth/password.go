@@ -49,6 +49,7 @@ type passwords struct {
 	dummy   string // verified for unknown users, so that they take the same time
 }
 
+// NewPasswords returns a password hasher whose concurrency suits the node's memory limit.
 func NewPasswords() *passwords {
 	p := &passwords{working: make(chan struct{}, hashesAtOnce(memlimit.Size())), waiting: make(chan struct{}, 100)}
 	salt := make([]byte, 16)
@@ -66,6 +67,8 @@ func hashesAtOnce(memory int64) int {
 	return 2
 }
 
+// enter waits for a free hashing slot, and returns the function that releases it. It fails at once
+// if too many requests are waiting.
 func (p *passwords) enter(ctx context.Context) (leave func(), err error) {
 	select {
 	case p.waiting <- struct{}{}:
@@ -81,8 +84,9 @@ func (p *passwords) enter(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-// leave ends a hash. A small node first frees its memory: the collector would otherwise take several
-// hashes in a row for live data, and a flood of logins could raise node-memory-low.
+// leave releases a hashing slot. A small node first frees the hash's memory. Otherwise the garbage
+// collector would count several consecutive hashes as live data, and a flood of logins could raise
+// node-memory-low.
 func (p *passwords) leave() {
 	if cap(p.working) == 1 {
 		runtime.GC()
@@ -105,6 +109,7 @@ func (p *passwords) Hash(ctx context.Context, password string) (string, error) {
 	return p.hashAny(ctx, password)
 }
 
+// hashAny is Hash without the length check.
 func (p *passwords) hashAny(ctx context.Context, password string) (string, error) {
 	leave, err := p.enter(ctx)
 	if err != nil {

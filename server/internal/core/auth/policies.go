@@ -93,8 +93,8 @@ func (p *Policies) addPerson(cfg *access.Config, c *tree.Context, roles, rotas m
 }
 
 // readForeign collects the rules for users of other nodes.
-func (p *Policies) readForeign(of controller.View, cfg *access.Config) {
-	for _, c := range controller.DirectlyBelow(of, controller.UsersPath) {
+func (p *Policies) readForeign(view controller.View, cfg *access.Config) {
+	for _, c := range controller.DirectlyBelow(view, controller.UsersPath) {
 		if c.Schema.Kind != controller.KindForeign {
 			continue
 		}
@@ -130,6 +130,8 @@ func (p *Policies) For(view controller.View, who access.Principal) *access.Decid
 	return p.deciderOf(cfg)
 }
 
+// policyOf builds a user's policy from their own rules, their roles and, if one of those has a
+// related rule, the rules for their rotas.
 func policyOf(c *tree.Context, roles map[string][]access.Rule, ownRotas []access.Rule) (*access.Policy, error) {
 	rules, err := rulesOf(c.SettingNamed(SettingRules))
 	if err != nil {
@@ -142,17 +144,17 @@ func policyOf(c *tree.Context, roles map[string][]access.Rule, ownRotas []access
 		all = append(all, roles[name]...)
 	}
 
-	room := max(access.MaxRules-len(all), 0)
+	capacity := max(access.MaxRules-len(all), 0)
 	if len(ownRotas) > 0 && slices.ContainsFunc(all, takesRelated) {
-		has = append(has, access.Role{Name: RoleOwnRotas, Rules: ownRotas[:min(len(ownRotas), room)]})
+		has = append(has, access.Role{Name: RoleOwnRotas, Rules: ownRotas[:min(len(ownRotas), capacity)]})
 	}
 	return access.NewPolicy(rules, has...)
 }
 
 // Roles returns the rules of all roles in a tree, by name.
-func (p *Policies) Roles(of controller.View) map[string][]access.Rule {
+func (p *Policies) Roles(view controller.View) map[string][]access.Rule {
 	roles := map[string][]access.Rule{}
-	for _, c := range controller.DirectlyBelow(of, controller.RolesPath) {
+	for _, c := range controller.DirectlyBelow(view, controller.RolesPath) {
 		if c.Schema.Kind == controller.KindRole {
 			roles[c.Path.Base()] = p.rulesOfRole(&c)
 		}
@@ -161,12 +163,12 @@ func (p *Policies) Roles(of controller.View) map[string][]access.Rule {
 }
 
 // role returns the rules of one role, and whether the role exists.
-func (p *Policies) role(of controller.View, name string) ([]access.Rule, bool) {
+func (p *Policies) role(view controller.View, name string) ([]access.Rule, bool) {
 	path, err := controller.RolesPath.Child(name)
 	if err != nil {
 		return nil, false
 	}
-	c, there := of.Lookup(path)
+	c, there := view.Lookup(path)
 	if !there || !controller.Own(&c) || c.Schema.Kind != controller.KindRole {
 		return nil, false
 	}

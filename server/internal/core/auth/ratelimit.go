@@ -100,8 +100,8 @@ func newLimits(t *tree.Tree, now func() time.Time) *limits {
 	return l
 }
 
-// NewAddressLimit returns a rate limit for each address, given as HOST:PORT, like that of
-// unauthenticated clients. It counts apart from theirs, so that using it up keeps nobody from logging in.
+// NewAddressLimit returns a per-address rate limit like that of unauthenticated clients. Addresses
+// are given as HOST:PORT. It has its own buckets, so exhausting it does not block logins.
 func NewAddressLimit(now func() time.Time) (admits func(address string) bool) {
 	l := newLimits(nil, now)
 	return func(address string) bool { return l.admitAnonymous(doorstep.SourceOf(address), now()) == nil }
@@ -185,12 +185,12 @@ func (l *limits) allowed(user string) (limit rate.Limit, burst int, streams int6
 func (l *limits) admitAnonymous(source string, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	of := l.Strangers[source]
-	if of == nil {
-		of = l.newAddressBucket(source, now)
+	bucket := l.Strangers[source]
+	if bucket == nil {
+		bucket = l.newAddressBucket(source, now)
 	}
-	of.used = now
-	return l.take(of.rate, now, "authenticated callers have a higher limit")
+	bucket.used = now
+	return l.take(bucket.rate, now, "authenticated callers have a higher limit")
 }
 
 // newAddressBucket starts tracking an address, or returns the shared bucket if the table is full. l.mu
@@ -198,8 +198,8 @@ func (l *limits) admitAnonymous(source string, now time.Time) error {
 func (l *limits) newAddressBucket(source string, now time.Time) *addressBucket {
 	if now.Sub(l.swept) >= ForgetAfter {
 		l.swept = now
-		for other, of := range l.Strangers {
-			if now.Sub(of.used) >= ForgetAfter { // its bucket has long been full again
+		for other, bucket := range l.Strangers {
+			if now.Sub(bucket.used) >= ForgetAfter { // its bucket has long been full again
 				delete(l.Strangers, other)
 			}
 		}
@@ -207,20 +207,20 @@ func (l *limits) newAddressBucket(source string, now time.Time) *addressBucket {
 	if len(l.Strangers) >= MostStrangers {
 		return &l.overflow
 	}
-	of := &addressBucket{rate: rate.NewLimiter(anonymousRate, StrangerBurst)}
-	l.Strangers[source] = of
-	return of
+	bucket := &addressBucket{rate: rate.NewLimiter(anonymousRate, StrangerBurst)}
+	l.Strangers[source] = bucket
+	return bucket
 }
 
 // take spends one token, or returns TooMany.
-func (l *limits) take(left *rate.Limiter, now time.Time, remedy string) error {
-	if left.AllowN(now, 1) {
+func (l *limits) take(limiter *rate.Limiter, now time.Time, hint string) error {
+	if limiter.AllowN(now, 1) {
 		return nil
 	}
 	l.Refused.Add(1)
-	wait := time.Duration((1 - left.TokensAt(now)) / float64(left.Limit()) * float64(time.Second))
+	wait := time.Duration((1 - limiter.TokensAt(now)) / float64(limiter.Limit()) * float64(time.Second))
 	return TooMany{&model.Error{
-		Kind: model.KindExhausted, Detail: "too many requests", Remedy: "try again in " + max(wait.Round(time.Millisecond), time.Millisecond).String() + "; " + remedy,
+		Kind: model.KindExhausted, Detail: "too many requests", Remedy: "try again in " + max(wait.Round(time.Millisecond), time.Millisecond).String() + "; " + hint,
 	}, wait}
 }
 
@@ -231,13 +231,13 @@ func (l *limits) AdmitStream(c *Caller) error {
 	}
 	c.Allowance.mu.Lock()
 	l.refresh(c.Allowance, c.Principal.Chain.Person.Name, l.Now())
-	most := c.Allowance.streams
+	maxStreams := c.Allowance.streams
 	c.Allowance.mu.Unlock()
-	if open := c.streams.Add(1); most > 0 && open > most {
+	if open := c.streams.Add(1); maxStreams > 0 && open > maxStreams {
 		c.streams.Add(-1)
 		l.Refused.Add(1)
 		return &model.Error{
-			Kind: model.KindExhausted, Detail: strconv.FormatInt(most, 10) + " streams are open with this session or token, no more are allowed",
+			Kind: model.KindExhausted, Detail: strconv.FormatInt(maxStreams, 10) + " streams are open with this session or token, no more are allowed",
 			Remedy: "close some, or watch several addresses with one stream; the setting " + SettingAPIStreams + " of " + controller.SystemPath.String() + " sets the limit",
 		}
 	}

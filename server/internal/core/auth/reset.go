@@ -15,8 +15,8 @@ import (
 	"banyan/tree"
 )
 
-// Reset lets a user sign in again, on the authority of the owner of the node's directory. It is
-// harmless to repeat.
+// Reset restores a user's ability to sign in. It is authorized by ownership of the node's
+// directory, and is idempotent.
 type Reset struct {
 	User     string `json:"user"`
 	Hash     string `json:"hash,omitempty"` // of the new password; empty keeps the password
@@ -26,8 +26,9 @@ type Reset struct {
 	// By and From say who asked and where, for the audit log.
 	By   string `json:"by"`
 	From string `json:"from"`
-	// Replaces identifies the credentials that a pending reset was made for. If the user has others
-	// by the time it reaches the node, it is dropped: it would lock them out again.
+	// Replaces is a digest of the credentials that a pending reset was made for. If they have
+	// changed by the time the node applies it, the reset is dropped, because it would lock the user
+	// out again.
 	Replaces []byte `json:"replaces,omitempty"`
 }
 
@@ -38,7 +39,7 @@ type ResetOutcome struct {
 	Tokens  int  `json:"tokens"` // of the user; they stay valid
 	// Pending means that the reset takes effect when the node next runs.
 	Pending bool `json:"pending"`
-	// Unanswered is why the leader of a cluster has not applied it at once.
+	// Unanswered is why the leader of a cluster did not apply the reset at once.
 	Unanswered string `json:"unanswered,omitempty"`
 }
 
@@ -57,8 +58,8 @@ func (c *credentials) outcome() ResetOutcome {
 	return ResetOutcome{Created: c.user == nil, HadTOTP: c.totp, Tokens: c.tokens}
 }
 
-// examine checks that a reset can let its user in. contexts are the node's own, at least those
-// below /users.
+// examine checks that the reset would let its user sign in, and returns the user's current
+// credentials. contexts are the node's own contexts, including at least those below /users.
 func (r *Reset) examine(ctx context.Context, fs *factors, contexts []tree.Context) (c credentials, err error) {
 	path, err := controller.UsersPath.Child(r.User)
 	if err != nil {

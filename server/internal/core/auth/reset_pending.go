@@ -36,8 +36,8 @@ type Directory struct {
 	AskLeader func(ctx context.Context, request []byte) ([]byte, error)
 }
 
-// Reset has a cluster's leader apply a reset, or else leaves it for the node's next start. The node
-// or member must be stopped. An empty password keeps the user's.
+// Reset asks the cluster's leader to apply a reset, or else stores it for the node's next start.
+// The node or member must be stopped. An empty password leaves the user's password unchanged.
 func (d *Directory) Reset(ctx context.Context, r Reset, password string) (outcome ResetOutcome, err error) {
 	if password != "" {
 		if r.Hash, err = NewPasswords().Hash(ctx, password); err != nil {
@@ -53,7 +53,7 @@ func (d *Directory) Reset(ctx context.Context, r Reset, password string) (outcom
 			}
 			unanswered = err.Error()
 		}
-		outcome, err = d.leave(ctx, s, r)
+		outcome, err = d.addPending(ctx, s, r)
 		outcome.Unanswered = unanswered
 		return err
 	})
@@ -74,8 +74,8 @@ func (d *Directory) send(ctx context.Context, r *Reset) (outcome ResetOutcome, e
 	return outcome, json.Unmarshal(answer, &outcome)
 }
 
-// leave checks a reset against the stopped node's users, and adds it to the pending ones.
-func (d *Directory) leave(ctx context.Context, s *store.Store, r Reset) (ResetOutcome, error) {
+// addPending checks a reset against the stopped node's users, and adds it to the pending ones.
+func (d *Directory) addPending(ctx context.Context, s *store.Store, r Reset) (ResetOutcome, error) {
 	own, err := s.Own(ctx)
 	if err != nil {
 		return ResetOutcome{}, err
@@ -104,7 +104,7 @@ func (d *Directory) leave(ctx context.Context, s *store.Store, r Reset) (ResetOu
 	return outcome, durable.ReplaceAsOwner(filepath.Join(d.Path, resetsFile), d.Sealer.Seal(plain, model.ContextID{}, resetsFile), 0o600)
 }
 
-// include adds what an earlier reset of the same user has promised, unless that one is outdated.
+// include merges an earlier pending reset of the same user into r, unless that one is outdated.
 func (r *Reset) include(earlier *Reset) {
 	if bytes.Equal(earlier.Replaces, r.Replaces) {
 		r.Hash, r.Admin = cmp.Or(r.Hash, earlier.Hash), r.Admin || earlier.Admin

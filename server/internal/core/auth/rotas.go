@@ -11,8 +11,8 @@ import (
 	"banyan/tree"
 )
 
-// RoleOwnRotas is the name under which a user's policy has the rules for the rotas that name them. No
-// stored role can have it.
+// RoleOwnRotas is the name of the implicit role that lets users view the rotas that name them. No
+// stored role can have this name.
 const RoleOwnRotas = "(own rotas)"
 
 const kindRota = "rota"
@@ -51,7 +51,8 @@ func usersOfRota(c *tree.Context) []string {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// takesRelated reports whether a rule extends to what is related, and is not that of a tenant's user.
+// takesRelated reports whether a rule also covers related contexts. Rules below a tenant do not
+// count.
 func takesRelated(r access.Rule) bool {
 	return r.Related && r.Right >= model.RightView && !strings.Contains(r.Pattern.String(), isolation.Root.String()+"/")
 }

@@ -38,6 +38,7 @@ const (
 // invitations and recovery keys.
 var SecretPrefixes = []string{SessionPrefix, TokenPrefix, DisplayPrefix, "banyan1.", "bcl_", "age-secret-key-"}
 
+// TokenHash is the SHA-256 of a token. Only the hash is stored.
 type TokenHash [sha256.Size]byte
 
 // DrawToken generates a token with 256 random bits, and returns it with its hash.
@@ -93,6 +94,7 @@ type sessions struct {
 	stored storedSessions
 }
 
+// NewSessions returns an empty set of sessions.
 func NewSessions(node string, now func() time.Time, t *tree.Tree, s *store.Store, audit *audit.Log) *sessions {
 	return &sessions{
 		node: node, now: now, tree: t, store: s, audit: audit, passwords: NewPasswords(),
@@ -114,6 +116,7 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
 		return "", 0, err
 	}
+
 	user, hash, err := s.find(ctx, name)
 	if err != nil {
 		return "", 0, err
@@ -125,6 +128,7 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 	if err != nil {
 		return "", 0, err
 	}
+
 	if !good && try != nil {
 		return s.external.login(ctx, try, name, password, hash != "")
 	}
@@ -132,6 +136,7 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": name or password is wrong"))
 		return "", 0, wrongPassword()
 	}
+
 	how, err := s.secondFactor(ctx, user, name, code, address)
 	if err != nil {
 		return "", 0, err
@@ -167,21 +172,23 @@ func (s *sessions) begin(ctx context.Context, p proof, address string) (token st
 	if err := s.audit.Write(ctx, row); err != nil {
 		return "", 0, err
 	}
+
 	now := s.now()
 	opened := &Session{ID: key.ID(), User: user, Name: name, Hash: key, began: now, Expires: now.Add(p.lifetime), Used: now, from: address, password: passwordDigest(hash)}
 	if err := s.open(opened); err != nil {
 		return "", 0, err
 	}
+
 	// A password change ends only the sessions that it finds open. Check again after opening, so
 	// that either the change sees this session or this check sees the change.
 	currentUser, currentHash, err := s.find(ctx, name)
 	changed := err != nil || currentUser != user || currentHash != hash
 	if changed || p.how == "" && s.factors.mayExist(ctx, user) {
-		s.EndWhere(func(one *Session) bool { return one == opened })
+		s.EndWhere(func(session *Session) bool { return session == opened })
 		return "", 0, cmp.Or(err, error(model.Errorf(model.KindConflict, "the user was changed during the login: try again")))
 	}
 	if err := s.Sync(ctx); err != nil {
-		s.EndWhere(func(one *Session) bool { return one == opened })
+		s.EndWhere(func(session *Session) bool { return session == opened })
 		return "", 0, err
 	}
 	return token, model.TimeOf(opened.Expires), nil
@@ -202,13 +209,13 @@ func (s *sessions) open(opened *Session) error {
 	defer s.mu.Unlock()
 	s.sweep(opened.began)
 	count, oldest := 0, (*Session)(nil)
-	for _, one := range s.ByHash {
-		if one.User != opened.User {
+	for _, session := range s.ByHash {
+		if session.User != opened.User {
 			continue
 		}
 		count++
-		if oldest == nil || one.Used.Before(oldest.Used) {
-			oldest = one
+		if oldest == nil || session.Used.Before(oldest.Used) {
+			oldest = session
 		}
 	}
 	if count >= maxSessionsPerUser {
@@ -263,7 +270,7 @@ func (s *sessions) Caller(hash TokenHash, address string) (Caller, bool) {
 	}
 	now := s.now()
 	user, enabled := EnabledUser(s.tree, found.Name)
-	if !enabled || user.ID != found.User || found.over(now) {
+	if !enabled || user.ID != found.User || found.expired(now) {
 		s.end(found)
 		return Caller{}, false
 	}
@@ -282,8 +289,10 @@ func (s *sessions) Caller(hash TokenHash, address string) (Caller, bool) {
 	}, true
 }
 
-// over also ends a session from a clock that was far ahead, which would outlast its lifetime.
-func (s *Session) over(now time.Time) bool {
+// expired reports whether the session is past its lifetime or has been idle for too long. A last
+// use far in the future counts too: a session opened under a clock that was ahead would outlast its
+// lifetime.
+func (s *Session) expired(now time.Time) bool {
 	return !now.Before(s.Expires) || now.Sub(s.Used).Abs() >= SessionIdle
 }
 
@@ -298,12 +307,12 @@ func (s *sessions) endOf(name string) int {
 }
 
 // EndWhere ends the sessions for which meant returns true, and returns their number.
-func (s *sessions) EndWhere(meant func(*Session) bool) int {
+func (s *sessions) EndWhere(matches func(*Session) bool) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	count := 0
 	for _, open := range s.ByHash {
-		if meant(open) {
+		if matches(open) {
 			s.end(open)
 			count++
 		}
@@ -322,7 +331,7 @@ func (s *sessions) end(open *Session) {
 // sweep ends expired sessions. s.mu must be held.
 func (s *sessions) sweep(now time.Time) {
 	for _, open := range s.ByHash {
-		if open.over(now) {
+		if open.expired(now) {
 			s.end(open)
 		}
 	}

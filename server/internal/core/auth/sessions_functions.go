@@ -20,6 +20,7 @@ const (
 	FunctionUnlock      = "unlock"
 )
 
+// SessionFunctions declares the functions of /system that SessionCalls implements.
 var SessionFunctions = []model.Function{
 	{
 		Name: FunctionSessions, Right: model.RightAdminister, Local: true, Idempotent: true,
@@ -92,6 +93,7 @@ func (a *Auth) endSession(ctx context.Context, _ access.Principal, g controller.
 	return nil, a.Sessions.Sync(ctx)
 }
 
+// NoSession returns the error for an unknown session ID.
 func NoSession() error {
 	return &model.Error{Kind: model.KindInvalid, Detail: "there is no such session", Remedy: "it may have ended: list the sessions again"}
 }

@@ -70,6 +70,7 @@ func (s *sessions) load(ctx context.Context, commits *controller.Commits, cluste
 		records[key] = r
 		return nil
 	})
+
 	used, restore := map[string]time.Time{}, LastRestore(s.store)
 	for key, r := range records {
 		current := r.Restore == restore || r.Restore == "" && clustered
@@ -83,6 +84,7 @@ func (s *sessions) load(ctx context.Context, commits *controller.Commits, cluste
 	if err != nil {
 		return err
 	}
+
 	s.stored.mu.Lock()
 	s.stored.commits, s.stored.used = commits, used
 	s.stored.mu.Unlock()
@@ -90,6 +92,7 @@ func (s *sessions) load(ctx context.Context, commits *controller.Commits, cluste
 	return nil
 }
 
+// resume reopens a stored session, unless its user is gone, disabled or has a different password.
 func (s *sessions) resume(ctx context.Context, key string, r *sessionRecord) error {
 	user, hash, err := s.find(ctx, r.User)
 	if err != nil {

@@ -70,10 +70,10 @@ type apiToken struct {
 	streams atomic.Int64
 	allowed Allowance
 
-	mu      sync.Mutex // guards the fields below
-	used    model.Time
-	address string // of the last request
-	told    bool   // the last use has been published to the tree
+	mu        sync.Mutex // guards the fields below
+	used      model.Time
+	address   string // of the last request
+	published bool   // the last use has been published to the tree
 }
 
 // Check allows only removal. Creating or editing a token would let the caller choose its secret.
@@ -156,12 +156,14 @@ func (t *Tokens) create(ctx context.Context, user *tree.Context, terms tokenTerm
 	if existing, more := t.tree.Children(folder, "", maxTokensPerUser); more || len(existing) >= maxTokensPerUser {
 		return nil, model.Errorf(model.KindExhausted, "the user has %d tokens, no more are allowed: remove some", maxTokensPerUser)
 	}
+
 	var number [6]byte
 	_, _ = rand.Read(number[:]) // never fails
 	path, err := folder.Child(hex.EncodeToString(number[:]))
 	if err != nil {
 		return nil, err
 	}
+
 	token, hash := DrawToken(TokenPrefix)
 	expires := model.TimeOf(t.reached().Add(terms.lifetime))
 	settings := []store.Setting{{Name: settingHash, Value: model.Bytes(hash[:])}, {Name: settingExpires, Value: model.Instant(expires)}}
@@ -178,6 +180,7 @@ func (t *Tokens) create(ctx context.Context, user *tree.Context, terms tokenTerm
 	if len(terms.from) > 0 {
 		settings = append(settings, store.Setting{Name: SettingFrom, Value: model.String(netsText(terms.from))})
 	}
+
 	_, err = t.commits.Do(ctx, store.Commit{
 		Conditions: append([]store.Condition{{Target: store.ByID(user.ID)}}, conditions...),
 		Changes: []store.Change{
@@ -230,7 +233,7 @@ func (t *Tokens) ByID(ctx context.Context, id model.ContextID) (*apiToken, error
 	return t.known[id], t.unread[id]
 }
 
-// Expired reports whether a credential that ends at some time has ended.
+// Expired reports whether an expiry time has been reached.
 func (t *Tokens) Expired(at model.Time) bool { return model.TimeOf(t.reached()) >= at }
 
 // Caller returns the caller for an API token presented from address. address is empty when an open
@@ -287,7 +290,7 @@ func (t *Tokens) use(ctx context.Context, found *apiToken, address string) bool 
 	}
 	found.used = model.TimeOf(t.now())
 	found.address = address
-	found.told = false
+	found.published = false
 	return true
 }
 

@@ -79,7 +79,7 @@ func (t *Tokens) open(ctx context.Context, c *tree.Context) (*apiToken, error) {
 		return nil, err
 	}
 	if last, there := t.tree.Read(model.Address{Path: c.Path, Name: variableUsed}); there {
-		token.used, token.told = last.Sample.Value.Time(), true
+		token.used, token.published = last.Sample.Value.Time(), true
 	}
 	if last, there := t.tree.Read(model.Address{Path: c.Path, Name: VariableUsedFrom}); there {
 		token.address = last.Sample.Value.Text()
@@ -88,9 +88,9 @@ func (t *Tokens) open(ctx context.Context, c *tree.Context) (*apiToken, error) {
 }
 
 // tokenContexts returns the token contexts at /users/NAME/tokens/ID.
-func tokenContexts(of *tree.Tree) []tree.Context {
+func tokenContexts(t *tree.Tree) []tree.Context {
 	var found []tree.Context
-	of.Walk(controller.UsersPath, nil, func(c *tree.Context) bool {
+	t.Walk(controller.UsersPath, nil, func(c *tree.Context) bool {
 		if controller.Own(c) && c.Schema.Kind == controller.KindToken && c.Path.Depth() == controller.UsersPath.Depth()+3 {
 			found = append(found, *c)
 		}

@@ -13,11 +13,11 @@ import (
 const (
 	settingLifetime = "lifetime"
 
-	// maxNotice is how long before its end a token can be about to expire.
+	// maxNotice is the maximum time before its expiry at which a token is reported as expiring.
 	maxNotice = 14 * 24 * time.Hour
 )
 
-// What operators are told about a sender's token that expires.
+// Cause and hint for operators when a sender's token has expired.
 const (
 	CauseExpired = "its token has expired"
 	HintRenew    = "Create a new token with `banyan tokens add`, give it to the sender, and remove the old one."
@@ -70,5 +70,5 @@ type EndedLogin struct {
 	Hash TokenHash // of the login's token
 }
 
-// Unwrap returns what the client is told.
+// Unwrap returns the error that the client gets.
 func (e *EndedLogin) Unwrap() error { return e.error }

@@ -81,8 +81,8 @@ func (t *Tokens) Tell(ctx context.Context) {
 func (a *apiToken) use() (used model.Time, address string, fresh bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	fresh = a.used != 0 && !a.told
-	a.told = true
+	fresh = a.used != 0 && !a.published
+	a.published = true
 	return a.used, a.address, fresh
 }
 

@@ -82,8 +82,8 @@ func (f *factor) generateRecovery() (codes []string) {
 	return codes
 }
 
-// factors stores second factors. That a code is spent is committed before its session exists, so it
-// holds after a restart and on the next leader of a cluster.
+// factors stores second factors. A code is committed as spent before its session exists, so it
+// stays spent after a restart or a failover.
 type factors struct {
 	env    controller.Env
 	sealer *pki.Sealer
@@ -109,7 +109,8 @@ func (fs *factors) load(ctx context.Context, user model.ContextID) (*factor, err
 	return f, nil
 }
 
-// mayExist lets a login without a code notice that TOTP was turned on while it opened its session.
+// mayExist reports whether a user has TOTP, or that cannot be ruled out. A login without a code
+// uses it to notice that TOTP was turned on while it opened its session.
 func (fs *factors) mayExist(ctx context.Context, user model.ContextID) bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -139,8 +140,8 @@ func (fs *factors) wrongCode(kind model.ErrorKind) error {
 	}
 }
 
-// secondFactor checks the code of a user whose password was right, and returns what sort it was. A
-// wrong code leaves the try counted by the lockout.
+// secondFactor checks the code of a user whose password was right, and returns the sort of code, or
+// "" if the user has no TOTP. After a wrong code, the attempt stays counted towards the lockout.
 func (s *sessions) secondFactor(ctx context.Context, user model.ContextID, name, code, address string) (string, error) {
 	s.factors.mu.Lock()
 	defer s.factors.mu.Unlock()

@@ -43,7 +43,8 @@ func (a *Auth) RequireTOTP(ctx context.Context, caller *Caller, requirement acce
 	return &model.Error{Kind: model.KindDenied, Detail: "this node requires two-factor authentication", Remedy: "run `banyan totp on`, or reload the console"}
 }
 
-// lacksTOTP reads the store only for the first request of a session, and after a factor was removed.
+// lacksTOTP reports whether the node requires TOTP and the session's user has not set it up. For a
+// compliant session, it reads the store only on the first request and after a factor was removed.
 func (a *Auth) lacksTOTP(ctx context.Context, session *Session) (bool, error) {
 	if system, there := a.Policies.Tree.Lookup(controller.SystemPath); !there || !system.SettingNamed(settingRequireTOTP).Bool() {
 		return false, nil

@@ -77,7 +77,8 @@ func (t *totpService) GetTotp(ctx context.Context, _ *apiv1.GetTotpRequest) (*ap
 	return &apiv1.TotpState{Enabled: true, RecoveryCodesLeft: int32(len(f.Recovery))}, nil
 }
 
-// refuseEnrolled stops a new secret from replacing one without a code of the old one.
+// refuseEnrolled returns an error if the caller already has TOTP or signs in through a provider.
+// Replacing a secret would otherwise need no code from the old one.
 func (t *totpService) refuseEnrolled(ctx context.Context) error {
 	state, err := t.GetTotp(ctx, nil)
 	switch {

@@ -9,7 +9,7 @@ import (
 	"banyan/tree"
 )
 
-// SettingTunnels is the setting of a user, and of a token, without which it opens no tunnel.
+// SettingTunnels is the setting that allows a user, or a token, to open tunnels.
 const SettingTunnels = "allow_tunnels"
 
 // CheckTunnels refuses a local user who has not been granted tunnels.
@@ -23,7 +23,7 @@ func CheckTunnels(in *tree.Tree, name string) error {
 	}
 }
 
-// CheckToken refuses tunnels to a caller who is neither signed in nor has a token that was made for them.
+// CheckToken refuses tunnels unless the caller has a session, or a token that allows tunnels.
 func CheckToken(in *tree.Tree, c Caller) error {
 	if c.Session != nil {
 		return nil
@@ -38,8 +38,8 @@ func CheckToken(in *tree.Tree, c Caller) error {
 
 func mayTunnel(c *tree.Context) bool { return c.SettingNamed(SettingTunnels).Bool() }
 
-// guardTunnels refuses whatever would give, widen or take over a user's grant of tunnels, unless an
-// administrator of this whole node asks.
+// guardTunnels refuses a change that would give, widen or take over a user's permission to open
+// tunnels, unless the caller is a local administrator of the whole node.
 func guardTunnels(rights *access.Decider, by access.Principal, user model.Path) error {
 	if by.Link == "" && rights.CanGrant(by, []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}) == nil {
 		return nil
@@ -62,7 +62,8 @@ func checkTunnelUser(p *controller.Proposal) error {
 	return nil
 }
 
-// checkTunnelToken lets users make such a token for themselves, but not with a token that lacks the grant.
+// checkTunnelToken checks that the caller may create a token that allows tunnels. Users may create
+// one for themselves, but not by using a token that does not allow tunnels.
 func (u *users) checkTunnelToken(caller Caller, by access.Principal, user *tree.Context) error {
 	if err := CheckTunnels(u.policies.Tree, user.Path.Base()); err != nil {
 		return err

@@ -31,10 +31,12 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 	if isCaller && (p.Op == controller.OpRemove || !p.After(SettingEnabled).Bool()) {
 		return model.Errorf(model.KindUnsupported, "you cannot remove or disable your own user: ask another administrator")
 	}
+
 	if p.Op == controller.OpRemove {
 		p.Done = func() { u.sessions.endOf(name) }
 		return p.Rights.CanGrant(p.By, u.existingRules(p))
 	}
+
 	if err := CheckLimits(p); err != nil {
 		return err
 	}
@@ -42,6 +44,7 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 	if _, err := contact.Parse(func(setting string) string { return given[setting].Text() }); err != nil {
 		return err
 	}
+
 	rules, err := rulesOf(p.After(SettingRules))
 	if err != nil {
 		return err
@@ -53,13 +56,14 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 		}
 		rules = append(rules, known...)
 	}
+
 	if err := p.Rights.CanGrant(p.By, rules); err != nil {
 		return err
 	}
 	if err := checkTunnelUser(p); err != nil {
 		return err
 	}
-	return u.settle(ctx, p, name)
+	return u.prepareCredentials(ctx, p, name)
 }
 
 // existingRules returns the valid rules of an existing user. Only a caller with at least those
@@ -76,9 +80,9 @@ func (u *users) existingRules(p *controller.Proposal) []access.Rule {
 	return rules
 }
 
-// settle hashes a new password, and arranges to end the user's sessions if the password changes or
-// the user is disabled.
-func (u *users) settle(ctx context.Context, p *controller.Proposal, name string) error {
+// prepareCredentials hashes a new password, and arranges to end the user's sessions if the password
+// changes or the user is disabled.
+func (u *users) prepareCredentials(ctx context.Context, p *controller.Proposal, name string) error {
 	if !p.After(SettingEnabled).Bool() {
 		p.Done = func() { u.sessions.endOf(name) }
 	}
@@ -127,7 +131,7 @@ func (u *users) Call(ctx context.Context, at *tree.Context, function string, arg
 	if !there || now.ID != at.ID {
 		return nil, access.NotFound("call", model.Address{Path: at.Path, Name: function})
 	}
-	if err := u.mayMake(by, &now, terms); err != nil {
+	if err := u.checkTokenRights(by, &now, terms); err != nil {
 		return nil, err
 	}
 	if terms.tunnels {
@@ -138,9 +142,9 @@ func (u *users) Call(ctx context.Context, at *tree.Context, function string, arg
 	return create(ctx, &now, terms, relied)
 }
 
-// mayMake refuses a token with more rights than its creator. A token is limited by both its user's
+// checkTokenRights refuses a token with more rights than its creator. A token is limited by both its user's
 // rules and its scope, so it is enough if either stays within the creator's rights.
-func (u *users) mayMake(by access.Principal, at *tree.Context, terms tokenTerms) error {
+func (u *users) checkTokenRights(by access.Principal, at *tree.Context, terms tokenTerms) error {
 	policy, err := PolicyRules(u.policies, at)
 	if err != nil {
 		return err

@@ -34,8 +34,9 @@ const SettingPersonal = "personal"
 
 const maxBytes = 254 // of each setting; the longest mail address
 
-// Each pattern admits one recipient, and nothing that a protocol reads as syntax. Mail has no % or !,
-// which some servers route by. Telegram's groups have negative IDs.
+// media lists the valid addresses of each medium. A pattern admits exactly one recipient, and
+// nothing that a protocol reads as syntax. Mail addresses exclude % and !, which some servers route
+// by. Telegram IDs must be positive, because negative ones are groups.
 var media = []struct {
 	Medium
 	pattern       *lazyregexp.Regexp
@@ -69,8 +70,9 @@ func MediumOf(kind, preset string) Medium {
 	return ""
 }
 
-// Settings are part of a user's schema. Addresses are secrets, which keeps them from those who may
-// view the user, and out of mirrors, settings files and the audit log.
+// Settings returns the contact settings of a user's schema. Addresses are secrets, which hides them
+// from those who may view the user, and keeps them out of mirrors, settings files and the audit
+// log.
 func Settings() (all []model.Setting) {
 	for _, m := range media {
 		all = append(all, model.Setting{
