@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// Console tells the console's page where the members are, so that it can move to another one when
-// its own is lost. Their host names are no secret: the API's certificate lists them.
+// Console wraps the console's handler to add the members' addresses to its page, so that the page
+// can switch to another member when its own fails. The host names are not secret: the API's
+// certificate lists them.
 func (c *Cluster) Console(files http.Handler) http.Handler {
 	if files == nil || c.cfg.Term == nil {
 		return files
@@ -32,7 +33,7 @@ func (c *Cluster) Console(files http.Handler) http.Handler {
 	})
 }
 
-// pageWriter lets the page connect to further URLs.
+// pageWriter adds URLs to the connect-src directive of the page's content security policy.
 type pageWriter struct {
 	http.ResponseWriter
 	sources string

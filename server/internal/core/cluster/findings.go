@@ -40,7 +40,8 @@ func Examine(ctx context.Context, dir string) []doctor.Finding {
 	return surveyFindings(members)
 }
 
-// surveyFindings says nothing about the tolerance without a leader: a majority may be working elsewhere.
+// surveyFindings returns the findings for a survey of the members. Without a leader it does not
+// report the fault tolerance, because a majority may be working elsewhere.
 func surveyFindings(members []failover.MemberStatus) []doctor.Finding {
 	if problem, next := failover.NoLeader(members); problem != "" {
 		return slices.Insert(memberFindings(members), 0, doctor.Found(checkName, doctor.Failed, next, "%s", problem))
@@ -76,6 +77,7 @@ func findings(members []failover.MemberStatus) []doctor.Finding {
 	return found
 }
 
+// orGood returns found or, if that is empty, one finding that says that the cluster is healthy.
 func orGood(found []doctor.Finding, members []failover.MemberStatus) []doctor.Finding {
 	if len(found) > 0 {
 		return found

@@ -30,7 +30,7 @@ const (
 	functionRebuild    = "cluster_rebuild"
 )
 
-// Functions declares them.
+// Functions declares the cluster's functions of /system.
 var Functions = []model.Function{{
 	Name: FunctionStatus, Right: model.RightView, Idempotent: true,
 	Description: "Lists the members of the node's failover cluster. A single node has none.",
@@ -96,11 +96,12 @@ func (c *Cluster) Calls() map[string]controller.SystemCall {
 	}
 }
 
-// mayManage requires every right, because a member holds everything.
+// mayManage requires every right, because a member holds all of the node's data and keys.
 func (c *Cluster) mayManage(by access.Principal) error {
 	return c.cfg.Auth.Policies.Decider().CanGrant(by, []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}})
 }
 
+// managing wraps a call so that it requires mayManage and a running cluster.
 func (c *Cluster) managing(call controller.SystemCall) controller.SystemCall {
 	return func(ctx context.Context, by access.Principal, g controller.Arguments) ([]model.Argument, error) {
 		if err := c.mayManage(by); err != nil {
@@ -124,6 +125,7 @@ func (c *Cluster) init(_ context.Context, by access.Principal, g controller.Argu
 	case c.cfg.Found == nil:
 		return nil, model.Errorf(model.KindUnsupported, "the program that runs this node cannot run a cluster")
 	}
+
 	address := g.Text("address", "")
 	f := failover.Founding{
 		Member: Describe(g.Text("member", ""), address, c.cfg.Doors.Address(config.DoorAPI), c.cfg.Doors.Address(config.DoorLinks), nil),
@@ -139,7 +141,8 @@ func (c *Cluster) init(_ context.Context, by access.Principal, g controller.Argu
 	return nil, nil
 }
 
-// CheckListen tries the address of a cluster listener, so that a mistake shows before it is stored.
+// CheckListen tests that a cluster listener can be opened on address, so that a mistake is reported
+// before the address is stored.
 func CheckListen(cfg *config.Config, address string) error {
 	l, err := cfg.Listen(address)
 	if err != nil {
@@ -151,8 +154,8 @@ func CheckListen(cfg *config.Config, address string) error {
 	return l.Close()
 }
 
-// Describe makes a member from its cluster address and the addresses that it listens on. A listener
-// on all interfaces is taken to be reached at the host of the cluster address.
+// Describe builds a member from its cluster address and its listeners' addresses. A listener on all
+// interfaces is assumed to be reachable at the host of the cluster address.
 func Describe(name, address, api, links string, hosts []string) failover.Member {
 	machine, _, _ := net.SplitHostPort(address) // Member.Validate reports a malformed one
 	reached := func(listener string) (host, at string) {
@@ -163,6 +166,7 @@ func Describe(name, address, api, links string, hosts []string) failover.Member 
 		host = cmp.Or(host, machine)
 		return host, net.JoinHostPort(host, port)
 	}
+
 	m := failover.Member{Name: name, Address: address, Hosts: slices.Clone(hosts)}
 	_, m.Links = reached(links)
 	var host string

@@ -14,7 +14,8 @@ import (
 	"banyan/tree"
 )
 
-// Variables are those of /system. The built-in alerts cluster-degraded and cluster-diverged watch them.
+// Variables declares the cluster's variables of /system. The built-in alerts cluster-degraded and
+// cluster-diverged watch them.
 var Variables = []model.Variable{{
 	Name: variableProblem, Type: model.TypeString,
 	Description: "Which members of the cluster are down, and whether its fault tolerance is lost. Empty if all is well, and on a single node.",
@@ -29,12 +30,12 @@ const (
 	watchEvery       = time.Second
 )
 
-// OnlyPaths begins a cluster_problem that consists of missing network paths alone. It tells alerting
-// that older releases would have raised no alert.
+// OnlyPaths is the prefix of a cluster_problem that consists only of missing network paths.
+// Alerting uses it to recognize a problem for which older releases raised no alert.
 const OnlyPaths = "network paths are missing: "
 
-// problemsOf says what is wrong with a cluster, and which members differ. Each is empty if there is
-// nothing to say.
+// problemsOf describes all problems of a cluster, and separately the members whose data has
+// diverged. Each text is empty if there are none.
 func problemsOf(members []failover.MemberStatus) (all, diverged string) {
 	var problems, differing []string
 	paths := 0
@@ -51,6 +52,7 @@ func problemsOf(members []failover.MemberStatus) (all, diverged string) {
 			differing = append(differing, problem+" ("+next+")")
 		}
 	}
+
 	if paths > 0 && paths == len(problems) {
 		problems[0] = OnlyPaths + problems[0]
 	}
@@ -60,6 +62,7 @@ func problemsOf(members []failover.MemberStatus) (all, diverged string) {
 	return strings.Join(problems, "; "), strings.Join(differing, "; ")
 }
 
+// toleranceProblem describes a loss of fault tolerance, or returns "".
 func toleranceProblem(members []failover.MemberStatus) string {
 	voters := 0
 	for _, m := range members {
@@ -104,7 +107,8 @@ func (c *Cluster) watch(ctx context.Context) error {
 	}
 }
 
-// announce tells peers of a new member. It costs each a reconnection, so a removal waits for the next.
+// announce notifies peers when a member was added. That costs each peer a reconnection, so a
+// removal is only announced with the next addition.
 func (c *Cluster) announce() {
 	addresses := leadership{c.cfg.Term}.LinkAddresses()
 	if slices.ContainsFunc(addresses, func(address string) bool { return !slices.Contains(c.announced, address) }) {

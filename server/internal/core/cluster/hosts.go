@@ -25,8 +25,8 @@ func Hosts(ctx context.Context, s *store.Store) ([]string, error) {
 	return controller.SplitList(string(raw)), err
 }
 
-// storeHosts keeps the names of former members too, as far as there is room: a client that logged in
-// to one checks the certificates of the others against that name.
+// storeHosts stores the members' host names. Those of former members are retained up to maxHosts,
+// because a client that logged in to one checks the other members' certificates against that name.
 func (c *Cluster) storeHosts(ctx context.Context) error {
 	stored, err := Hosts(ctx, c.cfg.Store)
 	hosts := slices.Clone(stored)
@@ -37,6 +37,7 @@ func (c *Cluster) storeHosts(ctx context.Context) error {
 			}
 		}
 	}
+
 	for i := 0; len(hosts) > maxHosts && i < len(hosts); {
 		if slices.ContainsFunc(c.cfg.Term.Members(), func(m failover.Member) bool { return slices.Contains(m.Hosts, hosts[i]) }) {
 			i++
@@ -44,6 +45,7 @@ func (c *Cluster) storeHosts(ctx context.Context) error {
 			hosts = slices.Delete(hosts, i, i+1)
 		}
 	}
+
 	if err == nil && !slices.Equal(hosts, stored) {
 		put := store.PutRecord{Space: recordSpace, Key: recordHosts, Value: []byte(strings.Join(hosts, ","))}
 		_, err = c.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{put}})

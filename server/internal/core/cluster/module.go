@@ -34,7 +34,7 @@ type Config struct {
 	HistoryBehind func(member string) (time.Duration, string)
 }
 
-// Cluster is the module.
+// Cluster is the module that manages and monitors the node's failover cluster.
 type Cluster struct {
 	cfg Config
 	// announced are the link addresses that were sent to peers; only watch uses it after New.
@@ -67,7 +67,7 @@ func (c *Cluster) Module() controller.Module {
 	}
 }
 
-// Of returns what other modules need of a leadership; nil for none.
+// Of adapts a leadership term to controller.Cluster. It returns nil for a nil term.
 func Of(t *failover.Term) controller.Cluster {
 	if t == nil {
 		return nil
@@ -86,6 +86,7 @@ func (c *Cluster) Listeners() (all []string) {
 	return all
 }
 
+// leadership implements controller.Cluster.
 type leadership struct{ *failover.Term }
 
 // LinkAddresses is as in controller.Cluster.
@@ -98,8 +99,9 @@ func (l leadership) LinkAddresses() (addresses []string) {
 	return addresses
 }
 
-// Pinned keeps a device that reads the local machine on one member, the oldest by default. On any
-// other it would show another machine's data under the same name.
+// Pinned returns an error unless this is the named member, by default the oldest. It keeps a device
+// that reads the local machine on one member: on any other, the device would show another machine's
+// data under the same name.
 func (l leadership) Pinned(member string) error {
 	members := l.Members()
 	switch member = cmp.Or(member, members[0].Name); {

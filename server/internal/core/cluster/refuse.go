@@ -28,7 +28,7 @@ const (
 	refuseBytes  = 64 << 10
 )
 
-// Refuser answers API clients whose connection found no leader, so that they learn why. It reads no
+// Refuser answers API clients while the cluster has no leader, so that they learn why. It reads no
 // stored data and authenticates nobody: every request gets the same 503.
 type Refuser struct {
 	Options *config.Config
@@ -114,7 +114,7 @@ func (c *limitedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// oneConn is a listener that has one connection, and is closed once done is.
+// oneConn is a listener that accepts one connection, and then blocks until done is closed.
 type oneConn struct {
 	conn net.Conn
 	addr net.Addr

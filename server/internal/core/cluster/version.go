@@ -18,14 +18,15 @@ import (
 const recordVersion = releases.VersionKey
 
 // ownVersion returns what becomes the cluster version once all members run this program. Users can
-// store no other kinds and settings than those of the cluster version, so that any member can take over
-// during a rolling upgrade. The list is derived from the schemas, so a new setting needs no number.
+// store only the kinds and settings of the cluster version, so that any member can take over during
+// a rolling upgrade. The list is derived from the schemas, so a new setting needs no version
+// number.
 func (c *Cluster) ownVersion() *releases.Version {
 	return &releases.Version{Program: c.cfg.Version, Kinds: c.cfg.Kinds.SettingNames(), Release: releases.Current}
 }
 
-// loadVersion fails if the cluster uses a kind that this program lacks. As the leader, it would
-// leave those contexts idle without a word.
+// loadVersion loads the cluster version. It fails if the cluster uses a kind that this program
+// lacks, because as the leader it would silently leave those contexts idle.
 func (c *Cluster) loadVersion(ctx context.Context) error {
 	raw, found, err := c.cfg.Store.Record(ctx, recordSpace, recordVersion)
 	if err != nil || !found {
@@ -36,6 +37,7 @@ func (c *Cluster) loadVersion(ctx context.Context) error {
 		return model.Errorf(model.KindCorrupt, "the cluster version cannot be read: %w", err)
 	}
 	c.cfg.Releases.SetShared(v)
+
 	lacking := map[string]bool{}
 	for name := range v.Kinds {
 		if _, known := c.cfg.Kinds[name]; !known {
@@ -62,6 +64,7 @@ func (c *Cluster) raiseVersion(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	stored, _, _ := c.cfg.Store.Record(ctx, recordSpace, recordVersion) // loadVersion has read it
 	for pending := !bytes.Equal(stored, wanted); pending && ctx.Err() == nil; {
 		if c.cfg.Term.AllRunThisVersion(ctx) {
@@ -90,6 +93,7 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 	if _, declared := c.cfg.Kinds[p.Schema.Kind]; !declared {
 		return nil // a part of a device
 	}
+
 	refuse := func(name, what string) error {
 		if c.cfg.Term == nil {
 			return onTrial(name, what+" is newer than version "+v.Program+", to which the node may still go back")
@@ -100,6 +104,7 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 			Remedy: "upgrade and start all members, or remove those that are gone; see `banyan cluster status`",
 		}
 	}
+
 	settings, known := v.Kinds[p.Schema.Kind]
 	if !known && p.Op == controller.OpCreate {
 		return refuse("", "the kind "+p.Schema.Kind)
@@ -115,6 +120,7 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 	return nil
 }
 
+// onTrial returns the error for a change that must wait until an upgrade's trial has ended.
 func onTrial(name, detail string) error {
 	return &model.Error{Kind: model.KindConflict, Name: name, Detail: detail, Remedy: "try again when the upgrade's trial has ended"}
 }
