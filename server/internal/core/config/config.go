@@ -28,7 +28,8 @@ type File struct {
 	Listeners Listeners
 	API       APIFiles
 	ACME      ACME
-	// TrustedProxies are the addresses and networks whose X-Forwarded-For is believed, separated by commas.
+	// TrustedProxies are the addresses and networks whose X-Forwarded-For is trusted, separated by
+	// commas.
 	TrustedProxies string
 	Log            LogOptions
 	Ceilings       Ceilings
@@ -88,6 +89,7 @@ type LogOptions struct {
 	Format string // text (the default) or json
 }
 
+// validate fills in defaults and checks the file.
 func (f *File) validate() error {
 	if err := model.CheckName(f.Name); err != nil {
 		return model.Errorf(model.KindInvalid, "the node's name: %w", err)
@@ -95,6 +97,7 @@ func (f *File) validate() error {
 	if f.Data == "" {
 		return model.Errorf(model.KindInvalid, "the node needs a directory: give data")
 	}
+
 	if f.Listeners.Links == "" {
 		f.Listeners.Links = "127.0.0.1:7443"
 	}
@@ -118,6 +121,7 @@ func (f *File) validate() error {
 	if _, _, err := net.SplitHostPort(f.Listeners.Status); f.Listeners.Status != "" && err != nil {
 		return model.Errorf(model.KindInvalid, "listeners.status %q is not HOST:PORT: %w", f.Listeners.Status, err)
 	}
+
 	if (f.API.Certificate == "") != (f.API.Key == "") {
 		return model.Errorf(model.KindInvalid, "set both the API's certificate and its key, or neither")
 	}
@@ -127,6 +131,7 @@ func (f *File) validate() error {
 	if _, err := ParseProxies(f.TrustedProxies); err != nil {
 		return model.Errorf(model.KindInvalid, "api.trusted_proxies: %w", err)
 	}
+
 	if f.Log.Level == "" {
 		f.Log.Level = "info"
 	}
@@ -147,7 +152,8 @@ func (f *File) Text() []byte {
 	return fmt.Appendf(nil, "name: %q\ndata: .\nlisteners:\n  api: %q\n  links: %q\n", f.Name, f.Listeners.API, f.Listeners.Links)
 }
 
-// LoadFile reads a configuration file. Relative paths in it are relative to its folder. An error names file, line and column.
+// LoadFile reads a configuration file. Relative paths in it are relative to its folder. An error
+// names file, line and column.
 func LoadFile(path string) (File, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -216,6 +222,7 @@ type Config struct {
 	StopWithin time.Duration
 }
 
+// Validate fills in defaults and checks the configuration.
 func (c *Config) Validate() error {
 	if c.Logger == nil {
 		c.Logger = hclog.NewNullLogger()

@@ -32,7 +32,7 @@ func (a *ACME) section() func(*yaml.Node) error {
 		"eab_key_id": text(&a.EABKeyID), "eab_key_file": text(&a.EABKeyFile),
 		"accept_terms": func(n *yaml.Node) error {
 			if n.Decode(&a.AcceptTerms) != nil {
-				return at(n, "true or false is expected here")
+				return errorAt(n, "true or false is expected here")
 			}
 			return nil
 		},
@@ -80,7 +80,7 @@ func ParseProxies(entries string) ([]netip.Prefix, error) {
 	var networks []netip.Prefix
 	for _, entry := range splitEntries(entries) {
 		network, err := netip.ParsePrefix(entry)
-		if address, notOne := netip.ParseAddr(entry); notOne == nil {
+		if address, parseErr := netip.ParseAddr(entry); parseErr == nil {
 			address = address.Unmap()
 			network, err = address.Prefix(address.BitLen())
 		}
@@ -114,7 +114,7 @@ func list(to *string, check func(string) error) func(*yaml.Node) error {
 			}
 			for _, entry := range splitEntries(entries) {
 				if err := check(entry); err != nil {
-					return at(item, "%s", err)
+					return errorAt(item, "%s", err)
 				}
 				all = append(all, entry)
 			}

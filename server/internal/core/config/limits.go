@@ -88,8 +88,8 @@ func parseSize(text string) (int64, error) {
 	return n * factor, nil
 }
 
-// KeepMemory sets the memory limit of the whole process. A program calls it once, for the node that
-// it runs, and before it makes that node. server.KeepThrift then follows changes.
+// KeepMemory sets the memory limit of the whole process. A program calls it once, before it creates
+// its node. server.KeepThrift then tracks changes to the limit.
 func (c *Ceilings) KeepMemory() {
 	memlimit.Keep(memlimit.Settings{Runtime: c.Memory, Process: c.ProcessMemory})
 }

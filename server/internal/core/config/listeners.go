@@ -118,7 +118,7 @@ func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 		case DoorAPI, DoorHTTP:
 			limits.Most = cfg.Ceilings.Connections
 		case DoorStatus:
-			limits.Bench = nil // its visitors must not keep users and links from their handshakes
+			limits.Bench = nil // its visitors must not delay the handshakes of users and links
 			// A burst of visitors comes from one proxy, and none of them ever authenticates.
 			limits.Room, limits.Bytes = 1024, 32<<10
 		case DoorLinks:
@@ -145,6 +145,8 @@ func (all OpenDoors) Close() error {
 // Address returns a listener's address as HOST:PORT.
 func (all OpenDoors) Address(name string) string { return all[name].Addr().String() }
 
+// CannotListen returns the error for a listener that could not be opened, with a hint if its port
+// is in use.
 func CannotListen(what, setting, address string, err error) error {
 	cannot := model.Error{Kind: model.KindUnavailable, Detail: "cannot listen for " + what + " on " + address, Err: err}
 	if errors.Is(err, syscall.EADDRINUSE) {

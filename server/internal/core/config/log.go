@@ -17,6 +17,7 @@ func NewLogger(o LogOptions, node string) hclog.Logger {
 	return log
 }
 
+// Validate checks the level and the format.
 func (o *LogOptions) Validate() error {
 	if _, err := logging.ParseLevels(o.Level, hclog.Info); err != nil {
 		return err

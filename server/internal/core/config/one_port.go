@@ -34,7 +34,8 @@ func isWildcard(host string) bool {
 	return host == "" || err == nil && ip.IsUnspecified()
 }
 
-// servedElsewhere stands in for the links listener where the API's has its address. It accepts nothing.
+// servedElsewhere is a placeholder for the links listener when the API's listener serves both. It
+// accepts no connections.
 type servedElsewhere struct {
 	address net.Addr
 	closed  chan struct{}

@@ -19,5 +19,5 @@ type Upgrades struct {
 func (u Upgrades) TrialLength() time.Duration { return cmp.Or(u.Trial, 10*time.Minute) }
 
 func (u *Upgrades) section() func(*yaml.Node) error {
-	return section("upgrades", fields{"keys": list(&u.Keys, release.CheckKey), "trial": span(&u.Trial)})
+	return section("upgrades", fields{"keys": list(&u.Keys, release.CheckKey), "trial": duration(&u.Trial)})
 }

@@ -31,6 +31,7 @@ func parseFile(name string, raw []byte) (File, error) {
 	if len(raw) > maxFileBytes {
 		return f, model.Errorf(model.KindInvalid, "%s: %d bytes, at most %d are allowed", name, len(raw), maxFileBytes)
 	}
+
 	var document yaml.Node
 	if err := yaml.Load(raw, &document); err != nil {
 		return f, model.Errorf(model.KindInvalid, "%s: %w", name, err)
@@ -39,6 +40,7 @@ func parseFile(name string, raw []byte) (File, error) {
 	if root.Kind == yaml.DocumentNode && len(root.Content) == 1 {
 		root = root.Content[0]
 	}
+
 	err := readFields(root, "the file", fields{
 		"name": text(&f.Name), "data": text(&f.Data),
 		"listeners": section("listeners", fields{
@@ -54,15 +56,16 @@ func parseFile(name string, raw []byte) (File, error) {
 			"contexts": count(&f.Ceilings.Contexts), "devices": count(&f.Ceilings.Devices),
 			"connections": count(&f.Ceilings.Connections), "query_samples": count(&f.Ceilings.QuerySamples),
 		}),
-		"certificates": section("certificates", fields{"root": span(&f.Certificates.Root), "link": span(&f.Certificates.Link)}),
+		"certificates": section("certificates", fields{"root": duration(&f.Certificates.Root), "link": duration(&f.Certificates.Link)}),
 		"upgrades":     f.Upgrades.section(),
 		"log":          section("log", fields{"level": text(&f.Log.Level), "format": text(&f.Log.Format)}),
 	})
+
 	if err == nil && f.Name == "" {
-		err = at(root, "name is missing: the node's name")
+		err = errorAt(root, "name is missing: the node's name")
 	}
 	if err == nil && f.Data == "" {
-		err = at(root, "data is missing: the node's directory")
+		err = errorAt(root, "data is missing: the node's directory")
 	}
 	if err == nil {
 		err = f.validate()
@@ -77,10 +80,12 @@ func parseFile(name string, raw []byte) (File, error) {
 // fields maps the keys allowed in a YAML mapping to their parsers.
 type fields map[string]func(*yaml.Node) error
 
-func at(n *yaml.Node, format string, args ...any) error {
+// errorAt returns an error that starts with the line and column of n.
+func errorAt(n *yaml.Node, format string, args ...any) error {
 	return fmt.Errorf("%d:%d: %s", n.Line, n.Column, fmt.Sprintf(format, args...))
 }
 
+// section returns a parser for a mapping with the given keys.
 func section(name string, inside fields) func(*yaml.Node) error {
 	return func(n *yaml.Node) error { return readFields(n, name, inside) }
 }
@@ -88,7 +93,7 @@ func section(name string, inside fields) func(*yaml.Node) error {
 func text(to *string) func(*yaml.Node) error {
 	return func(n *yaml.Node) error {
 		if n.Kind != yaml.ScalarNode || n.Tag == "!!null" {
-			return at(n, "a text is expected here")
+			return errorAt(n, "a text is expected here")
 		}
 		*to = n.Value
 		return nil
@@ -99,18 +104,18 @@ func size(to *int64) func(*yaml.Node) error {
 	return func(n *yaml.Node) error {
 		bytes, err := parseSize(n.Value)
 		if err != nil {
-			return at(n, "%s", err)
+			return errorAt(n, "%s", err)
 		}
 		*to = bytes
 		return nil
 	}
 }
 
-func span(to *time.Duration) func(*yaml.Node) error {
+func duration(to *time.Duration) func(*yaml.Node) error {
 	return func(n *yaml.Node) error {
 		d, err := model.ParseDuration(n.Value)
 		if err != nil || n.Kind != yaml.ScalarNode || d <= 0 {
-			return at(n, "a duration like 24h is expected here")
+			return errorAt(n, "a duration like 24h is expected here")
 		}
 		*to = d
 		return nil
@@ -121,26 +126,28 @@ func count(to *int) func(*yaml.Node) error {
 	return func(n *yaml.Node) error {
 		number, err := strconv.Atoi(n.Value)
 		if err != nil || n.Kind != yaml.ScalarNode {
-			return at(n, "a number is expected here")
+			return errorAt(n, "a number is expected here")
 		}
 		*to = number
 		return nil
 	}
 }
 
+// readFields parses a mapping, and refuses unknown and duplicate keys. what names the mapping in
+// errors.
 func readFields(n *yaml.Node, what string, known fields) error {
 	if n.Kind != yaml.MappingNode {
-		return at(n, "%s must be a mapping of keys to values", what)
+		return errorAt(n, "%s must be a mapping of keys to values", what)
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		read := known[key.Value]
 		if read == nil {
-			return at(key, "%s has no key %q: there are %s", what, key.Value, known.names())
+			return errorAt(key, "%s has no key %q: there are %s", what, key.Value, known.names())
 		}
 		if seen[key.Value] {
-			return at(key, "%q appears twice", key.Value)
+			return errorAt(key, "%q appears twice", key.Value)
 		}
 		seen[key.Value] = true
 		if err := read(value); err != nil {
