@@ -22,7 +22,7 @@ func (p placement) arguments() []string {
 	return []string{"-cpu", strconv.Itoa(p.cpu), "-real=" + strconv.FormatBool(p.realTime)}
 }
 
-// applyToSelf applies the place to all threads of this process; new threads inherit it.
+// applyToSelf applies the placement to all threads of this process; new threads inherit it.
 func (p placement) applyToSelf() error {
 	if p == anywhere {
 		return nil
@@ -62,7 +62,7 @@ func (p placement) applyToSelf() error {
 	return nil
 }
 
-// applyTo applies the place to another process, just after its start.
+// applyTo applies the placement to another process, just after its start.
 func (p placement) applyTo(pid int) error {
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 	if err != nil {
