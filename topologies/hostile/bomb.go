@@ -21,27 +21,27 @@ type Bomb struct {
 	Deaf   bool     // it never reads
 	// Stranger means that it is sent before enrolment, by an unknown node.
 	Stranger bool
-	Second   bool // a provider opens the bulk connection
+	Second   bool // The provider also opens the bulk connection.
 	// Asks is what the victim must be told to do, so that the bomb can arrive as a response.
 	Asks Question
 
-	follow  func(*Following) error
-	meet    func(*linkv1.MeetResponse)
-	inspect func(*linkv1.InspectResponse)
-	execute func(*linkv1.ExecuteRequest, *linkv1.ExecuteResponse)
-	explain func(*linkv1.ExplainResponse)
-	bulk    func(*Peer, linkv1.LinkService_BulkServer) error
-	keep    func(*Keeping) error
-	call    func(*Calling) error
-	redeem  func(*linkv1.RedeemResponse)
-	restore func(*Handing) error
-	offer   func(*Peer, *linkv1.OfferEventsResponse)
-	events  func(*linkv1.FetchEventsResponse)
-	search  func(*Peer, *linkv1.SearchRequest, *linkv1.SearchResponse)
-	count   func(*Peer, *linkv1.CountResponse)
-	history func(*linkv1.HistorySeries)
-	past    func(*linkv1.HistoryResponse)
-	authors func(*linkv1.AuthorsResponse)
+	follow          func(*Following) error
+	meet            func(*linkv1.MeetResponse)
+	inspect         func(*linkv1.InspectResponse)
+	execute         func(*linkv1.ExecuteRequest, *linkv1.ExecuteResponse)
+	explain         func(*linkv1.ExplainResponse)
+	bulk            func(*Peer, linkv1.LinkService_BulkServer) error
+	keep            func(*Keeping) error
+	call            func(*Calling) error
+	redeem          func(*linkv1.RedeemResponse)
+	restore         func(*Handing) error
+	offer           func(*Peer, *linkv1.OfferEventsResponse)
+	events          func(*linkv1.FetchEventsResponse)
+	search          func(*Peer, *linkv1.SearchRequest, *linkv1.SearchResponse)
+	count           func(*Peer, *linkv1.CountResponse)
+	historySeries   func(*linkv1.HistorySeries)
+	historyResponse func(*linkv1.HistoryResponse)
+	authors         func(*linkv1.AuthorsResponse)
 }
 
 // Question is an action that the test asks the victim to perform during a bomb.

@@ -14,7 +14,7 @@ func (v *Provider) Authors(context.Context, *linkv1.AuthorsRequest) (*linkv1.Aut
 	if v.bomb.authors != nil {
 		v.bomb.authors(answer)
 	}
-	v.peer.note(answer)
+	v.peer.record(answer)
 	return answer, nil
 }
 
@@ -22,7 +22,7 @@ func authorBombs() []*Bomb {
 	update := func(updates func() []*linkv1.Restriction) func(*Calling) error {
 		return func(c *Calling) error {
 			q := &linkv1.AuthorsRequest{Updates: updates()}
-			c.note(q)
+			c.record(q)
 			_, err := c.Link.Authors(c.ctx, q)
 			return proto.FromStatus(err)
 		}
@@ -40,7 +40,7 @@ func authorBombs() []*Bomb {
 					q = &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Restricted{Restricted: q}}
 				}
 				q.Id, q.Path = make([]byte, 16), "/"
-				c.note(q)
+				c.record(q)
 				_, err := c.Link.Execute(c.ctx, q)
 				return proto.FromStatus(err)
 			}},

@@ -19,10 +19,10 @@ func (p *Peer) hello() *linkv1.Hello {
 
 // helloBombs returns the malicious frames of a consumer's Follow stream.
 func helloBombs() []*Bomb {
-	lie := func(name, sends, reason string, aims []string, spoil func(*linkv1.Hello)) *Bomb {
+	mutated := func(name, sends, reason string, aims []string, mutate func(*linkv1.Hello)) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "ConsumerFrame.hello", "Hello"), call: func(c *Calling) error {
 			hello := c.hello()
-			spoil(hello)
+			mutate(hello)
 			t, err := c.Talk(hello)
 			if err != nil {
 				return err
@@ -30,15 +30,15 @@ func helloBombs() []*Bomb {
 			return t.End()
 		}}
 	}
-	after := func(name, sends, reason string, aims []string, make func() []*linkv1.ConsumerFrame) *Bomb {
+	after := func(name, sends, reason string, aims []string, build func() []*linkv1.ConsumerFrame) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "ConsumerFrame"), call: func(c *Calling) error {
 			t, err := c.Talk(c.hello())
 			if err != nil {
 				return err
 			}
-			for _, frame := range make() {
+			for _, frame := range build() {
 				if t.Send(frame) != nil {
-					break // End says why
+					break // End returns the reason.
 				}
 			}
 			return t.End()
@@ -55,10 +55,10 @@ func helloBombs() []*Bomb {
 		return []*linkv1.ConsumerFrame{{Body: &linkv1.ConsumerFrame_Permit{Permit: p}}}
 	}
 	return []*Bomb{
-		lie("history without end", "a hello with a history of 150,000 epochs", "more than 100000 begins", []string{"Chain"}, func(h *linkv1.Hello) { h.Chain = longChain(150_000) }),
-		lie("samples that nobody told", "a hello that has all samples there can be", "was never sent", nil, func(h *linkv1.Hello) { h.Version, h.Samples = math.MaxUint32, math.MaxUint64 }),
-		lie("export of nobody", "a hello for an export with a name of 1 MiB that rings", "no export of this name", nil, func(h *linkv1.Hello) { h.Export = terminalEscapes(1 << 20) }),
-		lie("deadband that is none", "a hello with a deadband that is no number", "deadband", []string{"Interest", "InterestRule"}, func(h *linkv1.Hello) {
+		mutated("history without end", "a hello with a history of 150,000 epochs", "more than 100000 begins", []string{"Chain"}, func(h *linkv1.Hello) { h.Chain = longChain(150_000) }),
+		mutated("samples that nobody told", "a hello that has all samples there can be", "was never sent", nil, func(h *linkv1.Hello) { h.Version, h.Samples = math.MaxUint32, math.MaxUint64 }),
+		mutated("export of nobody", "a hello for an export with a name of 1 MiB that rings", "no export of this name", nil, func(h *linkv1.Hello) { h.Export = terminalEscapes(1 << 20) }),
+		mutated("deadband that is none", "a hello with a deadband that is no number", "deadband", []string{"Interest", "InterestRule"}, func(h *linkv1.Hello) {
 			h.Interest = &linkv1.Interest{Rules: []*linkv1.InterestRule{{Pattern: "/**", Deadband: math.NaN()}}}
 		}),
 		after("two hellos", "a second hello", "second hello", nil, func() []*linkv1.ConsumerFrame {
@@ -116,8 +116,8 @@ func helloBombs() []*Bomb {
 				ack := &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Ack{Ack: &linkv1.Ack{Changes: math.MaxUint64 - n, Samples: math.MaxUint64 - n, Bytes: math.MaxUint64 - n}}}
 				beat := &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Beat{Beat: &linkv1.Beat{Number: n, Echo: math.MaxUint64 - n, Clock: math.MinInt64, Lanes: []*linkv1.Lane{{Kind: linkv1.LaneKind(n)}}}}}
 				if n == 0 {
-					c.note(ack)
-					c.note(beat)
+					c.record(ack)
+					c.record(beat)
 				}
 				if t.stream.Send(ack) != nil || t.stream.Send(beat) != nil {
 					return nil
@@ -158,15 +158,15 @@ func sendEndlessKnown(c *Calling) error {
 	}
 	defer time.AfterFunc(Within, c.Close).Stop() // a victim with much to answer stops reading
 	id := c.ID()
-	at := 0
+	count := 0
 	for began := time.Now(); time.Since(began) < Within; {
 		k := &linkv1.Known{Origins: []*linkv1.Origin{{Node: id[:], Epoch: proto.FromEpoch(c.epoch)}}}
 		for range 1000 {
-			at++
-			k.Contexts = append(k.Contexts, &linkv1.KnownContext{Number: uint64(at), Path: fmt.Sprintf("/known/%d", at), Content: uint64(at)})
+			count++
+			k.Contexts = append(k.Contexts, &linkv1.KnownContext{Number: uint64(count), Path: fmt.Sprintf("/known/%d", count), Content: uint64(count)})
 		}
-		if at == 1000 {
-			c.note(k)
+		if count == 1000 {
+			c.record(k)
 		}
 		if t.stream.Send(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Known{Known: k}}) != nil {
 			break
@@ -177,20 +177,20 @@ func sendEndlessKnown(c *Calling) error {
 
 // requestBombs returns the malicious unary requests of a consumer.
 func requestBombs() []*Bomb {
-	execute := func(name, sends, reason string, aims []string, make func() *linkv1.ExecuteRequest) *Bomb {
+	execute := func(name, sends, reason string, aims []string, build func() *linkv1.ExecuteRequest) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "ExecuteRequest"), call: func(c *Calling) error {
-			q := make()
+			q := build()
 			if q.Id == nil {
 				q.Id = []byte(fmt.Sprintf("%016d", c.next()))
 			}
-			c.note(q)
+			c.record(q)
 			response, err := c.Link.Execute(c.ctx, q)
 			return errors.Join(proto.FromStatus(err), proto.ToError(response.GetError()))
 		}}
 	}
 	meet := func(name, sends, reason string, aims []string, q *linkv1.MeetRequest) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "MeetRequest"), Rude: true, call: func(c *Calling) error {
-			c.note(q)
+			c.record(q)
 			response, err := c.Link.Meet(c.ctx, q)
 			return errors.Join(proto.FromStatus(err), proto.ToError(response.GetError()))
 		}}
@@ -285,30 +285,30 @@ func requestBombs() []*Bomb {
 		{Name: "look for nothing", Sends: "a look at a request that is not kept", Reason: "only queued requests", Aims: []string{"ExecuteRequest"}, call: func(c *Calling) error {
 			q := set(wideTable(1, 1))()
 			q.Id = make([]byte, 16)
-			c.note(q)
+			c.record(q)
 			_, err := c.Link.Look(c.ctx, q)
 			return proto.FromStatus(err)
 		}},
 		{Name: "question as a book", Sends: "a question about a name of 2 MiB, for a right that there is not", Reason: "name", Aims: []string{"ExplainRequest"}, call: func(c *Calling) error {
 			q := &linkv1.ExplainRequest{Path: "/system", Name: terminalEscapes(2 << 20), Right: math.MaxInt32}
-			c.note(q)
+			c.record(q)
 			response, err := c.Link.Explain(c.ctx, q)
 			return errors.Join(proto.FromStatus(err), proto.ToError(response.GetError()))
 		}},
 		{Name: "told of itself without end", Sends: "200,000 exports and 1 MiB of words about itself", Reason: "more than 1024 exports", Aims: []string{"InspectRequest", "InspectResponse", "InspectedExport"}, call: func(c *Calling) error {
-			told := &linkv1.InspectResponse{Name: terminalEscapes(1 << 20), Clock: math.MinInt64, State: "\a"}
+			inspected := &linkv1.InspectResponse{Name: terminalEscapes(1 << 20), Clock: math.MinInt64, State: "\a"}
 			for range 80_000 {
-				told.Exports = append(told.Exports, &linkv1.InspectedExport{Name: "\a", Problem: "\x1b[2J"})
+				inspected.Exports = append(inspected.Exports, &linkv1.InspectedExport{Name: "\a", Problem: "\x1b[2J"})
 			}
-			q := &linkv1.InspectRequest{Consumer: told}
-			c.note(q)
+			q := &linkv1.InspectRequest{Consumer: inspected}
+			c.record(q)
 			_, err := c.Link.Inspect(c.ctx, q)
 			return proto.FromStatus(err)
 		}},
 		{Name: "addresses without end", Sends: "that it has learned 200,000 addresses, and reached 1 MiB of control characters", Aims: []string{"LearnedAddresses"}, call: func(c *Calling) error {
 			learned := &linkv1.LearnedAddresses{Follows: true, Known: strings.Repeat("a:1,", 200_000), Checked: true, Reached: terminalEscapes(1 << 20)}
 			q := &linkv1.InspectRequest{Consumer: &linkv1.InspectResponse{Learned: learned}}
-			c.note(q)
+			c.record(q)
 			_, err := c.Link.Inspect(c.ctx, q)
 			return proto.FromStatus(err)
 		}},
@@ -321,7 +321,7 @@ func requestBombs() []*Bomb {
 				return err
 			}
 			frame := &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_JoinBulk{JoinBulk: &linkv1.JoinBulk{Session: make([]byte, 3<<20)}}}
-			c.note(frame)
+			c.record(frame)
 			_ = stream.Send(frame)
 			_, err = stream.Recv()
 			return proto.FromStatus(err)
@@ -335,7 +335,7 @@ func requestBombs() []*Bomb {
 		}},
 		{Name: "joins over a link", Sends: "an invitation over the connection of a link", Reason: "not from a joining node", Aims: []string{"RedeemRequest"}, call: func(c *Calling) error {
 			q := &linkv1.RedeemRequest{}
-			c.note(q)
+			c.record(q)
 			_, err := c.Join.Redeem(c.ctx, q)
 			return proto.FromStatus(err)
 		}},
@@ -353,7 +353,7 @@ func requestBombs() []*Bomb {
 				q.Addresses = append(q.Addresses, "x")
 				q.Terms.Patterns = append(q.Terms.Patterns, "/**")
 			}
-			c.note(q)
+			c.record(q)
 			ctx, cancel := context.WithTimeout(c.ctx, Within)
 			defer cancel()
 			_, err := c.Join.Redeem(ctx, q)
@@ -369,7 +369,7 @@ func requestBombs() []*Bomb {
 			for _, q := range []*linkv1.RecoverRequest{
 				{Body: &linkv1.RecoverRequest_Secret{Secret: make([]byte, 3<<20)}}, {Body: &linkv1.RecoverRequest_Answer{Answer: make([]byte, 3<<20)}}, {Body: &linkv1.RecoverRequest_Kept{Kept: true}},
 			} {
-				c.note(q)
+				c.record(q)
 				_ = stream.Send(q) // the response shows whether it was accepted
 			}
 			_, err = stream.Recv()
@@ -387,7 +387,7 @@ func (c *Calling) sendBackupRequests(requests ...*linkv1.KeepRequest) error {
 		return err
 	}
 	for _, q := range requests {
-		c.note(q)
+		c.record(q)
 		if stream.Send(q) != nil {
 			break
 		}

@@ -41,7 +41,7 @@ func (v *Provider) OfferEvents(ctx context.Context, q *linkv1.OfferEventsRequest
 	if v.bomb.offer != nil {
 		v.bomb.offer(v.peer, answer)
 	}
-	v.peer.note(answer)
+	v.peer.record(answer)
 	return answer, nil
 }
 
@@ -57,7 +57,7 @@ func (v *Provider) FetchEvents(_ context.Context, q *linkv1.FetchEventsRequest) 
 	if v.bomb.events != nil && len(answer.GetPieces()) > 0 {
 		v.bomb.events(answer)
 	}
-	v.peer.note(answer)
+	v.peer.record(answer)
 	return answer, nil
 }
 
@@ -85,11 +85,11 @@ func event(number uint64) *linkv1.CopiedEvent {
 
 // eventBombs returns a provider's malicious event responses.
 func eventBombs() []*Bomb {
-	offer := func(name, sends string, lie func(*Peer, *linkv1.OfferEventsResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Aims: []string{"OfferEventsResponse", "LogOffer", "EventRange"}, follow: awaitEventsProcessed, offer: lie}
+	offer := func(name, sends string, mutate func(*Peer, *linkv1.OfferEventsResponse)) *Bomb {
+		return &Bomb{Name: name, Sends: sends, Aims: []string{"OfferEventsResponse", "LogOffer", "EventRange"}, follow: awaitEventsProcessed, offer: mutate}
 	}
-	events := func(name, sends, reason string, aims []string, lie func(*linkv1.FetchEventsResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "FetchEventsResponse", "EventPiece"), follow: awaitEventsProcessed, events: lie}
+	events := func(name, sends, reason string, aims []string, mutate func(*linkv1.FetchEventsResponse)) *Bomb {
+		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "FetchEventsResponse", "EventPiece"), follow: awaitEventsProcessed, events: mutate}
 	}
 	return []*Bomb{
 		offer("events of everybody", "an offer of events of 90,000 nodes", func(p *Peer, a *linkv1.OfferEventsResponse) {
@@ -157,15 +157,15 @@ func eventBombs() []*Bomb {
 func eventRequestBombs() []*Bomb {
 	offers := func(name, sends, reason string, aims []string, q *linkv1.OfferEventsRequest) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "OfferEventsRequest"), call: func(c *Calling) error {
-			c.note(q)
+			c.record(q)
 			_, err := c.Link.OfferEvents(c.ctx, q)
 			return proto.FromStatus(err)
 		}}
 	}
-	fetch := func(name, sends, reason string, make func(*Calling) *linkv1.FetchEventsRequest) *Bomb {
+	fetch := func(name, sends, reason string, build func(*Calling) *linkv1.FetchEventsRequest) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: []string{"FetchEventsRequest", "EventRange"}, call: func(c *Calling) error {
-			q := make(c)
-			c.note(q)
+			q := build(c)
+			c.record(q)
 			_, err := c.Link.FetchEvents(c.ctx, q)
 			return proto.FromStatus(err)
 		}}
@@ -212,7 +212,7 @@ func eventRequestBombs() []*Bomb {
 			ctx, cancel := context.WithTimeout(c.ctx, Within)
 			defer cancel()
 			q := &linkv1.OfferEventsRequest{WaitNanoseconds: math.MaxInt64, Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityCritical)}}}
-			c.note(q)
+			c.record(q)
 			var asking sync.WaitGroup
 			for range 1000 {
 				asking.Go(func() { _, _ = c.Link.OfferEvents(ctx, q) })
@@ -230,7 +230,7 @@ func (c *Calling) allEvents() *linkv1.FetchEventsRequest {
 
 func fetchesAtOnce(c *Calling) error {
 	q := c.allEvents()
-	c.note(q)
+	c.record(q)
 	ctx, cancel := context.WithTimeout(c.ctx, Within)
 	defer cancel()
 	var asking sync.WaitGroup

@@ -36,7 +36,7 @@ func floodBombs() []*Bomb {
 			return nil
 		}},
 		{Name: "streams that say nothing", Sends: "1,000 streams on which nothing is said", Aims: []string{"ConsumerFrame"}, call: func(c *Calling) error {
-			c.note(&linkv1.ConsumerFrame{}) // recorded, but not sent
+			c.record(&linkv1.ConsumerFrame{}) // recorded, but not sent
 			for range 1000 {
 				if _, err := c.Talk(nil); err != nil {
 					return err
@@ -48,12 +48,12 @@ func floodBombs() []*Bomb {
 			var work sync.WaitGroup
 			ctx, cancel := context.WithTimeout(c.ctx, Within)
 			defer cancel()
-			room := make(chan struct{}, 16)
+			slots := make(chan struct{}, 16)
 			for range 500 {
 				work.Go(func() {
-					room <- struct{}{}
+					slots <- struct{}{}
 					other, err := c.Peer.call(ctx, pki.ProtocolConsumer)
-					<-room
+					<-slots
 					if err != nil {
 						return
 					}
@@ -84,7 +84,7 @@ func floodBombs() []*Bomb {
 		}},
 		{Name: "questions at once", Sends: "20,000 questions as fast as they go", Aims: []string{"ExplainRequest"}, call: func(c *Calling) error {
 			q := &linkv1.ExplainRequest{Path: "/system", Principal: &linkv1.Principal{Person: "x"}}
-			c.note(q)
+			c.record(q)
 			return c.concurrently(20_000, func(int) error {
 				_, err := c.Link.Explain(c.ctx, q)
 				return err
@@ -123,15 +123,15 @@ func (c *Calling) holdStreams() error {
 // concurrently calls do concurrently, count times or until the time limit.
 func (c *Calling) concurrently(count int, do func(i int) error) error {
 	var work sync.WaitGroup
-	began, room := time.Now(), make(chan struct{}, 64)
+	began, slots := time.Now(), make(chan struct{}, 64)
 	for i := range count {
 		if time.Since(began) > Within {
 			break
 		}
-		room <- struct{}{}
+		slots <- struct{}{}
 		work.Go(func() {
 			_ = do(i)
-			<-room
+			<-slots
 		})
 	}
 	done := make(chan struct{})
@@ -153,7 +153,7 @@ func (c *Calling) floodSets(value *modelv1.Value) error {
 	return c.concurrently(1000, func(i int) error {
 		q := &linkv1.ExecuteRequest{Id: []byte(fmt.Sprintf("%016d", i)), Path: "/system", Operation: &linkv1.ExecuteRequest_Set{Set: &linkv1.SetOperation{Name: "label", Value: value}}}
 		if i == 0 {
-			c.note(q)
+			c.record(q)
 		}
 		_, err := c.Link.Execute(c.ctx, q)
 		return err
@@ -162,7 +162,7 @@ func (c *Calling) floodSets(value *modelv1.Value) error {
 
 // raw posts bytes to Execute over the connection, as HTTP/2 without gRPC.
 func (c *Calling) raw(header http.Header, body io.Reader) (*http.Response, error) {
-	c.note(&linkv1.ExecuteRequest{}) // the type that the victim will decode it as
+	c.record(&linkv1.ExecuteRequest{}) // the type that the victim will decode it as
 	conn, err := c.dial(c.ctx, pki.ProtocolConsumer)
 	if err != nil {
 		return nil, err

@@ -13,15 +13,15 @@ import (
 
 // welcomeBombs returns malicious session handshakes.
 func welcomeBombs() []*Bomb {
-	welcome := func(name, sends, reason string, aims []string, lie func(*Following, *linkv1.Welcome)) *Bomb {
+	welcome := func(name, sends, reason string, aims []string, mutate func(*Following, *linkv1.Welcome)) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "ProviderFrame.welcome", "Welcome"), Rude: true, follow: func(f *Following) error {
 			frame := f.welcome()
-			lie(f, frame.GetWelcome())
+			mutate(f, frame.GetWelcome())
 			return f.Send(frame)
 		}}
 	}
-	meet := func(name, sends, reason string, lie func(*linkv1.MeetResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: []string{"MeetResponse"}, meet: lie}
+	meet := func(name, sends, reason string, mutate func(*linkv1.MeetResponse)) *Bomb {
+		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: []string{"MeetResponse"}, meet: mutate}
 	}
 	return []*Bomb{
 		welcome("forged node", "a welcome with the ID of the victim itself", "claims to be node", nil, func(f *Following, w *linkv1.Welcome) { w.Node = f.Victim[:] }),
@@ -158,7 +158,7 @@ func reportBombs() []*Bomb {
 
 // flood sends frames until the count or the time limit is reached.
 func (f *Following) flood(limit uint64, frame func(uint64) *linkv1.ProviderFrame) error {
-	f.note(frame(1))
+	f.record(frame(1))
 	defer time.AfterFunc(Within, func() { notify(f.thrown) }).Stop() // the last send may block if the victim reads slowly
 	for began, n := time.Now(), uint64(1); n <= limit && time.Since(began) < Within; n++ {
 		if err := f.send(frame(n)); err != nil {
@@ -171,7 +171,7 @@ func (f *Following) flood(limit uint64, frame func(uint64) *linkv1.ProviderFrame
 // overrun is like flood, but has no time limit, so that it reaches the victim's limit even on a
 // slow machine.
 func (f *Following) overrun(limit uint64, frame func(uint64) *linkv1.ProviderFrame) error {
-	f.note(frame(1))
+	f.record(frame(1))
 	for n := range limit {
 		if err := f.send(frame(n + 1)); err != nil {
 			return err

@@ -17,7 +17,7 @@ func (v *Provider) Search(_ context.Context, q *linkv1.SearchRequest) (*linkv1.S
 	if v.bomb.search != nil {
 		v.bomb.search(v.peer, q, answer)
 	}
-	v.peer.note(answer)
+	v.peer.record(answer)
 	return answer, nil
 }
 
@@ -27,7 +27,7 @@ func (v *Provider) Count(context.Context, *linkv1.CountRequest) (*linkv1.CountRe
 	if v.bomb.count != nil {
 		v.bomb.count(v.peer, answer)
 	}
-	v.peer.note(answer)
+	v.peer.record(answer)
 	return answer, nil
 }
 
@@ -44,8 +44,8 @@ func (p *Peer) found(first, count uint64) *linkv1.FetchEventsResponse {
 
 // searchBombs returns malicious search responses.
 func searchBombs() []*Bomb {
-	bomb := func(name, sends string, aims []string, lie func(*Peer, *linkv1.SearchRequest, *linkv1.SearchResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Asks: AskSearch, Aims: append(aims, "SearchResponse"), search: lie}
+	bomb := func(name, sends string, aims []string, mutate func(*Peer, *linkv1.SearchRequest, *linkv1.SearchResponse)) *Bomb {
+		return &Bomb{Name: name, Sends: sends, Asks: AskSearch, Aims: append(aims, "SearchResponse"), search: mutate}
 	}
 	return []*Bomb{
 		bomb("search without end", "to each question that there is more, a little further on", []string{"EventPlace"}, func(p *Peer, q *linkv1.SearchRequest, a *linkv1.SearchResponse) {
@@ -89,7 +89,7 @@ func searchBombs() []*Bomb {
 func searchRequestBombs() []*Bomb {
 	search := func(name, sends, reason string, q *linkv1.SearchRequest, aims ...string) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "SearchRequest"), call: func(c *Calling) error {
-			c.note(q)
+			c.record(q)
 			_, err := c.Link.Search(c.ctx, q)
 			return proto.FromStatus(err)
 		}}
@@ -110,14 +110,14 @@ func searchRequestBombs() []*Bomb {
 		search("search before all time", "a search for what comes behind an event of 292 years before 1970", "before there was time", early, "EventPlace"),
 		{Name: "count by nothing", Sends: "a count by what events do not have, every nanosecond", Reason: "cannot group events by", Aims: []string{"CountRequest"}, call: func(c *Calling) error {
 			q := &linkv1.CountRequest{Search: whole(), By: terminalEscapes(1 << 20), EveryNanoseconds: 1, Of: "fields."}
-			c.note(q)
+			c.record(q)
 			_, err := c.Link.Count(c.ctx, q)
 			return proto.FromStatus(err)
 		}},
 		{Name: "searches at once", Sends: "500 searches at once, each under a condition that takes as long as it may, and for as long as it may", Aims: []string{"SearchRequest"}, call: func(c *Calling) error {
 			ctx, cancel := context.WithTimeout(c.ctx, Within)
 			defer cancel()
-			c.note(costly)
+			c.record(costly)
 			var searching sync.WaitGroup
 			for range 500 {
 				searching.Go(func() { _, _ = c.Link.Search(ctx, costly) })

@@ -19,10 +19,10 @@ import (
 
 // schemaBombs returns invalid or excessive schemas.
 func schemaBombs() []*Bomb {
-	told := func(name, sends, reason string, aims []string, make func() *modelv1.Schema) *Bomb {
+	withSchema := func(name, sends, reason string, aims []string, build func() *modelv1.Schema) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "ProviderFrame.schema", "SchemaBody", "Schema"), follow: func(f *Following) error {
-			s := make()
-			f.note(s)
+			s := build()
+			f.record(s)
 			return f.Send(hashed(s))
 		}}
 	}
@@ -33,20 +33,20 @@ func schemaBombs() []*Bomb {
 		return list
 	}
 	return []*Bomb{
-		told("kind that is too large", "a kind of 2 MiB", "a schema of", nil, func() *modelv1.Schema {
+		withSchema("kind that is too large", "a kind of 2 MiB", "a schema of", nil, func() *modelv1.Schema {
 			return &modelv1.Schema{Kind: "big", Description: strings.Repeat("x", 2<<20)}
 		}),
-		told("kind of many variables", "a kind of 6,000 variables", "at most 1024", []string{"Variable"}, func() *modelv1.Schema {
+		withSchema("kind of many variables", "a kind of 6,000 variables", "at most 1024", []string{"Variable"}, func() *modelv1.Schema {
 			s := &modelv1.Schema{Kind: "many"}
 			for i := range 6000 {
 				s.Variables = append(s.Variables, &modelv1.Variable{Name: fmt.Sprintf("v%d", i), Type: 3})
 			}
 			return s
 		}),
-		told("kind with names that ring", "a kind whose settings have names with control characters", "name", []string{"Setting"}, func() *modelv1.Schema {
+		withSchema("kind with names that ring", "a kind whose settings have names with control characters", "name", []string{"Setting"}, func() *modelv1.Schema {
 			return &modelv1.Schema{Kind: "ring", Settings: []*modelv1.Setting{{Name: "\a\x1b[2J", Type: 4, Default: &modelv1.Value{Kind: &modelv1.Value_String_{String_: "x"}}}}}
 		}),
-		told("kind of wide functions", "a kind with a function of 5,000 fields", "", []string{"Function", "Field", "EventType"}, func() *modelv1.Schema {
+		withSchema("kind of wide functions", "a kind with a function of 5,000 fields", "", []string{"Function", "Field", "EventType"}, func() *modelv1.Schema {
 			return &modelv1.Schema{
 				Kind: "wide", Functions: []*modelv1.Function{{Name: "f", Parameters: many(5000), Right: 99}}, Events: []*modelv1.EventType{{Name: "e", Fields: many(9)}},
 			}
@@ -89,18 +89,18 @@ func hashed(s *modelv1.Schema) *linkv1.ProviderFrame {
 
 // deltaBombs returns invalid trees, and trees that the provider has no right to send.
 func deltaBombs() []*Bomb {
-	spoilt := func(name, sends, reason string, aims []string, spoil func(*Following, *linkv1.Delta)) *Bomb {
+	mutated := func(name, sends, reason string, aims []string, mutate func(*Following, *linkv1.Delta)) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "ProviderFrame.delta", "Delta"), follow: func(f *Following) error {
 			d := f.delta("/a", "/b")
-			spoil(f, d)
+			mutate(f, d)
 			return errors.Join(f.Send(schemaFrame(schema)), f.Send(deltaFrame(d)))
 		}}
 	}
-	at := func(name, sends, reason, path string) *Bomb {
-		return spoilt(name, sends, reason, []string{"Definition"}, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Path = path })
+	withPath := func(name, sends, reason, path string) *Bomb {
+		return mutated(name, sends, reason, []string{"Definition"}, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Path = path })
 	}
 	setting := func(name, sends, reason string, aims []string, index uint32, value *modelv1.Value) *Bomb {
-		return spoilt(name, sends, reason, append(aims, "SettingValue", "Value"), func(_ *Following, d *linkv1.Delta) {
+		return mutated(name, sends, reason, append(aims, "SettingValue", "Value"), func(_ *Following, d *linkv1.Delta) {
 			d.Definitions[0].Settings = []*linkv1.SettingValue{{Index: index, Value: value}}
 		})
 	}
@@ -109,42 +109,42 @@ func deltaBombs() []*Bomb {
 	ragged := wideTable(3, 5)
 	ragged.GetTable().Rows[2] = &modelv1.Row{}
 	return []*Bomb{
-		at("deep path", "a path of 10,000 segments", "path", strings.Repeat("/x", 10_000)),
-		at("path that climbs", "a path with .. in it", "path", "/../../users/admin"),
-		at("path that is none", "a path without its beginning", "path", "users/admin"),
-		at("path that rings", "a path with control characters and a null byte", "path", "/a\x1b[2J\x00"),
-		at("path of the edge", "a path that is too long below the mount only", "path", "/"+strings.Repeat(strings.Repeat("x", 200)+"/", 5)+"123456789012345678"),
-		at("path of the mount", "itself at the mount, in place of what is there", "", "/"),
-		at("encoded path", "a path whose dots are encoded", "path", "/%2e%2e/users"),
-		spoilt("wide tree", "a listing of 130,000 contexts in one message", "more than 4096 definitions", []string{"Definition"}, func(f *Following, d *linkv1.Delta) {
+		withPath("deep path", "a path of 10,000 segments", "path", strings.Repeat("/x", 10_000)),
+		withPath("path that climbs", "a path with .. in it", "path", "/../../users/admin"),
+		withPath("path that is none", "a path without its beginning", "path", "users/admin"),
+		withPath("path that rings", "a path with control characters and a null byte", "path", "/a\x1b[2J\x00"),
+		withPath("path of the edge", "a path that is too long below the mount only", "path", "/"+strings.Repeat(strings.Repeat("x", 200)+"/", 5)+"123456789012345678"),
+		withPath("path of the mount", "itself at the mount, in place of what is there", "", "/"),
+		withPath("encoded path", "a path whose dots are encoded", "path", "/%2e%2e/users"),
+		mutated("wide tree", "a listing of 130,000 contexts in one message", "more than 4096 definitions", []string{"Definition"}, func(f *Following, d *linkv1.Delta) {
 			d.Definitions = nil
 			for i := range 130_000 {
 				d.Definitions = append(d.Definitions, &linkv1.Definition{Number: uint64(i + 1), Path: fmt.Sprintf("/w%x", i)})
 			}
 		}),
-		spoilt("origins without end", "80,000 nodes of whom nothing comes", "more than 32768 origins", []string{"Origin"}, func(f *Following, d *linkv1.Delta) {
+		mutated("origins without end", "80,000 nodes of whom nothing comes", "more than 32768 origins", []string{"Origin"}, func(f *Following, d *linkv1.Delta) {
 			for i := range 80_000 {
 				node := make([]byte, 32)
 				binary.LittleEndian.PutUint64(node, uint64(i))
 				d.Origins = append(d.Origins, &linkv1.Origin{Node: node, Epoch: &modelv1.Epoch{Ordinal: 1}})
 			}
 		}),
-		spoilt("routes without end", "80,000 routes that nothing takes", "more than 4096 routes", []string{"Route", "Hop"}, func(f *Following, d *linkv1.Delta) {
+		mutated("routes without end", "80,000 routes that nothing takes", "more than 4096 routes", []string{"Route", "Hop"}, func(f *Following, d *linkv1.Delta) {
 			id := f.ID()
 			for range 80_000 {
 				d.Routes = append(d.Routes, &linkv1.Route{Hops: []*linkv1.Hop{{Node: id[:], Name: "a"}}})
 			}
 		}),
-		spoilt("long route", "a route of 20,000 nodes", "more than 64 hops", []string{"Route", "Hop"}, func(f *Following, d *linkv1.Delta) {
+		mutated("long route", "a route of 20,000 nodes", "more than 64 hops", []string{"Route", "Hop"}, func(f *Following, d *linkv1.Delta) {
 			id := f.ID()
 			for range 20_000 {
 				d.Routes[0].Hops = append(d.Routes[0].Hops, &linkv1.Hop{Node: id[:], Name: "a"})
 			}
 		}),
-		spoilt("forged route", "contexts that come from the victim itself", "", []string{"Route", "Hop"}, func(f *Following, d *linkv1.Delta) {
+		mutated("forged route", "contexts that come from the victim itself", "", []string{"Route", "Hop"}, func(f *Following, d *linkv1.Delta) {
 			d.Routes[0].Hops = []*linkv1.Hop{{Node: f.Victim[:], Name: "hq"}}
 		}),
-		spoilt("forged origin", "contexts with the identities of the victim's own", "", []string{"Origin"}, func(f *Following, d *linkv1.Delta) {
+		mutated("forged origin", "contexts with the identities of the victim's own", "", []string{"Origin"}, func(f *Following, d *linkv1.Delta) {
 			d.Origins[0] = &linkv1.Origin{Node: f.Victim[:], Epoch: &modelv1.Epoch{Ordinal: 1}}
 			for i, def := range d.Definitions {
 				def.Number = uint64(i + 1)
@@ -153,14 +153,14 @@ func deltaBombs() []*Bomb {
 				d.Removals = append(d.Removals, &linkv1.Removal{Number: uint64(i + 1), Path: "/"})
 			}
 		}),
-		spoilt("kind that was not told", "a context of a kind that was not told", "an unknown schema", nil, func(_ *Following, d *linkv1.Delta) { d.Schemas[0] = make([]byte, 32) }),
-		spoilt("index beyond the table", "the index of a route that was not told", "unknown schema or route index", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Route = math.MaxUint32 }),
-		spoilt("one path twice", "two contexts for one path", "two contexts for one path", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[1].Path = "/a" }),
-		spoilt("label as a book", "a label of 2 MiB with control characters", "", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Label = terminalEscapes(2 << 20) }),
-		spoilt("unknown without end", "a context with 1 MiB that no version knows", "bytes of unknown fields", nil, func(_ *Following, d *linkv1.Delta) {
+		mutated("kind that was not told", "a context of a kind that was not told", "an unknown schema", nil, func(_ *Following, d *linkv1.Delta) { d.Schemas[0] = make([]byte, 32) }),
+		mutated("index beyond the table", "the index of a route that was not told", "unknown schema or route index", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Route = math.MaxUint32 }),
+		mutated("one path twice", "two contexts for one path", "two contexts for one path", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[1].Path = "/a" }),
+		mutated("label as a book", "a label of 2 MiB with control characters", "", nil, func(_ *Following, d *linkv1.Delta) { d.Definitions[0].Label = terminalEscapes(2 << 20) }),
+		mutated("unknown without end", "a context with 1 MiB that no version knows", "bytes of unknown fields", nil, func(_ *Following, d *linkv1.Delta) {
 			d.Definitions[0].ProtoReflect().SetUnknown(append([]byte("\xfa\x3f\x80\x80\x40"), make([]byte, 1<<20)...))
 		}),
-		spoilt("removal outside", "the removal of a path that climbs", "path", []string{"Removal"}, func(_ *Following, d *linkv1.Delta) {
+		mutated("removal outside", "the removal of a path that climbs", "path", []string{"Removal"}, func(_ *Following, d *linkv1.Delta) {
 			d.Removals = []*linkv1.Removal{{Path: "/../devices", Withdrawn: true}}
 		}),
 		setting("setting that there is not", "a setting that its kind does not have", "setting", nil, 99, wideTable(1, 1)),
@@ -177,12 +177,12 @@ func deltaBombs() []*Bomb {
 				return err
 			}
 			note := strings.Repeat("x", 200)
-			at := 0
+			withPath := 0
 			return f.overrun(2000, func(uint64) *linkv1.ProviderFrame {
 				var paths []string
 				for range 500 {
-					at++
-					paths = append(paths, fmt.Sprintf("/t%d/c%d", at/1000, at))
+					withPath++
+					paths = append(paths, fmt.Sprintf("/t%d/c%d", withPath/1000, withPath))
 				}
 				d := f.delta(paths...)
 				for _, def := range d.GetDefinitions() {
@@ -251,7 +251,7 @@ func churn(f *Following) error {
 		}
 		before = d
 		if round == 2 {
-			f.note(deltaFrame(d))
+			f.record(deltaFrame(d))
 		}
 		return deltaFrame(d)
 	})
@@ -259,11 +259,11 @@ func churn(f *Following) error {
 
 // sampleBombs returns malicious samples and handles.
 func sampleBombs() []*Bomb {
-	bound := func(name, sends, reason string, spoil func(*linkv1.Bindings)) *Bomb {
+	bound := func(name, sends, reason string, mutate func(*linkv1.Bindings)) *Bomb {
 		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: []string{"ProviderFrame.bindings", "Bindings"}, follow: func(f *Following) error {
 			d := f.delta("/a", "/b")
 			frame := f.bind(d)
-			spoil(frame.GetBindings())
+			mutate(frame.GetBindings())
 			return errors.Join(f.Send(schemaFrame(schema)), f.Send(deltaFrame(d)), f.Send(frame))
 		}}
 	}

@@ -49,7 +49,7 @@ func (c *Calling) Meet() error {
 }
 
 // Said records that a message was sent.
-func (c *Calling) Said(m pb.Message) { c.note(m) }
+func (c *Calling) Said(m pb.Message) { c.record(m) }
 
 // followStream is a consumer's Follow stream.
 type followStream struct {
@@ -72,7 +72,7 @@ func (c *Calling) Talk(hello *linkv1.Hello) (*followStream, error) {
 
 // Send records and sends a frame.
 func (t *followStream) Send(frame *linkv1.ConsumerFrame) error {
-	t.note(frame)
+	t.record(frame)
 	return t.stream.Send(frame)
 }
 

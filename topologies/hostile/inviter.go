@@ -68,7 +68,7 @@ func (l authListener) Accept() (net.Conn, error) {
 func (i *Inviter) Redeem(context.Context, *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
 	response := &linkv1.RedeemResponse{Name: i.Name, Link: "victim"}
 	i.bomb.redeem(response)
-	i.note(response)
+	i.record(response)
 	return response, nil
 }
 
@@ -88,17 +88,17 @@ type Handing struct {
 
 // Send records and sends a response.
 func (h *Handing) Send(response *linkv1.RecoverResponse) error {
-	h.note(response)
+	h.record(response)
 	return h.stream.Send(response)
 }
 
 // inviterBombs returns malicious responses to joining and to backup recovery.
 func inviterBombs() []*Bomb {
-	joined := func(name, sends, reason string, lie func(*linkv1.RedeemResponse)) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: []string{"RedeemResponse"}, Asks: AskJoin, redeem: lie}
+	joined := func(name, sends, reason string, mutate func(*linkv1.RedeemResponse)) *Bomb {
+		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: []string{"RedeemResponse"}, Asks: AskJoin, redeem: mutate}
 	}
-	handed := func(name, sends, reason string, aims []string, lie func(*Handing) error) *Bomb {
-		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "RecoverResponse"), Asks: AskFetch, restore: lie}
+	handed := func(name, sends, reason string, aims []string, mutate func(*Handing) error) *Bomb {
+		return &Bomb{Name: name, Sends: sends, Reason: reason, Aims: append(aims, "RecoverResponse"), Asks: AskFetch, restore: mutate}
 	}
 	return []*Bomb{
 		joined("inviter of many roots", "an answer to who joins with 60,000 roots and 60,000 patterns", "more than 64 roots", func(r *linkv1.RedeemResponse) {

@@ -36,15 +36,15 @@ type Peer struct {
 	bulkRequested   chan struct{} // capacity 1: the bulk connection was asked for
 	eventsProcessed chan struct{} // capacity 1: the victim has processed the events and asked for more
 
-	mu   sync.Mutex
-	said Said // guarded by mu: what was sent, by type of message
-	born uint64
+	mu         sync.Mutex
+	sent       Said   // guarded by mu: what was sent, by type of message
+	lastNumber uint64 // the last number that next returned
 }
 
 // New creates an unlinked node in dir.
 func New(dir, name string) (p *Peer, err error) {
 	p = &Peer{
-		Name: name, said: Said{}, thrown: make(chan struct{}, 1), bulkRequested: make(chan struct{}, 1), eventsProcessed: make(chan struct{}, 1),
+		Name: name, sent: Said{}, thrown: make(chan struct{}, 1), bulkRequested: make(chan struct{}, 1), eventsProcessed: make(chan struct{}, 1),
 		epoch: model.Epoch{Ordinal: 1, Random: uint64(time.Now().UnixNano())},
 	}
 	if p.authority, err = pki.Create(dir, name, time.Now()); err != nil {
@@ -212,15 +212,15 @@ func (p *Peer) chain() model.Chain { return model.Chain{{Epoch: p.epoch, First: 
 func (p *Peer) next() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.born++
-	return p.born
+	p.lastNumber++
+	return p.lastNumber
 }
 
 // Sent returns the names of the messages and fields that the peer has sent.
 func (p *Peer) Sent() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Sorted(p.said.all())
+	return slices.Sorted(p.sent.all())
 }
 
 // Thrown is signalled when a provider has sent its unsolicited frames.

@@ -27,23 +27,23 @@ type Provider struct {
 
 // serve dials the victim and serves the provider's RPCs on that connection, until ctx ends or the
 // victim closes it.
-func (p *Peer) serve(ctx context.Context, bomb *Bomb, second bool) error {
+func (p *Peer) serve(ctx context.Context, bomb *Bomb, isBulk bool) error {
 	conn, err := p.dialUntilAccepted(ctx, pki.ProtocolProvider)
 	if err != nil {
 		return err
 	}
 	in := newSingleConnListener(conn)
-	if bomb.Second && !second { // the bulk connection, as soon as it is asked for
+	if bomb.Second && !isBulk { // the bulk connection, as soon as it is asked for
 		done := make(chan struct{})
 		defer func() { <-done }()
-		asked, cancel := context.WithCancel(ctx)
+		bulkCtx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		go func() {
 			defer close(done)
 			select {
 			case <-p.bulkRequested:
-				_ = p.serve(asked, bomb, true)
-			case <-asked.Done():
+				_ = p.serve(bulkCtx, bomb, true)
+			case <-bulkCtx.Done():
 			}
 		}()
 	}
@@ -58,7 +58,7 @@ func (p *Peer) serve(ctx context.Context, bomb *Bomb, second bool) error {
 	return nil
 }
 
-// Following is the victim's stream.
+// Following is the provider's end of the victim's Follow stream.
 type Following struct {
 	*Peer
 	Hello  *linkv1.Hello
@@ -66,9 +66,9 @@ type Following struct {
 	mu     sync.Mutex // guards sending
 }
 
-// Send records and sends a response.
+// Send records and sends a frame.
 func (f *Following) Send(frame *linkv1.ProviderFrame) error {
-	f.note(frame)
+	f.record(frame)
 	return f.send(frame)
 }
 
@@ -141,7 +141,7 @@ func (v *Provider) Meet(_ context.Context, q *linkv1.MeetRequest) (*linkv1.MeetR
 	if v.bomb.meet != nil && q.GetRefused() == nil {
 		v.bomb.meet(response)
 	}
-	v.peer.note(response)
+	v.peer.record(response)
 	return response, nil
 }
 
@@ -151,7 +151,7 @@ func (v *Provider) Inspect(context.Context, *linkv1.InspectRequest) (*linkv1.Ins
 	if v.bomb.inspect != nil {
 		v.bomb.inspect(response)
 	}
-	v.peer.note(response)
+	v.peer.record(response)
 	return response, nil
 }
 
@@ -170,7 +170,7 @@ func (v *Provider) executed(q *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, 
 	if v.bomb.execute != nil {
 		v.bomb.execute(q, response)
 	}
-	v.peer.note(response)
+	v.peer.record(response)
 	return response, nil
 }
 
@@ -180,7 +180,7 @@ func (v *Provider) Explain(context.Context, *linkv1.ExplainRequest) (*linkv1.Exp
 	if v.bomb.explain != nil {
 		v.bomb.explain(response)
 	}
-	v.peer.note(response)
+	v.peer.record(response)
 	return response, nil
 }
 
@@ -213,7 +213,7 @@ type Keeping struct {
 
 // Send records and sends a response.
 func (k *Keeping) Send(response *linkv1.KeepResponse) error {
-	k.note(response)
+	k.record(response)
 	return k.stream.Send(response)
 }
 

@@ -42,8 +42,8 @@ func sendCompressionBomb(c *Calling) error {
 }
 
 // sendIncomplete sends many incomplete messages to a method at once, over one connection.
-func (c *Calling) sendIncomplete(method string, takenFor pb.Message) error {
-	c.note(takenFor)
+func (c *Calling) sendIncomplete(method string, decodedAs pb.Message) error {
+	c.record(decodedAs)
 	return c.postWithoutReading(method, func(ctx context.Context) io.Reader {
 		head := binary.BigEndian.AppendUint32([]byte{0}, 3<<20+1)
 		return io.MultiReader(bytes.NewReader(head), io.LimitReader(zeros{}, 3<<20), blockingReader{ctx})
@@ -52,7 +52,7 @@ func (c *Calling) sendIncomplete(method string, takenFor pb.Message) error {
 
 // sendWithoutReading sends the same request many times, and never reads the responses.
 func (c *Calling) sendWithoutReading(method string, request pb.Message) error {
-	c.note(request)
+	c.record(request)
 	raw, err := pb.Marshal(request)
 	if err != nil {
 		return err

@@ -16,9 +16,9 @@ type Said map[string]bool
 
 func (s Said) all() iter.Seq[string] { return maps.Keys(s) }
 
-// note adds a message and its nested messages. Only the first elements of a repeated field are
+// record adds a message and its nested messages. Only the first elements of a repeated field are
 // examined.
-func (s Said) note(m protoreflect.Message) {
+func (s Said) record(m protoreflect.Message) {
 	name := string(m.Descriptor().Name())
 	s[name] = true
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
@@ -31,32 +31,32 @@ func (s Said) note(m protoreflect.Message) {
 			s[string(field.Message().Name())] = true
 		case field.IsList():
 			for i := range min(value.List().Len(), 8) {
-				s.note(value.List().Get(i).Message())
+				s.record(value.List().Get(i).Message())
 			}
 		default:
-			s.note(value.Message())
+			s.record(value.Message())
 		}
 		return true
 	})
 }
 
-func (p *Peer) note(m interface{ ProtoReflect() protoreflect.Message }) {
+func (p *Peer) record(m interface{ ProtoReflect() protoreflect.Message }) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.said.note(m.ProtoReflect())
+	p.sent.record(m.ProtoReflect())
 }
 
 // Wanted returns all message types and oneof fields that a node accepts from peers, from the
 // protocol's descriptors. Each must be covered by a bomb.
 func Wanted() []string {
 	want := Said{}
-	want.tree((*modelv1.Schema)(nil).ProtoReflect().Descriptor()) // it is carried as its bytes
+	want.addDescriptor((*modelv1.Schema)(nil).ProtoReflect().Descriptor()) // it is carried as its bytes
 	services := linkv1.File_banyan_link_v1_link_proto.Services()
 	for i := range services.Len() {
 		methods := services.Get(i).Methods()
 		for j := range methods.Len() {
-			want.tree(methods.Get(j).Input())
-			want.tree(methods.Get(j).Output())
+			want.addDescriptor(methods.Get(j).Input())
+			want.addDescriptor(methods.Get(j).Output())
 		}
 	}
 	var list []string
@@ -66,7 +66,7 @@ func Wanted() []string {
 	return list
 }
 
-func (s Said) tree(d protoreflect.MessageDescriptor) {
+func (s Said) addDescriptor(d protoreflect.MessageDescriptor) {
 	name := string(d.Name())
 	if s[name] {
 		return
@@ -79,7 +79,7 @@ func (s Said) tree(d protoreflect.MessageDescriptor) {
 			s[name+"."+string(field.Name())] = true
 		}
 		if field.Message() != nil {
-			s.tree(field.Message())
+			s.addDescriptor(field.Message())
 		}
 	}
 }
