@@ -89,7 +89,7 @@ func newAirHandler() *airHandler {
 	return &airHandler{controller: c, supply: 19.5, flow: 0.7, energy: 18_400}
 }
 
-// isScheduled goes by the weekly schedule, which users can change.
+// isScheduled reports whether the weekly schedule, which users can change, is on at a time.
 func (a *airHandler) isScheduled(now time.Time) (on bool) {
 	clock, _ := wire.DateTime(now)[1].TimeOfDay()
 	today := a.Get(occupancy, wire.WeeklySchedule)[(now.Weekday()+6)%7]
@@ -158,14 +158,15 @@ func (a *airHandler) watchFilter(age time.Duration) {
 	a.measure(filterPressure, drop)
 
 	if drop > filterLimit {
-		a.report(filterPressure, simulated.AboveLimit, "Check the supply air filter")
+		a.setEventState(filterPressure, simulated.AboveLimit, "Check the supply air filter")
 	} else if drop < filterLimit-filterDeadband {
-		a.report(filterPressure, simulated.Normal, "The filter is clear")
+		a.setEventState(filterPressure, simulated.Normal, "The filter is clear")
 	}
 }
 
-// condition returns the temperature after the damper and both coils. Each stage corrects what the one
-// before it has left, so outside air cools first, and the cooling coil fights an overridden heater.
+// condition returns the temperature after the damper and both coils. Each stage corrects the error
+// that the previous one left, so outside air cools first, and the cooling coil counteracts an
+// overridden heater.
 func (a *airHandler) condition(outside, indoors, freshAir float64) float64 {
 	setpoint := a.analog(supplySetpoint)
 	if outside < indoors {

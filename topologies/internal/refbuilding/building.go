@@ -62,12 +62,12 @@ func StartOn(port uint16, listen func(netip.AddrPort) (net.PacketConn, error)) (
 
 	e := newEquipment(time.Now())
 	routed := map[wire.Station]*simulated.Device{}
-	b.list("ahu1", HVAC, e.air.controller, b.conns[0])
+	b.addController("ahu1", HVAC, e.air.controller, b.conns[0])
 	for i, r := range e.rooms {
 		routed[wire.Station{Network: roomNetwork, MAC: string([]byte{byte(i + 1)})}] = r.Device
-		b.list(fmt.Sprint("room-", r.number), HVAC, r.controller, b.conns[1])
+		b.addController(fmt.Sprint("room-", r.number), HVAC, r.controller, b.conns[1])
 	}
-	b.list("doors", Access, e.doors.controller, b.conns[2])
+	b.addController("doors", Access, e.doors.controller, b.conns[2])
 
 	for i, server := range []simulated.Server{{Direct: e.air.Device}, {Routed: routed}, {Direct: e.doors.Device}} {
 		b.running.Go(func() { server.Serve(b.conns[i]) })
@@ -76,12 +76,12 @@ func StartOn(port uint16, listen func(netip.AddrPort) (net.PacketConn, error)) (
 	return b, nil
 }
 
-func (b *Building) list(name, system string, c controller, conn net.PacketConn) {
+func (b *Building) addController(name, system string, c controller, conn net.PacketConn) {
 	label, _ := c.Get(c.ID(), wire.ObjectName).At(0).Text()
 	b.Controllers = append(b.Controllers, Controller{name, label, system, c.ID().Instance(), conn.LocalAddr().String()})
 }
 
-// Close stops the building, and waits until it has.
+// Close stops the simulation and waits for it to end.
 func (b *Building) Close() {
 	close(b.closed)
 	for _, conn := range b.conns {
@@ -105,11 +105,11 @@ func newEquipment(now time.Time) *equipment {
 	return e
 }
 
-func (e *equipment) run(until <-chan struct{}) {
+func (e *equipment) run(stop <-chan struct{}) {
 	ticks := time.Tick(time.Second)
 	for {
 		select {
-		case <-until:
+		case <-stop:
 			return
 		case now := <-ticks:
 			e.step(now)

@@ -22,7 +22,7 @@ var (
 	alarms = wire.NotificationClass.Instance(1)
 )
 
-// controller is a device as its own program uses it.
+// controller is a simulated device with the helpers that its control program uses.
 type controller struct{ *simulated.Device }
 
 func newController(instance uint32, name, model string, options simulated.Options) controller {
@@ -56,8 +56,8 @@ func (c controller) drive(output wire.Object, position float64) float64 {
 	return c.analog(output) / 100
 }
 
-// report makes a transition, unless the object is in that event state already.
-func (c controller) report(id wire.Object, state uint64, message string) {
+// setEventState makes a transition, unless the object is in that event state already.
+func (c controller) setEventState(id wire.Object, state uint64, message string) {
 	if c.state(id, wire.EventState) != state {
 		c.Transition(id, state, message)
 	}

@@ -57,10 +57,10 @@ func (d doors) step(age time.Duration) {
 	d.Set(loadingDock, wire.DoorStatus, binary(opened))
 	if opened && d.locked(loadingDock) {
 		d.Set(loadingDock, wire.DoorAlarmState, wire.Enum(forcedOpen))
-		d.report(loadingDock, simulated.Offnormal, "Forced open")
+		d.setEventState(loadingDock, simulated.Offnormal, "Forced open")
 	} else {
 		d.Set(loadingDock, wire.DoorAlarmState, wire.Enum(0))
-		d.report(loadingDock, simulated.Normal, "No longer forced open")
+		d.setEventState(loadingDock, simulated.Normal, "No longer forced open")
 	}
 
 	for _, door := range []wire.Object{entrance, loadingDock} {
