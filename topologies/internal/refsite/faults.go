@@ -11,8 +11,8 @@ type Fault string
 
 // The faults. Kind.Faults tells which of them a device can have, and Fault.Part what they affect.
 const (
-	Dead   Fault = "dead"   // it is silent, its cables are down, and so is whatever lies behind it
-	Reboot Fault = "reboot" // uptime and counters begin anew; there is nothing to repair
+	Dead   Fault = "dead"   // It does not respond, its links are down, and devices behind it are unreachable.
+	Reboot Fault = "reboot" // Uptime and counters restart. There is nothing to repair.
 
 	PortDown      Fault = "port-down"
 	PortFlapping  Fault = "port-flapping"  // down for 7 s in every 23

@@ -23,12 +23,12 @@ type Object struct {
 type value struct {
 	tag     byte
 	encoded string
-	at      func(now time.Time) uint64
+	compute func(now time.Time) uint64
 }
 
 func (v value) append(to []byte, now time.Time) []byte {
-	if v.at != nil {
-		return appendNumber(to, v.tag, v.at(now))
+	if v.compute != nil {
+		return appendNumber(to, v.tag, v.compute(now))
 	}
 	return append(to, v.encoded...)
 }
@@ -41,8 +41,8 @@ func octets(tag byte, content string) value {
 	return value{tag: tag, encoded: string(appendElement(nil, tag, content))}
 }
 
-func gauge(n uint64) value                             { return number(tagGauge32, n) }
-func moving(tag byte, at func(time.Time) uint64) value { return value{tag: tag, at: at} }
+func gauge(n uint64) value                                  { return number(tagGauge32, n) }
+func moving(tag byte, compute func(time.Time) uint64) value { return value{tag: tag, compute: compute} }
 
 // identifier is an OID as a value. Like all OIDs of generated devices, it must be valid.
 func identifier(dotted string) value { return octets(tagOID, mustOID(dotted)) }

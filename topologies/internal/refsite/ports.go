@@ -123,17 +123,17 @@ func (t traffic) totals(now time.Time) totals {
 // objects adds the port's rows of ifTable and ifXTable (RFC 2863), without the deprecated columns.
 func (p *port) objects(m *mib) {
 	t := p.traffic
-	count := func(tag byte, of func(totals) float64) value {
+	count := func(tag byte, field func(totals) float64) value {
 		if !t.up {
-			return number(tag, uint64(of(t.before)))
+			return number(tag, uint64(field(t.before)))
 		}
-		return moving(tag, func(now time.Time) uint64 { return uint64(of(t.totals(now))) })
+		return moving(tag, func(now time.Time) uint64 { return uint64(field(t.totals(now))) })
 	}
-	in := func(tag byte, of func(volume) float64) value {
-		return count(tag, func(s totals) float64 { return of(s.in) })
+	in := func(tag byte, field func(volume) float64) value {
+		return count(tag, func(s totals) float64 { return field(s.in) })
 	}
-	out := func(tag byte, of func(volume) float64) value {
-		return count(tag, func(s totals) float64 { return of(s.out) })
+	out := func(tag byte, field func(volume) float64) value {
+		return count(tag, func(s totals) float64 { return field(s.out) })
 	}
 	zero := number(tagCounter32, 0)
 	m.row("1.3.6.1.2.1.2.2.1", p.index, cells{

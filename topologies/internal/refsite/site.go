@@ -59,7 +59,7 @@ func (c *Config) validate() error {
 // Switches have 48 ports, of which half carry traffic. core-1 and core-2 are cabled to each other,
 // to router-1 and router-2, and to pairs of distribution switches from dist-01 on. Each pair serves
 // up to 20 access switches from access-001 on. These have a cable to both of the pair, except that
-// every tenth hangs on the previous one alone. A site of fewer than 6 switches has one core, one
+// every tenth is connected only to the previous one. A site of fewer than 6 switches has one core, one
 // router and no distribution. ups-01, linux-01, windows-01, nas-01 and so on, and printer-1, are
 // spread over the access switches. The site is polled from the core.
 type Site struct {
