@@ -64,17 +64,20 @@ func (w *world) firstUnconverged(ctx context.Context) string {
 		if !w.isExported(v, setDevice) {
 			continue
 		}
-		if r, err := w.members[v.at].get(ctx, v.prefix+setDevice+":seed"); err != nil || r.GetQuality() != "good" {
-			return fmt.Sprintf("%s%s is %s %s at %s: %v", v.prefix, setDevice, r.GetQuality(), r.GetReason(), w.members[v.at].name, err)
+		if r, err := w.members[v.viewer].get(ctx, v.prefix+setDevice+":seed"); err != nil || r.GetQuality() != "good" {
+			return fmt.Sprintf("%s%s is %s %s at %s: %v", v.prefix, setDevice, r.GetQuality(), r.GetReason(), w.members[v.viewer].name, err)
 		}
 	}
 	return ""
 }
 
 // isExported reports whether every export on the route includes the owner's path.
-func (w *world) isExported(v view, path string) bool { _, is := w.granted(v, path); return is }
+func (w *world) isExported(v view, path string) bool {
+	_, exported := w.granted(v, path)
+	return exported
+}
 
-func (w *world) granted(v view, path string) (minRight model.Right, is bool) {
+func (w *world) granted(v view, path string) (minRight model.Right, exported bool) {
 	minRight = model.RightAdminister
 	for _, index := range v.route {
 		l := w.links[index]
@@ -108,7 +111,7 @@ func (w *world) mirrorDiffers(ctx context.Context, l *link) string {
 	mount := "/from/" + l.provider.name
 	mirrored, err := l.consumer.export(ctx, mount)
 	if err != nil {
-		if kind, told := kindOf(err); !told || kind != model.KindNotFound {
+		if kind, fromNode := kindOf(err); !fromNode || kind != model.KindNotFound {
 			return fmt.Sprintf("%s does not tell what it has: %s", l.consumer.name, err)
 		}
 	}
@@ -118,7 +121,7 @@ func (w *world) mirrorDiffers(ctx context.Context, l *link) string {
 	wanted := 0
 	for path, text := range own {
 		if !selects(paths, path) {
-			if _, there := mirrored[path]; there {
+			if _, exists := mirrored[path]; exists {
 				return fmt.Sprintf("link %s: %s has %s, which the export (%s) does not show", l, l.consumer.name, path, paths)
 			}
 			continue
@@ -130,7 +133,7 @@ func (w *world) mirrorDiffers(ctx context.Context, l *link) string {
 	}
 	if len(mirrored) != wanted {
 		for path := range mirrored {
-			if _, there := own[path]; !there {
+			if _, exists := own[path]; !exists {
 				return fmt.Sprintf("link %s: %s has %s, which %s has not", l, l.consumer.name, path, l.provider.name)
 			}
 		}
@@ -176,12 +179,12 @@ func (w *world) checkWrites(ctx context.Context) {
 	for i, m := range w.members {
 		text := m.readText(ctx, setDevice+":seed")
 		got, err := strconv.ParseInt(text, 10, 64)
-		book := w.oracle.written[i]
-		if err == nil && book.last() == 0 && got == 1 {
+		writes := w.oracle.written[i]
+		if err == nil && writes.last() == 0 && got == 1 {
 			continue // a simulator's initial value
 		}
-		if err != nil || !book.possible(got) {
-			w.oracle.fail("D1 what was confirmed is at its owner", "%s has %s, confirmed last was %d", m.name, text, book.last())
+		if err != nil || !writes.possible(got) {
+			w.oracle.fail("D1 what was confirmed is at its owner", "%s has %s, confirmed last was %d", m.name, text, writes.last())
 		}
 	}
 }
@@ -203,41 +206,41 @@ func (w *world) checkCalls(ctx context.Context) {
 	calls := w.oracle.calls
 	w.oracle.calls = nil
 	w.oracle.mu.Unlock()
-	for _, a := range calls {
-		if !a.until.IsZero() && time.Now().Before(a.until.Add(10*time.Second)) {
+	for _, call := range calls {
+		if !call.until.IsZero() && time.Now().Before(call.until.Add(10*time.Second)) {
 			w.oracle.mu.Lock()
-			w.oracle.calls = append(w.oracle.calls, a) // check it after the next fault period
+			w.oracle.calls = append(w.oracle.calls, call) // check it after the next fault period
 			w.oracle.mu.Unlock()
 			continue
 		}
-		w.checkCall(ctx, a, counted[a.owner.index][a.word])
+		w.checkCall(ctx, call, counted[call.owner.index][call.word])
 	}
 }
 
-func (w *world) checkCall(ctx context.Context, a *trackedCall, times int) {
-	said := [...]string{unknown: "unknown", done: "done", refused: "refused", kept: "kept"}[a.answer]
-	if a.answer == kept {
-		said = a.from.requestState(ctx, a.id)
-		owner := a.owner.requestState(ctx, a.id)
+func (w *world) checkCall(ctx context.Context, call *trackedCall, times int) {
+	reported := [...]string{unknown: "unknown", done: "done", refused: "refused", queued: "kept"}[call.answer]
+	if call.answer == queued {
+		reported = call.from.requestState(ctx, call.id)
+		owner := call.owner.requestState(ctx, call.id)
 		contradicts := func(one, other string) bool { return one == "failed" && other == "done" }
-		if contradicts(said, owner) || contradicts(owner, said) {
-			w.oracle.fail("a request has one fate", "%s says that %s is %s, its owner %s that it is %s", a.from.name, a.id, said, a.owner.name, owner)
+		if contradicts(reported, owner) || contradicts(owner, reported) {
+			w.oracle.fail("a request has one fate", "%s says that %s is %s, its owner %s that it is %s", call.from.name, call.id, reported, call.owner.name, owner)
 		}
 	}
 	w.oracle.mu.Lock()
-	w.oracle.judged[said]++
+	w.oracle.callOutcomes[reported]++
 	w.oracle.mu.Unlock()
-	saidNotDone := said == "refused" || said == "failed" || said == "expired"
+	reportedNotDone := reported == "refused" || reported == "failed" || reported == "expired"
 	switch {
 	case times > 1:
-		w.oracle.fail("nothing is done twice", "call %s at %s was done %d times; it was said to be %s", a.word, a.owner.name, times, said)
-	case said == "done" && times != 1, saidNotDone && times != 0:
-		w.oracle.fail("what is said of a request is true", "call %s (request %s) made at %s at %s was said to be %s, and %s has done it %d times: %v", a.word, a.id, a.from.name,
-			a.made.UTC().Format(time.RFC3339Nano), said, a.owner.name, times, a.problem)
-	case said == "pending" || said == "sent" || said == "started":
-		w.oracle.fail("a request ends in time", "request %s, made at %s for %s, is %s %s after it had to end", a.id, a.from.name, a.owner.name, said, time.Since(a.until).Round(time.Second))
-	case strings.HasPrefix(said, "error"):
-		w.oracle.fail("a request's fate is kept", "request %s, made at %s: %s", a.id, a.from.name, said)
+		w.oracle.fail("nothing is done twice", "call %s at %s was done %d times; it was said to be %s", call.word, call.owner.name, times, reported)
+	case reported == "done" && times != 1, reportedNotDone && times != 0:
+		w.oracle.fail("what is said of a request is true", "call %s (request %s) made at %s at %s was said to be %s, and %s has done it %d times: %v", call.word, call.id, call.from.name,
+			call.started.UTC().Format(time.RFC3339Nano), reported, call.owner.name, times, call.err)
+	case reported == "pending" || reported == "sent" || reported == "started":
+		w.oracle.fail("a request ends in time", "request %s, made at %s for %s, is %s %s after it had to end", call.id, call.from.name, call.owner.name, reported, time.Since(call.until).Round(time.Second))
+	case strings.HasPrefix(reported, "error"):
+		w.oracle.fail("a request's fate is kept", "request %s, made at %s: %s", call.id, call.from.name, reported)
 	}
 }
 
@@ -258,16 +261,16 @@ func (m *member) requestState(ctx context.Context, id string) string {
 // checkViews writes a setting through every view that allows it.
 func (w *world) checkViews(ctx context.Context) {
 	for _, v := range w.views {
-		right, is := w.granted(v, setDevice)
-		if !is || right < model.RightConfigure {
+		right, exported := w.granted(v, setDevice)
+		if !exported || right < model.RightConfigure {
 			continue
 		}
-		book := w.oracle.written[v.owner]
-		value := book.next()
-		err := w.members[v.at].set(ctx, v.prefix+setDevice+":seed", strconv.FormatInt(value, 10))
-		book.record(value, verdictOf(err))
+		writes := w.oracle.written[v.owner]
+		value := writes.next()
+		err := w.members[v.viewer].set(ctx, v.prefix+setDevice+":seed", strconv.FormatInt(value, 10))
+		writes.record(value, verdictOf(err))
 		if err != nil && ctx.Err() == nil {
-			w.oracle.fail("what is granted works", "set %s%s at %s: %s", v.prefix, setDevice, w.members[v.at].name, err)
+			w.oracle.fail("what is granted works", "set %s%s at %s: %s", v.prefix, setDevice, w.members[v.viewer].name, err)
 		}
 	}
 }
@@ -307,7 +310,7 @@ func (m *member) checkUsers(ctx context.Context) {
 	m.mu.Unlock()
 	for path, wanted := range users {
 		_, err := m.get(ctx, path+":enabled")
-		if kind, told := kindOf(err); err != nil && (!told || kind != model.KindNotFound) {
+		if kind, fromNode := kindOf(err); err != nil && (!fromNode || kind != model.KindNotFound) {
 			continue
 		}
 		if (err == nil) != wanted {

@@ -18,16 +18,16 @@ import (
 // disturbance is a fault or change applied to the network. Its function returns when the fault
 // ends, without waiting for recovery.
 type disturbance struct {
-	name   string
-	weight int
-	member func(ctx context.Context, m *member, random *rand.Rand, lasts time.Duration) error
-	link   func(ctx context.Context, l *link, random *rand.Rand, lasts time.Duration) error
-	dies   bool // it ends the node's process
+	name        string
+	weight      int
+	member      func(ctx context.Context, m *member, random *rand.Rand, lasts time.Duration) error
+	link        func(ctx context.Context, l *link, random *rand.Rand, lasts time.Duration) error
+	endsProcess bool // it ends the node's process
 }
 
 var disturbances = []disturbance{
-	{name: "kills", weight: 3, member: kill, dies: true},
-	{name: "restarts", weight: 1, member: restart, dies: true},
+	{name: "kills", weight: 3, member: kill, endsProcess: true},
+	{name: "restarts", weight: 1, member: restart, endsProcess: true},
 	{name: "pauses", weight: 3, member: pause},
 	{name: "rotated roots", weight: 1, member: rotate},
 	{name: "users edited", weight: 2, member: editUsers},
@@ -44,10 +44,10 @@ func (w *world) runFaults(ctx context.Context, lasts time.Duration) {
 	var work sync.WaitGroup
 	until := time.Now().Add(lasts)
 	for time.Now().Before(until) && ctx.Err() == nil {
-		most := max(min(15*time.Second, lasts/2), 2*time.Second)
-		d, length := w.pickDisturbance(), time.Second+time.Duration(w.random.Int64N(int64(most)))
-		if w.cfg.each > 0 {
-			length = w.cfg.each
+		maxLength := max(min(15*time.Second, lasts/2), 2*time.Second)
+		d, length := w.pickDisturbance(), time.Second+time.Duration(w.random.Int64N(int64(maxLength)))
+		if w.cfg.disturbanceLength > 0 {
+			length = w.cfg.disturbanceLength
 		}
 		random := rand.New(rand.NewPCG(w.random.Uint64(), 1))
 		if d.member != nil {
@@ -62,26 +62,26 @@ func (w *world) runFaults(ctx context.Context, lasts time.Duration) {
 
 // pickDisturbance picks the next disturbance at random, by weight.
 func (w *world) pickDisturbance() disturbance {
-	some := slices.Clone(disturbances)
+	candidates := slices.Clone(disturbances)
 	if len(w.cfg.only) > 0 {
-		some = slices.DeleteFunc(some, func(d disturbance) bool { return !slices.Contains(w.cfg.only, d.name) })
+		candidates = slices.DeleteFunc(candidates, func(d disturbance) bool { return !slices.Contains(w.cfg.only, d.name) })
 	}
 	total := 0
-	for _, d := range some {
+	for _, d := range candidates {
 		total += d.weight
 	}
 	at := w.random.IntN(total)
-	for _, d := range some {
+	for _, d := range candidates {
 		if at -= d.weight; at < 0 {
 			return d
 		}
 	}
-	return some[0]
+	return candidates[0]
 }
 
 func (w *world) disturbMember(ctx context.Context, work *sync.WaitGroup, d disturbance, m *member, random *rand.Rand, lasts time.Duration) {
 	m.mu.Lock()
-	free := !m.busy && !(d.dies && m.neverRestarted)
+	free := !m.busy && !(d.endsProcess && m.neverRestarted)
 	m.busy = m.busy || free
 	m.mu.Unlock()
 	if !free {
@@ -165,7 +165,7 @@ func restart(_ context.Context, m *member, _ *rand.Rand, _ time.Duration) error 
 // start restarts a node. A failure is a violation.
 func (m *member) start() error {
 	m.mu.Lock()
-	m.life++
+	m.incarnation++
 	m.mu.Unlock()
 	m.dropClient()
 	err := m.world.network.Start(context.Background(), m.name)
@@ -196,10 +196,10 @@ func rotate(ctx context.Context, m *member, _ *rand.Rand, _ time.Duration) error
 func editUsers(ctx context.Context, m *member, random *rand.Rand, _ time.Duration) error {
 	path := fmt.Sprintf("/users/u%d", random.IntN(10))
 	m.mu.Lock()
-	there := m.users[path]
+	exists := m.users[path]
 	m.mu.Unlock()
 	var err error
-	if there {
+	if exists {
 		err = m.remove(ctx, path)
 	} else {
 		err = m.create(ctx, path, "user", map[string]string{"password": fmt.Sprintf("soaked-%016x", random.Uint64())})
@@ -208,7 +208,7 @@ func editUsers(ctx context.Context, m *member, random *rand.Rand, _ time.Duratio
 	defer m.mu.Unlock()
 	switch verdictOf(err) {
 	case done:
-		m.users[path] = !there
+		m.users[path] = !exists
 	case unknown:
 		delete(m.users, path)
 		return err
@@ -231,7 +231,7 @@ func cutConnection(ctx context.Context, l *link, random *rand.Rand, lasts time.D
 	c := []cut{silent, silentIn, silentOut}[random.IntN(3)]
 	before := l.upAtBothEnds(ctx)
 	l.consumer.world.log("the line of %s falls %s", l, c)
-	l.line.set(c)
+	l.relay.set(c)
 	began := time.Now()
 	wait(ctx, lasts)
 	if lasts > detectionTimeout && before && ctx.Err() == nil {
@@ -243,10 +243,10 @@ func cutConnection(ctx context.Context, l *link, random *rand.Rand, lasts time.D
 	}
 	if l.consumer.undisturbed(began) && before && lasts > detectionTimeout {
 		if r, err := l.consumer.get(ctx, "/from/"+l.provider.name+setDevice+":seed"); err == nil && r.GetQuality() == "good" {
-			l.fail(l.consumer, oldIsGood, fmt.Sprintf("%s says that all is good %s after the line fell %s", l.consumer.name, time.Since(began).Round(time.Millisecond), c))
+			l.fail(l.consumer, staleNotGoodGuarantee, fmt.Sprintf("%s says that all is good %s after the line fell %s", l.consumer.name, time.Since(began).Round(time.Millisecond), c))
 		}
 	}
-	l.line.set(through)
+	l.relay.set(passing)
 	return nil
 }
 
@@ -279,9 +279,9 @@ func (l *link) upAtBothEnds(ctx context.Context) bool {
 }
 
 func resetConnection(ctx context.Context, l *link, _ *rand.Rand, lasts time.Duration) error {
-	l.line.set(refusing)
+	l.relay.set(refusing)
 	wait(ctx, lasts/3)
-	l.line.set(through)
+	l.relay.set(passing)
 	return nil
 }
 
@@ -344,7 +344,7 @@ func relink(ctx context.Context, l *link, random *rand.Rand, _ time.Duration) er
 	}
 	for withdrawn {
 		_, err := l.consumer.get(ctx, "/from/"+l.provider.name+setDevice+":seed")
-		if kind, told := kindOf(err); err != nil && told && strings.Contains(kind.String(), "not-found") {
+		if kind, fromNode := kindOf(err); err != nil && fromNode && strings.Contains(kind.String(), "not-found") {
 			break
 		}
 		if time.Since(began) > time.Minute && l.consumer.undisturbed(began) && l.provider.undisturbed(began) {
@@ -363,16 +363,16 @@ func relink(ctx context.Context, l *link, random *rand.Rand, _ time.Duration) er
 // first, because removal requires that; revoking twice is harmless.
 func (l *link) recreate(ctx context.Context, ends []*member) error {
 	began := time.Now()
-	for told := false; ; {
+	for reported := false; ; {
 		err := error(nil)
 		for _, m := range ends {
 			name := strings.TrimPrefix(l.ends()[m], "/links/")
-			if _, bad := m.call(ctx, l.ends()[m], "revoke", nil); verdictOf(bad) == unknown {
-				err = bad
+			if _, stepErr := m.call(ctx, l.ends()[m], "revoke", nil); verdictOf(stepErr) == unknown {
+				err = stepErr
 			}
 			for _, folder := range []string{"/exports/", "/mounts/", "/links/"} {
-				if bad := m.remove(ctx, folder+name); bad != nil {
-					err = bad
+				if stepErr := m.remove(ctx, folder+name); stepErr != nil {
+					err = stepErr
 				}
 			}
 		}
@@ -384,8 +384,8 @@ func (l *link) recreate(ctx context.Context, ends []*member) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		if time.Since(began) > time.Minute && !told {
-			told = true
+		if time.Since(began) > time.Minute && !reported {
+			reported = true
 			l.consumer.world.oracle.fail("a link can be made anew", "link %s: a minute after it was revoked: %s", l, err)
 		}
 		wait(ctx, time.Second)

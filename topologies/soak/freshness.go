@@ -30,16 +30,16 @@ const freshnessLag = 4 * time.Second
 // watchFreshness continuously checks the reported age of values in each view against the oracle. A
 // value that is known to have been replaced must not be reported as confirmed after that time.
 func (w *world) watchFreshness(ctx context.Context) {
-	for at := 0; ctx.Err() == nil; at = (at + 1) % len(w.views) {
-		v := w.views[at]
-		if v.owner == v.at {
+	for i := 0; ctx.Err() == nil; i = (i + 1) % len(w.views) {
+		v := w.views[i]
+		if v.owner == v.viewer {
 			continue
 		}
-		most := freshnessLag + time.Duration(2*len(v.route))*time.Second
+		maxLag := freshnessLag + time.Duration(2*len(v.route))*time.Second
 		for since := time.Now(); w.showsStaleAsGood(ctx, v) && ctx.Err() == nil; wait(ctx, 500*time.Millisecond) {
-			if time.Since(since) > most {
-				w.oracle.fail(oldIsGood, "%s%s was good at %s for %s, though it is not known how it is now: %s", v.prefix, setDevice, w.members[v.at].name,
-					time.Since(since).Round(time.Millisecond), w.members[v.at].hops(ctx, v.prefix+setDevice))
+			if time.Since(since) > maxLag {
+				w.oracle.fail(staleNotGoodGuarantee, "%s%s was good at %s for %s, though it is not known how it is now: %s", v.prefix, setDevice, w.members[v.viewer].name,
+					time.Since(since).Round(time.Millisecond), w.members[v.viewer].hops(ctx, v.prefix+setDevice))
 				break
 			}
 		}
@@ -47,15 +47,15 @@ func (w *world) watchFreshness(ctx context.Context) {
 	}
 }
 
-const oldIsGood = "E6 old values are not called good"
+const staleNotGoodGuarantee = "E6 old values are not called good"
 
 // showsStaleAsGood reports whether a view shows a value as good that is too old, and records false ages as
 // violations.
 func (w *world) showsStaleAsGood(ctx context.Context, v view) bool {
 	began := time.Now()
-	asked, cancel := context.WithTimeout(ctx, 3*time.Second)
+	requestCtx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	r, err := w.members[v.at].get(asked, v.prefix+setDevice+":seed")
+	r, err := w.members[v.viewer].get(requestCtx, v.prefix+setDevice+":seed")
 	if err != nil {
 		return false
 	}
@@ -68,12 +68,12 @@ func (w *world) showsStaleAsGood(ctx context.Context, v view) bool {
 	if err != nil {
 		return false
 	}
-	if replaced, is := w.oracle.written[v.owner].replacedAt(value); is && asOf.Std().Sub(replaced) > skewTolerance+time.Duration(len(v.route)-1)*driftPerHop {
+	if replaced, ok := w.oracle.written[v.owner].replacedAt(value); ok && asOf.Std().Sub(replaced) > skewTolerance+time.Duration(len(v.route)-1)*driftPerHop {
 		w.oracle.fail("an age is never understated", "%s%s:seed is %d at %s, true as of %s, though the owner confirmed a newer one at %s", v.prefix, setDevice, value,
-			w.members[v.at].name, r.GetAsOf(), replaced.UTC().Format(time.RFC3339Nano))
+			w.members[v.viewer].name, r.GetAsOf(), replaced.UTC().Format(time.RFC3339Nano))
 	}
-	old := maxGoodAge + busyMargin + time.Duration(len(v.route)-1)*time.Second
-	return r.GetQuality() == "good" && began.Sub(asOf.Std()) > old
+	maxAge := maxGoodAge + busyMargin + time.Duration(len(v.route)-1)*time.Second
+	return r.GetQuality() == "good" && began.Sub(asOf.Std()) > maxAge
 }
 
 // hops describes a path's freshness, hop by hop.

@@ -18,13 +18,13 @@ import (
 	"connectrpc.com/connect"
 )
 
-// kindOf returns the kind of a node's error. told is false if the error did not come from a node.
+// kindOf returns the kind of a node's error. fromNode is false if the error did not come from a node.
 func kindOf(err error) (kind model.ErrorKind, fromNode bool) {
 	var sent *connect.Error
 	if errors.As(err, &sent) {
 		for _, detail := range sent.Details() {
-			if value, bad := detail.Value(); bad == nil {
-				if wire, is := value.(*modelv1.Error); is {
+			if value, decodeErr := detail.Value(); decodeErr == nil {
+				if wire, ok := value.(*modelv1.Error); ok {
 					return model.KindOf(proto.ToError(wire)), true
 				}
 			}
@@ -38,9 +38,9 @@ func verdictOf(err error) verdict {
 	if err == nil {
 		return done
 	}
-	kind, told := kindOf(err)
+	kind, fromNode := kindOf(err)
 	switch {
-	case !told, kind == model.KindUnknownFate, kind == model.KindTimeout, kind == model.KindCanceled, kind == model.KindInternal:
+	case !fromNode, kind == model.KindUnknownFate, kind == model.KindTimeout, kind == model.KindCanceled, kind == model.KindInternal:
 		return unknown
 	}
 	return refused
@@ -75,16 +75,16 @@ func (w *world) viewsOf(owner int) []view {
 const requestInterval = 300 * time.Millisecond
 
 func (w *world) write(ctx context.Context, owner int, random *rand.Rand) {
-	views, book := w.viewsOf(owner), w.oracle.written[owner]
+	views, writes := w.viewsOf(owner), w.oracle.written[owner]
 	for ctx.Err() == nil {
 		v := views[random.IntN(len(views))]
-		value := book.next()
-		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-		err := w.members[v.at].set(asked, v.prefix+setDevice+":seed", strconv.FormatInt(value, 10))
+		value := writes.next()
+		requestCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		err := w.members[v.viewer].set(requestCtx, v.prefix+setDevice+":seed", strconv.FormatInt(value, 10))
 		cancel()
-		told := verdictOf(err)
-		book.record(value, told)
-		w.oracle.count([...]string{unknown: "sets of unknown fate", done: "sets", refused: "sets refused"}[told])
+		outcome := verdictOf(err)
+		writes.record(value, outcome)
+		w.oracle.count([...]string{unknown: "sets of unknown fate", done: "sets", refused: "sets refused"}[outcome])
 		wait(ctx, time.Duration(float64(requestInterval)*(0.5+random.Float64())))
 	}
 }
@@ -96,26 +96,26 @@ func (w *world) callOn(ctx context.Context, owner int, random *rand.Rand) {
 	views := w.viewsOf(owner)
 	for ctx.Err() == nil {
 		v := views[random.IntN(len(views))]
-		a := &trackedCall{word: fmt.Sprintf("%x", random.Uint64()), from: w.members[v.at], owner: w.members[owner], made: time.Now()}
-		q := &apiv1.CallRequest{Path: v.prefix + counterDevice, Function: "count", Texts: map[string]string{"word": a.word}}
+		call := &trackedCall{word: fmt.Sprintf("%x", random.Uint64()), from: w.members[v.viewer], owner: w.members[owner], started: time.Now()}
+		q := &apiv1.CallRequest{Path: v.prefix + counterDevice, Function: "count", Texts: map[string]string{"word": call.word}}
 		if random.IntN(4) == 0 {
 			id := [16]byte{}
 			for i := range id {
 				id[i] = byte(random.Uint32())
 			}
-			a.id, a.until = hex.EncodeToString(id[:]), time.Now().Add(queueDeadline)
-			q.Id, q.Until, q.Async = a.id, queueDeadline.String(), true
+			call.id, call.until = hex.EncodeToString(id[:]), time.Now().Add(queueDeadline)
+			q.Id, q.Until, q.Async = call.id, queueDeadline.String(), true
 		}
-		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-		_, err := a.from.request(asked, q)
+		requestCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		_, err := call.from.request(requestCtx, q)
 		cancel()
-		a.answer, a.problem = verdictOf(err), err
-		if a.answer == done && a.id != "" {
-			a.answer = kept
+		call.answer, call.err = verdictOf(err), err
+		if call.answer == done && call.id != "" {
+			call.answer = queued
 		}
-		w.oracle.count([...]string{unknown: "calls of unknown fate", done: "calls", refused: "calls refused", kept: "requests kept"}[a.answer])
+		w.oracle.count([...]string{unknown: "calls of unknown fate", done: "calls", refused: "calls refused", queued: "requests kept"}[call.answer])
 		w.oracle.mu.Lock()
-		w.oracle.calls = append(w.oracle.calls, a)
+		w.oracle.calls = append(w.oracle.calls, call)
 		w.oracle.mu.Unlock()
 		wait(ctx, time.Duration(float64(requestInterval)*(1+2*random.Float64())))
 	}

@@ -27,11 +27,11 @@ func main() {
 		return
 	}
 	var cfg config
-	flag.DurationVar(&cfg.lasts, "for", 10*time.Minute, "how long")
+	flag.DurationVar(&cfg.duration, "for", 10*time.Minute, "how long")
 	flag.Uint64Var(&cfg.seed, "seed", 0, "what the network and its fate are made from; drawn when 0")
 	flag.StringVar(&cfg.dir, "dir", "", "where the network lies; a temporary directory when empty, which stays where something is wrong")
-	flag.DurationVar(&cfg.leaf, "leaf", 10*time.Minute, "how long certificates of links live")
-	flag.BoolVar(&cfg.still, "still", false, "load without faults, so that each node keeps one process whose heap profiles can be compared")
+	flag.DurationVar(&cfg.certLifetime, "leaf", 10*time.Minute, "how long certificates of links live")
+	flag.BoolVar(&cfg.noFaults, "still", false, "load without faults, so that each node keeps one process whose heap profiles can be compared")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
@@ -48,36 +48,36 @@ func main() {
 
 // config holds the options of a soak test.
 type config struct {
-	lasts time.Duration
-	seed  uint64
-	dir   string
-	leaf  time.Duration
-	out   io.Writer
+	duration     time.Duration
+	seed         uint64
+	dir          string
+	certLifetime time.Duration
+	out          io.Writer
 	// program runs a node, when called with serve and its configuration file; this program when empty.
 	program string
 	// environment returns extra environment variables for a node. It may be nil.
 	environment func(node int) []string
-	// storm is the duration of each fault period, default 90 s. still disables all faults.
-	storm time.Duration
-	still bool
-	// each is the duration of each disturbance; random if 0.
-	each time.Duration
+	// faultPeriod is the duration of each fault period, default 90 s. still disables all faults.
+	faultPeriod time.Duration
+	noFaults    bool
+	// disturbanceLength is the duration of each disturbance; random if 0.
+	disturbanceLength time.Duration
 	// only lists the disturbances to use; all if empty.
 	only []string
 }
 
 func (c *config) validate() error {
-	if c.lasts < 5*time.Second {
+	if c.duration < 5*time.Second {
 		return errors.New("-for is at least 5s")
 	}
 	for c.seed == 0 {
 		c.seed = uint64(time.Now().UnixNano()) % 1_000_000
 	}
-	if c.storm == 0 {
-		c.storm = min(90*time.Second, max(c.lasts/3, 5*time.Second))
+	if c.faultPeriod == 0 {
+		c.faultPeriod = min(90*time.Second, max(c.duration/3, 5*time.Second))
 	}
-	if c.leaf < time.Minute {
-		c.leaf = 10 * time.Minute
+	if c.certLifetime < time.Minute {
+		c.certLifetime = 10 * time.Minute
 	}
 	if c.environment == nil {
 		c.environment = func(int) []string { return nil }

@@ -36,12 +36,12 @@ const diskFigure = 5
 
 // gauges holds all samples, by node and metric.
 type gauges struct {
-	mu      sync.Mutex // guards samples
-	samples map[[2]int][]sample
-	disk    map[int][]sample // bytes
-	commits map[int]float64  // across all runs of the node's process
-	before  map[int]float64
-	life    map[int]int
+	mu          sync.Mutex // guards samples
+	samples     map[[2]int][]sample
+	disk        map[int][]sample // bytes
+	commits     map[int]float64  // across all runs of the node's process
+	before      map[int]float64
+	incarnation map[int]int
 }
 
 // measure takes samples until ctx ends.
@@ -51,8 +51,8 @@ func (w *world) measure(ctx context.Context) {
 	g.disk = map[int][]sample{}
 	g.commits = map[int]float64{}
 	g.before = map[int]float64{}
-	g.life = map[int]int{}
-	every := min(max(w.cfg.lasts/500, 250*time.Millisecond), 5*time.Second)
+	g.incarnation = map[int]int{}
+	every := min(max(w.cfg.duration/500, 250*time.Millisecond), 5*time.Second)
 	for ctx.Err() == nil {
 		for _, m := range w.members {
 			m.measure(ctx, g)
@@ -63,17 +63,17 @@ func (w *world) measure(ctx context.Context) {
 
 func (m *member) measure(ctx context.Context, g *gauges) {
 	m.mu.Lock()
-	life := m.life
+	incarnation := m.incarnation
 	m.mu.Unlock()
-	asked, cancel := context.WithTimeout(ctx, 3*time.Second)
+	requestCtx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	c, err := m.adminClient(asked)
+	c, err := m.adminClient(requestCtx)
 	if err != nil {
 		return
 	}
-	text, err := c.Metrics(asked)
+	text, err := c.Metrics(requestCtx)
 	m.mu.Lock()
-	same := m.life == life
+	same := m.incarnation == incarnation
 	m.mu.Unlock()
 	if err != nil || !same {
 		return
@@ -83,12 +83,12 @@ func (m *member) measure(ctx context.Context, g *gauges) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i, f := range figures {
-		if v, there := read[f.metric]; there {
-			g.samples[[2]int{m.index, i}] = append(g.samples[[2]int{m.index, i}], sample{at, life, v * f.scale})
+		if v, exists := read[f.metric]; exists {
+			g.samples[[2]int{m.index, i}] = append(g.samples[[2]int{m.index, i}], sample{at, incarnation, v * f.scale})
 		}
 	}
-	if g.life[m.index] != life {
-		g.life[m.index], g.before[m.index] = life, g.commits[m.index]
+	if g.incarnation[m.index] != incarnation {
+		g.incarnation[m.index], g.before[m.index] = incarnation, g.commits[m.index]
 	}
 	g.commits[m.index] = g.before[m.index] + read["banyan_commits_confirmed_total"]
 	g.disk[m.index] = append(g.disk[m.index], sample{at, 0, disk})
@@ -103,8 +103,8 @@ func metrics(text string) map[string]float64 {
 	found := map[string]float64{}
 	lines := bufio.NewScanner(strings.NewReader(text))
 	for lines.Scan() {
-		name, value, is := strings.Cut(lines.Text(), " ")
-		if v, err := strconv.ParseFloat(value, 64); is && err == nil {
+		name, value, ok := strings.Cut(lines.Text(), " ")
+		if v, err := strconv.ParseFloat(value, 64); ok && err == nil {
 			found[name] = v
 		}
 	}
@@ -124,7 +124,7 @@ func diskUsage(dir string) float64 {
 			return nil
 		}
 		if info, err := d.Info(); err == nil {
-			if stat, is := info.Sys().(*syscall.Stat_t); is {
+			if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 				total += stat.Blocks * 512
 			}
 		}

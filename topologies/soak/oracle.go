@@ -15,12 +15,12 @@ type oracle struct {
 	world *world
 
 	mu              sync.Mutex // guards the fields below
-	happened        map[string]int
-	wrong           []string
+	occurrences     map[string]int
+	violations      []string
 	violationCounts map[string]int // violations by guarantee
 	written         []*writeLog    // by owner
 	calls           []*trackedCall
-	judged          map[string]int
+	callOutcomes    map[string]int
 }
 
 // writeLog records the outcomes of writes to one setting of one node. The values are increasing
@@ -43,27 +43,27 @@ type trackedCall struct {
 	id      string // for a queued call
 	from    *member
 	owner   *member
-	made    time.Time
+	started time.Time
 	until   time.Time // for a queued call
 	answer  verdict
-	problem error
+	err     error
 }
 
 // verdict is the outcome that the caller was given.
 type verdict int
 
 const (
-	unknown verdict = iota // nobody could say
+	unknown verdict = iota // The request may or may not have run.
 	done
 	refused
-	kept
+	queued
 )
 
 func (b *oracle) init(w *world) {
 	b.world = w
-	b.happened = map[string]int{}
+	b.occurrences = map[string]int{}
 	b.violationCounts = map[string]int{}
-	b.judged = map[string]int{}
+	b.callOutcomes = map[string]int{}
 	for range w.plan.names {
 		b.written = append(b.written, &writeLog{unknown: map[int64]bool{}})
 	}
@@ -80,7 +80,7 @@ func (b *oracle) print(line string) {
 func (b *oracle) count(what string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.happened[what]++
+	b.occurrences[what]++
 }
 
 // maxReported is the maximum number of violations that are reported in detail; further ones are only
@@ -93,9 +93,9 @@ func (b *oracle) fail(guarantee, format string, args ...any) {
 	b.mu.Lock()
 	first, known := false, b.violationCounts[guarantee] > 0
 	b.violationCounts[guarantee]++
-	if len(b.wrong) < maxReported && (!known || b.violationCounts[guarantee] <= 5) {
+	if len(b.violations) < maxReported && (!known || b.violationCounts[guarantee] <= 5) {
 		first = true
-		b.wrong = append(b.wrong, fmt.Sprintf("%s (after %s): %s", guarantee, time.Since(b.world.began).Round(time.Second), text))
+		b.violations = append(b.violations, fmt.Sprintf("%s (after %s): %s", guarantee, time.Since(b.world.began).Round(time.Second), text))
 	}
 	b.mu.Unlock()
 	b.world.log("WRONG: %s: %s", guarantee, text)
@@ -119,8 +119,8 @@ func (b *oracle) counts() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var parts []string
-	for _, what := range slices.Sorted(maps.Keys(b.happened)) {
-		parts = append(parts, fmt.Sprintf("%s %d", what, b.happened[what]))
+	for _, what := range slices.Sorted(maps.Keys(b.occurrences)) {
+		parts = append(parts, fmt.Sprintf("%s %d", what, b.occurrences[what]))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -140,7 +140,7 @@ func (l *writeLog) record(value int64, v verdict) {
 	switch v {
 	case done:
 		l.confirmed = append(l.confirmed, confirmation{value, time.Now()})
-	case unknown, kept:
+	case unknown, queued:
 		l.unknown[value] = true
 	}
 }

@@ -21,14 +21,14 @@ type edge struct {
 }
 
 const (
-	leastNodes = 4
-	mostNodes  = 8
+	minNodes = 4
+	maxNodes = 8
 	// twoConsumersChance is the probability that a node has two consumers, which can form a diamond.
 	twoConsumersChance = 0.4
 )
 
 func newPlan(random *rand.Rand) *plan {
-	p := &plan{names: make([]string, leastNodes+random.IntN(mostNodes-leastNodes+1))}
+	p := &plan{names: make([]string, minNodes+random.IntN(maxNodes-minNodes+1))}
 	for i := range p.names {
 		for p.names[i] == "" || slices.Contains(p.names[:i], p.names[i]) {
 			p.names[i] = placeName(random)
@@ -57,21 +57,21 @@ func placeName(random *rand.Rand) string {
 // view is a place from which a node's tree is visible: the node itself, or a node above it through
 // a route of links, starting with the owner's.
 type view struct {
-	owner, at int
-	prefix    string
-	route     []int // of edges
+	owner, viewer int
+	prefix        string
+	route         []int // of edges
 }
 
 // views returns all views of all nodes.
 func (p *plan) views() []view {
 	var all []view
 	for owner := range p.names {
-		frontier := []view{{owner: owner, at: owner}}
+		frontier := []view{{owner: owner, viewer: owner}}
 		for len(frontier) > 0 {
 			v := frontier[0]
 			frontier, all = frontier[1:], append(all, v)
 			for i, e := range p.edges {
-				if e.provider == v.at {
+				if e.provider == v.viewer {
 					frontier = append(frontier, view{owner, e.consumer, "/from/" + p.names[e.provider] + v.prefix, append(slices.Clone(v.route), i)})
 				}
 			}

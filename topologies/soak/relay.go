@@ -10,7 +10,7 @@ import (
 type cut int
 
 const (
-	through   cut = iota
+	passing   cut = iota
 	silent        // nothing passes, and neither end is notified
 	silentIn      // nothing passes to the node that listens
 	silentOut     // nothing passes to the node that dials
@@ -28,7 +28,7 @@ type relay struct {
 	target   func() string
 
 	mu      sync.Mutex // guards the fields below
-	now     cut
+	fault   cut
 	changed chan struct{} // closed when now changes
 	open    map[net.Conn]bool
 
@@ -50,7 +50,7 @@ func (r *relay) address() string { return r.listener.Addr().String() }
 func (r *relay) set(c cut) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.now = c
+	r.fault = c
 	close(r.changed)
 	r.changed = make(chan struct{})
 	if c == refusing {
@@ -61,7 +61,7 @@ func (r *relay) set(c cut) {
 // drop ends all connections. The caller holds mu.
 func (r *relay) drop() {
 	for conn := range r.open {
-		if tcp, is := conn.(*net.TCPConn); is {
+		if tcp, ok := conn.(*net.TCPConn); ok {
 			_ = tcp.SetLinger(0) // the other end sees a reset
 		}
 		_ = conn.Close()
@@ -89,7 +89,7 @@ func (r *relay) accept() {
 func (r *relay) track(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.now == refusing {
+	if r.fault == refusing {
 		_ = conn.Close()
 		return false
 	}
@@ -141,7 +141,7 @@ func (r *relay) copyData(to, from net.Conn, stopped cut) {
 func (r *relay) wait(stopped cut) bool {
 	for {
 		r.mu.Lock()
-		now, changed := r.now, r.changed
+		now, changed := r.fault, r.changed
 		r.mu.Unlock()
 		if now != silent && now != stopped {
 			return now != refusing

@@ -11,20 +11,20 @@ import (
 // run alternates fault periods and recovery checks until the time is over. It ends with a recovery
 // check.
 func (w *world) run(ctx context.Context) {
-	looking, stop := context.WithCancel(ctx)
+	monitorCtx, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
-	work.Go(func() { w.measure(looking) })
-	work.Go(func() { w.watchFreshness(looking) })
+	work.Go(func() { w.measure(monitorCtx) })
+	work.Go(func() { w.watchFreshness(monitorCtx) })
 	w.checkRecovery(ctx)
-	for round := uint64(1); time.Since(w.began) < w.cfg.lasts && ctx.Err() == nil; round++ {
-		asking := w.load(ctx, w.cfg.seed^round<<32)
-		storm := min(w.cfg.storm, max(w.cfg.lasts-time.Since(w.began), time.Second))
-		if w.cfg.still {
-			wait(ctx, storm)
+	for round := uint64(1); time.Since(w.began) < w.cfg.duration && ctx.Err() == nil; round++ {
+		stopLoad := w.load(ctx, w.cfg.seed^round<<32)
+		faultPeriod := min(w.cfg.faultPeriod, max(w.cfg.duration-time.Since(w.began), time.Second))
+		if w.cfg.noFaults {
+			wait(ctx, faultPeriod)
 		} else {
-			w.runFaults(ctx, storm)
+			w.runFaults(ctx, faultPeriod)
 		}
-		asking()
+		stopLoad()
 		w.checkRecovery(ctx)
 	}
 	stop()
@@ -36,19 +36,19 @@ func (w *world) statusLine() string {
 	g := &w.gauges
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	least, greatest := 0.0, 0.0
+	lowest, highest := 0.0, 0.0
 	for i := range w.members {
-		of := g.samples[[2]int{i, 0}]
-		if len(of) == 0 {
+		samples := g.samples[[2]int{i, 0}]
+		if len(samples) == 0 {
 			continue
 		}
-		now := of[len(of)-1].of
-		if least == 0 || now < least {
-			least = now
+		now := samples[len(samples)-1].value
+		if lowest == 0 || now < lowest {
+			lowest = now
 		}
-		greatest = max(greatest, now)
+		highest = max(highest, now)
 	}
-	return fmt.Sprintf("%s; resident %.0f to %.0f MiB; %d wrong", w.oracle.counts(), least, greatest, w.oracle.failed())
+	return fmt.Sprintf("%s; resident %.0f to %.0f MiB; %d wrong", w.oracle.counts(), lowest, highest, w.oracle.failed())
 }
 
 // outcome is the result of a soak test.
@@ -62,14 +62,14 @@ func (w *world) report() *outcome {
 	var b strings.Builder
 	lasted := time.Since(w.began).Round(time.Second)
 	fmt.Fprintf(&b, "\nSOAK of %s, seed %d, %d nodes, %d links\n  %s\n", lasted, w.cfg.seed, len(w.members), len(w.links), w.plan)
-	fmt.Fprintf(&b, "  happened: %s\n  calls were said to be: %v\n\n", w.oracle.counts(), w.oracle.judged)
+	fmt.Fprintf(&b, "  happened: %s\n  calls were said to be: %v\n\n", w.oracle.counts(), w.oracle.callOutcomes)
 	o := &outcome{violations: w.oracle.violationCounts, grows: w.trends(&b, lasted)}
 	fmt.Fprintf(&b, "\n  A figure GROWS when its slope (the median of the slopes of all pairs of samples within lives, after the first quarter) makes more over the time measured than\n"+
 		"  both a least amount (%s) and a share of its median, and at least %.0f %% of the pairs grow.\n", growthThresholds(), risingShare*100)
-	for _, text := range w.oracle.wrong {
+	for _, text := range w.oracle.violations {
 		fmt.Fprintf(&b, "  WRONG: %s\n", text)
 	}
-	fmt.Fprintf(&b, "\n  %d things did not hold, %d figures grow. Again: make soak ONLY=network DURATION=%s SEED=%d\n", w.oracle.failed(), len(o.grows), w.cfg.lasts, w.cfg.seed)
+	fmt.Fprintf(&b, "\n  %d things did not hold, %d figures grow. Again: make soak ONLY=network DURATION=%s SEED=%d\n", w.oracle.failed(), len(o.grows), w.cfg.duration, w.cfg.seed)
 	w.oracle.print(b.String())
 	return o
 }

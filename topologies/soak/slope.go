@@ -10,9 +10,9 @@ import (
 // sample is one metric of one node at one time. Samples from different runs of a process are not
 // compared.
 type sample struct {
-	at   time.Duration // since the start of the soak test
-	life int
-	of   float64
+	at          time.Duration // since the start of the soak test
+	incarnation int
+	value       float64
 }
 
 // rule defines when a metric counts as growing. Its growth after the warm-up must exceed both minGrowth
@@ -40,13 +40,13 @@ type trend struct {
 
 // dropWarmUp drops the samples before from, and those in the first warmUp after each restart.
 func dropWarmUp(samples []sample, from, warmUp time.Duration) []sample {
-	born := map[int]time.Duration{}
+	started := map[int]time.Duration{}
 	var left []sample
 	for _, s := range samples {
-		if _, known := born[s.life]; !known {
-			born[s.life] = s.at
+		if _, known := started[s.incarnation]; !known {
+			started[s.incarnation] = s.at
 		}
-		if s.at >= from && (s.at-born[s.life] >= warmUp || s.life == 0) {
+		if s.at >= from && (s.at-started[s.incarnation] >= warmUp || s.incarnation == 0) {
 			left = append(left, s)
 		}
 	}
@@ -68,20 +68,20 @@ func trendOf(samples []sample, r rule) trend {
 	if len(samples) < 2 {
 		return t
 	}
-	t.first = samples[0].of
-	t.last = samples[len(samples)-1].of
+	t.first = samples[0].value
+	t.last = samples[len(samples)-1].value
 	t.span = samples[len(samples)-1].at - samples[0].at
 	var slopes, values []float64
 	rising := 0.0
 	for i, a := range samples {
-		values = append(values, a.of)
+		values = append(values, a.value)
 		for _, b := range samples[i+1:] {
-			if b.life != a.life || b.at == a.at {
+			if b.incarnation != a.incarnation || b.at == a.at {
 				continue
 			}
 			t.longest = max(t.longest, b.at-a.at)
-			slopes = append(slopes, (b.of-a.of)/(b.at-a.at).Hours())
-			rising += (1 + float64(cmp.Compare(b.of, a.of))) / 2
+			slopes = append(slopes, (b.value-a.value)/(b.at-a.at).Hours())
+			rising += (1 + float64(cmp.Compare(b.value, a.value))) / 2
 		}
 	}
 	t.median = median(values)

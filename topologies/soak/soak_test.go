@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 func short(t *testing.T, seed uint64) (config, *bytes.Buffer) {
 	out := &bytes.Buffer{}
 	t.Cleanup(func() { t.Logf("%s", out) })
-	return config{lasts: 15 * time.Second, seed: seed, dir: t.TempDir(), out: out, storm: 8 * time.Second}, out
+	return config{duration: 15 * time.Second, seed: seed, dir: t.TempDir(), out: out, faultPeriod: 8 * time.Second}, out
 }
 
 // A whole network goes through a storm, and everything is as the books have it.
@@ -59,7 +59,7 @@ func TestLeaksAreFound(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	cfg, _ := short(t, 3)
-	cfg.still = true
+	cfg.noFaults = true
 	leaks := []string{"goroutines", "files", "memory", ""}
 	cfg.environment = func(node int) []string { return []string{leakVariable + "=" + leaks[min(node, 3)]} }
 	o, err := soak(t.Context(), cfg)
@@ -91,12 +91,12 @@ func TestPlantedFaultIsFound(t *testing.T) {
 	cfg, _ := short(t, 5)
 	cfg.program = program
 	cfg.environment = func(int) []string { return []string{"BANYAN_FAULT=stale-never-set"} }
-	cfg.only, cfg.each = []string{"cuts"}, 10*time.Second
+	cfg.only, cfg.disturbanceLength = []string{"cuts"}, 10*time.Second
 	o, err := soak(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.violations[oldIsGood] == 0 {
+	if o.violations[staleNotGoodGuarantee] == 0 {
 		t.Errorf("it was not found, but: %v", o.violations)
 	}
 }
@@ -106,7 +106,7 @@ func TestTrend(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	series := func(of func(i int) float64) (samples []sample) {
 		for i := range 400 {
-			samples = append(samples, sample{at: time.Duration(i) * 10 * time.Second, of: of(i)})
+			samples = append(samples, sample{at: time.Duration(i) * 10 * time.Second, value: of(i)})
 		}
 		return samples
 	}
@@ -114,7 +114,7 @@ func TestTrend(t *testing.T) {
 	lives := func(each func(age int) float64) []sample {
 		samples := series(func(i int) float64 { return each(i % 50) })
 		for i := range samples {
-			samples[i].life = i / 50
+			samples[i].incarnation = i / 50
 		}
 		return samples
 	}
@@ -148,9 +148,9 @@ func TestPlan(t *testing.T) {
 		}
 		seen := map[string]int{}
 		for _, v := range p.views() {
-			seen[fmt.Sprintf("%d at %d", v.owner, v.at)]++
+			seen[fmt.Sprintf("%d at %d", v.owner, v.viewer)]++
 		}
-		if len(p.names) < leastNodes || len(p.names) > mostNodes || len(seen) < 2*len(p.names)-1 {
+		if len(p.names) < minNodes || len(p.names) > maxNodes || len(seen) < 2*len(p.names)-1 {
 			t.Errorf("seed %d makes %s", seed, p)
 		}
 		if slices.ContainsFunc(slices.Collect(maps.Values(seen)), func(n int) bool { return n > 1 }) {

@@ -42,13 +42,13 @@ type member struct {
 	neverRestarted bool // it is never restarted, so that leaks show
 	world          *world
 
-	mu      sync.Mutex // guards the fields below
-	client  *topologies.Client
-	life    int
-	busy    bool      // a fault is being applied to it
-	changed time.Time // when that ended
-	users   map[string]bool
-	heads   []string // earlier heads of its audit log
+	mu          sync.Mutex // guards the fields below
+	client      *topologies.Client
+	incarnation int
+	busy        bool      // a fault is being applied to it
+	changed     time.Time // when that ended
+	users       map[string]bool
+	heads       []string // earlier heads of its audit log
 }
 
 // link is the current state of an edge.
@@ -57,7 +57,7 @@ type link struct {
 	index              int
 	inviter, joiner    *member
 	provider, consumer *member
-	line               *relay
+	relay              *relay
 
 	mu      sync.Mutex // guards the fields below
 	paths   string     // what the provider exports
@@ -97,7 +97,7 @@ func build(ctx context.Context, cfg config) (w *world, err error) {
 	}
 	command := func(config string) []string {
 		node := slices.Index(w.plan.names, filepath.Base(filepath.Dir(config)))
-		return append(append([]string{"env", leafVariable + "=" + cfg.leaf.String()}, cfg.environment(node)...), cfg.program, "serve", config)
+		return append(append([]string{"env", leafVariable + "=" + cfg.certLifetime.String()}, cfg.environment(node)...), cfg.program, "serve", config)
 	}
 	w.network, err = topologies.Up(ctx, topologies.Config{Dir: filepath.Join(w.dir, "network"), Command: command, LockWithin: time.Minute}, file)
 	if err != nil {
@@ -125,7 +125,7 @@ func (w *world) makeLink(ctx context.Context, index int, e edge) (err error) {
 	if e.consumerDials {
 		l.inviter, l.joiner = l.provider, l.consumer
 	}
-	l.line, err = newRelay(func() string {
+	l.relay, err = newRelay(func() string {
 		at, err := w.network.Listening(l.inviter.name)
 		if err != nil {
 			return "127.0.0.1:1" // nothing listens there
@@ -143,7 +143,7 @@ func (w *world) makeLink(ctx context.Context, index int, e edge) (err error) {
 func (l *link) join(ctx context.Context) error {
 	mount := map[string]string{"mount": "/from/" + l.provider.name}
 	shown := map[string]string{"paths": l.paths, "right": l.right, "related": "false"} // the checks go by the paths alone
-	invite := map[string]string{"name": l.joiner.name, "role": "consumer", "addresses": l.line.address()}
+	invite := map[string]string{"name": l.joiner.name, "role": "consumer", "addresses": l.relay.address()}
 	redeem := map[string]string{"name": l.inviter.name}
 	ofConsumer, ofProvider := invite, redeem
 	if l.consumerDials {
@@ -185,7 +185,7 @@ func (w *world) shutDown(keep bool) error {
 		w.network.Close()
 	}
 	for _, l := range w.links {
-		l.line.close()
+		l.relay.close()
 	}
 	if w.events != nil {
 		err = errors.Join(err, w.events.Close())
