@@ -57,7 +57,7 @@ type config struct {
 	program string
 	// environment returns extra environment variables for a node. It may be nil.
 	environment func(node int) []string
-	// faultPeriod is the duration of each fault period, default 90 s. still disables all faults.
+	// faultPeriod is the duration of each fault period, default 90 s. noFaults disables all faults.
 	faultPeriod time.Duration
 	noFaults    bool
 	// disturbanceLength is the duration of each disturbance; random if 0.

@@ -29,7 +29,7 @@ type relay struct {
 
 	mu      sync.Mutex // guards the fields below
 	fault   cut
-	changed chan struct{} // closed when now changes
+	changed chan struct{} // closed when fault changes
 	open    map[net.Conn]bool
 
 	work sync.WaitGroup
