@@ -4,7 +4,8 @@ import "banyan/access"
 
 const maxNodeName = 255
 
-// Actor names a user for a timeline of this node, with the nodes that their request passed.
+// Actor returns a user's name for this node's timelines, and the nodes that their request passed
+// through.
 func Actor(by access.Principal, node string) (name string, via []string) {
 	person := by.Chain.Person
 	if by.Link == "" {

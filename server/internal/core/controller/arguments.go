@@ -9,16 +9,18 @@ import (
 	"banyan/model"
 )
 
-// Arguments holds a call's arguments by name. Text trims the white space around a value.
+// Arguments holds a call's arguments by name.
 type Arguments map[string]model.Value
 
-func (g Arguments) Text(name, otherwise string) string {
+// Text returns a string argument with white space trimmed, or fallback if that leaves it empty.
+func (g Arguments) Text(name, fallback string) string {
 	if text := strings.TrimSpace(g[name].Text()); text != "" {
 		return text
 	}
-	return otherwise
+	return fallback
 }
 
+// ArgumentsOf indexes arguments by name.
 func ArgumentsOf(arguments []model.Argument) Arguments {
 	g := make(Arguments, len(arguments))
 	for _, a := range arguments {
@@ -27,7 +29,7 @@ func ArgumentsOf(arguments []model.Argument) Arguments {
 	return g
 }
 
-// SplitList splits text at commas.
+// SplitList splits text at commas, trims white space and drops empty items.
 func SplitList(text string) []string {
 	var names []string
 	for name := range strings.SplitSeq(text, ",") {
@@ -38,6 +40,7 @@ func SplitList(text string) []string {
 	return names
 }
 
+// InstantOrNone converts a time to a value. The zero time gives the empty value.
 func InstantOrNone(t model.Time) model.Value {
 	if t == 0 {
 		return model.Value{}
@@ -45,6 +48,7 @@ func InstantOrNone(t model.Time) model.Value {
 	return model.Instant(t)
 }
 
+// FindingsTable encodes the findings of `banyan doctor` as a table.
 func FindingsTable(found []doctor.Finding) model.Value {
 	t := &model.Table{Columns: []model.Column{
 		{Name: "check", Type: model.TypeString}, {Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}, {Name: "remedy", Type: model.TypeString},

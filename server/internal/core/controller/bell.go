@@ -18,6 +18,7 @@ func (b *Bell) Next() <-chan struct{} {
 	return b.rung
 }
 
+// Ring wakes all current waiters.
 func (b *Bell) Ring() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -27,6 +28,7 @@ func (b *Bell) Ring() {
 	}
 }
 
+// Signal sends on a wake-up channel without blocking. With a capacity of 1, signals coalesce.
 func Signal(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:

@@ -27,7 +27,7 @@ type Commits struct {
 	Pulse     *Pulse
 	Now       func() time.Time
 	Done      atomic.Int64
-	took      prometheus.Histogram
+	duration  prometheus.Histogram
 	refused   *prometheus.CounterVec     // by kind of error
 	Room      func([]store.Change) error // refuses commits that exceed a resource limit
 	committed func([]store.Change)       // called with the changes of each confirmed commit
@@ -53,7 +53,7 @@ type CommitsConfig struct {
 func NewCommits(cfg CommitsConfig) *Commits {
 	return &Commits{
 		To: cfg.To, Store: cfg.Store, Tree: cfg.Tree, Pulse: newPulse(cfg.Tree), Now: cfg.Now, Room: cfg.Admit, committed: cfg.Committed,
-		took: prometheus.NewHistogram(prometheus.HistogramOpts{
+		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: "banyan", Name: "commit_duration_seconds", Help: "Time from submitting a commit to its confirmation, including queueing.", Buckets: commitBuckets,
 		}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -74,15 +74,18 @@ func (c *Commits) Do(ctx context.Context, commit store.Commit) (store.Result, er
 	if commit.Time == 0 {
 		commit.Time = model.TimeOf(c.Now())
 	}
+
 	if err := c.Room(commit.Changes); err != nil {
 		return store.Result{}, err
 	}
+
 	began := time.Now()
 	result, err := c.To.Submit(ctx, commit)
 	c.count(time.Since(began), err)
 	if err != nil {
 		return result, err
 	}
+
 	c.Done.Add(1)
 	c.Tell()
 	c.committed(commit.Changes)

@@ -22,8 +22,8 @@ func DirectlyBelow(t View, path model.Path) []tree.Context {
 		})
 	}
 
-	// Growing the list would leave three times its size as garbage, which is half of all that a node
-	// allocates while a thousand probes join.
+	// Count first. Growing the slice would leave three times its size as garbage, which is half of
+	// all allocations while a thousand probes join.
 	count := 0
 	each(func(*tree.Context) { count++ })
 	if count == 0 {
@@ -44,6 +44,7 @@ func Sees(d *access.Decider, who access.Principal, c *tree.Context) bool {
 	return d.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
 }
 
+// Misplaced returns the error for a context that is not directly below its kind's folder.
 func Misplaced(kind string, where model.Path) error {
 	return model.Errorf(model.KindInvalid, "a %s must be directly below %s", kind, where)
 }
@@ -79,6 +80,7 @@ func OwnWhere(t *tree.Tree, wanted func(*tree.Context) bool) []tree.Context {
 // VariableStateName is the variable in which devices and links report their state.
 const VariableStateName = "state"
 
+// VariableDetail is the variable that explains the state.
 const VariableDetail = "detail"
 
 // PublishText sets a string variable of an own context, unless it already has that value.
@@ -89,7 +91,7 @@ func (e *Env) PublishText(c *tree.Context, variable, text string) {
 		return
 	}
 
-	// The slots of a context that was removed meanwhile are another's.
+	// If the context was removed meanwhile, its slots may now belong to another one.
 	now, there := e.Tree.Lookup(c.Path)
 	if !there || now.ID != c.ID {
 		return

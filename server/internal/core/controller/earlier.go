@@ -7,9 +7,10 @@ import (
 	"banyan/proto"
 )
 
-// A context keeps the behaviour of an earlier release through a schema with other defaults, and not
-// through stored settings. A cluster member of that release refuses to lead with a setting that it
-// does not know, and a settings file from before the upgrade would reset one.
+// A context keeps the behaviour of an earlier release by having a schema with the old defaults.
+// Storing the old values as settings would not work: a cluster member of that release refuses to
+// lead with a setting that it does not know, and applying a settings file from before the upgrade
+// would reset them.
 
 // addEarlier encodes a declared schema once for each set of earlier defaults.
 func (k *Kind) addEarlier(declared model.Schema, sets []map[string]model.Value) error {
@@ -37,8 +38,8 @@ func (k *Kind) addEarlier(declared model.Schema, sets []map[string]model.Value) 
 	return nil
 }
 
-// SchemaFor returns the schema that this version gives a context which has the schema stored: the
-// oldest one that changes none of its defaults.
+// SchemaFor returns this version's schema for a context whose stored schema is given. It picks the
+// oldest variant that leaves all of the context's defaults unchanged.
 func (k Kind) SchemaFor(stored *model.Schema) *model.Schema {
 	for _, earlier := range k.earlier {
 		differs := func(name string) bool {
@@ -57,5 +58,6 @@ func (k Kind) IsEarlier(s *model.Schema) bool {
 	return slices.ContainsFunc(k.earlier, func(earlier *model.Schema) bool { return earlier.Hash == s.Hash })
 }
 
-// ChangedDefaults names the settings whose earlier defaults a context can keep. The caller must not change the list.
+// ChangedDefaults names the settings whose earlier defaults a context can keep. The caller must not
+// change the list.
 func (k Kind) ChangedDefaults() []string { return k.changedDefaults }

@@ -18,7 +18,7 @@ func Unknown(err error) bool {
 }
 
 // Clip truncates text to most bytes at a character boundary, marking the cut with "...".
-func Clip(text string, most int) string { return clip.Marked(text, most, "...") }
+func Clip(text string, maxBytes int) string { return clip.Marked(text, maxBytes, "...") }
 
 // Because formats a state's detail as a suffix, ": detail". It returns "" if there is none.
 func Because(detail string) string {
@@ -28,7 +28,8 @@ func Because(detail string) string {
 	return ": " + pki.Printable(detail, 600)
 }
 
-// HiddenChild refuses to take away the parent of a device that the caller may not view.
+// HiddenChild returns the error for taking away the parent of a device that the caller may not
+// view.
 func HiddenChild(parent model.Path) error {
 	return &model.Error{
 		Kind: model.KindDenied, Detail: parent.Base() + " is the parent of a device that is hidden from you",

@@ -50,7 +50,8 @@ type Proposal struct {
 	Rights *access.Decider
 	// Trial marks a dry run. Nothing will be committed, so expensive preparation can be skipped.
 	Trial bool
-	// StandsIn means that the secrets in Settings only stand in for missing ones, and will not be stored.
+	// StandsIn means that the secrets in Settings are placeholders for missing ones, and will not
+	// be stored.
 	StandsIn bool
 }
 
@@ -97,12 +98,15 @@ func (p *Proposal) Given(name string) (model.Value, bool) {
 // Other controllers embed it.
 type Passive struct{}
 
+// Check accepts the proposal.
 func (Passive) Check(context.Context, *Proposal) error { return nil }
 
+// Call returns an error.
 func (Passive) Call(context.Context, *tree.Context, string, []model.Argument, access.Principal) ([]model.Argument, error) {
 	return nil, model.Errorf(model.KindUnsupported, "contexts of this kind have no functions")
 }
 
+// Write returns an error.
 func (Passive) Write(context.Context, *tree.Context, string, model.Value) error {
 	return model.Errorf(model.KindUnsupported, "contexts of this kind have no variables that can be set")
 }
@@ -111,7 +115,8 @@ func (Passive) Write(context.Context, *tree.Context, string, model.Value) error 
 type Kind struct {
 	Schema     *model.Schema
 	Controller Controller
-	// Earlier is Schema with the oldest defaults that a context of this node can keep, or nil if it can keep none.
+	// Earlier is Schema with the oldest defaults that a context of this node can keep, or nil if it
+	// can keep none.
 	Earlier *model.Schema
 	// earlier has one such schema for each release that has changed a default, the oldest first, and
 	// changedDefaults names the settings in which they differ. Both come from the table of releases.
@@ -144,7 +149,7 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 	if err != nil {
 		return err
 	}
-	if _, twice := k[encoded.Kind]; twice {
+	if _, exists := k[encoded.Kind]; exists {
 		return model.Errorf(model.KindInternal, "there are two kinds called %s", encoded.Kind)
 	}
 	if kind.Controller == nil {
@@ -155,10 +160,11 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 	return nil
 }
 
-// Declare adds the kinds of a module, as a new node has them.
+// Declare adds the kinds of a module as they are on a new node, without earlier defaults.
 func (k Kinds) Declare(kinds []Declaration) error { return DeclareKinds(k, kinds, nil) }
 
-// DeclareKinds adds the kinds of a module, with the earlier defaults that their contexts can keep on a node.
+// DeclareKinds adds the kinds of a module, with the earlier defaults that their contexts can keep
+// on a node.
 func DeclareKinds(k Kinds, kinds []Declaration, node *releases.Node) error {
 	for _, d := range kinds {
 		if err := d.Kind.addEarlier(d.Schema, node.EarlierDefaults(d.Schema.Kind)); err != nil {

@@ -38,8 +38,8 @@ type Env struct {
 	Releases *releases.Node
 }
 
-// Cutoff returns the time before which data is older than age, for deleting it. Unlike Now, it does
-// not follow a clock that jumps ahead.
+// Cutoff returns the time before which data is older than age and may be deleted. Unlike Now, it
+// ignores forward jumps of the clock.
 func (e *Env) Cutoff(age time.Duration) time.Time {
 	if e.Store == nil {
 		return e.Now().Add(-age)
@@ -47,8 +47,8 @@ func (e *Env) Cutoff(age time.Duration) time.Time {
 	return e.Store.Cutoff(e.Now(), age)
 }
 
-// Reached returns the time by which credentials are issued and expire. Unlike Now, it does not
-// follow a clock that falls behind.
+// Reached returns the current time for issuing and expiring credentials. Unlike Now, it ignores
+// backward jumps of the clock.
 func (e *Env) Reached() time.Time {
 	if e.Store == nil {
 		return e.Now()
@@ -139,13 +139,13 @@ type Route struct {
 	Handler     http.Handler
 	// BasicAuth also accepts an API token as a password, for programs that cannot send it otherwise.
 	BasicAuth bool
-	// Intake marks a route that takes data from senders, whose refusals raise an alert. It is the
-	// destination of a request that names none, or "/". It implies BasicAuth.
+	// Intake marks a route that receives data from senders, whose refused requests raise an alert.
+	// Its value is the destination of a request that names none, or "/". It implies BasicAuth.
 	Intake string
-	// Compressed answers with gzip if the client accepts that.
+	// Compressed makes the route respond with gzip if the client accepts that.
 	Compressed bool
-	// Anonymous marks a public route that ignores credentials and limits the rate by itself. The API
-	// then refuses nothing in its place, so none of the API's error texts reach its clients.
+	// Anonymous marks a public route that ignores credentials and does its own rate limiting. The
+	// API never refuses a request on its behalf, so its clients see none of the API's error texts.
 	Anonymous bool
 }
 

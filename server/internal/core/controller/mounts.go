@@ -8,8 +8,8 @@ import (
 // Mounts is a set of mount points.
 type Mounts map[model.Path]bool
 
-// MountPoints returns the mount points that are configured. Unlike those of the running links, they
-// are known from the moment when the tree is loaded.
+// MountPoints returns the configured mount points. Unlike those of the running links, they are
+// known as soon as the tree is loaded.
 func MountPoints(t View) Mounts {
 	points := Mounts{}
 	for _, mount := range DirectlyBelow(t, MountsPath) {
@@ -30,7 +30,7 @@ func (m Mounts) At(path model.Path) (model.Path, bool) {
 	return model.Root, false
 }
 
-// Free reports whether nothing is, or is to be mounted, at or below a path.
+// Free reports whether there is no context and no configured mount point at or below a path.
 func Free(t *tree.Tree, path model.Path) bool {
 	_, taken := t.Lookup(path)
 	below, _ := t.Children(path, "", 1)

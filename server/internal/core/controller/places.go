@@ -15,6 +15,7 @@ const KindEvents = "events"
 // KindDevices is the kind of /devices, the parent of all devices.
 const KindDevices = "devices"
 
+// KindRules is the kind of /rules.
 const KindRules = "rules"
 
 // Kinds of the contexts that define links.
@@ -25,10 +26,13 @@ const (
 	KindMount  = "mount"
 )
 
+// RulesPath is the folder of rules.
 var RulesPath = model.MustPath("/rules")
 
+// SearchesPath is the folder of saved searches.
 var SearchesPath = model.MustPath("/searches")
 
+// OwnPlace describes a built-in context.
 type OwnPlace struct {
 	Path    model.Path
 	Kind    string
@@ -84,6 +88,7 @@ func (Folders) Check(_ context.Context, p *Proposal) error {
 	return nil
 }
 
+// FolderSchema is the schema of a plain folder.
 var FolderSchema = model.Schema{Kind: KindFolder, Description: "A folder for other contexts."}
 
 // SettingHosts lists the host names in the API's certificate.
@@ -107,18 +112,21 @@ func APIHosts(t *tree.Tree) []string {
 	return hosts
 }
 
+// SettingPath is the setting that holds a mount's mount point.
 const SettingPath = "path"
 
+// SettingLink is the setting that names the link of a mount, or the single link of an older export.
 const SettingLink = "link"
 
+// SettingLinks is the setting that lists the links to which an export is granted.
 const SettingLinks = "links"
 
 // ExportedTo returns the links to which an export is granted. It also reads the single-link setting
 // of earlier versions, which other nodes may still have.
 func ExportedTo(setting func(string) model.Value) []string {
 	to := SplitList(setting(SettingLinks).Text())
-	if one := setting(SettingLink).Text(); one != "" && !slices.Contains(to, one) {
-		to = append(to, one)
+	if single := setting(SettingLink).Text(); single != "" && !slices.Contains(to, single) {
+		to = append(to, single)
 	}
 	return to
 }

@@ -11,23 +11,23 @@ import (
 // Pulse notifies waiters when contexts or staleness markers change. One tree reader serves them
 // all, so that a stream watching three variables is not woken by every unrelated sample.
 type Pulse struct {
-	tree              *tree.Tree
-	changes, overlays uint64 // as of the last check
+	tree                         *tree.Tree
+	changes, stalenessGeneration uint64 // as of the last check
 
-	mu   sync.Mutex // guards beat
-	beat chan struct{}
+	mu      sync.Mutex // guards beat
+	changed chan struct{}
 }
 
 // pulseInterval is the minimum interval between checks.
 const pulseInterval = 5 * time.Millisecond
 
-func newPulse(t *tree.Tree) *Pulse { return &Pulse{tree: t, beat: make(chan struct{})} }
+func newPulse(t *tree.Tree) *Pulse { return &Pulse{tree: t, changed: make(chan struct{})} }
 
 // Next returns a channel that is closed at the next change of contexts or staleness.
 func (p *Pulse) Next() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.beat
+	return p.changed
 }
 
 // Until waits until holds returns true, and reports whether it did before ctx ended.
@@ -50,13 +50,13 @@ func (p *Pulse) Run(ctx context.Context) error {
 	reader := p.tree.NewReader()
 	defer reader.Close()
 	changed := reader.StructureOnly()
-	rest := time.NewTimer(0)
-	defer rest.Stop()
+	throttle := time.NewTimer(0)
+	defer throttle.Stop()
 	for {
-		p.look()
-		rest.Reset(pulseInterval)
+		p.check()
+		throttle.Reset(pulseInterval)
 		select {
-		case <-rest.C:
+		case <-throttle.C:
 		case <-ctx.Done():
 			return nil
 		}
@@ -68,13 +68,13 @@ func (p *Pulse) Run(ctx context.Context) error {
 	}
 }
 
-// look wakes the waiters if anything changed since the last check.
-func (p *Pulse) look() {
-	changes, overlays := p.tree.ChangeHead(), p.tree.OverlayGeneration()
-	if changes == p.changes && overlays == p.overlays {
+// check wakes the waiters if anything changed since the last check.
+func (p *Pulse) check() {
+	changes, stalenessGeneration := p.tree.ChangeHead(), p.tree.OverlayGeneration()
+	if changes == p.changes && stalenessGeneration == p.stalenessGeneration {
 		return
 	}
-	p.changes, p.overlays = changes, overlays
+	p.changes, p.stalenessGeneration = changes, stalenessGeneration
 	p.Kick()
 }
 
@@ -82,6 +82,6 @@ func (p *Pulse) look() {
 func (p *Pulse) Kick() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	close(p.beat)
-	p.beat = make(chan struct{})
+	close(p.changed)
+	p.changed = make(chan struct{})
 }

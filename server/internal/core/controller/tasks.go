@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// tasks is a group of goroutines. When one ends, all are cancelled, and their starter waits for
-// them.
+// tasks is a group of goroutines. When one ends, all are cancelled. The caller waits for them with
+// Ended.
 type tasks struct {
 	Cancel context.CancelFunc
 	wait   sync.WaitGroup
