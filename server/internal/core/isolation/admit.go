@@ -12,9 +12,9 @@ import (
 	"banyan/tree"
 )
 
-// Kinds are the only kinds that can be created below a tenant. A kind belongs here once it reads
-// and acts only with its caller's or author's rights, connects only through package egress, and
-// neither listens nor touches the host. The tests of package server hold each one to that.
+// Kinds are the only kinds that can be created below a tenant. A kind may be added if it reads and
+// acts only with its caller's or author's rights, connects only through package egress, and neither
+// listens nor touches the host. The tests of package server check this for each kind.
 var Kinds = []string{
 	"dns", "http", "modbus", "mqtt", "ping", "plant", "prometheus", "simulator", "snmp", "sql", "tcp", "zabbix",
 	"alert", "check-override", "maintenance", "route", "alertmanager", "email", "webhook",
@@ -31,12 +31,14 @@ const (
 	smallSettings    = 4 << 10
 )
 
-// Admit refuses a creation or a change that must not happen below a tenant, whoever asks.
+// Admit refuses a creation or a change that is not allowed below a tenant, regardless of the
+// caller.
 func Admit(p *controller.Proposal) error {
 	tenant, inside := Above(p.Tree, p.Path)
 	if !inside {
 		return admitOutside(p)
 	}
+
 	if p.Op == controller.OpCreate {
 		staysInFront := p.Schema.Kind == KindStatusPage || p.Schema.Kind == KindStatusNotice
 		if err := Elsewhere(&tenant); err != nil && !staysInFront {
@@ -48,6 +50,7 @@ func Admit(p *controller.Proposal) error {
 			}
 		}
 	}
+
 	for _, s := range p.Settings {
 		if at := p.Schema.SettingIndex(s.Name); at >= 0 && p.Schema.Settings[at].Local {
 			return model.Errorf(model.KindDenied, "%s refers to the host, and a tenant cannot use it", s.Name)
@@ -62,7 +65,7 @@ func Admit(p *controller.Proposal) error {
 	return admitLoad(p, &tenant)
 }
 
-// Elsewhere is the refusal for a tenant whose contexts are on a worker; nil if they are here.
+// Elsewhere returns an error if the tenant's contexts are on a worker, and nil if they are here.
 func Elsewhere(tenant *tree.Context) error {
 	if home := Home(tenant.Path, tenant.SettingNamed(SettingWorker).Text()); home != tenant.Path {
 		return &model.Error{Kind: model.KindInvalid, Detail: "the tenant is placed on a worker", Remedy: "use " + home.String()}
@@ -83,6 +86,7 @@ func Home(tenant model.Path, worker string) model.Path {
 	return home
 }
 
+// admitSize refuses a large context that would take the tenant's settings beyond maxSettingsBytes.
 func admitSize(p *controller.Proposal, tenant model.Path) error {
 	size := 0
 	for i := range p.Schema.Settings {
@@ -118,7 +122,7 @@ func admitWatch(p *controller.Proposal, tenant model.Path) error {
 	return nil
 }
 
-// ChannelRemedy tells what to do if the context at a path names a channel that it cannot find.
+// ChannelRemedy returns the hint for a context at path that names a channel which it cannot find.
 func ChannelRemedy(in controller.View, path, channel model.Path) string {
 	tenant, inside := Above(in, path)
 	if !inside {
@@ -135,14 +139,14 @@ func ChannelRemedy(in controller.View, path, channel model.Path) string {
 	return "write it like " + own + below
 }
 
-// admitLoad bounds the work that one device causes.
+// admitLoad limits the load that one device can cause: its poll interval, and a simulator's size.
 func admitLoad(p *controller.Proposal, tenant *tree.Context) error {
 	_, given := p.Given(devices.SettingPollInterval)
 	interval := p.After(devices.SettingPollInterval)
-	least := tenant.SettingNamed(SettingMinPollInterval).Duration()
+	minInterval := tenant.SettingNamed(SettingMinPollInterval).Duration()
 	setsInterval := (given || p.Op == controller.OpCreate) && !interval.IsNone()
-	if setsInterval && interval.Duration() < least {
-		return &model.Error{Kind: model.KindInvalid, Name: devices.SettingPollInterval, Detail: "the tenant's minimum poll_interval is " + least.String()}
+	if setsInterval && interval.Duration() < minInterval {
+		return &model.Error{Kind: model.KindInvalid, Name: devices.SettingPollInterval, Detail: "the tenant's minimum poll_interval is " + minInterval.String()}
 	}
 	if p.Schema.Kind == "simulator" {
 		for _, name := range []string{"points", "rate"} {

@@ -1,7 +1,7 @@
-// Package isolation confines what lies in a tenant's subtree: which kinds may be there, with whose
-// rights they act, and which addresses they reach. The rules follow from a context's place, whoever
-// asks, so they hold on a worker that knows nothing of tenants' users. The package has no state;
-// package tenants manages tenants, their users and their quotas.
+// Package isolation confines a tenant's subtree: which kinds it may contain, with whose rights they
+// act, and which addresses they can reach. The rules depend only on a context's path and not on the
+// caller, so they also hold on a worker that knows nothing of tenants' users. The package has no
+// state; package tenants manages tenants, their users and their quotas.
 package isolation
 
 import (
@@ -36,7 +36,7 @@ const (
 // Root is the parent of all tenants.
 var Root = model.MustPath("/tenants")
 
-// PlaceOf returns the path /tenants/NAME that a path is or lies below, whatever is there.
+// PlaceOf returns the path /tenants/NAME that a path is or lies below, whether or not that exists.
 func PlaceOf(path model.Path) (model.Path, bool) {
 	if path == Root || !Root.Contains(path) {
 		return model.Root, false
@@ -71,8 +71,8 @@ func Relative(in controller.View, path model.Path) model.Path {
 	return path
 }
 
-// Rules give a right on everything below a tenant. The tenant's own context holds its quotas, so
-// they give at most operate there.
+// Rules returns rules that give a right on everything below a tenant. They give at most operate on
+// the tenant's own context, because it holds the quotas.
 func Rules(tenant model.Path, right model.Right) []access.Rule {
 	return []access.Rule{
 		{Pattern: model.MustPattern(tenant.String()), Right: min(right, model.RightOperate)},
@@ -93,8 +93,9 @@ func Confine(in controller.View, who access.Principal, path model.Path) access.P
 	return who
 }
 
-// Need returns the right that a principal needs for an entry that declares one. Links carry at most
-// configure; below a tenant that is enough, because the allow-list guards what administer would.
+// Need returns the right that a principal needs for an entry with the declared right. Links carry
+// at most configure. Below a tenant that is enough, because the allow-list already restricts what
+// administer would protect.
 func Need(in controller.View, who access.Principal, path model.Path, declared model.Right) model.Right {
 	if declared == model.RightAdminister && who.Link != "" {
 		if _, inside := Above(in, path); inside {

@@ -14,7 +14,7 @@ import (
 // /tenants/TENANT/sites/NAME. The mount decides which tenant a link belongs to. Tenants see neither
 // links nor mounts, so /tenants/TENANT/probes/NAME shows the link's state and has its functions.
 
-// KindProbe is the kind of the context that stands for a probe's link.
+// KindProbe is the kind of the context that represents a probe's link.
 const KindProbe = "tenant-probe"
 
 // Folders of a tenant.
@@ -122,8 +122,8 @@ func AdmitProbe(in controller.View, tenant *tree.Context) error {
 	return nil
 }
 
-// AdmitMount keeps a probe's link inside its tenant, and other links outside: a tenant can remove
-// its probes, and must get no say in a link that serves anybody else.
+// AdmitMount keeps a probe's link inside its tenant, and other links outside. A tenant can remove
+// its probes, so it must not gain control of a link that also serves others.
 func AdmitMount(p *controller.Proposal) error {
 	link := p.After(controller.SettingLink).Text()
 	point, _ := model.ParsePath(p.After(controller.SettingPath).Text()) // the mount's own check refuses an invalid one
@@ -143,8 +143,8 @@ func AdmitMount(p *controller.Proposal) error {
 	return AdmitMove(p.Tree, before.Point, point)
 }
 
-// RenameProbe returns the change by which the context of a probe follows its mount point, if the
-// mount is a probe's.
+// RenameProbe returns the change that moves a probe's context along with its mount point. It
+// returns none if the mount is not a probe's.
 func RenameProbe(in controller.View, from, to model.Path) ([]store.Change, error) {
 	if _, inside := Above(in, from); !inside {
 		return nil, nil
@@ -161,7 +161,7 @@ func RenameProbe(in controller.View, from, to model.Path) ([]store.Change, error
 	return []store.Change{store.Move{Target: store.ByID(c.ID), Path: path}}, nil
 }
 
-// Exceeded is the refusal for what does not fit a quota.
+// Exceeded returns the error for an exceeded quota.
 func Exceeded(limit int64, what, setting string) error {
 	return &model.Error{
 		Kind: model.KindExhausted, Detail: fmt.Sprintf("this would exceed the tenant's quota of %s, which is %d", what, limit),

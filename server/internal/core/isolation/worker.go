@@ -8,25 +8,27 @@ import (
 // SettingIsWorker marks a node as a worker. Without it, /tenants is an ordinary path for links.
 const SettingIsWorker = "tenant_worker"
 
-// MarkRemedy tells how to make a node a worker.
+// MarkRemedy is the hint on how to make a node a worker.
 const MarkRemedy = "set /system:" + SettingIsWorker + " to true on the worker"
 
-// SystemSettings are what this package adds to /system. Links carry at most configure, so a front node
-// can read the mark and cannot set it.
+// SystemSettings are the settings that this package adds to /system. Links carry at most configure,
+// so a front node can read SettingIsWorker but cannot set it.
 var SystemSettings = []model.Setting{{
 	Name: SettingIsWorker, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 	Description: "Whether a front node may place tenants here. If so, links can create below /tenants/NAME only while that is a tenant.",
 }}
 
-// IsWorker reports whether the node whose tree is at root, this one or a mounted one, has the mark.
+// IsWorker reports whether SettingIsWorker is set at the node whose tree is at root: this one or a
+// mounted one.
 func IsWorker(in controller.View, root model.Path) bool {
 	path, _ := root.Join(controller.SystemPath) // a path that is too long finds nothing
 	system, there := in.Lookup(path)
 	return there && system.SettingNamed(SettingIsWorker).Equal(model.Bool(true))
 }
 
-// admitOutside closes a gap on workers. The front node lets a tenant's users create anything in
-// their subtree, which would be unconfined if the worker had lost the tenant, as after a restore.
+// admitOutside refuses, on a worker, a creation over a link below a tenant that does not exist. The
+// front node lets a tenant's users create anything in their subtree, which would be unconfined if
+// the worker had lost the tenant, for example after a restore.
 func admitOutside(p *controller.Proposal) error {
 	place, found := PlaceOf(p.Path)
 	belowTenant := found && place != p.Path
@@ -37,8 +39,8 @@ func admitOutside(p *controller.Proposal) error {
 	return &model.Error{Kind: model.KindUnavailable, Detail: "this node has no tenant " + place.Base(), Remedy: "add it at the front node"}
 }
 
-// AdmitForward is the front node's side of admitOutside. It covers a node that lacks the mark, where
-// the tenant cannot be placed and nothing would confine what its users create.
+// AdmitForward is the front node's counterpart of admitOutside. It covers a node that is not marked
+// as a worker: the tenant cannot be placed there, so nothing would confine what its users create.
 func AdmitForward(in controller.View, path model.Path) error {
 	home, found := placedHome(in, path)
 	if !found || home == path {
