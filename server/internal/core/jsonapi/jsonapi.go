@@ -27,8 +27,8 @@ import (
 
 // Limits of what is read. Exceeding one is an error.
 const (
-	maxAnswerBytes = 16 << 20
-	maxPages       = 100
+	maxResponseBytes = 16 << 20
+	maxPages         = 100
 )
 
 // Client is an API's address with its credentials.
@@ -76,7 +76,7 @@ func (c *Client) UsePassword(user, password string) {
 // Error is a failed request.
 type Error struct {
 	Text       string
-	Status     int  // 0 without an answer
+	Status     int  // 0 if there was no response
 	Unknown    bool // it may have changed something
 	General    bool // other requests would probably fail too
 	RetryAfter time.Duration
@@ -113,13 +113,13 @@ func (c *Client) Do(ctx context.Context, method, path string, body, answer any) 
 	}
 	defer response.Body.Close()
 
-	raw, err := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes+1))
+	raw, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes+1))
 	switch {
 	case response.StatusCode/100 != 2:
-		return c.refusal(response, raw, writes)
+		return c.statusError(response, raw, writes)
 	case err != nil:
 		return &Error{Text: "the answer broke off: " + err.Error(), Unknown: writes, General: true}
-	case len(raw) > maxAnswerBytes:
+	case len(raw) > maxResponseBytes:
 		return &Error{Text: "the answer exceeds 16 MiB", Unknown: writes}
 	case answer != nil && json.Unmarshal(raw, answer) != nil:
 		return &Error{Text: "the answer is not the expected JSON; check the address and the preset", Unknown: writes}
@@ -144,13 +144,15 @@ func (c *Client) request(ctx context.Context, method, path string, body any) (*h
 	return request, nil
 }
 
-// generalStatuses lacks 500, which the content of a single request can cause.
+// generalStatuses are those for which Error.General is set. 500 is not among them, because the
+// content of a single request can cause it.
 var generalStatuses = []int{
 	http.StatusUnauthorized, http.StatusProxyAuthRequired, http.StatusTooManyRequests,
 	http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
 }
 
-func (c *Client) refusal(response *http.Response, body []byte, writes bool) *Error {
+// statusError builds the error for a response whose status is not 2xx.
+func (c *Client) statusError(response *http.Response, body []byte, writes bool) *Error {
 	code := response.StatusCode
 	e := &Error{
 		Text: fmt.Sprintf("HTTP %d %s", code, http.StatusText(code)), Status: code,
@@ -166,6 +168,7 @@ func (c *Client) refusal(response *http.Response, body []byte, writes bool) *Err
 	return e
 }
 
+// excerpt prepares text for an error message: secrets masked, on one line, and truncated.
 func (c *Client) excerpt(text string) string {
 	for _, secret := range c.Secrets {
 		if len(secret) >= 4 {
