@@ -8,11 +8,13 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// maxItems is the length up to which a list is extended: the lowest limit of any kind, that of watch.
+// maxItems is the maximum length to which a list is extended. It is the limit of watch, the lowest
+// of any kind.
 const maxItems = 64
 
-// extend adds patterns to a list, so that it selects at the new path just what it did at the old one,
-// including contexts that do not exist yet. It notes an item for which it cannot as lost.
+// extend adds patterns to a list, so that it selects the same contexts at the new path as at the
+// old one, including those that do not exist yet. An item that it cannot extend is recorded in
+// e.Lost.
 func (m *Move) extend(form Form, list string, e *Edit) string {
 	items := controller.SplitList(list)
 	for _, item := range items {
@@ -55,7 +57,7 @@ func (f Form) remainders(item string, root model.Path) (found []string) {
 		if segment == "**" { // it goes on below the root
 			rest = "/**" + rest
 		}
-		found = include(found, rest)
+		found = appendUnique(found, rest)
 	}
 	return found
 }
@@ -67,8 +69,8 @@ func (f Form) covers(item string, root model.Path, rest, variable string) bool {
 	return hasContexts && (variableOf(item) == variable || variableOf(item) == ":*")
 }
 
-// selectsMore reports whether a remainder would take in contexts below its match, as one does that is left
-// without a wildcard in a route.
+// selectsMore reports whether a remainder would also select contexts below its match. That happens
+// when no wildcard is left and the setting treats plain paths as subtrees, as a route does.
 func (m *Move) selectsMore(form Form, rest string) bool {
 	named, err := model.ParsePath(m.From.String() + rest)
 	if err != nil || form.below != belowPaths {

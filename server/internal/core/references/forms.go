@@ -11,11 +11,13 @@ import (
 type Form struct {
 	// Grants means that the setting gives rights, so that a move changes it only on request.
 	Grants bool
-	// MustExist means that the controller refuses a path where nothing is, as the new one is before a move.
+	// MustExist means that the controller refuses a path that does not exist, such as the new path
+	// before the move.
 	MustExist bool
 	// code means a query, a condition, a script or JSON, where only quoted text is a path.
 	code bool
-	// list means patterns that are separated by commas, to which one can be added without giving a right.
+	// list means a comma-separated list of patterns, which can be extended without granting a
+	// right.
 	list  bool
 	below reach
 }
@@ -24,9 +26,9 @@ type Form struct {
 type reach uint8
 
 const (
-	belowNone reach = iota
-	belowPaths
-	belowAll
+	belowNone  reach = iota // no pattern does
+	belowPaths              // plain paths do, but not patterns with a wildcard
+	belowAll                // all patterns do
 )
 
 var (
@@ -124,6 +126,7 @@ type selector struct {
 
 var pathMatcher = regexp.MustCompile(`\bpath\s*[=!]~\s*\\?["'](.*?)\\?["']`)
 
+// selectors returns the patterns and path regular expressions in a setting's text.
 func (f Form) selectors(text string) (found []selector) {
 	if f.code {
 		for _, match := range pathMatcher.FindAllStringSubmatch(text, -1) {
@@ -144,7 +147,7 @@ func (f Form) selectors(text string) (found []selector) {
 	return found
 }
 
-// widen returns a pattern for all that the written one selects.
+// widen returns a pattern that matches everything that the written one selects in this form.
 func (f Form) widen(written, after string) string {
 	namesVariable := strings.HasPrefix(after, ":")
 	plain := !strings.Contains(written, "*")

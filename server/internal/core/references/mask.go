@@ -6,7 +6,8 @@ import (
 	"banyan/model"
 )
 
-// Mask replaces each path or pattern in a setting's text with "(hidden)" if its fixed beginning is hidden.
+// Mask replaces each path or pattern in a setting's text with "(hidden)" if its literal prefix is
+// hidden.
 func (f Form) Mask(text string, isHidden func(prefix model.Path, written string) bool) string {
 	var masked strings.Builder
 	done := 0

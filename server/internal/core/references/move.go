@@ -1,10 +1,10 @@
 // Package references finds the paths and patterns in settings, and rewrites them for a move. It has
 // no state: the router decides what the caller may change, and commits it.
 //
-// A path or pattern that names the moved context, or something below it, follows the context. A
-// pattern that only selects it, such as /devices/lab/**, stands for a place, so it stays: a device
-// that leaves the lab must also leave the lab's maintenance window. A site that moves below a region
-// is still the same place, so lists of patterns are extended for it.
+// A path or pattern that names the moved context, or something below it, is rewritten. A pattern
+// that only matches it, such as /devices/lab/**, describes a location and is left alone: a device
+// that leaves the lab must also leave the lab's maintenance window. A site that moves below a
+// region is still the same location, so lists of patterns are extended for it.
 package references
 
 import (
@@ -21,7 +21,8 @@ type Move struct {
 	From, To model.Path
 	// Contexts are the paths in the subtree before the move, From included.
 	Contexts []model.Path
-	// Extends has lists of patterns keep selecting the subtree, unless they give rights.
+	// Extends means that lists of patterns are extended to keep selecting the subtree, unless they
+	// grant rights.
 	Extends bool
 }
 
@@ -109,6 +110,7 @@ func mapText(value model.Value, change func(string) string) model.Value {
 // pathLike matches a path or pattern, with whatever name it is attached to, as in a URL or a division.
 var pathLike = regexp.MustCompile(`[\w.*-]*/[\w.*/-]*`)
 
+// rewrite replaces the old path in text, and records in e what it replaced and what was unclear.
 func (m *Move) rewrite(form Form, text string, e *Edit) string {
 	var out strings.Builder
 	copied := 0
@@ -122,11 +124,11 @@ func (m *Move) rewrite(form Form, text string, e *Edit) string {
 		r := Replacement{found, m.To.String() + rest}
 		whole := form.begins(text[:at[0]]) && (rest != "" || form.ends(text[at[1]:]))
 		if !whole || tooLong(r.After) {
-			e.Unclear = include(e.Unclear, found)
+			e.Unclear = appendUnique(e.Unclear, found)
 			continue
 		}
 
-		e.Replaced = include(e.Replaced, r)
+		e.Replaced = appendUnique(e.Replaced, r)
 		out.WriteString(text[copied:at[0]] + r.After)
 		copied = at[1]
 	}
@@ -137,7 +139,7 @@ func tooLong(path string) bool {
 	return len(path) > model.MaxPathBytes || strings.Count(path, "/") > model.MaxPathDepth
 }
 
-func include[T comparable](set []T, item T) []T {
+func appendUnique[T comparable](set []T, item T) []T {
 	if slices.Contains(set, item) {
 		return set
 	}

@@ -23,11 +23,11 @@ const (
 	TagChange    Outcome = "tag"     // an inherited one
 	Unknown      Outcome = "unknown" // the report is incomplete
 
-	// Of a move below a region.
+	// Outcomes of a move below a region.
 	Shared   Outcome = "shared"   // a further node gets the site
 	Extended Outcome = "extended" // a list gets a pattern for the new path
 
-	// Of a handover.
+	// Outcomes of a handover.
 	Carried Outcome = "carried" // it goes to the new node with the device
 	Queued  Outcome = "queued"  // the old node removes it when it is reachable
 )
