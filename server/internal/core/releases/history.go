@@ -17,7 +17,8 @@ const (
 	historyKey  = "history"
 )
 
-// unconfirmedFor is longer than any trial of an upgrade takes to end with a restart.
+// unconfirmedFor is how long a trial can be confirmed by an ordinary start. It is longer than any
+// trial takes.
 const unconfirmedFor = 24 * time.Hour
 
 // Run is a version that a node has run. Later versions read it as JSON, so fields are only added.
@@ -60,15 +61,16 @@ func (h History) Records() []store.Change {
 	return []store.Change{store.PutRecord{Space: recordSpace, Key: historyKey, Value: raw}, h.originRecord()}
 }
 
-// With returns the history after a start of a version. It forgets a trial that was not followed by an
-// ordinary start of that version, so that what the version brings is still new at the next attempt.
+// With returns the history after a version has started. It drops a trial that was not followed by
+// an ordinary start of that version, so that the version's changes still count as new at the next
+// attempt.
 func (h History) With(start Run) History {
 	h = slices.DeleteFunc(slices.Clone(h), func(r Run) bool {
 		confirmed := !start.OnTrial && r.Program == start.Program && start.Since.Sub(r.Since) < unconfirmedFor
 		return r.OnTrial && !confirmed
 	})
 
-	if len(h) == 1 && h[0].Release == start.Release && h[0].Program == "" { // its creator was not told its version
+	if len(h) == 1 && h[0].Release == start.Release && h[0].Program == "" { // the version was not recorded at creation
 		h[0].Program = start.Program
 	}
 

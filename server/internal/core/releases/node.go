@@ -21,7 +21,7 @@ type Node struct {
 	shared  atomic.Pointer[Version]
 }
 
-// NewNode returns the Node with a history, which includes the running version. Rows is Table(), to
+// NewNode returns a Node for a history, which must include the running version. rows is Table(), to
 // which a test may append.
 func NewNode(history History, rows []Row) *Node { return &Node{rows: rows, history: history} }
 
@@ -45,6 +45,7 @@ func Open(ctx context.Context, s *store.Store, program string, now time.Time) (*
 	return n, n.history.Records(), nil
 }
 
+// fresh is what a nil Node stands for.
 var fresh = NewNode(nil, table)
 
 func (n *Node) orFresh() *Node {
@@ -99,8 +100,8 @@ func ClusterCan(ctx context.Context, s *store.Store, c Change) bool {
 	return formats.Held() == nil && v.release() >= table[c].Release
 }
 
-// CanStore is AllCan for a setting that the node is about to store by itself. What users store is
-// checked for them.
+// CanStore is AllCan for a setting that the node is about to store by itself. Settings that users
+// store are checked by the router's gate.
 func (n *Node) CanStore(kind, setting string) bool {
 	v := n.Shared()
 	return v == nil || slices.Contains(v.Kinds[kind], setting)

@@ -12,7 +12,7 @@ var SystemVariable = model.Variable{
 	Description: "The versions of Banyan that the node has run, the oldest first. A row without a time was not recorded, and the first such row can stand for an earlier release.",
 }
 
-// Later versions may only append columns.
+// columns are those of SystemVariable. Later versions may only append to them.
 var columns = []model.Column{
 	{Name: "release", Type: model.TypeString}, {Name: "since", Type: model.TypeTime}, {Name: "program", Type: model.TypeString},
 }

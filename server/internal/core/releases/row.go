@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// NewFor is how long after an upgrade its NewFindings are marked.
+// NewFor is how long after an upgrade its NewFindings are marked as new.
 const NewFor = 24 * time.Hour
 
 // Change names a row of the table.
@@ -58,7 +58,8 @@ type Row struct {
 	Finding string
 	// Profiles are shipped profiles that now apply to a device of one of Kinds that names none.
 	Profiles []string
-	// Restored means that only the release before lacked these findings. To a node that has skipped it, they are not new.
+	// Restored means that only the release before lacked these findings. To a node that has skipped
+	// it, they are not new.
 	Restored bool
 	// Single means that a node has at most one of each of Alerts, which therefore waits for no summary.
 	Single bool

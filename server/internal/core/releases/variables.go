@@ -49,7 +49,7 @@ var laterVariables = sync.OnceValue(func() map[Variable]bool {
 	return later
 })
 
-// Device is what decides about the variables of a device and of the contexts below it.
+// Device holds what determines the variables of a device and of the contexts below it.
 type Device struct {
 	Kind     string
 	Profiles []string // those that it names, or reports to use
@@ -57,17 +57,17 @@ type Device struct {
 
 // OfVariable returns the release since which a context of a kind has a variable, or zero if the program
 // does not declare it. The context is the device or lies below it; otherwise the device is zero.
-func OfVariable(kind, name string, of Device) Release {
+func OfVariable(kind, name string, device Device) Release {
 	if release := (Variable{kind, NoProfile, name}).Release(); release != 0 {
 		return release
 	}
-	if len(of.Profiles) > 0 {
-		return firstIn(of.Profiles, kind, name)
+	if len(device.Profiles) > 0 {
+		return firstIn(device.Profiles, kind, name)
 	}
 
 	for i := range table {
 		detected := &table[i]
-		if !slices.Contains(detected.Kinds, of.Kind) {
+		if !slices.Contains(detected.Kinds, device.Kind) {
 			continue
 		}
 		if release := firstIn(detected.Profiles, kind, name); release != 0 {
