@@ -27,16 +27,18 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 			return Response{}, err
 		}
 	}
+
 	b := newBatch(r, who, q, mounted)
 	for i := range q.Edits {
 		if err := ctx.Err(); err != nil {
 			return Response{}, err
 		}
-		b.judge(ctx, i)
+		b.validateEdit(ctx, i)
 	}
 	if err := b.refusal(); err != nil {
 		return Response{}, err
 	}
+
 	switch {
 	case b.moved != nil && mounted:
 		q.Path = point
@@ -49,7 +51,8 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	case q.DryRun:
 		return Response{Mirrored: true, Warnings: b.warnings()}, nil
 	}
-	result, err := r.confirm(ctx, who, q, b.changes, nil)
+
+	result, err := r.commitRequest(ctx, who, q, b.changes, nil)
 	if err != nil {
 		return Response{}, err
 	}
@@ -57,10 +60,10 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	return Response{Revision: result.Revision, Mirrored: true, Change: result.Change}, nil
 }
 
-// Warner knows the side effects of edits in some folders.
+// Warner provides dry-run warnings about the side effects of edits in some folders.
 type Warner struct {
 	Folders []model.Path
-	// Warnings says what would happen if the tree were as in a view.
+	// Warnings describes what would happen if the tree were as in the view after.
 	Warnings func(by access.Principal, after controller.View) []string
 }
 
@@ -101,6 +104,7 @@ func (r *Router) ownerOf(edits []Edit) (point model.Path, mounted bool, err erro
 	return point, mounted, nil
 }
 
+// TooManyEdits returns the error for a batch with more than MaxEdits edits.
 func TooManyEdits(count int) error {
 	return &model.Error{
 		Kind: model.KindExhausted, Detail: "too many edits in one batch", Err: model.Errorf(model.KindExhausted, "%d, at most %d are allowed", count, MaxEdits),
@@ -108,6 +112,7 @@ func TooManyEdits(count int) error {
 	}
 }
 
+// LongDocument returns the error for a Request.Document that is longer than MostDocument.
 func LongDocument() error {
 	return &model.Error{
 		Kind: model.KindInvalid, Detail: fmt.Sprintf("the digest of a document has %d bytes at most", MostDocument), Remedy: "send a hash of it, like SHA-256",

@@ -83,11 +83,14 @@ func (s *storedRequest) succeeded() bool {
 	return s.Done && err == nil
 }
 
+// stored reads what the store knows of a request. For an unfinished atomic call, the result comes
+// from its progress record.
 func (r *Router) stored(ctx context.Context, id store.RequestID) (s storedRequest, err error) {
 	from := r.Commits.Store
 	if s.Request, s.found, err = from.Request(ctx, id); err != nil || !s.found || s.Done {
 		return s, err
 	}
+
 	value, tracked, err := from.Record(ctx, progressSpace, IDText(id))
 	if err != nil {
 		return s, err
@@ -96,6 +99,7 @@ func (r *Router) stored(ctx context.Context, id store.RequestID) (s storedReques
 		s.Request, s.found, err = from.Request(ctx, id)
 		return s, err
 	}
+
 	p, err := parseProgress(IDText(id), value)
 	s.Done = len(p.result) > 0
 	s.Result = p.result
@@ -111,7 +115,8 @@ func (r *Router) callAtomic(ctx context.Context, who access.Principal, q *Reques
 		return Response{}, err
 	}
 	defer unlock()
-	now, row := model.TimeOf(r.Now()), r.Ledger.with(q, model.FateStarted, nil)
+
+	now, row := model.TimeOf(r.Now()), r.Ledger.rowChanges(q, model.FateStarted, nil)
 	p := progress{id: q.ID, expiry: max(now, q.Until) + model.Time(RequestMemory)}
 	q.repeatable = true
 	begun, err := r.Commits.Do(ctx, store.Commit{
@@ -132,6 +137,7 @@ func (r *Router) callAtomic(ctx context.Context, who access.Principal, q *Reques
 			return Response{}, unknownFate()
 		}
 	}
+
 	q.audited = true
 	r.Ledger.Wrote(row)
 	r.Ledger.Reached("started")
@@ -140,8 +146,9 @@ func (r *Router) callAtomic(ctx context.Context, who access.Principal, q *Reques
 	if interrupted(err) {
 		return Response{}, err // the error is not a final outcome: a retry learns that from the stored record
 	}
-	row = r.Ledger.with(q, fateOf(err), err)
-	problem := r.keep(ctx, store.Commit{
+
+	row = r.Ledger.rowChanges(q, fateOf(err), err)
+	problem := r.commitDetached(ctx, store.Commit{
 		Done:    &store.RequestDone{ID: q.ID, Result: recordedResult(results, nil, err, false)},
 		Changes: append(append(r.auditRows(ctx, who, q, endText(err)), row...), p.delete()),
 	})

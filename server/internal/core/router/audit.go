@@ -31,28 +31,29 @@ func (e *Edit) request(id [16]byte) Request {
 	return Request{ID: id, Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Below: e.Below, edit: e}
 }
 
-// recorded audits an action that is not a commit: as begun or forwarded before it runs, and with
+// runAudited audits an action that is not a commit: as begun or forwarded before it runs, and with
 // its outcome afterwards. If the first row cannot be written, the action does not run. A request
 // that is relayed for a peer is audited only by its origin and its owner.
-func (r *Router) recorded(ctx context.Context, who access.Principal, q *Request, as string, do func() error) error {
+func (r *Router) runAudited(ctx context.Context, who access.Principal, q *Request, as string, do func() error) error {
 	rows := r.auditRows(ctx, who, q, as)
 	if len(rows) == 0 || as == audit.OutcomeForwarded && who.Link != "" {
 		return do()
 	}
+
 	if _, err := r.Commits.Do(ctx, store.Commit{Changes: rows}); err != nil {
 		return err
 	}
 	q.audited = true
 	err := do()
-	problem := r.keep(ctx, store.Commit{Changes: r.endingRows(ctx, who, q, err)})
+	problem := r.commitDetached(ctx, store.Commit{Changes: r.endingRows(ctx, who, q, err)})
 	if problem != nil && err == nil {
 		err = &model.Error{Kind: model.KindUnknownFate, Detail: "it was done, but that could not be recorded", Err: problem}
 	}
 	return err
 }
 
-// keep commits the record of something that has happened, even if the caller has disconnected.
-func (r *Router) keep(ctx context.Context, c store.Commit) error {
+// commitDetached commits the record of something that has happened, even if the caller has disconnected.
+func (r *Router) commitDetached(ctx context.Context, c store.Commit) error {
 	if len(c.Changes) == 0 && c.Done == nil {
 		return nil
 	}
@@ -62,6 +63,7 @@ func (r *Router) keep(ctx context.Context, c store.Commit) error {
 	return err
 }
 
+// endText returns the audit outcome for a request that ended with err, which may be nil.
 func endText(err error) string {
 	if err == nil {
 		return audit.OutcomeDone
@@ -69,9 +71,9 @@ func endText(err error) string {
 	return audit.FailedText(err)
 }
 
-// refused audits a denied request. Hidden and missing contexts are both audited, so that the
+// auditRefusal audits a denied request. Hidden and missing contexts are both audited, so that the
 // response time does not tell them apart.
-func (r *Router) refused(ctx context.Context, who access.Principal, q *Request, err error) {
+func (r *Router) auditRefusal(ctx context.Context, who access.Principal, q *Request, err error) {
 	kind := model.KindOf(err)
 	isRefusal := kind == model.KindDenied || kind == model.KindNotFound
 	if q.audited || q.unaudited || !isRefusal {

@@ -45,6 +45,7 @@ func (r *Router) auditDecision(who access.Principal, q *Request) string {
 	} else if q.Op != controller.OpCreate {
 		return "nothing is there"
 	}
+
 	if q.Op == controller.OpSet && q.Name == "" { // an edit of several settings, or of the label
 		for _, a := range q.Arguments {
 			if i := c.Schema.SettingIndex(a.Name); i >= 0 {
@@ -53,6 +54,7 @@ func (r *Router) auditDecision(who access.Principal, q *Request) string {
 		}
 		return r.Decide(who, entity, need, true).Explain()
 	}
+
 	switch q.Op {
 	case controller.OpSet:
 		e, known := Settable(c.Schema, q.Name)

@@ -22,19 +22,19 @@ const MostRefusals = 20
 // it, and collects the commit's changes. A refused edit is not staged. Later edits that depend on
 // it are skipped, and all others are still validated.
 type batch struct {
-	router  *Router // sees the staged tree
-	base    *Router // sees the live tree
-	who     access.Principal
-	q       *Request
-	away    bool // another node owns and validates the contexts; here only rights are checked
-	staged  *staged
-	rights  *stagedRights
-	named   map[model.Path]named
-	schemas map[model.SchemaHash]bool
-	changes []store.Change
-	done    []func()
-	refused []*model.Error
-	without []model.Path // paths of refused edits
+	router       *Router // sees the staged tree
+	base         *Router // sees the live tree
+	who          access.Principal
+	q            *Request
+	remote       bool // another node owns and validates the contexts; here only rights are checked
+	staged       *staged
+	rights       *stagedRights
+	named        map[model.Path]named
+	schemas      map[model.SchemaHash]bool
+	changes      []store.Change
+	done         []func()
+	refused      []*model.Error
+	refusedPaths []model.Path // paths of refused edits
 
 	moved *references.Move // set if the batch is a move
 }
@@ -45,51 +45,51 @@ type named struct {
 	removed bool
 }
 
-func newBatch(r *Router, who access.Principal, q *Request, away bool) *batch {
+func newBatch(r *Router, who access.Principal, q *Request, remote bool) *batch {
 	view := newStaged(r.tree)
 	b := &batch{
-		base: r, who: who, q: q, away: away, staged: view, rights: &stagedRights{base: r.policies, view: view, who: who},
+		base: r, who: who, q: q, remote: remote, staged: view, rights: &stagedRights{base: r.policies, view: view, who: who},
 		named: map[model.Path]named{}, schemas: map[model.SchemaHash]bool{},
 	}
-	looking := *r
-	looking.tree = view
-	looking.policies = b.rights
-	looking.trial = q.DryRun
-	b.router = &looking
+	stagedRouter := *r
+	stagedRouter.tree = view
+	stagedRouter.policies = b.rights
+	stagedRouter.trial = q.DryRun
+	b.router = &stagedRouter
 	return b
 }
 
-// judge validates an edit and stages its effect.
-func (b *batch) judge(ctx context.Context, i int) {
+// validateEdit validates an edit and stages its effect.
+func (b *batch) validateEdit(ctx context.Context, i int) {
 	e := &b.q.Edits[i]
 	if len(b.refused) >= MostRefusals || b.dependsOnRefused(e) {
 		return
 	}
-	err := b.once(e)
+	err := b.checkNotRepeated(e)
 	if err == nil {
 		b.named[e.Path] = named{i, e.Op == controller.OpRemove}
-		one := &Request{Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Expected: e.Expected, Below: e.Below}
+		request := &Request{Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Expected: e.Expected, Below: e.Below}
 		switch e.Op {
 		case controller.OpCreate:
-			err = b.create(ctx, one, e)
+			err = b.create(ctx, request, e)
 		case controller.OpSet:
-			err = b.change(ctx, one, e)
+			err = b.change(ctx, request, e)
 		case controller.OpRemove:
-			err = b.remove(ctx, one)
+			err = b.remove(ctx, request)
 		case controller.OpMove:
-			err = b.move(ctx, one, e)
+			err = b.move(ctx, request, e)
 		default:
 			err = model.Errorf(model.KindUnsupported, "a batch cannot %s", e.Op)
 		}
 	}
 	if err != nil {
 		b.refused = append(b.refused, b.refusedEdit(i, err))
-		b.without = append(b.without, e.Path)
+		b.refusedPaths = append(b.refusedPaths, e.Path)
 	}
 }
 
-// once refuses a second edit of one context, except that a removed one may be created again.
-func (b *batch) once(e *Edit) error {
+// checkNotRepeated refuses a second edit of one context, except that a removed one may be created again.
+func (b *batch) checkNotRepeated(e *Edit) error {
 	before, twice := b.named[e.Path]
 	if !twice || before.removed && e.Op == controller.OpCreate {
 		return nil
@@ -100,10 +100,10 @@ func (b *batch) once(e *Edit) error {
 	}
 }
 
-// dependsOnRefused reports whether an edit depends on or refers to a refused one. Its own error would only be
-// a consequence.
+// dependsOnRefused reports whether an edit depends on or refers to a refused one. Its own error
+// would only be a consequence.
 func (b *batch) dependsOnRefused(e *Edit) bool {
-	for _, path := range b.without {
+	for _, path := range b.refusedPaths {
 		if path.Contains(e.Path) || e.Op == controller.OpRemove && e.Path.Contains(path) {
 			return true
 		}
@@ -127,13 +127,15 @@ func (b *batch) refusal() error {
 	return first
 }
 
-func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
+// create validates and stages the creation of a context.
+func (b *batch) create(ctx context.Context, request *Request, e *Edit) error {
 	r := b.router
-	if err := r.mayCreate(b.who, one); err != nil || b.away {
+	if err := r.mayCreate(b.who, request); err != nil || b.remote {
 		return err
 	}
-	one.edit = e
-	p, err := r.proposeCreate(ctx, b.who, one)
+
+	request.edit = e
+	p, err := r.proposeCreate(ctx, b.who, request)
 	if err != nil {
 		return err
 	}
@@ -143,6 +145,7 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 	if _, err := model.Tags(nil).With(e.Tags); err != nil {
 		return err
 	}
+
 	label := ""
 	if e.Label != nil {
 		label = *e.Label
@@ -157,44 +160,47 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 	if len(e.Tags) > 0 || e.Location != nil {
 		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: &e.Tags, Location: e.Location})
 	}
-	b.finish(p)
+
+	b.deferDone(p)
 	b.staged.create(p, label)
 	b.rights.touched(e.Path, e.Kind)
 	return nil
 }
 
-// finish saves a proposal's callback until the batch is committed.
-func (b *batch) finish(p *controller.Proposal) {
+// deferDone saves a proposal's callback until the batch is committed.
+func (b *batch) deferDone(p *controller.Proposal) {
 	if p.Done != nil {
 		b.done = append(b.done, p.Done)
 	}
 }
 
-// runDone runs those callbacks.
+// runDone runs the callbacks that deferDone saved.
 func (b *batch) runDone() {
 	for _, f := range b.done {
 		f()
 	}
 }
 
-func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
-	c, err := b.router.Look(b.who, one.Op.String(), one.address())
+// change validates and stages a change to a context's settings, label, position or tags.
+func (b *batch) change(ctx context.Context, request *Request, e *Edit) error {
+	c, err := b.router.Look(b.who, request.Op.String(), request.address())
 	if err != nil {
 		return err
 	}
-	if err := b.mayChange(one, e, &c); err != nil || b.away {
+	if err := b.mayChange(request, e, &c); err != nil || b.remote {
 		return err
 	}
-	if err := expect(&c, e.Expected); err != nil {
+	if err := checkRevision(&c, e.Expected); err != nil {
 		return err
 	}
+
 	settings, expected := e.Settings, e.Expected
 	if len(settings) > 0 {
 		p, err := b.router.proposeSet(ctx, b.who, &c, settings)
 		if err != nil {
 			return err
 		}
-		b.finish(p)
+		b.deferDone(p)
 		settings = p.Settings
 		b.changes = append(b.changes, store.Set{Target: controller.Target(&c), Settings: toSettings(settings), Expected: expected})
 		expected = model.Revision{} // the set above has already changed the revision
@@ -203,11 +209,12 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 		if _, err := proto.TagsOf(c.Extra).With(e.Tags); err != nil {
 			return err
 		}
-		if _, err := b.router.controlled(&c); err != nil {
+		if _, err := b.router.kindOf(&c); err != nil {
 			return err
 		}
 		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Location: e.Location, Tags: &e.Tags, Expected: expected})
 	}
+
 	b.staged.change(&c, settings, e.Label)
 	b.rights.touched(c.Path, c.Schema.Kind)
 	return nil
@@ -216,11 +223,12 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 // annotates reports whether an edit changes the label, the position or the tags.
 func (e *Edit) annotates() bool { return e.Label != nil || e.Location != nil || len(e.Tags) > 0 }
 
-// changesNothing is the refusal of an empty change. Every release has this wording.
+// changesNothing is the error text for an empty change. Every release uses this wording, and
+// mountedSecrets matches it.
 const changesNothing = "it changes neither a setting nor the label"
 
 // mayChange authorizes each given setting and the label, and checks names and types.
-func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
+func (b *batch) mayChange(request *Request, e *Edit, c *tree.Context) error {
 	asks := b.q.DryRun && len(b.q.Document) > 0 // the request only asks whether the batch was applied before
 	if len(e.Settings) == 0 && !e.annotates() && !asks {
 		return model.Errorf(model.KindInvalid, changesNothing)
@@ -229,10 +237,10 @@ func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 		found, there := Settable(c.Schema, a.Name)
 		at := model.Address{Path: c.Path, Name: a.Name}
 		if !there {
-			return access.NotFound(one.Op.String(), at)
+			return access.NotFound(request.Op.String(), at)
 		}
-		if err := b.router.May(b.who, one.Op, c, a.Name, &found); err != nil {
-			return controller.About(err, one.Op.String(), at)
+		if err := b.router.May(b.who, request.Op, c, a.Name, &found); err != nil {
+			return controller.About(err, request.Op.String(), at)
 		}
 		switch {
 		case found.sort != model.EntrySetting:
@@ -241,21 +249,22 @@ func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 			return model.Errorf(model.KindInvalid, "setting %s is given twice", a.Name)
 		}
 		if err := checkSet(&Request{Value: a.Value}, &found); err != nil {
-			return controller.About(err, one.Op.String(), at)
+			return controller.About(err, request.Op.String(), at)
 		}
 		if err := isolation.AdmitForwardSet(b.router.tree, c.Path, a.Name); err != nil {
 			return err
 		}
 	}
+
 	if !e.annotates() {
 		return nil
 	}
 	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Cosmetic: len(e.Tags) == 0}
-	return b.router.Decide(b.who, entity, model.RightConfigure, true).Err(one.Op.String(), one.address())
+	return b.router.Decide(b.who, entity, model.RightConfigure, true).Err(request.Op.String(), request.address())
 }
 
-// expect refuses an edit if a local context does not have the expected revision.
-func expect(c *tree.Context, revision model.Revision) error {
+// checkRevision refuses an edit if a local context does not have the expected revision.
+func checkRevision(c *tree.Context, revision model.Revision) error {
 	if revision.IsZero() || revision == c.Version {
 		return nil
 	}
@@ -264,26 +273,28 @@ func expect(c *tree.Context, revision model.Revision) error {
 	}
 }
 
-func (b *batch) remove(ctx context.Context, one *Request) error {
-	c, err := b.router.Look(b.who, one.Op.String(), one.address())
+// remove validates and stages the removal of a context.
+func (b *batch) remove(ctx context.Context, request *Request) error {
+	c, err := b.router.Look(b.who, request.Op.String(), request.address())
 	if err != nil {
 		return err
 	}
-	if err := b.router.mayRemove(b.who, one, &c); err != nil || b.away {
+	if err := b.router.mayRemove(b.who, request, &c); err != nil || b.remote {
 		return err
 	}
-	if err := expect(&c, one.Expected); err != nil {
+	if err := checkRevision(&c, request.Expected); err != nil {
 		return err
 	}
-	goes, err := b.router.proposeRemove(ctx, b.who, one, &c)
+
+	planned, err := b.router.proposeRemove(ctx, b.who, request, &c)
 	if err != nil {
 		return err
 	}
-	b.changes = append(b.changes, goes.change)
-	b.done = append(b.done, goes.done...)
-	b.staged.remove(goes.gone)
-	for i := range goes.gone {
-		b.rights.touched(goes.gone[i].Path, goes.gone[i].Schema.Kind)
+	b.changes = append(b.changes, planned.change)
+	b.done = append(b.done, planned.done...)
+	b.staged.remove(planned.gone)
+	for i := range planned.gone {
+		b.rights.touched(planned.gone[i].Path, planned.gone[i].Schema.Kind)
 	}
 	return nil
 }

@@ -24,12 +24,14 @@ type traffic interface {
 	Unaudited(function string) bool
 }
 
-// relay is implemented by controllers whose functions reach other contexts, to apply this node's rules.
+// relay is implemented by controllers whose functions affect other contexts. It lets this node
+// apply its own rules to a call that it forwards.
 type relay interface {
 	Relay(who access.Principal, q *Request, forward func() (Response, error)) (Response, error)
 }
 
-// screen is implemented by controllers that check a call at each node on its way, and at the owner.
+// screen is implemented by controllers that check a call at each node on its route, including the
+// owner.
 type screen interface {
 	Screen(who access.Principal, at *tree.Context, function string, arguments []model.Argument) error
 }
@@ -61,8 +63,9 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 	if err := r.May(who, q.Op, &c, q.Name, &Entry{sort: model.EntryFunction, Right: f.Right, Local: f.Local, Write: true}); err != nil {
 		return Response{}, err
 	}
+
 	declared := slices.Clip(f.Parameters)
-	if who.Link != "" && f.Right == model.RightView { // a relay adds this to say that it checks the results; a user cannot
+	if who.Link != "" && f.Right == model.RightView { // only a relay may add this, to say that it checks the results
 		declared = append(declared, model.Field{Name: "relayed", Type: model.TypeBool, Optional: true})
 	}
 	if err := checkFields(declared, q.Arguments); err != nil {
@@ -71,6 +74,7 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 	if err := r.screen(who, &c, q); err != nil {
 		return Response{}, err
 	}
+
 	if !controller.Own(&c) {
 		carrier, carries := r.Kinds[c.Schema.Kind].Controller.(traffic)
 		// A function that viewers may call is a read here too. The console polls several of them.
@@ -80,7 +84,8 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 		}
 		return r.forwardAndWait(ctx, who, q, nil)
 	}
-	kind, err := r.controlled(&c)
+
+	kind, err := r.kindOf(&c)
 	if err != nil {
 		return Response{}, err
 	}
@@ -92,12 +97,12 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 	run := func(ctx context.Context) ([]model.Argument, error) {
 		return kind.Controller.Call(withBatch(ctx, q), &c, q.Name, q.Arguments, by)
 	}
-	mayBeRepeated := q.kept != nil || !q.generatedID
+	mayBeRepeated := q.queueRow != nil || !q.generatedID
 	if calls, has := kind.Controller.(atomicCalls); has && calls.Atomic(q.Name) && mayBeRepeated {
 		return r.callAtomic(ctx, who, q, run)
 	}
 	secret := slices.ContainsFunc(f.Results, func(result model.Field) bool { return result.Secret })
-	return r.Once(ctx, who, q, f.Idempotent, kind.Confidential || secret, func() ([]model.Argument, error) { return r.tracked(ctx, who, q, run) })
+	return r.Once(ctx, who, q, f.Idempotent, kind.Confidential || secret, func() ([]model.Argument, error) { return r.runTracked(ctx, who, q, run) })
 }
 
 // checkFields checks that every argument is declared, given once and of its type, and that none is missing.
@@ -133,44 +138,47 @@ func (r *Router) Once(
 	ctx context.Context, who access.Principal, q *Request, idempotent, confidential bool, run func() ([]model.Argument, error),
 ) (Response, error) {
 	var results []model.Argument
-	if q.kept == nil && (q.generatedID || idempotent) {
-		err := r.recorded(ctx, who, q, audit.OutcomeBegun, func() (err error) {
+	if q.queueRow == nil && (q.generatedID || idempotent) {
+		err := r.runAudited(ctx, who, q, audit.OutcomeBegun, func() (err error) {
 			results, err = run()
 			return err
 		})
 		return Response{Results: results, Command: q.command, Mirrored: true}, err
 	}
-	now, kept := model.TimeOf(r.Now()), r.Ledger.with(q, model.FateStarted, nil)
+
+	now, queueChanges := model.TimeOf(r.Now()), r.Ledger.rowChanges(q, model.FateStarted, nil)
 	begun, err := r.Commits.Do(ctx, store.Commit{
 		Time: now, Start: &store.RequestStart{ID: q.ID, Digest: r.digest(who, q), Expiry: max(now, q.Until) + model.Time(RequestMemory)},
-		Changes: append(r.auditRows(ctx, who, q, audit.OutcomeBegun), kept...),
+		Changes: append(r.auditRows(ctx, who, q, audit.OutcomeBegun), queueChanges...),
 	})
 	if err != nil {
 		return Response{}, err
 	}
 	interrupted := begun.Replayed && !begun.Done
 	switch {
-	case interrupted && q.kept != nil && idempotent: // the call was started before a restart, and is safe to run again
+	case interrupted && q.queueRow != nil && idempotent: // the call was started before a restart, and is safe to run again
 	case interrupted:
 		return Response{}, unknownFate()
 	case begun.Replayed:
 		return replay(begun.Recorded)
 	}
+
 	q.audited = true
-	r.Ledger.Wrote(kept)
+	r.Ledger.Wrote(queueChanges)
 	r.stopAt(q, "started")
 	results, err = run()
 	r.stopAt(q, "done")
+
 	// The outcome is recorded even if the caller has disconnected.
 	ended := store.Commit{Changes: r.endingRows(ctx, who, q, err)}
 	if err == nil || !controller.Unknown(err) { // an unknown outcome must not be recorded as a failure
 		ended.Done = &store.RequestDone{ID: q.ID, Result: recordedResult(results, q.command, err, confidential)}
 	}
-	kept = r.Ledger.with(q, fateOf(err), err)
-	ended.Changes = append(ended.Changes, kept...)
-	problem := r.keep(ctx, ended)
+	queueChanges = r.Ledger.rowChanges(q, fateOf(err), err)
+	ended.Changes = append(ended.Changes, queueChanges...)
+	problem := r.commitDetached(ctx, ended)
 	if problem == nil {
-		r.Ledger.Wrote(kept)
+		r.Ledger.Wrote(queueChanges)
 	}
 	if problem != nil && err == nil {
 		err = &model.Error{Kind: model.KindUnknownFate, Detail: "it was done, but that could not be recorded", Err: problem}

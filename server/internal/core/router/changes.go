@@ -11,11 +11,11 @@ import (
 	"banyan/store"
 )
 
-// FunctionChanges is how a node asks a provider about changes. No context declares it, so a node of an
-// older release refuses it, and does not pass it on unchecked.
+// FunctionChanges is the function with which a node asks a provider about changes. No context
+// declares it, so a node of an older release refuses it instead of forwarding it unchecked.
 const FunctionChanges = "ask_about_changes"
 
-// Changes keeps what requests replace, and takes them back.
+// Changes records the values that requests replace, so that they can be undone.
 type Changes interface {
 	// Record adds what a commit replaces to that commit. finish must be called after it.
 	Record(ctx context.Context, who access.Principal, q *Request, commit *store.Commit) (finish func(committed bool), err error)
@@ -35,8 +35,8 @@ func (r *Router) asksAboutChanges(who access.Principal, q *Request) bool {
 	return !there || c.Schema.FunctionIndex(q.Name) < 0
 }
 
-// judgeWithStandIns validates a new context as if some of its settings had other values.
-func (r *Router) judgeWithStandIns(ctx context.Context, kind *controller.Kind, p *controller.Proposal, standIns []model.Argument) error {
+// checkWithStandIns validates a new context as if some of its settings had other values.
+func (r *Router) checkWithStandIns(ctx context.Context, kind *controller.Kind, p *controller.Proposal, standIns []model.Argument) error {
 	isReplaced := func(a model.Argument) bool {
 		return slices.ContainsFunc(standIns, func(standIn model.Argument) bool { return standIn.Name == a.Name })
 	}
@@ -44,7 +44,7 @@ func (r *Router) judgeWithStandIns(ctx context.Context, kind *controller.Kind, p
 
 	p.Settings = append(slices.DeleteFunc(p.Settings, isReplaced), standIns...)
 	p.StandsIn = true
-	err := r.judge(ctx, kind, p)
+	err := r.checkProposal(ctx, kind, p)
 	p.Settings = append(slices.DeleteFunc(p.Settings, isReplaced), replaced...)
 	return err
 }
@@ -59,6 +59,7 @@ func withBatch(ctx context.Context, call *Request) context.Context {
 	return ctx
 }
 
+// joinBatch gives a request without an ID the next ID of the batch in ctx, if there is one.
 func joinBatch(ctx context.Context, q *Request) {
 	if batch, inBatch := ctx.Value(batchKey{}).(batchid.Batch); inBatch && q.ID == [16]byte{} {
 		q.ID, q.generatedID = batch.Next(), true

@@ -14,7 +14,7 @@ import (
 // channelsFolder is the name of the folder in which a node has its channels.
 const channelsFolder = "channels"
 
-// custodyOf says whose channel an entity is, for a caller who came over a link.
+// custodyOf returns who a channel belongs to, from the view of a caller who came over a link.
 func (r *Router) custodyOf(who access.Principal, e *access.Entity) access.Custody {
 	if who.Link == "" || !access.IsRemoteChannel(e.Kind) {
 		return 0
@@ -34,8 +34,9 @@ func (r *Router) custodyOf(who access.Principal, e *access.Entity) access.Custod
 	return access.ChannelOfNode
 }
 
-// mayCreateChannel refuses a channel over a link as a whole. An export without secrets hides some of
-// its settings, which would otherwise be refused as unknown.
+// mayCreateChannel authorizes the creation of a channel over a link, before its settings are
+// checked. An export without secrets hides some of those, which would otherwise be refused as
+// unknown.
 func (r *Router) mayCreateChannel(who access.Principal, q *Request) error {
 	if who.Link == "" || !access.IsRemoteChannel(q.Kind) {
 		return nil
@@ -44,9 +45,10 @@ func (r *Router) mayCreateChannel(who access.Principal, q *Request) error {
 	return r.Decide(who, access.Entity{Path: q.Path, Kind: q.Kind}, need, true).Err(q.Op.String(), q.address())
 }
 
-// explainChannelRefusal improves on an owner's refusal of a new channel. The owner knows only that an
-// export on the way falls short, while each relay can name its own. The first on the way is named, as
-// in an explanation. An older owner asks for a right that no link carries.
+// explainChannelRefusal makes an owner's refusal of a new channel more specific. The owner knows
+// only that some export on the route does not allow it, while each relay can name its own export.
+// The first one on the route is named, as in Explain. An older owner instead demands a right that
+// no link carries; that error is reworded.
 func (r *Router) explainChannelRefusal(who access.Principal, q *Request, err error) error {
 	refusal, is := errors.AsType[*model.Error](err)
 	edits := q.asEdits()
@@ -59,11 +61,11 @@ func (r *Router) explainChannelRefusal(who access.Principal, q *Request, err err
 	}
 
 	if access.AsksLinkForAdminister(refusal.Detail) {
-		told := *refusal
-		told.Code, told.Subject = model.CodeLocalOnly, ""
-		told.Detail = "the release of " + refusal.Node + " takes no channels over a link"
-		told.Remedy = "upgrade " + refusal.Node + ", or create the channel there"
-		return &told
+		reworded := *refusal
+		reworded.Code, reworded.Subject = model.CodeLocalOnly, ""
+		reworded.Detail = "the release of " + refusal.Node + " takes no channels over a link"
+		reworded.Remedy = "upgrade " + refusal.Node + ", or create the channel there"
+		return &reworded
 	}
 	if refusal.Code != access.CodeChannel {
 		return err

@@ -15,8 +15,8 @@ import (
 	"banyan/store"
 )
 
-// operationConfirm names the audit rows with a command's outcome. They are rows of their own, because
-// programs rely on the outcome "done" of a set or a call.
+// operationConfirm is the operation of the audit rows with a command's outcome. These are separate
+// rows, because programs rely on the outcome "done" of a set or a call.
 const operationConfirm = "confirm"
 
 // maxReportText limits each text of a report, in bytes. A longer one ends in an ellipsis.
@@ -25,8 +25,8 @@ const maxReportText = 500
 // maxWarnings is how many warnings a report lists. It counts the others.
 const maxWarnings = 20
 
-// tracked runs a local write or call, and leaves its report in q if it commands equipment.
-func (r *Router) tracked(
+// runTracked runs a local write or call, and leaves its report in q if it commands equipment.
+func (r *Router) runTracked(
 	ctx context.Context, who access.Principal, q *Request, run func(context.Context) ([]model.Argument, error),
 ) ([]model.Argument, error) {
 	tracker := &command.Tracker{Confirm: q.Confirm}
@@ -46,7 +46,7 @@ func (r *Router) tracked(
 	return results, err
 }
 
-// reportWire encodes a report. It returns nil for a request that was no command.
+// reportWire encodes a report. It returns nil if the request was not a command.
 func reportWire(r command.Report) *modelv1.CommandReport {
 	if r.Outcome == "" {
 		return nil
@@ -83,7 +83,8 @@ func (r *Router) endingRows(ctx context.Context, who access.Principal, q *Reques
 	return append(confirmRows(r.auditRow(ctx, who, q, ""), q.command), rows...)
 }
 
-// confirmRows turns a request's audit row into that of its command's final outcome, if there is one yet.
+// confirmRows turns a request's audit row into the row for its command's final outcome. It returns
+// nothing while the outcome is provisional.
 func confirmRows(row store.Audit, wire *modelv1.CommandReport) []store.Change {
 	if wire == nil || wire.GetProvisional() {
 		return nil

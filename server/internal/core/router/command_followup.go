@@ -15,20 +15,22 @@ import (
 )
 
 const (
-	// followUpFor outlasts the longest confirm_within of a profile.
+	// followUpFor is how long a final outcome is polled for. It exceeds the longest confirm_within
+	// of a profile.
 	followUpFor = 6 * time.Minute
 
 	maxFollowUps = 1024
-	// recentFinals is how many final outcomes an owner keeps at least.
+	// recentFinals is the minimum number of final outcomes that an owner remembers.
 	recentFinals = 4096
 )
 
-var lookupPauses = backoff.Policy{First: time.Second, Max: 30 * time.Second}
+var lookupBackoff = backoff.Policy{First: time.Second, Max: 30 * time.Second}
 
-// followUps bring the final outcome of a command that nobody waited for to the audit log of the node
-// where it was given. That node looks the request up as it would a queued one, which never runs it.
+// followUps fetches the final outcomes of commands that nobody waited for, for the audit log of the
+// node where they were given. That node looks the request up like a queued one, which never runs
+// it.
 type followUps struct {
-	slots chan struct{} // one for each in queue or running
+	slots chan struct{} // one per follow-up that is queued or running
 	queue chan followUp
 
 	mu            sync.Mutex // guards the owner's final outcomes
@@ -61,7 +63,7 @@ func (f *followUps) latest(id store.RequestID, recorded *modelv1.CommandReport) 
 	return cmp.Or(f.recent[id], f.older[id], recorded)
 }
 
-// followUp has the final outcome of a forwarded command fetched, if its report is provisional.
+// followUp schedules fetching the final outcome of a forwarded command whose report is provisional.
 func (r *Router) followUp(ctx context.Context, who access.Principal, q *Request, report *modelv1.CommandReport) {
 	if !report.GetProvisional() || who.Link != "" {
 		return
@@ -97,11 +99,12 @@ func (r *Router) runFollowUps(ctx context.Context) error {
 	}
 }
 
+// fetchFinal polls the owner until a command's outcome is final, or followUpFor has passed.
 func (r *Router) fetchFinal(ctx context.Context, f *followUp) *modelv1.CommandReport {
 	ctx, cancel := context.WithTimeout(ctx, followUpFor)
 	defer cancel()
 	f.q.Look, f.q.Until = true, model.TimeOf(r.Now().Add(followUpFor))
-	for lookup := 1; lookupPauses.Wait(ctx, lookup); lookup++ {
+	for lookup := 1; lookupBackoff.Wait(ctx, lookup); lookup++ {
 		attempt, stop := context.WithTimeout(ctx, AttemptTime)
 		answer, _ := r.Forward.Forward(attempt, f.who, f.q) // after an error it asks again
 		stop()
@@ -114,7 +117,7 @@ func (r *Router) fetchFinal(ctx context.Context, f *followUp) *modelv1.CommandRe
 
 // recordFinal audits an outcome that has become known after its request had ended.
 func (r *Router) recordFinal(ctx context.Context, row store.Audit, final *modelv1.CommandReport) {
-	if err := r.keep(ctx, store.Commit{Changes: confirmRows(row, final)}); err != nil {
+	if err := r.commitDetached(ctx, store.Commit{Changes: confirmRows(row, final)}); err != nil {
 		r.log.Warn("the outcome of a command could not be recorded", "path", row.Path, "outcome", final.GetOutcome(), "error", err)
 	}
 }

@@ -44,14 +44,14 @@ func (r *Router) mayCreate(who access.Principal, q *Request) error {
 
 // NoKind refuses an unknown kind, and suggests a similar one that the caller may see.
 func (r *Router) NoKind(who access.Principal, at model.Path, kind string) error {
-	var there []string
+	var visibleKinds []string
 	for name, k := range r.Kinds {
 		if !k.Fixed && r.Decide(who, access.Entity{Path: at, Kind: name}, model.RightView, false).Allowed {
-			there = append(there, name)
+			visibleKinds = append(visibleKinds, name)
 		}
 	}
-	slices.Sort(there)
-	return &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("this node has no kind %.64q", kind), Remedy: yamlfile.DidYouMean(kind, there)}
+	slices.Sort(visibleKinds)
+	return &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("this node has no kind %.64q", kind), Remedy: yamlfile.DidYouMean(kind, visibleKinds)}
 }
 
 // proposeCreate validates a new local context. It does not check whether the path is free.
@@ -77,19 +77,21 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 			Kind: model.KindConflict, Detail: "what is below it would become part of it, and go with it", Remedy: "choose another path, or remove what is below first",
 		}
 	}
+
 	p := r.proposal(who, controller.OpCreate, q.Path)
 	p.Schema, p.Settings = kind.Schema, slices.Clone(q.Arguments)
 	if err := isolation.Admit(p); err != nil {
 		return nil, err
 	}
 	if q.edit == nil || len(q.edit.StandIns) == 0 {
-		return p, r.judge(ctx, &kind, p)
+		return p, r.checkProposal(ctx, &kind, p)
 	}
-	return p, r.judgeWithStandIns(ctx, &kind, p, q.edit.StandIns)
+	return p, r.checkWithStandIns(ctx, &kind, p, q.edit.StandIns)
 }
 
-// judge asks the gate, the ranges of the form and then the controller about a create or a set.
-func (r *Router) judge(ctx context.Context, kind *controller.Kind, p *controller.Proposal) error {
+// checkProposal validates a create or a set: with the gate, the form's ranges and then the
+// controller.
+func (r *Router) checkProposal(ctx context.Context, kind *controller.Kind, p *controller.Proposal) error {
 	if r.gate != nil {
 		if err := r.gate(p); err != nil {
 			return err
@@ -124,6 +126,7 @@ func (r *Router) hasBelow(path model.Path) bool {
 	return found
 }
 
+// Has reports whether a context exists at path.
 func (r *Router) Has(path model.Path) bool {
 	_, there := r.tree.Lookup(path)
 	return there
@@ -183,9 +186,10 @@ func (r *Router) checkPlace(path model.Path, manager model.ContextID) error {
 	return nil
 }
 
+// createOwn commits a new local context. A repeat returns the ID that the original created.
 func (r *Router) createOwn(ctx context.Context, who access.Principal, q *Request, p *controller.Proposal) (Response, error) {
 	id := r.Commits.NewID()
-	result, err := r.confirm(ctx, who, q, []store.Change{
+	result, err := r.commitRequest(ctx, who, q, []store.Change{
 		store.PutSchema{Schema: p.Schema},
 		store.Create{ID: id, Path: q.Path, Label: q.Label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings)},
 	}, []byte(id.String()))

@@ -16,6 +16,7 @@ func fromEdits(q *Request, point model.Path, outward func(model.Value) model.Val
 		if !inside {
 			return nil, model.Errorf(model.KindInternal, "%s is not below %s", e.Path, point)
 		}
+
 		wire := &linkv1.Edit{Path: below.String()}
 		settings := proto.FromArguments(RelocateAll(e.Settings, outward))
 		switch e.Op {
@@ -65,6 +66,7 @@ func toEdits(wire []*linkv1.Edit, root model.Path, inward func(model.Value) mode
 	return edits, nil
 }
 
+// toEdit decodes one edit of a peer's batch.
 func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.Value) (Edit, error) {
 	var e Edit
 	below, err := model.ParsePath(wire.GetPath())
@@ -80,6 +82,7 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 		}
 		wire = untagged(tag)
 	}
+
 	switch operation := wire.GetOperation().(type) {
 	case *linkv1.Edit_Create:
 		label := operation.Create.GetLabel()

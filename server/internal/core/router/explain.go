@@ -14,8 +14,10 @@ import (
 	"banyan/tree"
 )
 
+// FunctionExplainRight is the function of /system that explains an access decision.
 const FunctionExplainRight = "explain_right"
 
+// ExplainFunctions declares it.
 var ExplainFunctions = []model.Function{{
 	Name: FunctionExplainRight, Right: model.RightAdminister, Local: true, Idempotent: true,
 	Description: "Explains whether a user may do something, and by which rule, at this node and at each node on the way to the owner.",
@@ -46,9 +48,10 @@ type ExplainedHop struct {
 	Subject string
 }
 
-// Explain returns the decision on who of each node on the path to an address, this node first.
-// RightNone means the right that the address requires. If the target is hidden from who or from the
-// caller, by, only the rule that hides it is reported, so users can be shown their own result.
+// Explain returns each node's decision about who, for the nodes on the route to an address, this
+// node first. A need of RightNone means the right that the address requires. If the target is
+// hidden from who or from the caller, by, only the rule that hides it is reported, so users can be
+// shown their own result.
 func (r *Router) Explain(ctx context.Context, by, who access.Principal, at model.Address, need model.Right) []ExplainedHop {
 	if folder, creates := r.folderOfNewChannel(by, who, at, need); creates {
 		return r.explainNewChannel(ctx, who, folder)
@@ -69,6 +72,7 @@ func (r *Router) Explain(ctx context.Context, by, who access.Principal, at model
 			need = declared
 		}
 	}
+
 	decision := r.Decide(who, entity, need, need > model.RightView)
 	hops := []ExplainedHop{r.hopOf(who, &decision)}
 	if decision.Allowed && !there {
@@ -144,10 +148,11 @@ func (r *Router) ExplainRight(ctx context.Context, by access.Principal, g contro
 	if err != nil {
 		return nil, err
 	}
-	who, err := r.personAsked(g.Text("user", ""))
+	who, err := r.resolveUser(g.Text("user", ""))
 	if err != nil {
 		return nil, err
 	}
+
 	hops := r.Explain(ctx, by, who, address, right)
 	table := &model.Table{Columns: []model.Column{
 		{Name: "node", Type: model.TypeString}, {Name: "known", Type: model.TypeBool}, {Name: "allowed", Type: model.TypeBool}, {Name: "rule", Type: model.TypeInt64},
@@ -160,7 +165,7 @@ func (r *Router) ExplainRight(ctx context.Context, by access.Principal, g contro
 		})
 	}
 	allowed, text := verdict(hops)
-	return []model.Argument{{Name: "allowed", Value: model.Bool(allowed)}, {Name: "text", Value: model.String(text)}, {Name: "remedy", Value: model.String(remedyFor(hops, g.Text("user", ""), address))}, {Name: "hops", Value: model.TableValue(table)}}, nil
+	return []model.Argument{{Name: "allowed", Value: model.Bool(allowed)}, {Name: "text", Value: model.String(text)}, {Name: "remedy", Value: model.String(hintFor(hops, g.Text("user", ""), address))}, {Name: "hops", Value: model.TableValue(table)}}, nil
 }
 
 // verdict reports whether all reachable nodes allow access, with the first denial or else this
@@ -186,8 +191,8 @@ func readQuestion(address, right string) (model.Address, model.Right, error) {
 	return at, need, err
 }
 
-// personAsked resolves a name to a local user or, if it contains @, to a user of a linked node.
-func (r *Router) personAsked(text string) (access.Principal, error) {
+// resolveUser resolves a name to a local user or, if it contains @, to a user of a linked node.
+func (r *Router) resolveUser(text string) (access.Principal, error) {
 	if !strings.Contains(text, "@") {
 		path, err := controller.UsersPath.Child(text)
 		if err != nil {
@@ -219,7 +224,7 @@ func (r *Router) ExplainSelf(ctx context.Context, who access.Principal, address,
 	out := &apiv1.Explanation{}
 	hops := r.Explain(ctx, who, who, at, need)
 	out.Allowed, out.Text = verdict(hops)
-	out.Remedy = remedyFor(hops, who.Chain.Person.Name, at)
+	out.Remedy = hintFor(hops, who.Chain.Person.Name, at)
 	for _, h := range hops {
 		out.Hops = append(out.Hops, &apiv1.ExplainedHop{
 			Node: h.Node, Allowed: h.Allowed, Known: h.Known, Rule: int32(h.Rule), Origin: h.Origin, Has: h.Has.String(), Need: h.Need.String(), Text: h.Code.Plain(h.Text),
@@ -228,8 +233,8 @@ func (r *Router) ExplainSelf(ctx context.Context, who access.Principal, address,
 	return out, nil
 }
 
-// remedyFor returns a hint for the first denial, or "" if all reachable nodes allow access.
-func remedyFor(hops []ExplainedHop, who string, address model.Address) string {
+// hintFor returns a hint for the first denial, or "" if all reachable nodes allow access.
+func hintFor(hops []ExplainedHop, who string, address model.Address) string {
 	for _, h := range hops {
 		if h.Known && !h.Allowed {
 			return hint.Denial{Node: h.Node, Origin: h.Origin, Text: h.Text, Code: h.Code, Subject: h.Subject, Has: h.Has, Need: h.Need}.For(who, address)

@@ -17,9 +17,9 @@ import (
 	protobuf "google.golang.org/protobuf/proto"
 )
 
-// make queues a local user's request, and waits briefly for its outcome. It first authorizes the
+// enqueue queues a local user's request, and waits briefly for its outcome. It first authorizes the
 // request as if it were sent now.
-func (l *ledger) make(ctx context.Context, who access.Principal, q *Request) (Response, error) {
+func (l *requestQueue) enqueue(ctx context.Context, who access.Principal, q *Request) (Response, error) {
 	known, there, err := l.Row(ctx, q.ID)
 	if err != nil {
 		return Response{}, err
@@ -28,39 +28,43 @@ func (l *ledger) make(ctx context.Context, who access.Principal, q *Request) (Re
 		if known.Role != store.RoleMade || subtle.ConstantTimeCompare(known.Digest, l.router.digest(who, q)) != 1 {
 			return Response{}, model.RequestIDReusedError()
 		}
-		return l.answer(ctx, q)
+		return l.awaitOutcome(ctx, q)
 	}
+
 	if err := l.checkUntil(q); err != nil {
 		return Response{}, err
 	}
-	if err := l.judge(ctx, who, q); err != nil {
-		l.router.refused(ctx, who, q, err)
+	if err := l.validate(ctx, who, q); err != nil {
+		l.router.auditRefusal(ctx, who, q, err)
 		return Response{}, err
 	}
+
 	row := l.RowOf(who, q, store.RoleMade, model.FatePending)
 	if row.Account, err = l.AccountOf(ctx, who); err != nil {
 		return Response{}, err
 	}
-	if row.Body, err = l.bodyOf(q); err != nil {
+	if row.Body, err = l.encodeBody(q); err != nil {
 		return Response{}, err
 	}
-	if err := l.room(&row); err != nil {
+	if err := l.checkCapacity(&row); err != nil {
 		return Response{}, err
 	}
 	if err := l.Put(ctx, row, l.router.auditRows(ctx, who, q, audit.OutcomeQueued+": sent until "+q.Until.String())...); err != nil {
 		return Response{}, err
 	}
 	l.Reached("made")
+
 	l.mu.Lock()
 	startSending := l.startSending
 	l.mu.Unlock()
 	if startSending != nil {
 		startSending(q.ID)
 	}
-	return l.answer(ctx, q)
+	return l.awaitOutcome(ctx, q)
 }
 
-func (l *ledger) checkUntil(q *Request) error {
+// checkUntil refuses a deadline that is in the past or more than MostUntil away.
+func (l *requestQueue) checkUntil(q *Request) error {
 	now := model.TimeOf(l.now())
 	switch {
 	case q.Until <= now:
@@ -71,10 +75,10 @@ func (l *ledger) checkUntil(q *Request) error {
 	return nil
 }
 
-// judge runs this node's checks on a request without forwarding it.
-func (l *ledger) judge(ctx context.Context, who access.Principal, q *Request) error {
+// validate runs this node's checks on a request without forwarding it.
+func (l *requestQueue) validate(ctx context.Context, who access.Principal, q *Request) error {
 	trial := *q
-	trial.held = true
+	trial.validateOnly = true
 	_, err := l.router.executeWithRetry(ctx, who, &trial)
 	if errors.Is(err, errNotForwarded) {
 		q.Path = trial.Path // for a batch, the mount point
@@ -86,8 +90,8 @@ func (l *ledger) judge(ctx context.Context, who access.Principal, q *Request) er
 	return err
 }
 
-// bodyOf encodes and encrypts a request.
-func (l *ledger) bodyOf(q *Request) ([]byte, error) {
+// encodeBody encodes and encrypts a request.
+func (l *requestQueue) encodeBody(q *Request) ([]byte, error) {
 	wire, err := RequestWire(q, model.Root, sameValue)
 	if err != nil {
 		return nil, err
@@ -108,13 +112,13 @@ func (l *ledger) bodyOf(q *Request) ([]byte, error) {
 	return l.store.SealContent(q.ID, "body", plain)
 }
 
-// request decodes a row's request for the next send.
-func (l *ledger) request(ctx context.Context, row *store.Ledger) (Request, error) {
-	sealed, _, _, err := l.store.LedgerContent(ctx, row.ID)
+// decodeRequest decodes a row's request for the next send.
+func (l *requestQueue) decodeRequest(ctx context.Context, row *store.Ledger) (Request, error) {
+	encrypted, _, _, err := l.store.LedgerContent(ctx, row.ID)
 	if err != nil {
 		return Request{}, err
 	}
-	plain, err := l.store.OpenContent(row.ID, "body", sealed)
+	plain, err := l.store.OpenContent(row.ID, "body", encrypted)
 	if err != nil {
 		return Request{}, model.Errorf(model.KindCorrupt, "the stored request cannot be read: %w", err)
 	}
@@ -132,7 +136,7 @@ func (l *ledger) request(ctx context.Context, row *store.Ledger) (Request, error
 
 // checkSameTarget refuses a request if a different context is now at its path, for example because
 // another node was mounted there.
-func (l *ledger) checkSameTarget(q *Request, target *modelv1.ContextId) error {
+func (l *requestQueue) checkSameTarget(q *Request, target *modelv1.ContextId) error {
 	id, err := proto.ToContextID(target)
 	if err != nil {
 		return err
@@ -148,15 +152,16 @@ func (l *ledger) checkSameTarget(q *Request, target *modelv1.ContextId) error {
 
 func sameValue(v model.Value) model.Value { return v }
 
-// answer waits briefly for a request's outcome, or not at all with Async.
-func (l *ledger) answer(ctx context.Context, q *Request) (Response, error) {
-	wait := answerWait
+// awaitOutcome waits briefly for a request's outcome, or not at all with Async.
+func (l *requestQueue) awaitOutcome(ctx context.Context, q *Request) (Response, error) {
+	wait := outcomeWait
 	if q.Async {
 		wait = 0
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	l.Await(ctx, q.ID)
+
 	k, _, err := l.Row(ctx, q.ID)
 	if err != nil {
 		return Response{Kept: q.ID}, &model.Error{
@@ -166,6 +171,7 @@ func (l *ledger) answer(ctx context.Context, q *Request) (Response, error) {
 	if !k.Fate.Ended() {
 		return Response{Fate: k.Fate, Kept: q.ID}, nil
 	}
+
 	response, err := l.Outcome(context.WithoutCancel(ctx), &k)
 	if err == nil && !response.Revision.IsZero() {
 		mirrored, cancel := context.WithTimeout(context.WithoutCancel(ctx), mirrorWait)
@@ -176,7 +182,7 @@ func (l *ledger) answer(ctx context.Context, q *Request) (Response, error) {
 }
 
 // Outcome returns the response of a finished request.
-func (l *ledger) Outcome(ctx context.Context, k *Kept) (Response, error) {
+func (l *requestQueue) Outcome(ctx context.Context, k *Kept) (Response, error) {
 	response := Response{Fate: k.Fate, Kept: k.ID, Via: k.Via, Mirrored: true}
 	if k.Fate != model.FateDone {
 		if problem := ProblemOfRow(&k.Ledger); problem != nil {
@@ -184,11 +190,12 @@ func (l *ledger) Outcome(ctx context.Context, k *Kept) (Response, error) {
 		}
 		return response, endError(k.Fate)
 	}
-	_, sealed, _, err := l.store.LedgerContent(ctx, k.ID)
-	if err != nil || len(sealed) == 0 {
+
+	_, encrypted, _, err := l.store.LedgerContent(ctx, k.ID)
+	if err != nil || len(encrypted) == 0 {
 		return response, err
 	}
-	plain, err := l.store.OpenContent(k.ID, "result", sealed)
+	plain, err := l.store.OpenContent(k.ID, "result", encrypted)
 	if err != nil {
 		return response, err
 	}
@@ -215,26 +222,26 @@ func endError(fate model.Fate) error {
 	return model.Errorf(model.KindUnavailable, "it was not done")
 }
 
-// resultOf encodes and encrypts a response. It returns nil for one that is too large to store.
-func (l *ledger) resultOf(id store.RequestID, r *Response) []byte {
+// encodeResult encodes and encrypts a response. It returns nil for one that is too large to store.
+func (l *requestQueue) encodeResult(id store.RequestID, r *Response) []byte {
 	plain, err := protobuf.Marshal(&linkv1.ExecuteResponse{
 		Revision: proto.FromPosition(r.Revision), Results: proto.FromArguments(r.Results), Created: FromCreated(r.ID), Command: r.Command,
 	})
 	if err != nil || len(plain) == 0 || len(plain) > store.MaxLedgerBytes {
 		return nil
 	}
-	sealed, err := l.store.SealContent(id, "result", plain)
+	encrypted, err := l.store.SealContent(id, "result", plain)
 	if err != nil {
 		return nil
 	}
-	return sealed
+	return encrypted
 }
 
 // Cancel ends a request that cannot have taken effect yet.
-func (l *ledger) Cancel(ctx context.Context, who access.Principal, id store.RequestID) error {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	open := l.open(id)
+func (l *requestQueue) Cancel(ctx context.Context, who access.Principal, id store.RequestID) error {
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
+	open := l.isOpen(id)
 	k, _, err := l.Row(ctx, id)
 	switch {
 	case err != nil:
@@ -250,6 +257,7 @@ func (l *ledger) Cancel(ctx context.Context, who access.Principal, id store.Requ
 			Kind: model.KindConflict, Detail: "it was sent, and may have been done", Remedy: "wait for its outcome: banyan requests show " + IDText(id) + " --wait",
 		}
 	}
+
 	row := k.Ledger
 	row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
 	row.Problem = problemBytes(&model.Error{Kind: model.KindCanceled, Detail: "cancelled by " + who.Chain.String() + ", and not done"})
@@ -258,9 +266,9 @@ func (l *ledger) Cancel(ctx context.Context, who access.Principal, id store.Requ
 
 // Abandon ends the requests that originate here and wait for a site that is gone, so that none
 // reaches another site at its path.
-func (l *ledger) Abandon(ctx context.Context, point model.Path) (err error) {
-	l.turn.Lock()
-	defer l.turn.Unlock()
+func (l *requestQueue) Abandon(ctx context.Context, point model.Path) (err error) {
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	for _, k := range l.OpenFor(point) {
 		if k.Role != store.RoleMade {
 			continue // its origin sends it, and is then told that there is no such site
@@ -279,6 +287,7 @@ func (l *ledger) Abandon(ctx context.Context, point model.Path) (err error) {
 	return err
 }
 
+// NoRequest returns the error for a request that does not exist or is hidden from the caller.
 func NoRequest() error {
 	return &model.Error{Kind: model.KindNotFound, Detail: "there is no such request that you may see", Remedy: "see banyan requests --all"}
 }

@@ -19,15 +19,16 @@ const detachedTimeout = 10 * time.Minute
 // Own runs a request that this node owns at most once, or reports its outcome. A request from a
 // link runs only if it names the current epoch; otherwise the response is pending, with the
 // revision to name.
-func (l *ledger) Own(ctx context.Context, who access.Principal, q *Request) (Response, error) {
-	if l.isDoing(q.ID) {
+func (l *requestQueue) Own(ctx context.Context, who access.Principal, q *Request) (Response, error) {
+	if l.isRunning(q.ID) {
 		return Response{Fate: model.FateStarted}, nil
 	}
 	idempotent := l.idempotent(q)
-	if response, err, known := l.before(ctx, who, q, idempotent); known {
+	if response, err, known := l.earlierOutcome(ctx, who, q, idempotent); known {
 		return response, err
 	}
-	here := who.Link == ""
+
+	local := who.Link == ""
 	switch {
 	case !q.Owner.IsZero() && !l.store.RevisionChain().Holds(q.Owner):
 		return Response{Fate: model.FateUnknown}, &model.Error{
@@ -36,12 +37,12 @@ func (l *ledger) Own(ctx context.Context, who access.Principal, q *Request) (Res
 		}
 	case q.Until <= model.TimeOf(l.now()):
 		return Response{Fate: model.FateExpired}, endError(model.FateExpired)
-	case !here && (q.Look || q.Owner.Epoch != l.store.Epoch()):
-		if err := l.visible(who, q); err != nil {
+	case !local && (q.Look || q.Owner.Epoch != l.store.Epoch()):
+		if err := l.checkVisible(who, q); err != nil {
 			return Response{Fate: model.FateFailed}, err
 		}
 		return Response{Fate: model.FatePending, Owner: l.store.Revision()}, nil
-	case here:
+	case local:
 		if err := l.checkUntil(q); err != nil {
 			return Response{}, err
 		}
@@ -50,7 +51,7 @@ func (l *ledger) Own(ctx context.Context, who access.Principal, q *Request) (Res
 }
 
 // Do runs a request. One that came over a link continues if the peer disconnects.
-func (l *ledger) Do(ctx context.Context, who access.Principal, q *Request) (Response, error) {
+func (l *requestQueue) Do(ctx context.Context, who access.Principal, q *Request) (Response, error) {
 	row := l.RowOf(who, q, store.RoleOwner, model.FateStarted)
 	known, there, err := l.Row(ctx, q.ID)
 	if err != nil {
@@ -65,27 +66,29 @@ func (l *ledger) Do(ctx context.Context, who access.Principal, q *Request) (Resp
 			return Response{}, err
 		}
 	}
-	if err := l.room(&row); err != nil && !there {
+	if err := l.checkCapacity(&row); err != nil && !there {
 		return Response{Fate: model.FatePending}, err
 	}
-	if !l.begin(q.ID) {
+
+	if !l.claim(q.ID) {
 		return Response{Fate: model.FateStarted}, nil
 	}
-	defer l.end(q.ID)
-	if response, err, known := l.before(ctx, who, q, l.idempotent(q)); known { // a duplicate started and finished since the first check
+	defer l.release(q.ID)
+	if response, err, known := l.earlierOutcome(ctx, who, q, l.idempotent(q)); known { // a duplicate started and finished since the first check
 		return response, err
 	}
+
 	if who.Link != "" {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), detachedTimeout)
 		defer cancel()
 	}
-	q.kept = &row
+	q.queueRow = &row
 	response, err := l.router.executeWithRetry(ctx, who, q)
 	response.Kept, response.Fate = q.ID, fateOf(err)
 	if err != nil && !q.audited { // the request did not start
-		l.router.refused(ctx, who, q, err)
-		response.Fate = l.notBegun(ctx, &row, err)
+		l.router.auditRefusal(ctx, who, q, err)
+		response.Fate = l.outcomeOfUnstarted(ctx, &row, err)
 	}
 	if q.repeatable && interrupted(err) && response.Fate != model.FatePending {
 		response.Fate = model.FateStarted // the originating node asks again, and then learns whether it was done
@@ -94,10 +97,10 @@ func (l *ledger) Do(ctx context.Context, who access.Principal, q *Request) (Resp
 	return response, err
 }
 
-// notBegun returns the outcome of a request that did not start: failed, unless the error is
+// outcomeOfUnstarted returns the outcome of a request that did not start: failed, unless the error is
 // temporary. A refusal is stored only for requests from links, since a local caller gets it
 // directly.
-func (l *ledger) notBegun(ctx context.Context, row *store.Ledger, err error) model.Fate {
+func (l *requestQueue) outcomeOfUnstarted(ctx context.Context, row *store.Ledger, err error) model.Fate {
 	switch model.KindOf(err) {
 	case model.KindUnavailable, model.KindTimeout, model.KindCanceled, model.KindInternal:
 		return model.FatePending
@@ -113,8 +116,8 @@ func (l *ledger) notBegun(ctx context.Context, row *store.Ledger, err error) mod
 	return model.FateFailed
 }
 
-// before returns the outcome of a request that has already started, and whether there is one.
-func (l *ledger) before(ctx context.Context, who access.Principal, q *Request, idempotent bool) (Response, error, bool) { //nolint:revive // the error is the answer's
+// earlierOutcome returns the outcome of a request that has already started, and whether there is one.
+func (l *requestQueue) earlierOutcome(ctx context.Context, who access.Principal, q *Request, idempotent bool) (Response, error, bool) { //nolint:revive // the error is the answer's
 	known, err := l.router.stored(ctx, q.ID)
 	switch {
 	case err != nil:
@@ -133,14 +136,14 @@ func (l *ledger) before(ctx context.Context, who access.Principal, q *Request, i
 }
 
 // outcomeOf decodes the recorded outcome of a request that has ended.
-func (l *ledger) outcomeOf(who access.Principal, q *Request, known *store.Request) (Response, error) {
+func (l *requestQueue) outcomeOf(who access.Principal, q *Request, known *store.Request) (Response, error) {
 	response := Response{Fate: model.FateDone, Kept: q.ID, Revision: known.Revision, Mirrored: true}
 	var outcome linkv1.ExecuteResponse
 	switch {
 	case len(known.Result) == 0:
 		return response, nil
 	case q.Op == controller.OpCreate:
-		if l.visible(who, q) == nil {
+		if l.checkVisible(who, q) == nil {
 			response.ID, _ = model.ParseContextID(string(known.Result)) // as createOwn records it
 		}
 		return response, nil
@@ -152,15 +155,15 @@ func (l *ledger) outcomeOf(who access.Principal, q *Request, known *store.Reques
 		response.Fate = model.FateFailed
 		return response, proto.ToError(outcome.GetError())
 	}
-	if l.visible(who, q) == nil { // a caller who lost access learns only that it was done
+	if l.checkVisible(who, q) == nil { // a caller who lost access learns only that it was done
 		response.Results, _ = proto.ToArguments(outcome.GetResults())
 		response.Command = l.router.followUps.latest(q.ID, outcome.GetCommand())
 	}
 	return response, nil
 }
 
-// visible refuses a caller who may not see the request's target.
-func (l *ledger) visible(who access.Principal, q *Request) error {
+// checkVisible refuses a caller who may not see the request's target.
+func (l *requestQueue) checkVisible(who access.Principal, q *Request) error {
 	switch q.Op {
 	case controller.OpCreate:
 		return l.router.mayCreate(who, q)
@@ -172,7 +175,7 @@ func (l *ledger) visible(who access.Principal, q *Request) error {
 }
 
 // idempotent reports whether a request may run again when its outcome is unknown.
-func (l *ledger) idempotent(q *Request) bool {
+func (l *requestQueue) idempotent(q *Request) bool {
 	c, there := l.tree.Lookup(q.Path)
 	if !there || q.Op != controller.OpCall {
 		return false
@@ -181,57 +184,57 @@ func (l *ledger) idempotent(q *Request) bool {
 	return at >= 0 && c.Schema.Functions[at].Idempotent
 }
 
-func (l *ledger) isDoing(id store.RequestID) bool {
+func (l *requestQueue) isRunning(id store.RequestID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.doing[id]
+	return l.running[id]
 }
 
-// begin claims a request, so that only one of several concurrent duplicates runs.
-func (l *ledger) begin(id store.RequestID) bool {
+// claim claims a request, so that only one of several concurrent duplicates runs.
+func (l *requestQueue) claim(id store.RequestID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.doing[id] {
+	if l.running[id] {
 		return false
 	}
-	l.doing[id] = true
+	l.running[id] = true
 	return true
 }
 
-func (l *ledger) end(id store.RequestID) {
+func (l *requestQueue) release(id store.RequestID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.doing, id)
+	delete(l.running, id)
 }
 
-// with returns the queue row to commit together with a request's effect; none if it is not queued.
-func (l *ledger) with(q *Request, fate model.Fate, err error) []store.Change {
-	if q.kept == nil {
+// rowChanges returns the queue row to commit together with a request's effect; none if it is not queued.
+func (l *requestQueue) rowChanges(q *Request, fate model.Fate, err error) []store.Change {
+	if q.queueRow == nil {
 		return nil
 	}
-	row := *q.kept
+	row := *q.queueRow
 	row.Fate = fate
 	row.Since = model.TimeOf(l.now())
 	row.Problem = problemBytes(err)
 	return []store.Change{row}
 }
 
-// Wrote updates memory after the changes from with have been committed.
-func (l *ledger) Wrote(changes []store.Change) {
+// Wrote updates memory after the changes from rowChanges have been committed.
+func (l *requestQueue) Wrote(changes []store.Change) {
 	for _, c := range changes {
 		if row, is := c.(store.Ledger); is {
-			l.show(&row, nil)
+			l.cacheRow(&row, nil)
 		}
 	}
 }
 
-// restarted settles requests that were running when the node stopped. Those that can run again stay
-// open. The others end as unknown, unless their effect is known to be committed.
-func (l *ledger) restarted(ctx context.Context) error {
+// recoverInterrupted settles requests that were running when the node stopped. Those that can run
+// again stay open. The others end as unknown, unless their effect is known to be committed.
+func (l *requestQueue) recoverInterrupted(ctx context.Context) error {
 	l.mu.Lock()
 	var begun []store.Ledger
 	for _, k := range l.rows {
-		if k.Role == store.RoleOwner && k.Fate == model.FateStarted && !l.doing[k.ID] {
+		if k.Role == store.RoleOwner && k.Fate == model.FateStarted && !l.running[k.ID] {
 			begun = append(begun, k.Ledger)
 		}
 	}
@@ -261,7 +264,7 @@ func (l *ledger) restarted(ctx context.Context) error {
 
 // stopAt lets a test stop the node at a step of a queued request.
 func (r *Router) stopAt(q *Request, point string) {
-	if q.kept != nil {
+	if q.queueRow != nil {
 		r.Ledger.Reached(point)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"banyan/store"
 )
 
-// QueueChanged is closed when a request in the durable queue changes after the call.
+// QueueChanged returns a channel that is closed at the next change of a request in the durable
+// queue.
 func (r *Router) QueueChanged() <-chan struct{} {
 	r.Ledger.mu.Lock()
 	defer r.Ledger.mu.Unlock()
@@ -27,7 +28,7 @@ func (r *Router) QueuedCalls(functions []string) (rows []store.Ledger) {
 	return rows
 }
 
-// QueuedRequest reads what a row of QueuedCalls asks for.
+// QueuedRequest decodes the request of a row that QueuedCalls returned.
 func (r *Router) QueuedRequest(ctx context.Context, row *store.Ledger) (Request, error) {
-	return r.Ledger.request(ctx, row)
+	return r.Ledger.decodeRequest(ctx, row)
 }

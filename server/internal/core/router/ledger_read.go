@@ -15,7 +15,7 @@ import (
 )
 
 // OpenRow returns an unfinished request.
-func (l *ledger) OpenRow(id store.RequestID) (Kept, bool) {
+func (l *requestQueue) OpenRow(id store.RequestID) (Kept, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if k := l.rows[id]; k != nil {
@@ -26,7 +26,7 @@ func (l *ledger) OpenRow(id store.RequestID) (Kept, bool) {
 
 // Row returns any request, even if ctx has been cancelled. It reads memory before the disk: a
 // request leaves memory only after its end is on disk, so this order cannot miss it.
-func (l *ledger) Row(ctx context.Context, id store.RequestID) (Kept, bool, error) {
+func (l *requestQueue) Row(ctx context.Context, id store.RequestID) (Kept, bool, error) {
 	if k, open := l.OpenRow(id); open {
 		return k, true, nil
 	}
@@ -36,8 +36,8 @@ func (l *ledger) Row(ctx context.Context, id store.RequestID) (Kept, bool, error
 	return Kept{Ledger: row}, there, err
 }
 
-// present adds to a stored row what is only in memory: why it is waiting.
-func (l *ledger) present(row *store.Ledger) Kept {
+// withWaitReason adds to a stored row what is only in memory: why it is waiting.
+func (l *requestQueue) withWaitReason(row *store.Ledger) Kept {
 	if k, open := l.OpenRow(row.ID); open && !row.Fate.Ended() {
 		return k
 	}
@@ -46,11 +46,11 @@ func (l *ledger) present(row *store.Ledger) Kept {
 
 // Behind iterates over the requests after last, or all if last is nil, newest first. It includes
 // finished ones if ended is set.
-func (l *ledger) Behind(ctx context.Context, last *store.Ledger, ended bool) iter.Seq2[Kept, error] {
+func (l *requestQueue) Behind(ctx context.Context, last *store.Ledger, ended bool) iter.Seq2[Kept, error] {
 	return func(yield func(Kept, error) bool) {
 		if ended {
 			for row, err := range l.store.LedgerBehind(ctx, last) {
-				if !yield(l.present(&row), err) {
+				if !yield(l.withWaitReason(&row), err) {
 					return
 				}
 			}
@@ -64,7 +64,8 @@ func (l *ledger) Behind(ctx context.Context, last *store.Ledger, ended bool) ite
 	}
 }
 
-func (l *ledger) OpenBehind(last *store.Ledger) (open []*Kept) {
+// OpenBehind returns the unfinished requests after last, or all if last is nil, newest first.
+func (l *requestQueue) OpenBehind(last *store.Ledger) (open []*Kept) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, k := range l.rows {
@@ -82,7 +83,7 @@ func newestFirst(a, b *store.Ledger) int {
 }
 
 // Beginning returns the requests whose IDs start with the given hexadecimal digits.
-func (l *ledger) Beginning(ctx context.Context, digits string) (found []Kept, err error) {
+func (l *requestQueue) Beginning(ctx context.Context, digits string) (found []Kept, err error) {
 	whole, err := hex.DecodeString(digits[:len(digits)/2*2])
 	if err != nil {
 		return nil, err
@@ -90,14 +91,14 @@ func (l *ledger) Beginning(ctx context.Context, digits string) (found []Kept, er
 	rows, err := l.store.LedgerBeginning(ctx, whole)
 	for i := range rows {
 		if strings.HasPrefix(IDText(rows[i].ID), strings.ToLower(digits)) {
-			found = append(found, l.present(&rows[i]))
+			found = append(found, l.withWaitReason(&rows[i]))
 		}
 	}
 	return found, err
 }
 
 // Await waits until a request has finished or ctx ends.
-func (l *ledger) Await(ctx context.Context, id store.RequestID) {
+func (l *requestQueue) Await(ctx context.Context, id store.RequestID) {
 	for {
 		l.mu.Lock()
 		open, changed := l.rows[id] != nil, l.changed
@@ -114,7 +115,7 @@ func (l *ledger) Await(ctx context.Context, id store.RequestID) {
 }
 
 // OpenFor returns the unfinished requests that are addressed to a path at or below a mount point.
-func (l *ledger) OpenFor(point model.Path) []*Kept {
+func (l *requestQueue) OpenFor(point model.Path) []*Kept {
 	return slices.DeleteFunc(l.OpenBehind(nil), func(k *Kept) bool {
 		path, err := model.ParsePath(k.Path)
 		return err != nil || !point.Contains(path)

@@ -12,9 +12,9 @@ import (
 	"banyan/store"
 )
 
-// pass relays a peer's request, and records it and the owner's response. It continues if the peer
+// relay relays a peer's request, and records it and the owner's response. It continues if the peer
 // disconnects, so that this node learns the outcome.
-func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Response, error) {
+func (l *requestQueue) relay(ctx context.Context, who access.Principal, q *Request) (Response, error) {
 	known, there, err := l.Row(ctx, q.ID)
 	if err != nil {
 		return Response{Fate: model.FatePending}, err
@@ -22,20 +22,23 @@ func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Re
 	if there && (known.Role != store.RolePassed || known.Link != who.Link) {
 		return Response{}, model.RequestIDReusedError()
 	}
+
 	if q.Look {
-		h, response := l.sendOnce(ctx, who, q)
+		attempt, response := l.sendOnce(ctx, who, q)
 		if there {
-			l.recordRelayed(ctx, known.Ledger, h)
+			l.recordRelayed(ctx, known.Ledger, attempt)
 		}
-		return l.relayResponse(h, response, true)
+		return l.relayResponse(attempt, response, true)
 	}
-	if err := l.judge(ctx, who, q); err != nil {
+
+	if err := l.validate(ctx, who, q); err != nil {
 		if err = l.temporaryIfStale(err, &attemptResult{}, q); !isPermanent(err) {
 			return Response{Fate: model.FatePending}, err
 		}
-		l.router.refused(ctx, who, q, err)
+		l.router.auditRefusal(ctx, who, q, err)
 		return Response{}, err
 	}
+
 	row := l.RowOf(who, q, store.RolePassed, model.FateSent)
 	if there {
 		row.Made = known.Made
@@ -43,47 +46,50 @@ func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Re
 		row.Via = known.Via
 	}
 	row.Attempts++
-	if err := l.room(&row); err != nil && !there {
+	if err := l.checkCapacity(&row); err != nil && !there {
 		return Response{Fate: model.FatePending}, err
 	}
 	if err := l.Put(ctx, row); err != nil {
 		return Response{Fate: model.FatePending}, err
 	}
 	l.Reached("passed")
-	h, response := l.sendOnce(context.WithoutCancel(ctx), who, q)
-	l.recordRelayed(ctx, row, h)
-	return l.relayResponse(h, response, false)
+
+	attempt, response := l.sendOnce(context.WithoutCancel(ctx), who, q)
+	l.recordRelayed(ctx, row, attempt)
+	return l.relayResponse(attempt, response, false)
 }
 
 // recordRelayed records the result of relaying a request.
-func (l *ledger) recordRelayed(ctx context.Context, row store.Ledger, h *attemptResult) {
-	fate := h.fate
+func (l *requestQueue) recordRelayed(ctx context.Context, row store.Ledger, attempt *attemptResult) {
+	fate := attempt.fate
 	switch {
-	case fate == model.FateNone && h.err == nil:
+	case fate == model.FateNone && attempt.err == nil:
 		fate = model.FateDone
-	case fate == model.FateNone && !h.handed:
+	case fate == model.FateNone && !attempt.leftNode:
 		fate = model.FatePending
-	case fate == model.FateNone && isPermanent(h.err) && !h.broken:
+	case fate == model.FateNone && isPermanent(attempt.err) && !attempt.broken:
 		fate = model.FateFailed
 	case fate == model.FateNone:
 		fate = model.FateSent
 	}
+
 	now, there, err := l.Row(ctx, row.ID)
 	if err != nil && !fate.Ended() { // do not risk overwriting a final outcome
 		l.log.Warn("the outcome of a relayed request could not be read", "request", IDText(row.ID), "error", err)
 		return
 	}
 	nothingNew := now.Fate == fate || now.Fate.Ended() && !fate.Ended()
-	ownerNotAsked := fate == model.FatePending && h.owner.IsZero() && h.handed
+	ownerNotAsked := fate == model.FatePending && attempt.owner.IsZero() && attempt.leftNode
 	if there && nothingNew || ownerNotAsked {
 		return
 	}
+
 	row.Fate, row.Since, row.Problem = fate, model.TimeOf(l.now()), nil
 	if fate.Ended() && fate != model.FateDone {
-		row.Problem = problemBytes(h.err)
+		row.Problem = problemBytes(attempt.err)
 	}
-	if len(h.via) > 0 {
-		row.Via = h.via
+	if len(attempt.via) > 0 {
+		row.Via = attempt.via
 	}
 	if err := l.Put(ctx, row); err != nil {
 		l.log.Warn("the outcome of a relayed request could not be stored", "request", IDText(row.ID), "fate", fate, "error", err)
@@ -92,24 +98,24 @@ func (l *ledger) recordRelayed(ctx context.Context, row store.Ledger, h *attempt
 
 // relayResponse builds the response to the previous node: the outcome if it is known, otherwise whether
 // the request left this node.
-func (l *ledger) relayResponse(h *attemptResult, r Response, look bool) (Response, error) {
-	r.Fate, r.Owner = h.fate, h.owner
+func (l *requestQueue) relayResponse(attempt *attemptResult, r Response, look bool) (Response, error) {
+	r.Fate, r.Owner = attempt.fate, attempt.owner
 	switch {
-	case r.Fate != model.FateNone || h.err == nil:
-	case h.broken && look && model.KindOf(h.err) == model.KindUnsupported:
+	case r.Fate != model.FateNone || attempt.err == nil:
+	case attempt.broken && look && model.KindOf(attempt.err) == model.KindUnsupported:
 		r.Old = true
-	case !h.handed && isPermanent(h.err):
-	case !h.handed || look:
+	case !attempt.leftNode && isPermanent(attempt.err):
+	case !attempt.leftNode || look:
 		r.Fate = model.FatePending
-	case !isPermanent(h.err):
+	case !isPermanent(attempt.err):
 		r.Fate = model.FateSent
 	}
-	return r, h.err
+	return r, attempt.err
 }
 
 // AccountOf identifies whose rights a request is resent with: the user's, or those of the token
 // that made it. It uses IDs, because a new user may get the name of a removed one.
-func (l *ledger) AccountOf(ctx context.Context, who access.Principal) (string, error) {
+func (l *requestQueue) AccountOf(ctx context.Context, who access.Principal) (string, error) {
 	c, enabled := auth.EnabledUser(l.tree, who.Chain.Person.Name)
 	if !enabled {
 		return "", model.Errorf(model.KindDenied, "denied by %s: there is no user %s", l.router.node, who.Chain.Person.Name)
@@ -119,7 +125,7 @@ func (l *ledger) AccountOf(ctx context.Context, who access.Principal) (string, e
 }
 
 // IsOf reports whether a request belongs to the user who now has this name.
-func (l *ledger) IsOf(row *store.Ledger, name string) bool {
+func (l *requestQueue) IsOf(row *store.Ledger, name string) bool {
 	user, _, _ := strings.Cut(row.Account, " ")
 	c, enabled := auth.EnabledUser(l.tree, name)
 	sameName := row.Link == "" && row.Person == name
@@ -127,7 +133,7 @@ func (l *ledger) IsOf(row *store.Ledger, name string) bool {
 }
 
 // PrincipalOf returns the author of a request, with their current rights.
-func (l *ledger) PrincipalOf(ctx context.Context, row *store.Ledger) (access.Principal, error) {
+func (l *requestQueue) PrincipalOf(ctx context.Context, row *store.Ledger) (access.Principal, error) {
 	who := auth.Principal(row.Person, l.router.node)
 	c, enabled := auth.EnabledUser(l.tree, row.Person)
 	if !enabled {
@@ -159,4 +165,5 @@ func asError(err error) *model.Error {
 	return &model.Error{Kind: model.KindOf(err), Err: err}
 }
 
+// IDText formats a request ID in hexadecimal.
 func IDText(id store.RequestID) string { return hex.EncodeToString(id[:]) }

@@ -23,14 +23,15 @@ const (
 var resendBackoff = backoff.Policy{First: 500 * time.Millisecond, Max: 30 * time.Second}
 
 // Run resends the requests that originate here and sweeps the queue, until ctx ends.
-func (l *ledger) Run(ctx context.Context) error {
-	if err := l.restarted(ctx); err != nil {
+func (l *requestQueue) Run(ctx context.Context) error {
+	if err := l.recoverInterrupted(ctx); err != nil {
 		return err
 	}
+
 	var work sync.WaitGroup
 	slots := make(chan struct{}, maxConcurrentSends)
 	l.mu.Lock()
-	l.startSending = func(id store.RequestID) { work.Go(func() { l.follow(ctx, id, slots) }) }
+	l.startSending = func(id store.RequestID) { work.Go(func() { l.resendLoop(ctx, id, slots) }) }
 	var open []store.RequestID
 	for id, k := range l.rows {
 		if k.Role == store.RoleMade {
@@ -41,7 +42,8 @@ func (l *ledger) Run(ctx context.Context) error {
 	for _, id := range open {
 		l.startSending(id)
 	}
-	ticker := time.NewTicker(ledgerSweep)
+
+	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
 	for {
 		l.Sweep(ctx)
@@ -57,8 +59,8 @@ func (l *ledger) Run(ctx context.Context) error {
 	}
 }
 
-// follow resends a request until it has finished.
-func (l *ledger) follow(ctx context.Context, id store.RequestID, slots chan struct{}) {
+// resendLoop resends a request until it has finished.
+func (l *requestQueue) resendLoop(ctx context.Context, id store.RequestID, slots chan struct{}) {
 	for failures := 1; ; failures++ {
 		select {
 		case slots <- struct{}{}:
@@ -73,7 +75,7 @@ func (l *ledger) follow(ctx context.Context, id store.RequestID, slots chan stru
 			return
 		}
 		path, _ := model.ParsePath(k.Path)
-		l.rest(ctx, &k, path, k.waitAfter(began, model.TimeOf(l.now()), resendBackoff.Delay(failures)))
+		l.waitBeforeResend(ctx, &k, path, k.waitAfter(began, model.TimeOf(l.now()), resendBackoff.Delay(failures)))
 	}
 }
 
@@ -86,8 +88,8 @@ func (k *Kept) waitAfter(began, now model.Time, wait time.Duration) time.Duratio
 	return min(wait, time.Duration(max(0, k.Until-now))+time.Millisecond)
 }
 
-// rest waits until the time is up, the request has finished, or its path is no longer stale.
-func (l *ledger) rest(ctx context.Context, k *Kept, path model.Path, wait time.Duration) {
+// waitBeforeResend waits until the time is up, the request has finished, or its path is no longer stale.
+func (l *requestQueue) waitBeforeResend(ctx context.Context, k *Kept, path model.Path, wait time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	go func() { // it may be cancelled meanwhile
@@ -103,55 +105,58 @@ func (l *ledger) rest(ctx context.Context, k *Kept, path model.Path, wait time.D
 }
 
 // Try looks up a request's outcome, and sends it if it is not done.
-func (l *ledger) Try(ctx context.Context, id store.RequestID) {
+func (l *requestQueue) Try(ctx context.Context, id store.RequestID) {
 	k, open := l.OpenRow(id)
 	if !open || ctx.Err() != nil {
 		return
 	}
-	c := sendState{fate: k.Fate, doubt: k.Doubt, owner: k.Owner, attempts: k.Attempts}
+	state := sendState{fate: k.Fate, doubt: k.Doubt, owner: k.Owner, attempts: k.Attempts}
 	if k.Until <= model.TimeOf(l.now()) {
-		l.settle(ctx, &k, c.over(), actionEnd, &attemptResult{err: l.endOf(&k)})
+		l.recordAttempt(ctx, &k, state.afterDeadline(), actionEnd, &attemptResult{err: l.deadlineError(&k)})
 		return
 	}
-	who, q, err := l.again(ctx, &k.Ledger)
+
+	who, q, err := l.loadForResend(ctx, &k.Ledger)
 	if err != nil {
-		c, next := c.looked(&attemptResult{err: err})
-		l.settle(ctx, &k, c, next, &attemptResult{err: err})
+		state, next := state.afterLookup(&attemptResult{err: err})
+		l.recordAttempt(ctx, &k, state, next, &attemptResult{err: err})
 		return
 	}
+
 	look := q
 	look.Look = true
-	h, response := l.sendOnce(ctx, who, &look)
-	c, next := c.looked(h)
+	attempt, response := l.sendOnce(ctx, who, &look)
+	state, next := state.afterLookup(attempt)
 	if next == actionSend {
-		c = c.sending()
+		state = state.beforeSend()
 		row := k.Ledger
-		row.Fate, row.Doubt = c.fate, true
+		row.Fate, row.Doubt = state.fate, true
 		row.Since = model.TimeOf(l.now())
-		row.Owner, row.Attempts = c.owner, c.attempts
-		if !l.advance(ctx, &row) {
+		row.Owner, row.Attempts = state.owner, state.attempts
+		if !l.recordSending(ctx, &row) {
 			return
 		}
 		k.Ledger = row
 		l.Reached("sent")
-		q.Owner, q.Attempt = c.owner, c.attempts-1
-		h, response = l.sendOnce(ctx, who, &q)
+		q.Owner, q.Attempt = state.owner, state.attempts-1
+		attempt, response = l.sendOnce(ctx, who, &q)
 		l.Reached("answered")
-		c, next = c.sent(h)
+		state, next = state.afterSend(attempt)
 	}
-	if next == actionEnd && c.fate == model.FateDone { // also after a lookup, since the original response may have been lost
-		k.Result = l.resultOf(id, &response)
+
+	if next == actionEnd && state.fate == model.FateDone { // also after a lookup, since the original response may have been lost
+		k.Result = l.encodeResult(id, &response)
 		audited := queuedRow(&k.Ledger, "")
 		audited.What = audit.Text(l.router.auditWhat(&q))
-		h.confirmed = confirmRows(audited, response.Command)
+		attempt.confirmed = confirmRows(audited, response.Command)
 		l.router.followUp(ctx, who, &look, response.Command)
 	}
-	l.settle(ctx, &k, c, next, h)
+	l.recordAttempt(ctx, &k, state, next, attempt)
 }
 
-// endOf returns the error of a request whose deadline has passed, with the last obstacle as its
+// deadlineError returns the error of a request whose deadline has passed, with the last obstacle as its
 // cause.
-func (l *ledger) endOf(k *Kept) error {
+func (l *requestQueue) deadlineError(k *Kept) error {
 	fate := model.FateExpired
 	if k.Doubt {
 		fate = model.FateUnknown
@@ -163,95 +168,98 @@ func (l *ledger) endOf(k *Kept) error {
 	return e
 }
 
-// open reports whether a request is still unfinished; it may have ended during a lookup.
-func (l *ledger) open(id store.RequestID) bool {
+// isOpen reports whether a request is still unfinished; it may have ended during a lookup.
+func (l *requestQueue) isOpen(id store.RequestID) bool {
 	_, open := l.OpenRow(id)
 	return open
 }
 
-// again returns a queued request and its author, with their current rights.
-func (l *ledger) again(ctx context.Context, row *store.Ledger) (access.Principal, Request, error) {
+// loadForResend returns a queued request and its author, with their current rights.
+func (l *requestQueue) loadForResend(ctx context.Context, row *store.Ledger) (access.Principal, Request, error) {
 	who, err := l.PrincipalOf(ctx, row)
 	if err != nil {
 		return who, Request{}, err
 	}
-	q, err := l.request(ctx, row)
+	q, err := l.decodeRequest(ctx, row)
 	return who, q, err
 }
 
 // sendOnce authorizes a request again, forwards it to the next node, and returns the result.
-func (l *ledger) sendOnce(ctx context.Context, who access.Principal, q *Request) (*attemptResult, Response) {
+func (l *requestQueue) sendOnce(ctx context.Context, who access.Principal, q *Request) (*attemptResult, Response) {
 	left := min(AttemptTime, time.Duration(q.Until-model.TimeOf(l.now()))+time.Second)
 	ctx, cancel := context.WithTimeout(auth.WithCaller(ctx, auth.Caller{Principal: who, From: "kept request"}), left)
 	defer cancel()
-	h := &attemptResult{}
-	q.attemptResult = h
+	attempt := &attemptResult{}
+	q.attemptResult = attempt
 	response, err := l.router.executeWithRetry(ctx, who, q)
 	if err != nil {
-		h.err = l.router.located(l.temporaryIfStale(err, h, q), q)
+		attempt.err = l.router.locatedError(l.temporaryIfStale(err, attempt, q), q)
 	}
-	return h, response
+	return attempt, response
 }
 
 // temporaryIfStale makes a not-found error temporary while the mount has not recovered from an outage or a
 // restart: its newest contexts may not have been on disk.
-func (l *ledger) temporaryIfStale(err error, h *attemptResult, q *Request) error {
+func (l *requestQueue) temporaryIfStale(err error, attempt *attemptResult, q *Request) error {
 	_, stale := l.tree.Staleness(q.Path)
-	missingHere := model.KindOf(err) == model.KindNotFound && !h.handed
+	missingHere := model.KindOf(err) == model.KindNotFound && !attempt.leftNode
 	if !missingHere || !stale && l.router.Forward.Mounted(q.Path) {
 		return err
 	}
 	return model.Errorf(model.KindUnavailable, "the mount has not reconnected yet")
 }
 
-// advance records that a request is about to be sent, unless it has finished meanwhile.
-func (l *ledger) advance(ctx context.Context, row *store.Ledger) bool {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	return l.open(row.ID) && l.Put(ctx, *row) == nil
+// recordSending records that a request is about to be sent, unless it has finished meanwhile.
+func (l *requestQueue) recordSending(ctx context.Context, row *store.Ledger) bool {
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
+	return l.isOpen(row.ID) && l.Put(ctx, *row) == nil
 }
 
-// settle records the result of an attempt. If only the reason for waiting has changed, it updates
+// recordAttempt records the result of an attempt. If only the reason for waiting has changed, it updates
 // memory and not the disk.
-func (l *ledger) settle(ctx context.Context, k *Kept, c sendState, next nextAction, h *attemptResult) {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	if !l.open(k.ID) {
+func (l *requestQueue) recordAttempt(ctx context.Context, k *Kept, state sendState, next nextAction, attempt *attemptResult) {
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
+	if !l.isOpen(k.ID) {
 		return
 	}
+
 	row := k.Ledger
-	if c.fate != row.Fate {
-		row.Fate, row.Since = c.fate, model.TimeOf(l.now())
+	if state.fate != row.Fate {
+		row.Fate, row.Since = state.fate, model.TimeOf(l.now())
 	}
-	row.Doubt, row.Owner = c.doubt, c.owner
-	if len(h.via) > 0 {
-		row.Via = h.via
+	row.Doubt, row.Owner = state.doubt, state.owner
+	if len(attempt.via) > 0 {
+		row.Via = attempt.via
 	}
 	var waits *model.Error
-	if h.err != nil {
-		waits = asError(h.err)
+	if attempt.err != nil {
+		waits = asError(attempt.err)
 	}
+
 	if next != actionEnd {
 		if row.Fate == k.Fate && row.Doubt == k.Doubt {
-			l.show(&row, waits)
+			l.cacheRow(&row, waits)
 			return
 		}
 		if err := l.Put(ctx, row); err == nil {
-			l.show(&row, waits)
+			l.cacheRow(&row, waits)
 		}
 		return
 	}
+
 	row.Doubt, row.Result = false, k.Result
 	if row.Fate != model.FateDone {
-		row.Problem = problemBytes(h.err)
+		row.Problem = problemBytes(attempt.err)
 	}
-	if err := l.Put(ctx, row, append(h.confirmed, l.endRows(&row)...)...); err != nil {
+	if err := l.Put(ctx, row, append(attempt.confirmed, l.endRows(&row)...)...); err != nil {
 		l.log.Warn("the outcome of a request could not be stored; retrying", "request", IDText(row.ID), "fate", row.Fate, "error", err)
 	}
 }
 
 // endRows returns the audit rows for the outcome of a request that originates here.
-func (l *ledger) endRows(row *store.Ledger) []store.Change {
+func (l *requestQueue) endRows(row *store.Ledger) []store.Change {
 	outcome := row.Fate.String()
 	if problem := ProblemOfRow(row); problem != nil && row.Fate != model.FateDone {
 		outcome += ": " + problem.Kind.String() + ": " + problem.Error()
@@ -259,6 +267,7 @@ func (l *ledger) endRows(row *store.Ledger) []store.Change {
 	return audit.AuditChanges(queuedRow(row, outcome))
 }
 
+// queuedRow returns the audit row for a queued request.
 func queuedRow(row *store.Ledger, outcome string) store.Audit {
 	return store.Audit{
 		Who: row.Who, From: "kept request", Operation: row.Operation, Path: row.Path, Name: row.Name, Outcome: audit.Text(outcome), Request: row.ID,

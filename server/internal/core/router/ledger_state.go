@@ -12,22 +12,22 @@ import (
 // The request is then addressed to the owner's epoch that has just reported it as not done. So at
 // most one send takes effect, and an uncertain outcome is known to be uncertain.
 type sendState struct {
-	fate     model.Fate
-	doubt    bool           // an earlier send may have taken effect
-	owner    model.Position // the owner's latest revision when it last reported the request as not done
-	attempts uint32         // number of sends
-	old      bool           // an older node on the path has no lookups, so the owner deduplicates by ID alone
-	before   bool           // the value of doubt before the current send
+	fate            model.Fate
+	doubt           bool           // an earlier send may have taken effect
+	owner           model.Position // the owner's latest revision when it last reported the request as not done
+	attempts        uint32         // number of sends
+	old             bool           // an older node on the path has no lookups, so the owner deduplicates by ID alone
+	doubtBeforeSend bool           // the value of doubt before the current send
 }
 
 // attemptResult is the result of a lookup or a send.
 type attemptResult struct {
-	fate   model.Fate     // outcome reported by the owner, or by a node that could not reach it; none if unreported
-	owner  model.Position // the revision at which the owner reported it as not done
-	handed bool           // the request left this node
-	broken bool           // it left this node, and the connection failed before a response
-	via    []string
-	err    error
+	fate     model.Fate     // outcome reported by the owner, or by a node that could not reach it; none if unreported
+	owner    model.Position // the revision at which the owner reported it as not done
+	leftNode bool           // the request left this node
+	broken   bool           // it left this node, and the connection failed before a response
+	via      []string
+	err      error
 
 	confirmed []store.Change // the audit row of a command's outcome
 }
@@ -41,68 +41,68 @@ const (
 	actionEnd                    // the outcome is known
 )
 
-// looked is the transition after a lookup.
-func (c sendState) looked(h *attemptResult) (sendState, nextAction) {
+// afterLookup is the transition after a lookup.
+func (c sendState) afterLookup(attempt *attemptResult) (sendState, nextAction) {
 	switch {
-	case h.fate.Ended():
-		return c.end(h.fate)
-	case h.fate == model.FateStarted:
+	case attempt.fate.Ended():
+		return c.end(attempt.fate)
+	case attempt.fate == model.FateStarted:
 		c.fate, c.doubt = model.FateStarted, true
 		return c, actionWait
-	case h.fate == model.FatePending && !h.owner.IsZero():
-		c.owner, c.doubt = h.owner, false
+	case attempt.fate == model.FatePending && !attempt.owner.IsZero():
+		c.owner, c.doubt = attempt.owner, false
 		return c, actionSend
-	case h.broken && model.KindOf(h.err) == model.KindUnsupported:
+	case attempt.broken && model.KindOf(attempt.err) == model.KindUnsupported:
 		c.old = true
 		return c, actionSend
-	case h.fate == model.FateNone && isPermanent(h.err):
-		return c.refused()
+	case attempt.fate == model.FateNone && isPermanent(attempt.err):
+		return c.afterRefusal()
 	}
-	return c.waits(), actionWait
+	return c.waiting(), actionWait
 }
 
-// sending is the transition before a send.
-func (c sendState) sending() sendState {
-	c.before, c.doubt, c.fate = c.doubt, true, model.FateSent
+// beforeSend is the transition before a send.
+func (c sendState) beforeSend() sendState {
+	c.doubtBeforeSend, c.doubt, c.fate = c.doubt, true, model.FateSent
 	c.attempts++
 	return c
 }
 
-// sent is the transition after a send.
-func (c sendState) sent(h *attemptResult) (sendState, nextAction) {
+// afterSend is the transition after a send.
+func (c sendState) afterSend(attempt *attemptResult) (sendState, nextAction) {
 	switch {
-	case h.fate.Ended():
-		return c.end(h.fate)
-	case h.fate == model.FatePending && !h.owner.IsZero():
-		c.owner, c.doubt = h.owner, false // the owner has restarted, and has not run it
-		return c.waits(), actionWait
-	case h.fate == model.FatePending || !h.handed && !isPermanent(h.err):
-		c.doubt = c.before // it did not reach the owner
-		return c.waits(), actionWait
-	case h.fate == model.FateStarted:
+	case attempt.fate.Ended():
+		return c.end(attempt.fate)
+	case attempt.fate == model.FatePending && !attempt.owner.IsZero():
+		c.owner, c.doubt = attempt.owner, false // the owner has restarted, and has not run it
+		return c.waiting(), actionWait
+	case attempt.fate == model.FatePending || !attempt.leftNode && !isPermanent(attempt.err):
+		c.doubt = c.doubtBeforeSend // it did not reach the owner
+		return c.waiting(), actionWait
+	case attempt.fate == model.FateStarted:
 		c.fate = model.FateStarted
 		return c, actionWait
-	case h.fate == model.FateNone && h.err == nil:
+	case attempt.fate == model.FateNone && attempt.err == nil:
 		return c.end(model.FateDone) // an older node reports no outcome
-	case h.fate == model.FateNone && isPermanent(h.err):
-		c.doubt = c.before
-		return c.refused()
+	case attempt.fate == model.FateNone && isPermanent(attempt.err):
+		c.doubt = c.doubtBeforeSend
+		return c.afterRefusal()
 	}
 	c.fate = model.FateSent
 	return c, actionWait
 }
 
-// refused is the transition after a node on the path refused the request. That says nothing about
+// afterRefusal is the transition after a node on the path refused the request. That says nothing about
 // earlier sends.
-func (c sendState) refused() (sendState, nextAction) {
+func (c sendState) afterRefusal() (sendState, nextAction) {
 	if c.doubt {
 		return c.end(model.FateUnknown)
 	}
 	return c.end(model.FateFailed)
 }
 
-// over is the transition when the deadline passes or the request is abandoned.
-func (c sendState) over() sendState {
+// afterDeadline is the transition when the deadline passes or the request is abandoned.
+func (c sendState) afterDeadline() sendState {
 	c, _ = c.end(model.FateExpired)
 	if c.doubt {
 		c.fate = model.FateUnknown
@@ -110,7 +110,9 @@ func (c sendState) over() sendState {
 	return c
 }
 
-func (c sendState) waits() sendState {
+// waiting sets the outcome of a request that waits for its next attempt: sent if an earlier send
+// may have taken effect, and otherwise pending.
+func (c sendState) waiting() sendState {
 	c.fate = model.FatePending
 	if c.doubt {
 		c.fate = model.FateSent

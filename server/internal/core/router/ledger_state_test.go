@@ -67,15 +67,15 @@ func (w *courseWorld) holds(p model.Position) bool {
 func (w *courseWorld) atOwner(owner model.Position, look bool) *attemptResult {
 	switch {
 	case w.owner.done:
-		return &attemptResult{fate: model.FateDone, handed: true}
+		return &attemptResult{fate: model.FateDone, leftNode: true}
 	case w.owner.started:
-		return &attemptResult{fate: model.FateUnknown, handed: true}
+		return &attemptResult{fate: model.FateUnknown, leftNode: true}
 	case !owner.IsZero() && !w.holds(owner):
-		return &attemptResult{fate: model.FateUnknown, handed: true}
+		return &attemptResult{fate: model.FateUnknown, leftNode: true}
 	case look || !w.old && owner.Epoch.Random != w.owner.epoch:
-		return &attemptResult{fate: model.FatePending, owner: w.position(), handed: true}
+		return &attemptResult{fate: model.FatePending, owner: w.position(), leftNode: true}
 	case w.denies:
-		return &attemptResult{fate: model.FateFailed, err: model.Errorf(model.KindDenied, "no"), handed: true}
+		return &attemptResult{fate: model.FateFailed, err: model.Errorf(model.KindDenied, "no"), leftNode: true}
 	}
 	w.owner.started, w.owner.revision = true, w.owner.revision+1
 	if w.random.IntN(6) == 0 { // killed before the effect
@@ -88,11 +88,11 @@ func (w *courseWorld) atOwner(owner model.Position, look bool) *attemptResult {
 		return lost()
 	}
 	w.owner.done, w.owner.revision = true, w.owner.revision+1
-	return &attemptResult{fate: model.FateDone, handed: true}
+	return &attemptResult{fate: model.FateDone, leftNode: true}
 }
 
 func lost() *attemptResult {
-	return &attemptResult{handed: true, broken: true, err: model.Errorf(model.KindUnavailable, "the connection ended")}
+	return &attemptResult{leftNode: true, broken: true, err: model.Errorf(model.KindUnavailable, "the connection ended")}
 }
 
 // over the network: there, lost on the way, refused or lost on the way back.
@@ -101,15 +101,15 @@ func (w *courseWorld) over(owner model.Position, look bool) *attemptResult {
 	case 0:
 		return &attemptResult{err: model.Errorf(model.KindUnavailable, "the link is down")}
 	case 1:
-		return &attemptResult{fate: model.FatePending, handed: true, err: model.Errorf(model.KindUnavailable, "the next link is down")}
+		return &attemptResult{fate: model.FatePending, leftNode: true, err: model.Errorf(model.KindUnavailable, "the next link is down")}
 	case 2:
 		return lost()
 	}
 	if w.refuse {
-		return &attemptResult{handed: true, err: model.Errorf(model.KindDenied, "denied on the way")}
+		return &attemptResult{leftNode: true, err: model.Errorf(model.KindDenied, "denied on the way")}
 	}
 	if w.old && look {
-		return &attemptResult{handed: true, broken: true, err: model.Errorf(model.KindUnsupported, "unknown method")}
+		return &attemptResult{leftNode: true, broken: true, err: model.Errorf(model.KindUnsupported, "unknown method")}
 	}
 	answer := w.atOwner(owner, look)
 	if w.old {
@@ -162,7 +162,7 @@ func TestCourses(t *testing.T) {
 		for !c.fate.Ended() {
 			patience--
 			if patience < 0 {
-				c = c.over()
+				c = c.afterDeadline()
 				break
 			}
 			c = w.disturb(c)
@@ -191,13 +191,13 @@ func TestCourses(t *testing.T) {
 	}
 }
 
-// walkOn is one try, as ledger.try makes it.
+// walkOn is one try, as requestQueue.Try makes it.
 func walkOn(w *courseWorld, c sendState) sendState {
-	c, next := c.looked(w.over(c.owner, true))
+	c, next := c.afterLookup(w.over(c.owner, true))
 	if next != actionSend {
 		return w.keep(c, next)
 	}
-	c = c.sending()
+	c = c.beforeSend()
 	w.disk = c
 	if w.random.IntN(8) == 0 {
 		return c // killed before it was sent
@@ -205,7 +205,7 @@ func walkOn(w *courseWorld, c sendState) sendState {
 	if c = w.disturb(c); c.fate != model.FateSent {
 		return c
 	}
-	c, next = c.sent(w.over(c.owner, false))
+	c, next = c.afterSend(w.over(c.owner, false))
 	if w.random.IntN(8) == 0 {
 		return w.disk // killed before the answer was kept
 	}

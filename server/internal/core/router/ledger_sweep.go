@@ -9,18 +9,19 @@ import (
 )
 
 // Sweep ends relayed and owned requests whose deadline has passed, and deletes old finished ones.
-func (l *ledger) Sweep(ctx context.Context) {
+func (l *requestQueue) Sweep(ctx context.Context) {
 	now := model.TimeOf(l.now())
-	var over []store.Ledger
+	var overdue []store.Ledger
 	l.mu.Lock()
 	for id, k := range l.rows {
-		if k.Role != store.RoleMade && k.Until+model.Time(AttemptTime) < now && !l.doing[id] {
-			over = append(over, k.Ledger)
+		if k.Role != store.RoleMade && k.Until+model.Time(AttemptTime) < now && !l.running[id] {
+			overdue = append(overdue, k.Ledger)
 		}
 	}
 	l.mu.Unlock()
-	for i := range over {
-		row := over[i]
+
+	for i := range overdue {
+		row := overdue[i]
 		known, err := l.router.stored(ctx, row.ID)
 		if err != nil {
 			continue // try again at the next sweep
@@ -37,19 +38,21 @@ func (l *ledger) Sweep(ctx context.Context) {
 			l.log.Warn("the outcome of a request could not be stored", "request", IDText(row.ID), "error", err)
 		}
 	}
-	if err := l.forget(ctx, now); err != nil && ctx.Err() == nil {
+
+	if err := l.deleteOld(ctx, now); err != nil && ctx.Err() == nil {
 		l.log.Warn("old requests could not be deleted", "error", err)
 	}
 }
 
-// forget deletes requests that finished long ago, and the oldest ones beyond the limits.
-func (l *ledger) forget(ctx context.Context, now model.Time) error {
-	since := model.TimeOf(l.store.Cutoff(now.Std(), ledgerMemory))
+// deleteOld deletes requests that finished long ago, and the oldest ones beyond the limits.
+func (l *requestQueue) deleteOld(ctx context.Context, now model.Time) error {
+	since := model.TimeOf(l.store.Cutoff(now.Std(), queueRetention))
 	now = l.store.RequestsCutoff(now)
 	gone, err := l.store.LedgerSurplus(ctx, store.LedgerBounds{Since: since, Most: MostLedger, MostOfLink: MostLedgerOf})
 	if err != nil {
 		return err
 	}
+
 	changes, err := l.router.expiredProgress(ctx, now)
 	if err != nil {
 		return err

@@ -43,14 +43,15 @@ func New(cfg Config) *Router {
 		Commits: cfg.Commits, pulse: cfg.Commits.Pulse, Now: cfg.Now, audit: cfg.Audit, log: cfg.Log.Named("router"), sealer: cfg.Sealer,
 		gate: cfg.Gate, authors: cfg.Authors, locks: &requestLocks{}, followUps: newFollowUps(),
 	}
-	r.Ledger = &ledger{
+	r.Ledger = &requestQueue{
 		router: r, store: cfg.Store, tree: cfg.Tree, tokens: cfg.Auth.Tokens, now: cfg.Now, log: cfg.Log.Named("requests"), Reached: cfg.Reached,
-		rows: map[store.RequestID]*Kept{}, changed: make(chan struct{}), doing: map[store.RequestID]bool{},
+		rows: map[store.RequestID]*Kept{}, changed: make(chan struct{}), running: map[store.RequestID]bool{},
 	}
 	return r
 }
 
-// Connect gives the router its way to other nodes. Links need the router, so they are made after it.
+// Connect sets how the router reaches other nodes. It is separate from New because links need the
+// router, and so are created after it.
 func (r *Router) Connect(forward Forwarder, explainer Explainer) {
 	r.Forward, r.explainer = forward, explainer
 }

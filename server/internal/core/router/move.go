@@ -15,14 +15,14 @@ import (
 
 // move validates a move, which is the only edit of its batch. It needs the rights to remove each
 // context at its old path and to create it at the new one, and to set the path of each mount.
-func (b *batch) move(ctx context.Context, one *Request, e *Edit) error {
+func (b *batch) move(ctx context.Context, request *Request, e *Edit) error {
 	r := b.router
 	if len(b.q.Edits) > 1 {
 		return model.Errorf(model.KindInvalid, "a move cannot be combined with other edits")
 	}
 
 	mounts := r.mountsWithin(e.Path)
-	if _, err := r.Look(b.who, one.Op.String(), one.address()); err != nil && len(mounts) == 0 {
+	if _, err := r.Look(b.who, request.Op.String(), request.address()); err != nil && len(mounts) == 0 {
 		return b.noContext(e.Path, err)
 	}
 
@@ -39,11 +39,11 @@ func (b *batch) move(ctx context.Context, one *Request, e *Edit) error {
 	hasOwnRoot := len(own) > 0 && own[0].Path == e.Path
 	var err error
 	if len(mounts) == 0 || hasOwnRoot {
-		err = b.moveContext(ctx, one, own)
+		err = b.moveContext(ctx, request, own)
 	} else {
-		err = b.checkMountsOnly(one, own)
+		err = b.checkMountsOnly(request, own)
 	}
-	if err != nil || b.away {
+	if err != nil || b.remote {
 		return err
 	}
 
@@ -54,29 +54,29 @@ func (b *batch) move(ctx context.Context, one *Request, e *Edit) error {
 }
 
 // moveContext validates the move of a context, with the node's own contexts at and below its path.
-func (b *batch) moveContext(ctx context.Context, one *Request, own []tree.Context) error {
+func (b *batch) moveContext(ctx context.Context, request *Request, own []tree.Context) error {
 	r, to := b.router, b.moved.To
-	c, err := r.Look(b.who, one.Op.String(), one.address())
+	c, err := r.Look(b.who, request.Op.String(), request.address())
 	if err != nil {
 		return err
 	}
-	if err := r.mayRemove(b.who, one, &c); err != nil {
+	if err := r.mayRemove(b.who, request, &c); err != nil {
 		return err
 	}
-	if err := r.checkDestination(b.who, &c, to); err != nil || b.away {
+	if err := r.checkDestination(b.who, &c, to); err != nil || b.remote {
 		return err
 	}
 	if err := isolation.AdmitMove(r.tree, c.Path, to); err != nil {
 		return err
 	}
-	if err := expect(&c, one.Expected); err != nil {
+	if err := checkRevision(&c, request.Expected); err != nil {
 		return err
 	}
 	if _, part := r.part(&c); part {
 		return model.Errorf(model.KindUnsupported, "it is part of a device, and moves only with it")
 	}
 
-	if slices.ContainsFunc(own, func(below tree.Context) bool { return r.mayRemove(b.who, one, &below) != nil }) {
+	if slices.ContainsFunc(own, func(below tree.Context) bool { return r.mayRemove(b.who, request, &below) != nil }) {
 		return model.Errorf(model.KindDenied, "denied by %s: something below it may not be removed", r.node)
 	}
 	for i := range own {
@@ -84,10 +84,11 @@ func (b *batch) moveContext(ctx context.Context, one *Request, own []tree.Contex
 			return err
 		}
 	}
-	b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Path: to, Expected: one.Expected})
+	b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Path: to, Expected: request.Expected})
 	return nil
 }
 
+// otherOwner returns the error for a move to another node.
 func otherOwner() error {
 	return &model.Error{
 		Kind: model.KindUnsupported, Detail: "a context cannot move to another node", Remedy: "use banyan handover for a device; create anything else on the other node, then remove it here",

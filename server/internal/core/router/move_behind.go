@@ -15,12 +15,13 @@ import (
 // LeftBehind returns the node's own contexts that would stop covering what moves, including those that
 // are hidden from the caller. It changes nothing.
 func (r *Router) LeftBehind(ctx context.Context, who access.Principal, moved *references.Move, rights bool) []tree.Context {
-	return r.following(who, moved, rights, true).follow(ctx).behind
+	return r.newMoveBatch(who, moved, rights, true).rewriteReferences(ctx).behind
 }
 
-// noteBehind remembers a context if a line of the report says that it loses what moves. Access rules
-// do not count, since a user who loses access notices; an export does, since the tier above stops paging.
-func (f *follower) noteBehind(c *tree.Context, n *references.Note) {
+// noteBehind adds a context to behind if a report line says that it no longer covers what moves.
+// Access rules do not count, because a user who loses access notices. An export does count, because
+// the tier above would silently stop paging.
+func (f *rewriter) noteBehind(c *tree.Context, n *references.Note) {
 	isLoss := n.Outcome == references.Deselected || n.Outcome == references.NotRewritten || n.Outcome == references.NeedsRights
 	isAccessRule := references.Forms[c.Schema.Kind][n.Setting].Grants && c.Schema.Kind != controller.KindExport
 	if isLoss && !isAccessRule {
@@ -28,14 +29,14 @@ func (f *follower) noteBehind(c *tree.Context, n *references.Note) {
 	}
 }
 
-func (f *follower) leaveBehind(c *tree.Context) {
+func (f *rewriter) leaveBehind(c *tree.Context) {
 	if !slices.ContainsFunc(f.behind, func(other tree.Context) bool { return other.ID == c.ID }) {
 		f.behind = append(f.behind, *c)
 	}
 }
 
 // compareRoot reports an export whose root contains a moving site only at its old path.
-func (f *follower) compareRoot(c *tree.Context) {
+func (f *rewriter) compareRoot(c *tree.Context) {
 	if !f.moved.Extends || c.Schema.Kind != controller.KindExport {
 		return
 	}
@@ -46,9 +47,9 @@ func (f *follower) compareRoot(c *tree.Context) {
 	}
 }
 
-// compareSight reports a definition that covers a moving site, but whose author will not see all of it.
-// It returns whether that is so.
-func (f *follower) compareSight(c *tree.Context, author access.Principal) bool {
+// compareVisibility notes a definition that covers a moving site, but whose author will not see all
+// of the site afterwards. It reports whether it added a note.
+func (f *rewriter) compareVisibility(c *tree.Context, author access.Principal) bool {
 	if !f.moved.Extends || !f.covers(c) {
 		return false
 	}
@@ -63,7 +64,7 @@ func (f *follower) compareSight(c *tree.Context, author access.Principal) bool {
 }
 
 // covers reports whether a definition selects something that moves, by a pattern or by having none.
-func (f *follower) covers(c *tree.Context) bool {
+func (f *rewriter) covers(c *tree.Context) bool {
 	for name, form := range references.Forms[c.Schema.Kind] {
 		if f.moved.Selecting(form, c.SettingNamed(name).Text()) != "" {
 			return true
@@ -73,7 +74,7 @@ func (f *follower) covers(c *tree.Context) bool {
 	return namesNoPaths && slices.Contains(alertingKinds, c.Schema.Kind)
 }
 
-func (f *follower) noteAuthor(c *tree.Context, author access.Principal, path model.Path, before, after model.Right) {
+func (f *rewriter) noteAuthor(c *tree.Context, author access.Principal, path model.Path, before, after model.Right) {
 	f.note(c, references.Note{
 		Setting: runas.SettingAuthor, Outcome: references.RightsChange, Before: before.String(), After: after.String(),
 		Detail: "it runs with the rights of " + author.Chain.Person.Name + " on " + path.String(),

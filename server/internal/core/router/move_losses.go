@@ -13,12 +13,12 @@ import (
 // eventLeftBehind is the name of the entry in the alert log.
 const eventLeftBehind = "left_behind"
 
-// alertingKinds lie on the way from a fault to a person.
+// alertingKinds are the kinds involved in getting from a fault to a notified user.
 var alertingKinds = []string{"alert", "rule", "route", "incident-policy", "desk"}
 
-// noteHidden takes a line that the report must leave out. If it says that the moved contexts are no longer
-// watched or routed, someone else has to learn of that.
-func (f *follower) noteHidden(c *tree.Context, n references.Note) {
+// noteHidden handles a report line about a context that is hidden from the caller. If the line says
+// that the moved contexts are no longer watched or routed, it is saved for announceLosses.
+func (f *rewriter) noteHidden(c *tree.Context, n references.Note) {
 	isLoss := n.Outcome == references.NotRewritten || n.Outcome == references.Deselected
 	if _, noted := f.losses[c.ID]; isLoss && !noted && slices.Contains(alertingKinds, c.Schema.Kind) {
 		n.Path = c.Path
@@ -26,9 +26,10 @@ func (f *follower) noteHidden(c *tree.Context, n references.Note) {
 	}
 }
 
-// announceLosses raises an alert about each such context, which is hidden with it. Its readers may not see
-// what has moved, so the message quotes only the context's own setting.
-func (f *follower) announceLosses(ctx context.Context) {
+// announceLosses raises an alert for each context that noteHidden saved. Only those who may see the
+// context see its alert. They may not see what has moved, so the message quotes only the context's
+// own setting.
+func (f *rewriter) announceLosses(ctx context.Context) {
 	for id, n := range f.losses {
 		event := model.Event{
 			Time: model.TimeOf(f.base.Now()), Name: eventLeftBehind, Severity: model.SeverityError,

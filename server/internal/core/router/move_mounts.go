@@ -23,7 +23,8 @@ func pointOf(mount *tree.Context) model.Path {
 	return point
 }
 
-// noContext explains why a path that is not a context cannot move, if another node has mounted a site there.
+// noContext explains why a path that is not a context cannot move, if another node has mounted a
+// site there.
 func (b *batch) noContext(path model.Path, notFound error) error {
 	system, _ := path.Join(controller.SystemPath)
 	c, err := b.router.Look(b.who, "move", model.Address{Path: system})
@@ -38,16 +39,16 @@ func notAdministered(node string) error {
 }
 
 // checkMountsOnly validates the move of a mount point, or of a path that only leads to mount points.
-func (b *batch) checkMountsOnly(one *Request, own []tree.Context) error {
+func (b *batch) checkMountsOnly(request *Request, own []tree.Context) error {
 	r, from, to := b.router, b.moved.From, b.moved.To
-	if err := r.Decide(b.who, access.Entity{Path: from}, model.RightView, false).Err(one.Op.String(), one.address()); err != nil {
+	if err := r.Decide(b.who, access.Entity{Path: from}, model.RightView, false).Err(request.Op.String(), request.address()); err != nil {
 		return err
 	}
 
 	switch {
 	case len(own) > 0:
 		return &model.Error{Kind: model.KindUnsupported, Detail: "it is not a context, and has both sites and other contexts below it", Remedy: "create a folder at this path first"}
-	case !one.Expected.IsZero():
+	case !request.Expected.IsZero():
 		return model.Errorf(model.KindInvalid, "a mount point has no revision, so none can be expected")
 	}
 	if err := checkPaths(from, to); err != nil {

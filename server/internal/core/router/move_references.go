@@ -16,9 +16,9 @@ import (
 	"banyan/tree"
 )
 
-// commitMove commits a move on this node together with the settings that follow it.
+// commitMove commits a local move together with the rewritten settings that refer to it.
 func (b *batch) commitMove(ctx context.Context) (Response, error) {
-	f := b.follow(ctx)
+	f := b.rewriteReferences(ctx)
 	results := references.Results(append(f.notes, b.tagChanges()...))
 	if b.q.DryRun {
 		return Response{Results: results, Mirrored: true}, nil
@@ -31,7 +31,7 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 			b.changes[i] = move
 		}
 	}
-	result, err := b.base.confirm(ctx, b.who, b.q, slices.Concat(f.changes, b.changes), recordedResult(results, nil, nil, false))
+	result, err := b.base.commitRequest(ctx, b.who, b.q, slices.Concat(f.changes, b.changes), recordedResult(results, nil, nil, false))
 	if err != nil {
 		return Response{}, err
 	}
@@ -56,16 +56,17 @@ func (b *batch) forwardMove(ctx context.Context) (Response, error) {
 		}}
 	}
 
-	response.Results = references.Results(slices.Concat(b.followAfter(ctx), notes, tagChanges))
+	response.Results = references.Results(slices.Concat(b.rewriteAfterMove(ctx), notes, tagChanges))
 	return response, nil
 }
 
-// Follow rewrites this node's references to contexts that other requests have given a new path.
+// Follow rewrites this node's references to contexts that other requests have moved.
 func (r *Router) Follow(ctx context.Context, who access.Principal, moved *references.Move, rights, dryRun bool) []references.Note {
-	return r.following(who, moved, rights, dryRun).followAfter(ctx)
+	return r.newMoveBatch(who, moved, rights, dryRun).rewriteAfterMove(ctx)
 }
 
-func (r *Router) following(who access.Principal, moved *references.Move, rights, dryRun bool) *batch {
+// newMoveBatch returns a batch that represents a move, for rewriting the references to it.
+func (r *Router) newMoveBatch(who access.Principal, moved *references.Move, rights, dryRun bool) *batch {
 	q := &Request{Op: controller.OpApply, DryRun: dryRun, Edits: []Edit{{Op: controller.OpMove, Path: moved.From, To: moved.To, Rights: rights}}}
 	q.Draw()
 	b := newBatch(r, who, q, false)
@@ -73,9 +74,10 @@ func (r *Router) following(who access.Principal, moved *references.Move, rights,
 	return b
 }
 
-// followAfter commits the settings that follow a move which has been made, and returns the report.
-func (b *batch) followAfter(ctx context.Context) []references.Note {
-	f := b.follow(context.WithoutCancel(ctx))
+// rewriteAfterMove commits the rewritten settings for a move that has already been made, and
+// returns the report.
+func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
+	f := b.rewriteReferences(context.WithoutCancel(ctx))
 	if b.q.DryRun {
 		return f.notes
 	}
@@ -90,7 +92,7 @@ func (b *batch) followAfter(ctx context.Context) []references.Note {
 }
 
 // commit stores the rewritten settings, even if the caller has disconnected.
-func (f *follower) commit(ctx context.Context) error {
+func (f *rewriter) commit(ctx context.Context) error {
 	if len(f.changes) == 0 {
 		return nil
 	}
@@ -100,8 +102,8 @@ func (f *follower) commit(ctx context.Context) error {
 	return err
 }
 
-// follower collects the changes to the node's own settings that a move calls for, and the report.
-type follower struct {
+// rewriter collects the changes that a move requires in the node's own settings, and the report.
+type rewriter struct {
 	*batch
 	changes   []store.Change
 	rewritten map[model.Path]bool
@@ -110,8 +112,9 @@ type follower struct {
 	behind    []tree.Context                      // see LeftBehind
 }
 
-func (b *batch) follow(ctx context.Context) *follower {
-	f := &follower{batch: b, rewritten: map[model.Path]bool{}, losses: map[model.ContextID]references.Note{}}
+// rewriteReferences finds the own contexts that refer to what moves, and stages their new settings.
+func (b *batch) rewriteReferences(ctx context.Context) *rewriter {
+	f := &rewriter{batch: b, rewritten: map[model.Path]bool{}, losses: map[model.ContextID]references.Note{}}
 	mounts := controller.MountPoints(b.base.tree)
 	var own []tree.Context
 	b.base.tree.Walk(model.Root, func(path model.Path) bool { return path.IsRoot() || !mounts[path] }, func(c *tree.Context) bool {
@@ -138,13 +141,13 @@ func (b *batch) refersToMoved(value model.Value) bool {
 }
 
 // examine rewrites the settings of one context.
-func (f *follower) examine(ctx context.Context, c *tree.Context) {
+func (f *rewriter) examine(ctx context.Context, c *tree.Context) {
 	var texts, refs []model.Argument
-	var pending []references.Note // they hold if the texts are accepted
+	var pending []references.Note // valid only if the new texts are accepted
 	for i, value := range c.Settings {
 		name := c.Schema.Settings[i].Name
 		if f.refersToMoved(value) {
-			refs = append(refs, f.followRef(c, name, value))
+			refs = append(refs, f.rewriteRef(c, name, value))
 		}
 		form, holdsPaths := references.Forms[c.Schema.Kind][name]
 		if !holdsPaths {
@@ -178,9 +181,9 @@ func (f *follower) examine(ctx context.Context, c *tree.Context) {
 	f.set(ctx, c, slices.Concat(texts, refs))
 }
 
-// followRef returns a reference with its new target. The caller's rights do not matter, since it
-// stands for the context rather than for its path.
-func (f *follower) followRef(c *tree.Context, name string, value model.Value) model.Argument {
+// rewriteRef returns a reference with its new target. The caller's rights do not matter, because a
+// reference identifies the context rather than its path.
+func (f *rewriter) rewriteRef(c *tree.Context, name string, value model.Value) model.Argument {
 	moved := Relocate(value, f.moved.NewPath)
 	if !f.moved.From.Contains(c.Path) {
 		before, _ := value.Ref()
@@ -191,7 +194,7 @@ func (f *follower) followRef(c *tree.Context, name string, value model.Value) mo
 }
 
 // mayRewrite decides whether a setting is rewritten.
-func (f *follower) mayRewrite(c *tree.Context, name string, form references.Form) (outcome references.Outcome, detail string) {
+func (f *rewriter) mayRewrite(c *tree.Context, name string, form references.Form) (outcome references.Outcome, detail string) {
 	entry, _ := Settable(c.Schema, name)
 	switch {
 	case f.base.May(f.who, controller.OpSet, c, name, &entry) != nil:
@@ -202,9 +205,9 @@ func (f *follower) mayRewrite(c *tree.Context, name string, form references.Form
 	return references.Rewritten, ""
 }
 
-// validate has a context's controller check new settings. That is left out for a definition, whose
-// controller would make the caller its author, and so lend it the caller's rights.
-func (f *follower) validate(ctx context.Context, c *tree.Context, settings []model.Argument) ([]model.Argument, error) {
+// validate has a context's controller check new settings. A definition is not checked, because its
+// controller would make the caller its author, and so give it the caller's rights.
+func (f *rewriter) validate(ctx context.Context, c *tree.Context, settings []model.Argument) ([]model.Argument, error) {
 	mustExist := slices.ContainsFunc(settings, func(a model.Argument) bool { return references.Forms[c.Schema.Kind][a.Name].MustExist })
 	if len(settings) == 0 || runas.Has(c.Schema) || mustExist {
 		return settings, nil
@@ -214,11 +217,12 @@ func (f *follower) validate(ctx context.Context, c *tree.Context, settings []mod
 	if err != nil {
 		return nil, err
 	}
-	f.finish(p)
+	f.deferDone(p)
 	return p.Settings, nil
 }
 
-func (f *follower) set(ctx context.Context, c *tree.Context, settings []model.Argument) {
+// set stages new settings for a context, together with their audit row.
+func (f *rewriter) set(ctx context.Context, c *tree.Context, settings []model.Argument) {
 	if len(settings) == 0 {
 		return
 	}
@@ -232,7 +236,7 @@ func (f *follower) set(ctx context.Context, c *tree.Context, settings []model.Ar
 	f.staged.change(c, settings, nil)
 }
 
-func (f *follower) noteSelection(c *tree.Context, name string, edit *references.Edit) {
+func (f *rewriter) noteSelection(c *tree.Context, name string, edit *references.Edit) {
 	for _, text := range edit.Unclear {
 		f.note(c, notRewritten(references.Note{Setting: name, Before: text}, "it may be part of another path, or would be too long"))
 	}
@@ -249,7 +253,7 @@ func (f *follower) noteSelection(c *tree.Context, name string, edit *references.
 }
 
 // note adds a line to the report, unless the caller may not see what it is about.
-func (f *follower) note(c *tree.Context, n references.Note) {
+func (f *rewriter) note(c *tree.Context, n references.Note) {
 	f.noteBehind(c, &n)
 
 	entry, _ := Settable(c.Schema, n.Setting)
@@ -267,7 +271,7 @@ func (f *follower) note(c *tree.Context, n references.Note) {
 }
 
 // failed corrects the report after the commit of the rewritten settings has failed.
-func (f *follower) failed(err error) {
+func (f *rewriter) failed(err error) {
 	for i, n := range f.notes {
 		if n.Outcome == references.Rewritten {
 			f.notes[i] = notRewritten(n, ReasonOf(err))
@@ -280,7 +284,7 @@ func notRewritten(n references.Note, reason string) references.Note {
 	return n
 }
 
-// ReasonOf returns what a report says of an error.
+// ReasonOf returns the text of an error for a report. It hides the details of internal errors.
 func ReasonOf(err error) string {
 	if known := (*model.Error)(nil); errors.As(err, &known) && known.Kind != model.KindInternal {
 		return cmp.Or(known.Detail, known.Error())

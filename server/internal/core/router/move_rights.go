@@ -12,9 +12,9 @@ import (
 	"banyan/tree"
 )
 
-// compareRights reports a user whose rights on the moved contexts change, and a rewritten definition
-// whose author cannot follow it to the new path.
-func (f *follower) compareRights(c *tree.Context) {
+// compareRights reports a user whose rights on the moved contexts change, and a rewritten
+// definition whose author has fewer rights at the new path.
+func (f *rewriter) compareRights(c *tree.Context) {
 	if c.Schema.Kind == controller.KindUser {
 		user := access.Principal{Chain: access.Chain{Person: access.Person{Name: c.Path.Base()}}}
 		for _, differs := range []func(before, after model.Right) bool{isLost, isGained} { // a loss must not hide a gain
@@ -32,7 +32,7 @@ func (f *follower) compareRights(c *tree.Context) {
 	if err != nil || author.Principal.Link != "" {
 		return
 	}
-	if f.compareSight(c, author.Principal) || !f.rewritten[c.Path] {
+	if f.compareVisibility(c, author.Principal) || !f.rewritten[c.Path] {
 		return
 	}
 	if path, before, after := f.changedRight(author.Principal, isLost); after < before {
@@ -45,7 +45,7 @@ func isGained(before, after model.Right) bool { return after > before }
 
 // changedRight returns the new path of the first moved context on which a user's right changes,
 // among those that the caller sees. The two rights are equal if there is none.
-func (f *follower) changedRight(user access.Principal, differs func(before, after model.Right) bool) (path model.Path, before, after model.Right) {
+func (f *rewriter) changedRight(user access.Principal, differs func(before, after model.Right) bool) (path model.Path, before, after model.Right) {
 	was, will := f.base.policies.For(f.base.tree, user), f.base.policies.For(f.staged, user)
 	rulesAt := func(d *access.Decider, at model.Path) *access.Restriction {
 		return d.Restrict(user, []access.Mount{{Path: at}})

@@ -14,9 +14,9 @@ import (
 
 // FollowWith is Follow, but commits further changes with the settings, so that all or none are made.
 func (r *Router) FollowWith(ctx context.Context, who access.Principal, moved *references.Move, rights bool, with []store.Change) error {
-	b := r.following(who, moved, rights, false)
-	f := b.follow(ctx)
-	if err := r.keep(ctx, store.Commit{Changes: slices.Concat(f.changes, with), Conditions: b.q.Relied}); err != nil {
+	b := r.newMoveBatch(who, moved, rights, false)
+	f := b.rewriteReferences(ctx)
+	if err := r.commitDetached(ctx, store.Commit{Changes: slices.Concat(f.changes, with), Conditions: b.q.Relied}); err != nil {
 		return err
 	}
 
@@ -27,15 +27,16 @@ func (r *Router) FollowWith(ctx context.Context, who access.Principal, moved *re
 
 type siteMoves = atomic.Pointer[[]references.Move]
 
-// SetSiteMoves announces the sites that are moving below a region, and so may be mounted twice.
+// SetSiteMoves sets the sites that are moving below a region, and so may be mounted twice.
 func (r *Router) SetSiteMoves(moves []references.Move) {
 	if before := r.siteMoves.Swap(&moves); before != nil || len(moves) > 0 {
-		r.rules.Changed() // has definitions select their contexts anew
+		r.rules.Changed() // makes definitions select their contexts again
 	}
 }
 
-// IsStandby reports whether a path is the one of a moving site's two that does not count: the new one
-// while the old mount exists, and after that the old one, whose mirror is about to go.
+// IsStandby reports whether a path is in the inactive one of a moving site's two mounts. That is
+// the new mount while the old one exists, and afterwards the old one, whose mirror is about to be
+// removed.
 func (r *Router) IsStandby(path model.Path) bool {
 	moves := r.siteMoves.Load()
 	if moves == nil {

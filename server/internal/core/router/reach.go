@@ -12,9 +12,10 @@ import (
 	"banyan/tree"
 )
 
-// Older releases ignore a request's restriction, and act with the export's rights. That is
-// safe if the request stays at its own path, which this node has authorized, or if the caller has
-// the right on all of the owner. Any other request is sent so that those releases refuse it.
+// Older releases ignore a request's restriction, and act with the export's rights. That is safe if
+// the request affects only its own path, which this node has authorized, or if the caller has the
+// needed right on the owner's whole tree. Any other request is encoded so that those releases
+// refuse it.
 
 // ownPathKinds are the kinds, besides devices, whose settings give no access to other contexts.
 var ownPathKinds = strings.Fields(`
@@ -61,6 +62,7 @@ func covers(d *access.Decider, who access.Principal, base model.Path, suffix str
 	return err == nil && d.Covers(who, pattern, need)
 }
 
+// tenantAbove returns the nearest mounted tenant above a path.
 func (r *Router) tenantAbove(path model.Path) (model.Path, bool) {
 	for at := path.Parent(); !at.IsRoot(); at = at.Parent() {
 		if c, there := r.tree.Lookup(at); there && !controller.Own(&c) && c.Schema.Kind == isolation.Kind {
@@ -70,6 +72,7 @@ func (r *Router) tenantAbove(path model.Path) (model.Path, bool) {
 	return model.Root, false
 }
 
+// asEdits returns a set, a create, a remove or a batch as a list of edits.
 func (q *Request) asEdits() []Edit {
 	switch q.Op {
 	case controller.OpApply:
@@ -132,6 +135,7 @@ func (r *Router) reachOfEdit(who access.Principal, e *Edit) model.Right {
 	return r.reachOfKind(c.Schema)
 }
 
+// reachOfKind returns the right that saving a context of a kind may use beyond its own path.
 func (r *Router) reachOfKind(s *model.Schema) model.Right {
 	switch {
 	case s == nil:
@@ -144,7 +148,8 @@ func (r *Router) reachOfKind(s *model.Schema) model.Right {
 	return model.RightConfigure
 }
 
-// reachOfRemoval looks at the subtree that goes with a context, as its owner will.
+// reachOfRemoval is reachOfEdit for a removal or a move. Like the owner, it checks the whole
+// subtree.
 func (r *Router) reachOfRemoval(who access.Principal, e *Edit) (reach model.Right) {
 	var below []tree.Context
 	r.tree.Walk(e.Path, nil, func(c *tree.Context) bool {

@@ -32,7 +32,7 @@ func (r *Router) mayName(who access.Principal, to model.Address) bool {
 // Shown hides the references in a value whose targets the principal may not see. They would reveal
 // that the targets exist.
 func (r *Router) Shown(who access.Principal, v model.Value) model.Value {
-	return refer(v, func(to model.Address) (model.Address, bool) { return to, r.mayName(who, to) })
+	return mapRefs(v, func(to model.Address) (model.Address, bool) { return to, r.mayName(who, to) })
 }
 
 // ShownAt is Shown for the value of a setting or a variable. It also masks the record of an alert.
@@ -45,20 +45,20 @@ func (r *Router) ShownAt(who access.Principal, at model.Address, v model.Value) 
 
 // Unreferred hides all references in a value.
 func Unreferred(v model.Value) model.Value {
-	return refer(v, func(to model.Address) (model.Address, bool) { return to, false })
+	return mapRefs(v, func(to model.Address) (model.Address, bool) { return to, false })
 }
 
 // Relocate translates a value's references to another node's tree. Those without a path there
 // become outside references.
 func Relocate(v model.Value, move func(model.Path) (model.Path, bool)) model.Value {
-	return refer(v, func(to model.Address) (model.Address, bool) {
+	return mapRefs(v, func(to model.Address) (model.Address, bool) {
 		path, known := move(to.Path)
 		return model.Address{Path: path, Name: to.Name}, known
 	})
 }
 
-// refer maps a value's references. Those that change rejects become outside references.
-func refer(v model.Value, change func(model.Address) (model.Address, bool)) model.Value {
+// mapRefs maps a value's references. Those that change rejects become outside references.
+func mapRefs(v model.Value, change func(model.Address) (model.Address, bool)) model.Value {
 	switch v.Type() {
 	case model.TypeRef:
 		if to, inside := v.Ref(); inside {
@@ -76,7 +76,7 @@ func refer(v model.Value, change func(model.Address) (model.Address, bool)) mode
 		for _, row := range table.Rows {
 			cells := make([]model.Value, len(row))
 			for i, cell := range row {
-				cells[i] = refer(cell, change)
+				cells[i] = mapRefs(cell, change)
 			}
 			copied.Rows = append(copied.Rows, cells)
 		}

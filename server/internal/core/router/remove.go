@@ -22,16 +22,17 @@ func (r *Router) remove(ctx context.Context, who access.Principal, q *Request) (
 	if !controller.Own(&c) {
 		return r.forwardAndWait(ctx, who, q, func(*Response) bool { return !r.hasID(q.Path, c.ID) })
 	}
-	goes, err := r.proposeRemove(ctx, who, q, &c)
+
+	planned, err := r.proposeRemove(ctx, who, q, &c)
 	if err != nil {
 		return Response{}, err
 	}
-	result, err := r.confirm(ctx, who, q, []store.Change{goes.change}, nil)
+	result, err := r.commitRequest(ctx, who, q, []store.Change{planned.change}, nil)
 	if err != nil {
 		return Response{}, err
 	}
 	if !result.Replayed { // a retry must not affect a context that was created at the path since
-		for _, f := range goes.done {
+		for _, f := range planned.done {
 			f()
 		}
 	}
@@ -48,7 +49,7 @@ type removal struct {
 
 // proposeRemove validates the removal of a local context.
 func (r *Router) proposeRemove(ctx context.Context, who access.Principal, q *Request, c *tree.Context) (*removal, error) {
-	kind, err := r.controlled(c)
+	kind, err := r.kindOf(c)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,8 @@ func (r *Router) proposeRemove(ctx context.Context, who access.Principal, q *Req
 	if err != nil {
 		return nil, err
 	}
-	goes := &removal{change: store.Remove{Target: controller.Target(c), Below: q.Below || kind.Whole, Expected: q.Expected}, gone: below}
+
+	planned := &removal{change: store.Remove{Target: controller.Target(c), Below: q.Below || kind.Whole, Expected: q.Expected}, gone: below}
 	for i := range below {
 		p := r.proposal(who, controller.OpRemove, below[i].Path)
 		p.At, p.Schema = &below[i], below[i].Schema
@@ -72,10 +74,10 @@ func (r *Router) proposeRemove(ctx context.Context, who access.Principal, q *Req
 			}
 		}
 		if p.Done != nil {
-			goes.done = append(goes.done, p.Done)
+			planned.done = append(planned.done, p.Done)
 		}
 	}
-	return goes, nil
+	return planned, nil
 }
 
 func (r *Router) hasID(path model.Path, id model.ContextID) bool {

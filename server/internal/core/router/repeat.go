@@ -34,10 +34,10 @@ func (r *Router) LockRequest(ctx context.Context, id store.RequestID) (unlock fu
 	}
 }
 
-// repeated returns the original outcome of a set, create or remove that was refused only because it
+// outcomeIfRepeat returns the original outcome of a set, create or remove that was refused only because it
 // is a repeat: what it removed is gone, or what it created is in its way. Otherwise it returns the
 // refusal.
-func (r *Router) repeated(ctx context.Context, who access.Principal, q *Request, refusal error) (Response, error) {
+func (r *Router) outcomeIfRepeat(ctx context.Context, who access.Principal, q *Request, refusal error) (Response, error) {
 	isSingleEdit := q.Op != controller.OpCall && q.Op != controller.OpApply
 	mayBeRepeat := isSingleEdit && !q.generatedID && !q.audited
 	if !mayBeRepeat || model.KindOf(refusal) == model.KindDenied {

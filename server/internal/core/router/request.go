@@ -45,7 +45,7 @@ type Request struct {
 	// Confirm waits until equipment shows the effect of a command (OpSet, OpCall).
 	Confirm bool
 
-	command *modelv1.CommandReport // what became of it, once it has run
+	command *modelv1.CommandReport // the command's report, once it has run
 	edit    *Edit                  // the edit that this request represents in the audit log
 	extra   []byte                 // unknown fields from a newer version, forwarded unchanged
 	// Until is the deadline for queueing and resending, by this node's clock. Zero sends the
@@ -67,9 +67,9 @@ type Request struct {
 
 	Manager       model.ContextID   // the context whose controller asks, which lets it create contexts below itself
 	Look          bool              // only look up the outcome
-	held          bool              // authorize the request, but do not forward it
+	validateOnly  bool              // authorize the request, but do not forward it
 	attemptResult *attemptResult    // receives the next node's result
-	kept          *store.Ledger     // the request's queue row at the owner, committed together with its effect
+	queueRow      *store.Ledger     // the request's queue row at the owner, committed together with its effect
 	generatedID   bool              // the ID was generated here, so no retry can use it and it is not stored
 	unaudited     bool              // not audited, like a read
 	Relied        []store.Condition // the users and roles that authorized a grant; they must be unchanged at the commit
@@ -103,7 +103,8 @@ type Edit struct {
 	Rights bool
 	// Undo is what Changes.Prepare has noted for Changes.Record.
 	Undo any
-	// StandIns are values with which a new context that lacks its secrets is validated, and not stored (OpCreate).
+	// StandIns are placeholders for the missing secrets of a new context. They are used to validate
+	// it, and are not stored (OpCreate).
 	StandIns []model.Argument
 }
 
@@ -121,7 +122,7 @@ type Response struct {
 	ID model.ContextID
 	// Results of a call.
 	Results []model.Argument
-	// Command says what became of a command to equipment. It is nil for other requests.
+	// Command is the outcome of a command to equipment. It is nil for other requests.
 	Command *modelv1.CommandReport
 	// Warnings of a dry run say what other nodes would lose.
 	Warnings []string

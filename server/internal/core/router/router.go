@@ -59,7 +59,7 @@ type Router struct {
 	log       hclog.Logger
 	audit     *audit.Log
 	authors   *runas.Remote
-	Ledger    *ledger
+	Ledger    *requestQueue
 	sealer    *pki.Sealer
 	locks     *requestLocks
 	followUps *followUps
@@ -82,31 +82,33 @@ type Router struct {
 func (r *Router) Execute(ctx context.Context, who access.Principal, q Request) (Response, error) {
 	joinBatch(ctx, &q)
 	q.Draw()
+
 	var response Response
 	err := r.admitSupport(who, &q)
 	if err != nil {
-		r.refused(ctx, who, &q, err)
+		r.auditRefusal(ctx, who, &q, err)
 	} else if q.Until != 0 {
 		response, err = r.Ledger.execute(ctx, who, &q)
 	} else if response, err = r.executeWithRetry(ctx, who, &q); err != nil {
-		if response, err = r.repeated(ctx, who, &q, notCanceled(ctx, err)); err != nil {
-			r.refused(ctx, who, &q, err)
+		if response, err = r.outcomeIfRepeat(ctx, who, &q, notCanceled(ctx, err)); err != nil {
+			r.auditRefusal(ctx, who, &q, err)
 			response = Response{}
 		}
 	}
+
 	if err == nil {
 		return response, nil
 	}
-	located := r.located(err, &q)
+	located := r.locatedError(err, &q)
 	if located.Kind == model.KindConflict && who.Link == "" {
 		r.awaitConflictingChange(ctx, &q, located.Edit)
 	}
 	return response, located
 }
 
-// awaitConflictingChange waits briefly, after a revision conflict on a mounted context, until the mirror shows
-// another revision. The owner learns of the competing change first, and the caller will read it
-// from this node.
+// awaitConflictingChange waits briefly, after a revision conflict on a mounted context, until the
+// mirror shows another revision. The owner learns of the competing change first, and the caller
+// will read it from this node.
 func (r *Router) awaitConflictingChange(ctx context.Context, q *Request, edit int) {
 	path, expected := q.Path, q.Expected
 	if edit > 0 && edit <= len(q.Edits) {
@@ -123,6 +125,7 @@ func (r *Router) awaitConflictingChange(ctx context.Context, q *Request, edit in
 	})
 }
 
+// execute dispatches a request by its operation.
 func (r *Router) execute(ctx context.Context, who access.Principal, q *Request) (Response, error) {
 	switch q.Op {
 	case controller.OpSet:
@@ -139,9 +142,9 @@ func (r *Router) execute(ctx context.Context, who access.Principal, q *Request) 
 	return Response{}, model.Errorf(model.KindUnsupported, "there is no operation %d", q.Op)
 }
 
-// located adds the request's target and the responding node to an error. The text of an internal
+// locatedError adds the request's target and the responding node to an error. The text of an internal
 // error goes only to the log.
-func (r *Router) located(err error, q *Request) *model.Error {
+func (r *Router) locatedError(err error, q *Request) *model.Error {
 	e := &model.Error{Kind: model.KindOf(err)}
 	var known *model.Error
 	switch {
@@ -158,6 +161,8 @@ func (r *Router) located(err error, q *Request) *model.Error {
 	return e
 }
 
+// locate sets an error's operation, target and node from the request, also in the errors of a
+// batch's other edits.
 func (r *Router) locate(e *model.Error, q *Request) {
 	if q.Op == controller.OpApply {
 		for i, other := range e.Also {
@@ -246,22 +251,25 @@ func (r *Router) May(who access.Principal, op controller.Op, c *tree.Context, na
 
 // forwardAndWait forwards a request, and waits briefly for its effect to be mirrored here.
 func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Request, shown func(*Response) bool) (Response, error) {
-	if q.held {
+	if q.validateOnly {
 		return Response{}, errNotForwarded
 	}
+
 	q.Restricted = r.needsRestriction(who, q)
 	var response Response
 	if q.attemptResult != nil {
 		response, err := r.Forward.Forward(ctx, who, *q)
-		*q.attemptResult = attemptResult{fate: response.Fate, owner: response.Owner, handed: response.Handed, broken: response.Broken, via: response.Via}
+		*q.attemptResult = attemptResult{fate: response.Fate, owner: response.Owner, leftNode: response.Handed, broken: response.Broken, via: response.Via}
 		return response, err
 	}
-	err := r.recorded(ctx, who, q, audit.OutcomeForwarded, func() (err error) {
+
+	err := r.runAudited(ctx, who, q, audit.OutcomeForwarded, func() (err error) {
 		response, err = r.Forward.Forward(ctx, who, *q)
 		q.command = response.Command
 		r.followUp(ctx, who, q, q.command)
 		return err
 	})
+
 	switch model.KindOf(err) {
 	case model.KindNotFound:
 		if q.Op == controller.OpApply {
@@ -274,6 +282,7 @@ func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Re
 	if err != nil {
 		return Response{}, r.explainChannelRefusal(who, q, r.explainOldRelay(q, err))
 	}
+
 	wait, cancel := context.WithTimeout(ctx, mirrorWait)
 	defer cancel()
 	response.Mirrored = shown == nil || r.pulse.Until(wait, func() bool { return shown(&response) })
@@ -283,9 +292,9 @@ func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Re
 
 // ownerTimeout names the owner in a timeout error that names no node.
 func (r *Router) ownerTimeout(err error, q *Request) error {
-	var told *model.Error
+	var known *model.Error
 	c, there := r.tree.Lookup(q.Path)
-	namesNode := errors.As(err, &told) && told.Node != ""
+	namesNode := errors.As(err, &known) && known.Node != ""
 	if namesNode || !there || controller.Own(&c) {
 		return err
 	}

@@ -11,8 +11,8 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// Mirrors do not show whether a secret is set, so a settings file cannot be compared with them alone.
-// The question goes to the owner as a dry run whose edits change nothing. Older releases
+// Mirrors do not show whether a secret is set, so they are not enough for comparing a settings file
+// with the tree. The owner is asked with a dry run whose edits change nothing. Older releases
 // refuse that as invalid.
 
 // secretColumns are those of the answer: one row for each secret that the caller may set.

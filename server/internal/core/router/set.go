@@ -36,6 +36,7 @@ func (r *Router) set(ctx context.Context, who access.Principal, q *Request) (Res
 	if err := isolation.AdmitForwardSet(r.tree, c.Path, q.Name); err != nil {
 		return Response{}, err
 	}
+
 	switch {
 	case !controller.Own(&c):
 		shown := func(s *Response) bool { return s.Revision.IsZero() || r.reached(q.Path, s.Revision) }
@@ -44,16 +45,17 @@ func (r *Router) set(ctx context.Context, who access.Principal, q *Request) (Res
 		return r.SetSetting(ctx, who, q, &c)
 	}
 	return r.Once(ctx, who, q, false, false, func() ([]model.Argument, error) {
-		kind, err := r.controlled(&c)
+		kind, err := r.kindOf(&c)
 		if err != nil {
 			return nil, err
 		}
-		return r.tracked(ctx, who, q, func(ctx context.Context) ([]model.Argument, error) {
+		return r.runTracked(ctx, who, q, func(ctx context.Context) ([]model.Argument, error) {
 			return nil, kind.Controller.Write(ctx, &c, q.Name, q.Value)
 		})
 	})
 }
 
+// checkSet checks a value's type, and that only a setting is reset or has an expected revision.
 func checkSet(q *Request, e *Entry) error {
 	switch {
 	case q.Value.IsNone() && e.sort != model.EntrySetting:
@@ -66,13 +68,14 @@ func checkSet(q *Request, e *Entry) error {
 	return nil
 }
 
+// SetSetting validates and commits one setting of a local context. The caller has authorized it.
 func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Request, c *tree.Context) (Response, error) {
 	p, err := r.proposeSet(ctx, who, c, []model.Argument{{Name: q.Name, Value: q.Value}})
 	if err != nil {
 		return Response{}, err
 	}
 	set := store.Set{Target: controller.Target(c), Settings: toSettings(p.Settings), Expected: q.Expected, Schema: c.Schema}
-	result, err := r.confirm(ctx, who, q, []store.Change{set}, nil)
+	result, err := r.commitRequest(ctx, who, q, []store.Change{set}, nil)
 	if err != nil {
 		return Response{}, err
 	}
@@ -89,8 +92,8 @@ func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.C
 	if err := isolation.Admit(p); err != nil {
 		return nil, err
 	}
-	if kind, unknown := r.controlled(c); unknown == nil {
-		if err := r.judge(ctx, &kind, p); err != nil {
+	if kind, unknown := r.kindOf(c); unknown == nil {
+		if err := r.checkProposal(ctx, &kind, p); err != nil {
 			return nil, err
 		}
 	}
@@ -105,21 +108,21 @@ func toSettings(arguments []model.Argument) []store.Setting {
 	return settings
 }
 
-// confirm commits a request's changes together with its ID and outcome, so that a repeat gets the
+// commitRequest commits a request's changes together with its ID and outcome, so that a repeat gets the
 // original result.
-func (r *Router) confirm(ctx context.Context, who access.Principal, q *Request, changes []store.Change, recorded []byte) (store.Result, error) {
+func (r *Router) commitRequest(ctx context.Context, who access.Principal, q *Request, changes []store.Change, recorded []byte) (store.Result, error) {
 	commit := store.Commit{Time: model.TimeOf(r.Now()), Changes: changes}
 	if !q.generatedID {
 		commit.Start = &store.RequestStart{ID: q.ID, Digest: r.digest(who, q), Expiry: max(commit.Time, q.Until) + model.Time(RequestMemory)}
 		commit.Done = &store.RequestDone{ID: q.ID, Result: recorded}
 	}
 	commit.Conditions = q.Relied
-	kept := r.Ledger.with(q, model.FateDone, nil)
-	commit.Changes = slices.Concat(r.auditRows(ctx, who, q, audit.OutcomeDone), changes, kept)
+	queueChanges := r.Ledger.rowChanges(q, model.FateDone, nil)
+	commit.Changes = slices.Concat(r.auditRows(ctx, who, q, audit.OutcomeDone), changes, queueChanges)
 	r.stopAt(q, "started")
 	result, err := r.commitRecorded(ctx, who, q, commit)
 	if err == nil && !result.Replayed {
-		r.Ledger.Wrote(kept)
+		r.Ledger.Wrote(queueChanges)
 	}
 	if err == nil && result.Replayed && !result.Done {
 		err = unknownFate()
@@ -127,14 +130,15 @@ func (r *Router) confirm(ctx context.Context, who access.Principal, q *Request, 
 	return result, err
 }
 
+// unknownFate returns the error for a repeat of a request whose outcome is unknown.
 func unknownFate() error {
 	return &model.Error{
 		Kind: model.KindUnknownFate, Detail: "this request was begun before, and how it ended is not known", Remedy: "check the outcome before retrying",
 	}
 }
 
-// controlled returns the kind, and so the controller, of a local context.
-func (r *Router) controlled(c *tree.Context) (controller.Kind, error) {
+// kindOf returns the kind, and so the controller, of a local context.
+func (r *Router) kindOf(c *tree.Context) (controller.Kind, error) {
 	if kind, part := r.part(c); part {
 		return kind, nil
 	}

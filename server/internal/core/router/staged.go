@@ -12,20 +12,20 @@ import (
 
 // staged is the tree with one batch's uncommitted changes laid over it.
 type staged struct {
-	base   controller.View
-	put    map[model.Path]*tree.Context // created or changed
-	gone   map[model.Path]bool          // contexts of the base tree that were removed
-	made   map[model.Path]bool          // paths in put that do not exist in the base tree
-	places map[model.Path][]model.Path  // the children of each path that leads to a new context
-	placed map[model.Path]bool          // the paths that are listed in places
+	base     controller.View
+	put      map[model.Path]*tree.Context // created or changed
+	gone     map[model.Path]bool          // contexts of the base tree that were removed
+	created  map[model.Path]bool          // paths in put that do not exist in the base tree
+	children map[model.Path][]model.Path  // the children of each path that leads to a new context
+	listed   map[model.Path]bool          // the paths that are listed in children
 }
 
 var _ controller.View = (*staged)(nil)
 
 func newStaged(base controller.View) *staged {
 	return &staged{
-		base: base, put: map[model.Path]*tree.Context{}, gone: map[model.Path]bool{}, made: map[model.Path]bool{}, places: map[model.Path][]model.Path{},
-		placed: map[model.Path]bool{},
+		base: base, put: map[model.Path]*tree.Context{}, gone: map[model.Path]bool{}, created: map[model.Path]bool{}, children: map[model.Path][]model.Path{},
+		listed: map[model.Path]bool{},
 	}
 }
 
@@ -46,7 +46,7 @@ func (s *staged) Walk(path model.Path, descend func(model.Path) bool, visit func
 	stopped := false
 	s.base.Walk(path, descend, func(c *tree.Context) bool {
 		switch changed := s.put[c.Path]; {
-		case changed != nil && !s.made[c.Path]:
+		case changed != nil && !s.created[c.Path]:
 			stopped = !visit(changed)
 		case s.gone[c.Path]:
 		default:
@@ -55,20 +55,20 @@ func (s *staged) Walk(path model.Path, descend func(model.Path) bool, visit func
 		return !stopped
 	})
 	if !stopped {
-		s.walkMade(path, descend, visit)
+		s.walkCreated(path, descend, visit)
 	}
 }
 
-func (s *staged) walkMade(at model.Path, descend func(model.Path) bool, visit func(*tree.Context) bool) bool {
-	if s.made[at] && !visit(s.put[at]) {
+func (s *staged) walkCreated(at model.Path, descend func(model.Path) bool, visit func(*tree.Context) bool) bool {
+	if s.created[at] && !visit(s.put[at]) {
 		return false
 	}
-	below := s.places[at]
+	below := s.children[at]
 	if len(below) == 0 || descend != nil && !descend(at) {
 		return true
 	}
 	for _, child := range below {
-		if !s.walkMade(child, descend, visit) {
+		if !s.walkCreated(child, descend, visit) {
 			return false
 		}
 	}
@@ -79,10 +79,10 @@ func (s *staged) walkMade(at model.Path, descend func(model.Path) bool, visit fu
 func (s *staged) create(p *controller.Proposal, label string) {
 	c := &tree.Context{Path: p.Path, Label: label, Schema: p.Schema}
 	c.Settings = settingsAfter(c, p.Settings)
-	s.put[p.Path], s.made[p.Path] = c, true
-	for at := p.Path; !at.IsRoot() && !s.placed[at]; at = at.Parent() {
-		s.placed[at] = true
-		s.places[at.Parent()] = append(s.places[at.Parent()], at)
+	s.put[p.Path], s.created[p.Path] = c, true
+	for at := p.Path; !at.IsRoot() && !s.listed[at]; at = at.Parent() {
+		s.listed[at] = true
+		s.children[at.Parent()] = append(s.children[at.Parent()], at)
 	}
 }
 
@@ -100,11 +100,11 @@ func (s *staged) change(c *tree.Context, settings []model.Argument, label *strin
 func (s *staged) remove(contexts []tree.Context) {
 	for i := range contexts {
 		path := contexts[i].Path
-		if !s.made[path] {
+		if !s.created[path] {
 			s.gone[path] = true
 		}
 		delete(s.put, path)
-		delete(s.made, path)
+		delete(s.created, path)
 	}
 }
 
@@ -145,23 +145,23 @@ func (s *stagedRights) For(view controller.View, who access.Principal) *access.D
 
 // touched notes that a context was created, changed or removed.
 func (s *stagedRights) touched(path model.Path, kind string) {
-	if s.follow(path, kind) {
+	if s.dependsOn(path, kind) {
 		s.made = s.base.For(s.view, s.who)
 	}
 }
 
-// follow reports whether the caller's rights may depend on a context.
-func (s *stagedRights) follow(path model.Path, kind string) bool {
+// dependsOn reports whether the caller's rights may depend on a context.
+func (s *stagedRights) dependsOn(path model.Path, kind string) bool {
 	if s.who.Link != "" {
 		return kind == controller.KindForeign
 	}
-	asker, err := controller.UsersPath.Child(s.who.Chain.Person.Name)
-	if err != nil || path == asker {
+	userPath, err := controller.UsersPath.Child(s.who.Chain.Person.Name)
+	if err != nil || path == userPath {
 		return true
 	}
 	if kind != controller.KindRole {
 		return false
 	}
-	c, there := s.view.Lookup(asker)
+	c, there := s.view.Lookup(userPath)
 	return there && slices.Contains(controller.SplitList(c.SettingNamed(auth.SettingRoles).Text()), path.Base())
 }

@@ -16,8 +16,9 @@ func (r *Router) isSupport(q *Request) bool {
 	return there && access.IsSupport(c.Schema.Kind, q.Name)
 }
 
-// admitSupport refuses support that nobody is waiting for. A queue would store its answer, or restart a
-// site at a time that nobody chose. A caller who may not call it at all learns only that.
+// admitSupport refuses a support call unless a user is waiting for it. A queued call would store
+// its response, or restart a site at an arbitrary time. A caller without the right is let through,
+// so that they get the ordinary denial.
 func (r *Router) admitSupport(who access.Principal, q *Request) error {
 	entity := access.Entity{Path: q.Path, Kind: controller.KindNode, Sort: model.EntryFunction, Name: q.Name}
 	if !r.isSupport(q) || !r.Decide(who, entity, model.RightAdminister, true).Allowed {

@@ -9,8 +9,8 @@ import (
 	"banyan/tree"
 )
 
-// Tunnels has the functions that every device has without declaring them. A node of an older release
-// therefore refuses them, and does not pass them on unchecked.
+// Tunnels provides the functions that every device has without declaring them. A node of an older
+// release therefore refuses them instead of forwarding them unchecked.
 type Tunnels interface {
 	// Function returns one of them, or nil.
 	Function(c *tree.Context, name string) *model.Function
@@ -29,12 +29,13 @@ func (r *Router) Function(c *tree.Context, name string) *model.Function {
 	return r.Tunnels.Function(c, name)
 }
 
+// callUndeclared runs a function of Tunnels.
 func (r *Router) callUndeclared(ctx context.Context, who access.Principal, c *tree.Context, q *Request) (Response, error) {
 	f := r.Function(c, q.Name)
 	switch {
 	case f == nil:
 		return Response{}, access.NotFound(q.Op.String(), q.address())
-	case q.Until != 0 || q.held || !q.Direct:
+	case q.Until != 0 || q.validateOnly || !q.Direct:
 		return Response{}, model.Errorf(model.KindDenied, "a tunnel is never queued, and is not for tasks or corrective actions")
 	}
 	if err := checkFields(f.Parameters, q.Arguments); err != nil {

@@ -63,6 +63,8 @@ func ToCreated(wire *modelv1.ContextId) (model.ContextID, error) {
 // maxExtraBytes limits the unknown fields that are forwarded with a request, in bytes.
 const maxExtraBytes = 64 << 10
 
+// ReadRequest decodes a request whose paths are relative to root. inward translates the references
+// in its values.
 func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model.Value) model.Value) (Request, error) {
 	q := Request{Confirm: wire.GetConfirm()}
 	below, err := model.ParsePath(wire.GetPath())
@@ -79,6 +81,7 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 	if q.extra = wire.ProtoReflect().GetUnknown(); len(q.extra) > maxExtraBytes {
 		return q, model.Errorf(model.KindExhausted, "the request has %d bytes that this version does not know, at most %d are forwarded", len(q.extra), maxExtraBytes)
 	}
+
 	switch operation := cmp.Or(wire.GetRestricted(), wire).GetOperation().(type) {
 	case *linkv1.ExecuteRequest_Set:
 		q.Op, q.Name = controller.OpSet, operation.Set.GetName()
@@ -121,6 +124,7 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 	}
 }
 
+// RelocateAll returns a copy of the arguments with move applied to each value.
 func RelocateAll(arguments []model.Argument, move func(model.Value) model.Value) []model.Argument {
 	moved := make([]model.Argument, len(arguments))
 	for i, a := range arguments {
