@@ -14,7 +14,8 @@ const kindRoute = "route"
 // maxNamed limits the definitions, other than routes, that a warning names one by one.
 const maxNamed = 20
 
-// Warnings names what would stop, here and at the nodes below, if the users were as in another view.
+// Warnings lists the definitions that would stop, here and at the nodes below, if the users were as
+// in the view after.
 func (r *Remote) Warnings(by access.Principal, after controller.View) (warnings []string) {
 	leavers := map[string]bool{}
 	for _, user := range controller.DirectlyBelow(r.cfg.Tree, controller.UsersPath) {
@@ -31,7 +32,7 @@ func (r *Remote) Warnings(by access.Principal, after controller.View) (warnings 
 	var others []string
 	decider := r.cfg.Decider()
 	r.cfg.Tree.Walk(model.Root, func(model.Path) bool { return true }, func(c *tree.Context) bool {
-		switch name := r.ownUserBehind(c); {
+		switch name := r.localAuthorOf(c); {
 		case !leavers[name], !controller.Sees(decider, by, c):
 		case c.Schema.Kind == kindRoute:
 			warnings = append(warnings, fmt.Sprintf("The route %s loses its author %s, and will notify only rotas and users. Set its channel again to take it over.", c.Path, name))
@@ -46,8 +47,8 @@ func (r *Remote) Warnings(by access.Principal, after controller.View) (warnings 
 	return append(warnings, others...)
 }
 
-// ownUserBehind returns the name of an enabled definition's author, if that is a user of this node.
-func (r *Remote) ownUserBehind(c *tree.Context) string {
+// localAuthorOf returns the name of an enabled definition's author, if that is a user of this node.
+func (r *Remote) localAuthorOf(c *tree.Context) string {
 	if !Has(c.Schema) || disabled(c) {
 		return ""
 	}

@@ -20,10 +20,11 @@ var Variable = model.Variable{
 // Gone is the problem of a context whose author is not Present.
 const Gone = "its author was removed or disabled, or may no longer see it"
 
-// monitorEvery is how soon a change of rights shows.
+// monitorEvery is how often the authors' rights are checked.
 const monitorEvery = 10 * time.Second
 
-// Monitor publishes Variable for a module's contexts, so that a lost author shows before they are due.
+// Monitor publishes Variable for a module's contexts, so that a lost author is noticed before they
+// next need to act.
 type Monitor struct {
 	env     controller.Env
 	ofKind  func(kind string) bool

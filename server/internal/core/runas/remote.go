@@ -109,7 +109,8 @@ func (r *Remote) Keep(ctx context.Context, who access.Principal) error {
 	return err
 }
 
-// Update replaces an author's rights, if that author is stored. Rights that do not fit become none.
+// Update replaces an author's rights, if that author is stored. If the new rights exceed the link's
+// limits, the author gets none.
 func (r *Remote) Update(ctx context.Context, link string, wire *linkv1.Restriction) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,6 +130,7 @@ func (r *Remote) Update(ctx context.Context, link string, wire *linkv1.Restricti
 	return err
 }
 
+// fits reports whether storing a restriction stays within MaxPerLink and MaxLinkBytes.
 func (r *Remote) fits(key access.AuthorKey, wire *linkv1.Restriction) bool {
 	total := protobuf.Size(wire) - protobuf.Size(r.All()[key])
 	others := r.Of(key.Link)
@@ -187,7 +189,7 @@ func (r *Remote) run(ctx context.Context) error {
 	}
 }
 
-// Sweep removes the restrictions that no definition has, and that were last used before a time.
+// Sweep removes the restrictions that no definition needs, and that were last used before a time.
 func (r *Remote) Sweep(ctx context.Context, before time.Time) {
 	if len(r.All()) == 0 {
 		return

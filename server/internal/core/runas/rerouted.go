@@ -17,8 +17,8 @@ func Encode(t controller.View, who access.Principal) string { return storedOf(t,
 // Identify returns the principals in a provider's tickets, encoded, by their opaque names.
 func (r *Remote) Identify(held []*linkv1.Restriction, by Provider) map[string]string {
 	authors := map[string]string{}
-	for _, one := range held[:min(len(held), MaxPerLink)] {
-		if plain, err := r.cfg.Sealer.Open(one.GetTicket(), model.ContextID{}, by.purpose()); err == nil {
+	for _, restriction := range held[:min(len(held), MaxPerLink)] {
+		if plain, err := r.cfg.Sealer.Open(restriction.GetTicket(), model.ContextID{}, by.purpose()); err == nil {
 			identity, _, _ := bytes.Cut(plain, []byte("\n"))
 			authors[r.cfg.Sealer.Name("author "+string(identity))] = string(identity)
 		}
@@ -38,8 +38,8 @@ func SavedOver(t controller.View, below model.Path, consumer, provider model.Nod
 			return true
 		}
 
-		way := append(slices.Clip(a.Principal.Chain.Hops), access.Hop{ID: c.ID.Node})
-		if i := slices.IndexFunc(way, func(hop access.Hop) bool { return hop.ID == provider }); i > 0 && way[i-1].ID == consumer {
+		route := append(slices.Clip(a.Principal.Chain.Hops), access.Hop{ID: c.ID.Node})
+		if i := slices.IndexFunc(route, func(hop access.Hop) bool { return hop.ID == provider }); i > 0 && route[i-1].ID == consumer {
 			found = append(found, *c)
 		}
 		return true

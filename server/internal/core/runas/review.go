@@ -40,17 +40,19 @@ func (r *Remote) authored() (all []tree.Context) {
 // review lists the definitions that run with an export's rights instead of their author's, and
 // those that have stopped with their author's rights.
 func (r *Remote) review(_ context.Context, by access.Principal) (found []doctor.Finding) {
-	const remedy = "check what it does; then upgrade the nodes on the way, and save it again to become its author"
+	const hint = "check what it does; then upgrade the nodes on the way, and save it again to become its author"
 	decider := r.cfg.Decider()
 	for _, d := range r.definitions() {
 		if !decider.KnowsRules(d.author) && controller.Sees(decider, by, &d.Context) {
-			found = append(found, doctor.Found("authors", doctor.Warning, remedy,
+			found = append(found, doctor.Found("authors", doctor.Warning, hint,
 				"%s was saved through an older release, and has the export's rights instead of those of %s", d.Path, d.author.Chain.Person))
 		}
 	}
 	return append(found, r.orphans(decider, by)...)
 }
 
+// orphans lists the definitions that have stopped because their author is gone or may no longer see
+// them.
 func (r *Remote) orphans(decider *access.Decider, by access.Principal) (found []doctor.Finding) {
 	for _, c := range r.authored() {
 		idle := c.Schema.Kind == access.KindMaintenance || c.Schema.Kind == kindRoute || disabled(&c) // those two have checks of their own

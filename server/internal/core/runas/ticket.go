@@ -22,8 +22,9 @@ type Provider struct {
 // purpose binds a ticket to the node that was given it.
 func (p Provider) purpose() string { return "ticket for " + p.ID.String() }
 
-// Restrict returns what a provider is sent with a principal's request. The ticket is the principal
-// as this node would store it, a newline, and the restriction that it arrived with.
+// Restrict returns the restriction to send to a provider with a principal's request. Its encrypted
+// ticket holds the principal as this node would store it, a newline, and the restriction that the
+// request arrived with.
 func (r *Remote) Restrict(who access.Principal, to Provider) (*linkv1.Restriction, error) {
 	rights, err := r.cfg.Decider().Restrict(who, to.Mounts).Encode()
 	if err != nil {
