@@ -7,19 +7,21 @@ import (
 )
 
 const (
-	// A sender keeps losing data after minLosses losses that span at least minSpan.
+	// A sender counts as losing data after minLosses losses that span at least minSpan.
 	minLosses = 3
 	minSpan   = time.Minute
-	// Losses with successes between them belong together if they are within mixedGap, which includes
-	// hourly readings. Losses in a row may be as far apart as a weekly job.
+	// Losses with successes between them belong to one run if they are within mixedGap, which
+	// covers hourly readings. Consecutive losses may be as far apart as inARowGap, which covers a
+	// weekly job.
 	mixedGap  = 70 * time.Minute
 	inARowGap = 8 * 24 * time.Hour
 
 	// RecoveryTime is how long a sender that lost everything must succeed.
 	RecoveryTime = time.Minute
-	// Otherwise losses have ended after minQuiet, or after missedTurns of their intervals if that is longer.
-	minQuiet    = 15 * time.Minute
-	missedTurns = 3
+	// Otherwise a run of losses ends after minQuiet, or after missedIntervals of its intervals if
+	// that is longer.
+	minQuiet        = 15 * time.Minute
+	missedIntervals = 3
 )
 
 // History sums up what a sender has sent since the node started.
@@ -27,9 +29,9 @@ type History struct {
 	First, Last time.Time
 	To          model.Path // its last destination
 	Losses      Losses
-	Commands    Losses // the refused ones, which no other outcome ends
+	Commands    Losses // refused commands; a success does not end them
 
-	pause time.Duration // the longest between two requests
+	longestPause time.Duration // between two requests
 }
 
 // Losses is the latest run of requests that were not stored in full.
@@ -47,7 +49,7 @@ func (h *History) note(now time.Time, o Outcome) {
 	if h.First.IsZero() {
 		h.First = now
 	} else {
-		h.pause = max(h.pause, now.Sub(h.Last))
+		h.longestPause = max(h.longestPause, now.Sub(h.Last))
 	}
 	h.Last = now
 	if !o.To.IsRoot() {
@@ -67,7 +69,7 @@ func (h *History) note(now time.Time, o Outcome) {
 // InUse reports whether the sender is expected to send again: it has been silent for less than idle, or
 // than a few of its longest pauses.
 func (h *History) InUse(now time.Time, idle time.Duration) bool {
-	return now.Sub(h.Last) < max(idle, missedTurns*h.pause)
+	return now.Sub(h.Last) < max(idle, missedIntervals*h.longestPause)
 }
 
 // Worst returns the ongoing losses that matter most, or nil. If the sender's data has an alert of its own,
@@ -93,7 +95,8 @@ func (l *Losses) add(now time.Time, o Outcome) {
 		l.storedAt = now
 	}
 
-	// One long gap fades with the time that passes, but not with the requests of a burst.
+	// A long gap decays with the time that passes, not with the number of requests, so a burst does
+	// not erase it.
 	since := now.Sub(l.Last)
 	l.gap = max(l.gap-since, since)
 	l.count++
@@ -114,7 +117,7 @@ func (l *Losses) continuesAt(now time.Time) bool {
 }
 
 // Total reports whether nothing was stored between the recent losses.
-func (l *Losses) Total() bool { return l.Last.Sub(l.storedAt) >= max(minSpan, missedTurns*l.gap) }
+func (l *Losses) Total() bool { return l.Last.Sub(l.storedAt) >= max(minSpan, missedIntervals*l.gap) }
 
 // Ongoing reports whether the sender keeps losing data, or was refused a command lately.
 func (l *Losses) Ongoing(now time.Time) bool {
@@ -131,5 +134,5 @@ func (l *Losses) Ongoing(now time.Time) bool {
 }
 
 func (l *Losses) recent(now time.Time) bool {
-	return now.Sub(l.Last) < max(minQuiet, missedTurns*l.gap)
+	return now.Sub(l.Last) < max(minQuiet, missedIntervals*l.gap)
 }

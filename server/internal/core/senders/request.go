@@ -9,7 +9,8 @@ import (
 
 type requestKey struct{}
 
-// Request collects what a handler knows beyond its status. Only the request's goroutine may use it.
+// Request collects what a handler reports besides its status. Only the request's goroutine may use
+// it.
 type Request struct {
 	To      model.Path // if the URL does not name it
 	Dropped string     // describes the records that were left out

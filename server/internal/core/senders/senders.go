@@ -1,5 +1,5 @@
-// Package senders records what becomes of the data of known senders, and decides when one keeps
-// losing it. It raises no alert: package senderalerts does.
+// Package senders records whether the data of known senders was stored, and decides when one keeps
+// losing data. It raises no alert: package senderalerts does.
 package senders
 
 import (
@@ -14,7 +14,7 @@ import (
 // maxCauseBytes leaves room for the sender's name in an alert's message.
 const maxCauseBytes = 400
 
-// Outcome is what became of one request or message. It has no Cause if all of it was stored.
+// Outcome is the result of one request or message. It has no Cause if all of it was stored.
 type Outcome struct {
 	To      model.Path // the root if the sender may not operate the destination
 	Cause   string
