@@ -42,8 +42,8 @@ func (x *Index) Coverage(d *access.Decider, who access.Principal) *Coverage {
 	return c
 }
 
-// Includes reports whether the user would see the alerts about a device: those of its owner, those
-// of the nodes above, and that of its parent, which stands in for its own.
+// Includes reports whether the user would see the alerts about a device: those raised by its owner,
+// those raised by the nodes above, and the alert of its parent, which replaces the device's own.
 func (c *Coverage) Includes(device *tree.Context) bool {
 	owner := OwnerOf(device).Node
 	if c.index == nil {

@@ -31,8 +31,8 @@ func (x *Index) OfEvent(path model.Path, kind string, e *model.KeptEvent) access
 	return entity
 }
 
-// finding returns the entity for a finding of a correlation rule. An event without fields, as
-// counting makes them, stands for all of them.
+// finding returns the entity for a finding of a correlation rule. An event without fields, as used
+// for counting, represents all findings of the rule.
 func (x *Index) finding(rule model.Path, e *model.KeptEvent) access.Entity {
 	root := model.Root
 	if x != nil {
@@ -55,8 +55,9 @@ const (
 	fieldWatched       = "watched"
 )
 
-// notification returns the subject of an enrollment's event, which is hidden with the watched object as
-// a finding is with what it names. An event without fields stands for all of them.
+// notification returns the subject of an enrollment's event. The event is hidden if the watched
+// object is, just as a finding is hidden if what it names is. An event without fields represents
+// all of them.
 func notification(device model.Path, e *model.KeptEvent) *access.Subject {
 	if len(e.Fields) > 0 && !strings.HasPrefix(e.Source, enrollmentPrefix) {
 		return nil
@@ -70,8 +71,8 @@ func notification(device model.Path, e *model.KeptEvent) *access.Subject {
 	return &access.Subject{Kind: access.KindRule, Named: []model.Path{NameChild(device, watched)}}
 }
 
-// NameChild returns the entry of access.Subject.Named for a child of a device. What is not a segment
-// stands for any child.
+// NameChild returns the entry of access.Subject.Named for a child of a device. An invalid segment
+// represents any child.
 func NameChild(device model.Path, segment string) model.Path {
 	if child, err := device.Child(segment); err == nil {
 		return child

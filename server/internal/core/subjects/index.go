@@ -16,7 +16,8 @@ import (
 )
 
 // Index holds the subjects of a tree's contexts. The tree updates it as part of each change, and
-// reading a context's subject never calls the tree, so that is safe in a walk. A nil Index knows no subjects.
+// reading a context's subject never calls the tree, so that is safe in a walk. A nil Index knows no
+// subjects.
 type Index struct {
 	tree *tree.Tree // only for transitions; nil until Attach
 
@@ -37,6 +38,7 @@ var (
 	_ tree.Observer    = (*Index)(nil)
 )
 
+// entry is the subject of one context, with the node that owns it.
 type entry struct {
 	access.Subject
 	owner   model.NodeID // zero for this node
@@ -45,6 +47,7 @@ type entry struct {
 	partial bool // an export has devices without their alerts
 }
 
+// mount is a mount of this node, or of one below, with its paths in this node's tree.
 type mount struct {
 	link, point model.Path
 	own         bool
@@ -138,6 +141,7 @@ func (x *Index) Put(c tree.Context) {
 	}
 	e.Subject = x.read(&c, x.rootOf(c.Path, e))
 	x.entries[c.Path] = e
+
 	if watchesMounts(&c) {
 		if x.central[e.Root] == nil {
 			x.central[e.Root] = map[model.Path]*entry{}
@@ -217,7 +221,7 @@ func (x *Index) pointOf(path model.Path) model.Path {
 	return path
 }
 
-// reachOf returns the subtree that the owner of a context may speak about.
+// reachOf returns the subtree in which the owner of a context may name subjects.
 func (x *Index) reachOf(c *tree.Context) model.Path {
 	return Confined(x.pointOf(c.Path), c.Path, len(c.Route))
 }
@@ -243,18 +247,18 @@ func (x *Index) mountedOver(link model.Path) (points []model.Path) {
 // rootOf returns where the owner of the context at path has its tree. It is never above the mount
 // point, so a provider cannot claim that something is about another site. Further tiers do not
 // report their mount points: a built-in definition marks the root, or else the usual folders do.
-func (x *Index) rootOf(path model.Path, of *entry) model.Path {
+func (x *Index) rootOf(path model.Path, e *entry) model.Path {
 	point := x.pointOf(path)
-	if point.IsRoot() || of.hops == 1 {
+	if point.IsRoot() || e.hops == 1 {
 		return point
 	}
-	if probe := Confined(point, path, of.hops); probe != point {
+	if probe := Confined(point, path, e.hops); probe != point {
 		return probe
 	}
 
 	root := point
 	for at := path; at != point; at = at.Parent() {
-		if builtin := x.entries[below(at.Parent(), LinkDown)]; builtin != nil && builtin.owner == of.owner {
+		if builtin := x.entries[below(at.Parent(), LinkDown)]; builtin != nil && builtin.owner == e.owner {
 			return at.Parent()
 		}
 		if root == point && slices.Contains([]string{"alerts", "maintenance", "rules"}, at.Base()) {

@@ -27,11 +27,11 @@ func (s Sight) Setting(all access.Subjects, at model.Address, v model.Value) mod
 		return v
 	}
 
-	of := all.Of(at.Path)
-	if of == nil { // it has just been removed
-		of = subjectOfRemoved(at.Path, v.Text())
+	subject := all.Of(at.Path)
+	if subject == nil { // it has just been removed
+		subject = subjectOfRemoved(at.Path, v.Text())
 	}
-	if of == nil || of.Kind != access.KindOpenAlert {
+	if subject == nil || subject.Kind != access.KindOpenAlert {
 		return v
 	}
 	record, readable := parseObject([]byte(v.Text()))
@@ -39,7 +39,7 @@ func (s Sight) Setting(all access.Subjects, at model.Address, v model.Value) mod
 		return v
 	}
 
-	m := masking{Sight: s, alert: access.Entity{Path: at.Path, Kind: access.KindOpenAlert, Subject: of}, record: record}
+	m := masking{Sight: s, alert: access.Entity{Path: at.Path, Kind: access.KindOpenAlert, Subject: subject}, record: record}
 	m.apply()
 	if !m.record.changed {
 		return v
@@ -69,24 +69,25 @@ type masking struct {
 }
 
 func (m *masking) apply() {
-	of := m.alert.Subject
+	subject := m.alert.Subject
 	var definition string
 	var affected int
 	if m.record.get("definition", &definition) && m.record.get("affected", &affected) {
-		if visible := m.Affected(below(of.Root, definition), of, affected); visible != affected {
+		if visible := m.Affected(below(subject.Root, definition), subject, affected); visible != affected {
 			m.record.set("affected", visible)
 		}
 	}
 
-	// Its own subject stands in for a hidden cause, so that a consumer still knows that it has no input.
+	// A hidden cause is replaced by the alert's own subject, so that a consumer still knows that
+	// the alert has no input.
 	m.replacePath("behind", func(cause model.Path) model.Path {
-		if m.knowsCause(of, cause) {
+		if m.knowsCause(subject, cause) {
 			return cause
 		}
-		return of.Path
+		return subject.Path
 	})
 	for _, name := range []string{"maintenance", "expected_in"} {
-		m.replacePath(name, func(window model.Path) model.Path { return m.Window(of.Root, window) })
+		m.replacePath(name, func(window model.Path) model.Path { return m.Window(subject.Root, window) })
 	}
 	m.maskSites()
 	m.maskTimeline()
@@ -109,11 +110,11 @@ func (m *masking) replacePath(name string, shown func(model.Path) model.Path) {
 // maskSites leaves out the hidden mount points of a link that has several.
 func (m *masking) maskSites() {
 	var sites []string
-	of := m.alert.Subject
-	if len(of.Sites) < 2 || !m.record.get("covers", &sites) {
+	subject := m.alert.Subject
+	if len(subject.Sites) < 2 || !m.record.get("covers", &sites) {
 		return
 	}
-	known := slices.DeleteFunc(slices.Clone(sites), func(site string) bool { return !m.knowsSite(m.alert, below(of.Root, site)) })
+	known := slices.DeleteFunc(slices.Clone(sites), func(site string) bool { return !m.knowsSite(m.alert, below(subject.Root, site)) })
 	if len(known) < len(sites) {
 		m.record.set("covers", known)
 	}
@@ -139,7 +140,8 @@ func (m *masking) maskTimeline() {
 	}
 }
 
-// object is a JSON object that keeps its order, on which readAlert relies, and the fields of later releases.
+// object is a JSON object that preserves unknown fields and the order of fields. readAlert relies
+// on that order.
 type object struct {
 	names   []string
 	values  map[string]json.RawMessage

@@ -40,8 +40,8 @@ func (x *Index) read(c *tree.Context, root model.Path) access.Subject {
 	return s
 }
 
-// readAlert reads the subject from an alert's record. If an export hides the record, the path
-// tells: DEFINITION/SUBJECT/KEY.
+// readAlert reads the subject from an alert's record. If an export hides the record, it uses the
+// alert's path, which is DEFINITION/SUBJECT/KEY.
 func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	var record struct {
 		Definition, Path string

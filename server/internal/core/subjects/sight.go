@@ -14,8 +14,8 @@ type Walker interface {
 	Walk(path model.Path, descend func(model.Path) bool, visit func(*tree.Context) bool)
 }
 
-// Sight is what one reader may know of the other contexts that a visible alert refers to. The reader is
-// a user or an export. Its methods must not be called during a walk.
+// Sight decides what one reader may know about the other contexts that a visible alert refers to.
+// The reader is a user or an export. Its methods must not be called during a walk.
 type Sight struct {
 	Tree Walker
 	Sees func(access.Entity) bool
@@ -34,7 +34,8 @@ func (s Sight) seesAllAlerts(root model.Path) bool {
 	return s.Sees(access.EveryAlert(below(root, deviceDown), root))
 }
 
-// knowsSite reports whether the reader would be told that the site at a mount point is unreachable.
+// knowsSite reports whether the reader would see an alert that the site at a mount point is
+// unreachable.
 func (s Sight) knowsSite(alert access.Entity, site model.Path) bool {
 	subject := *alert.Subject
 	subject.Sites = []model.Path{site}
@@ -91,22 +92,22 @@ func (s Sight) Transition(alert access.Entity, kind, text string) string {
 
 // Affected returns how many of the devices behind a root cause the reader may see. all is the owner's
 // count. Only the owner knows which devices are behind another, so the answer is 0 if any may be hidden.
-func (s Sight) Affected(definition model.Path, of *access.Subject, all int) (visible int) {
-	if all == 0 || s.Sees(access.EveryAlert(definition, of.Root)) {
+func (s Sight) Affected(definition model.Path, subject *access.Subject, all int) (visible int) {
+	if all == 0 || s.Sees(access.EveryAlert(definition, subject.Root)) {
 		return all
 	}
 	hidesAny := func(path model.Path) bool { return !s.Sees(access.EverythingBelow(path)) }
-	if len(of.Sites) == 0 {
-		if hidesAny(below(of.Root, "/devices")) {
+	if len(subject.Sites) == 0 {
+		if hidesAny(below(subject.Root, "/devices")) {
 			return 0
 		}
 		return all
 	}
 
-	if !slices.ContainsFunc(of.Sites, hidesAny) {
+	if !slices.ContainsFunc(subject.Sites, hidesAny) {
 		return all
 	}
-	for _, site := range of.Sites {
+	for _, site := range subject.Sites {
 		s.Tree.Walk(site, nil, func(c *tree.Context) bool {
 			if IsDevice(c.Schema) && s.Sees(access.Entity{Path: c.Path, Kind: c.Schema.Kind}) {
 				visible++

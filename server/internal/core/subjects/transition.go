@@ -34,9 +34,10 @@ const (
 // anyKey stands for the last segment of an alert's path, which transitions do not record.
 const anyKey = "/0000000000000000"
 
-// AlertOf returns the alert that a transition belongs to. Whoever may see that, and nobody else,
-// may see the event. An event without fields, as counting makes them, stands for all alerts of the
-// definition. One whose subject has moved is hidden with either path. Do not call this during a walk.
+// AlertOf returns the alert that a transition belongs to. Exactly those who may see the alert may
+// see the event. An event without fields, as used for counting, represents all alerts of the
+// definition. If the subject has moved, the event is hidden when either path is. Do not call this
+// during a walk.
 func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity {
 	if x == nil {
 		return access.EveryAlert(definition, model.Root)
@@ -96,8 +97,8 @@ func (x *Index) placesOf(anchor string) (places []model.Path) {
 	}
 
 	if places = x.tree.ByID(id); len(places) == 0 {
-		if stone, removed := x.tree.Removed(id); removed && !stone.Withdrawn {
-			places = []model.Path{stone.Path}
+		if tombstone, removed := x.tree.Removed(id); removed && !tombstone.Withdrawn {
+			places = []model.Path{tombstone.Path}
 		}
 	}
 	for i := range places {
@@ -126,15 +127,16 @@ func targetIn(root model.Path, kind, text string) (target model.Path, names bool
 	return below(root, path), strings.HasPrefix(path, "/")
 }
 
-// CoveredBesides returns what else the window covers that a transition of an own alert names. The window
-// is hidden with any of that, so the transition has it in FieldNamed, where it outlasts the window.
+// CoveredBesides returns the other paths covered by the window that a transition of an own alert
+// names. The window is hidden if any of them is, so the transition stores them in FieldNamed, which
+// outlasts the window.
 func (x *Index) CoveredBesides(subject model.Path, kind, text string) (others []model.Path) {
 	window, names := windowIn(model.Root, kind, text)
-	of := x.Of(window)
-	if !names || of == nil {
+	covered := x.Of(window)
+	if !names || covered == nil {
 		return nil
 	}
-	for _, pattern := range of.Patterns {
+	for _, pattern := range covered.Patterns {
 		if prefix := pattern.Prefix(); !prefix.Contains(subject) {
 			others = append(others, prefix)
 		}
