@@ -22,7 +22,7 @@ var MountSettings = []model.Setting{
 		Description: "Whether fleet assignments ignore the tags that the site gives itself."},
 }
 
-// ForAssignments is At for the root of a site, without the tags from behind a mount that has
+// ForAssignments is At for the root of a site, but ignores the tags from behind a mount that has
 // SettingIgnoreTags. A probe could otherwise tag itself to get the settings of other sites.
 func (r *Reader) ForAssignments(root model.Path) model.Tags {
 	all := r.At(root)

@@ -28,6 +28,7 @@ type level struct {
 	hops int
 }
 
+// resolved holds the effective tags at a path, and where each comes from.
 type resolved struct {
 	tags model.Tags
 	from map[string]string // path of the context that sets each key
@@ -84,6 +85,7 @@ func (r *Reader) resolve(path model.Path) resolved {
 	return r.passedDown(level{path, -1})
 }
 
+// passedDown returns the tags that a level passes down to the contexts below it. It caches them.
 func (r *Reader) passedDown(at level) resolved {
 	all, known := r.passed[at]
 	if known {
