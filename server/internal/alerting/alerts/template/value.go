@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 )
 
-// Text formats a value for people: without the noise of binary fractions.
+// Text formats a value for display, rounded to hide floating-point noise.
 func Text(v model.Value) string {
 	switch f := v.Float64(); {
 	case v.IsNone():
