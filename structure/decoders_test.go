@@ -26,9 +26,10 @@ var unfuzzed = map[string]string{
 	"tree.Tree.ReadRows":                             "looks variables up by name, and decodes nothing",
 	"backup.ReadHeader":                              "opens a file for readHeader, which is fuzzed",
 	"backup.readSmall":                               "reads a file of this node as bytes, and makes nothing of them",
-	"backup.readThrough":                             "opens a file for readHeader and open, which are fuzzed",
+	"backup.readBackup":                              "opens a file for readHeader and open, which are fuzzed",
 	"cmd/banyan/internal/cli.Invocation.ReadFile":    "reads a file as bytes; settings.FuzzRead has what becomes of them",
 	"cmd/banyan/internal/cli.ReadProfile":            "reads a file that the program wrote itself, with encoding/json",
+	"cmd/banyan/internal/cli.decodeHTTPError":        "leaves all decoding to encoding/json",
 	"cmd/banyan/internal/admin.readSecrets":          "takes the whole text of a file as a secret",
 	"cmd/banyan/internal/admin.readKeyFile":          "reads a file as text for backup.ParseKey",
 	"cmd/banyan/internal/contexts.readSecretsFile":   "reads a file for settings.ReadSecrets, which is fuzzed",
@@ -40,11 +41,14 @@ var unfuzzed = map[string]string{
 	"internal/testplan.Pattern.UnmarshalText":        "reads this repository's own list of suites",
 	"internal/testrun.report.read":                   "reads the output of go test",
 	"profiles.Registry.read":                         "reads a file for Parse, which is fuzzed",
+	"profiles.Registry.parseStored":                  "calls Parse, which is fuzzed",
 	"profiles.readFile":                              "reads a file for Parse, which is fuzzed",
 	"topologies/bench.readProfile":                   "reads what the program itself has measured",
 	"server.ParseFile":                               "calls config.ParseFile, which is fuzzed",
 	"server/internal/federation/fleet/packed.Decode": "reads the node's own records, with compress/gzip and encoding/json",
 	"server/internal/serving/api.API.read":           "reads a value of the tree; its text argument only names the operation in errors",
+
+	"server/internal/alerting/alerts/endpoint.parseTimeOrDuration": "calls model.ParseDuration and model.ParseTime, which are fuzzed",
 }
 
 // function is a function or method of the product or of its tests.

@@ -78,7 +78,7 @@ func (c *Conn) effects() (*Effects, <-chan struct{}) {
 func (c *Conn) Read(p []byte) (int, error) {
 	for {
 		if c.in.busy.Load() || c.shaped() {
-			n, again, err := c.readQueued(p)
+			n, again, err := c.dequeue(p)
 			if again {
 				continue
 			}
@@ -95,8 +95,8 @@ func (c *Conn) Read(p []byte) (int, error) {
 	}
 }
 
-// readQueued reads from the queue. again means that the faults have ended and the queue is empty.
-func (c *Conn) readQueued(p []byte) (n int, again bool, err error) {
+// dequeue reads from the queue. again means that the faults have ended and the queue is empty.
+func (c *Conn) dequeue(p []byte) (n int, again bool, err error) {
 	h := &c.in
 	for {
 		e, lineChanged := c.effects()

@@ -50,8 +50,8 @@ func (w *world) checkRecovery(ctx context.Context) {
 func (w *world) firstUnconverged(ctx context.Context) string {
 	for _, l := range w.links {
 		for m, path := range l.ends() {
-			if state := m.readText(ctx, path+":state"); state != "up" {
-				return fmt.Sprintf("link %s is %s at %s: %s", l, state, m.name, m.readText(ctx, path+":detail"))
+			if state := m.textAt(ctx, path+":state"); state != "up" {
+				return fmt.Sprintf("link %s is %s at %s: %s", l, state, m.name, m.textAt(ctx, path+":detail"))
 			}
 		}
 	}
@@ -177,7 +177,7 @@ func (m *member) export(ctx context.Context, path string) (map[string]string, er
 // checkWrites checks that the owners have the confirmed writes.
 func (w *world) checkWrites(ctx context.Context) {
 	for i, m := range w.members {
-		text := m.readText(ctx, setDevice+":seed")
+		text := m.textAt(ctx, setDevice+":seed")
 		got, err := strconv.ParseInt(text, 10, 64)
 		writes := w.oracle.written[i]
 		if err == nil && writes.last() == 0 && got == 1 {

@@ -236,7 +236,7 @@ func cutConnection(ctx context.Context, l *link, random *rand.Rand, lasts time.D
 	wait(ctx, lasts)
 	if lasts > detectionTimeout && before && ctx.Err() == nil {
 		for m, path := range l.ends() {
-			if state := m.readText(ctx, path+":state"); state == "up" && m.undisturbed(began) {
+			if state := m.textAt(ctx, path+":state"); state == "up" && m.undisturbed(began) {
 				l.fail(m, "E6 a dead link shows in time", fmt.Sprintf("%s says up %s after the line fell %s", m.name, time.Since(began).Round(time.Millisecond), c))
 			}
 		}
@@ -257,7 +257,7 @@ const detectionTimeout = 8 * time.Second
 // fail records a violation at one end of a link, with that end's detail.
 func (l *link) fail(m *member, guarantee, text string) {
 	path := l.ends()[m]
-	detail := m.readText(context.Background(), path+":detail")
+	detail := m.textAt(context.Background(), path+":detail")
 	m.world.oracle.fail(guarantee, "link %s: %s (%s)", l, text, detail)
 }
 
@@ -271,7 +271,7 @@ func (m *member) undisturbed(since time.Time) bool {
 
 func (l *link) upAtBothEnds(ctx context.Context) bool {
 	for m, path := range l.ends() {
-		if m.readText(ctx, path+":state") != "up" {
+		if m.textAt(ctx, path+":state") != "up" {
 			return false
 		}
 	}

@@ -275,8 +275,8 @@ func (m *member) get(ctx context.Context, address string) (*apiv1.Reading, error
 	}, &apiv1.GetRequest{Address: address})
 }
 
-// readText returns the text of a variable or setting, or the error in reading it.
-func (m *member) readText(ctx context.Context, address string) string {
+// textAt returns the text of a variable or setting, or the error in reading it.
+func (m *member) textAt(ctx context.Context, address string) string {
 	r, err := m.get(ctx, address)
 	if err != nil {
 		return "error: " + err.Error()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -74,12 +75,8 @@ type reader struct {
 	flags []int // columns such as "questionable", used if there is no quality column
 }
 
-func invalid(format string, args ...any) error {
-	return model.Errorf(model.KindInvalid, format, args...)
-}
-
 func invalidRow(row []model.Cell, format string, args ...any) error {
-	return invalid("line %d: "+format, append([]any{row[0].Line}, args...)...)
+	return invalid.Input("", "line %d: "+format, append([]any{row[0].Line}, args...)...)
 }
 
 func (r *reader) note(text string) {
@@ -136,7 +133,7 @@ func (r *reader) readSamples() error {
 		r.Samples = append(r.Samples, Sample{times[i].Truncate(time.Millisecond), row[0].Line, wire})
 	}
 	if len(r.Samples) == 0 {
-		return invalid("the file has no samples")
+		return invalid.Input("", "the file has no samples")
 	}
 	slices.SortStableFunc(r.Samples, func(a, b Sample) int { return a.at.Compare(b.at) })
 	return nil
@@ -151,7 +148,7 @@ func (r *reader) resolveDuplicates() error {
 		case !s.at.Equal(last.at), proto.Equal(s.Wire, last.Wire): // the node skips and counts an exact repeat
 			unique = append(unique, s)
 		case r.Duplicates == "":
-			return invalid("line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
+			return invalid.Input("", "line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
 				"otherwise choose with --duplicates first or last", s.line, last.line)
 		default:
 			r.note("Of rows with the same time, the " + r.Duplicates + " counts.")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"banyan/internal/invalid"
 	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/yamlfile/sheet"
@@ -52,9 +53,9 @@ func (r *reader) open(source []byte) error {
 	}
 	text, err := sheet.Read(source, sheet.Options{Encoding: r.Encoding, Sheet: r.Sheet, Columns: wanted, Milliseconds: true})
 	if err != nil && sheet.IsWorkbook(source) && strings.Contains(err.Error(), "name one") {
-		return invalid("%w (--sheet)", err)
+		return invalid.Input("", "%w (--sheet)", err)
 	} else if err != nil && strings.Contains(err.Error(), "not UTF-8") {
-		return invalid("%w, or give --encoding", err)
+		return invalid.Input("", "%w, or give --encoding", err)
 	} else if err != nil {
 		return err
 	}
@@ -72,15 +73,15 @@ func (r *reader) open(source []byte) error {
 	}
 	switch r.rows = r.table.Rows; {
 	case r.table.Truncated:
-		return invalid("the file has more than two million cells: split it")
+		return invalid.Input("", "the file has more than two million cells: split it")
 	case len(r.table.Header) > 0 && isTime(r.table.Header[0].Text):
 		return invalidRow(r.table.Header, "the file has no header: add a first line that names the columns, like time,value")
 	case len(r.rows) == 0:
-		return invalid("the file has no samples")
+		return invalid.Input("", "the file has no samples")
 	}
 	for _, row := range r.rows {
 		if !r.table.Fit(row) {
-			return invalid("line %d has %d fields, the header %d", row[0].Line, len(row), len(r.table.Header))
+			return invalid.Input("", "line %d has %d fields, the header %d", row[0].Line, len(row), len(r.table.Header))
 		}
 	}
 	if last := r.rows[len(r.rows)-1]; len(r.rows) > 1 && slices.Contains(totalNames, normalizeName(last[0].Text)) && isTime(r.rows[len(r.rows)-2][0].Text) {
@@ -384,7 +385,7 @@ func (r *reader) keepTag(candidates []int) error {
 		return invalidRow(r.table.Header, "no column seems to have tags: name it with --tag-column")
 	}
 	texts, _ := r.distinct(candidates[0])
-	return invalid("no row has the tag %q (--tag); the column %s has %s", r.Tag, r.quotedName(candidates[0]), quoteFirstFew(texts))
+	return invalid.Input("", "no row has the tag %q (--tag); the column %s has %s", r.Tag, r.quotedName(candidates[0]), quoteFirstFew(texts))
 }
 
 // dropEmptyRows drops the rows without a value if --empty is skip. A wide file that is mostly empty

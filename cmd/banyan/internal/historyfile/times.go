@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/invalid"
 	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
@@ -152,9 +153,9 @@ func (r *reader) checkHeaderZone(stamps []stamp) error {
 	}
 	switch isUTC := strings.EqualFold(m[1], "utc") || strings.EqualFold(m[1], "gmt"); {
 	case isUTC && r.Zone != nil && r.Zone != time.UTC:
-		return invalid("line %d: %s is in UTC, and --zone is %s: leave it out", line, where, r.Zone)
+		return invalid.Input("", "line %d: %s is in UTC, and --zone is %s: leave it out", line, where, r.Zone)
 	case !isUTC && r.Zone == nil:
-		return invalid("line %d: %s is not in UTC: give --zone, like Europe/Berlin or +01:00", line, where)
+		return invalid.Input("", "line %d: %s is not in UTC: give --zone, like Europe/Berlin or +01:00", line, where)
 	}
 	return nil
 }

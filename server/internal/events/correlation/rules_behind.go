@@ -71,7 +71,7 @@ func (n *Correlation) listCauses(ctx context.Context, at *tree.Context, args con
 		return nil, model.Errorf(model.KindOf(err), "timed out waiting for other searches: %w", err)
 	}
 	defer turns.Leave()
-	finding, err := n.readFinding(ctx, to, at.ID, args["position"].Text())
+	finding, err := n.loadFinding(ctx, to, at.ID, args["position"].Text())
 	if err != nil {
 		return nil, err
 	}
@@ -125,8 +125,8 @@ func behindRows(f *search.Filter, events []model.KeptEvent) *model.Table {
 	return table
 }
 
-// readFinding reads a rule's finding at a position in this node's log.
-func (n *Correlation) readFinding(ctx context.Context, in model.Log, rule model.ContextID, position string) (*model.KeptEvent, error) {
+// loadFinding reads a rule's finding at a position in this node's log.
+func (n *Correlation) loadFinding(ctx context.Context, in model.Log, rule model.ContextID, position string) (*model.KeptEvent, error) {
 	at, err := model.ParsePosition(position)
 	if err != nil {
 		return nil, err
