@@ -97,11 +97,19 @@ links:
 		c.whole("hq")
 		c.reads("hq", "/links/berlin:state", containing("up"))
 		c.at("hq", "handing over again", func(client *Client) error {
+			// The killed leader may have queued the old device's removal, which the next one then sends.
+			queued, err := client.Tree.Requests(t.Context(), &apiv1.RequestsRequest{})
+			if err != nil {
+				return err
+			}
+			if open := queued.GetRequests(); len(open) > 0 {
+				return fmt.Errorf("requests are still queued: %v", open)
+			}
 			if !c.has("berlin", device) {
 				return nil
 			}
 			_, _ = client.Tree.Remove(t.Context(), &apiv1.RemoveRequest{Path: q.GetTo(), Below: true}) // if it exists
-			_, err := sites(client).HandOver(t.Context(), q)
+			_, err = sites(client).HandOver(t.Context(), q)
 			return err
 		})
 		setpoint("kiel", device, 125)
