@@ -33,7 +33,7 @@ const (
 	lastRetry  = time.Hour
 )
 
-// Config is what the module is made of.
+// Config holds the module's dependencies.
 type Config struct {
 	controller.Env
 	Options config.ACME
@@ -50,7 +50,7 @@ type Manager struct {
 	mu          sync.Mutex       // guards the rest
 	certificate *tls.Certificate // nil before the first one
 	challenges  map[string]*tls.Certificate
-	problem     error // of the last order
+	lastErr     error // of the last order
 }
 
 // New makes the module. Without a directory it does nothing.
@@ -82,7 +82,7 @@ func (m *Manager) Module() controller.Module {
 func (m *Manager) current() (*tls.Certificate, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.certificate, m.problem
+	return m.certificate, m.lastErr
 }
 
 // AdjustTLS makes a listener answer challenges, and serve the certificate to clients that ask for one
@@ -109,9 +109,9 @@ func (m *Manager) AdjustTLS(listener *tls.Config) {
 	}
 }
 
-// due returns how long the certificate may be kept: for two thirds of its lifetime, as long as the
-// configuration stays the same.
-func (m *Manager) due() time.Duration {
+// untilRenewal returns the time left until the certificate must be renewed. That is after two
+// thirds of its lifetime, or at once if the configured directory or hosts have changed.
+func (m *Manager) untilRenewal() time.Duration {
 	c, _ := m.current()
 	if c == nil || m.state.Directory != m.cfg.Options.Directory || !slices.Equal(m.state.Hosts, m.hosts) {
 		return 0
@@ -121,13 +121,14 @@ func (m *Manager) due() time.Duration {
 
 func lifetime(c *tls.Certificate) time.Duration { return c.Leaf.NotAfter.Sub(c.Leaf.NotBefore) }
 
+// run renews the certificate whenever it is due, with exponential backoff after a failure.
 func (m *Manager) run(ctx context.Context) error {
 	for failures := 0; ; {
-		pause := min(m.due(), time.Hour) // timers stand still while a machine is suspended
+		pause := min(m.untilRenewal(), time.Hour) // timers stand still while a machine is suspended
 		if pause <= 0 {
 			c, err := m.renew(ctx)
 			m.mu.Lock()
-			m.problem = err
+			m.lastErr = err
 			m.mu.Unlock()
 			switch {
 			case ctx.Err() != nil:
@@ -137,7 +138,7 @@ func (m *Manager) run(ctx context.Context) error {
 				pause = backoff.Policy{First: firstRetry, Max: lastRetry}.Delay(failures)
 				m.log.Error("no certificate was obtained", "hosts", m.hosts, "retry_in", pause.Round(time.Second), "error", err)
 			default:
-				// With a wrong clock the new one is due at once. That must not become a stream of orders.
+				// With a wrong clock the new certificate is due at once. The pause prevents a flood of orders.
 				pause, failures = max(lifetime(c)/20, time.Second), 0
 				m.log.Info("obtained a certificate", "hosts", m.hosts, "valid_until", c.Leaf.NotAfter)
 			}

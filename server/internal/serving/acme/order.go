@@ -36,7 +36,7 @@ func (m *Manager) renew(ctx context.Context) (*tls.Certificate, error) {
 		return nil, fmt.Errorf("placing the order: %w", err)
 	}
 	for _, authorization := range order.AuthzURLs {
-		if err := m.prove(ctx, client, authorization); err != nil {
+		if err := m.completeChallenge(ctx, client, authorization); err != nil {
 			return nil, err
 		}
 	}
@@ -90,11 +90,11 @@ func (m *Manager) register(ctx context.Context) (*rfc8555.Client, error) {
 		return nil, err
 	}
 	options := m.cfg.Options
-	over, err := httpClient(options.CA)
+	transport, err := httpClient(options.CA)
 	if err != nil {
 		return nil, err
 	}
-	client := &rfc8555.Client{Key: key, DirectoryURL: options.Directory, HTTPClient: over, UserAgent: "banyan/" + m.cfg.Version, RetryBackoff: retryRequest}
+	client := &rfc8555.Client{Key: key, DirectoryURL: options.Directory, HTTPClient: transport, UserAgent: "banyan/" + m.cfg.Version, RetryBackoff: retryRequest}
 	if _, err := client.GetReg(ctx, ""); !errors.Is(err, rfc8555.ErrNoAccount) {
 		return client, err
 	}
@@ -143,8 +143,9 @@ func httpClient(caFile string) (*http.Client, error) {
 	return client, nil
 }
 
-// prove shows the authority that this node answers for a host, unless it still knows.
-func (m *Manager) prove(ctx context.Context, client *rfc8555.Client, url string) error {
+// completeChallenge answers the tls-alpn-01 challenge for one host, unless the authority still has
+// a valid authorization for it.
+func (m *Manager) completeChallenge(ctx context.Context, client *rfc8555.Client, url string) error {
 	authorization, err := client.GetAuthorization(ctx, url)
 	if err != nil || authorization.Status == rfc8555.StatusValid {
 		return err
@@ -158,8 +159,8 @@ func (m *Manager) prove(ctx context.Context, client *rfc8555.Client, url string)
 	if err != nil {
 		return err
 	}
-	m.offer(host, &answer)
-	defer m.offer(host, nil)
+	m.setChallenge(host, &answer)
+	defer m.setChallenge(host, nil)
 	if _, err = client.Accept(ctx, authorization.Challenges[at]); err == nil {
 		_, err = client.WaitAuthorization(ctx, url)
 	}
@@ -169,7 +170,8 @@ func (m *Manager) prove(ctx context.Context, client *rfc8555.Client, url string)
 	return nil
 }
 
-func (m *Manager) offer(host string, answer *tls.Certificate) {
+// setChallenge sets the certificate that answers a host's challenge. nil removes it.
+func (m *Manager) setChallenge(host string, answer *tls.Certificate) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.challenges[host] = answer

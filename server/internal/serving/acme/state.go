@@ -14,7 +14,7 @@ import (
 // The state is one encrypted record. So it is in backups, and a cluster's next leader has it.
 const recordSpace, recordKey = "acme", "state"
 
-// state is what outlives a restart. Keys and certificates are in DER.
+// state is the stored account and certificate. Keys and certificates are in DER.
 type state struct {
 	Account   []byte   `json:"account"`   // private key
 	Directory string   `json:"directory"` // that issued Chain

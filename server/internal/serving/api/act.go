@@ -35,12 +35,12 @@ func (a *API) execute(ctx context.Context, who access.Principal, q router.Reques
 	}
 	q.Direct = true
 	response, err := a.Router.Execute(ctx, who, q)
-	return response, refusedElsewhere(err)
+	return response, remoteAuthAsDenied(err)
 }
 
-// refusedElsewhere turns a failed authentication at a device or another node into a denial. A client
-// would take it for the end of its own session, log in again, and repeat the request.
-func refusedElsewhere(err error) error {
+// remoteAuthAsDenied turns a failed authentication at a device or another node into a denial.
+// Otherwise a client would assume that its own session has ended, log in again, and retry.
+func remoteAuthAsDenied(err error) error {
 	var e *model.Error
 	if !errors.As(err, &e) || e.Kind != model.KindUnauthenticated {
 		return err
@@ -87,7 +87,7 @@ func (a *API) Set(ctx context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse,
 	if request.ID, err = ParseID(q.GetId()); err != nil {
 		return nil, err
 	}
-	if request.Until, request.Async, err = a.until(q.GetUntil(), q.GetAsync()); err != nil {
+	if request.Until, request.Async, err = a.parseDeadline(q.GetUntil(), q.GetAsync()); err != nil {
 		return nil, err
 	}
 	done, err := a.execute(ctx, who, request)
@@ -140,7 +140,7 @@ func (a *API) Call(ctx context.Context, q *apiv1.CallRequest) (*apiv1.CallRespon
 	if request.ID, err = ParseID(q.GetId()); err != nil {
 		return nil, err
 	}
-	if request.Until, request.Async, err = a.until(q.GetUntil(), q.GetAsync()); err != nil {
+	if request.Until, request.Async, err = a.parseDeadline(q.GetUntil(), q.GetAsync()); err != nil {
 		return nil, err
 	}
 	done, err := a.execute(ctx, who, request)
@@ -168,10 +168,10 @@ func (a *API) results(who access.Principal, answered []model.Argument, function 
 	return out
 }
 
-// typeOf finds the type of an entry by its name.
-type typeOf func(name string) (model.Type, bool)
+// typeLookup finds the type of a setting or parameter by its name.
+type typeLookup func(name string) (model.Type, bool)
 
-func fieldTypes(fields []model.Field) typeOf {
+func fieldTypes(fields []model.Field) typeLookup {
 	return func(name string) (model.Type, bool) {
 		for _, f := range fields {
 			if f.Name == name {
@@ -182,7 +182,7 @@ func fieldTypes(fields []model.Field) typeOf {
 	}
 }
 
-func settingTypes(s *model.Schema) typeOf {
+func settingTypes(s *model.Schema) typeLookup {
 	return func(name string) (model.Type, bool) {
 		if i := s.SettingIndex(name); i >= 0 {
 			return s.Settings[i].Type, true
@@ -208,8 +208,8 @@ func settingNames(s *model.Schema) []string {
 }
 
 // arguments parses named values and sorts them by name, so that a repeated request has the same
-// digest. there lists the names to suggest for an unknown one; nil suggests none.
-func arguments(types typeOf, there []string, values map[string]*structpb.Value, texts map[string]string) ([]model.Argument, error) {
+// digest. suggestions lists the names to suggest for an unknown one; nil suggests none.
+func arguments(types typeLookup, suggestions []string, values map[string]*structpb.Value, texts map[string]string) ([]model.Argument, error) {
 	var list []model.Argument
 	names := slices.Collect(maps.Keys(values))
 	for name := range texts {
@@ -222,8 +222,8 @@ func arguments(types typeOf, there []string, values map[string]*structpb.Value, 
 		t, known := types(name)
 		if !known {
 			unknown := &model.Error{Kind: model.KindInvalid, Code: model.CodeUnknownSetting, Subject: ":" + name, Detail: fmt.Sprintf("there is no %.64q here", name)}
-			if there != nil {
-				unknown.Remedy = yamlfile.DidYouMean(name, there)
+			if suggestions != nil {
+				unknown.Remedy = yamlfile.DidYouMean(name, suggestions)
 			}
 			return nil, unknown
 		}
@@ -266,7 +266,7 @@ func (a *API) Create(ctx context.Context, q *apiv1.CreateRequest) (*apiv1.Create
 	if request.ID, err = ParseID(q.GetId()); err != nil {
 		return nil, err
 	}
-	if request.Until, request.Async, err = a.until(q.GetUntil(), q.GetAsync()); err != nil {
+	if request.Until, request.Async, err = a.parseDeadline(q.GetUntil(), q.GetAsync()); err != nil {
 		return nil, err
 	}
 	done, err := a.execute(ctx, who, request)
@@ -324,7 +324,7 @@ func (a *API) Remove(ctx context.Context, q *apiv1.RemoveRequest) (*apiv1.Remove
 	if request.ID, err = ParseID(q.GetId()); err != nil {
 		return nil, err
 	}
-	if request.Until, request.Async, err = a.until(q.GetUntil(), q.GetAsync()); err != nil {
+	if request.Until, request.Async, err = a.parseDeadline(q.GetUntil(), q.GetAsync()); err != nil {
 		return nil, err
 	}
 	done, err := a.execute(ctx, auth.CallerOf(ctx).Principal, request)

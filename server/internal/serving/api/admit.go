@@ -13,8 +13,8 @@ import (
 
 type connKey struct{}
 
-// closingKey holds the header of a response that closes its connection unless the client
-// authenticates.
+// closingKey is the context key for the header of a response that closes its connection unless
+// the client authenticates.
 type closingKey struct{}
 
 // withConn stores a connection's limiter state in the context of its requests.
@@ -31,7 +31,7 @@ func connOf(ctx context.Context) *doorstep.Conn {
 // an unauthenticated connection against that client. Otherwise one client could crowd out all others
 // behind the same proxy.
 func (a *API) withClient(next http.Handler) http.Handler {
-	wrapped := a.wrapped(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	wrapped := a.withModuleMiddleware(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c := connOf(r.Context()); c != nil && !c.Inside() && r.ProtoMajor == 1 { // HTTP/2 may carry many clients
 			c.CountAs(doorstep.SourceOf(r.RemoteAddr))
 		}
@@ -49,9 +49,9 @@ func (a *API) withClient(next http.Handler) http.Handler {
 // admitConnection marks a request's connection as authenticated, after a valid token or password.
 func (a *API) admitConnection(ctx context.Context) error {
 	if c := connOf(ctx); c != nil && !c.LetIn() {
-		most := a.node.Options.Ceilings.Connections
+		limit := a.node.Options.Ceilings.Connections
 		return &model.Error{
-			Kind: model.KindExhausted, Detail: strconv.Itoa(most) + " connections are open, which is the limit",
+			Kind: model.KindExhausted, Detail: strconv.Itoa(limit) + " connections are open, which is the limit",
 			Remedy: "try again when some have ended, or raise limits: connections in the node's configuration file and restart it",
 		}
 	}
@@ -61,8 +61,9 @@ func (a *API) admitConnection(ctx context.Context) error {
 	return nil
 }
 
-// holdForDirectory lets a login outlast its connection's time limit while it waits for a directory.
-// A late response ends the connection, so that another attempt gets a new one.
+// holdForDirectory suspends the time limit of an unauthenticated connection while a login waits for
+// an LDAP directory. If little time is left afterwards, the response closes the connection, so that
+// the next attempt gets a new one.
 func holdForDirectory(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := connOf(r.Context())

@@ -36,14 +36,14 @@ const (
 // requests and the authorizer decides on access.
 type API struct {
 	node      Config
-	counts    *counts
+	metrics   *requestMetrics
 	Certifier atomic.Pointer[pki.Certifier] // set when the listener starts
 	methods   access.Methods                // of all services
 	modules   []controller.Module
 	log       hclog.Logger
 	Router    *router.Router
 	Streams   atomic.Int64
-	Follows   follows
+	Follows   viewCache
 	Catalog   rest.Catalog          // set before the API runs
 	Coverage  rest.CoverageReporter // likewise
 	Changes   rest.ChangeLog        // likewise
@@ -55,7 +55,7 @@ type API struct {
 
 	StatusPages http.Handler // all that the status listener serves; set like Reports
 
-	refusedLinks rate.Sometimes // limits how often they are logged
+	refusedLinks rate.Sometimes // limits how often refused links are logged
 }
 
 var (
@@ -69,14 +69,14 @@ var (
 func (a *API) handler() http.Handler {
 	options := []connect.HandlerOption{
 		connect.WithRequestGate(a.Gate), connect.WithReadMaxBytes(MaxBodyBytes), connect.WithSendMaxBytes(2 * proto.MaxFrameBytes),
-		connect.WithRecover(a.recovered), connect.WithInterceptors(countCalls{a.counts}, errorsOut{a.log}),
+		connect.WithRecover(a.recovered), connect.WithInterceptors(countCalls{a.metrics}, errorInterceptor{a.log}),
 		connect.WithCompressMinBytes(1 << 10), limitedgzip.Option(MaxBodyBytes), connect.WithConditionalHandlerOptions(uncompressed),
 	}
 	mux := http.NewServeMux()
 	mount := func(path string, h http.Handler) { mux.Handle(path, h) }
 	path, trees := apiv1connect.NewTreeServiceHandler(a, options...)
 	mount(path, trees)
-	mount(apiv1connect.TreeServiceFollowProcedure, whole(trees))
+	mount(apiv1connect.TreeServiceFollowProcedure, bufferMessages(trees))
 	mount(apiv1connect.NewEventServiceHandler(a, options...))
 	mount(apiv1connect.NewSessionServiceHandler(a, options...))
 	mount(apiv1connect.NewNodeServiceHandler(a, options...))

@@ -31,7 +31,7 @@ func (a *API) Apply(ctx context.Context, q *apiv1.ApplyRequest) (*apiv1.ApplyRes
 	if request.Edits, err = a.readEdits(auth.CallerOf(ctx).Principal, q.GetEdits()); err != nil {
 		return nil, a.hintEdits(ctx, err, q.GetEdits())
 	}
-	if request.Until, request.Async, err = a.until(q.GetUntil(), q.GetAsync()); err != nil {
+	if request.Until, request.Async, err = a.parseDeadline(q.GetUntil(), q.GetAsync()); err != nil {
 		return nil, err
 	}
 	done, err := a.execute(ctx, auth.CallerOf(ctx).Principal, request)
@@ -75,7 +75,7 @@ func (a *API) readEdits(who access.Principal, wire []*apiv1.Edit) ([]router.Edit
 		}
 		if len(refused) < router.MostRefusals {
 			refused = append(refused, &model.Error{
-				Kind: model.KindOf(err), Op: edits[i].Op.String(), Path: edits[i].Path, Edit: i + 1, Err: bareOf(err),
+				Kind: model.KindOf(err), Op: edits[i].Op.String(), Path: edits[i].Path, Edit: i + 1, Err: withoutOpAndPath(err),
 			})
 		}
 	}
@@ -86,10 +86,10 @@ func (a *API) readEdits(who access.Principal, wire []*apiv1.Edit) ([]router.Edit
 	return nil, refused[0]
 }
 
-// bareOf strips the operation and path from an error, since the edit has them.
-func bareOf(err error) error {
+// withoutOpAndPath strips the operation and path from an error, since the edit has them.
+func withoutOpAndPath(err error) error {
 	known := &model.Error{Kind: model.KindOf(err), Err: err}
-	if e, ok := err.(*model.Error); ok { //nolint:errorlint // only what stands outermost is taken away
+	if e, ok := err.(*model.Error); ok { //nolint:errorlint // only the outermost error is stripped
 		known = &model.Error{Kind: e.Kind, Code: e.Code, Subject: e.Subject, Detail: e.Detail, Remedy: e.Remedy, Err: e.Err}
 	}
 	return known

@@ -18,17 +18,17 @@ import (
 func (a *API) Gate(ctx context.Context, spec connect.Spec, peer connect.Peer, header http.Header) (context.Context, error) {
 	requirement, err := a.methods.Of(spec.Procedure)
 	if err == nil {
-		ctx, err = a.enter(ctx, requirement, header, peer.Addr)
+		ctx, err = a.authenticateRequest(ctx, requirement, header, peer.Addr)
 	}
 	if err != nil {
-		return nil, a.out(err)
+		return nil, a.apiError(err)
 	}
 	return ctx, nil
 }
 
-// enter adds the caller and their address (HOST:PORT) to the context, or refuses a caller who does
-// not meet the requirement. An undeclared requirement refuses everyone.
-func (a *API) enter(ctx context.Context, requirement access.Requirement, header http.Header, address string) (context.Context, error) {
+// authenticateRequest adds the caller and their address (HOST:PORT) to the context, or refuses a
+// caller who does not meet the requirement. An undeclared requirement refuses everyone.
+func (a *API) authenticateRequest(ctx context.Context, requirement access.Requirement, header http.Header, address string) (context.Context, error) {
 	// A deposed leader would answer from outdated state, and not know the newest sessions.
 	if a.node.Cluster != nil {
 		if err := a.node.Cluster.Confirm(ctx); err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// errorsOut converts every handler's error to an API error.
-type errorsOut struct{ log hclog.Logger }
+// errorInterceptor converts every handler's error to an API error.
+type errorInterceptor struct{ log hclog.Logger }
 
-var _ connect.Interceptor = errorsOut{}
+var _ connect.Interceptor = errorInterceptor{}
 
 // WrapUnary converts the error of a unary call.
-func (e errorsOut) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+func (e errorInterceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
 		response, err := next(ctx, request)
 		return response, toAPI(e.log, rest.Interrupted(ctx, err))
@@ -29,12 +29,12 @@ func (e errorsOut) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 }
 
 // WrapStreamingClient does nothing: this is a server.
-func (e errorsOut) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+func (e errorInterceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return next
 }
 
 // WrapStreamingHandler converts the error that ends a stream.
-func (e errorsOut) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+func (e errorInterceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
 		err := next(ctx, conn)
 		if cause := context.Cause(ctx); err != nil && model.KindOf(cause) == model.KindUnavailable { // the node is stopping
@@ -44,7 +44,7 @@ func (e errorsOut) WrapStreamingHandler(next connect.StreamingHandlerFunc) conne
 	}
 }
 
-func (a *API) out(err error) error { return toAPI(a.log, err) }
+func (a *API) apiError(err error) error { return toAPI(a.log, err) }
 
 // toAPI converts an error to the code of its kind, with its wire form as a detail. The text of an
 // internal error goes only to the log.

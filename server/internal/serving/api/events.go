@@ -33,21 +33,21 @@ func (a *API) Append(ctx context.Context, q *apiv1.AppendRequest) (*apiv1.Append
 	if n := len(q.GetEvents()); n == 0 || n > eventlog.MostAppended {
 		return nil, model.Errorf(model.KindInvalid, "%d events: 1 to %d can be appended at once", n, eventlog.MostAppended)
 	}
-	happened := make([]model.Event, len(q.GetEvents()))
+	events := make([]model.Event, len(q.GetEvents()))
 	for i, m := range q.GetEvents() {
-		if happened[i], err = fromEvent(m); err != nil {
-			return nil, model.Errorf(model.KindInvalid, "event %d of %d: %w", i+1, len(happened), err)
+		if events[i], err = fromEvent(m); err != nil {
+			return nil, model.Errorf(model.KindInvalid, "event %d of %d: %w", i+1, len(events), err)
 		}
 	}
 	var key dedup.Key
 	if call, served := connect.CallInfoForHandlerContext(ctx); served {
 		key = dedup.KeyOf(call.RequestHeader())
 	}
-	kept, err := a.appender.Append(ctx, log, c.ID, happened, "", key)
-	if err != nil || kept.Count == 0 {
+	outcome, err := a.appender.Append(ctx, log, c.ID, events, "", key)
+	if err != nil || outcome.Count == 0 {
 		return &apiv1.AppendResponse{}, err
 	}
-	return &apiv1.AppendResponse{Position: kept.First.String(), Kept: uint32(kept.Count)}, nil
+	return &apiv1.AppendResponse{Position: outcome.First.String(), Kept: uint32(outcome.Count)}, nil
 }
 
 func timeOf(name, text string) (model.Time, error) {

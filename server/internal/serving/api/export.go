@@ -49,7 +49,7 @@ func (a *API) export(ctx context.Context, q *apiv1.ExportRequest, send func(*api
 	}
 	e := &exporter{
 		api: a, who: auth.CallerOf(ctx).Principal, decider: a.Router.Decider(), secrets: secrets, send: send,
-		keys: map[model.SchemaHash]uint32{}, own: map[string]uint32{}, whole: map[model.Path]bool{},
+		keys: map[model.SchemaHash]uint32{}, own: map[string]uint32{}, managers: map[model.Path]bool{},
 	}
 	e.addKinds()
 	for i := range contexts {
@@ -57,12 +57,12 @@ func (a *API) export(ctx context.Context, q *apiv1.ExportRequest, send func(*api
 			return context.Cause(ctx)
 		}
 		if controller.Sees(e.decider, e.who, &contexts[i]) {
-			if err := e.tell(&contexts[i]); err != nil {
+			if err := e.addContext(&contexts[i]); err != nil {
 				return err
 			}
 		}
 	}
-	if e.told == 0 && !path.IsRoot() {
+	if e.exported == 0 && !path.IsRoot() {
 		return access.NotFound("export", model.Address{Path: path})
 	}
 	e.part.Node = a.node.Name
@@ -79,13 +79,13 @@ type exporter struct {
 	secrets map[model.ContextID][]string
 	send    func(*apiv1.ExportResponse) error
 
-	keys  map[model.SchemaHash]uint32 // keys of other nodes' kinds
-	own   map[string]uint32           // keys of this node's kinds
-	last  uint32
-	whole map[model.Path]bool // contexts that manage their own children
-	part  apiv1.ExportResponse
-	bytes int
-	told  int
+	keys     map[model.SchemaHash]uint32 // keys of other nodes' kinds
+	own      map[string]uint32           // keys of this node's kinds
+	lastKey  uint32                      // the last key that was assigned
+	managers map[model.Path]bool         // contexts that manage their own children
+	part     apiv1.ExportResponse        // the next message
+	bytes    int                         // estimated size of part
+	exported int                         // contexts exported so far
 }
 
 // addKinds sends all local kinds first, so that a client can validate a file with kinds that have
@@ -104,15 +104,15 @@ func Creatable(k *controller.Kind) bool {
 }
 
 func (e *exporter) addKind(s *model.Schema, creatable, whole bool) uint32 {
-	e.last++
-	kind := &apiv1.ExportKind{Key: e.last, Name: s.Kind, Description: s.Description, Creatable: creatable, Whole: whole}
+	e.lastKey++
+	kind := &apiv1.ExportKind{Key: e.lastKey, Name: s.Kind, Description: s.Description, Creatable: creatable, Whole: whole}
 	for i := range s.Settings {
 		d := &s.Settings[i]
 		kind.Settings = append(kind.Settings, DeclaredSetting(d))
 		e.bytes += 64 + len(d.Description) + d.Default.Size()
 	}
 	e.part.Kinds = append(e.part.Kinds, kind)
-	return e.last
+	return e.lastKey
 }
 
 // DeclaredSetting converts a setting's declaration for the API.
@@ -140,14 +140,15 @@ func (e *exporter) kindOf(c *tree.Context) uint32 {
 	return key
 }
 
-func (e *exporter) tell(c *tree.Context) error {
+// addContext adds a context to the current part, and sends the part if it is full.
+func (e *exporter) addContext(c *tree.Context) error {
 	kind, known := e.api.Router.Kinds[c.Schema.Kind]
 	if known && kind.Whole {
-		e.whole[c.Path] = true
+		e.managers[c.Path] = true
 	}
 	out := &apiv1.ExportContext{
 		Path: c.Path.String(), Kind: e.kindOf(c), Label: c.Label, Revision: c.Version.String(), Via: c.Route.Names(),
-		Fixed: known && kind.Fixed, Found: !known || e.partOf(c.Path), Tags: proto.TagsOf(c.Extra),
+		Fixed: known && kind.Fixed, Found: !known || e.isManagedByAncestor(c.Path), Tags: proto.TagsOf(c.Extra),
 	}
 	if place, is := e.placeAt(e.pathAtOwner(c), c.Label); is {
 		out.Fixed, out.UsualLabel = true, place.Label
@@ -176,7 +177,7 @@ func (e *exporter) tell(c *tree.Context) error {
 		e.bytes += 64 + len(d.Name) + c.Settings[i].Size()
 	}
 	e.part.Contexts = append(e.part.Contexts, out)
-	e.told++
+	e.exported++
 	if len(e.part.Contexts) < exportContexts && e.bytes < exportBytes {
 		return nil
 	}
@@ -226,10 +227,10 @@ func (e *exporter) placeAt(path model.Path, label string) (controller.OwnPlace, 
 	return controller.OwnPlaces[i], true
 }
 
-// partOf reports whether a context is managed by one above it.
-func (e *exporter) partOf(path model.Path) bool {
+// isManagedByAncestor reports whether a context belongs to an ancestor that manages its own children.
+func (e *exporter) isManagedByAncestor(path model.Path) bool {
 	for above := path.Parent(); !above.IsRoot(); above = above.Parent() {
-		if e.whole[above] {
+		if e.managers[above] {
 			return true
 		}
 	}

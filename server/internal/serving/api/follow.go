@@ -42,11 +42,11 @@ func (a *API) Follow(ctx context.Context, q *apiv1.FollowRequest, to *connect.Se
 	if !path.IsRoot() && !a.seesAny(caller.Principal, path) {
 		return notFollowed(path)
 	}
-	view, err := a.Follows.enter(a.node.Auth.Policies, caller.Principal, path)
+	view, err := a.Follows.acquire(a.node.Auth.Policies, caller.Principal, path)
 	if err != nil {
 		return err
 	}
-	defer a.Follows.leave(view)
+	defer a.Follows.release(view)
 	defer a.node.Peers.Look(nil, []model.Path{path})()
 	s := &followStream{api: a, caller: caller, view: view, follower: view.NewFollower(follow.Start{}), to: to, json: speaksJSON(ctx)}
 	defer s.follower.Close()
@@ -68,9 +68,9 @@ type followStream struct {
 	to       *connect.ServerStream[apiv1.FollowResponse]
 	json     bool
 
-	listed  bool
+	listed  bool // the end of the initial definitions has been sent
 	waiting *waitingStaleness
-	raw     []byte
+	raw     []byte // reused buffer for encoded samples
 	out     apiv1.FollowResponse
 }
 
@@ -81,17 +81,17 @@ type waitingStaleness struct {
 }
 
 func (s *followStream) run(ctx context.Context) error {
-	alive := time.NewTicker(aliveEvery)
+	alive := time.NewTicker(authCheckInterval)
 	defer alive.Stop()
 	for {
-		some, err := s.step()
+		progressed, err := s.step()
 		if err != nil {
 			return err
 		}
 		if s.follower.Lost() {
 			return &model.Error{Kind: model.KindUnavailable, Detail: "too many contexts were removed since the last response to send only the changes", Remedy: "follow anew"}
 		}
-		if some {
+		if progressed {
 			select {
 			case <-alive.C:
 				err = s.check()
@@ -134,13 +134,13 @@ func (s *followStream) check() error {
 	return nil
 }
 
-// step sends the next message. Definitions go before samples, and staleness after what it refers
-// to.
-func (s *followStream) step() (some bool, err error) {
+// step sends the next message, and reports whether it made progress. Definitions are sent before
+// their samples, and staleness markers after the changes and samples that they refer to.
+func (s *followStream) step() (progressed bool, err error) {
 	s.follower.Look()
 	s.follower.Advance(model.TimeOf(time.Now()))
 	if changes, more := s.follower.Changes(maxDefinitions); more {
-		return true, s.define(&changes)
+		return true, s.sendDefinitions(&changes)
 	}
 	if !s.listed {
 		s.listed = true
@@ -151,18 +151,18 @@ func (s *followStream) step() (some bool, err error) {
 	}
 	batch, more := s.follower.Samples()
 	if more && batch.Samples > 0 {
-		if err := s.samples(&batch); err != nil {
+		if err := s.sendSamples(&batch); err != nil {
 			return true, err
 		}
 	}
 	if w := s.waiting; w != nil && s.follower.ChangesThrough() >= w.changes && s.follower.SamplesThrough() >= w.samples {
 		s.waiting = nil
-		return true, s.stale(w.stale)
+		return true, s.sendStaleness(w.stale)
 	}
 	return more, nil
 }
 
-func (s *followStream) samples(b *follow.Batch) error {
+func (s *followStream) sendSamples(b *follow.Batch) error {
 	s.raw = proto.AppendFollowSamples(s.raw[:0], b.Encoded, uint64(b.Conflated))
 	if s.json {
 		var message apiv1.FollowResponse
@@ -178,9 +178,9 @@ func (s *followStream) samples(b *follow.Batch) error {
 
 func (s *followStream) send(message *apiv1.FollowResponse) error { return s.to.Send(message) }
 
-// define sends definitions with their keys. It acknowledges them at once, because the stream is
+// sendDefinitions sends definitions with their keys. It acknowledges them at once, because the stream is
 // ordered.
-func (s *followStream) define(changes *follow.Changes) error {
+func (s *followStream) sendDefinitions(changes *follow.Changes) error {
 	keys := s.view.Keys(changes.Entries)
 	d := &apiv1.Definitions{}
 	variables := 0
@@ -217,7 +217,7 @@ func (s *followStream) define(changes *follow.Changes) error {
 	return nil
 }
 
-func (s *followStream) stale(stale []follow.Stale) error {
+func (s *followStream) sendStaleness(stale []follow.Stale) error {
 	message := &apiv1.Staleness{}
 	for _, o := range stale {
 		if s.view.path.Contains(o.Path) || o.Path.Contains(s.view.path) {

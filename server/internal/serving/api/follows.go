@@ -16,8 +16,8 @@ import (
 // maxViews limits the views, each of which takes memory for every context in the tree.
 const maxViews = 64
 
-// follows shares views among subscribers with the same path and rights.
-type follows struct {
+// viewCache shares views among subscribers with the same path and rights.
+type viewCache struct {
 	tree *tree.Tree
 
 	mu    sync.Mutex // guards views and their users
@@ -32,8 +32,8 @@ type followedView struct {
 	users int
 }
 
-// enter returns a user's view of a subtree, and creates it if necessary.
-func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path) (*followedView, error) {
+// acquire returns a user's view of a subtree, and creates it if necessary.
+func (f *viewCache) acquire(p *auth.Policies, who access.Principal, path model.Path) (*followedView, error) {
 	key, err := followKey(p, who, path)
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path)
 	if f.Views == nil {
 		f.Views = map[string]*followedView{}
 	}
-	selection := personal{key, path, policy, who.Scope, p.Subjects}
+	selection := userSelection{key, path, policy, who.Scope, p.Subjects}
 	v := &followedView{View: follow.NewView(f.tree, model.Root, selection), key: key, path: path, users: 1}
 	if !selection.sees(access.EverythingBelow(model.Root)) {
 		sight := subjects.Sight{Tree: f.tree, Sees: selection.sees}
@@ -68,8 +68,8 @@ func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path)
 	return v, nil
 }
 
-// leave releases a view.
-func (f *follows) leave(v *followedView) {
+// release drops a reference to a view, and removes the view with the last one.
+func (f *viewCache) release(v *followedView) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	v.users--
@@ -119,8 +119,8 @@ func personRules(p *auth.Policies, who access.Principal) ([]access.Rule, error) 
 	return auth.PolicyRules(p, &user)
 }
 
-// personal selects what a user may see below a path.
-type personal struct {
+// userSelection selects what a user may see below a path.
+type userSelection struct {
 	key      string
 	path     model.Path
 	policy   *access.Policy
@@ -129,21 +129,21 @@ type personal struct {
 }
 
 var (
-	_ follow.Naming      = personal{}
-	_ follow.Summarizing = personal{}
+	_ follow.Naming      = userSelection{}
+	_ follow.Summarizing = userSelection{}
 )
 
 // Key identifies the selection.
-func (s personal) Key() string { return s.key }
+func (s userSelection) Key() string { return s.key }
 
 // Selects reports whether a context is in the view.
-func (s personal) Selects(path model.Path, kind string) bool {
+func (s userSelection) Selects(path model.Path, kind string) bool {
 	return s.path.Contains(path) && s.Names(path, kind)
 }
 
 // Names reports whether a context is visible, even outside the subtree, where a reference may
 // point.
-func (s personal) Names(path model.Path, kind string) bool {
+func (s userSelection) Names(path model.Path, kind string) bool {
 	e := access.Entity{Path: path, Kind: kind}
 	if s.Varies(kind) {
 		if e.Subject = s.subjects.Of(path); e.Subject == nil {
@@ -153,7 +153,7 @@ func (s personal) Names(path model.Path, kind string) bool {
 	return s.sees(e)
 }
 
-func (s personal) sees(e access.Entity) bool {
+func (s userSelection) sees(e access.Entity) bool {
 	if e.Subject == nil && access.HasSubject(e.Kind) {
 		e.Subject = s.subjects.Of(e.Path)
 	}
@@ -162,18 +162,19 @@ func (s personal) sees(e access.Entity) bool {
 	return min(right, left) >= model.RightView
 }
 
-// HidesSummaries reports whether some of what a context's summaries are about may be hidden.
-func (s personal) HidesSummaries(path model.Path, kind string) bool {
+// HidesSummaries reports whether a context's summary variables may cover contexts that the user
+// cannot see.
+func (s userSelection) HidesSummaries(path model.Path, kind string) bool {
 	return !s.sees(access.Entity{Path: path, Kind: kind, Sort: model.EntryVariable, Name: access.Summaries(kind)[0]})
 }
 
-// Varies reports whether the subject of a context of this kind decides too.
-func (s personal) Varies(kind string) bool {
+// Varies reports whether the visibility of a context of this kind also depends on its subject.
+func (s userSelection) Varies(kind string) bool {
 	return access.HasSubject(kind) && kind != access.KindAlert
 }
 
 // Schema leaves out the entries that the scope hides. Secrets can stay: the tree does not have their values.
-func (s personal) Schema(schema *model.Schema) (*model.Schema, error) {
+func (s userSelection) Schema(schema *model.Schema) (*model.Schema, error) {
 	if !s.scope.HidesAddresses() {
 		return schema, nil
 	}
@@ -183,7 +184,7 @@ func (s personal) Schema(schema *model.Schema) (*model.Schema, error) {
 func notFollowed(path model.Path) error { return access.NotFound("follow", model.Address{Path: path}) }
 
 // Count returns how many views have subscribers. It is for tests.
-func (f *follows) Count() int {
+func (f *viewCache) Count() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.Views)

@@ -56,8 +56,8 @@ func rounded(d time.Duration) string {
 	return d.Round(digits).String()
 }
 
-// lastConfirmed returns when a mounted reading was last confirmed: no later than its links were, nor
-// than it went stale. It is empty while the state of a hop is unknown.
+// lastConfirmed returns when a mounted reading was last confirmed. That is when its links were last
+// confirmed, or when it went stale if that is earlier. It is empty while a hop's state is unknown.
 func lastConfirmed(r *model.Reading, fresh *apiv1.Freshness) string {
 	asOf := fresh.GetAsOf()
 	wentStale := r.Sample.Quality.Reason == model.ReasonStale && r.Since != 0

@@ -10,8 +10,8 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 )
 
-// StrangersBody limits the body of a public method, in bytes, since it is read without
-// authentication.
+// StrangersBody is the maximum body size for unauthenticated clients, in bytes. It applies to public
+// methods, whose body is read without authentication.
 const StrangersBody = 64 << 10
 
 // bodyLimit returns the maximum size of a request's body.
@@ -25,5 +25,5 @@ func bodyLimit(r *http.Request) int64 {
 	return MaxBodyBytes + 1<<10
 }
 
-// compressed uses the fastest level, which costs least beside a query.
-var compressed, _ = gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed)) // the level is valid
+// withGzip compresses responses at the fastest level, which adds least to the cost of a query.
+var withGzip, _ = gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed)) // the level is valid

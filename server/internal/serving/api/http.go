@@ -87,7 +87,7 @@ func (a *API) httpServer(ctx context.Context) *http.Server {
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // the listener has already terminated TLS
 	return &http.Server{
-		Handler:   withLargeStack(a.withClient(closeUnauthenticated(holdForDirectory(limitBody(a.counts.counted(a.Routes())))))),
+		Handler:   withLargeStack(a.withClient(closeUnauthenticated(holdForDirectory(limitBody(a.metrics.countRequests(a.Routes())))))),
 		Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleConnection,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: streamsPerConnection, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,
@@ -95,15 +95,15 @@ func (a *API) httpServer(ctx context.Context) *http.Server {
 		},
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ConnContext: withConn,
-		ErrorLog:    log.New(quietLog{a.node.Log.Named("http")}, "", 0),
+		ErrorLog:    log.New(debugLogWriter{a.node.Log.Named("http")}, "", 0),
 	}
 }
 
 // Routes returns everything that the listener serves, each route with its access requirement.
 func (a *API) Routes() *routes {
 	all := NewRoutes(a, maps.Clone(Routes))
-	all.methods(a.handler())
-	all.resources(a.restHandler())
+	all.handleRPC(a.handler())
+	all.handleREST(a.restHandler())
 	all.HandleFunc("GET /healthz", a.healthz)
 	all.HandleFunc("GET "+peering.TunnelPath, a.serveTunnel)
 	a.AddEventRoutes(all)
@@ -129,16 +129,16 @@ func limitBody(next http.Handler) http.Handler {
 			}
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, bodyLimit(r))
-		next.ServeHTTP(w, withCut(w, r))
+		next.ServeHTTP(w, withResponseController(w, r))
 	})
 }
 
-// quietLog logs net/http's connection errors at debug level. Most are unauthenticated clients that
-// disconnect.
-type quietLog struct{ log hclog.Logger }
+// debugLogWriter logs net/http's connection errors at debug level. Most are unauthenticated clients
+// that disconnect.
+type debugLogWriter struct{ log hclog.Logger }
 
 // Write logs a line.
-func (q quietLog) Write(line []byte) (int, error) {
+func (q debugLogWriter) Write(line []byte) (int, error) {
 	q.log.Debug("connection", "message", strings.TrimSpace(string(line)))
 	return len(line), nil
 }

@@ -15,17 +15,17 @@ import (
 
 // OwnCertificate returns the API's certificate, for other listeners.
 func (a *API) OwnCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	of := a.Certifier.Load()
-	if of == nil {
+	certifier := a.Certifier.Load()
+	if certifier == nil {
 		return nil, model.Errorf(model.KindUnavailable, "the node has no certificate yet")
 	}
-	return (*of).GetCertificate(hello)
+	return (*certifier).GetCertificate(hello)
 }
 
 // OwnLeaf returns the API's certificate if the node's root CA issued it, and otherwise nil.
 func (a *API) OwnLeaf() *pki.Leaf {
-	if of := a.Certifier.Load(); of != nil {
-		leaf, _ := (*of).(*pki.Leaf)
+	if certifier := a.Certifier.Load(); certifier != nil {
+		leaf, _ := (*certifier).(*pki.Leaf)
 		return leaf
 	}
 	return nil

@@ -34,18 +34,18 @@ func (a *API) AddEventRoutes(r *routes) {
 		r.HandleFunc(pattern, func(w http.ResponseWriter, q *http.Request) {
 			log, err := a.node.Logs.LogNamed(cmp.Or(q.URL.Query().Get("log"), q.Header.Get("Banyan-Log")))
 			if err != nil {
-				r.refused(w, q, err)
+				r.writeError(w, q, err)
 				return
 			}
-			at, err := a.eventTarget(auth.CallerOf(q.Context()).Principal, cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path")))
+			target, err := a.eventTarget(auth.CallerOf(q.Context()).Principal, cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path")))
 			if err != nil {
-				r.refused(w, q, err)
+				r.writeError(w, q, err)
 				return
 			}
 
 			defer in.admit(q)()
 			from, _, _ := net.SplitHostPort(auth.CallerOf(q.Context()).From)
-			to := &ingested{api: a, log: log, of: at.ID, source: from, key: dedup.KeyOf(q.Header)}
+			to := &requestRecorder{api: a, log: log, contextID: target.ID, source: from, key: dedup.KeyOf(q.Header)}
 			handler(to, ingestConfig(log)).ServeHTTP(w, q)
 		})
 	}
@@ -57,20 +57,20 @@ func ingestConfig(log *eventlog.Log) ingest.Config {
 
 func isOTLP(r *http.Request) bool { return r.URL.Path == "/v1/logs" || r.URL.Path == ingest.GRPCPath }
 
-// ingested stores the events of one request, for the context that it was authorized for.
-type ingested struct {
-	api    *API
-	log    *eventlog.Log
-	of     model.ContextID
-	source string    // of events that have none
-	key    dedup.Key // of the next part
+// requestRecorder stores the events of one request, for the context that it was authorized for.
+type requestRecorder struct {
+	api       *API
+	log       *eventlog.Log
+	contextID model.ContextID
+	source    string    // default for events without a source
+	key       dedup.Key // idempotency key of the next part
 }
 
-var _ ingest.DropReporter = (*ingested)(nil)
+var _ ingest.DropReporter = (*requestRecorder)(nil)
 
 // Record implements ingest.Recorder.
-func (i *ingested) Record(ctx context.Context, happened []model.Event) (int, error) {
-	kept, err := i.api.appender.Append(ctx, i.log, i.of, happened, i.source, i.key)
+func (i *requestRecorder) Record(ctx context.Context, events []model.Event) (int, error) {
+	outcome, err := i.api.appender.Append(ctx, i.log, i.contextID, events, i.source, i.key)
 	i.key.Part++
 
 	switch err = rest.Interrupted(ctx, err); {
@@ -80,22 +80,22 @@ func (i *ingested) Record(ctx context.Context, happened []model.Event) (int, err
 	case model.KindOf(err) == model.KindInvalid && !dedup.IsKeyReused(err):
 		err = model.Errorf(model.KindInvalid, "%w: %v", ingest.ErrUnfit, err)
 	}
-	return kept.Count, err
+	return outcome.Count, err
 }
 
 // Dropped implements ingest.DropReporter.
-func (*ingested) Dropped(ctx context.Context, count int, cause error) {
+func (*requestRecorder) Dropped(ctx context.Context, count int, cause error) {
 	senders.Dropped(ctx, count, cause.Error())
 }
 
 // RecordJSON stores a message of another protocol as /v1/events would. source is for events that have none.
-func (a *API) RecordJSON(ctx context.Context, of model.Log, path, source, text string) error {
-	at, err := a.eventTarget(auth.CallerOf(ctx).Principal, path)
+func (a *API) RecordJSON(ctx context.Context, logID model.Log, path, source, text string) error {
+	target, err := a.eventTarget(auth.CallerOf(ctx).Principal, path)
 	if err != nil {
 		return err
 	}
-	log := a.node.Logs.All[of]
-	return ingest.Store(ctx, &ingested{api: a, log: log, of: at.ID, source: source}, text, ingestConfig(log))
+	log := a.node.Logs.All[logID]
+	return ingest.Store(ctx, &requestRecorder{api: a, log: log, contextID: target.ID, source: source}, text, ingestConfig(log))
 }
 
 // eventTarget returns the context to append events to, /events by default, if the caller may.

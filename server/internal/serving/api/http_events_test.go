@@ -14,7 +14,7 @@ import (
 func TestNothingIsConfirmedThatHadNoTurn(t *testing.T) {
 	in := newIntake()
 	for range MostIngests {
-		in.turn <- struct{}{}
+		in.slots <- struct{}{}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

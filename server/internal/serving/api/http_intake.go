@@ -19,20 +19,21 @@ const (
 	MostIngests    = 4         // decoded and stored at once; each can take over 100 MB
 	maxIngestBytes = 128 << 20 // of bodies that are arriving or waiting; if too small, slow senders delay others
 
-	// memoryPerLargeBody is the part of the memory limit that allows one body beyond MaxBodyBytes.
+	// Each memoryPerLargeBody of the node's memory limit allows one body larger than MaxBodyBytes.
 	memoryPerLargeBody = 128 << 20
-	// Decoding takes decodedFactor times the size of a body, after it has grown by compressedFactor.
+	// Decoding a body takes decodedFactor times its size. Decompression is assumed to multiply that
+	// size by compressedFactor first.
 	decodedFactor, compressedFactor = 8, 8
-	// smallDecodeBytes never wait for memory.
+	// A request that needs less than smallDecodeBytes never waits for memory.
 	smallDecodeBytes = 2 << 20
 )
 
-// intake limits concurrent requests with events. Each body is read completely before it takes a
-// turn, so a slow sender cannot hold one.
+// intake limits concurrent ingestion requests. Each body is read completely before its request takes
+// one of the MostIngests slots, so a slow sender cannot hold a slot.
 type intake struct {
-	room     *semaphore.Weighted // bytes
+	buffered *semaphore.Weighted // bytes of buffered bodies
 	large    *semaphore.Weighted // bodies beyond MaxBodyBytes
-	turn     chan struct{}
+	slots    chan struct{}
 	decoding memguard.Room
 }
 
@@ -41,21 +42,21 @@ func newIntake() *intake { return newIntakeFor(memlimit.Size(), memlimit.Spare) 
 // newIntakeFor returns an intake for a memory limit, in bytes.
 func newIntakeFor(limit int64, spare func() int64) *intake {
 	return &intake{
-		room: semaphore.NewWeighted(maxIngestBytes), large: semaphore.NewWeighted(max(limit/memoryPerLargeBody, 1)),
-		turn: make(chan struct{}, MostIngests), decoding: memguard.Room{Spare: spare},
+		buffered: semaphore.NewWeighted(maxIngestBytes), large: semaphore.NewWeighted(max(limit/memoryPerLargeBody, 1)),
+		slots: make(chan struct{}, MostIngests), decoding: memguard.Room{Spare: spare},
 	}
 }
 
-// admit reads a request's body and waits for a turn, which done ends. If that fails, the body is
-// replaced by one that returns the error.
+// admit reads a request's body and waits for a slot, which done releases. If that fails, the body
+// is replaced by one that returns the error.
 func (i *intake) admit(q *http.Request) (done func()) {
 	size := int64(MaxBodyBytes)
 	if q.ContentLength >= 0 {
 		size = min(q.ContentLength, size)
 	}
-	err := i.room.Acquire(q.Context(), size)
+	err := i.buffered.Acquire(q.Context(), size)
 	if err != nil {
-		q.Body = io.NopCloser(failing{err})
+		q.Body = io.NopCloser(errorReader{err})
 		return func() {}
 	}
 	large := false
@@ -63,44 +64,44 @@ func (i *intake) admit(q *http.Request) (done func()) {
 		if large {
 			i.large.Release(1)
 		}
-		i.room.Release(size)
+		i.buffered.Release(size)
 	}
 
 	body, err := io.ReadAll(io.LimitReader(q.Body, MaxBodyBytes+1))
 	if err == nil && len(body) > MaxBodyBytes {
-		// Only a request that has sent this much may reserve more. It does not wait for the
-		// capacity, because requests that each hold a part would deadlock. It can wait for its turn
-		// among the large ones, which need nothing further to end.
+		// Only a request that has sent this much may reserve more. It does not wait for buffer
+		// capacity, because requests that each hold a part would deadlock. Waiting for the
+		// semaphore of large bodies is safe, since its holders never wait for buffer capacity.
 		err = i.large.Acquire(q.Context(), 1)
 		large = err == nil
 		switch {
 		case !large:
-		case !i.room.TryAcquire(ingest.MaxRequest - size):
+		case !i.buffered.TryAcquire(ingest.MaxRequest - size):
 			err = ingest.ErrBusy
 		default:
 			size = ingest.MaxRequest
 			body, err = io.ReadAll(io.MultiReader(bytes.NewReader(body), q.Body))
 		}
 	}
-	var endTurn func()
+	var releaseSlot func()
 	if err == nil {
-		endTurn, err = i.takeTurn(q.Context(), memoryToDecode(q.Header, len(body)))
+		releaseSlot, err = i.acquireSlot(q.Context(), memoryToDecode(q.Header, len(body)))
 	}
 	if err != nil {
 		release()
-		q.Body = io.NopCloser(failing{err})
+		q.Body = io.NopCloser(errorReader{err})
 		return func() {}
 	}
 
 	q.Body = io.NopCloser(bytes.NewReader(body))
 	return func() {
-		endTurn()
+		releaseSlot()
 		release()
 	}
 }
 
-// takeTurn also waits for other requests while the node lacks the memory to decode them together.
-func (i *intake) takeTurn(ctx context.Context, memory int64) (end func(), err error) {
+// acquireSlot waits for the memory to decode a body, and then for a free slot.
+func (i *intake) acquireSlot(ctx context.Context, memory int64) (end func(), err error) {
 	if memory < smallDecodeBytes {
 		memory = 0
 	} else if i.decoding.Reserve(ctx, memory) != nil {
@@ -108,9 +109,9 @@ func (i *intake) takeTurn(ctx context.Context, memory int64) (end func(), err er
 	}
 
 	select {
-	case i.turn <- struct{}{}:
+	case i.slots <- struct{}{}:
 		return func() {
-			<-i.turn
+			<-i.slots
 			i.decoding.Release(memory)
 		}, nil
 	case <-ctx.Done():
@@ -127,7 +128,7 @@ func memoryToDecode(header http.Header, size int) int64 {
 	return int64(size) * decodedFactor
 }
 
-// failing is a reader that returns an error.
-type failing struct{ why error }
+// errorReader is a reader that returns an error.
+type errorReader struct{ why error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.why }
+func (f errorReader) Read([]byte) (int, error) { return 0, f.why }

@@ -15,11 +15,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxRefusalBytes is more than any refusal of the API has.
+// maxRefusalBytes limits the captured body. No error response of the API is larger.
 const maxRefusalBytes = 16 << 10
 
-// refusalWriter keeps the refusal that a sender is given, in whichever protocol, so that no handler
-// can refuse data unnoticed.
+// refusalWriter captures the error response to a sender, in any protocol, so that data which a
+// handler refuses is always noticed.
 type refusalWriter struct {
 	statusWriter
 	body []byte
@@ -58,7 +58,8 @@ func (w *refusalWriter) refusal() (kind model.ErrorKind, text string) {
 	}
 }
 
-// isUnknownRoute tells the answers of the REST API and of net/http to a wrong URL from that to a missing context.
+// isUnknownRoute reports whether the response is a 404 for an unknown URL, from the REST API or from
+// net/http. A 404 for a missing context does not count.
 func (w *refusalWriter) isUnknownRoute() bool {
 	return w.status == http.StatusNotFound && (w.message() == "there is no such resource" || w.message() == "404 page not found")
 }

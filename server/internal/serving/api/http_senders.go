@@ -46,7 +46,8 @@ func hasPasswordInURL(q *http.Request) bool {
 	return isInflux && q.URL.Query().Has("p") && q.Header.Get("Authorization") == ""
 }
 
-// refusePasswordInURL answers in the form that those clients show. It does not look at the password.
+// refusePasswordInURL responds in the format that InfluxDB 1 clients display. It does not check the
+// password.
 func refusePasswordInURL(w http.ResponseWriter) {
 	const text = "a password in the URL is not accepted, because proxies log URLs: send an API token by basic authentication, " +
 		"or set the client to InfluxDB 2 and enter it as the token; in Node-RED, choose version 2.0"
@@ -55,9 +56,9 @@ func refusePasswordInURL(w http.ResponseWriter) {
 	_ = json.NewEncoder(w).Encode(map[string]string{"code": "unauthorized", "message": text, "error": text}) // the client has gone
 }
 
-// tracked notes what becomes of the requests of senders, which are clients with an API token. standard is
-// the destination of a request that names none.
-func (a *API) tracked(standard string, next http.Handler) http.Handler {
+// trackSender records the outcome of each request of a sender, which is a client with an API token.
+// defaultPath is the destination of a request that names none.
+func (a *API) trackSender(defaultPath string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		_, token, _ := strings.Cut(q.Header.Get("Authorization"), " ")
 		holder, known := a.node.Auth.Tokens.HolderOf(q.Context(), sha256.Sum256([]byte(token)), q.RemoteAddr)
@@ -67,7 +68,7 @@ func (a *API) tracked(standard string, next http.Handler) http.Handler {
 		}
 
 		var request senders.Request
-		request.To, _ = model.ParsePath(cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path"), standard))
+		request.To, _ = model.ParsePath(cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path"), defaultPath))
 		answer := &refusalWriter{statusWriter: statusWriter{ResponseWriter: w}}
 		next.ServeHTTP(answer, q.WithContext(senders.WithRequest(q.Context(), &request)))
 
@@ -92,8 +93,8 @@ func (a *API) tracked(standard string, next http.Handler) http.Handler {
 const hintURL = "Correct the sender's URL. Remote write goes to /prometheus/api/v1/write, OTLP to /v1/metrics and /v1/logs, " +
 	"JSON lines to /v1/events, and line protocol to /write."
 
-// trackedIfMisdirected notes the data that senders post to a URL which the node does not have.
-func (a *API) trackedIfMisdirected(next http.Handler) http.Handler {
+// trackUnknownRoutes records a problem for each sender that posts data to an unknown URL.
+func (a *API) trackUnknownRoutes(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		isRPC := strings.HasPrefix(q.URL.Path, "/banyan.") || strings.HasPrefix(q.URL.Path, "/grpc.")
 		if q.Method != http.MethodPost || isRPC {
@@ -123,7 +124,8 @@ func routeOf(q *http.Request) string {
 	return q.URL.Path
 }
 
-// outcomeAt places an outcome. A sender must not cause alerts about contexts that it may not operate.
+// outcomeAt returns an empty outcome for a destination. It sets To only if the sender may operate
+// that context, because a sender must not cause alerts about other contexts.
 func (a *API) outcomeAt(who access.Principal, to model.Path) senders.Outcome {
 	c, there := a.node.Tree.Lookup(to)
 	switch {

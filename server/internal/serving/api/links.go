@@ -31,7 +31,8 @@ func (a *API) divertLinks(ctx context.Context) doorstep.Divert {
 	}
 }
 
-// serveTunnel hands over a link that comes as a WebSocket, since something in between ends TLS.
+// serveTunnel hands over a link that is tunnelled through a WebSocket, as it must be behind a proxy
+// that terminates TLS.
 func (a *API) serveTunnel(w http.ResponseWriter, r *http.Request) {
 	outer := connOf(r.Context())
 	if outer == nil || !a.node.Links.AcceptsOnAPI() {

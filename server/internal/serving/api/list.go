@@ -62,19 +62,20 @@ func (a *API) list(ctx context.Context, q *apiv1.ListRequest) (*apiv1.ListRespon
 
 // seesAny reports whether something at or below path may be seen.
 func (a *API) seesAny(who access.Principal, path model.Path) bool {
-	return a.findSeen(who, path, func(*tree.Context) bool { return true })
+	return a.anyVisible(who, path, func(*tree.Context) bool { return true })
 }
 
 // seesBelow reports whether something below path, and not only at it, may be seen.
 func (a *API) seesBelow(who access.Principal, path model.Path) bool {
-	return a.findSeen(who, path, func(c *tree.Context) bool { return c.Path != path })
+	return a.anyVisible(who, path, func(c *tree.Context) bool { return c.Path != path })
 }
 
-func (a *API) findSeen(who access.Principal, path model.Path, counts func(*tree.Context) bool) bool {
+// anyVisible reports whether a visible context at or below path satisfies matches.
+func (a *API) anyVisible(who access.Principal, path model.Path, matches func(*tree.Context) bool) bool {
 	decider, found := a.Router.Decider(), false
 	descend := func(at model.Path) bool { return decider.MayMatchBelow(who, at) }
 	a.node.Tree.Walk(path, descend, func(c *tree.Context) bool {
-		found = counts(c) && controller.Sees(decider, who, c)
+		found = matches(c) && controller.Sees(decider, who, c)
 		return !found
 	})
 	return found

@@ -2,14 +2,14 @@ package api
 
 import "net/http"
 
-// whole buffers each message and writes it at once. Otherwise its five-byte prefix and a body
-// larger than the underlying buffer become separate frames, each of which waits for the
+// bufferMessages buffers each message and writes it at once. Otherwise its five-byte prefix and a
+// body larger than the underlying buffer become separate frames, each of which waits for the
 // connection's goroutine.
-func whole(next http.Handler) http.Handler {
+func bufferMessages(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		all := &messageWriter{ResponseWriter: w}
 		next.ServeHTTP(all, r)
-		all.pass()
+		all.writeBuffer()
 	})
 }
 
@@ -20,8 +20,8 @@ const maxBufferedBytes = 256 << 10
 // Write.
 type messageWriter struct {
 	http.ResponseWriter
-	kept []byte
-	err  error
+	buffer []byte
+	err    error
 }
 
 // Write buffers p.
@@ -29,23 +29,23 @@ func (w *messageWriter) Write(p []byte) (int, error) {
 	if w.err != nil {
 		return 0, w.err
 	}
-	if w.kept = append(w.kept, p...); len(w.kept) >= maxBufferedBytes {
-		w.pass()
+	if w.buffer = append(w.buffer, p...); len(w.buffer) >= maxBufferedBytes {
+		w.writeBuffer()
 	}
 	return len(p), w.err
 }
 
-// pass writes the buffer.
-func (w *messageWriter) pass() {
-	if len(w.kept) > 0 && w.err == nil {
-		_, w.err = w.ResponseWriter.Write(w.kept)
+// writeBuffer passes the buffered bytes to the underlying writer.
+func (w *messageWriter) writeBuffer() {
+	if len(w.buffer) > 0 && w.err == nil {
+		_, w.err = w.ResponseWriter.Write(w.buffer)
 	}
-	w.kept = w.kept[:0]
+	w.buffer = w.buffer[:0]
 }
 
 // Flush sends what was written.
 func (w *messageWriter) Flush() {
-	w.pass()
+	w.writeBuffer()
 	if below, can := w.ResponseWriter.(http.Flusher); can && w.err == nil {
 		below.Flush()
 	}

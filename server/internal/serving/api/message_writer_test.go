@@ -28,7 +28,7 @@ func (p *partsWritten) Write(b []byte) (int, error) {
 func TestMessagesAreWrittenWhole(t *testing.T) {
 	to := &partsWritten{ResponseRecorder: httptest.NewRecorder()}
 	message := bytes.Repeat([]byte("m"), 20_000)
-	whole(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	bufferMessages(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		for range 2 {
 			_, _ = w.Write([]byte("12345"))
 			_, _ = w.Write(message)
@@ -43,7 +43,7 @@ func TestMessagesAreWrittenWhole(t *testing.T) {
 	}
 
 	to = &partsWritten{ResponseRecorder: httptest.NewRecorder(), err: errors.New("nobody is there")}
-	whole(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	bufferMessages(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = w.Write(message)
 		w.(http.Flusher).Flush()
 		if _, err := w.Write(message); err == nil {

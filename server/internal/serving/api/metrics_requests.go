@@ -14,12 +14,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// counts are the request metrics. Their labels have few values (methods, routes and codes), and
+// requestMetrics count requests. Their labels have few values (methods, routes and codes), and
 // never contain user-defined names.
-type counts struct {
+type requestMetrics struct {
 	requests *prometheus.CounterVec   // HTTP requests, by route and status
 	calls    *prometheus.CounterVec   // RPCs, by method and code
-	took     *prometheus.HistogramVec // duration of unary RPCs
+	duration *prometheus.HistogramVec // duration of unary RPCs
 }
 
 // The buckets range from a memory lookup to a user's timeout.
@@ -27,26 +27,26 @@ var (
 	callBuckets = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 )
 
-func newCounts() *counts {
+func newRequestMetrics() *requestMetrics {
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "banyan", Name: name, Help: help}, labels)
 	}
-	return &counts{
+	return &requestMetrics{
 		requests: counter("http_requests_total", "Completed HTTP requests, by route and status. A stream counts when it ends.", "route", "code"),
 		calls:    counter("rpc_requests_total", "Completed API calls, by method and status. A stream counts when it ends.", "method", "code"),
-		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "banyan", Name: "rpc_duration_seconds", Help: "Duration of unary API calls, without reading the request and writing the response.", Buckets: callBuckets,
 		}, []string{"method"}),
 	}
 }
 
-func (c *counts) collectors() []prometheus.Collector {
-	return []prometheus.Collector{c.requests, c.calls, c.took}
+func (c *requestMetrics) collectors() []prometheus.Collector {
+	return []prometheus.Collector{c.requests, c.calls, c.duration}
 }
 
-// counted counts requests by route, which is known only after they are served. Those without one
-// count as "other".
-func (c *counts) counted(next http.Handler) http.Handler {
+// countRequests counts requests by route, which is known only after they are served. Those without
+// one count as "other".
+func (c *requestMetrics) countRequests(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		watched := &statusWriter{ResponseWriter: w, status: http.StatusOK}
 		defer func() { c.requests.WithLabelValues(routeClass(r.Pattern), strconv.Itoa(watched.status)).Inc() }()
@@ -74,21 +74,21 @@ func routeClass(pattern string) string {
 // statusWriter records the status of a response.
 type statusWriter struct {
 	http.ResponseWriter
-	status int
-	told   bool
+	status      int
+	wroteHeader bool
 }
 
 // WriteHeader notes the status.
 func (w *statusWriter) WriteHeader(status int) {
-	if !w.told && status >= http.StatusOK {
-		w.told, w.status = true, status
+	if !w.wroteHeader && status >= http.StatusOK {
+		w.wroteHeader, w.status = true, status
 	}
 	w.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
 func (w *statusWriter) Write(p []byte) (int, error) {
-	w.told = true
+	w.wroteHeader = true
 	return w.ResponseWriter.Write(p)
 }
 
@@ -98,13 +98,13 @@ func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // Flush sends what was written.
 func (w *statusWriter) Flush() {
 	if below, can := w.ResponseWriter.(http.Flusher); can {
-		w.told = true
+		w.wroteHeader = true
 		below.Flush()
 	}
 }
 
 // countCalls is the interceptor that counts RPCs.
-type countCalls struct{ to *counts }
+type countCalls struct{ metrics *requestMetrics }
 
 var _ connect.Interceptor = countCalls{}
 
@@ -114,8 +114,8 @@ func (c countCalls) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		began := time.Now()
 		response, err := next(ctx, request)
 		method := methodName(request.Spec().Procedure)
-		c.to.took.WithLabelValues(method).Observe(time.Since(began).Seconds())
-		c.to.calls.WithLabelValues(method, codeName(err)).Inc()
+		c.metrics.duration.WithLabelValues(method).Observe(time.Since(began).Seconds())
+		c.metrics.calls.WithLabelValues(method, codeName(err)).Inc()
 		return response, err
 	}
 }
@@ -129,7 +129,7 @@ func (c countCalls) WrapStreamingClient(next connect.StreamingClientFunc) connec
 func (c countCalls) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
 		err := next(ctx, conn)
-		c.to.calls.WithLabelValues(methodName(conn.Spec().Procedure), codeName(err)).Inc()
+		c.metrics.calls.WithLabelValues(methodName(conn.Spec().Procedure), codeName(err)).Inc()
 		return err
 	}
 }

@@ -61,7 +61,7 @@ type Mounted interface {
 
 // New makes the module. It serves requests once its task runs.
 func New(cfg Config) *API {
-	a := &API{node: cfg, log: cfg.Log.Named("api"), Router: cfg.Router, counts: newCounts(), methods: maps.Clone(Methods)}
+	a := &API{node: cfg, log: cfg.Log.Named("api"), Router: cfg.Router, metrics: newRequestMetrics(), methods: maps.Clone(Methods)}
 	a.appender = dedup.New(cfg.Env, cfg.Router)
 	a.Follows.tree = cfg.Tree
 	a.refusedLinks.Interval = 10 * time.Minute
@@ -84,12 +84,12 @@ func (a *API) Module() controller.Module {
 		Name:    "api",
 		Tasks:   []controller.Task{{Name: "api", Run: a.serveAPI}},
 		Routes:  profiling.Routes(),
-		Metrics: append(a.counts.collectors(), &listenerMetrics{a}),
+		Metrics: append(a.metrics.collectors(), &listenerMetrics{a}),
 	}
 }
 
-// wrapped puts the middleware of modules around a handler.
-func (a *API) wrapped(handler http.Handler) http.Handler {
+// withModuleMiddleware puts the middleware of modules around a handler.
+func (a *API) withModuleMiddleware(handler http.Handler) http.Handler {
 	for _, m := range a.modules {
 		if m.Wrap != nil {
 			handler = m.Wrap(handler)

@@ -27,7 +27,7 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 		return nil, err
 	}
 	query := filter.Query()
-	if err := readPage(&query, q, log.Kept); err != nil {
+	if err := parsePageRequest(&query, q, log.Kept); err != nil {
 		return nil, err
 	}
 	page, err := a.page(ctx, who, log, query)
@@ -37,8 +37,8 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 	return &apiv1.ReadResponse{Damaged: uint32(len(page.Damaged)) + uint32(log.Kept.LostIn(&query, page)), Events: eventMessages(filter, page.Events), Cursor: pageCursor(&query, page)}, nil
 }
 
-// readPage parses a page's bounds and limit.
-func readPage(query *store.EventQuery, q *apiv1.ReadRequest, log *store.EventLog) error {
+// parsePageRequest parses a page's bounds and limit into query.
+func parsePageRequest(query *store.EventQuery, q *apiv1.ReadRequest, log *store.EventLog) error {
 	query.Newest, query.Limit = q.GetNewest(), int(q.GetLimit())
 	if query.Limit == 0 {
 		query.Limit = eventlog.UsuallyRead
@@ -104,9 +104,9 @@ func pageCursor(q *store.EventQuery, page *store.EventPage) string {
 	if n := len(page.Events); n > 0 {
 		next = page.Events[n-1].Key
 	} else {
-		const about = model.Time(time.Millisecond)
-		at := page.Reached.Time() / about * about
-		if before := model.EventKeyAt(at + about); q.Newest && (q.Before == 0 || before < q.Before) {
+		const precision = model.Time(time.Millisecond)
+		at := page.Reached.Time() / precision * precision
+		if before := model.EventKeyAt(at + precision); q.Newest && (q.Before == 0 || before < q.Before) {
 			next = before
 		} else if after := model.EventKeyAt(at) - 1; !q.Newest && after > q.After {
 			next = after

@@ -17,9 +17,9 @@ import (
 	"banyan/store"
 )
 
-// until parses a queued request's deadline: a duration, which depends only on this node's clock, or
-// an instant.
-func (a *API) until(text string, async bool) (model.Time, bool, error) {
+// parseDeadline parses a queued request's deadline: a duration, which depends only on this node's
+// clock, or an instant.
+func (a *API) parseDeadline(text string, async bool) (model.Time, bool, error) {
 	if text == "" {
 		if async {
 			return 0, false, &model.Error{Kind: model.KindInvalid, Detail: "only a queued request can return before it is done", Remedy: "give until, like 10m"}
@@ -67,7 +67,7 @@ func (a *API) Requests(ctx context.Context, q *apiv1.RequestsRequest) (*apiv1.Re
 	if limit == 0 {
 		limit = defaultList
 	}
-	last, err := a.lastRead(ctx, q.GetAfter())
+	last, err := a.cursorRequest(ctx, q.GetAfter())
 	switch {
 	case err != nil:
 		return nil, err
@@ -92,11 +92,11 @@ func (a *API) Requests(ctx context.Context, q *apiv1.RequestsRequest) (*apiv1.Re
 	return out, nil
 }
 
-// lastRead returns the request after which a page starts, or nil for the first page. That request
-// may have finished since the previous page.
-func (a *API) lastRead(ctx context.Context, after string) (*store.Ledger, error) {
+// cursorRequest returns the request after which a page starts, or nil for the first page. That
+// request may have finished since the previous page.
+func (a *API) cursorRequest(ctx context.Context, after string) (*store.Ledger, error) {
 	if after == "" {
-		return nil, nil //nolint:nilnil // the first page is behind none
+		return nil, nil //nolint:nilnil // the first page has no cursor
 	}
 	id, err := ParseID(after)
 	if err != nil {
@@ -187,7 +187,7 @@ func (a *API) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) 
 	}
 	id := k.ID
 	who := auth.CallerOf(ctx).Principal
-	if !a.mine(who, &k) && !a.administers(who) {
+	if !a.isAuthor(who, &k) && !a.administers(who) {
 		return nil, model.Errorf(model.KindDenied, "denied by %s: only its author or an administrator of the node may cancel a request", a.node.Name)
 	}
 	if err := a.Router.Ledger.Cancel(ctx, who, id); err != nil {
@@ -199,9 +199,9 @@ func (a *API) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) 
 	return a.requestInfo(ctx, &k), nil
 }
 
-// mine reports whether the principal made a request here. A scoped token never counts as the
+// isAuthor reports whether the principal made a request here. A scoped token never counts as the
 // author, so it is limited to what it may see.
-func (a *API) mine(who access.Principal, k *router.Kept) bool {
+func (a *API) isAuthor(who access.Principal, k *router.Kept) bool {
 	return who.Link == "" && who.Scope == nil && a.Router.Ledger.IsOf(&k.Ledger, who.Chain.Person.Name)
 }
 
@@ -216,7 +216,7 @@ func (a *API) maySee(ctx context.Context, k *router.Kept) bool {
 	if k.ID == [16]byte{} {
 		return false
 	}
-	if a.mine(who, k) || a.administers(who) {
+	if a.isAuthor(who, k) || a.administers(who) {
 		return true
 	}
 	path, err := model.ParsePath(k.Path)
@@ -249,7 +249,7 @@ func (a *API) requestInfo(ctx context.Context, k *router.Kept) *apiv1.RequestInf
 	if problem != nil {
 		info.Kind = problem.Kind.String()
 	}
-	own := a.mine(who, k)
+	own := a.isAuthor(who, k)
 	if !own && !a.administers(who) {
 		return info
 	}

@@ -23,7 +23,7 @@ func (a *API) newREST() http.Handler {
 		Catalog: a.Catalog, Sites: a.Sites, Account: a.node.Auth.Account, Overview: a.node.Status,
 		History: a.node.History, Reports: a.Reports, Incidents: a.Incidents, Reviews: a.Reviews, Coverage: a.Coverage, Changes: a.Changes,
 		Enter: func(r *http.Request, requirement access.Requirement) (context.Context, error) {
-			return a.enter(r.Context(), requirement, r.Header, r.RemoteAddr)
+			return a.authenticateRequest(r.Context(), requirement, r.Header, r.RemoteAddr)
 		},
 	})
 }

@@ -61,13 +61,13 @@ var eventIntake = map[string]string{"POST /v1/logs": "/events", "POST /v1/events
 func (r *routes) add(route controller.Route) {
 	h := route.Handler
 	if route.Compressed {
-		h = compressed(h)
+		h = withGzip(h)
 	}
 	if !route.Anonymous || route.Requirement.Who != access.Public {
 		h = r.guarded(route.Pattern, h)
 	}
 	if route.Intake != "" {
-		h = r.api.tracked(route.Intake, h)
+		h = r.api.trackSender(route.Intake, h)
 	}
 	if route.Intake != "" || route.BasicAuth {
 		h = withOtherSchemes(h)
@@ -87,10 +87,10 @@ func (r *routes) guarded(pattern string, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		ctx, err := r.gate(q.Context(), requirement, q.Header, q.RemoteAddr)
 		if err == nil || model.KindOf(err) == model.KindDenied {
-			err = r.recorded(ctx, requirement, pattern, err)
+			err = r.auditAccess(ctx, requirement, pattern, err)
 		}
 		if err != nil {
-			r.refused(w, q, err)
+			r.writeError(w, q, err)
 			return
 		}
 		h.ServeHTTP(w, q.WithContext(ctx))
@@ -100,9 +100,9 @@ func (r *routes) guarded(pattern string, h http.Handler) http.Handler {
 // operationFetch is the operation in a route's audit rows.
 const operationFetch = "fetch"
 
-// recorded audits a route that needs more than the view right on a literal path: before it runs, or
-// when it is denied.
-func (r *routes) recorded(ctx context.Context, requirement access.Requirement, pattern string, refusal error) error {
+// auditAccess audits a route that needs more than the view right on a literal path: before it runs,
+// or when it is denied.
+func (r *routes) auditAccess(ctx context.Context, requirement access.Requirement, pattern string, refusal error) error {
 	if requirement.Right <= model.RightView || !strings.HasPrefix(requirement.Field, "/") {
 		return refusal
 	}
@@ -123,21 +123,21 @@ func (r *routes) HandleFunc(pattern string, f func(http.ResponseWriter, *http.Re
 	r.Handle(pattern, http.HandlerFunc(f))
 }
 
-// methods serves the RPCs, which check their own table, at every path without a route.
-func (r *routes) methods(h http.Handler) {
-	r.mux.Handle("/", r.api.trackedIfMisdirected(h))
-	r.mux.Handle(apiv1connect.EventServiceAppendProcedure, r.api.tracked("/events", h))
+// handleRPC serves the RPCs, which check their own table, at every path without a route.
+func (r *routes) handleRPC(h http.Handler) {
+	r.mux.Handle("/", r.api.trackUnknownRoutes(h))
+	r.mux.Handle(apiv1connect.EventServiceAppendProcedure, r.api.trackSender("/events", h))
 }
 
-// resources serves the REST API, which checks its own table.
-func (r *routes) resources(h http.Handler) { r.mux.Handle("/api/", r.api.trackedIfMisdirected(h)) }
+// handleREST serves the REST API, which checks its own table.
+func (r *routes) handleREST(h http.Handler) { r.mux.Handle("/api/", r.api.trackUnknownRoutes(h)) }
 
 // ServeHTTP serves the routes.
 func (r *routes) ServeHTTP(w http.ResponseWriter, q *http.Request) { r.mux.ServeHTTP(w, q) }
 
 // gate enforces a requirement.
 func (r *routes) gate(ctx context.Context, requirement access.Requirement, header http.Header, address string) (context.Context, error) {
-	ctx, err := r.api.enter(ctx, requirement, header, address)
+	ctx, err := r.api.authenticateRequest(ctx, requirement, header, address)
 	if err != nil || requirement.Who != access.Entitled || !strings.HasPrefix(requirement.Field, "/") {
 		return ctx, err
 	}
@@ -155,7 +155,8 @@ func (r *routes) gate(ctx context.Context, requirement access.Requirement, heade
 	return ctx, nil
 }
 
-func (r *routes) refused(w http.ResponseWriter, q *http.Request, err error) {
+// writeError responds with the HTTP status for an error's kind.
+func (r *routes) writeError(w http.ResponseWriter, q *http.Request, err error) {
 	status, err := http.StatusForbidden, rest.Interrupted(q.Context(), err)
 	switch model.KindOf(err) {
 	case model.KindUnauthenticated:

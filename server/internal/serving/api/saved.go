@@ -11,9 +11,9 @@ import (
 	protobuf "google.golang.org/protobuf/proto"
 )
 
-// saved fills in a request from the saved search that it names. A hidden one is reported as
-// missing.
-func (a *API) saved(who access.Principal, q *apiv1.SearchRequest) (*apiv1.SearchRequest, error) {
+// applySavedSearch fills in a request from the saved search that it names. A hidden one is reported
+// as missing.
+func (a *API) applySavedSearch(who access.Principal, q *apiv1.SearchRequest) (*apiv1.SearchRequest, error) {
 	if q.GetSaved() == "" {
 		return q, nil
 	}
@@ -25,10 +25,10 @@ func (a *API) saved(who access.Principal, q *apiv1.SearchRequest) (*apiv1.Search
 	if !there || c.Schema.Kind != search.KindSearch || !controller.Sees(a.Router.Decider(), who, &c) {
 		return nil, access.NotFound("search events", model.Address{Path: path})
 	}
-	whole := search.SearchOf(c.SettingNamed)
-	whole.From = a.sinceOf(&c)
-	protobuf.Merge(whole, q) // overrides only the fields that are set
-	return whole, nil
+	merged := search.SearchOf(c.SettingNamed)
+	merged.From = a.sinceOf(&c)
+	protobuf.Merge(merged, q) // overrides only the fields that are set
+	return merged, nil
 }
 
 // sinceOf returns the start of a saved search's time range as of now; empty if it has none.

@@ -44,7 +44,7 @@ func (a *API) Search(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.Search
 // NewSearch parses a search request.
 func (a *API) NewSearch(ctx context.Context, q *apiv1.SearchRequest) (*search.Query, *search.Filter, time.Duration, error) {
 	who := auth.CallerOf(ctx).Principal
-	q, err := a.saved(who, q)
+	q, err := a.applySavedSearch(who, q)
 	if err != nil {
 		return nil, nil, 0, err
 	}
@@ -76,12 +76,12 @@ func (a *API) NewSearch(ctx context.Context, q *apiv1.SearchRequest) (*search.Qu
 			return &own
 		},
 	}
-	s.EventSearch, err = a.searched(q, log, filter)
+	s.EventSearch, err = a.parseSearchBounds(q, log, filter)
 	return s, filter, timeout, err
 }
 
-// searched parses a search's time range, cursor and limit.
-func (a *API) searched(q *apiv1.SearchRequest, log *eventlog.Log, filter *search.Filter) (s store.EventSearch, err error) {
+// parseSearchBounds parses a search's time range, cursor and limit.
+func (a *API) parseSearchBounds(q *apiv1.SearchRequest, log *eventlog.Log, filter *search.Filter) (s store.EventSearch, err error) {
 	s = store.EventSearch{Newest: q.GetNewest(), Least: filter.Least, Words: filter.Words, Limit: int(q.GetLimit())}
 	if s.Limit == 0 {
 		s.Limit = eventlog.UsuallyRead
@@ -131,6 +131,7 @@ func (c searchCursor) String() string {
 	return strings.Join([]string{strconv.FormatInt(int64(c.place.Committed), 10), c.place.Origin.String(), position.String(), strconv.FormatInt(int64(c.From), 10), strconv.FormatInt(int64(c.until), 10)}, "_")
 }
 
+// ParseSearchCursor parses the cursor of a search response.
 func ParseSearchCursor(text string) (c searchCursor, err error) {
 	wrong := model.Errorf(model.KindInvalid, "%.40q is not a valid cursor: use the one from the previous page", text)
 	parts := strings.Split(text, "_")

@@ -31,19 +31,19 @@ func (a *API) Login(ctx context.Context, q *apiv1.LoginRequest) (*apiv1.LoginRes
 func (a *API) Logout(ctx context.Context, q *apiv1.LogoutRequest) (*apiv1.LogoutResponse, error) {
 	caller := auth.CallerOf(ctx)
 	name := caller.Principal.Chain.Person.Name
-	meant := func(s *auth.Session) bool { return s == caller.Session }
+	selected := func(s *auth.Session) bool { return s == caller.Session }
 	switch {
 	case q.GetAll():
-		meant = func(s *auth.Session) bool { return s.Name == name }
+		selected = func(s *auth.Session) bool { return s.Name == name }
 	case q.GetSession() != "":
-		meant = func(s *auth.Session) bool { return s.Name == name && s.ID == q.GetSession() }
+		selected = func(s *auth.Session) bool { return s.Name == name && s.ID == q.GetSession() }
 	case caller.Session == nil:
 		return nil, model.Errorf(model.KindUnsupported, "this is an API token: remove its context to revoke it")
 	}
 	if caller.Principal.Scope != nil && caller.Session == nil {
 		return nil, model.Errorf(model.KindDenied, "denied by %s: a token with a scope cannot end sessions", a.node.Name)
 	}
-	ended := a.node.Auth.Sessions.EndWhere(meant)
+	ended := a.node.Auth.Sessions.EndWhere(selected)
 	if ended == 0 && q.GetSession() != "" {
 		return nil, auth.NoSession()
 	}

@@ -10,10 +10,10 @@ import (
 	"banyan/server/internal/core/auth"
 )
 
-// aliveEvery is how often a stream checks that its caller is still authenticated. finalWriteTimeout is how
-// long an ended stream may take to send its error before it is cut off.
+// authCheckInterval is how often a stream checks that its caller is still authenticated.
+// finalWriteTimeout is how long an ended stream may take to send its error before it is cut off.
 const (
-	aliveEvery        = 250 * time.Millisecond
+	authCheckInterval = 250 * time.Millisecond
 	finalWriteTimeout = 250 * time.Millisecond
 )
 
@@ -51,17 +51,17 @@ func guardStream(ctx context.Context, caller *auth.Caller, end context.CancelCau
 	if caller.Alive == nil {
 		return
 	}
-	look := time.NewTicker(aliveEvery)
-	defer look.Stop()
+	ticker := time.NewTicker(authCheckInterval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-look.C:
+		case <-ticker.C:
 			if caller.Alive() {
 				continue
 			}
 			// A client that does not read must not keep a blocked write open.
-			if cut, there := ctx.Value(cutKey{}).(*http.ResponseController); there {
-				_ = cut.SetWriteDeadline(time.Now().Add(finalWriteTimeout)) // if this fails, the stream ends at its next write
+			if control, there := ctx.Value(responseControllerKey{}).(*http.ResponseController); there {
+				_ = control.SetWriteDeadline(time.Now().Add(finalWriteTimeout)) // if this fails, the stream ends at its next write
 			}
 			end(errEnded())
 			return
@@ -75,9 +75,10 @@ func errEnded() error {
 	return model.Errorf(model.KindUnauthenticated, "the session or the token has ended")
 }
 
-type cutKey struct{}
+type responseControllerKey struct{}
 
-// withCut lets a request's handler abort its response.
-func withCut(w http.ResponseWriter, r *http.Request) *http.Request {
-	return r.WithContext(context.WithValue(r.Context(), cutKey{}, http.NewResponseController(w)))
+// withResponseController puts the response's controller into the request's context, so that
+// guardStream can abort a blocked write.
+func withResponseController(w http.ResponseWriter, r *http.Request) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), responseControllerKey{}, http.NewResponseController(w)))
 }

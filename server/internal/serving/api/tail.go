@@ -38,7 +38,7 @@ func (a *API) TailTo(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1
 	if err != nil {
 		return err
 	}
-	first, after, err := a.tailBegins(ctx, filter, log, q)
+	first, after, err := a.tailStart(ctx, filter, log, q)
 	if err == nil {
 		err = send(first) // even without events, to confirm the start
 	}
@@ -47,22 +47,22 @@ func (a *API) TailTo(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1
 	}
 	contexts := eventlog.NewAwaited(a.node.Env)
 	for behind := q.GetAfter() != ""; ; { // catching up may scan the whole log
-		came := log.Came.Next()
+		appended := log.Came.Next()
 		filter.Seen = nil // rights may have changed
-		page, again, err := a.readOn(ctx, filter, log, contexts, after, behind)
+		page, retry, err := a.readAfter(ctx, filter, log, contexts, after, behind)
 		if err != nil {
 			return err
 		}
 		after = max(after, page.Reached)
 		if len(page.Events) > 0 {
-			if err := send(tailed(filter, page.Events)); err != nil {
+			if err := send(tailResponse(filter, page.Events)); err != nil {
 				return err
 			}
 		}
 		if behind = page.Full; !behind {
 			select {
-			case <-came:
-			case <-again:
+			case <-appended:
+			case <-retry:
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
@@ -70,9 +70,9 @@ func (a *API) TailTo(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1
 	}
 }
 
-// readOn reads the events after a key, up to the first one whose context has not arrived yet. In
-// that case, again fires when it is time to check again.
-func (a *API) readOn(ctx context.Context, f *search.Filter, log *eventlog.Log, contexts *eventlog.Awaited, after model.EventKey, behind bool) (page *store.EventPage, again <-chan time.Time, err error) {
+// readAfter reads the events after a key, up to the first one whose context is not in the tree yet.
+// If there is such an event, the channel retry fires when it is time to check again.
+func (a *API) readAfter(ctx context.Context, f *search.Filter, log *eventlog.Log, contexts *eventlog.Awaited, after model.EventKey, behind bool) (page *store.EventPage, retry <-chan time.Time, err error) {
 	held := model.EventKey(0)
 	q := f.Query()
 	q.After, q.Limit = after, eventlog.UsuallyRead
@@ -90,13 +90,13 @@ func (a *API) readOn(ctx context.Context, f *search.Filter, log *eventlog.Log, c
 	page, err = a.tailPage(ctx, f, log, q, behind)
 	if err == nil && held > 0 {
 		page.Reached, page.Full = min(page.Reached, held-1), false
-		again = time.After(eventlog.LookAgain)
+		retry = time.After(eventlog.LookAgain)
 	}
-	return page, again, err
+	return page, retry, err
 }
 
-// tailBegins returns the first message, and the key after which the stream continues.
-func (a *API) tailBegins(ctx context.Context, f *search.Filter, log *eventlog.Log, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
+// tailStart returns the first message, and the key after which the stream continues.
+func (a *API) tailStart(ctx context.Context, f *search.Filter, log *eventlog.Log, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
 	count := int(q.GetLast())
 	if q.GetLast() > eventlog.MostRead {
 		return nil, 0, model.Errorf(model.KindInvalid, "cannot start with the last %d events: the maximum is %d", q.GetLast(), eventlog.MostRead)
@@ -128,30 +128,30 @@ func (a *API) tailPage(ctx context.Context, f *search.Filter, log *eventlog.Log,
 // find. If there is none, the cursor is rounded down to a millisecond, because the exact time of a
 // hidden event must not leak.
 func (a *API) newest(ctx context.Context, f *search.Filter, log *eventlog.Log, upTo model.EventKey, count int) (*apiv1.TailResponse, error) {
-	const about = model.Time(time.Millisecond)
-	shortly := model.EventKeyAt(upTo.Time() / about * about)
+	const precision = model.Time(time.Millisecond)
+	roundedKey := model.EventKeyAt(upTo.Time() / precision * precision)
 	q := f.Query()
 	q.Before, q.Newest, q.Limit = upTo+1, true, count
 	if count == 0 {
-		q.After, q.Limit = shortly, 1
+		q.After, q.Limit = roundedKey, 1
 	}
 	page, err := a.tailPage(ctx, f, log, q, count > 0)
 	if err != nil {
 		return nil, err
 	}
 	if len(page.Events) == 0 {
-		return &apiv1.TailResponse{Cursor: strconv.FormatInt(int64(shortly), 10)}, nil
+		return &apiv1.TailResponse{Cursor: strconv.FormatInt(int64(roundedKey), 10)}, nil
 	}
 	slices.Reverse(page.Events)
-	m := tailed(f, page.Events)
+	m := tailResponse(f, page.Events)
 	if count == 0 {
 		m.Events = nil
 	}
 	return m, nil
 }
 
-// tailed makes a message of events. Its cursor is the last of them, not how far the log was read,
-// which would reveal hidden events.
-func tailed(f *search.Filter, events []model.KeptEvent) *apiv1.TailResponse {
+// tailResponse makes a message of events. Its cursor is the last of them, not how far the log was
+// read, which would reveal hidden events.
+func tailResponse(f *search.Filter, events []model.KeptEvent) *apiv1.TailResponse {
 	return &apiv1.TailResponse{Events: eventMessages(f, events), Cursor: strconv.FormatInt(int64(events[len(events)-1].Key), 10)}
 }

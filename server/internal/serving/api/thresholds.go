@@ -15,8 +15,9 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// plainThresholds returns typed settings in which the thresholds of an alert definition have no unit.
-// They are converted where the request arrives, since links and the store carry only numbers.
+// plainThresholds returns texts with the thresholds of an alert definition converted to plain
+// numbers, without a unit. They are converted where the request arrives, since links and the store
+// carry only numbers.
 func (a *API) plainThresholds(
 	who access.Principal, path model.Path, kind string, values map[string]*structpb.Value, texts map[string]string,
 ) (map[string]string, error) {
@@ -41,8 +42,8 @@ func (a *API) plainThresholds(
 	return texts, nil
 }
 
-// watchedUnits returns the unit of each variable that a definition watches and the caller sees. An
-// empty watch stands for the stored one.
+// watchedUnits returns the unit of each variable that a definition watches and the caller sees. If
+// watch is empty, the definition's stored setting is used.
 func (a *API) watchedUnits(who access.Principal, definition model.Path, watch string) (units []string, err error) {
 	if c, there := a.node.Tree.Lookup(definition); there && watch == "" {
 		watch = c.SettingNamed("watch").Text()

@@ -54,12 +54,12 @@ type Watch struct {
 	Caller auth.Caller
 	Asked  []model.Address
 
-	addresses []model.Address // Asked, with each context expanded to its settings and variables
-	slots     map[tree.Slot]int
-	told      []model.Reading // the last reading sent for each address
+	addresses []model.Address   // Asked, with each context expanded to its settings and variables
+	slots     map[tree.Slot]int // each variable's index in addresses
+	lastSent  []model.Reading   // the last reading sent for each address
 	watcher   *tree.Watcher
-	fresh     bool // the watcher has not delivered anything yet
-	Unlook    func()
+	fresh     bool   // the watcher has not delivered anything yet
+	Unlook    func() // ends the request for every sample; see requestAllSamples
 	updates   []tree.Update
 }
 
@@ -97,6 +97,7 @@ func (w *Watch) run(ctx context.Context, to sink) error {
 	}
 }
 
+// Close releases the tree watcher.
 func (w *Watch) Close() {
 	if w.watcher != nil {
 		w.watcher.Close()
@@ -132,19 +133,20 @@ func (w *Watch) Resolve() error {
 		return nil
 	}
 	w.Close()
-	w.look(addresses)
+	w.requestAllSamples(addresses)
 	list := make([]tree.Slot, 0, len(slots))
 	for slot := range slots {
 		list = append(list, slot)
 	}
 	w.addresses, w.slots = addresses, slots
-	w.told = make([]model.Reading, len(addresses))
+	w.lastSent = make([]model.Reading, len(addresses))
 	w.watcher, w.fresh = w.API.node.Tree.Watch(list), true
 	return nil
 }
 
-// look requests every sample of the watched contexts from their providers.
-func (w *Watch) look(addresses []model.Address) {
+// requestAllSamples asks the providers of the watched contexts for every sample, and then ends the
+// previous such request.
+func (w *Watch) requestAllSamples(addresses []model.Address) {
 	var paths []model.Path
 	for _, a := range addresses {
 		if n := len(paths); n == 0 || paths[n-1] != a.Path {
@@ -204,9 +206,9 @@ func sameAddresses(a, b []model.Address) bool {
 	return true
 }
 
-// Tell sends the readings that have changed since they were last sent, or all of them. It leaves
-// samples that the watcher has not delivered yet: sent now, they would come before older ones and
-// again after them.
+// Tell sends the readings that have changed since they were last sent, or all of them. It skips
+// samples that the watcher has not delivered yet. If those were sent now, the client would get them
+// twice: before the older samples that are still queued, and again after them.
 func (w *Watch) Tell(to sink, all bool) error {
 	var out []*apiv1.Reading
 	for i, address := range w.addresses {
@@ -214,14 +216,14 @@ func (w *Watch) Tell(to sink, all bool) error {
 		if err != nil {
 			return err
 		}
-		undelivered := !r.Setting && !sameSample(&r.Sample, &w.told[i].Sample)
+		undelivered := !r.Setting && !sameSample(&r.Sample, &w.lastSent[i].Sample)
 		if undelivered && !all && !w.fresh {
 			continue
 		}
-		if all || !sameReading(&r, &w.told[i]) {
+		if all || !sameReading(&r, &w.lastSent[i]) {
 			out = append(out, toReading(r))
 		}
-		w.told[i] = r
+		w.lastSent[i] = r
 	}
 	phase := rest.Changes
 	if all {
@@ -273,13 +275,13 @@ func (w *Watch) Samples(to sink) error {
 	var out []*apiv1.Reading
 	for i := range w.updates {
 		u := &w.updates[i]
-		at, known := w.slots[u.Slot]
+		index, known := w.slots[u.Slot]
 		if !known {
 			continue
 		}
-		r := w.reading(at, u, conflated)
-		if r.Sample.Value = w.API.Router.ShownAt(w.Caller.Principal, w.addresses[at], r.Sample.Value); !sameReading(&r, &w.told[at]) {
-			w.told[at] = r
+		r := w.reading(index, u, conflated)
+		if r.Sample.Value = w.API.Router.ShownAt(w.Caller.Principal, w.addresses[index], r.Sample.Value); !sameReading(&r, &w.lastSent[index]) {
+			w.lastSent[index] = r
 			out = append(out, toReading(r))
 		}
 	}
@@ -288,13 +290,13 @@ func (w *Watch) Samples(to sink) error {
 
 // reading converts an update. After conflation it prefers the tree's reading, which has more
 // detail, unless the tree already has a later sample; that is sent in its turn.
-func (w *Watch) reading(at int, u *tree.Update, conflated bool) model.Reading {
+func (w *Watch) reading(index int, u *tree.Update, conflated bool) model.Reading {
 	if conflated {
-		if now, there := w.API.node.Tree.Read(w.addresses[at]); there && sameSample(&now.Sample, &u.Sample) {
+		if now, there := w.API.node.Tree.Read(w.addresses[index]); there && sameSample(&now.Sample, &u.Sample) {
 			return now
 		}
 	}
-	r := w.told[at]
+	r := w.lastSent[index]
 	r.Sample, r.Received, r.Since = u.Sample, u.Received, 0
 	if o, stale := w.API.node.Tree.Staleness(r.Path); stale {
 		r.Since = o.Since

@@ -23,9 +23,9 @@ import (
 // maxCachedTopics bounds each of a client's two caches of decisions.
 const maxCachedTopics = 2048
 
-// The owners of sessions, beside the paths of tokens. They are stored.
+// A session's owner is the path of a token, or one of these. The values are stored.
 const (
-	ownerAnonymous   = "anonymous"
+	ownerAnonymous   = "anonymous"    // followed by the user's name
 	ownerCertificate = "certificate:" // before the user's name
 )
 
@@ -37,22 +37,23 @@ type client struct {
 	owner  string
 	id     string
 
-	checked atomic.Pointer[access.Decider] // under which the credential was last found valid
-	begun   atomic.Bool                    // the gateway knows its sender
+	checked atomic.Pointer[access.Decider] // the decider under which the credential was last found valid
+	begun   atomic.Bool                    // Gateway.Begin has been called for sender
 
 	// For the connection's own goroutine.
-	sender   mqtt.Sender
-	routes   map[string]*mqtt.Route // of topics that it may publish to
-	routedBy *access.Decider
-	noted    time.Time // see noteEvery
+	sender    mqtt.Sender
+	routes    map[string]*mqtt.Route // of topics that it may publish to
+	routedBy  *access.Decider        // the decider for which routes is valid
+	lastNoted time.Time              // see noteInterval
 
-	mu        sync.Mutex // guards the rest
-	visible   map[string]bool
-	visibleBy *access.Decider
+	mu        sync.Mutex      // guards the rest
+	visible   map[string]bool // cached results of MayReceive, by topic
+	visibleBy *access.Decider // the decider for which visible is valid
 }
 
 var _ engine.Client = (*client)(nil)
 
+// signIn authenticates a client by its password, by its certificate, or as the anonymous user.
 func (b *broker) signIn(ctx context.Context, given engine.Credentials) (engine.Client, error) {
 	if b.Cluster != nil { // a deposed leader does not know which tokens were revoked
 		if err := b.Cluster.Confirm(ctx); err != nil {
@@ -105,8 +106,9 @@ func (b *broker) passwordCaller(ctx context.Context, given engine.Credentials) (
 	return caller, err
 }
 
-// absent returns the rights of a session whose client is away. They are not valid if its owner is gone.
-func (b *broker) absent(ctx context.Context, owner string) (_ sessions.Rights, err error) {
+// offlineRights returns the rights of a session whose client is not connected. They are not valid if
+// its owner no longer exists.
+func (b *broker) offlineRights(ctx context.Context, owner string) (_ sessions.Rights, err error) {
 	c := &client{broker: b, owner: owner}
 	switch name, byCertificate := strings.CutPrefix(owner, ownerCertificate); {
 	case byCertificate:
@@ -234,16 +236,16 @@ func (c *client) MayReceive(topic string) bool {
 // Publish implements engine.Client.
 func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged bool) engine.Result {
 	if isReserved(m.Topic) {
-		return c.notedRequest(ctx, m)
+		return c.trackedRequest(ctx, m)
 	}
 
-	result := c.take(m, acknowledged)
+	result := c.ingest(m, acknowledged)
 	c.note(result.Err)
 	return result
 }
 
-// take hands a device's message to the gateway.
-func (c *client) take(m engine.Message, acknowledged bool) (result engine.Result) {
+// ingest hands a device's message to the gateway.
+func (c *client) ingest(m engine.Message, acknowledged bool) (result engine.Result) {
 	r, err := c.route(m.Topic)
 	if request, isCommand := c.broker.gateway.Request(r, m.Payload, m.Retain); isCommand {
 		if err == nil {
@@ -288,5 +290,5 @@ func (c *client) Disconnected(clean bool, will *engine.Message) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.visible, c.visibleBy = nil, nil // its devices still refer to it
+	c.visible, c.visibleBy = nil, nil // free the cache, since the client's devices still refer to the client
 }

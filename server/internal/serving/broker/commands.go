@@ -15,10 +15,11 @@ import (
 	"banyan/store"
 )
 
-// errCommand ends the error of a command that needs more rights than its topic.
+// errCommand marks the error of a command that needs more rights than its topic does. Its text ends
+// the error message.
 var errCommand = errors.New("for this command")
 
-// The forms in which a command is audited, beside the usual one.
+// Prefixes of the audit row of a command that is a client's last will.
 const (
 	formWillSet  = "as its last will: "
 	formWillSent = "by its last will: "
@@ -32,7 +33,7 @@ func (b *broker) pathOf(segments []string) (model.Path, error) {
 	return model.ParsePath(b.path.String() + "/" + strings.Join(segments, "/"))
 }
 
-// checkCommand decides a command whose topic the client may publish to, and reports a refusal.
+// checkCommand authorizes a command whose topic the client may publish to, and reports a refusal.
 func (c *client) checkCommand(request *mqtt.Request) error {
 	d, err := c.decider()
 	if err != nil {
@@ -53,7 +54,7 @@ func (c *client) checkCommand(request *mqtt.Request) error {
 	return nil
 }
 
-// auditCommand records what became of a command. form says how it was sent, unless that was the usual way.
+// auditCommand records the outcome of a command. form is formWillSet, formWillSent or empty.
 func (c *client) auditCommand(topic, form string, request *mqtt.Request, err error) {
 	path, _ := c.broker.pathOf(request.Contexts[0]) // the root if it is too long
 	row := store.Audit{
@@ -67,28 +68,29 @@ func (c *client) auditCommand(topic, form string, request *mqtt.Request, err err
 	c.broker.trail.add(trailSource{c.owner, request.Guarded}, trailTopic{topic, err != nil}, row)
 }
 
-// auditWill records a last will that is an admitted command. CheckWill records the others.
+// auditWill records a last will that is an allowed command. CheckWill records the refused ones.
 func (c *client) auditWill(r *mqtt.Route, payload []byte, form string) {
 	if request, isCommand := c.broker.gateway.Request(r, payload, true); isCommand && c.checkCommand(&request) == nil {
 		c.auditCommand(r.Topic, form, &request, nil)
 	}
 }
 
-// maxRowsAtOnce keeps a commit small.
-const maxRowsAtOnce = 1000
+// maxRowsPerCommit keeps a commit of audit rows small.
+const maxRowsPerCommit = 1000
 
 // recordCommands writes the audit rows that are due.
 func (b *broker) recordCommands(ctx context.Context, stopping bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), audit.RecordWait)
 	defer cancel()
-	for rows := range slices.Chunk(b.trail.take(stopping), maxRowsAtOnce) {
+	for rows := range slices.Chunk(b.trail.take(stopping), maxRowsPerCommit) {
 		if err := b.Audit.Write(ctx, rows...); err != nil {
 			b.Log.Warn("commands of MQTT clients could not be audited", "broker", b.path, "rows", len(rows), "error", err)
 		}
 	}
 }
 
-// noteRefusedCommand has sender-problem name the client. The broker stands in for an anonymous one.
+// noteRefusedCommand reports the client to the sender-problem alert. An anonymous client is reported
+// under the broker's own ID.
 func (c *client) noteRefusedCommand(err error) {
 	sender, known := c.senderID()
 	if !known {

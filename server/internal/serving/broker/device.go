@@ -22,12 +22,12 @@ type device struct {
 	driver  Driver
 	options options
 
-	state   atomic.Pointer[state] // nil before the first attempt to listen
-	settled chan struct{}         // closed after that attempt
-	settle  func()
+	state              atomic.Pointer[state] // nil before the first attempt to listen
+	startAttempted     chan struct{}         // closed after that attempt
+	markStartAttempted func()
 }
 
-// state is a running broker, or why there is none.
+// state holds the running broker, or the error that keeps it from running.
 type state struct {
 	broker *broker
 	err    error
@@ -43,7 +43,7 @@ type broker struct {
 	gateway   *mqtt.Gateway
 	disk      *disk
 	losses    losses
-	trail     trail
+	trail     auditTrail
 	locks     storedLocks
 }
 
@@ -53,14 +53,15 @@ var (
 )
 
 func newDevice(driver Driver, o options) *device {
-	d := &device{driver: driver, options: o, settled: make(chan struct{})}
-	d.settle = sync.OnceFunc(func() { close(d.settled) })
+	d := &device{driver: driver, options: o, startAttempted: make(chan struct{})}
+	d.markStartAttempted = sync.OnceFunc(func() { close(d.startAttempted) })
 	return d
 }
 
+// running waits for the first attempt to listen, and returns the broker or its error.
 func (d *device) running(ctx context.Context) (*broker, error) {
 	select {
-	case <-d.settled:
+	case <-d.startAttempted:
 		s := d.state.Load()
 		return s.broker, s.err
 	case <-ctx.Done():
@@ -77,6 +78,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return err
 }
 
+// report returns the values of the broker's variables, in the order of the schema.
 func (b *broker) report() []devices.Update {
 	s, g := b.server.Counts(), b.gateway.Counts()
 	values := []model.Value{
@@ -100,7 +102,7 @@ func (*device) Subscribes() {}
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	b, listeners, err := d.start(ctx, publish)
 	d.state.Store(&state{b, err})
-	d.settle()
+	d.markStartAttempted()
 	if err != nil {
 		return err
 	}
@@ -169,7 +171,7 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 		return nil, nil, err
 	}
 	b.server, err = engine.New(ctx, engine.Config{
-		Disk: b.disk, Absent: b.absent,
+		Disk: b.disk, Absent: b.offlineRights,
 		Sessions: sessions.Config{
 			MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), Memory: o.memoryForMessages(),
 			MaxExpiry: o.sessionExpiry, Lost: b.losses.add, Cutoff: b.Cutoff,

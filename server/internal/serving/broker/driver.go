@@ -65,8 +65,8 @@ const (
 	settingMaxQueued = "max_queued"
 )
 
-func setting(name string, usual model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: usual.Type(), Default: usual, Right: model.RightConfigure, Description: description}
+func setting(name string, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{

@@ -19,13 +19,14 @@ import (
 // feed sends one section of banyan/ to one subscription.
 type feed struct {
 	*client
-	to      *engine.Subscription
-	section string
-	filter  filter     // below the section
-	root    model.Path // everything that matches is at or below it
+	subscription *engine.Subscription
+	section      string
+	filter       filter     // below the section
+	root         model.Path // everything that matches is at or below it
 }
 
-// start returns once the feed misses nothing that happens from now on.
+// start runs the feed in the background. It returns once the feed is subscribed, so that nothing
+// which happens afterwards is missed.
 func (f *feed) start(ctx context.Context) error {
 	run := f.events
 	switch f.section {
@@ -35,7 +36,7 @@ func (f *feed) start(ctx context.Context) error {
 		run = f.alerts
 	}
 	started := make(chan error, 1)
-	f.to.Go(ctx, func() error {
+	f.subscription.Go(ctx, func() error {
 		begun := false
 		err := run(auth.WithCaller(ctx, f.caller), sync.OnceFunc(func() {
 			begun = true
@@ -52,38 +53,38 @@ func (f *feed) start(ctx context.Context) error {
 
 func (f *feed) topic(path string) string { return reserved + "/" + f.section + path }
 
-// send sends a document about a path if the filter selects it. A slow client may have lost its right
-// to see the context guard since the document was read.
-func (f *feed) send(ctx context.Context, path, guard string, document any, m engine.Outgoing) (sent bool, err error) {
+// send sends a document about a path if the filter selects it. It first checks the right to view
+// guardPath again, because a slow client may have lost that right since the document was read.
+func (f *feed) send(ctx context.Context, path, guardPath string, document any, m engine.Outgoing) (sent bool, err error) {
 	about, err := model.ParsePath(path)
 	if err != nil || !f.filter.matches(about) {
 		return false, nil //nolint:nilerr // an event of a removed context has no path, and so no topic
 	}
-	if err := f.to.Wait(ctx); err != nil {
+	if err := f.subscription.Wait(ctx); err != nil {
 		return false, err
 	}
 	d, err := f.decider()
 	if err != nil {
 		return false, err
 	}
-	if at, err := model.ParsePath(guard); err == nil && !f.has(d, model.RightView, access.Entity{Path: at}) {
+	if at, err := model.ParsePath(guardPath); err == nil && !f.has(d, model.RightView, access.Entity{Path: at}) {
 		return false, nil
 	}
 	if m.Payload, err = json.Marshal(document); err != nil {
 		return false, err
 	}
 	m.Topic = f.topic(path)
-	f.to.Send(m)
+	f.subscription.Send(m)
 	return true, nil
 }
 
-// events follows a log. A filter that names its section resumes at the last acknowledged event; one
-// that selects both logs cannot, since a subscription has one position.
+// events streams an event log. A filter that names its section resumes at the last acknowledged
+// event. One that selects both logs cannot, since a subscription has only one position.
 func (f *feed) events(ctx context.Context, begun func()) error {
-	resumes := strings.HasPrefix(f.to.Filter, f.topic("/"))
+	resumes := strings.HasPrefix(f.subscription.Filter, f.topic("/"))
 	q := &apiv1.TailRequest{Log: logs[f.section].String(), Filter: &apiv1.EventFilter{Path: f.root.String()}}
 	if resumes {
-		q.After = f.to.Position()
+		q.After = f.subscription.Position()
 	}
 	position := func(cursor string) string {
 		if !resumes {
@@ -94,7 +95,7 @@ func (f *feed) events(ctx context.Context, begun func()) error {
 	first := true
 	take := func(batch *apiv1.TailResponse) error {
 		if first {
-			f.to.SetPosition(position(batch.GetCursor()))
+			f.subscription.SetPosition(position(batch.GetCursor()))
 			first = false
 			begun()
 		}
@@ -123,14 +124,14 @@ type closedAlert struct {
 // alerts sends the open alerts, the end of those that closed while a persistent client was away, and
 // then every change.
 func (f *feed) alerts(ctx context.Context, begun func()) error {
-	paths := f.to.Marks() // of the alerts that the client knows, by ID
+	paths := f.subscription.Marks() // of the alerts that the client knows, by ID
 	missed := maps.Clone(paths)
 	current := true
 	return f.broker.Alerts.StreamAlerts(ctx, &apiv1.WatchAlertsRequest{}, func(batch *apiv1.WatchAlertsResponse) error {
 		begun()
 		for _, a := range batch.GetAlerts() {
 			delete(missed, a.GetId())
-			if current && !f.to.Current {
+			if current && !f.subscription.Current {
 				paths[a.GetId()] = a.GetPath()
 				continue
 			}

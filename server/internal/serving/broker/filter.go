@@ -43,7 +43,7 @@ func (f filter) step(level string) (filter, bool) {
 	return f[1:], f[0] == "+" || f[0] == level
 }
 
-// after is step for each segment of a path.
+// after applies step to each segment of a path.
 func (f filter) after(path model.Path) (rest filter, ok bool) {
 	for segment := range path.Segments() {
 		if f, ok = f.step(segment); !ok {
@@ -77,7 +77,7 @@ func (f filter) root(n int) (model.Path, error) {
 }
 
 // Subscribe starts a feed for each section of banyan/ that the filter selects. It refuses a filter
-// under which the client can see nothing; otherwise each message is decided on its own.
+// under which the client can see nothing; otherwise each message is authorized on its own.
 func (c *client) Subscribe(ctx context.Context, s *engine.Subscription) error {
 	d, err := c.decider()
 	if err != nil {
@@ -86,9 +86,9 @@ func (c *client) Subscribe(ctx context.Context, s *engine.Subscription) error {
 	if s.Shared && isReserved(s.Filter) {
 		return packet.Failf(packet.SharedNotSupported, "topics below %s/ cannot be shared", reserved)
 	}
-	whole := filter(strings.Split(s.Filter, "/"))
+	full := filter(strings.Split(s.Filter, "/"))
 	useful := !isReserved(s.Filter) && (d.MayMatchBelow(c.caller.Principal, c.broker.path) || strings.HasPrefix(s.Filter, "spBv1.0/STATE/"))
-	below, inTree := whole.step(reserved)
+	below, inTree := full.step(reserved)
 	inTree = inTree && !s.Shared
 	if _, replies := below.step(sectionReplies); inTree && replies && isReserved(s.Filter) {
 		useful = true

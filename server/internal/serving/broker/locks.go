@@ -13,18 +13,20 @@ import (
 )
 
 const (
-	// lockSpace has one record for each broker that has known a lock, under the name of its journal.
+	// lockSpace stores which devices are door locks, whose commands need more rights. It has one
+	// record for each broker that has seen a lock, under the name of its journal.
 	lockSpace = "broker-locks"
 	lockWait  = 5 * time.Second
 )
 
-// lockRecord is the value of such a record.
+// lockRecord is the value of a record in lockSpace.
 type lockRecord struct {
 	Context model.ContextID `json:"context"`
 	mqtt.KnownLocks
 }
 
-// storedLocks is the state of a broker's record, for one goroutine.
+// storedLocks holds a broker's encoded lockRecord as it is stored, and as it should be. Only one
+// goroutine uses it.
 type storedLocks struct {
 	stored, wanted []byte
 }
@@ -61,7 +63,7 @@ func (b *broker) saveLocks(ctx context.Context) {
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockWait)
 	defer cancel()
-	present := records{b.Store, b.Commits, store.Condition{Target: store.ByID(b.disk.id)}}
+	present := conditionalStore{b.Store, b.Commits, store.Condition{Target: store.ByID(b.disk.id)}}
 	put := store.PutRecord{Space: lockSpace, Key: journalName(b.disk.id), Value: b.locks.wanted}
 	if err := present.Commit(ctx, []store.Change{put}); err != nil {
 		b.Log.Warn("the known Zigbee locks could not be stored", "broker", b.path, "error", err)

@@ -9,8 +9,8 @@ const (
 	minMessageBytes = 9 << 20
 )
 
-// memoryForMessages returns sessions.Config.Memory. The bound is a choice, since it can end a session
-// that would have fitted, as on a machine with swap.
+// memoryForMessages returns sessions.Config.Memory, or nil without fit_memory. The limit is optional
+// because it can end a session that would have fitted, as on a machine with swap.
 func (o *options) memoryForMessages() func() int64 {
 	if !o.fitMemory {
 		return nil
@@ -22,8 +22,8 @@ func (o *options) memoryForMessages() func() int64 {
 func messageMemory() int64 { return messageMemoryOf(memlimit.Size(), memlimit.SteadySpare()) }
 
 // messageMemoryOf leaves memory for two more copies of the messages, since a start reads a journal
-// of up to twice their size. With more, the node would be killed again at each start. spare lags
-// behind a queue that grows fast, which is what the share of the limit is for.
+// of up to twice their size. With more messages, the node would be killed again at each start. The
+// result is also capped at a share of limit, because spare lags behind a queue that grows fast.
 func messageMemoryOf(limit, spare int64) int64 {
 	return max(min((limit-idleNodeBytes)/3, spare/2), minMessageBytes)
 }

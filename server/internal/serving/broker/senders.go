@@ -11,19 +11,20 @@ import (
 	"banyan/server/internal/serving/broker/engine"
 )
 
-// noteEvery is how often a client's accepted messages are noted, which takes a lock of the whole node.
-const noteEvery = time.Second
+// noteInterval limits how often a client's accepted messages are noted, which takes a node-wide lock.
+const noteInterval = time.Second
 
-// note records what became of a client's data. Anonymous clients are not known senders.
+// note records the outcome of a client's message for sender tracking. Anonymous clients are not
+// tracked.
 func (c *client) note(err error) {
-	if c.owner == ownerAnonymous || err == nil && time.Since(c.noted) < noteEvery {
+	if c.owner == ownerAnonymous || err == nil && time.Since(c.lastNoted) < noteInterval {
 		return
 	}
 	if errors.Is(err, errCommand) { // checkCommand has noted it
 		return
 	}
 	if err == nil {
-		c.noted = time.Now()
+		c.lastNoted = time.Now()
 	}
 
 	if sender, known := c.senderID(); known {
@@ -40,8 +41,8 @@ func (c *client) senderID() (_ model.ContextID, known bool) {
 	return user.ID, enabled && c.owner != ownerAnonymous
 }
 
-// notedRequest carries out a message below banyan/, and notes what became of its events.
-func (c *client) notedRequest(ctx context.Context, m engine.Message) engine.Result {
+// trackedRequest carries out a message below banyan/, and records the outcome of its events.
+func (c *client) trackedRequest(ctx context.Context, m engine.Message) engine.Result {
 	var request senders.Request
 	result := c.request(senders.WithRequest(ctx, &request), m)
 

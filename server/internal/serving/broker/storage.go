@@ -26,12 +26,12 @@ type Storage struct {
 	open    sync.Map // the context IDs whose journal is in use
 }
 
-// NewStorage makes it.
+// NewStorage returns the Storage of a node.
 func NewStorage(env controller.Env) *Storage {
 	return &Storage{env: env, removed: make(chan struct{}, 1)}
 }
 
-// Module registers the deletion.
+// Module registers the task that deletes the data of removed brokers.
 func (s *Storage) Module() controller.Module {
 	observe := func(_ []tree.Context, removed []tree.Tombstone) {
 		if slices.ContainsFunc(removed, func(stone tree.Tombstone) bool { return stone.Kind == Kind }) {
@@ -57,6 +57,7 @@ func (s *Storage) run(ctx context.Context) error {
 	return nil
 }
 
+// sweep deletes the journals and lock records whose broker no longer exists.
 func (s *Storage) sweep(ctx context.Context) error {
 	orphans := map[model.ContextID]bool{}
 	collect := func(_ string, value []byte) error {
@@ -68,7 +69,7 @@ func (s *Storage) sweep(ctx context.Context) error {
 	}
 	err := errors.Join(s.env.Store.Records(ctx, journal.Space, journal.HeadPrefix, collect), s.env.Store.Records(ctx, lockSpace, "", collect))
 	for id := range orphans {
-		absent := records{s.env.Store, s.env.Commits, store.Condition{Target: store.ByID(id), Absent: true}}
+		absent := conditionalStore{s.env.Store, s.env.Commits, store.Condition{Target: store.ByID(id), Absent: true}}
 		locks := store.DeleteRecord{Space: lockSpace, Key: journalName(id)}
 		err = errors.Join(err, journal.Erase(ctx, absent, journalName(id)), absent.Commit(ctx, []store.Change{locks}))
 	}
@@ -78,15 +79,15 @@ func (s *Storage) sweep(ctx context.Context) error {
 // journalName comes from the ID, so that a moved broker keeps its journal and a new one starts empty.
 func journalName(id model.ContextID) string { return fmt.Sprintf("%x-%x", id.Epoch.Random, id.Number) }
 
-// records is the store, with a condition on each commit.
-type records struct {
+// conditionalStore is the store, with a condition on each commit.
+type conditionalStore struct {
 	*store.Store
 	commits   *controller.Commits
 	condition store.Condition
 }
 
 // Commit implements journal.Store.
-func (r records) Commit(ctx context.Context, changes []store.Change) error {
+func (r conditionalStore) Commit(ctx context.Context, changes []store.Change) error {
 	_, err := r.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Conditions: []store.Condition{r.condition}, Changes: changes})
 	return err
 }
@@ -117,7 +118,7 @@ func (d *disk) release() { d.storage.open.Delete(d.id) }
 // Load implements engine.Disk.
 func (d *disk) Load(ctx context.Context) (stored engine.Stored, err error) {
 	env := &d.storage.env
-	present := records{env.Store, env.Commits, store.Condition{Target: store.ByID(d.id)}}
+	present := conditionalStore{env.Store, env.Commits, store.Condition{Target: store.ByID(d.id)}}
 	if d.Journal, stored.Changes, err = journal.Open(ctx, present, journalName(d.id)); err != nil {
 		return stored, err
 	}

@@ -15,11 +15,12 @@ const (
 	trailTopics  = 30
 )
 
-// trail collects the audit rows of the commands that clients publish. Adding never waits for the disk.
-// No command is left out: it has a row, or it counts in one at the end of the period.
-type trail struct {
+// auditTrail collects the audit rows of the commands that clients publish. Adding never waits for
+// the disk. Each command either gets its own row, or is counted in a summary row at the end of the
+// period.
+type auditTrail struct {
 	mu      sync.Mutex // guards the rest
-	began   time.Time  // the period
+	began   time.Time  // start of the current period
 	rows    []store.Audit
 	tallies map[trailSource]map[trailTopic]*tally
 }
@@ -31,18 +32,19 @@ type trailSource struct {
 	guarded bool
 }
 
-// trailTopic has no topic for all that are beyond trailTopics.
+// trailTopic is the key of a tally. Topics beyond the limit trailTopics share the empty topic.
 type trailTopic struct {
 	topic   string
 	refused bool
 }
 
+// tally counts the commands of one source and topic in the current period.
 type tally struct {
-	listed, counted int
+	listed, counted int // commands with a row of their own, and without
 	last            store.Audit
 }
 
-func (t *trail) add(source trailSource, at trailTopic, row store.Audit) {
+func (t *auditTrail) add(source trailSource, at trailTopic, row store.Audit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.tallies == nil {
@@ -72,7 +74,7 @@ func (t *trail) add(source trailSource, at trailTopic, row store.Audit) {
 }
 
 // take returns the rows that are due. The counts are due when the period or the broker ends.
-func (t *trail) take(stopping bool) []store.Audit {
+func (t *auditTrail) take(stopping bool) []store.Audit {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rows := t.rows

@@ -12,7 +12,7 @@ import (
 
 func TestAFloodOfCommandsIsCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var rows trail
+		var rows auditTrail
 		send := func(guarded bool, topic string) {
 			rows.add(trailSource{"token", guarded}, trailTopic{topic: topic}, store.Audit{What: topic})
 		}

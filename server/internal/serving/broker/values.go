@@ -24,10 +24,10 @@ type valueFeed struct {
 	watcher *tree.Watcher
 	updates []tree.Update
 
-	// What the selection and the qualities were last worked out for.
+	// The inputs from which the selection and the qualities were last computed.
 	decidedBy         *access.Decider
 	changes, overlays uint64
-	restUntil         time.Time
+	throttledUntil    time.Time // the selection is not computed again before this
 }
 
 // variable is one selected variable, with the reading that the client has.
@@ -35,7 +35,7 @@ type variable struct {
 	sent    model.Reading
 	known   bool // the client has a reading
 	current bool // its first reading is the state at the time of subscribing
-	ahead   bool // the watcher's next sample may not be the one after the client's
+	ahead   bool // sent may be out of step with the watcher, so the next sample is read from the tree
 	kind    string
 }
 
@@ -43,6 +43,7 @@ func (v *variable) address() model.Address {
 	return model.Address{Path: v.sent.Path, Name: v.sent.Name}
 }
 
+// values runs a valueFeed until ctx ends.
 func (f *feed) values(ctx context.Context, begun func()) error {
 	defer f.broker.Look(nil, []model.Path{f.root})()
 	v := &valueFeed{feed: f}
@@ -56,16 +57,16 @@ func (f *feed) values(ctx context.Context, begun func()) error {
 		return err
 	}
 	begun()
-	var rested <-chan time.Time
+	var throttleEnded <-chan time.Time
 	for {
 		var err error
 		select {
 		case <-v.watcher.Wake():
 			err = v.drain(ctx, v.watcher, v.watched)
 		case <-changed:
-			changed, rested = nil, time.After(time.Until(v.restUntil))
-		case <-rested:
-			changed, rested = f.broker.Commits.Pulse.Next(), nil
+			changed, throttleEnded = nil, time.After(time.Until(v.throttledUntil))
+		case <-throttleEnded:
+			changed, throttleEnded = f.broker.Commits.Pulse.Next(), nil
 			err = v.refresh(ctx)
 		case <-ctx.Done():
 			err = ctx.Err()
@@ -76,7 +77,7 @@ func (f *feed) values(ctx context.Context, begun func()) error {
 	}
 }
 
-// refresh follows a change of contexts, rights or staleness.
+// refresh updates the feed after a change of contexts, rights or staleness.
 func (v *valueFeed) refresh(ctx context.Context) error {
 	t := v.broker.Tree
 	d, err := v.decider()
@@ -105,7 +106,7 @@ func (v *valueFeed) refresh(ctx context.Context) error {
 func (v *valueFeed) reselect(ctx context.Context, d *access.Decider) error {
 	began := time.Now()
 	slots, watched, err := v.selected(d)
-	v.restUntil = time.Now().Add(min(10*time.Since(began), time.Second)) // a large selection is slow to work out
+	v.throttledUntil = time.Now().Add(min(10*time.Since(began), time.Second)) // a large selection is slow to work out
 	sameVariable := func(a, b tree.Slot) bool { return a == b && watched[a] == v.watched[b] }
 	if err != nil || v.watcher != nil && slices.EqualFunc(slots, v.slots, sameVariable) {
 		return err
@@ -138,6 +139,8 @@ func (v *valueFeed) reselect(ctx context.Context, d *access.Decider) error {
 	return nil
 }
 
+// selected returns the visible variables that the filter selects. It reuses the state of those that
+// are already watched.
 func (v *valueFeed) selected(d *access.Decider) (slots []tree.Slot, watched map[tree.Slot]*variable, err error) {
 	watched = make(map[tree.Slot]*variable, len(v.watched))
 	descend := func(path model.Path) bool {
@@ -192,10 +195,10 @@ func (v *valueFeed) drain(ctx context.Context, from *tree.Watcher, watched map[t
 	return nil
 }
 
-// sendLatest sends a variable's latest sample as the tree has it, since only a read shows that it is
-// from before a restart. That may be newer than the update.
+// sendLatest sends a variable's latest sample as the tree has it, which may be newer than the
+// update. Only a read from the tree shows that a sample dates from before a restart.
 func (v *valueFeed) sendLatest(ctx context.Context, w *variable, u *tree.Update) error {
-	if err := v.to.Wait(ctx); err != nil {
+	if err := v.subscription.Wait(ctx); err != nil {
 		return err
 	}
 	if now, there := v.broker.Tree.Read(w.address()); there {
@@ -209,7 +212,7 @@ func (v *valueFeed) sendSample(ctx context.Context, w *variable, u *tree.Update)
 	if w.ahead { // never go back in time
 		return v.sendLatest(ctx, w, u)
 	}
-	if err := v.to.Wait(ctx); err != nil {
+	if err := v.subscription.Wait(ctx); err != nil {
 		return err
 	}
 	r := w.sent
@@ -222,7 +225,7 @@ func (v *valueFeed) sendSample(ctx context.Context, w *variable, u *tree.Update)
 
 // reread sends a variable again if only its quality has changed.
 func (v *valueFeed) reread(ctx context.Context, w *variable) error {
-	if err := v.to.Wait(ctx); err != nil {
+	if err := v.subscription.Wait(ctx); err != nil {
 		return err
 	}
 	now, there := v.broker.Tree.Read(w.address())
@@ -253,20 +256,20 @@ func (v *valueFeed) send(w *variable, r *model.Reading) error {
 	}
 	current := w.current
 	w.sent, w.known, w.current = *r, true, false
-	if current && !v.to.Current {
+	if current && !v.subscription.Current {
 		return nil
 	}
 	payload, err := r.MarshalJSON()
 	if err != nil {
 		return err
 	}
-	v.to.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(r.Path.String() + "/" + r.Name), Payload: payload}, Current: current})
+	v.subscription.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(r.Path.String() + "/" + r.Name), Payload: payload}, Current: current})
 	return nil
 }
 
 // sendGone makes sure that the client is not left with a good value that nobody updates.
 func (v *valueFeed) sendGone(ctx context.Context, w *variable) error {
-	if err := v.to.Wait(ctx); err != nil {
+	if err := v.subscription.Wait(ctx); err != nil {
 		return err
 	}
 	path := w.sent.Path.String()
@@ -274,6 +277,6 @@ func (v *valueFeed) sendGone(ctx context.Context, w *variable) error {
 	if err != nil {
 		return err
 	}
-	v.to.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(path + "/" + w.sent.Name), Payload: payload}})
+	v.subscription.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(path + "/" + w.sent.Name), Payload: payload}})
 	return nil
 }

@@ -20,9 +20,9 @@ import (
 
 // Limits of a live connection.
 const (
-	heartbeat   = time.Second      // lets a page notice a dead connection within seconds
-	writeWithin = 20 * time.Second // a reader that takes nothing for so long is cut off
-	maxStreams  = 32
+	heartbeat    = time.Second      // lets a page notice a dead connection within seconds
+	writeTimeout = 20 * time.Second // a client that reads nothing for this long is disconnected
+	maxStreams   = 32
 )
 
 var validKey = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
@@ -65,13 +65,13 @@ func (b *Browser) serveLive(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold events back
 	control := http.NewResponseController(w)
-	beat := time.NewTicker(heartbeat)
-	defer beat.Stop()
+	ticker := time.NewTicker(heartbeat)
+	defer ticker.Stop()
 	frame := fmt.Appendf(nil, "event: hello\ndata: {\"id\":%q,\"time\":%q}\n\n", id, model.TimeOf(b.cfg.Now()))
 	for writeFrame(w, control, frame) {
 		select {
 		case frame = <-c.frames:
-		case <-beat.C:
+		case <-ticker.C:
 			frame = []byte(": alive\n\n")
 		case <-ctx.Done():
 			if model.KindOf(context.Cause(ctx)) == model.KindUnauthenticated {
@@ -87,7 +87,7 @@ func (b *Browser) serveLive(w http.ResponseWriter, r *http.Request) error {
 
 // writeFrame reports whether the reader is still there.
 func writeFrame(w http.ResponseWriter, control *http.ResponseController, frame []byte) bool {
-	_ = control.SetWriteDeadline(time.Now().Add(writeWithin)) // a writer without deadlines cannot stall
+	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // a writer without deadlines cannot stall
 	_, err := w.Write(frame)
 	return err == nil && control.Flush() == nil
 }
@@ -182,7 +182,8 @@ func (c *connection) start(open opening, target *url.URL) {
 	})
 }
 
-// serve recovers as net/http would: this goroutine is not one of its own.
+// serve runs a stream's request. It recovers from a panic, because net/http does that only in its own
+// goroutines.
 func (c *connection) serve(s *stream, request *http.Request) {
 	defer func() {
 		if what := recover(); what != nil && what != http.ErrAbortHandler { //nolint:errorlint // panicked with as it is

@@ -31,7 +31,7 @@ type API interface {
 	EnterStream(context.Context) (within context.Context, leave func(), err error)
 }
 
-// Config is what the module is made of.
+// Config holds the module's dependencies.
 type Config struct {
 	ID  model.NodeID
 	Now func() time.Time
@@ -92,7 +92,7 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// jsonBody fills into from the request's body.
+// jsonBody decodes a JSON request body of at most limit bytes. Unknown fields are an error.
 func jsonBody(w http.ResponseWriter, r *http.Request, limit int64, into any) error {
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind != "application/json" {
 		return model.Errorf(model.KindInvalid, "the body must be application/json")

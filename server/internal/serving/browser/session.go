@@ -16,16 +16,16 @@ import (
 // maxSignInBody bounds what an unauthenticated client may send.
 const maxSignInBody = 16 << 10
 
-// origin is what the middleware knows about a request.
-type origin struct {
+// requestOrigin is what the middleware knows about a request.
+type requestOrigin struct {
 	api      http.Handler // the API behind the middleware
 	byCookie bool
 }
 
 type originKey struct{}
 
-func originOf(r *http.Request) origin {
-	o, _ := r.Context().Value(originKey{}).(origin)
+func originOf(r *http.Request) requestOrigin {
+	o, _ := r.Context().Value(originKey{}).(requestOrigin)
 	return o
 }
 
@@ -35,7 +35,7 @@ func originOf(r *http.Request) origin {
 func (b *Browser) acceptCookie(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token := b.cookieToken(r)
-		r = r.WithContext(context.WithValue(r.Context(), originKey{}, origin{api: next, byCookie: token != ""}))
+		r = r.WithContext(context.WithValue(r.Context(), originKey{}, requestOrigin{api: next, byCookie: token != ""}))
 		if token != "" {
 			r.Header = r.Header.Clone()
 			r.Header.Set("Authorization", "Bearer "+token)

@@ -46,7 +46,7 @@ func (s *stream) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 	if !s.is("text/event-stream") {
-		return len(p), nil // discarded; finish says so
+		return len(p), nil // discarded; finish reports a problem
 	}
 	var frame []byte
 	rest := append(s.held, p...) //nolint:gocritic // held is replaced below
@@ -61,6 +61,7 @@ func (s *stream) Write(p []byte) (int, error) {
 	return len(p), s.send(frame)
 }
 
+// tag appends an event to a frame, with the field that names its stream.
 func (s *stream) tag(frame, event []byte) []byte {
 	frame = append(frame, "stream: "+s.key+"\n"...)
 	return append(append(frame, event...), "\n\n"...)

@@ -2,7 +2,7 @@
 // moving contexts and reading spreadsheets for an import.
 //
 // It holds no state. It reads the live tree, which has only what providers export, and filters by
-// the caller's rights. The router judges and commits moves.
+// the caller's rights. The router authorizes and commits moves.
 package catalog
 
 import (

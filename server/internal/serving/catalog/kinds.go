@@ -15,7 +15,7 @@ import (
 )
 
 // Kinds lists the kinds of the node that owns a path. Links carry only the schemas that are in
-// use, so for another node these are laid over this node's own kinds.
+// use, so for another node this node's own kinds fill in the rest.
 func (c *Catalog) Kinds(ctx context.Context, q *apiv1.KindsRequest) (*apiv1.KindsResponse, error) {
 	path, err := pathOrRoot(q.GetPath())
 	if err != nil {
@@ -58,8 +58,8 @@ func (c *Catalog) ownersSchemas(who access.Principal, path model.Path) map[strin
 	return schemas
 }
 
-// ownerOf finds the node behind a mounted path, which need not exist: that of the nearest visible
-// context above it, or of the nearest node whose root it lies below.
+// ownerOf finds the node that owns a mounted path, which need not exist. It walks up from the path
+// to the first visible context or visible /system, and returns the owner of that.
 func (c *Catalog) ownerOf(who access.Principal, path, point model.Path) (model.NodeID, bool) {
 	for at := path; point.Contains(at) && !at.IsRoot(); at = at.Parent() {
 		system, _ := at.Join(controller.SystemPath) // too long a path gives the root, which is no context

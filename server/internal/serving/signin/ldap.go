@@ -28,19 +28,19 @@ func (s *SSO) Authenticate(ctx context.Context, name, password string, admit fun
 	l := &login{SSO: s, name: name, password: password, admit: admit, lookupTime: providerTimeout}
 	directories := s.enabled(kindLDAP)
 	for i := range directories {
-		at := &directories[i]
-		l.hurried = i < len(directories)-1 && !hasBindTimeout(at)
+		provider := &directories[i]
+		l.hurried = i < len(directories)-1 && !hasBindTimeout(provider)
 		earlierCause := l.verdict.Cause
-		dn, err := l.ask(ctx, at, l.lookupTime/time.Duration(len(directories)-i))
+		dn, err := l.tryDirectory(ctx, provider, l.lookupTime/time.Duration(len(directories)-i))
 		if err == nil {
 			break
 		}
 		if ctx.Err() != nil {
 			l.verdict.Cause = cmp.Or(earlierCause, causeAbandoned)
-			s.record(ctx, at, dn, errors.New(causeAbandoned))
+			s.auditRefusal(ctx, provider, dn, errors.New(causeAbandoned))
 			break
 		}
-		s.record(ctx, at, dn, err)
+		s.auditRefusal(ctx, provider, dn, err)
 	}
 	return l.verdict
 }
@@ -51,22 +51,22 @@ func sendable(credential string) bool {
 	return credential != "" && len(credential) <= maxCredentialBytes && !strings.ContainsRune(credential, 0)
 }
 
-// login is a name and a password on their way through the directories.
+// login is one attempt to sign in with a name and a password, across all directories.
 type login struct {
 	*SSO
 	name, password string
 	admit          func(*auth.Identity) bool
-	lookupTime     time.Duration // what the remaining directories have to find the name
+	lookupTime     time.Duration // time left for the remaining directories to find the name
 	hurried        bool          // the current directory's share of lookupTime must also cover the bind
 	verdict        auth.Verdict
 }
 
-// ask adds a directory's answer to the verdict. Unless that accepts, it returns why, and the user's
-// entry if there is one.
-func (l *login) ask(ctx context.Context, at *tree.Context, timeout time.Duration) (dn string, err error) {
+// tryDirectory adds a directory's answer to the verdict. If the directory does not accept the login,
+// it returns the reason, and the user's DN if the user was found.
+func (l *login) tryDirectory(ctx context.Context, provider *tree.Context, timeout time.Duration) (dn string, err error) {
 	began := time.Now()
 	var user *entry
-	d, err := l.openDirectory(ctx, at, timeout)
+	d, err := l.openDirectory(ctx, provider, timeout)
 	if err == nil {
 		defer d.close()
 		user, err = d.findTyped(l.name)
@@ -79,35 +79,36 @@ func (l *login) ask(ctx context.Context, at *tree.Context, timeout time.Duration
 
 	l.verdict.Searched = true
 	if errors.Is(err, errUnusable) {
-		l.blame(errUnusable.Error())
+		l.setCause(errUnusable.Error())
 	}
 	if err != nil {
-		return "", l.refuseUntried(d, err)
+		return "", l.refuseWithDummyBind(d, err)
 	}
 	return user.dn, l.verify(d, user)
 }
 
 // verify tries the password on an entry, and then reads the entry's groups. Until the password is
-// accepted, only the verdict's cause tells a failure from a wrong password: other names do not get here.
+// accepted, a failure differs from a wrong password only in the verdict's cause. Unknown names never
+// get here, so any other difference would reveal that the user exists.
 func (l *login) verify(d *directory, user *entry) error {
 	id := &auth.Identity{
-		Provider: d.at, Issuer: kindLDAP, Subject: user.subject, Name: user.name, LatinName: latinName(user), Label: user.label,
-		Lifetime: d.at.SettingNamed(settingLifetime).Duration(), TOTPExempt: d.at.SettingNamed(settingTOTPExempt).Bool(),
+		Provider: d.provider, Issuer: kindLDAP, Subject: user.subject, Name: user.name, LatinName: latinName(user), Label: user.label,
+		Lifetime: d.provider.SettingNamed(settingLifetime).Duration(), TOTPExempt: d.provider.SettingNamed(settingTOTPExempt).Bool(),
 	}
 	if !l.admit(id) {
 		const locked = "locked after too many tries"
-		l.blame(locked)
-		return l.refuseUntried(d, errors.New(locked))
+		l.setCause(locked)
+		return l.refuseWithDummyBind(d, errors.New(locked))
 	}
 
 	cause, err := l.bind(d, user.dn, l.password)
 	if err != nil {
-		cause = cmp.Or(cause, user.whyClosed(l.cfg.Reached())) // OpenLDAP answers as for a wrong password
-		l.blame(cause)
+		cause = cmp.Or(cause, user.disabledCause(l.cfg.Reached())) // OpenLDAP answers as for a wrong password
+		l.setCause(cause)
 		return fmt.Errorf("%s: %w", cmp.Or(cause, "the password is wrong"), err)
 	}
 
-	d.allow(providerTimeout)
+	d.beginStep(providerTimeout)
 	err = d.bindReader()
 	if err != nil {
 		return l.unavailable(err)
@@ -116,17 +117,17 @@ func (l *login) verify(d *directory, user *entry) error {
 	if err != nil {
 		return l.unavailable(err)
 	}
-	id.Roles = rolesFor(l.cfg.Tree, d.at, groups)
+	id.Roles = rolesFor(l.cfg.Tree, d.provider, groups)
 	l.verdict.Identity = id
 	return nil
 }
 
-// bind is directory.bind within the time that a user's password has.
+// bind calls directory.bind with the timeout for a user's password.
 func (l *login) bind(d *directory, dn, password string) (cause string, err error) {
 	began, slow := time.Now(), causeHurried
 	if !l.hurried {
 		slow = causeSlow
-		d.allow(d.at.SettingNamed(settingBindTimeout).Duration())
+		d.beginStep(d.provider.SettingNamed(settingBindTimeout).Duration())
 	}
 	cause, err = d.bind(dn, password)
 	if l.hurried {
@@ -139,21 +140,23 @@ func (l *login) bind(d *directory, dn, password string) (cause string, err error
 }
 
 // hasBindTimeout reports whether bind_timeout is set. Its default must not delay the users of a later directory.
-func hasBindTimeout(at *tree.Context) bool {
-	i := at.Schema.SettingIndex(settingBindTimeout)
-	return i < len(at.Settings) && !at.Settings[i].IsNone()
+func hasBindTimeout(provider *tree.Context) bool {
+	i := provider.Schema.SettingIndex(settingBindTimeout)
+	return i < len(provider.Settings) && !provider.Settings[i].IsNone()
 }
 
-// refuseUntried makes the round trip of a wrong password, so that the refusal does not show who exists.
-func (l *login) refuseUntried(d *directory, cause error) error {
-	_, _ = l.bind(d, "cn="+madeUp()+","+d.setting(settingBaseDN), madeUp())
+// refuseWithDummyBind makes the round trip of a wrong password, so that the timing of the refusal does
+// not show who exists.
+func (l *login) refuseWithDummyBind(d *directory, cause error) error {
+	_, _ = l.bind(d, "cn="+randomText()+","+d.setting(settingBaseDN), randomText())
 	return cause
 }
 
 func (l *login) unavailable(err error) error {
 	l.verdict.Unavailable = true
-	l.blame("the directory cannot be reached or read")
+	l.setCause("the directory cannot be reached or read")
 	return err
 }
 
-func (l *login) blame(cause string) { l.verdict.Cause = cmp.Or(l.verdict.Cause, cause) }
+// setCause records why the login failed, unless an earlier cause is recorded.
+func (l *login) setCause(cause string) { l.verdict.Cause = cmp.Or(l.verdict.Cause, cause) }

@@ -61,7 +61,7 @@ func (d *directory) bind(dn, password string) (cause string, err error) {
 	return "", err
 }
 
-// bindReader takes on the account that reads users and groups.
+// bindReader binds as the account that reads users and groups.
 func (d *directory) bindReader() error {
 	account := d.setting(settingBindDN)
 	if account == "" {

@@ -13,8 +13,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// madeUp returns a name or a password that nobody has.
-func madeUp() string { return rand.Text() }
+// randomText returns a name or a password that nobody has.
+func randomText() string { return rand.Text() }
 
 // check makes the searches of a sign-in for a user who does not exist. It returns the mapped groups
 // that cannot be read: those give no role, but keep nobody else from signing in.
@@ -28,18 +28,18 @@ func (d *directory) check() (unreadable []string, err error) {
 		return nil, cannotRead(base)
 	}
 
-	name := madeUp()
+	name := randomText()
 	_, err = d.findTyped(name)
 	if err != nil && !errors.Is(err, errNoUser) {
 		return nil, err
 	}
-	d.allow(providerTimeout)
+	d.beginStep(providerTimeout)
 	_, err = d.groupsOf(&entry{dn: "cn=" + name + "," + base, name: name, attributes: &ldap.Entry{}})
 	if err != nil {
 		return nil, err
 	}
 
-	d.allow(providerTimeout)
+	d.beginStep(providerTimeout)
 	for _, group := range d.mappedGroups() {
 		there, err := d.matches(group, anyEntry)
 		if err != nil {
@@ -57,8 +57,8 @@ func cannotRead(dn string) error {
 }
 
 // testDirectory does all that a sign-in does, except for trying a password. The name is optional.
-func (s *SSO) testDirectory(ctx context.Context, at *tree.Context, name string) ([]model.Argument, error) {
-	d, err := s.openDirectory(ctx, at, providerTimeout)
+func (s *SSO) testDirectory(ctx context.Context, provider *tree.Context, name string) ([]model.Argument, error) {
+	d, err := s.openDirectory(ctx, provider, providerTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (s *SSO) testDirectory(ctx context.Context, at *tree.Context, name string) 
 		return nil, cannotRead(unreadable[0])
 	}
 
-	d.allow(providerTimeout)
+	d.beginStep(providerTimeout)
 	results := []model.Argument{{Name: "server", Value: model.String(d.server.String())}}
 	var warnings []string
 	if name == "" {
@@ -86,7 +86,7 @@ func (s *SSO) testDirectory(ctx context.Context, at *tree.Context, name string) 
 	if len(d.mappedGroups()) == 0 {
 		warnings = append(warnings, "groups is empty, so nobody gets a role")
 	}
-	if s.cfg.Auth.External.NeedsTOTP() && !at.SettingNamed(settingTOTPExempt).Bool() {
+	if s.cfg.Auth.External.NeedsTOTP() && !provider.SettingNamed(settingTOTPExempt).Bool() {
 		warnings = append(warnings, "the node requires TOTP, so nobody can sign in without totp_exempt")
 	}
 	if len(warnings) > 0 {
@@ -118,11 +118,11 @@ func (s *SSO) testUser(d *directory, name string, results []model.Argument) (_ [
 		return nil, nil, err
 	}
 
-	if cause := user.whyClosed(s.cfg.Reached()); cause != "" {
+	if cause := user.disabledCause(s.cfg.Reached()); cause != "" {
 		warnings = append(warnings, cause)
 	}
 	return append(results,
 		model.Argument{Name: "entry", Value: model.String(user.dn)},
-		model.Argument{Name: "roles", Value: model.String(strings.Join(rolesFor(s.cfg.Tree, d.at, groups), ","))},
+		model.Argument{Name: "roles", Value: model.String(strings.Join(rolesFor(s.cfg.Tree, d.provider, groups), ","))},
 	), warnings, nil
 }

@@ -21,7 +21,7 @@ import (
 // directory is an encrypted connection to an LDAP server, for one sign-in or check. It follows no
 // referrals, so passwords go only to the configured servers.
 type directory struct {
-	at           *tree.Context
+	provider     *tree.Context
 	bindPassword string
 	server       *url.URL
 	groupFilter  string // group_filter, or what this server takes in place of the default
@@ -35,13 +35,13 @@ type directory struct {
 var errNoAnswer = errors.New("no answer in time")
 
 // openDirectory connects to the first server that accepts the reading account. The connection fails
-// after the timeout, unless allow extends that, or when ctx ends. The caller closes it.
-func (s *SSO) openDirectory(ctx context.Context, at *tree.Context, timeout time.Duration) (*directory, error) {
-	secret, err := s.cfg.Store.Secret(ctx, at.ID, settingBindPassword)
+// after the timeout, unless beginStep extends that, or when ctx ends. The caller closes it.
+func (s *SSO) openDirectory(ctx context.Context, provider *tree.Context, timeout time.Duration) (*directory, error) {
+	secret, err := s.cfg.Store.Secret(ctx, provider.ID, settingBindPassword)
 	if err != nil {
 		return nil, err
 	}
-	d := &directory{at: at, bindPassword: secret.Text()}
+	d := &directory{provider: provider, bindPassword: secret.Text()}
 	d.groupFilter = d.setting(settingGroupFilter)
 	servers, err := parseServers(d.setting(settingURL))
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *SSO) openDirectory(ctx context.Context, at *tree.Context, timeout time.
 	return nil, errors.Join(failures...)
 }
 
-func (d *directory) setting(name string) string { return d.at.SettingNamed(name).Text() }
+func (d *directory) setting(name string) string { return d.provider.SettingNamed(name).Text() }
 
 func (d *directory) connect(ctx context.Context, server *url.URL, deadline time.Time) error {
 	config, err := httpclient.TLS{CA: d.setting(settingCA), ServerName: server.Hostname()}.Config()
@@ -84,7 +84,7 @@ func (d *directory) connect(ctx context.Context, server *url.URL, deadline time.
 	d.server = server
 	d.conn = nil
 	d.raw = &limitedConn{Conn: raw}
-	d.allow(time.Until(deadline))
+	d.beginStep(time.Until(deadline))
 	d.conn, err = encrypt(ctx, d.raw, server.Scheme, config)
 	if err != nil {
 		_ = raw.Close()
@@ -136,8 +136,8 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// allow begins a step, after whose timeout the connection fails.
-func (d *directory) allow(timeout time.Duration) {
+// beginStep resets the deadline and the byte limit of the connection for the next step.
+func (d *directory) beginStep(timeout time.Duration) {
 	d.deadline = time.Now().Add(timeout)
 	d.raw.received.Store(0)
 	_ = d.raw.SetDeadline(d.deadline) // fails only on a closed connection
@@ -148,7 +148,7 @@ func (d *directory) allow(timeout time.Duration) {
 
 func (d *directory) timedOut() bool { return !time.Now().Before(d.deadline) }
 
-// explain names a timeout, which the library reports as a closed connection.
+// explain turns a timeout into errNoAnswer. The library reports it as a closed connection.
 func (d *directory) explain(err error) error {
 	if err != nil && d.timedOut() {
 		return errNoAnswer

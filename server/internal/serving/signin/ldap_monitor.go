@@ -73,38 +73,39 @@ func (s *SSO) monitor(ctx context.Context) error {
 	}
 }
 
+// checkDue checks the enabled directories that are due, and returns their new schedules.
 func (s *SSO) checkDue(ctx context.Context, before map[model.ContextID]schedule) map[model.ContextID]schedule {
 	after := map[model.ContextID]schedule{}
-	for _, at := range controller.DirectlyBelow(s.cfg.Tree, folder) {
-		if at.Schema.Kind != kindLDAP {
+	for _, provider := range controller.DirectlyBelow(s.cfg.Tree, folder) {
+		if provider.Schema.Kind != kindLDAP {
 			continue
 		}
-		if !at.SettingNamed(settingEnabled).Bool() {
-			s.cfg.PublishText(&at, variableProblem, "")
+		if !provider.SettingNamed(settingEnabled).Bool() {
+			s.cfg.PublishText(&provider, variableProblem, "")
 			continue
 		}
 
-		due, now := before[at.ID], s.cfg.Now()
+		due, now := before[provider.ID], s.cfg.Now()
 		if !now.Before(due.check) {
-			problem, err := s.checkDirectory(ctx, &at, !now.Before(due.review))
+			problem, err := s.checkDirectory(ctx, &provider, !now.Before(due.review))
 			if ctx.Err() != nil {
 				break
 			}
-			if err != nil && s.cfg.Variable(at.Path, variableProblem).Text() != problem {
-				s.log.Warn("a directory does not work", "path", at.Path, "error", err)
+			if err != nil && s.cfg.Variable(provider.Path, variableProblem).Text() != problem {
+				s.log.Warn("a directory does not work", "path", provider.Path, "error", err)
 			}
-			s.cfg.PublishText(&at, variableProblem, problem)
+			s.cfg.PublishText(&provider, variableProblem, problem)
 			due = due.after(now, problem)
 		}
-		after[at.ID] = due
+		after[provider.ID] = due
 	}
 	return after
 }
 
 // checkDirectory returns a directory's problem with its cause. It reviews users only at a directory
 // that has passed the check: one that hides its entries would seem to have lost them all.
-func (s *SSO) checkDirectory(ctx context.Context, at *tree.Context, review bool) (problem string, err error) {
-	d, err := s.openDirectory(ctx, at, providerTimeout)
+func (s *SSO) checkDirectory(ctx context.Context, provider *tree.Context, review bool) (problem string, err error) {
+	d, err := s.openDirectory(ctx, provider, providerTimeout)
 	if errors.Is(err, errReaderRefused) {
 		return problemReader, err
 	}
@@ -128,12 +129,12 @@ func (s *SSO) checkDirectory(ctx context.Context, at *tree.Context, review bool)
 
 // reviewUsers ends the sessions of those whom a sign-in would now refuse, or give fewer roles.
 func (s *SSO) reviewUsers(ctx context.Context, d *directory, unreadable []string) (failure error) {
-	users, err := s.cfg.Auth.External.SignedInThrough(ctx, d.at)
+	users, err := s.cfg.Auth.External.SignedInThrough(ctx, d.provider)
 	if err != nil {
 		return err
 	}
 	for i := range users {
-		d.allow(providerTimeout)
+		d.beginStep(providerTimeout)
 		reason, err := s.reasonToSignOut(d, &users[i], unreadable)
 		if err != nil {
 			failure = err
@@ -142,7 +143,7 @@ func (s *SSO) reviewUsers(ctx context.Context, d *directory, unreadable []string
 			continue
 		}
 
-		err = s.cfg.Auth.External.SignOut(ctx, d.at, &users[i], reason)
+		err = s.cfg.Auth.External.SignOut(ctx, d.provider, &users[i], reason)
 		if err != nil {
 			s.log.Error("the end of a user's sessions was not recorded", "user", users[i].Name, "error", err)
 		}
@@ -159,7 +160,7 @@ func (s *SSO) reasonToSignOut(d *directory, who *auth.SignedIn, unreadable []str
 	case err != nil:
 		return "", err
 	}
-	if cause := user.whyClosed(s.cfg.Reached()); cause != "" {
+	if cause := user.disabledCause(s.cfg.Reached()); cause != "" {
 		return cause, nil
 	}
 
@@ -167,11 +168,11 @@ func (s *SSO) reasonToSignOut(d *directory, who *auth.SignedIn, unreadable []str
 	if err != nil {
 		return "", err
 	}
-	kept := rolesFor(s.cfg.Tree, d.at, append(groups, unreadable...))
-	mapped := rolesFor(s.cfg.Tree, d.at, d.mappedGroups())
+	remaining := rolesFor(s.cfg.Tree, d.provider, append(groups, unreadable...))
+	mapped := rolesFor(s.cfg.Tree, d.provider, d.mappedGroups())
 	for _, role := range who.Roles {
 		role = strings.TrimSpace(role)
-		if slices.Contains(mapped, role) && !slices.Contains(kept, role) {
+		if slices.Contains(mapped, role) && !slices.Contains(remaining, role) {
 			return "the user has left the groups of the role " + role, nil
 		}
 	}

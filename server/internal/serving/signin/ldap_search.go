@@ -146,9 +146,9 @@ func entryOf(found *ldap.Entry) (*entry, error) {
 	return e, nil
 }
 
-// whyClosed says how an administrator has closed the account, or returns "". A lock after wrong
+// disabledCause says how an administrator has disabled the account, or returns "". A lock after wrong
 // passwords does not count, because anyone can cause it.
-func (e *entry) whyClosed(now time.Time) string {
+func (e *entry) disabledCause(now time.Time) string {
 	const (
 		disabledFlag  = 2
 		ticksInSecond = 10_000_000
@@ -208,7 +208,7 @@ func (d *directory) matches(dn, filter string) (bool, error) {
 }
 
 func (d *directory) mappedGroups() (groups []string) {
-	mappings, _ := mappingsOf(d.at.SettingNamed(settingGroups)) // checked when it was set
+	mappings, _ := mappingsOf(d.provider.SettingNamed(settingGroups)) // checked when it was set
 	for _, m := range mappings {
 		groups = append(groups, m.group)
 	}
@@ -238,7 +238,7 @@ func (d *directory) groupsOf(user *entry) (groups []string, err error) {
 // memberFilter fills group_filter in for a user.
 func (d *directory) memberFilter(user *entry) string {
 	filters := []string{fillFilter(d.groupFilter, user.name, user.dn)}
-	if d.at.SettingNamed(settingAllUIDs).Bool() {
+	if d.provider.SettingNamed(settingAllUIDs).Bool() {
 		for _, uid := range user.attributes.GetEqualFoldAttributeValues("uid") {
 			filters = append(filters, fillFilter(d.groupFilter, uid, user.dn))
 		}

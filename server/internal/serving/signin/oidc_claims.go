@@ -17,7 +17,7 @@ type person struct{ token, userInfo claims }
 
 // source returns the claims from which to take the one with this name.
 func (p *person) source(name string) claims {
-	if p.token.settles(name) || p.userInfo.find(name) == nil {
+	if p.token.isComplete(name) || p.userInfo.find(name) == nil {
 		return p.token
 	}
 	return p.userInfo
@@ -57,8 +57,8 @@ func (c claims) verified(name string) (verified, known bool) {
 	return !needed, !needed
 }
 
-// settles reports whether a claim is there, with all that is needed to judge it.
-func (c claims) settles(name string) bool {
+// isComplete reports whether a claim is present, along with its verification flag if it needs one.
+func (c claims) isComplete(name string) bool {
 	_, known := c.verified(name)
 	return known && c.find(name) != nil
 }

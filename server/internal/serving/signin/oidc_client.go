@@ -40,27 +40,27 @@ type client struct {
 
 // clientOf returns the cached client of a provider, or a new one. Nothing is fetched before the first
 // sign-in, so a provider that is down does not affect the node's start or its local users.
-func (s *SSO) clientOf(ctx context.Context, at *tree.Context) (*client, error) {
-	cached, _ := s.clients.Load(at.Path)
+func (s *SSO) clientOf(ctx context.Context, provider *tree.Context) (*client, error) {
+	cached, _ := s.clients.Load(provider.Path)
 	c, found := cached.(*client)
-	sameSettings := found && c.id == at.ID && c.revision == at.Version
+	sameSettings := found && c.id == provider.ID && c.revision == provider.Version
 	if sameSettings && s.cfg.Now().Before(c.expires) {
 		return c, nil
 	}
-	c, err := s.discover(ctx, at)
+	c, err := s.discover(ctx, provider)
 	if err == nil {
-		s.clients.Store(at.Path, c)
+		s.clients.Store(provider.Path, c)
 	}
 	return c, err
 }
 
-func (s *SSO) discover(ctx context.Context, at *tree.Context) (*client, error) {
-	text := func(name string) string { return at.SettingNamed(name).Text() }
-	secret, err := s.cfg.Store.Secret(ctx, at.ID, settingSecret)
+func (s *SSO) discover(ctx context.Context, provider *tree.Context) (*client, error) {
+	text := func(name string) string { return provider.SettingNamed(name).Text() }
+	secret, err := s.cfg.Store.Secret(ctx, provider.ID, settingSecret)
 	if err != nil {
 		return nil, err
 	}
-	c := &client{id: at.ID, revision: at.Version, expires: s.cfg.Now().Add(rediscoverAfter)}
+	c := &client{id: provider.ID, revision: provider.Version, expires: s.cfg.Now().Add(rediscoverAfter)}
 	if c.http, err = httpClient(text(settingCA)); err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (s *SSO) discover(ctx context.Context, at *tree.Context) (*client, error) {
 		}
 	}
 	// The console navigates to this URL.
-	if u, err := url.Parse(c.oauth.Endpoint.AuthURL); err != nil || !protected(u) {
+	if u, err := url.Parse(c.oauth.Endpoint.AuthURL); err != nil || !isSecureURL(u) {
 		return nil, errors.New("authorization_endpoint is not an https:// URL")
 	}
 	var supported struct {
@@ -100,16 +100,16 @@ func httpClient(ca string) (*http.Client, error) {
 		return nil, err
 	}
 	client := httpclient.New(httpclient.Config{TLS: config, Timeout: providerTimeout})
-	client.Transport = guarded{client.Transport}
+	client.Transport = guardedTransport{client.Transport}
 	return client, nil
 }
 
-// guarded refuses unencrypted endpoints, and limits the size of responses.
-type guarded struct{ next http.RoundTripper }
+// guardedTransport refuses unencrypted endpoints, and limits the size of responses.
+type guardedTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
-func (g guarded) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !protected(r.URL) {
+func (g guardedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !isSecureURL(r.URL) {
 		return nil, errors.New("the endpoint is not an https:// URL")
 	}
 	response, err := g.next.RoundTrip(r)
@@ -142,7 +142,7 @@ func (c *client) redeem(ctx context.Context, code string, f *flow, now func() ti
 		return nil, errors.New("the ID token was issued to another client")
 	case id.Subject == "" || len(id.Subject) > 255 || all.text("sub") != id.Subject:
 		return nil, errors.New("the ID token has no subject of 1 to 255 bytes")
-	case c.provider.UserInfoEndpoint() == "" || all.settles(groupsClaim) && all.find(nameClaim) != nil:
+	case c.provider.UserInfoEndpoint() == "" || all.isComplete(groupsClaim) && all.find(nameClaim) != nil:
 		return &person{token: all}, nil
 	}
 
@@ -152,7 +152,7 @@ func (c *client) redeem(ctx context.Context, code string, f *flow, now func() ti
 		err = info.Claims(&more)
 	}
 	switch {
-	case err != nil && all.settles(groupsClaim): // only the name is missing, and it has fallbacks
+	case err != nil && all.isComplete(groupsClaim): // only the name is missing, and it has fallbacks
 		return &person{token: all}, nil
 	case err != nil:
 		return nil, fmt.Errorf("reading UserInfo for the claim %s: %w", groupsClaim, err)

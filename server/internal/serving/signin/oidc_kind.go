@@ -107,8 +107,8 @@ func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
 	return checkShared(p)
 }
 
-// decisive lists the settings of each kind that decide who may sign in, besides groups and enabled.
-var decisive = map[string][]string{
+// accessSettings lists the settings of each kind that decide who may sign in, besides groups and enabled.
+var accessSettings = map[string][]string{
 	kindOIDC: {settingIssuer, settingClientID, settingGroupsClaim},
 	kindLDAP: {settingURL, settingBaseDN, settingUserFilter, settingGroupFilter, settingAllUIDs, settingTOTPExempt},
 }
@@ -118,7 +118,7 @@ func revokes(p *controller.Proposal) bool {
 	changed := func(name string) bool { return !p.After(name).Equal(p.At.SettingNamed(name)) }
 	before, _ := mappingsOf(p.At.SettingNamed(settingGroups))
 	after, _ := mappingsOf(p.After(settingGroups))
-	return !p.After(settingEnabled).Bool() || slices.ContainsFunc(decisive[p.At.Schema.Kind], changed) ||
+	return !p.After(settingEnabled).Bool() || slices.ContainsFunc(accessSettings[p.At.Schema.Kind], changed) ||
 		slices.ContainsFunc(before, func(m mapping) bool { return !slices.Contains(after, m) })
 }
 
@@ -126,7 +126,7 @@ func checkOIDC(p *controller.Proposal) error {
 	for _, name := range []string{settingIssuer, settingRedirect} {
 		u, err := url.Parse(p.After(name).Text())
 		isBare := err == nil && u.User == nil && !strings.ContainsAny(p.After(name).Text(), "?# ")
-		if !isBare || !protected(u) {
+		if !isBare || !isSecureURL(u) {
 			return invalid.Setting(name, "", "expected an https:// URL without a query or fragment; http:// is for loopback addresses only")
 		}
 	}
@@ -164,8 +164,8 @@ func checkShared(p *controller.Proposal) error {
 	return err
 }
 
-// protected reports whether nobody on the network can read what is sent to a URL.
-func protected(u *url.URL) bool {
+// isSecureURL reports whether nobody on the network can read what is sent to a URL.
+func isSecureURL(u *url.URL) bool {
 	address, _ := netip.ParseAddr(u.Hostname())
 	encrypted := u.Scheme == "https" && u.Hostname() != ""
 	local := u.Scheme == "http" && (address.IsLoopback() || u.Hostname() == "localhost")
@@ -217,9 +217,9 @@ func rolesFor(view controller.View, provider *tree.Context, groups []string) (ro
 }
 
 // Call runs test, the only function.
-func (s *SSO) Call(ctx context.Context, at *tree.Context, _ string, arguments []model.Argument, _ access.Principal) ([]model.Argument, error) {
-	if at.Schema.Kind == kindLDAP {
-		results, err := s.testDirectory(ctx, at, controller.ArgumentsOf(arguments).Text("user", ""))
+func (s *SSO) Call(ctx context.Context, provider *tree.Context, _ string, arguments []model.Argument, _ access.Principal) ([]model.Argument, error) {
+	if provider.Schema.Kind == kindLDAP {
+		results, err := s.testDirectory(ctx, provider, controller.ArgumentsOf(arguments).Text("user", ""))
 		if err == nil {
 			controller.Signal(s.wake) // clears the alert now
 		}
@@ -232,7 +232,7 @@ func (s *SSO) Call(ctx context.Context, at *tree.Context, _ string, arguments []
 		return results, nil
 	}
 
-	c, err := s.discover(ctx, at)
+	c, err := s.discover(ctx, provider)
 	if err != nil {
 		return nil, model.Errorf(model.KindUnavailable, "the provider's configuration cannot be read: %.300s", err.Error())
 	}

@@ -46,7 +46,7 @@ const (
 	terminalPrefix = "cli."
 )
 
-// Config is what the module is made of.
+// Config holds the module's dependencies.
 type Config struct {
 	controller.Env
 	Auth   *auth.Auth
@@ -60,12 +60,12 @@ type SSO struct {
 	cfg     Config
 	log     hclog.Logger
 	clients sync.Map      // *client by the provider's path
-	wake    chan struct{} // capacity 1: has the directories checked now
+	wake    chan struct{} // capacity 1; triggers an immediate check of the directories
 }
 
 var _ apiv1connect.SsoServiceHandler = (*SSO)(nil)
 
-// New makes the module, and has logins checked by its directories.
+// New makes the module, and registers its LDAP directories with package auth.
 func New(cfg Config) *SSO {
 	s := &SSO{cfg: cfg, log: cfg.Log.Named("sso"), wake: make(chan struct{}, 1)}
 	cfg.Auth.External.UseDirectories(s)
@@ -132,18 +132,18 @@ func (s *SSO) ListSsoProviders(context.Context, *apiv1.ListSsoProvidersRequest) 
 
 // BeginSso returns where the user signs in, and the flow that FinishSso needs.
 func (s *SSO) BeginSso(ctx context.Context, q *apiv1.BeginSsoRequest) (*apiv1.BeginSsoResponse, error) {
-	at, err := s.provider(q.GetProvider())
+	provider, err := s.provider(q.GetProvider())
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.clientOf(ctx, at)
+	c, err := s.clientOf(ctx, provider)
 	if err != nil {
-		s.record(ctx, at, "", err)
-		return nil, failed(model.KindUnavailable, "the identity provider cannot be reached")
+		s.auditRefusal(ctx, provider, "", err)
+		return nil, publicError(model.KindUnavailable, "the identity provider cannot be reached")
 	}
 	f := flow{
 		State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
-		Issuer: at.SettingNamed(settingIssuer).Text(), Expires: s.cfg.Reached().Add(flowLifetime),
+		Issuer: provider.SettingNamed(settingIssuer).Text(), Expires: s.cfg.Reached().Add(flowLifetime),
 	}
 	if q.GetTerminal() {
 		f.State = terminalPrefix + f.State
@@ -151,42 +151,42 @@ func (s *SSO) BeginSso(ctx context.Context, q *apiv1.BeginSsoRequest) (*apiv1.Be
 	plain, _ := json.Marshal(f) // plain fields
 	return &apiv1.BeginSsoResponse{
 		Url:  c.oauth.AuthCodeURL(f.State, oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)),
-		Flow: q.GetProvider() + "/" + base64.RawURLEncoding.EncodeToString(s.cfg.Sealer.Seal(plain, at.ID, flowPurpose)),
+		Flow: q.GetProvider() + "/" + base64.RawURLEncoding.EncodeToString(s.cfg.Sealer.Seal(plain, provider.ID, flowPurpose)),
 	}, nil
 }
 
 // FinishSso verifies a provider's response and opens a session.
 func (s *SSO) FinishSso(ctx context.Context, q *apiv1.FinishSsoRequest) (*apiv1.LoginResponse, error) {
 	name, sealed, _ := strings.Cut(q.GetFlow(), "/")
-	at, err := s.provider(name)
+	provider, err := s.provider(name)
 	if err != nil {
 		return nil, err
 	}
-	f, code, err := s.match(at, sealed, q.GetResponse())
+	f, code, err := s.match(provider, sealed, q.GetResponse())
 	if err != nil {
-		s.record(ctx, at, "", err)
+		s.auditRefusal(ctx, provider, "", err)
 		return nil, &model.Error{Kind: model.KindUnauthenticated, Detail: err.Error(), Remedy: "sign in again"}
 	}
-	id, grounds, err := s.identify(ctx, at, f, code)
+	id, grounds, err := s.identify(ctx, provider, f, code)
 	if err != nil {
-		s.record(ctx, at, "", err)
-		return nil, failed(model.KindUnauthenticated, "the identity provider did not confirm the sign-in")
+		s.auditRefusal(ctx, provider, "", err)
+		return nil, publicError(model.KindUnauthenticated, "the identity provider did not confirm the sign-in")
 	}
 	token, expires, err := s.cfg.Auth.External.SignIn(ctx, id, auth.CallerOf(ctx).Address)
 	if err != nil {
-		s.record(ctx, at, fmt.Sprintf("%.64q, subject %.64q, %s", id.Name, id.Subject, grounds), err)
+		s.auditRefusal(ctx, provider, fmt.Sprintf("%.64q, subject %.64q, %s", id.Name, id.Subject, grounds), err)
 		return nil, err
 	}
 	return &apiv1.LoginResponse{Token: token, Expires: expires.String()}, nil
 }
 
 // match returns the code of a response that belongs to the flow. Its errors may be shown to anyone.
-func (s *SSO) match(at *tree.Context, encoded, query string) (*flow, string, error) {
+func (s *SSO) match(provider *tree.Context, encoded, query string) (*flow, string, error) {
 	f := &flow{}
 	sealed, _ := base64.RawURLEncoding.DecodeString(encoded) // what is damaged does not open
-	plain, err := s.cfg.Sealer.Open(sealed, at.ID, flowPurpose)
+	plain, err := s.cfg.Sealer.Open(sealed, provider.ID, flowPurpose)
 	readable := err == nil && json.Unmarshal(plain, f) == nil
-	if !readable || !s.cfg.Reached().Before(f.Expires) || f.Issuer != at.SettingNamed(settingIssuer).Text() {
+	if !readable || !s.cfg.Reached().Before(f.Expires) || f.Issuer != provider.SettingNamed(settingIssuer).Text() {
 		return nil, "", errors.New("this sign-in has expired")
 	}
 	response, _ := url.ParseQuery(query) // other parameters may be malformed
@@ -201,42 +201,43 @@ func (s *SSO) match(at *tree.Context, encoded, query string) (*flow, string, err
 	return f, response.Get("code"), nil
 }
 
-// identify returns who has signed in, and for the audit log what their roles follow from.
-func (s *SSO) identify(ctx context.Context, at *tree.Context, f *flow, code string) (id *auth.Identity, grounds string, err error) {
+// identify returns who has signed in. grounds describes, for the audit log, what their roles are based on.
+func (s *SSO) identify(ctx context.Context, provider *tree.Context, f *flow, code string) (id *auth.Identity, grounds string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
-	c, err := s.clientOf(ctx, at)
+	c, err := s.clientOf(ctx, provider)
 	if err != nil {
 		return nil, "", err
 	}
-	groupsClaim := at.SettingNamed(settingGroupsClaim).Text()
-	nameClaim := at.SettingNamed(settingNameClaim).Text()
-	said, err := c.redeem(ctx, code, f, s.cfg.Now, groupsClaim, nameClaim)
+	groupsClaim := provider.SettingNamed(settingGroupsClaim).Text()
+	nameClaim := provider.SettingNamed(settingNameClaim).Text()
+	user, err := c.redeem(ctx, code, f, s.cfg.Now, groupsClaim, nameClaim)
 	if err != nil {
 		return nil, "", err
 	}
-	if said.withheld(groupsClaim) {
+	if user.withheld(groupsClaim) {
 		return nil, "", errors.New("the provider left out the groups, as there are too many: have it send only those assigned to this client")
 	}
 
-	groups, grounds := said.source(groupsClaim).groups(groupsClaim)
-	subject := said.token.text("sub")
-	name := cmp.Or(said.source(nameClaim).userName(nameClaim), said.source("email").userName("email"), subject)
+	groups, grounds := user.source(groupsClaim).groups(groupsClaim)
+	subject := user.token.text("sub")
+	name := cmp.Or(user.source(nameClaim).userName(nameClaim), user.source("email").userName("email"), subject)
 	return &auth.Identity{
-		Provider: at, Issuer: f.Issuer, Subject: subject, Name: name, Label: labelOf(said.source("name").text("name")),
-		Roles: rolesFor(s.cfg.Tree, at, groups), Lifetime: at.SettingNamed(settingLifetime).Duration(),
+		Provider: provider, Issuer: f.Issuer, Subject: subject, Name: name, Label: labelOf(user.source("name").text("name")),
+		Roles: rolesFor(s.cfg.Tree, provider, groups), Lifetime: provider.SettingNamed(settingLifetime).Duration(),
 	}, grounds, nil
 }
 
-// failed is what an unauthenticated client learns. The cause may name internal addresses.
-func failed(kind model.ErrorKind, detail string) error {
+// publicError is the error for an unauthenticated client. It omits the cause, which may name internal
+// addresses.
+func publicError(kind model.ErrorKind, detail string) error {
 	return &model.Error{Kind: kind, Detail: detail, Remedy: "try again; an administrator finds the cause in the audit log"}
 }
 
-// record writes a refused sign-in to the audit log, which limits floods of them.
-func (s *SSO) record(ctx context.Context, at *tree.Context, what string, cause error) {
+// auditRefusal writes a refused sign-in to the audit log, which limits floods of them.
+func (s *SSO) auditRefusal(ctx context.Context, provider *tree.Context, what string, cause error) {
 	s.cfg.Audit.Refused(ctx, store.Audit{
-		Who: audit.Text(at.Path.String()), From: audit.Text(auth.CallerOf(ctx).Address), Operation: "login", What: audit.Text(what),
+		Who: audit.Text(provider.Path.String()), From: audit.Text(auth.CallerOf(ctx).Address), Operation: "login", What: audit.Text(what),
 		Outcome: audit.Text(audit.OutcomeRefused + ": " + cause.Error()),
 	})
 }

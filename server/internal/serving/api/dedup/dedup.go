@@ -1,5 +1,5 @@
-// Package dedup stores events that are sent with an Idempotency-Key once. It does not decode or
-// authorize requests.
+// Package dedup deduplicates events that are sent with an Idempotency-Key, so that a repeated
+// request is stored only once. It does not decode or authorize requests.
 //
 // Request IDs are in node.db and events are not, and no transaction spans both. So a receipt is
 // stored with the events, as a mark in one of the log's receipt slots, and then copied to node.db.
@@ -46,6 +46,7 @@ type Outcome struct {
 	First model.Position `json:"first,omitzero"`
 }
 
+// receipt records that the events of a request were stored.
 type receipt struct {
 	ID      []byte     `json:"id"`
 	Digest  []byte     `json:"digest"`
@@ -105,7 +106,7 @@ func (r *receipts) find(id store.RequestID, now model.Time) *receipt {
 // Key identifies a request with events. The zero key is none.
 type Key struct {
 	text string
-	Part int // of a request that is stored in several
+	Part int // index of the part, if a request is stored in several parts
 }
 
 const keyReused = "this Idempotency-Key was already used with other events"
@@ -119,12 +120,13 @@ func IsKeyReused(err error) bool {
 // KeyOf takes any text as a key: senders of events use UUIDs or their own batch numbers.
 func KeyOf(header http.Header) Key { return Key{text: header.Get("Idempotency-Key")} }
 
-// Append stores events of a context, once if there is a key. Events without a source get
-// sender, which is no part of the request's identity: a repeat may come from another address.
-func (a *Appender) Append(ctx context.Context, log *eventlog.Log, of model.ContextID, events []model.Event, sender string, key Key) (Outcome, error) {
+// Append stores events of a context. With a key, a repeated request is not stored again. Events
+// without a source get sender, which is not part of the request's identity: a retry may come from
+// another address.
+func (a *Appender) Append(ctx context.Context, log *eventlog.Log, contextID model.ContextID, events []model.Event, sender string, key Key) (Outcome, error) {
 	var digest [sha256.Size]byte
 	if key.text != "" {
-		content, err := (&store.Recording{Log: log.Of, Events: events, MarkOf: of, Mark: []byte{}}).Marshal()
+		content, err := (&store.Recording{Log: log.Of, Events: events, MarkOf: contextID, Mark: []byte{}}).Marshal()
 		if err != nil {
 			return Outcome{}, model.Errorf(model.KindInvalid, "the events cannot be encoded: %w", err)
 		}
@@ -136,11 +138,11 @@ func (a *Appender) Append(ctx context.Context, log *eventlog.Log, of model.Conte
 		}
 	}
 	if key.text == "" {
-		added, err := log.Offer(ctx, of, events, nil)
+		added, err := log.Offer(ctx, contextID, events, nil)
 		return Outcome{added.Count, added.First}, err
 	}
 	// Each user, log and context has keys of its own.
-	sum := sha256.Sum256(fmt.Appendf(nil, "events %q %s %s %d %s", auth.CallerOf(ctx).Principal.Chain.Person.Name, log.Of, of, key.Part, key.text))
+	sum := sha256.Sum256(fmt.Appendf(nil, "events %q %s %s %d %s", auth.CallerOf(ctx).Principal.Chain.Person.Name, log.Of, contextID, key.Part, key.text))
 	id := store.RequestID(sum[:16])
 	unlock, err := a.router.LockRequest(ctx, id)
 	if err != nil {
@@ -151,7 +153,7 @@ func (a *Appender) Append(ctx context.Context, log *eventlog.Log, of model.Conte
 	case err != nil:
 		return Outcome{}, err
 	case earlier == nil:
-		return a.appendWithReceipt(ctx, log, of, events, &receipt{ID: id[:], Digest: digest[:], Expiry: model.TimeOf(a.env.Now().Add(router.RequestMemory))})
+		return a.appendWithReceipt(ctx, log, contextID, events, &receipt{ID: id[:], Digest: digest[:], Expiry: model.TimeOf(a.env.Now().Add(router.RequestMemory))})
 	case !bytes.Equal(earlier.Digest, digest[:]):
 		return Outcome{}, &model.Error{Kind: model.KindInvalid, Detail: keyReused, Remedy: "give each request its own key"}
 	default:
@@ -174,7 +176,7 @@ func (a *Appender) earlierReceipt(ctx context.Context, log *eventlog.Log, id sto
 	return earlier, nil
 }
 
-func (a *Appender) appendWithReceipt(ctx context.Context, log *eventlog.Log, of model.ContextID, events []model.Event, r *receipt) (Outcome, error) {
+func (a *Appender) appendWithReceipt(ctx context.Context, log *eventlog.Log, contextID model.ContextID, events []model.Event, r *receipt) (Outcome, error) {
 	slots := a.receiptsOf(log)
 	var slot int
 	select {
@@ -186,7 +188,7 @@ func (a *Appender) appendWithReceipt(ctx context.Context, log *eventlog.Log, of 
 	if err := a.copyReceipt(ctx, slots, slot); err != nil {
 		return Outcome{}, err
 	}
-	first, err := log.OfferMarked(ctx, of, events, slotID(slot), func(count int) []byte {
+	first, err := log.OfferMarked(ctx, contextID, events, slotID(slot), func(count int) []byte {
 		r.Outcome.Count = count
 		mark, _ := json.Marshal(r) // numbers and bytes always encode
 		return mark

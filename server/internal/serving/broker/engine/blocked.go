@@ -10,21 +10,22 @@ import (
 )
 
 const (
-	blockedAfter  = 3               // connections in a row that ended with a refused message
-	blockedMemory = 5 * time.Minute // longer than the usual clients wait before they reconnect
-	blockedProof  = 30 * time.Second
-	maxBlocked    = 1000 // clients that are tracked; one is enough for the alert
+	blockedAfter       = 3                // connections in a row that ended with a refused message
+	forgetBlockedAfter = 5 * time.Minute  // longer than the usual clients wait before they reconnect
+	unblockedAfter     = 30 * time.Second // a client that stays connected this long is no longer blocked
+	maxBlocked         = 1000             // clients that are tracked; one is enough for the alert
 )
 
-// blockages finds the clients that are disconnected for a refused message, and send it again at each
-// connection. Nothing behind it arrives. Acknowledging it would free them, but confirm what is lost.
+// blockages tracks the clients that are disconnected for a refused message, and send it again at
+// each connection, so that none of their later messages arrive. Acknowledging the message would
+// unblock them, but would falsely confirm a message that is lost.
 type blockages map[sessions.Key]*blockage
 
 type blockage struct {
-	refusals int
-	code     packet.Code
-	last     time.Time
-	back     time.Time // when the client connected again; zero while it is away
+	refusals    int
+	code        packet.Code
+	last        time.Time
+	reconnected time.Time // when the client connected again; zero while it is away
 }
 
 func (all blockages) refused(key sessions.Key, code packet.Code) {
@@ -37,21 +38,22 @@ func (all blockages) refused(key sessions.Key, code packet.Code) {
 	all[key] = next
 }
 
-// sweep forgets the clients that have stayed connected for blockedProof, or have given up.
+// sweep forgets the clients that have stayed connected for unblockedAfter, or have given up.
 func (all blockages) sweep(connected map[sessions.Key]*conn) {
 	maps.DeleteFunc(all, func(key sessions.Key, b *blockage) bool {
 		if connected[key] == nil {
-			b.back = time.Time{}
-			return time.Since(b.last) > blockedMemory
+			b.reconnected = time.Time{}
+			return time.Since(b.last) > forgetBlockedAfter
 		}
-		if b.back.IsZero() {
-			b.back = time.Now()
+		if b.reconnected.IsZero() {
+			b.reconnected = time.Now()
 		}
-		return time.Since(b.back) > blockedProof
+		return time.Since(b.reconnected) > unblockedAfter
 	})
 }
 
-// describe names one blocked client, or is empty. It has no topic, which its readers may not see.
+// describe names one blocked client, or returns "". It omits the topic, which readers of the text
+// may not be allowed to see.
 func (all blockages) describe() (text string) {
 	for key, b := range all {
 		if b.refusals < blockedAfter {

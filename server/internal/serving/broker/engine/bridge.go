@@ -14,9 +14,9 @@ const (
 	maxBridgeTopics = 20_000
 )
 
-// bridge is what is known of a client that is another broker.
+// bridge is the state for a client that is another broker.
 type bridge struct {
-	options    packet.Options // that its subscriptions have without asking
+	options    packet.Options // added to each of its subscriptions
 	lastReplay time.Time
 	seen       map[uint64]bool // hashes of the topics of its retained messages, which may be long
 	seed       maphash.Seed
@@ -39,10 +39,10 @@ func isBridgeState(topic string) bool {
 	return strings.HasPrefix(topic, "$SYS/broker/connection/") && strings.HasSuffix(topic, "/state")
 }
 
-// replays reports whether a message is one of those that a bridge sends again at each connection. The
-// protocol does not mark them: two of three signs must hold. It is the first on its topic, it comes
-// soon after connecting, and it is already retained here.
-func (c *conn) replays(p *packet.Publish) (replayed bool) {
+// isReplay reports whether a message is one of the retained messages that a bridge sends again at
+// each connection. The protocol does not mark them, so two of three signs must hold: it is the first
+// on its topic, it comes soon after connecting, and it is already retained here.
+func (c *conn) isReplay(p *packet.Publish) (replayed bool) {
 	b := c.bridge
 	if b == nil || !p.Retain {
 		return false

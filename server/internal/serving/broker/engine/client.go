@@ -27,7 +27,7 @@ type Message struct {
 	Retain   bool // the client asks to retain it
 }
 
-// Result is what becomes of a message that a client has published.
+// Result is the outcome of a message that a client has published.
 type Result struct {
 	// Relay passes it on to subscribers, and retains it if the client has asked for that.
 	Relay bool
@@ -55,6 +55,7 @@ type Client interface {
 	Publish(ctx context.Context, m Message, acknowledged bool) Result
 	// Subscribe refuses a subscription, or starts whatever the application itself sends to it.
 	Subscribe(ctx context.Context, s *Subscription) error
-	// Disconnected has the will if that is due at once. It is called again if one becomes due later.
+	// Disconnected is given the will if that is due at once. It is called again if a delayed will
+	// becomes due later.
 	Disconnected(clean bool, will *Message)
 }

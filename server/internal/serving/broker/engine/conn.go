@@ -23,13 +23,13 @@ type conn struct {
 	socket   *doorstep.Conn // below TLS and WebSocket
 	tls      *tls.Conn      // nil without TLS
 	browser  bool
-	left     chan struct{} // closed when it has given up its session
+	detached chan struct{} // closed once the connection has detached from its session
 
 	// Set at sign-in, under Server.mu.
 	app       Client
 	session   *sessions.Session
 	encoder   packet.Encoder
-	window    int // unacknowledged messages that the client takes
+	window    int // maximum number of unacknowledged messages to the client
 	keepAlive time.Duration
 	bridge    *bridge // nil for other clients
 
@@ -47,7 +47,7 @@ type conn struct {
 var _ sessions.Conn = (*conn)(nil)
 
 func newConn(s *Server, transport, socket net.Conn) *conn {
-	c := &conn{Conn: transport, server: s, left: make(chan struct{})}
+	c := &conn{Conn: transport, server: s, detached: make(chan struct{})}
 	if secure, ok := socket.(*tls.Conn); ok {
 		c.tls, socket = secure, secure.NetConn()
 	}
@@ -59,7 +59,7 @@ func newConn(s *Server, transport, socket net.Conn) *conn {
 func (s *Server) serve(running context.Context, c *conn) {
 	ctx, cancel := context.WithCancel(running)
 	stop := context.AfterFunc(running, func() { c.disconnect(packet.Reason{Code: packet.ShuttingDown, Text: "the broker is stopping"}) })
-	err := c.aside(func() error { return c.connect(ctx) })
+	err := c.onOwnStack(func() error { return c.connect(ctx) })
 	if err == nil {
 		err = c.receive(ctx)
 	}
@@ -71,14 +71,14 @@ func (s *Server) serve(running context.Context, c *conn) {
 	cancel()
 	c.feeds.Wait()
 	if c.session != nil {
-		c.leave(running)
+		c.detachSession(running)
 	}
 	c.close(refused)
 }
 
-// aside runs a step in a goroutine of its own. Handling a packet grows a stack to 32 KiB, which
-// 10,000 idle clients must not keep.
-func (c *conn) aside(step func() error) error {
+// onOwnStack runs a step in a goroutine of its own, and waits for it. Handling a packet grows a stack
+// to 32 KiB, which 10,000 idle clients must not keep.
+func (c *conn) onOwnStack(step func() error) error {
 	result := make(chan error)
 	go func() {
 		err := net.ErrClosed
@@ -100,11 +100,11 @@ func (c *conn) locked(step func()) {
 	step()
 }
 
-// leave gives up the session. If it is the broker that stops, the next run does that instead,
-// and publishes the will.
-func (c *conn) leave(running context.Context) {
+// detachSession releases the session and handles the will. If the broker is stopping, the next run
+// does that instead, and publishes the will.
+func (c *conn) detachSession(running context.Context) {
 	s, key := c.server, c.session.Key
-	defer close(c.left)
+	defer close(c.detached)
 	defer c.locked(func() { delete(s.clients, key) })
 	if running.Err() != nil && !c.clean {
 		c.locked(func() { s.stopped = true })
@@ -136,19 +136,20 @@ func (c *conn) reportWill() {
 	c.app.Disconnected(false, &Message{Topic: c.will.Message.Topic, Payload: c.will.Message.Payload})
 }
 
-// reportDelayedWill runs under Server.mu, which the application must not be called with.
+// reportDelayedWill is called under Server.mu. The application must not be called with that lock
+// held, so the will is reported from a new goroutine.
 func (c *conn) reportDelayedWill() {
 	s, key, done := c.server, c.session.Key, make(chan struct{})
-	s.dying[key] = done
+	s.pendingWills[key] = done
 	s.tasks.Go(func() {
 		defer close(done)
 		c.reportWill()
-		c.locked(func() { delete(s.dying, key) })
+		c.locked(func() { delete(s.pendingWills, key) })
 	})
 }
 
-// close waits for the last output. After a refusal it reads on for a moment, or a client that is
-// still writing would fail in that and never see the reason.
+// close waits for the last output. After a refusal it keeps reading for a moment. Otherwise a client
+// that is still writing would get a write error and never see the reason.
 func (c *conn) close(refused bool) {
 	c.locked(func() {
 		for c.flushing {
@@ -175,8 +176,8 @@ func (c *conn) drain() {
 	}
 }
 
-// note records a refusal for the operator.
-func (c *conn) note(reason string) {
+// noteRefusal records a refusal for the operator.
+func (c *conn) noteRefusal(reason string) {
 	who := fmt.Sprint("from ", c.socket.RemoteAddr())
 	if c.session != nil {
 		who = fmt.Sprintf("client %.64q %s", c.session.Key.ClientID, who)
@@ -184,7 +185,7 @@ func (c *conn) note(reason string) {
 	c.server.lastRefusal.Store(fmt.Sprintf("%.500s (%s)", reason, who))
 }
 
-// reasonOf gives an error of the application a code. invalid is the one for bad input.
+// reasonOf maps an error of the application to an MQTT reason code. invalid is the code for bad input.
 func reasonOf(err error, invalid packet.Code) packet.Reason {
 	why := packet.Reason{Code: packet.ImplementationFail, Text: err.Error()}
 	if errors.As(err, &why) {

@@ -39,7 +39,7 @@ func (c *conn) connect(ctx context.Context) error {
 
 	why := reasonOf(err, packet.ImplementationFail)
 	c.server.refusedClients.Add(1)
-	c.answer(func() { c.out = c.encoder.Refuse(c.out, why) })
+	c.ifOpen(func() { c.out = c.encoder.Refuse(c.out, why) })
 	return packet.Failf(why.Code, "client %.64q: %s", asked.ClientID, why.Text)
 }
 
@@ -51,7 +51,7 @@ func (c *conn) readConnect() (body []byte, err error) {
 		if _, err := io.ReadFull(c.Conn, head[n-1:n]); err != nil {
 			if c.tls != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
 				c.server.refusedClients.Add(1)
-				c.note(err.Error())
+				c.noteRefusal(err.Error())
 			}
 			return nil, err
 		}
@@ -67,6 +67,7 @@ func (c *conn) readConnect() (body []byte, err error) {
 	return body, err
 }
 
+// signIn authenticates the client, attaches it to its session, and sends the CONNACK.
 func (c *conn) signIn(ctx context.Context, asked *packet.Connect) error {
 	id := asked.ClientID
 	if id == "" {
@@ -87,7 +88,7 @@ func (c *conn) signIn(ctx context.Context, asked *packet.Connect) error {
 	c.window = min(cmp.Or(int(asked.Properties.Number(packet.ReceiveMaximum)), maxWindow), maxWindow)
 	c.keepAlive = time.Duration(asked.KeepAlive) * 1500 * time.Millisecond // MQTT-3.1.2-22
 
-	present, err := c.enter(terms)
+	present, err := c.attachSession(terms)
 	if err == nil {
 		err = c.resumeFeeds(ctx)
 	}
@@ -95,7 +96,7 @@ func (c *conn) signIn(ctx context.Context, asked *packet.Connect) error {
 		err = c.accept(asked, &terms, present)
 	}
 	if err != nil && c.session != nil {
-		c.retract(present)
+		c.undoAttach(present)
 	}
 	if err == nil {
 		var will Message
@@ -107,9 +108,10 @@ func (c *conn) signIn(ctx context.Context, asked *packet.Connect) error {
 	return err
 }
 
-// retract undoes enter for a client that was not accepted. A new session must not be present at its
-// next attempt, or it would neither subscribe nor learn that it has lost the one before.
-func (c *conn) retract(present bool) {
+// undoAttach undoes attachSession for a client that was not accepted. A newly created session must
+// not be present at the next attempt. Otherwise the client would neither subscribe nor learn that it
+// has lost its previous session.
+func (c *conn) undoAttach(present bool) {
 	if !present {
 		c.locked(func() { c.session.SetExpiry(0) })
 	}
@@ -156,9 +158,9 @@ func willOf(p *packet.Publish) *sessions.Will {
 	}
 }
 
-// enter takes the session. An older connection has ended by then, so that its last will comes before
-// the new connection's messages.
-func (c *conn) enter(terms sessions.Terms) (present bool, err error) {
+// attachSession starts or resumes the session. It first ends an older connection with the same key
+// and waits for it, so that its last will comes before the new connection's messages.
+func (c *conn) attachSession(terms sessions.Terms) (present bool, err error) {
 	s := c.server
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,7 +171,7 @@ func (c *conn) enter(terms sessions.Terms) (present bool, err error) {
 	}
 	for older := s.clients[terms.Key]; older != nil; older = s.clients[terms.Key] {
 		older.End(packet.Reason{Code: packet.TakenOver, Text: "another connection has this client ID"})
-		await(older.left)
+		await(older.detached)
 	}
 
 	adds := terms.Expiry > 0 && s.state.Find(terms.Key) == nil
@@ -184,12 +186,13 @@ func (c *conn) enter(terms sessions.Terms) (present bool, err error) {
 
 	s.clients[terms.Key] = c
 	c.session, present = s.state.Attach(terms)
-	if dying := s.dying[terms.Key]; dying != nil {
+	if dying := s.pendingWills[terms.Key]; dying != nil {
 		await(dying)
 	}
 	return present, s.awaitStored(c.socket.Gone(), c.session.Needs())
 }
 
+// accept sends the CONNACK, and starts the delivery of messages.
 func (c *conn) accept(asked *packet.Connect, terms *sessions.Terms, present bool) error {
 	properties := packet.AppendNumber(nil, packet.ReceiveMaximum, maxWindow)
 	properties = packet.AppendNumber(properties, packet.MaxPacketSize, uint32(c.server.cfg.MaxPacket))
@@ -211,7 +214,7 @@ func (c *conn) accept(asked *packet.Connect, terms *sessions.Terms, present bool
 	if err := c.send(connack); err != nil {
 		return err
 	}
-	c.answer(func() {
+	c.ifOpen(func() {
 		c.accepted = true
 		c.Wake()
 	})

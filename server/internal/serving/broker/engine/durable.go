@@ -22,7 +22,8 @@ var writeRetries = backoff.Policy{First: 100 * time.Millisecond, Max: 5 * time.S
 // Disk is where a server stores its changes.
 type Disk interface {
 	Load(ctx context.Context) (Stored, error)
-	// Write stores changes atomically; whole ones replace all before. It is repeated until it succeeds.
+	// Write stores changes atomically. If whole is set, they are a snapshot that replaces all earlier
+	// changes. The server repeats a write until it succeeds.
 	Write(ctx context.Context, changes []byte, whole bool) error
 	WantsSnapshot() bool
 	// CheckSpace returns why no further message may be stored. It is called concurrently with Write.
@@ -32,7 +33,8 @@ type Disk interface {
 // Stored is what an earlier run has left.
 type Stored struct {
 	Changes []byte
-	// Outdated is why clients may have seen a later state. Their sessions then end, so that they know.
+	// Outdated, if set, says why clients may have seen a later state than the stored one. Their
+	// sessions are then ended, so that they know.
 	Outdated         string
 	RetainedOutdated bool
 }
@@ -62,13 +64,14 @@ func (s *Server) write(stop context.Context) {
 	}
 }
 
-// writeOnce reports false if it was stopped while the disk failed.
-func (s *Server) writeOnce(stop context.Context, evenNothing bool) bool {
+// writeOnce writes the pending changes, and retries until that succeeds. It reports false if it was
+// stopped while the disk was failing.
+func (s *Server) writeOnce(stop context.Context, evenIfEmpty bool) bool {
 	s.mu.Lock()
 	changes, whole := s.state.Changes(s.cfg.Disk.WantsSnapshot() && stop.Err() == nil)
 	position := s.state.Position()
 	s.mu.Unlock()
-	if len(changes) == 0 && !whole && !evenNothing {
+	if len(changes) == 0 && !whole && !evenIfEmpty {
 		return true
 	}
 

@@ -49,15 +49,15 @@ type Server struct {
 	messages, refused, refusedClients atomic.Int64
 	lastRefusal                       atomic.Value // a string
 
-	mu      sync.Mutex // guards the rest, and the output of all connections
-	state   *sessions.State
-	writer  writer
-	noSpace error
-	blocked blockages
-	wills   map[string][]byte              // until TakeWills
-	stopped bool                           // a connection has ended without giving up its session
-	clients map[sessions.Key]*conn         // signed in
-	dying   map[sessions.Key]chan struct{} // closed when the application has taken a delayed will
+	mu           sync.Mutex // guards the rest, and the output of all connections
+	state        *sessions.State
+	writer       writer
+	noSpace      error
+	blocked      blockages
+	wills        map[string][]byte              // until TakeWills
+	stopped      bool                           // a connection has ended without giving up its session
+	clients      map[sessions.Key]*conn         // signed in
+	pendingWills map[sessions.Key]chan struct{} // closed when the application has taken a delayed will
 }
 
 // New makes a server from what is stored. Run must follow.
@@ -79,7 +79,7 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 		state.ClearRetained("#")
 	}
 
-	s := &Server{cfg: cfg, state: state, blocked: blockages{}, clients: map[sessions.Key]*conn{}, dying: map[sessions.Key]chan struct{}{}}
+	s := &Server{cfg: cfg, state: state, blocked: blockages{}, clients: map[sessions.Key]*conn{}, pendingWills: map[sessions.Key]chan struct{}{}}
 	s.writer.wake = make(chan struct{}, 1)
 	s.wills = state.DueWills()
 	s.check() // the wills of the last run's connections come before anything that their clients send now
@@ -114,6 +114,8 @@ func (s *Server) Run(ctx context.Context, listeners []*Listener) error {
 	}
 }
 
+// check does the periodic work: it checks the disk space, advances the sessions' timers, and ends
+// the connections and sessions whose credentials are no longer valid.
 func (s *Server) check() {
 	noSpace := s.cfg.Disk.CheckSpace()
 	s.mu.Lock()

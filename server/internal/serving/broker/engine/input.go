@@ -23,7 +23,7 @@ func (c *conn) receive(ctx context.Context) error {
 	for {
 		input, err := c.fill(first)
 		if err == nil {
-			err = c.aside(func() error { return c.burst(ctx, input) })
+			err = c.onOwnStack(func() error { return c.handleBurst(ctx, input) })
 		}
 		if err != nil {
 			return err
@@ -31,8 +31,8 @@ func (c *conn) receive(ctx context.Context) error {
 	}
 }
 
-// burst handles packets until the input ends with one.
-func (c *conn) burst(ctx context.Context, input []byte) error {
+// handleBurst handles packets, and reads more as needed, until the input ends at a packet boundary.
+func (c *conn) handleBurst(ctx context.Context, input []byte) error {
 	buffer, _ := inputBuffers.Get().(*inputBuffer)
 	defer inputBuffers.Put(buffer)
 	for len(input) > 0 {
@@ -50,7 +50,7 @@ func (c *conn) burst(ctx context.Context, input []byte) error {
 			input = input[size:]
 		case len(input) < len(buffer):
 			input, err = c.fill(append(buffer[:0], input...))
-		default: // it grows with what arrives, not with what is announced
+		default: // the buffer grows with the bytes that arrive, not with the announced size
 			input, err = c.fill(slices.Grow(input, min(size-len(input), len(buffer))))
 		}
 		if err != nil {
@@ -94,7 +94,7 @@ func (c *conn) handle(ctx context.Context, h packet.Header, body []byte) error {
 	case packet.TypeDisconnect:
 		return c.onDisconnect(body)
 	case packet.TypePingreq:
-		c.answer(func() { c.out = c.encoder.Pingresp(c.out) })
+		c.ifOpen(func() { c.out = c.encoder.Pingresp(c.out) })
 		return nil
 	}
 	return packet.Failf(packet.ProtocolError, "a connected client may not send a packet of type %d", h.Type)
@@ -113,12 +113,12 @@ func (c *conn) onAck(t packet.Type, body []byte) error {
 		c.out = c.encoder.Ack(c.out, with, id, why)
 	}
 
-	c.answer(func() {
+	c.ifOpen(func() {
 		if t == packet.TypePubrel {
 			reply(packet.TypePubcomp, c.session.Release(id))
 			return
 		}
-		c.unpulled = true
+		c.pullDue = true
 		if known := c.session.Acknowledge(t, id, code); t == packet.TypePubrec && code < packet.Unspecified {
 			reply(packet.TypePubrel, known)
 		}

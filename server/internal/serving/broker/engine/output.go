@@ -25,7 +25,7 @@ type output struct {
 
 	accepted bool // the CONNACK is queued
 	paused   bool // messages wait for a SUBACK
-	unpulled bool // messages that had to wait may now be sent
+	pullDue  bool // messages that had to wait may now be sent
 	flushing bool
 	mute     bool // nothing more is sent
 	progress signal
@@ -48,7 +48,7 @@ func (c *conn) flush() {
 	var batch []byte
 	for {
 		batch, c.out = c.out, batch[:0]
-		if c.delivers() {
+		if c.canDeliver() {
 			batch = c.session.Pull(batch, c.encoder, c.window, len(batch)+writeChunk)
 		}
 		c.progress.raise()
@@ -56,8 +56,8 @@ func (c *conn) flush() {
 			break
 		}
 
-		if err := c.settle(); err != nil {
-			batch = c.withhold(err)
+		if err := c.awaitDurable(); err != nil {
+			batch = c.abortWithoutAcks(err)
 		}
 		s.mu.Unlock()
 		err := c.send(batch)
@@ -74,14 +74,14 @@ func (c *conn) flush() {
 	}
 }
 
-func (c *conn) delivers() bool {
+func (c *conn) canDeliver() bool {
 	open := !c.mute && !c.ended.Load()
 	return open && c.accepted && !c.paused
 }
 
-// settle waits until all that a batch confirms is stored. Reading goes on meanwhile, so the messages
-// that a client has in flight share a write to the disk.
-func (c *conn) settle() error {
+// awaitDurable waits until everything that a batch acknowledges is stored. Reading goes on meanwhile,
+// so the messages that a client has in flight share a write to the disk.
+func (c *conn) awaitDurable() error {
 	if !c.accepted {
 		return nil
 	}
@@ -101,9 +101,9 @@ func (c *conn) settle() error {
 	return nil
 }
 
-// withhold ends the connection without its pending acknowledgements, so that the client sends those
-// messages again. It returns the last packet.
-func (c *conn) withhold(err error) []byte {
+// abortWithoutAcks ends the connection without its pending acknowledgements, so that the client sends
+// those messages again. It returns the last packet.
+func (c *conn) abortWithoutAcks(err error) []byte {
 	c.mute = true
 	if errors.Is(err, net.ErrClosed) {
 		return nil
@@ -124,8 +124,9 @@ func (c *conn) send(batch []byte) error {
 	return nil
 }
 
-// answer runs a step that queues output, unless the connection has ended. Nothing may follow a DISCONNECT.
-func (c *conn) answer(step func()) {
+// ifOpen runs a step that queues output, under Server.mu, unless the connection has ended. Nothing may
+// follow a DISCONNECT.
+func (c *conn) ifOpen(step func()) {
 	c.locked(func() {
 		if !c.ended.Load() {
 			step()
@@ -133,20 +134,21 @@ func (c *conn) answer(step func()) {
 	})
 }
 
-// sendAnswers starts to send what reading has caused. It waits while the client or the disk is behind.
+// sendAnswers starts to send the responses to the packets that were read. It blocks while the client
+// or the disk is behind.
 func (c *conn) sendAnswers() {
 	s := c.server
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(c.out) > 0 || c.unpulled {
-		c.unpulled = false
+	if len(c.out) > 0 || c.pullDue {
+		c.pullDue = false
 		c.Wake()
 	}
 	for len(c.out) > writeChunk {
 		c.progress.wait(&s.mu, nil)
 	}
 	if s.state.Unwritten() > maxUnwritten {
-		_ = s.awaitStored(c.socket.Gone(), s.state.Position()) // a failure concerns only those who need the write
+		_ = s.awaitStored(c.socket.Gone(), s.state.Position()) // a failure is reported to the clients that wait for the write
 	}
 }
 
@@ -161,7 +163,7 @@ func (c *conn) End(why packet.Reason) {
 	switch why.Code {
 	case packet.Success, packet.TakenOver, packet.ShuttingDown, packet.KeepAliveTimeout:
 	default:
-		c.note(why.Text)
+		c.noteRefusal(why.Text)
 	}
 	if why.Code != packet.Success && c.accepted {
 		c.out = c.encoder.Disconnect(c.out, why)

@@ -21,7 +21,7 @@ func (c *conn) onPublish(ctx context.Context, flags byte, body []byte) error {
 		return err
 	}
 	p.Payload = bytes.Clone(p.Payload)
-	repeated, unsettled, err := c.repeats(&p)
+	repeated, unsettled, err := c.checkDuplicate(&p)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (c *conn) onPublish(ctx context.Context, flags byte, body []byte) error {
 		result.Err = model.Errorf(model.KindInvalid, "topics that begin with $ are reserved")
 	default:
 		c.server.messages.Add(1)
-		result = c.app.Publish(ctx, Message{p.Topic, p.Payload, c.replays(&p), p.Dup, p.Retain}, p.QoS > 0)
+		result = c.app.Publish(ctx, Message{p.Topic, p.Payload, c.isReplay(&p), p.Dup, p.Retain}, p.QoS > 0)
 		result.Relay = result.Relay && !repeated
 	}
 
@@ -61,9 +61,9 @@ func (c *conn) resolveAlias(p *packet.Publish) error {
 	return nil
 }
 
-// repeats reports whether a QoS 2 message was passed on before. If its readings may not have been
-// stored then, the application gets it again.
-func (c *conn) repeats(p *packet.Publish) (repeated, unsettled bool, err error) {
+// checkDuplicate reports whether a QoS 2 message was passed on before. unsettled means that its
+// readings may not have been stored then, so the application must get it again.
+func (c *conn) checkDuplicate(p *packet.Publish) (repeated, unsettled bool, err error) {
 	if p.QoS < 2 {
 		return false, false, nil
 	}
@@ -76,17 +76,17 @@ func (c *conn) repeats(p *packet.Publish) (repeated, unsettled bool, err error) 
 	return repeated, unsettled, err
 }
 
-// confirms reports whether the client is told that its message was taken. An MQTT 3 client also is
-// after a failure that it would otherwise repeat at each connection.
-func (c *conn) confirms(result *Result) bool {
-	hopeless := result.Reply != nil || result.Final
-	return result.Err == nil || hopeless && c.encoder.Version < packet.V5
+// acksAsAccepted reports whether the client gets a positive acknowledgement. An MQTT 3 client also
+// gets one after a permanent failure, since it would otherwise resend the message at each connection.
+func (c *conn) acksAsAccepted(result *Result) bool {
+	permanent := result.Reply != nil || result.Final
+	return result.Err == nil || permanent && c.encoder.Version < packet.V5
 }
 
 // relay passes a message on to subscribers. The caller holds Server.mu.
 func (c *conn) relay(p *packet.Publish, result *Result) {
 	state := c.server.state
-	accepted := result.Relay && c.confirms(result)
+	accepted := result.Relay && c.acksAsAccepted(result)
 	wanted := p.Retain || state.Wants(p.Topic)
 	if !accepted || !wanted {
 		return
@@ -111,8 +111,8 @@ func (c *conn) acknowledge(p *packet.Publish, result *Result) error {
 		why = reasonOf(result.Err, packet.BadPayload)
 		text := fmt.Sprintf("publish to %.200q: %s", p.Topic, why.Text)
 		c.server.refused.Add(1)
-		c.note(text)
-		if p.QoS > 0 && c.encoder.Version < packet.V5 && !c.confirms(result) {
+		c.noteRefusal(text)
+		if p.QoS > 0 && c.encoder.Version < packet.V5 && !c.acksAsAccepted(result) {
 			c.server.blocked.refused(c.session.Key, why.Code)
 			return packet.Reason{Code: why.Code, Text: text}
 		}
@@ -124,7 +124,7 @@ func (c *conn) acknowledge(p *packet.Publish, result *Result) error {
 	kind := packet.TypePuback
 	if p.QoS == 2 {
 		kind = packet.TypePubrec
-		c.remember(p.ID, result)
+		c.trackQoS2(p.ID, result)
 	}
 	if c.ended.Load() {
 		return nil
@@ -142,20 +142,23 @@ func (c *conn) acknowledge(p *packet.Publish, result *Result) error {
 	return nil
 }
 
-func (c *conn) remember(id uint16, result *Result) {
-	if !c.confirms(result) { // MQTT-4.3.3-9: the ID is free again
+// trackQoS2 records the packet ID of a QoS 2 message until its PUBREL, to recognize duplicates.
+func (c *conn) trackQoS2(id uint16, result *Result) {
+	if !c.acksAsAccepted(result) { // MQTT-4.3.3-9: the ID is free again
 		c.session.Release(id)
 		return
 	}
 	c.session.Remember(id, result.Stored != nil)
 	if result.Stored != nil {
 		c.awaited = append(c.awaited, func(context.Context) error {
-			c.answer(func() { c.session.Settle(id) })
+			c.ifOpen(func() { c.session.Settle(id) })
 			return nil
 		})
 	}
 }
 
+// reply sends the response to a request, on its response topic. Without one it uses ReplyTopic, if the
+// client subscribes to that.
 func (c *conn) reply(request *packet.Properties, payload []byte) {
 	p := packet.Outgoing{Topic: request.ResponseTopic, Payload: payload}
 	if p.Topic == "" {

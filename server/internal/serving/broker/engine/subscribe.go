@@ -34,14 +34,14 @@ func (c *conn) onSubscribe(ctx context.Context, body []byte) error {
 		if err := c.subscribe(ctx, asked); err != nil {
 			outcomes[i] = reasonOf(err, packet.BadFilter)
 			c.server.refused.Add(1)
-			c.note(fmt.Sprintf("subscribe to %.200q: %v", asked.Filter, err))
+			c.noteRefusal(fmt.Sprintf("subscribe to %.200q: %v", asked.Filter, err))
 		}
 	}
 
-	c.answer(func() {
+	c.ifOpen(func() {
 		c.out = c.encoder.AckFilters(c.out, packet.TypeSuback, id, outcomes)
 		c.paused = false
-		c.unpulled = true
+		c.pullDue = true
 	})
 	return ctx.Err()
 }
@@ -58,7 +58,7 @@ func checkFilter(text string) error {
 	return nil
 }
 
-// subscribe adds or replaces a subscription. If that is refused, one that exists goes on.
+// subscribe adds or replaces a subscription. If that is refused, the existing one continues.
 func (c *conn) subscribe(ctx context.Context, asked packet.Subscription) error {
 	if err := checkFilter(asked.Filter); err != nil {
 		return err
@@ -71,7 +71,7 @@ func (c *conn) subscribe(ctx context.Context, asked packet.Subscription) error {
 	c.locked(func() { c.stopFeeds(asked.Filter) })
 	s, err := c.startFeeds(ctx, asked, asked.Options.WantsRetained(old != nil))
 	if err == nil {
-		c.answer(func() {
+		c.ifOpen(func() {
 			err = c.session.Subscribe(asked)
 			c.session.SetCursor(asked.Filter, s.position)
 		})
@@ -89,7 +89,8 @@ func (c *conn) subscribe(ctx context.Context, asked packet.Subscription) error {
 	return err
 }
 
-// startFeeds asks the application. A subscription is registered even if it is refused.
+// startFeeds passes a subscription to the application. It is registered even if that refuses it, so
+// that stopFeeds can clean up.
 func (c *conn) startFeeds(ctx context.Context, asked packet.Subscription, current bool) (*Subscription, error) {
 	ctx, stop := context.WithCancel(ctx)
 	s := &Subscription{Current: current, conn: c, asked: asked, stop: stop}
@@ -140,7 +141,7 @@ func (c *conn) onUnsubscribe(body []byte) error {
 		return err
 	}
 	outcomes := make([]packet.Reason, len(filters))
-	c.answer(func() {
+	c.ifOpen(func() {
 		for i, filter := range filters {
 			c.stopFeeds(filter)
 			if !c.session.Unsubscribe(filter) {

@@ -43,7 +43,8 @@ func (s *Subscription) Marks() (marks map[string]string) {
 	return marks
 }
 
-// mark runs under Server.mu, and returns what to do at the acknowledgement.
+// mark sets a mark, or prepares its removal if value is empty. It returns the function to call when
+// the client acknowledges m, or nil. The caller holds Server.mu.
 func (s *Subscription) mark(m *sessions.Message, key, value string) (acknowledged func()) {
 	if value != "" {
 		delete(s.unmarks, key)
@@ -71,7 +72,7 @@ func (s *Subscription) Position() (position string) {
 }
 
 // SetPosition sets where a subscription has begun.
-func (s *Subscription) SetPosition(position string) { s.conn.answer(func() { s.advance(position) }) }
+func (s *Subscription) SetPosition(position string) { s.conn.ifOpen(func() { s.advance(position) }) }
 
 func (s *Subscription) advance(position string) {
 	if s.asked.Options.QoS() > 0 && !s.removed {
@@ -95,7 +96,7 @@ func (s *Subscription) Go(ctx context.Context, feed func() error) {
 func (s *Subscription) Wait(ctx context.Context) error {
 	c := s.conn
 	c.locked(func() {
-		for ctx.Err() == nil && (!c.delivers() || !c.session.TakesMore(c.window)) {
+		for ctx.Err() == nil && (!c.canDeliver() || !c.session.TakesMore(c.window)) {
 			c.progress.wait(&c.server.mu, ctx.Done())
 		}
 	})
@@ -109,7 +110,7 @@ func (s *Subscription) Send(out Outgoing) {
 	if position := out.Position; position != "" {
 		acknowledged = func() { s.advance(position) }
 	}
-	s.conn.answer(func() {
+	s.conn.ifOpen(func() {
 		if s.removed {
 			return
 		}

@@ -13,7 +13,8 @@ import (
 	"banyan/store"
 )
 
-// Space is that of all records. A journal has its head at HeadPrefix + name, and chunks below name + "/".
+// Space is the record space of all journals. A journal has its head at HeadPrefix + name, and its
+// chunks below name + "/".
 const (
 	Space      = "broker"
 	HeadPrefix = "head/"
@@ -23,12 +24,12 @@ const (
 	chunkBytes       = 512 << 10
 	chunksPerCommit  = 4 // other commits wait for each
 	deletesPerCommit = 256
-	chunkOverhead    = 256     // what a record counts beside its bytes
+	chunkOverhead    = 256     // bytes counted for each record, in addition to its content
 	slack            = 4 << 20 // how far a small journal grows before a snapshot replaces it
-	maxPreallocated  = 1 << 30 // whatever size a damaged head has
+	maxPreallocated  = 1 << 30 // limits the allocation if a damaged head has a huge size
 )
 
-// Store is where a journal is.
+// Store is the record store that holds journals.
 type Store interface {
 	Records(ctx context.Context, space, prefix string, visit func(key string, value []byte) error) error
 	Commit(ctx context.Context, changes []store.Change) error
@@ -41,7 +42,7 @@ type Stamp struct {
 	Mixed   bool            `json:"mixed,omitempty"` // the cluster had a member that does not know journals
 }
 
-// head names the chunks that count. Writing it completes an append.
+// head names the range of valid chunks. Writing it completes an append.
 type head struct {
 	Stamp
 	First    uint64 `json:"first"`
@@ -55,7 +56,7 @@ type Journal struct {
 	store   Store
 	name    string
 	head    head
-	garbage []store.Change // deletes chunks that do not count
+	garbage []store.Change // pending deletions of chunks outside the valid range
 }
 
 // Open reads a journal, which is empty if it does not exist.
@@ -92,16 +93,16 @@ func (j *Journal) discard(key string) {
 	j.garbage = append(j.garbage, store.DeleteRecord{Space: Space, Key: key})
 }
 
-// Stamp returns that of the last append.
+// Stamp returns the stamp of the last append.
 func (j *Journal) Stamp() Stamp { return j.head.Stamp }
 
-// WantsSnapshot reports whether the journal has grown enough for replacing it to pay.
+// WantsSnapshot reports whether the journal has grown enough to be worth replacing by a snapshot.
 func (j *Journal) WantsSnapshot() bool { return j.head.Size > 2*j.head.Snapshot+slack }
 
-// Append adds data to the stream, or replaces the stream with it. After an error that may or may not
-// have happened, so the next call must be for the same data.
+// Append adds data to the stream, or replaces the stream with it. After an error the append may or
+// may not have taken effect, so the next call must be for the same data.
 func (j *Journal) Append(ctx context.Context, data []byte, replace bool, by Stamp) error {
-	if err := j.collect(ctx); err != nil { // an interrupted append may have left chunks with the next keys
+	if err := j.deleteGarbage(ctx); err != nil { // an interrupted append may have left chunks with the next keys
 		return err
 	}
 	h := j.head
@@ -131,11 +132,11 @@ func (j *Journal) Append(ctx context.Context, data []byte, replace bool, by Stam
 		j.discard(j.chunkKey(n))
 	}
 	j.head = h
-	_ = j.collect(ctx) // the next append tries again
+	_ = j.deleteGarbage(ctx) // the next append tries again
 	return nil
 }
 
-func (j *Journal) collect(ctx context.Context) error {
+func (j *Journal) deleteGarbage(ctx context.Context) error {
 	for len(j.garbage) > 0 {
 		n := min(len(j.garbage), deletesPerCommit)
 		if err := j.store.Commit(ctx, j.garbage[:n:n]); err != nil {
@@ -157,5 +158,5 @@ func Erase(ctx context.Context, s Store, name string) error {
 		return err
 	}
 	j.discard(j.headKey())
-	return j.collect(ctx)
+	return j.deleteGarbage(ctx)
 }

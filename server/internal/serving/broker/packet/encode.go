@@ -44,8 +44,8 @@ func (e Encoder) frame(to []byte, first byte, head, properties, payload []byte) 
 	return append(to, payload...), true
 }
 
-// explained appends a packet with a reason string, or without it if that is too large.
-func (e Encoder) explained(to []byte, t Type, head []byte, text string, payload []byte) []byte {
+// frameWithReason appends a packet with a reason string, or without it if that is too large.
+func (e Encoder) frameWithReason(to []byte, t Type, head []byte, text string, payload []byte) []byte {
 	first := byte(t)<<4 | t.flags()
 	wanted := !e.terse || t == TypeConnack || t == TypeDisconnect
 	if text != "" && wanted {
@@ -93,7 +93,7 @@ func (e Encoder) Refuse(to []byte, why Reason) []byte {
 			code = 3 // server unavailable
 		}
 	}
-	return e.explained(to, TypeConnack, []byte{0, code}, why.Text, nil)
+	return e.frameWithReason(to, TypeConnack, []byte{0, code}, why.Text, nil)
 }
 
 // Outgoing is a PUBLISH to a client.
@@ -127,7 +127,7 @@ func (e Encoder) Ack(to []byte, t Type, id uint16, why Reason) []byte {
 	if e.Version < V5 || why.Code == Success {
 		return append(to, byte(t)<<4|t.flags(), 2, byte(id>>8), byte(id))
 	}
-	return e.explained(to, t, []byte{byte(id >> 8), byte(id), byte(why.Code)}, why.Text, nil)
+	return e.frameWithReason(to, t, []byte{byte(id >> 8), byte(id), byte(why.Code)}, why.Text, nil)
 }
 
 // AckFilters appends a SUBACK or UNSUBACK, with the text of the first outcome that has one.
@@ -142,7 +142,7 @@ func (e Encoder) AckFilters(to []byte, t Type, id uint16, outcomes []Reason) []b
 			codes = append(codes, byte(min(outcome.Code, Unspecified)))
 		}
 	}
-	return e.explained(to, t, []byte{byte(id >> 8), byte(id)}, text, codes)
+	return e.frameWithReason(to, t, []byte{byte(id >> 8), byte(id)}, text, codes)
 }
 
 // Pingresp appends a PINGRESP.
@@ -153,5 +153,5 @@ func (e Encoder) Disconnect(to []byte, why Reason) []byte {
 	if e.Version < V5 {
 		return to
 	}
-	return e.explained(to, TypeDisconnect, []byte{byte(why.Code)}, why.Text, nil)
+	return e.frameWithReason(to, TypeDisconnect, []byte{byte(why.Code)}, why.Text, nil)
 }

@@ -100,7 +100,8 @@ func (r *reader) properties(v Version, allowed propertySet) *Properties {
 	return p
 }
 
-// read reports false for a value that would make subscribers disconnect.
+// read reads the value of one property. It reports false for a value that would make subscribers
+// disconnect.
 func (p *Properties) read(r *reader, id Property) (valid bool) {
 	p.present |= 1 << id
 	switch id {

@@ -12,7 +12,7 @@ import (
 const windowQoS2 = 20
 
 // Pull appends the packets that are due to a client, until out has size bytes or window messages are
-// unacknowledged. They must not be sent before Needs is on disk.
+// unacknowledged. They must not be sent before the log is on disk up to the position Needs.
 func (s *Session) Pull(out []byte, e packet.Encoder, window, size int) []byte {
 	blocked := func(d *delivery) bool {
 		if d.qos == 2 && e.Version < packet.V5 {
@@ -37,6 +37,7 @@ func (s *Session) Pull(out []byte, e packet.Encoder, window, size int) []byte {
 	return out
 }
 
+// sendFirst appends the delivery at the head of the queue, with an unused packet ID.
 func (s *Session) sendFirst(out []byte, e packet.Encoder) []byte {
 	d := s.queue[0]
 	id := s.lastID + 1
@@ -55,6 +56,7 @@ func (s *Session) sendFirst(out []byte, e packet.Encoder) []byte {
 	return out
 }
 
+// sendAgain repeats a delivery that was in flight on an earlier connection: its PUBLISH or its PUBREL.
 func (s *Session) sendAgain(out []byte, e packet.Encoder, d *delivery) []byte {
 	d.onWire = true
 	s.onWire++
@@ -70,7 +72,7 @@ func (s *Session) sendAgain(out []byte, e packet.Encoder, d *delivery) []byte {
 
 	// Also for a message that is not sent again: the client may hold its ID, and would take the
 	// next message with that ID for a duplicate.
-	s.receive(d)
+	s.markReceived(d)
 	return e.Ack(out, packet.TypePubrel, d.id, packet.Reason{})
 }
 
@@ -98,9 +100,9 @@ func (s *Session) encode(out []byte, e packet.Encoder, d *delivery, id uint16) (
 }
 
 // MissOversized reports a message that the client does not get because of its size (MQTT-3.1.2-25).
-func (s *Session) MissOversized() { s.miss(1, "larger than the client's Maximum Packet Size") }
+func (s *Session) MissOversized() { s.reportDropped(1, "larger than the client's Maximum Packet Size") }
 
-func (s *Session) miss(messages int, why string) {
+func (s *Session) reportDropped(messages int, why string) {
 	if messages > 0 {
 		s.state.counts.Dropped += int64(messages)
 		s.state.cfg.Lost(s.Key, messages, why)
@@ -116,7 +118,7 @@ func (s *Session) Acknowledge(t packet.Type, id uint16, code packet.Code) bool {
 	case t == packet.TypePubcomp && !d.received:
 		return false
 	case t == packet.TypePubrec && code < packet.Unspecified:
-		s.receive(d)
+		s.markReceived(d)
 		return true
 	}
 	s.finish(d)

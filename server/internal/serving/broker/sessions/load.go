@@ -117,7 +117,7 @@ func (l *loader) time() time.Time {
 	return time.Time{}
 }
 
-// content returns a message that refers to the changes, until it is detached.
+// content reads a message. Its payload and properties alias the log's bytes until detach copies them.
 func (l *loader) content() Message {
 	return Message{
 		QoS: byte(l.number()), Retain: l.flag(), Transient: l.flag(), Expires: l.time(),
@@ -185,8 +185,8 @@ func (l *loader) applyTo(s *Session, o op) {
 		}
 	case opMark:
 		s.SetMark(l.text(), l.text(), l.text())
-	case opForgetful:
-		s.forgetful = true
+	case opMarksLost:
+		s.marksLost = true
 	case opUnsubscribe:
 		s.Unsubscribe(l.text())
 	case opEnqueue:
@@ -205,7 +205,7 @@ func (l *loader) applyTo(s *Session, o op) {
 		}
 	case opReceived:
 		if d := s.inflight[uint16(l.number())]; l.require(d != nil) {
-			s.receive(d)
+			s.markReceived(d)
 		}
 	case opFinish:
 		if d := s.inflight[uint16(l.number())]; l.require(d != nil) {

@@ -28,18 +28,19 @@ const (
 	opIncoming                  // session, packet ID, unsettled
 	opReleased                  // session, packet ID
 	opMark                      // session; filter, key, value
-	opForgetful                 // session
+	opMarksLost                 // session
 )
 
 // maxUnwritten bounds the changes that pile up while the disk fails. A snapshot then replaces them.
 const maxUnwritten = 64 << 20
 
+// changeLog encodes the changes of a State for the disk.
 type changeLog struct {
-	pending    []byte
-	position   Position
-	messages   uint64 // the last number that a message got
-	forgotten  uint64 // the last one before the latest snapshot
-	incomplete bool   // changes were discarded
+	pending      []byte
+	position     Position
+	messages     uint64 // the last message number that was assigned
+	snapshotBase uint64 // the last message number before the latest snapshot
+	incomplete   bool   // changes were discarded
 }
 
 func (l *changeLog) begin(o op, numbers ...uint64) {
@@ -70,7 +71,7 @@ func (l *changeLog) content(m *Message) {
 
 // message logs a message unless the log has it, and returns its number.
 func (l *changeLog) message(m *Message) uint64 {
-	if m.number <= l.forgotten {
+	if m.number <= l.snapshotBase {
 		l.messages++
 		m.number = l.messages
 		l.begin(opMessage, m.number)
@@ -108,7 +109,7 @@ func (s *Session) logSession() {
 		if !s.Persistent() && s.will == nil {
 			return
 		}
-		s.number = s.state.next()
+		s.number = s.state.nextSequence()
 	}
 	l := &s.state.log
 	l.begin(opSession, s.number, uint64(s.expiry), milliseconds(s.left), bit(s.will != nil))
@@ -119,7 +120,8 @@ func (s *Session) logSession() {
 	}
 }
 
-// logLazily begins a change of a session, and reports false if that is not persistent.
+// logLazily logs the start of a change of a session. It logs nothing and reports false if the session
+// is not persistent.
 func (s *Session) logLazily(o op, numbers ...uint64) bool {
 	if s.Persistent() {
 		s.state.log.begin(o, s.number)
@@ -128,8 +130,8 @@ func (s *Session) logLazily(o op, numbers ...uint64) bool {
 	return s.Persistent()
 }
 
-// logNeeded is logLazily for a change that the client must not learn of before it is on disk.
-func (s *Session) logNeeded(o op, numbers ...uint64) bool {
+// logBeforeSend is logLazily for a change that the client must not learn of before it is on disk.
+func (s *Session) logBeforeSend(o op, numbers ...uint64) bool {
 	if s.logLazily(o, numbers...) {
 		s.needs = s.state.Position()
 	}
@@ -153,7 +155,8 @@ func (s *Session) logDelivery(d *delivery) {
 // Position returns the position of the latest change.
 func (st *State) Position() Position { return st.log.position }
 
-// Unwritten returns the size of the changes that Changes has yet to return, and bounds it.
+// Unwritten returns the size of the changes that Changes has yet to return. Beyond maxUnwritten it
+// discards them, and the next call of Changes returns a snapshot.
 func (st *State) Unwritten() int {
 	if len(st.log.pending) > maxUnwritten {
 		st.log.pending, st.log.incomplete = nil, true
@@ -167,28 +170,29 @@ func (st *State) Unwritten() int {
 func (st *State) Changes(snapshot bool) (changes []byte, whole bool) {
 	st.ending = [2]trie[struct{}]{1: st.ending[0]}
 	if whole = snapshot || st.log.incomplete; whole {
-		st.log = changeLog{position: st.log.position, messages: st.log.messages, forgotten: st.log.messages}
+		st.log = changeLog{position: st.log.position, messages: st.log.messages, snapshotBase: st.log.messages}
 		// Growing it by appends would take more than twice its size.
 		st.log.pending = make([]byte, 0, st.counts.QueuedBytes+st.retainedBytes+st.counts.Retained*messageOverhead)
 		for _, m := range st.retainedBy("#") {
 			st.logRetained(m)
 		}
 		for _, s := range st.sessions {
-			s.logWhole()
+			s.logSnapshot()
 		}
 	}
 	changes, st.log.pending = st.log.pending, nil
 	return changes, whole
 }
 
-func (s *Session) logWhole() {
+// logSnapshot logs the complete state of a session.
+func (s *Session) logSnapshot() {
 	s.logSession()
 	for _, sub := range s.subscriptions {
 		s.logSubscription(sub)
 		s.logMarks(sub)
 	}
-	if s.forgetful {
-		s.logLazily(opForgetful)
+	if s.marksLost {
+		s.logLazily(opMarksLost)
 	}
 	for id, unsettled := range s.incoming {
 		s.logLazily(opIncoming, uint64(id), bit(unsettled))

@@ -5,7 +5,8 @@ import "maps"
 // maxMarks bounds the marks of all sessions of one user.
 const maxMarks = 200_000
 
-// Marks returns what the application has recorded about the state that a subscriber holds.
+// Marks returns a copy of a subscription's marks. Marks are keys and values that the application
+// stores to remember what a subscriber has been sent, such as the open alerts.
 func (s *Session) Marks(filter string) map[string]string {
 	marks := map[string]string{}
 	if sub := s.subscriptions[filter]; sub != nil {
@@ -27,8 +28,8 @@ func (s *Session) SetMark(filter, key, value string) {
 	case value == "":
 		delete(sub.marks, key)
 	case s.state.marks[s.User] >= maxMarks:
-		s.forgetful = true
-		s.logNeeded(opForgetful)
+		s.marksLost = true
+		s.logBeforeSend(opMarksLost)
 		return
 	case sub.marks == nil:
 		sub.marks = map[string]string{key: value}
@@ -37,7 +38,7 @@ func (s *Session) SetMark(filter, key, value string) {
 	}
 	s.state.marks[s.User] = others + len(sub.marks)
 
-	s.logNeeded(opMark)
+	s.logBeforeSend(opMark)
 	s.state.log.text(filter, key, value)
 }
 

@@ -21,10 +21,10 @@ const (
 type delivery struct {
 	message      *Message
 	to           *Session
-	identifiers  string // of the subscriptions, as encoded properties
+	identifiers  string // the subscription identifiers, as encoded properties
 	group        string // the filter of a shared subscription
 	acknowledged func()
-	order        uint64 // of sending, or of its PUBREC
+	order        uint64 // sequence number of the send, or of its PUBREC
 	id           uint16 // once it is sent at QoS 1 or 2
 	qos          byte
 	origin       origin
@@ -38,21 +38,21 @@ func (d *delivery) volatile() bool { return d.qos == 0 || d.origin == originDire
 
 func (d *delivery) stored() bool { return !d.volatile() && d.to.Persistent() }
 
-// outbox is what waits for one client.
+// outbox holds the messages that wait for one client.
 type outbox struct {
 	queue    []*delivery          // not yet sent, oldest first
 	inflight map[uint16]*delivery // sent, and not yet acknowledged
-	resend   []*delivery          // the part of inflight that the current connection is still to get
-	onWire   int                  // the part that it has got
+	resend   []*delivery          // those in inflight that must still be resent over the current connection
+	onWire   int                  // how many in inflight were sent over the current connection
 	lastID   uint16
 
 	bytes            int64
-	replayed, direct int // by origin, in queue and inflight
+	replayed, direct int // numbers of deliveries with originRetained and originDirect, in queue and inflight
 }
 
 func (o *outbox) waiting() int { return len(o.queue) + len(o.inflight) }
 
-// backlog is what counts for MaxQueued.
+// backlog returns the number of messages that count towards MaxQueued.
 func (o *outbox) backlog() int { return o.waiting() - o.replayed - o.direct }
 
 func (s *Session) full() bool { return s.backlog() >= s.state.cfg.MaxQueued }
@@ -81,7 +81,7 @@ func (s *Session) enqueue(d *delivery) {
 	s.queue = append(s.queue, d)
 	s.account(d, 1)
 	s.logDelivery(d)
-	if s.conn != nil && len(s.queue) == 1 { // otherwise it is awake, or waits for an acknowledgement
+	if s.conn != nil && len(s.queue) == 1 { // otherwise the connection is already awake, or waits for an acknowledgement
 		s.conn.Wake()
 	}
 }
@@ -109,7 +109,7 @@ func (s *Session) dequeue(id uint16) {
 		s.queue = nil
 	}
 	if d.stored() {
-		s.logNeeded(opDequeue, uint64(id))
+		s.logBeforeSend(opDequeue, uint64(id))
 	}
 	if id == 0 {
 		s.account(d, -1)
@@ -119,15 +119,15 @@ func (s *Session) dequeue(id uint16) {
 	if s.inflight == nil {
 		s.inflight = map[uint16]*delivery{}
 	}
-	d.id, d.order = id, s.state.next()
+	d.id, d.order = id, s.state.nextSequence()
 	s.inflight[id], s.lastID = d, id
 }
 
-// receive records a PUBREC. From then on, only PUBREL is repeated (MQTT-4.3.3-6).
-func (s *Session) receive(d *delivery) {
+// markReceived records a PUBREC. From then on, only PUBREL is repeated (MQTT-4.3.3-6).
+func (s *Session) markReceived(d *delivery) {
 	if !d.received {
-		d.received, d.order = true, s.state.next()
-		s.logNeeded(opReceived, uint64(d.id))
+		d.received, d.order = true, s.state.nextSequence()
+		s.logBeforeSend(opReceived, uint64(d.id))
 	}
 }
 
@@ -167,7 +167,8 @@ func (s *Session) dropExpired() {
 	}
 }
 
-// dropVolatile removes what ends with the connection, and returns how much of that clients had published.
+// dropVolatile removes the deliveries that end with the connection. It returns how many of those that
+// were still queued had originPublished.
 func (s *Session) dropVolatile() (published int) {
 	s.queue = slices.DeleteFunc(s.queue, func(d *delivery) bool {
 		if d.volatile() {
@@ -192,7 +193,7 @@ func (s *Session) clear() (lost int) {
 		case d.origin != originPublished || d.received || d.message.expired():
 		case d.id != 0 && d.qos == 2: // MQTT-4.8.2-5: the client may have it
 			lost++
-		case !s.pass(d, false):
+		case !s.reassign(d, false):
 			lost++
 		}
 	}

@@ -14,8 +14,9 @@ func (st *State) Wants(topic string) (found bool) {
 	return found || st.awaitsEnd(topic)
 }
 
-// awaitsEnd reports whether a crash would bring back a session that subscribes to a topic. It would
-// lack the messages since its end, so those are not acknowledged until that is stored.
+// awaitsEnd reports whether an ended session whose end is not yet on disk subscribed to a topic. A
+// crash would restore that session without the messages published since its end. So those messages
+// are not acknowledged until the end is stored.
 func (st *State) awaitsEnd(topic string) (found bool) {
 	for i := range st.ending {
 		if filters := &st.ending[i]; filters.below != nil {
@@ -64,8 +65,8 @@ func (st *State) Publish(m *Message, from *Session) (Position, error) {
 		}
 	}
 	deliveries := st.match(m, from)
-	kept := m.Retain || slices.ContainsFunc(deliveries, (*delivery).stored) || st.awaitsEnd(m.Topic)
-	durable := kept && m.QoS > 0 && !m.Transient
+	persisted := m.Retain || slices.ContainsFunc(deliveries, (*delivery).stored) || st.awaitsEnd(m.Topic)
+	durable := persisted && m.QoS > 0 && !m.Transient
 	if durable && st.Unwritable != nil {
 		return 0, st.Unwritable
 	}
@@ -88,13 +89,13 @@ func (st *State) match(m *Message, from *Session) []*delivery {
 			case s.matched != nil:
 				s.matched.include(sub)
 			case s.Rights.MayReceive(m.Topic):
-				s.matched = sub.deliver(m)
+				s.matched = sub.newDelivery(m)
 				found = append(found, s.matched)
 			}
 		}
 		for _, g := range all.groups {
 			if member := g.choose(m.Topic); member != nil {
-				found = append(found, member.deliver(m))
+				found = append(found, member.newDelivery(m))
 			}
 		}
 	})
@@ -105,7 +106,7 @@ func (st *State) match(m *Message, from *Session) []*delivery {
 	return found
 }
 
-func (sub *subscription) deliver(m *Message) *delivery {
+func (sub *subscription) newDelivery(m *Message) *delivery {
 	d := &delivery{message: m, to: sub.session}
 	d.include(sub)
 	if sub.shared {
@@ -114,6 +115,7 @@ func (sub *subscription) deliver(m *Message) *delivery {
 	return d
 }
 
+// include merges the QoS, retain option and identifier of a matching subscription into a delivery.
 func (d *delivery) include(sub *subscription) {
 	d.qos = max(d.qos, min(d.message.QoS, sub.Options.QoS()))
 	d.retain = d.retain || d.message.Retain && sub.Options&packet.RetainAsPublished != 0
@@ -122,6 +124,7 @@ func (d *delivery) include(sub *subscription) {
 	}
 }
 
+// route retains a message if it asks for that, queues its deliveries, and enforces the queue limits.
 func (st *State) route(m *Message, deliveries []*delivery) {
 	if m.Retain {
 		st.retain(m)
@@ -165,7 +168,7 @@ func (s *Session) overflow(why string) {
 	if s.conn != nil && s.Persistent() {
 		before := s.waiting()
 		if dropped := s.dropVolatile(); s.waiting() < before {
-			s.miss(dropped, "it was disconnected, and lost those at QoS 0, because "+why)
+			s.reportDropped(dropped, "it was disconnected, and lost those at QoS 0, because "+why)
 			s.conn.End(packet.Failf(packet.QuotaExceeded, "the client is too slow: %s", why))
 			return
 		}

@@ -49,12 +49,13 @@ func (st *State) retain(m *Message) {
 		return
 	}
 
-	m.order = st.next()
+	m.order = st.nextSequence()
 	st.retained.set(m.Topic, m)
 	st.counts.Retained++
 	st.retainedBytes += m.size()
 }
 
+// repeats reports whether retaining m in place of old, which may be nil, would change nothing.
 func (m *Message) repeats(old *Message) bool {
 	if old == nil {
 		return len(m.Payload) == 0
@@ -91,9 +92,9 @@ func (st *State) ClearRetained(filter string) (count int) {
 
 func (s *Session) queueRetained(sub *subscription) {
 	for _, m := range s.state.retainedBy(sub.Filter) {
-		echo := m.Bridge == s.Key.ClientID // it would replace a newer one there
+		echo := m.Bridge == s.Key.ClientID // sent back to its bridge, it could replace a newer message there
 		if !echo && s.Rights.MayReceive(m.Topic) {
-			d := sub.deliver(m)
+			d := sub.newDelivery(m)
 			d.retain, d.origin = true, originRetained
 			s.enqueue(d)
 		}

@@ -29,15 +29,15 @@ type Session struct {
 	Rights Rights
 
 	state  *State
-	conn   Conn   // nil while the client is away
-	number uint64 // in the log; 0 if it is not in there
-	needs  Position
+	conn   Conn     // nil while the client is away
+	number uint64   // its ID in the log; 0 if it is not logged
+	needs  Position // see Needs
 	expiry time.Duration
 	left   time.Time // zero while the client is connected
 	grace  time.Time // it does not expire before this
 	will   *Will
-	// forgetful is set once a mark was not stored. Such a session cannot be resumed.
-	forgetful bool
+	// marksLost is set once a mark was not stored. Such a session cannot be resumed.
+	marksLost bool
 
 	subscriptions map[string]*subscription
 	incoming      map[uint16]bool // QoS 2 messages that await PUBREL; true while their readings may not be stored
@@ -45,7 +45,7 @@ type Session struct {
 	outbox
 }
 
-// Terms are what a client connects with.
+// Terms are the parameters with which a client connects.
 type Terms struct {
 	Key    Key
 	User   string
@@ -86,7 +86,7 @@ func (st *State) Attach(t Terms) (s *Session, present bool) {
 		s.needs = st.Position()
 	}
 	s.prepareResend()
-	s.noteMembership()
+	s.requestRebalance()
 	return s, present
 }
 
@@ -97,7 +97,7 @@ func (s *Session) Detach(withWill bool) {
 	}
 	s.conn, s.left = nil, time.Now()
 	s.dropVolatile()
-	s.noteMembership()
+	s.requestRebalance()
 	s.logSession()
 	s.checkAbsence(s.left)
 }
@@ -111,13 +111,13 @@ func (s *Session) Persistent() bool { return s.expiry > 0 }
 // SetExpiry changes the expiry of a persistent session, just before Detach.
 func (s *Session) SetExpiry(expiry time.Duration) { s.expiry = min(expiry, s.state.cfg.MaxExpiry) }
 
-// checkAbsence does what is due for a session without a connection.
+// checkAbsence ends a session without a connection, or publishes its will, if either is due.
 func (s *Session) checkAbsence(now time.Time) {
 	away := now.Sub(s.left)
 	switch {
 	case !s.Persistent():
 		s.End("")
-	case s.forgetful:
+	case s.marksLost:
 		s.End(fmt.Sprintf("the sessions of its user track more than %d open alerts", maxMarks))
 	case away >= s.expiry && now.After(s.grace) && s.isPastCutoff():
 		s.End(fmt.Sprintf("its client was away for more than %s", s.expiry))
@@ -152,7 +152,7 @@ func (s *Session) publishWill() {
 	}
 	if m.Retain && s.state.checkRetain(&m) != nil {
 		m.Retain = false
-		s.state.retain(&Message{Topic: m.Topic}) // what it was to replace is no longer true
+		s.state.retain(&Message{Topic: m.Topic}) // the message that the will should replace is outdated
 	}
 	s.state.route(&m, s.state.match(&m, s))
 }
@@ -171,7 +171,7 @@ func (s *Session) end(code packet.Code, why string) {
 		}
 	}
 	if lost := s.clear(); why != "" { // a client that wants no session gives up what is on its way
-		s.miss(lost, "its session ended because "+why)
+		s.reportDropped(lost, "its session ended because "+why)
 	}
 
 	if s.conn != nil {
@@ -196,19 +196,20 @@ func (s *Session) Incoming(id uint16) (known, unsettled bool) {
 	return known, unsettled
 }
 
-// Unreleased counts those messages.
+// Unreleased counts the incoming QoS 2 messages that await a PUBREL.
 func (s *Session) Unreleased() int { return len(s.incoming) }
 
-// Remember records such a message. Call it together with Publish, so that both are stored or neither.
+// Remember records an incoming QoS 2 message. Call it together with Publish, so that both are stored
+// or neither.
 func (s *Session) Remember(id uint16, unsettled bool) {
 	if s.incoming == nil {
 		s.incoming = map[uint16]bool{}
 	}
 	s.incoming[id] = unsettled
-	s.logNeeded(opIncoming, uint64(id), bit(unsettled))
+	s.logBeforeSend(opIncoming, uint64(id), bit(unsettled))
 }
 
-// Settle records that the readings of such a message are stored.
+// Settle records that the readings of an incoming QoS 2 message are stored.
 func (s *Session) Settle(id uint16) {
 	if s.incoming[id] {
 		s.incoming[id] = false
@@ -216,12 +217,12 @@ func (s *Session) Settle(id uint16) {
 	}
 }
 
-// Release forgets such a message, and reports whether it was known.
+// Release forgets an incoming QoS 2 message, and reports whether it was known.
 func (s *Session) Release(id uint16) bool {
 	_, known := s.incoming[id]
 	if known {
 		delete(s.incoming, id)
-		s.logNeeded(opReleased, uint64(id))
+		s.logBeforeSend(opReleased, uint64(id))
 	}
 	return known
 }

@@ -39,7 +39,8 @@ func (s *Session) readierThan(other *Session) bool {
 	return s.waiting()+backlogStep <= other.waiting()
 }
 
-func (s *Session) noteMembership() {
+// requestRebalance makes the next Tick redistribute shared messages, if the session is in a group.
+func (s *Session) requestRebalance() {
 	for _, sub := range s.subscriptions {
 		s.state.unbalanced = s.state.unbalanced || sub.shared
 	}
@@ -47,13 +48,13 @@ func (s *Session) noteMembership() {
 
 // handOver passes the unsent shared messages of an absent client to connected members.
 func (s *Session) handOver() {
-	for len(s.queue) > 0 && s.pass(s.queue[0], true) { // this way the rest is not logged again
+	for len(s.queue) > 0 && s.reassign(s.queue[0], true) { // this way the rest is not logged again
 		s.dequeue(0)
 	}
 
 	before := len(s.queue)
 	s.queue = slices.DeleteFunc(s.queue, func(d *delivery) bool {
-		passed := s.pass(d, true)
+		passed := s.reassign(d, true)
 		if passed {
 			s.account(d, -1)
 		}
@@ -66,8 +67,10 @@ func (s *Session) handOver() {
 	}
 }
 
-// pass queues a shared message for another member, if there is one with capacity.
-func (s *Session) pass(d *delivery, canWait bool) bool {
+// reassign queues a shared message for another member of its group, if one has capacity. canWait means
+// that the message can also stay where it is, so it moves only to a connected member with a short
+// backlog.
+func (s *Session) reassign(d *delivery, canWait bool) bool {
 	name, filter, shared := packet.SplitShared(d.group)
 	if !shared {
 		return false
@@ -81,7 +84,7 @@ func (s *Session) pass(d *delivery, canWait bool) bool {
 		return false
 	}
 
-	to, next := member.session, member.deliver(d.message)
+	to, next := member.session, member.newDelivery(d.message)
 	switch {
 	case to.conn == nil && (canWait || next.qos == 0):
 		return false

@@ -16,7 +16,7 @@ const (
 	maxRetainedBytes = 64 << 20
 	maxReplayed      = 5 * maxRetained // retained messages that wait for one client
 
-	// What a message and each place in a queue count, beside topic, payload and properties.
+	// Bytes counted for each message and each queue entry, in addition to topic, payload and properties.
 	messageOverhead  = 160
 	deliveryOverhead = 96
 )
@@ -40,7 +40,7 @@ type Config struct {
 type Rights interface {
 	// Valid reports whether the credential still holds.
 	Valid() bool
-	// CheckWill returns why it cannot have a last will.
+	// CheckWill returns an error if the credential may not publish this last will.
 	CheckWill(topic string, payload []byte) error
 	MayReceive(topic string) bool
 }
@@ -61,13 +61,13 @@ type Message struct {
 	QoS        byte
 	Retain     bool
 	Expires    time.Time // zero for never
-	// Transient marks a message of the node that is wrong later: it is not sent again after it
+	// Transient marks a message of the node that becomes outdated: it is not sent again after it
 	// has expired, and not retained across a restart.
 	Transient bool
 	// Bridge is the client ID of the bridge that sent it, if one did.
 	Bridge string
 
-	number uint64 // in the log; it is not in there if this is at most log.forgotten
+	number uint64 // its ID in the log; it is not logged if this is at most log.snapshotBase
 	order  uint64 // among retained messages
 	queued int    // in how many queues
 }
@@ -84,7 +84,7 @@ type Counts struct {
 	Dropped, Expired                        int64
 }
 
-// State is all that a broker knows.
+// State holds the sessions, subscriptions and retained messages of one broker.
 type State struct {
 	// Unwritable refuses the messages at QoS 1 and 2 that would have to be stored.
 	Unwritable error
@@ -120,7 +120,7 @@ func (st *State) memory() int64 {
 	return st.cfg.Memory()
 }
 
-func (st *State) next() uint64 {
+func (st *State) nextSequence() uint64 {
 	st.sequence++
 	return st.sequence
 }

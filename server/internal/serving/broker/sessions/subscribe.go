@@ -78,7 +78,7 @@ func (s *Session) Unsubscribe(text string) bool {
 	}
 	delete(s.subscriptions, text)
 	s.state.marks[s.User] -= len(sub.marks)
-	if s.logNeeded(opUnsubscribe) {
+	if s.logBeforeSend(opUnsubscribe) {
 		s.state.log.text(text)
 	}
 
@@ -123,7 +123,8 @@ func (s *Session) Cursor(filter string) string {
 	return ""
 }
 
-// SetCursor sets it. Only the first must be stored at once: an old one merely repeats messages.
+// SetCursor sets a subscription's cursor. Only the first cursor must be on disk at once. Losing a
+// later one merely repeats messages.
 func (s *Session) SetCursor(filter, cursor string) {
 	sub := s.subscriptions[filter]
 	if sub == nil || sub.cursor == cursor {

@@ -75,7 +75,7 @@ type Reader struct {
 	mqtt     map[model.Path]*MQTTDevice // what MQTTDevices has found
 }
 
-// layout is what a schema has to offer.
+// layout caches which variables of a schema identify a device, and which may be its key values.
 type layout struct {
 	device bool
 	fields []field // without their paths
@@ -172,8 +172,8 @@ func (r *Reader) address(c *tree.Context) (name, host string) {
 	return "", ""
 }
 
-// Match reports whether a device matches all terms, and where those were found that are not in its
-// path or label.
+// Match reports whether a device matches all terms. For each term that is not in the device's path or
+// label, it also returns the setting or variable that matched.
 func (r *Reader) Match(device model.Path, terms []Term) (matches []*apiv1.DeviceMatch, all bool) {
 	c, there := r.tree.Lookup(device)
 	if !there {

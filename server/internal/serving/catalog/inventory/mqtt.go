@@ -24,8 +24,8 @@ type MQTTDevice struct {
 	Topics []model.Path // the contexts with its values, in path order
 }
 
-// MQTTDevices returns the visible MQTT devices at or below a path, by the contexts that stand for them.
-// Summary knows them afterwards.
+// MQTTDevices returns the visible MQTT devices at or below a path, keyed by the paths of the contexts
+// that represent them. The Reader keeps the result for later calls of Summary.
 func (r *Reader) MQTTDevices(below model.Path) map[model.Path]*MQTTDevice {
 	var topics []tree.Context
 	r.tree.Walk(below, func(at model.Path) bool { return r.decider.MayMatchBelow(r.who, at) }, func(c *tree.Context) bool {
@@ -38,7 +38,7 @@ func (r *Reader) MQTTDevices(below model.Path) map[model.Path]*MQTTDevice {
 	slices.SortFunc(topics, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
 
 	brokers, owners := make([]model.Path, len(topics)), make([]model.Path, len(topics))
-	grouping := map[model.Path]bool{} // the devices that other topics have named
+	grouping := map[model.Path]bool{} // the devices that other topics belong to
 	for i := range topics {
 		brokers[i], owners[i] = r.ownerOf(&topics[i], below)
 		grouping[owners[i]] = grouping[owners[i]] || owners[i] != topics[i].Path
@@ -50,7 +50,7 @@ func (r *Reader) MQTTDevices(below model.Path) map[model.Path]*MQTTDevice {
 			continue
 		}
 		if !grouping[owner] && isReading(&topics[i]) {
-			owner = nearest(grouping, owner)
+			owner = nearestAncestor(grouping, owner)
 		}
 		if r.mqtt[owner] == nil {
 			r.mqtt[owner] = &MQTTDevice{Broker: brokers[i]}
@@ -60,8 +60,9 @@ func (r *Reader) MQTTDevices(below model.Path) map[model.Path]*MQTTDevice {
 	return r.mqtt
 }
 
-// ownerOf returns the broker of a topic, and the device that the topic's name shows. That is the root if
-// there is none, and the topic itself if the device is hidden, absent or not below the searched path.
+// ownerOf returns the broker of a topic, and the device that the topic belongs to by its name. The
+// owner is the root if the name shows no device. It is the topic itself if the device is hidden, absent
+// or not below the searched path.
 func (r *Reader) ownerOf(topic *tree.Context, below model.Path) (broker, owner model.Path) {
 	var levels []string
 	for at := *topic; !r.layoutOf(at.Schema).device; {
@@ -100,14 +101,14 @@ func isReading(topic *tree.Context) bool {
 	return topic.Schema.Kind == mqtt.KindDiscovered && (isPlain || topic.Label == "state")
 }
 
-// nearest returns the nearest of some paths above one, or else that one.
-func nearest(paths map[model.Path]bool, of model.Path) model.Path {
-	for at := of.Parent(); !at.IsRoot(); at = at.Parent() {
+// nearestAncestor returns the nearest ancestor of path that is in paths, or else path itself.
+func nearestAncestor(paths map[model.Path]bool, path model.Path) model.Path {
+	for at := path.Parent(); !at.IsRoot(); at = at.Parent() {
 		if paths[at] {
 			return at
 		}
 	}
-	return of
+	return path
 }
 
 // address returns where a device is below its broker's folder of topics, or of edge nodes.
@@ -119,8 +120,8 @@ func (d *MQTTDevice) address(path model.Path) string {
 	return strings.TrimPrefix(below.String()[1:], "topics/")
 }
 
-// mqttValues returns the key values of an MQTT device. Most have no units, so any number is one, but those
-// with a unit come first.
+// mqttValues returns the key values of an MQTT device. Most MQTT values have no unit, so any number
+// qualifies, but those with a unit come first.
 func (r *Reader) mqttValues(d *MQTTDevice) []*apiv1.KeyValue {
 	var values []*apiv1.KeyValue
 	for _, path := range d.Topics {

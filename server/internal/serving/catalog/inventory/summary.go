@@ -25,7 +25,8 @@ var preferred = []string{
 }
 
 // keyVariables returns the candidates for key values: the preferred variables, then other measurements.
-// A unit tells those from counters, their rates and bookkeeping.
+// Measurements are recognized by their unit, which sets them apart from counters, rates and
+// bookkeeping.
 func keyVariables(s *model.Schema) []string {
 	names := slices.DeleteFunc(slices.Clone(preferred), func(name string) bool { return s.VariableIndex(name) < 0 })
 	for _, v := range s.Variables {
@@ -47,8 +48,8 @@ func (r *Reader) Summary(device model.Path) *apiv1.DeviceSummary {
 	out := &apiv1.DeviceSummary{Description: firstLine(cmp.Or(r.text(device, "description"), r.text(device, "platform")))}
 	_, out.Address = r.address(&c)
 	fields := r.fields(device, func(of role) bool { return of == roleModel || of == roleSerial || of == roleVersion })
-	out.Model, out.SerialNumber = r.ofWhole(device, fields, roleModel), r.ofWhole(device, fields, roleSerial)
-	out.SoftwareVersion = r.ofWhole(device, fields, roleVersion)
+	out.Model, out.SerialNumber = r.deviceValue(device, fields, roleModel), r.deviceValue(device, fields, roleSerial)
+	out.SoftwareVersion = r.deviceValue(device, fields, roleVersion)
 	if d := r.mqtt[device]; d != nil {
 		out.Address = d.address(device)
 		out.Values = r.mqttValues(d)
@@ -64,12 +65,12 @@ func (r *Reader) Summary(device model.Path) *apiv1.DeviceSummary {
 	return out
 }
 
-// ofWhole returns the device's own value in a role, or else that of its first chassis. The model of
-// a fan or a transceiver is not that of the device.
-func (r *Reader) ofWhole(device model.Path, fields []field, of role) (text string) {
+// deviceValue returns the device's own value in a role, or else that of its first chassis. The model
+// of a fan or a transceiver is not that of the device.
+func (r *Reader) deviceValue(device model.Path, fields []field, wanted role) (text string) {
 	var from model.Path
 	for _, f := range fields {
-		if f.role != of || text != "" && f.Path.Compare(from) >= 0 {
+		if f.role != wanted || text != "" && f.Path.Compare(from) >= 0 {
 			continue
 		}
 		if f.Path != device && r.text(f.Path, "class") != "chassis" {
@@ -106,8 +107,9 @@ func (r *Reader) keyValue(device model.Path, name string) *apiv1.KeyValue {
 	return out
 }
 
-// daysCutShort returns how much sooner than the server's own certificate another one expires that
-// the device depends on. A list has room for one number, which must not reassure wrongly.
+// daysCutShort returns by how many days the first expiry among the certificates that a device depends
+// on precedes that of the server's own certificate. A list shows only one number, which must not
+// overstate the time left.
 func (r *Reader) daysCutShort(device model.Path) float64 {
 	own, _ := r.tree.Read(model.Address{Path: device, Name: "certificate_not_after"})
 	first, _ := r.tree.Read(model.Address{Path: device, Name: "certificate_first_expiry"})

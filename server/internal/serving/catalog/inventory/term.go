@@ -67,7 +67,7 @@ func macDigits(text string) string {
 }
 
 // concerns reports whether the term can match a value in this role. It saves reading the MAC address
-// of every port for a word that is none.
+// of every port for a word that is not a MAC address.
 func (t *Term) concerns(r role) bool { return r != roleMAC || t.mac != "" }
 
 // matches compares a whole IP address or a subnet by value, so that 10.0.0.1 does not find
