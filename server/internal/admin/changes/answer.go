@@ -9,20 +9,20 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// The types of this file cross links as JSON, so their fields are only added to. Their paths are
-// those of the node that holds them.
+// The types of this file cross links as JSON, so fields may be added but not renamed or removed.
+// Their paths are relative to the tree of the node that currently holds the value.
 
 // What a query asks for.
 const (
 	doList = "list"
 	doPlan = "plan" // the steps of an undo
-	doDrop = "drop" // the replaced secrets of what a list would have
+	doDrop = "drop" // delete the replaced secrets of the selected changes
 )
 
-// query goes from a node to each mount that it concerns.
+// query is a request about changes. A node sends it on to each mount that it concerns.
 type query struct {
 	Do    string       `json:"do"`
-	Paths []model.Path `json:"paths"` // each with what is below it
+	Paths []model.Path `json:"paths"` // each includes its subtree
 	ID    string       `json:"id,omitempty"`
 	Since model.Time   `json:"since,omitempty"`
 	Until model.Time   `json:"until,omitempty"` // exclusive
@@ -32,7 +32,7 @@ type query struct {
 	Related     bool `json:"related,omitempty"` // also the commands to Paths, and the overrides of their checks
 	WithSecrets bool `json:"with_secrets,omitempty"`
 
-	// Via lists the nodes that it has passed, because nodes can mount each other.
+	// Via lists the nodes that the query has passed. It prevents loops, since nodes can mount each other.
 	Via []model.NodeID `json:"via,omitempty"`
 }
 
@@ -43,11 +43,11 @@ type row struct {
 	Who    string         `json:"who,omitempty"`
 	Source batchid.Source `json:"source,omitempty"`
 	Node   string         `json:"node"`
-	Root   model.Path     `json:"root"` // of its node
+	Root   model.Path     `json:"root"` // where its node is mounted
 
 	Op    string     `json:"op"`
-	Path  model.Path `json:"path"` // now, or last
-	Then  model.Path `json:"then"` // at the time; Path if that is outside this tree
+	Path  model.Path `json:"path"` // the context's current path, or its last one
+	Then  model.Path `json:"then"` // its path at the time of the change; Path if that is outside this tree
 	Kind  string     `json:"kind"`
 	Items []item     `json:"items,omitempty"`
 
@@ -58,7 +58,7 @@ type row struct {
 
 	Outcome string   `json:"outcome,omitempty"`
 	Detail  string   `json:"detail,omitempty"`
-	Lifts   []string `json:"lifts,omitempty"` // protections
+	Lifts   []string `json:"lifts,omitempty"` // the protections that the step removes
 	Notes   []string `json:"notes,omitempty"`
 }
 
@@ -84,7 +84,7 @@ type gap struct {
 	Detail string     `json:"detail,omitempty"` // an error's text, or the name of an export
 }
 
-// answer is what a node and those below it say to a query.
+// answer is the response to a query, from one node and those below it.
 type answer struct {
 	Rows []row `json:"rows,omitempty"`
 	Gaps []gap `json:"gaps,omitempty"`
@@ -92,8 +92,9 @@ type answer struct {
 	Next model.Time `json:"next,omitempty"`
 }
 
-// cut sorts a list, newest first, and keeps the rows for which it is complete, up to a limit.
-func (a *answer) cut(limit int) {
+// truncate sorts the rows, newest first, and keeps at most limit of them. It also drops the rows before
+// Next, since other changes of that time may be missing.
+func (a *answer) truncate(limit int) {
 	slices.SortStableFunc(a.Rows, func(x, y row) int { return cmp.Compare(y.Time, x.Time) })
 	if len(a.Rows) > limit {
 		a.Next = max(a.Next, a.Rows[limit-1].Time)
@@ -111,7 +112,7 @@ func (a *answer) relocate(move func(model.Path) (model.Path, bool), root model.P
 		return other
 	}
 
-	var kept []row
+	var relocated []row
 	for _, r := range a.Rows {
 		path, known := move(r.Path)
 		if !known {
@@ -123,9 +124,9 @@ func (a *answer) relocate(move func(model.Path) (model.Path, bool), root model.P
 			it := &r.Items[i]
 			it.Old.Value, it.New.Value = router.Relocate(it.Old.Value, move), router.Relocate(it.New.Value, move)
 		}
-		kept = append(kept, r)
+		relocated = append(relocated, r)
 	}
-	a.Rows = kept
+	a.Rows = relocated
 
 	for i := range a.Gaps {
 		a.Gaps[i].Path = orElse(a.Gaps[i].Path, root)

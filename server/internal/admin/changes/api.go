@@ -27,7 +27,7 @@ func queryOf(ctx context.Context, do, path, id string) (*query, error) {
 	return q, q.check()
 }
 
-// ListChanges answers the API.
+// ListChanges implements rest.ChangeLog. It lists the changes at this node and at those below it.
 func (s *Service) ListChanges(ctx context.Context, in rest.ChangeQuery) (*rest.ChangeList, error) {
 	q, err := queryOf(ctx, doList, in.Path, in.ID)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *Service) ListChanges(ctx context.Context, in rest.ChangeQuery) (*rest.C
 	return list, nil
 }
 
-// Undo answers the API.
+// Undo implements rest.ChangeLog. It undoes a change or a batch, or only plans that in a dry run.
 func (s *Service) Undo(ctx context.Context, in rest.Undo) (*rest.Undone, error) {
 	q, err := queryOf(ctx, doPlan, in.Path, in.ID)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *Service) Undo(ctx context.Context, in rest.Undo) (*rest.Undone, error) 
 	return done, nil
 }
 
-// EraseChanges answers the API.
+// EraseChanges implements rest.ChangeLog. It deletes stored changes, or only their replaced secrets.
 func (s *Service) EraseChanges(ctx context.Context, in rest.Erasure) (*rest.Erased, error) {
 	if in.Path == "" && in.ID == "" {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "nothing is selected", Remedy: "give a path, which is / for all, or an ID"}

@@ -21,8 +21,8 @@ import (
 const (
 	fieldQuery, fieldAnswer = "question", "answer"
 
-	askTimeout  = 20 * time.Second
-	askedAtOnce = 32
+	askTimeout        = 20 * time.Second
+	maxConcurrentAsks = 32
 	// maxAnswerBytes limits the text of one node's answer. Compressed, it must fit into one value.
 	maxAnswerBytes = 16 << 20
 	maxPaths       = 200
@@ -30,9 +30,9 @@ const (
 )
 
 // gather answers a query from this node's log, and from the nodes that are mounted at its paths. Each
-// node on the way applies its own rules and exports to what the next one says.
+// node on the way filters the next one's answer by its own rules and exports.
 func (s *Service) gather(ctx context.Context, who access.Principal, q *query) (*answer, error) {
-	v := s.sightOf(who)
+	v := s.viewerFor(who)
 	all := &answer{}
 	if v.sharing != nil && len(v.sharing.exports) == 0 {
 		all.Gaps = []gap{{Node: s.cfg.Name, Cause: causeNotShared, Detail: v.sharing.refusing}}
@@ -52,7 +52,7 @@ func (s *Service) gather(ctx context.Context, who access.Principal, q *query) (*
 		below.Gaps = append(below.Gaps, a.Gaps...)
 		below.Next = max(below.Next, a.Next)
 	}
-	v.passOn(&below, q)
+	v.filterRemote(&below, q)
 	if q.Do == doPlan {
 		s.refuseEnforced(v, below.Rows)
 	}
@@ -60,12 +60,12 @@ func (s *Service) gather(ctx context.Context, who access.Principal, q *query) (*
 	all.Rows, all.Next = append(all.Rows, below.Rows...), max(all.Next, below.Next)
 	all.Gaps = slices.Concat(all.Gaps, below.Gaps, v.gaps())
 	if q.Do == doList {
-		all.cut(q.Limit)
+		all.truncate(q.Limit)
 	}
 	return all, nil
 }
 
-func (s *Service) answerOwn(ctx context.Context, v *sight, q *query) (*answer, error) {
+func (s *Service) answerOwn(ctx context.Context, v *viewer, q *query) (*answer, error) {
 	switch q.Do {
 	case doList:
 		return s.list(ctx, v, q)
@@ -83,10 +83,10 @@ func (s *Service) answerOwn(ctx context.Context, v *sight, q *query) (*answer, e
 }
 
 // askMounts returns the answers of the mounts that a query concerns, in the order of their paths.
-func (s *Service) askMounts(ctx context.Context, v *sight, q *query) []*answer {
+func (s *Service) askMounts(ctx context.Context, v *viewer, q *query) []*answer {
 	timeout := askTimeout
 	if deadline, limited := ctx.Deadline(); limited {
-		timeout = min(timeout, time.Until(deadline)*4/5) // so that this node can still say which one is silent
+		timeout = min(timeout, time.Until(deadline)*4/5) // leave time to report which node did not answer
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -98,7 +98,7 @@ func (s *Service) askMounts(ctx context.Context, v *sight, q *query) []*answer {
 
 	answers := make([]*answer, len(mounts))
 	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
+	group.SetLimit(maxConcurrentAsks)
 	for i, m := range mounts {
 		group.Go(func() error {
 			a, err := s.ask(ctx, v.who, m, *q)
@@ -113,7 +113,7 @@ func (s *Service) askMounts(ctx context.Context, v *sight, q *query) []*answer {
 	return answers
 }
 
-// pathsIn returns what some subtrees have in common with the one at root, relative to root.
+// pathsIn returns the parts of the subtrees at paths that lie within root, relative to root.
 func pathsIn(root model.Path, paths []model.Path) (inside []model.Path) {
 	for _, path := range paths {
 		if path.Contains(root) {
@@ -128,12 +128,13 @@ func pathsIn(root model.Path, paths []model.Path) (inside []model.Path) {
 
 func gapOf(m *links.Mount, err error) gap {
 	g := gap{Path: m.Path, Node: m.Link, Cause: causeUnreachable, Detail: controller.Clip(err.Error(), maxDetail)}
-	if model.KindOf(err) == model.KindNotFound { // an older release takes it for a function that the context lacks
+	if model.KindOf(err) == model.KindNotFound { // an older release reports the function as missing
 		g.Cause, g.Detail = causeTooOld, ""
 	}
 	return g
 }
 
+// ask sends a query to one mount, and translates the answer to this node's paths.
 func (s *Service) ask(ctx context.Context, who access.Principal, m *links.Mount, q query) (*answer, error) {
 	q.Paths, q.Via = pathsIn(m.Path, q.Paths), append(slices.Clip(q.Via), s.cfg.ID)
 	response, err := s.cfg.Router.PassOn(ctx, who, m.Path, router.FunctionChanges, model.Argument{Name: fieldQuery, Value: model.Bytes(encode(q))})
@@ -150,8 +151,8 @@ func (s *Service) ask(ctx context.Context, who access.Principal, m *links.Mount,
 		return nil, model.Errorf(model.KindCorrupt, "its answer cannot be read")
 	}
 
-	a.relocate(joinedTo(m.Path), m.Path) // so that it cannot speak for others
-	s.noteFormerPoint(m, a.Rows)
+	a.relocate(joinedTo(m.Path), m.Path) // so that a node cannot report changes outside its mount
+	s.applyFormerMountPoint(m, a.Rows)
 	return a, nil
 }
 
@@ -162,8 +163,8 @@ func joinedTo(root model.Path) func(model.Path) (model.Path, bool) {
 	}
 }
 
-// noteFormerPoint gives the rows from before a mount has moved the paths that they had here then.
-func (s *Service) noteFormerPoint(m *links.Mount, rows []row) {
+// applyFormerMountPoint corrects Then in the rows that date from before the mount was moved.
+func (s *Service) applyFormerMountPoint(m *links.Mount, rows []row) {
 	periods := s.exports.of(m.ID)
 	for i := 0; i < len(rows) && len(periods) > 1; i++ {
 		point := periods[max(0, periodAt(periods, rows[i].Time))].Terms.Path
@@ -226,6 +227,6 @@ func (a *answer) pack(isList bool) ([]byte, error) {
 		case !isList || len(a.Rows) < 2:
 			return nil, &model.Error{Kind: model.KindExhausted, Detail: "the answer is too large for a link", Remedy: "give a path that selects a part of it"}
 		}
-		a.cut(len(a.Rows) / 2)
+		a.truncate(len(a.Rows) / 2)
 	}
 }

@@ -26,7 +26,7 @@ func (s *Service) Replaced(ctx context.Context, who access.Principal, rows []sto
 		}
 	}
 
-	texts, v := make([]string, len(rows)), s.sightOf(who)
+	texts, v := make([]string, len(rows)), s.viewerFor(who)
 	if len(times) == 0 {
 		return texts, nil
 	}
@@ -41,7 +41,8 @@ func (s *Service) Replaced(ctx context.Context, who access.Principal, rows []sto
 	return texts, err
 }
 
-// oldText formats old values as the audit log does new ones. named is the setting that the row names.
+// oldText formats old values as the audit log formats new ones. named is the setting that the audit row
+// names, if any.
 func oldText(r row, named string) string {
 	var parts []string
 	if r.Op == opRemove {

@@ -1,6 +1,6 @@
-// Package changes keeps what each change of settings has replaced, lists it at any tier, and takes
-// changes back. An undo is an ordinary batch of edits, so this package decides no right to change
-// anything. DESIGN.md gives the reasons for the design.
+// Package changes records the old values of each change of settings, lists changes at any tier, and
+// undoes them. An undo is an ordinary batch of edits, so this package does not authorize changes
+// itself. DESIGN.md gives the reasons for the design.
 package changes
 
 import (
@@ -79,8 +79,8 @@ type Config struct {
 // Service is the module.
 type Service struct {
 	cfg     Config
-	log     shelf // the changes
-	secrets shelf // the secrets that they have replaced
+	log     documentStore // the changes
+	secrets documentStore // the secrets that they have replaced
 	locks   locks
 	exports *exportHistory
 	wake    chan struct{}
@@ -101,7 +101,7 @@ var _ router.Changes = (*Service)(nil)
 // New makes the module.
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("changes")
-	s := &Service{cfg: cfg, log: shelf{cfg.Store, logSpace}, secrets: shelf{cfg.Store, secretSpace}, wake: make(chan struct{}, 1)}
+	s := &Service{cfg: cfg, log: documentStore{cfg.Store, logSpace}, secrets: documentStore{cfg.Store, secretSpace}, wake: make(chan struct{}, 1)}
 	s.exports = &exportHistory{env: cfg.Env, wake: s.wake}
 	return s
 }

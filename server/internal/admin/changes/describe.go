@@ -17,18 +17,18 @@ import (
 // subjectSettings are those from which package subjects reads what a context is about.
 var subjectSettings = []string{"watch", "paths", "target", "builtin"}
 
-// description holds the entries for the changes of one commit. It reads the tree before the commit.
-type description struct {
+// entryBuilder builds the log entries for the changes of one commit. It reads the tree before the commit.
+type entryBuilder struct {
 	*Service
 	entries []entry
-	secrets map[int]*replaced // by the index of their entry
+	secrets map[int]*replacedSecrets // by the index of their entry
 
 	schemas map[model.SchemaHash]*model.Schema
 	latest  map[model.Path]int // the index of each path's last entry
 }
 
-func (s *Service) describe(ctx context.Context, changes []store.Change) *description {
-	d := &description{Service: s, secrets: map[int]*replaced{}, schemas: map[model.SchemaHash]*model.Schema{}, latest: map[model.Path]int{}}
+func (s *Service) describe(ctx context.Context, changes []store.Change) *entryBuilder {
+	d := &entryBuilder{Service: s, secrets: map[int]*replacedSecrets{}, schemas: map[model.SchemaHash]*model.Schema{}, latest: map[model.Path]int{}}
 	for _, change := range changes {
 		switch c := change.(type) {
 		case store.PutSchema:
@@ -40,7 +40,7 @@ func (s *Service) describe(ctx context.Context, changes []store.Change) *descrip
 		case store.Move:
 			d.annotate(&c)
 		case store.Remove:
-			for _, gone := range slices.Backward(s.removedBy(c)) { // an undo goes back, and so restores parents first
+			for _, gone := range slices.Backward(s.removedBy(c)) { // an undo runs backwards, and so restores parents first
 				d.remove(ctx, &gone)
 			}
 		}
@@ -48,8 +48,8 @@ func (s *Service) describe(ctx context.Context, changes []store.Change) *descrip
 	return d
 }
 
-// own finds an own context by its ID.
-func (s *Service) own(id model.ContextID) (tree.Context, bool) {
+// ownContext finds a local context by its ID.
+func (s *Service) ownContext(id model.ContextID) (tree.Context, bool) {
 	for _, path := range s.cfg.Tree.ByID(id) {
 		if c, there := s.cfg.Tree.Lookup(path); there && controller.Own(&c) {
 			return c, true
@@ -61,9 +61,10 @@ func (s *Service) own(id model.ContextID) (tree.Context, bool) {
 // isRecorded reports whether the contexts of a kind have settings that users choose.
 func isRecorded(kind string) bool { return kind != access.KindOpenAlert && !access.OfIncident(kind) }
 
-// removedBy returns the contexts that a removal takes, parents first, without the parts of any.
+// removedBy returns the contexts that a removal deletes, parents first. It leaves out the children of
+// kinds that manage their own, such as the parts of a device.
 func (s *Service) removedBy(r store.Remove) (gone []tree.Context) {
-	root, there := s.own(r.Target.ID)
+	root, there := s.ownContext(r.Target.ID)
 	if !there {
 		return nil
 	}
@@ -79,7 +80,7 @@ func (s *Service) removedBy(r store.Remove) (gone []tree.Context) {
 }
 
 // add appends an entry without items.
-func (d *description) add(op string, c *tree.Context) *entry {
+func (d *entryBuilder) add(op string, c *tree.Context) *entry {
 	e := entry{Op: op, Path: c.Path, Kind: c.Schema.Kind, Context: keyOf(c.ID)}
 	if tenant, inside := isolation.At(d.cfg.Tree, c.Path); inside {
 		e.Tenant = keyOf(tenant.ID)
@@ -90,13 +91,13 @@ func (d *description) add(op string, c *tree.Context) *entry {
 }
 
 // isImplied reports whether the node supplies a setting's value, such as a definition's author.
-func (d *description) isImplied(c *tree.Context, setting string) bool {
+func (d *entryBuilder) isImplied(c *tree.Context, setting string) bool {
 	implied := d.cfg.Kinds[c.Schema.Kind].Implied
 	return implied != nil && implied(c, setting)
 }
 
-// with returns a copy of a context with other settings.
-func with(c *tree.Context, settings []store.Setting) *tree.Context {
+// withSettings returns a copy of a context with some settings replaced. Secrets are ignored.
+func withSettings(c *tree.Context, settings []store.Setting) *tree.Context {
 	after := *c
 	after.Settings = make([]model.Value, len(c.Schema.Settings))
 	copy(after.Settings, c.Settings)
@@ -124,12 +125,12 @@ func secretItem(name string, before, after bool) item {
 	return it
 }
 
-func (d *description) create(c *store.Create) {
+func (d *entryBuilder) create(c *store.Create) {
 	schema := d.schemas[c.Schema]
 	if schema == nil || !isRecorded(schema.Kind) {
 		return
 	}
-	after := with(&tree.Context{ID: c.ID, Path: c.Path, Schema: schema}, c.Settings)
+	after := withSettings(&tree.Context{ID: c.ID, Path: c.Path, Schema: schema}, c.Settings)
 	e := d.add(opCreate, after)
 	for _, s := range c.Settings {
 		switch {
@@ -145,19 +146,19 @@ func (d *description) create(c *store.Create) {
 	}
 }
 
-func (d *description) set(ctx context.Context, change *store.Set) {
-	c, there := d.own(change.Target.ID)
+func (d *entryBuilder) set(ctx context.Context, change *store.Set) {
+	c, there := d.ownContext(change.Target.ID)
 	if !there || !isRecorded(c.Schema.Kind) {
 		return
 	}
 
 	var items []item
-	after := with(&c, change.Settings)
+	after := withSettings(&c, change.Settings)
 	for _, s := range change.Settings {
 		f := field{Name: s.Name}
 		switch {
-		case isSecret(c.Schema, s.Name): // even an equal one, or the list would confirm a guess
-			wasSet := d.keepSecret(ctx, &c, s.Name)
+		case isSecret(c.Schema, s.Name): // recorded even if unchanged, or the list would confirm a guessed secret
+			wasSet := d.saveSecret(ctx, &c, s.Name)
 			if wasSet || !s.Value.IsNone() {
 				items = append(items, secretItem(s.Name, wasSet, !s.Value.IsNone()))
 			}
@@ -168,12 +169,12 @@ func (d *description) set(ctx context.Context, change *store.Set) {
 		}
 	}
 	if len(items) > 0 {
-		d.change(opSet, &c).Items = items
+		d.addForExisting(opSet, &c).Items = items
 	}
 }
 
-// change appends the entry for a context that stays.
-func (d *description) change(op string, c *tree.Context) *entry {
+// addForExisting appends the entry for a context that exists before and after the change.
+func (d *entryBuilder) addForExisting(op string, c *tree.Context) *entry {
 	e := d.add(op, c)
 	if !access.HasSubject(c.Schema.Kind) {
 		return e
@@ -188,8 +189,8 @@ func (d *description) change(op string, c *tree.Context) *entry {
 
 // annotate records a new label, position, path or tags, which may follow the creation or the settings
 // of the same context.
-func (d *description) annotate(change *store.Move) {
-	c, there := d.own(change.Target.ID)
+func (d *entryBuilder) annotate(change *store.Move) {
+	c, there := d.ownContext(change.Target.ID)
 	at, follows := d.latest[change.Target.Path]
 	isKept := follows || there && isRecorded(c.Schema.Kind)
 	if !isKept {
@@ -216,17 +217,17 @@ func (d *description) annotate(change *store.Move) {
 
 	switch {
 	case !change.Path.IsRoot():
-		e := d.change(opMove, &c)
+		e := d.addForExisting(opMove, &c)
 		e.Path = change.Path
 		e.Items = []item{itemOf(field{Sort: sortPath}, model.Ref(model.Address{Path: c.Path}), model.Ref(model.Address{Path: change.Path}))}
 	case follows:
 		d.entries[at].Items = append(d.entries[at].Items, items...)
 	case len(items) > 0:
-		d.change(opSet, &c).Items = items
+		d.addForExisting(opSet, &c).Items = items
 	}
 }
 
-func (d *description) remove(ctx context.Context, c *tree.Context) {
+func (d *entryBuilder) remove(ctx context.Context, c *tree.Context) {
 	var items []item
 	current := d.cfg.Kinds[c.Schema.Kind].Schema
 	for i := range c.Schema.Settings {
@@ -237,7 +238,7 @@ func (d *description) remove(ctx context.Context, c *tree.Context) {
 		}
 		switch {
 		case c.Schema.Settings[i].Secret:
-			if d.keepSecret(ctx, c, f.Name) {
+			if d.saveSecret(ctx, c, f.Name) {
 				items = append(items, secretItem(f.Name, true, false))
 			}
 		case !v.IsNone() && !d.isImplied(c, f.Name):

@@ -15,7 +15,7 @@ import (
 	"banyan/tree"
 )
 
-// The types of this file are stored and sent as JSON, so their fields are only added to.
+// The types of this file are stored and sent as JSON, so fields may be added but not renamed or removed.
 
 // What was done to a context.
 const (
@@ -26,7 +26,7 @@ const (
 	opCommand = "command" // never stored: it comes from the audit log
 )
 
-// The sorts of what a context has besides its settings, which have the empty sort.
+// The values of field.Sort. A setting has the empty sort.
 const (
 	sortLabel    = "label"
 	sortPosition = "position"
@@ -36,14 +36,14 @@ const (
 	sortFunction = "function"
 )
 
-// field names one thing that a context has.
+// field names one attribute of a context: a setting, a tag, its label, and so on.
 type field struct {
 	Sort string `json:"sort,omitempty"`
 	Name string `json:"name,omitempty"`
 }
 
-// item is the change of one field. No value means that it is not set. Of a secret, Old and New are
-// true if it is set.
+// item is the change of one field. An empty value means that the field is not set. For a secret, Old
+// and New hold only the boolean true if it is set.
 type item struct {
 	field
 	Old    model.Typed `json:"old,omitzero"`
@@ -83,7 +83,7 @@ type entry struct {
 	// TooLarge means that the values did not fit, so that Items has only the names.
 	TooLarge bool `json:"too_large,omitempty"`
 
-	Undoes   []string `json:"undoes,omitempty"`   // the IDs of the entries that it takes back
+	Undoes   []string `json:"undoes,omitempty"`   // the IDs of the entries that it undoes
 	Restores string   `json:"restores,omitempty"` // the removed context that this new one continues
 
 	Learned     []byte       `json:"learned,omitempty"` // by the checks of a removed device
@@ -103,18 +103,18 @@ type record struct {
 	Batch    string         `json:"batch"`
 	Who      string         `json:"who"`
 	Source   batchid.Source `json:"source,omitempty"`
-	Enforced bool           `json:"enforced,omitempty"` // by its assignment, at that time
+	Enforced bool           `json:"enforced,omitempty"` // a fleet assignment enforced it at that time
 	Moved    bool           `json:"moved,omitempty"`    // it is a move, or follows one
 	Entries  []entry        `json:"entries"`
 }
 
-// keyOf shortens the ID of an own context by this node's ID.
+// keyOf returns the ID of a local context without this node's ID. Service.idOf reverses it.
 func keyOf(id model.ContextID) string {
 	return id.Epoch.String() + "/" + strconv.FormatUint(id.Number, 10)
 }
 
-// batchOf returns the ID of a request's changes. Every node derives the same one for the requests
-// that one user has sent as a batch, and nobody else can add to it.
+// batchOf returns the batch ID for a request's changes. Every node derives the same ID for the requests
+// that one user has sent as a batch. The user is part of the hash, so nobody else can add to a batch.
 func batchOf(person access.Person, request [16]byte, at model.Time) string {
 	text := fmt.Appendf(nil, "%x %d", request, at)
 	if batch, source := batchid.Of(request); source != batchid.Single {
@@ -124,7 +124,8 @@ func batchOf(person access.Person, request [16]byte, at model.Time) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// idOf returns the ID of the entry with a number. It is that of its batch if that can have no other.
+// idOf returns the ID of the entry with a number. If the batch can have no other entry, that is the
+// batch's own ID.
 func (r *record) idOf(node model.NodeID, number uint64) string {
 	hasOneRequest := r.Source == batchid.Single || r.Source == batchid.Undo
 	if hasOneRequest && len(r.Entries) == 1 {

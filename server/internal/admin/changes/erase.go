@@ -16,24 +16,24 @@ import (
 
 const operationErase = "erase"
 
-// chosen are entries, by their commit and their index.
-type chosen map[slot][]int
+// entrySet holds the indexes of some entries, by their commit.
+type entrySet map[slot][]int
 
 // choose returns the entries that a query selects and that pass a test, and their rows.
-func (s *Service) choose(ctx context.Context, q *query, passes func(*change) bool) (chosen, []row, error) {
-	wanted, err := s.wantedBy(ctx, q)
+func (s *Service) choose(ctx context.Context, q *query, passes func(*change) bool) (entrySet, []row, error) {
+	wanted, err := s.commitFilter(ctx, q)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	all := chosen{}
+	all := entrySet{}
 	var rows []row
 	err = s.scan(ctx, wanted, func(c *change) {
-		hadThePath := c.line.superseded && q.ID == "" && containsAny(q.Paths, c.line.path)
+		hadThePath := c.lineage.superseded && q.ID == "" && containsAny(q.Paths, c.lineage.path)
 		isSelected := hadThePath || s.selects(q, c)
 		if isSelected && passes(c) {
 			all[c.at] = append(all[c.at], c.index)
-			rows = append(rows, row{ID: c.id, Time: c.time, Node: s.cfg.Name, Op: c.Op, Path: c.line.path, Then: c.Path, Kind: c.Kind})
+			rows = append(rows, row{ID: c.id, Time: c.time, Node: s.cfg.Name, Op: c.Op, Path: c.lineage.path, Then: c.Path, Kind: c.Kind})
 		}
 	})
 	return all, rows, err
@@ -52,15 +52,15 @@ func (s *Service) erase(ctx context.Context, who access.Principal, q *query) (*a
 
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
-	v := s.sightOf(who)
+	v := s.viewerFor(who)
 	entries, rows, err := s.choose(ctx, q, func(c *change) bool {
-		return v.has(access.Entity{Path: c.line.path, Kind: c.Kind}, model.RightAdminister)
+		return v.has(access.Entity{Path: c.lineage.path, Kind: c.Kind}, model.RightAdminister)
 	})
 	if err != nil || len(rows) == 0 {
 		return &answer{}, err
 	}
 
-	if err := s.withoutSecrets(ctx, entries, rows, s.auditRow(ctx, who, q, fmt.Sprintf("%d changes", len(rows)))); err != nil {
+	if err := s.eraseSecrets(ctx, entries, rows, s.auditRow(ctx, who, q, fmt.Sprintf("%d changes", len(rows)))); err != nil {
 		return nil, err
 	}
 	return &answer{Rows: rows}, s.rewrite(ctx, s.log, entries, func(document []byte, indexes []int) ([]byte, error) {
@@ -79,7 +79,7 @@ func (s *Service) erase(ctx context.Context, who access.Principal, q *query) (*a
 }
 
 // dropSecrets deletes the replaced secrets that the caller could put back.
-func (s *Service) dropSecrets(ctx context.Context, v *sight, q *query) (*answer, error) {
+func (s *Service) dropSecrets(ctx context.Context, v *viewer, q *query) (*answer, error) {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
 	secrets, err := s.readSecrets(ctx)
@@ -89,15 +89,15 @@ func (s *Service) dropSecrets(ctx context.Context, v *sight, q *query) (*answer,
 
 	denied := false
 	entries, rows, err := s.choose(ctx, q, func(c *change) bool {
-		kept := secrets.of(c)
-		if kept == nil {
+		stored := secrets.of(c)
+		if stored == nil {
 			return false
 		}
 		if _, visible := v.rowOf(c); !visible {
 			return false
 		}
-		for name := range kept.Sealed {
-			if !v.has(access.Entity{Path: c.line.path, Kind: c.Kind, Sort: model.EntrySetting, Name: name, Secret: true}, model.RightConfigure) {
+		for name := range stored.Sealed {
+			if !v.has(access.Entity{Path: c.lineage.path, Kind: c.Kind, Sort: model.EntrySetting, Name: name, Secret: true}, model.RightConfigure) {
 				denied = true
 				return false
 			}
@@ -111,7 +111,7 @@ func (s *Service) dropSecrets(ctx context.Context, v *sight, q *query) (*answer,
 	if err != nil || len(rows) == 0 {
 		return a, err
 	}
-	return a, s.withoutSecrets(ctx, entries, rows, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
+	return a, s.eraseSecrets(ctx, entries, rows, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
 }
 
 func (s *Service) auditRow(ctx context.Context, who access.Principal, q *query, what string) store.Audit {
@@ -121,8 +121,8 @@ func (s *Service) auditRow(ctx context.Context, who access.Principal, q *query, 
 	}
 }
 
-// withoutSecrets audits an erasure, and deletes the secrets of its entries.
-func (s *Service) withoutSecrets(ctx context.Context, entries chosen, rows []row, audited store.Audit) error {
+// eraseSecrets audits an erasure, and deletes the replaced secrets of its entries.
+func (s *Service) eraseSecrets(ctx context.Context, entries entrySet, rows []row, audited store.Audit) error {
 	if err := s.commit(ctx, audited); err != nil {
 		return err
 	}
@@ -138,22 +138,22 @@ func (s *Service) withoutSecrets(ctx context.Context, entries chosen, rows []row
 	}
 
 	return s.rewrite(ctx, s.secrets, entries, func(document []byte, indexes []int) ([]byte, error) {
-		var kept map[int]*replaced
-		if err := decode(document, &kept); err != nil {
+		var stored map[int]*replacedSecrets
+		if err := decode(document, &stored); err != nil {
 			return nil, err
 		}
 		for _, i := range indexes {
-			delete(kept, i)
+			delete(stored, i)
 		}
-		if len(kept) == 0 {
+		if len(stored) == 0 {
 			return nil, nil
 		}
-		return encode(kept), nil
+		return encode(stored), nil
 	})
 }
 
 // rewrite replaces the documents that have chosen entries with shorter ones, or with none.
-func (s *Service) rewrite(ctx context.Context, on shelf, entries chosen, shorter func(document []byte, indexes []int) ([]byte, error)) error {
+func (s *Service) rewrite(ctx context.Context, on documentStore, entries entrySet, shorter func(document []byte, indexes []int) ([]byte, error)) error {
 	type commit struct {
 		changes      []store.Change
 		bytes, freed int64

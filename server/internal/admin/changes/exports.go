@@ -17,7 +17,7 @@ import (
 
 const (
 	exportSpace = "changes-exports"
-	// maxPeriods is how many states of one export are remembered. It shares no change from before those.
+	// maxPeriods is how many periods of one export are stored. Changes before the oldest are not shared.
 	maxPeriods = 16
 )
 
@@ -36,8 +36,9 @@ type period struct {
 	Terms terms      `json:"terms"`
 }
 
-// exportHistory remembers what each export covered when, so that it shares no change from before.
-// The log cannot tell that, since it lacks what joining a link does and can be erased.
+// exportHistory records what each export covered at which time, so that an export shares no change
+// from before it covered the context. The log of changes cannot provide that, since it lacks what
+// joining a link does and can be erased.
 type exportHistory struct {
 	env  controller.Env
 	wake chan struct{}
@@ -68,7 +69,7 @@ func (h *exportHistory) start(ctx context.Context) error {
 	err := h.env.Store.Records(ctx, exportSpace, "", func(key string, value []byte) error {
 		var periods []period
 		if id, err := model.ParseContextID(key); err == nil && decode(value, &periods) == nil {
-			stored[id] = periods // a damaged one begins anew, and so shares less
+			stored[id] = periods // a damaged history starts afresh, and so shares less
 		}
 		return nil
 	})
@@ -173,8 +174,8 @@ func periodAt(periods []period, at model.Time) int {
 	return -1
 }
 
-// sharing tells which changes the exports of one link share.
-type sharing struct {
+// linkSharing decides which changes the exports of one link share.
+type linkSharing struct {
 	since   model.Time // when the link got its peer
 	exports []sharedExport
 	// refusing names an export whose owner has not agreed to share changes.
@@ -186,8 +187,8 @@ type sharedExport struct {
 	selections []*access.Selection // for each period; nil while it was not for this link
 }
 
-func (h *exportHistory) sharingOf(link string) *sharing {
-	sh := &sharing{}
+func (h *exportHistory) sharingOf(link string) *linkSharing {
+	sh := &linkSharing{}
 	path, _ := controller.LinksPath.Child(link) // a request has come over it
 	c, _ := h.env.Tree.Lookup(path)
 	peers := h.of(c.ID)
@@ -221,9 +222,9 @@ func (h *exportHistory) compile(t *terms, link string) *access.Selection {
 	return selection.In(h.env.Subjects)
 }
 
-// shares reports whether one export covers an entity now, and covered it at a time, at the path that
-// it had then.
-func (sh *sharing) shares(e access.Entity, at model.Time, then model.Path) bool {
+// shares reports whether a single export both covers an entity now, and covered it at the time at,
+// when its path was then.
+func (sh *linkSharing) shares(e access.Entity, at model.Time, then model.Path) bool {
 	former := e
 	former.Path = then
 	return at >= sh.since && slices.ContainsFunc(sh.exports, func(x sharedExport) bool {

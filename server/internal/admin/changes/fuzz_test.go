@@ -34,7 +34,7 @@ func FuzzAnswer(f *testing.F) {
 		}
 		point := model.MustPath("/sites/a")
 		a.relocate(joinedTo(point), point)
-		a.cut(1)
+		a.truncate(1)
 		for _, r := range a.Rows {
 			if !point.Contains(r.Path) || !point.Contains(r.Then) || !point.Contains(r.Root) {
 				t.Errorf("%+v is outside its mount", r)

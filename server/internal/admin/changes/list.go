@@ -13,10 +13,10 @@ import (
 
 const defaultLimit, maxLimit = 100, 1000
 
-// wantedBy returns the test for scan that passes the commits which a query may need.
-func (s *Service) wantedBy(ctx context.Context, q *query) (func(slot) bool, error) {
+// commitFilter returns a filter for scan that passes the commits which a query may need.
+func (s *Service) commitFilter(ctx context.Context, q *query) (func(slot) bool, error) {
 	if q.ID != "" {
-		return s.since(ctx, batchIn(q.ID))
+		return s.fromBatchOn(ctx, batchIn(q.ID))
 	}
 	return func(at slot) bool { return at.time+maxEntrySpread >= q.Since }, nil
 }
@@ -33,10 +33,10 @@ func (s *Service) selects(q *query, c *change) bool {
 	case q.Related && c.Kind == access.KindOverride:
 		subject, former := s.subjectsOf(c)
 		return concerns(subject, q.Paths) || concerns(former, q.Paths)
-	case c.line.superseded && q.ID == "" && !q.Removed: // it is no change of what has its path now
-		return containsAny(q.Paths, c.line.path.Parent())
+	case c.lineage.superseded && q.ID == "" && !q.Removed: // the change is not about the context that has the path now
+		return containsAny(q.Paths, c.lineage.path.Parent())
 	}
-	return containsAny(q.Paths, c.line.path)
+	return containsAny(q.Paths, c.lineage.path)
 }
 
 // concerns reports whether an override applies to something at or below one of some paths.
@@ -47,8 +47,8 @@ func concerns(override *access.Subject, paths []model.Path) bool {
 }
 
 // list returns this node's changes.
-func (s *Service) list(ctx context.Context, v *sight, q *query) (*answer, error) {
-	wanted, err := s.wantedBy(ctx, q)
+func (s *Service) list(ctx context.Context, v *viewer, q *query) (*answer, error) {
+	wanted, err := s.commitFilter(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (s *Service) list(ctx context.Context, v *sight, q *query) (*answer, error)
 	}
 
 	a, maxValue := &answer{}, maxListedValue
-	arrived := map[model.Path]model.Time{} // when what is at a path came there
+	arrived := map[model.Path]model.Time{} // when the context now at each path was created or moved there
 	isInPage := func(at slot) bool { return at.time+maxEntrySpread >= a.Next && wanted(at) }
 	err = s.scan(ctx, isInPage, func(c *change) {
 		if c.Op == opMove || c.Op == opCreate && c.Restores == "" {
@@ -73,15 +73,15 @@ func (s *Service) list(ctx context.Context, v *sight, q *query) (*answer, error)
 		}
 
 		isSecret := func(it item) bool { return it.Secret }
-		if kept := secrets.of(c); kept != nil && slices.ContainsFunc(r.Items, isSecret) {
-			r.SecretsUntil = kept.until
+		if stored := secrets.of(c); stored != nil && slices.ContainsFunc(r.Items, isSecret) {
+			r.SecretsUntil = stored.until
 		}
 		if q.ID == c.id {
 			maxValue = maxSingleValue
 		}
 		a.Rows = append(a.Rows, shorten(r, maxValue))
 		if len(a.Rows) > q.Limit {
-			a.cut(q.Limit)
+			a.truncate(q.Limit)
 		}
 	})
 	if err == nil && q.Related {
@@ -94,7 +94,7 @@ func (s *Service) list(ctx context.Context, v *sight, q *query) (*answer, error)
 }
 
 // addCommands adds the commands to the devices at a query's paths, which the audit log has.
-func (s *Service) addCommands(ctx context.Context, v *sight, q *query, arrived map[model.Path]model.Time, a *answer) error {
+func (s *Service) addCommands(ctx context.Context, v *viewer, q *query, arrived map[model.Path]model.Time, a *answer) error {
 	after := s.auditRowBefore(ctx, q.Since)
 	for _, path := range q.Paths {
 		if c, there := s.cfg.Tree.Lookup(path); !there || !controller.Own(&c) || !s.cfg.Devices.IsDevice(c.Schema.Kind) {

@@ -20,7 +20,7 @@ const (
 	deletesPerCommit = 2000
 )
 
-// extent says from when the log has every change.
+// extent records since when the log is complete.
 type extent struct {
 	Since model.Time `json:"since,omitempty"`
 	Cause string     `json:"cause,omitempty"` // of the gap before Since
@@ -86,13 +86,13 @@ func (s *Service) whyPaused() string {
 	if !s.cfg.Releases.AllCan(releases.ChangeLog) { // an older release would neither record them nor delete replaced secrets
 		return causeNotRecorded
 	}
-	if disk := diskspace.Of(s.cfg.Dir); disk.Free < disk.Reserve() { // that is for alerts and the settings themselves
+	if disk := diskspace.Of(s.cfg.Dir); disk.Free < disk.Reserve() { // the reserve is for alerts and the settings themselves
 		return causeDiskFull
 	}
 	return ""
 }
 
-// maintain deletes what has expired or does not fit, and stores what the module has noted.
+// maintain deletes expired and excess records, and saves the export history and the extent.
 func (s *Service) maintain(ctx context.Context) error {
 	ticker := time.NewTicker(maintainEvery)
 	defer ticker.Stop()
@@ -135,7 +135,8 @@ func (s *Service) commit(ctx context.Context, changes ...store.Change) error {
 	return err
 }
 
-// expireSecrets also deletes the oldest secrets while they take more than the log may.
+// expireSecrets deletes the expired secrets, and also the oldest ones while all together exceed the
+// size limit of the log.
 func (s *Service) expireSecrets(ctx context.Context) error {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
@@ -176,7 +177,7 @@ func (s *Service) trim(ctx context.Context) error {
 		err := s.log.oldestFirst(ctx, func(key string, at slot, size int) error {
 			isDue := at.time < cutoff || freed < excess
 			if at != last && (!isDue || len(deletions) >= deletesPerCommit) {
-				return errEnough
+				return errStopVisit
 			}
 			deletions, last = append(deletions, store.DeleteRecord{Space: logSpace, Key: key}), at
 			freed += sizeOf(1, size)
@@ -207,7 +208,7 @@ func (s *Service) noteTrimmed(until model.Time) store.Change {
 	return store.PutRecord{Space: extentSpace, Key: extentKey, Value: encode(s.extent)}
 }
 
-// ownGap returns what the log lacks of the time after since, if anything.
+// ownGap returns the gap in this node's log after the time since, if there is one.
 func (s *Service) ownGap(since model.Time) (gap, bool) {
 	s.isRecording()
 	s.mu.Lock()

@@ -23,8 +23,8 @@ const (
 	outcomeRefused   = "refused"   // nothing is undone
 )
 
-// neverUndone has the kinds that say who gets in, or what leaves the node. Changing them back takes a
-// decision of its own.
+// neverUndone lists, by the reason to give, the kinds that control who has access or what leaves the
+// node. Reverting those must be a deliberate decision.
 var neverUndone = map[string][]string{
 	"changes to users, roles, tokens and sign-in are not undone": {
 		controller.KindUser, controller.KindRole, controller.KindForeign, controller.KindToken, "oidc", "ldap",
@@ -56,24 +56,25 @@ func (s *Service) obstacleOf(c *change) string {
 	return ""
 }
 
-// step takes back what a batch has done to one context. Its row has the present values as the old ones.
+// step undoes what a batch has done to one context. In its row, the old values are the current ones,
+// and the new values are those after the undo.
 type step struct {
 	row
-	line    string
-	schema  *model.Schema
-	present *tree.Context // nil if the context is gone
+	lineageKey string // the key of the context's lineage
+	schema     *model.Schema
+	present    *tree.Context // nil if the context is gone
 
 	exists  bool // after the undo
 	fields  []field
 	values  map[field]model.Value // after the undo, with secrets in the clear
-	removal *entry                // that it takes back, if it restores the context
+	removal *entry                // the removal that it undoes, if it restores the context
 
-	goBy        map[string]model.Typed // of the secrets that it puts back
-	lacking     []string               // the secrets that it does not put back
-	keptSecrets bool                   // it lacks them only because nobody asked for them
+	goBy             map[string]model.Typed // replacedSecrets.GoBy of the secrets that it restores
+	lacking          []string               // the secrets that it does not put back
+	secretsAvailable bool                   // the lacking secrets are stored, but the undo did not ask for them
 }
 
-// value returns a field as the undo leaves it so far.
+// value returns the value that a field has after the part of the undo that is planned so far.
 func (st *step) value(f field) model.Value {
 	if v, changed := st.values[f]; changed || st.present == nil {
 		return v
@@ -88,33 +89,33 @@ func (st *step) put(f field, v model.Value) {
 	st.values[f] = v
 }
 
-// end gives a step another outcome than ready, unless it has one.
-func (st *step) end(outcome, format string, arguments ...any) {
+// conclude sets a step's outcome and detail, if the step is still ready.
+func (st *step) conclude(outcome, format string, arguments ...any) {
 	if st.Outcome == outcomeReady {
 		st.Outcome, st.Detail = outcome, fmt.Sprintf(format, arguments...)
 	}
 }
 
-// planner works out an undo, by taking a batch's changes back one by one, newest first.
+// planner plans an undo, by reverting a batch's changes one by one, newest first.
 type planner struct {
-	*sight
-	q       *query
-	secrets keptSecrets
-	steps   []*step
-	ofLine  map[*line]*step
-	later   map[string][]*change // by line, those that are newer than the one at hand, and stand
-	removed map[model.Path]bool  // by the undo
+	*viewer
+	q             *query
+	secrets       storedSecrets
+	steps         []*step
+	stepByLineage map[*lineage]*step
+	later         map[string][]*change // by lineage key: the newer changes that stay in effect
+	removed       map[model.Path]bool  // by the undo
 	// stillGone has the contexts with tags that the batch has removed, and that the undo does not restore.
 	stillGone map[model.Path]bool
 }
 
 // plan returns the steps that undo this node's part of a change or a batch, as far as the caller sees it.
-func (s *Service) plan(ctx context.Context, v *sight, q *query) ([]*step, error) {
-	wanted, err := s.wantedBy(ctx, q)
+func (s *Service) plan(ctx context.Context, v *viewer, q *query) ([]*step, error) {
+	wanted, err := s.commitFilter(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	p := &planner{sight: v, q: q, ofLine: map[*line]*step{}, later: map[string][]*change{}, removed: map[model.Path]bool{}, stillGone: map[model.Path]bool{}}
+	p := &planner{viewer: v, q: q, stepByLineage: map[*lineage]*step{}, later: map[string][]*change{}, removed: map[model.Path]bool{}, stillGone: map[model.Path]bool{}}
 	if p.secrets, err = s.readSecrets(ctx); err != nil {
 		return nil, err
 	}
@@ -130,6 +131,8 @@ func (s *Service) plan(ctx context.Context, v *sight, q *query) ([]*step, error)
 	return p.steps, nil
 }
 
+// visit handles the next older change of the log: it reverts a target, and remembers any other
+// change as a possible conflict.
 func (p *planner) visit(c *change) {
 	var r row
 	isTarget := p.selects(p.q, c)
@@ -142,16 +145,16 @@ func (p *planner) visit(c *change) {
 		if isTarget {
 			p.leaveUndone(c, r)
 		}
-		p.later[c.line.key] = slices.DeleteFunc(p.later[c.line.key], func(other *change) bool { return other.id == c.undoneBy })
+		p.later[c.lineage.key] = slices.DeleteFunc(p.later[c.lineage.key], func(other *change) bool { return other.id == c.undoneBy })
 	case !isTarget:
-		if c.record.Batch == batchIn(p.q.ID) && c.Op == opRemove && !c.line.exists() {
+		if c.record.Batch == batchIn(p.q.ID) && c.Op == opRemove && !c.lineage.exists() {
 			p.stillGone[c.Path] = slices.ContainsFunc(c.Items, func(it item) bool { return it.Sort == sortTag })
 		}
-		p.later[c.line.key] = append(p.later[c.line.key], c)
+		p.later[c.lineage.key] = append(p.later[c.lineage.key], c)
 	case r.Obstacle != "":
 		p.leave(r, outcomeSkipped, r.Obstacle)
 	default:
-		p.takeBack(c, r)
+		p.revert(c, r)
 	}
 }
 
@@ -160,7 +163,7 @@ func (p *planner) leaveUndone(c *change, r row) {
 	lacksSecrets := func(other *change) bool {
 		return other.id == c.undoneBy && !slices.ContainsFunc(other.Items, func(it item) bool { return it.Secret })
 	}
-	if p.q.WithSecrets && p.secrets.of(c) != nil && slices.ContainsFunc(p.later[c.line.key], lacksSecrets) {
+	if p.q.WithSecrets && p.secrets.of(c) != nil && slices.ContainsFunc(p.later[c.lineage.key], lacksSecrets) {
 		p.leave(r, outcomeRefused, "it was undone without its secrets: undo "+batchIn(c.undoneBy)+" first, and then repeat this")
 		return
 	}
@@ -177,31 +180,32 @@ func (p *planner) leave(r row, outcome, detail string) {
 }
 
 func (p *planner) stepOf(c *change, r row) *step {
-	st := p.ofLine[c.line]
+	st := p.stepByLineage[c.lineage]
 	if st == nil {
 		r.Outcome, r.Undoes, r.Items = outcomeReady, nil, nil
-		st = &step{row: r, line: c.line.key, schema: p.schemaOf(c), exists: c.line.exists(), values: map[field]model.Value{}}
+		st = &step{row: r, lineageKey: c.lineage.key, schema: p.schemaOf(c), exists: c.lineage.exists(), values: map[field]model.Value{}}
 		if st.exists {
-			st.present = &c.line.context
+			st.present = &c.lineage.context
 		}
-		p.ofLine[c.line], p.steps = st, append(p.steps, st)
+		p.stepByLineage[c.lineage], p.steps = st, append(p.steps, st)
 	}
 	st.Undoes = append(st.Undoes, c.id)
 	return st
 }
 
-func (p *planner) takeBack(c *change, r row) {
+// revert adds the reversal of a change to the step for its context, or refuses that step.
+func (p *planner) revert(c *change, r row) {
 	st := p.stepOf(c, r)
-	if c.record.Enforced && !p.camePast(c) {
-		st.end(outcomeRefused, "a fleet assignment of %s enforces it: change that assignment", originOf(c))
+	if c.record.Enforced && !p.passedOrigin(c) {
+		st.conclude(outcomeRefused, "a fleet assignment of %s enforces it: change that assignment", originOf(c))
 	}
 
 	switch {
 	case c.Op == opCreate:
-		p.takeBackCreation(c, st)
+		p.revertCreation(c, st)
 		return
 	case c.Op == opSet && !st.exists:
-		st.end(outcomeRefused, "it has been removed since%s", p.blame(p.later[c.line.key]))
+		st.conclude(outcomeRefused, "it has been removed since%s", p.blame(p.later[c.lineage.key]))
 		return
 	case c.Op == opRemove && st.exists:
 		return
@@ -213,11 +217,11 @@ func (p *planner) takeBack(c *change, r row) {
 		at := slices.IndexFunc(r.Items, func(shown item) bool { return shown.field == it.field })
 		switch {
 		case it.Secret:
-			p.takeBackSecret(c, st, &it, at >= 0)
+			p.revertSecret(c, st, &it, at >= 0)
 		case at < 0 || !r.Items[at].Old.Equal(it.Old.Value):
-			st.end(outcomeRefused, "it has a setting, or refers to a context, that you may not see")
+			st.conclude(outcomeRefused, "it has a setting, or refers to a context, that you may not see")
 		case c.Op == opSet && p.hasChanged(st, &it):
-			st.end(outcomeRefused, "%s has been changed since%s", it.title(), p.blame(p.touching(c.line, it.field)))
+			st.conclude(outcomeRefused, "%s has been changed since%s", it.title(), p.blame(p.laterChangesOf(c.lineage, it.field)))
 		default:
 			st.put(it.field, it.Old.Value)
 		}
@@ -231,9 +235,9 @@ func originOf(c *change) string {
 	return node
 }
 
-// camePast reports whether the request has passed the node that made a change. That node then knows
-// whether it still enforces it.
-func (p *planner) camePast(c *change) bool {
+// passedOrigin reports whether the request has passed through the node that made a change. That node
+// has then checked whether its assignment still enforces the change.
+func (p *planner) passedOrigin(c *change) bool {
 	return slices.ContainsFunc(p.who.Chain.Hops, func(hop access.Hop) bool { return hop.Node == originOf(c) })
 }
 
@@ -243,8 +247,8 @@ func (p *planner) hasChanged(st *step, it *item) bool {
 	return !now.Equal(effective(st.schema, it.field, it.New.Value)) && !now.Equal(effective(st.schema, it.field, it.Old.Value))
 }
 
-// touching returns the later changes of one field.
-func (p *planner) touching(l *line, f field) []*change {
+// laterChangesOf returns the later changes of one field.
+func (p *planner) laterChangesOf(l *lineage, f field) []*change {
 	return slices.DeleteFunc(slices.Clone(p.later[l.key]), func(c *change) bool {
 		return c.Op != opSet || !slices.ContainsFunc(c.Items, func(it item) bool { return it.field == f })
 	})
@@ -260,13 +264,13 @@ func (p *planner) blame(later []*change) string {
 	return ""
 }
 
-func (p *planner) takeBackCreation(c *change, st *step) {
+func (p *planner) revertCreation(c *change, st *step) {
 	if !st.exists {
 		return
 	}
 	st.exists, p.removed[st.Path] = false, true
-	if later := p.later[c.line.key]; len(later) > 0 {
-		st.end(outcomeRefused, "it has been changed since%s", p.blame(later))
+	if later := p.later[c.lineage.key]; len(later) > 0 {
+		st.conclude(outcomeRefused, "it has been changed since%s", p.blame(later))
 	}
 	if st.present == nil {
 		return
@@ -282,8 +286,8 @@ func (p *planner) takeBackCreation(c *change, st *step) {
 	})
 	switch {
 	case len(later) > 0:
-		st.end(outcomeRefused, "something below it has been added or changed since%s", p.blame(later))
-	case hasChildren && !p.cfg.Kinds[st.Kind].Whole: // it was created above them, and cannot go without them
+		st.conclude(outcomeRefused, "something below it has been added or changed since%s", p.blame(later))
+	case hasChildren && !p.cfg.Kinds[st.Kind].Whole: // it was created above them, and removing it would remove them too
 		st.exists, p.removed[st.Path] = true, false
 		st.Notes = append(st.Notes, "it stays, because older contexts are below it")
 		for _, it := range c.Items {
@@ -304,25 +308,25 @@ func (p *planner) isRemovedWith(path, root model.Path) bool {
 	return false
 }
 
-func (p *planner) takeBackSecret(c *change, st *step, it *item, isVisible bool) {
-	kept := p.secrets.of(c)
-	setsIt := it.Old.IsNone() || p.q.WithSecrets && kept != nil
-	switch later := p.touching(c.line, it.field); {
+func (p *planner) revertSecret(c *change, st *step, it *item, isVisible bool) {
+	stored := p.secrets.of(c)
+	setsIt := it.Old.IsNone() || p.q.WithSecrets && stored != nil
+	switch later := p.laterChangesOf(c.lineage, it.field); {
 	case !isVisible && setsIt:
-		st.end(outcomeRefused, "it has a secret, which crosses a link only if each export on the way has `secrets: true`")
+		st.conclude(outcomeRefused, "it has a secret, which crosses a link only if each export on the way has `secrets: true`")
 	case c.Op == opSet && len(later) > 0:
-		st.end(outcomeRefused, "a secret of it has been changed since%s", p.blame(later))
+		st.conclude(outcomeRefused, "a secret of it has been changed since%s", p.blame(later))
 	case it.Old.IsNone():
 		st.put(it.field, model.Value{})
 	case !p.q.WithSecrets:
-		st.lacking, st.keptSecrets = append(st.lacking, it.Name), kept != nil && isVisible
+		st.lacking, st.secretsAvailable = append(st.lacking, it.Name), stored != nil && isVisible
 	default:
-		secret := p.open(c, kept, it.Name)
+		secret := p.decryptSecret(c, stored, it.Name)
 		if secret.IsNone() {
 			st.lacking = append(st.lacking, it.Name)
 			return
 		}
 		st.put(it.field, secret)
-		st.goBy = kept.GoBy
+		st.goBy = stored.GoBy
 	}
 }

@@ -27,7 +27,7 @@ var protective = map[string][]string{
 // retentions are the settings whose lowering deletes data. Zero is without a limit.
 var retentions = strings.Fields("retention rollup_retention")
 
-// What stops when a context of a kind is removed or disabled.
+// stopsWith lists, by the effect, the kinds whose removal or disabling stops something.
 var stopsWith = map[string][]string{
 	"its alerts are no longer raised":         {access.KindAlert, access.KindRule},
 	"its notifications are no longer sent":    {"route", "rota", "email", "webhook", "xmpp", "alertmanager", "heartbeat", "desk", "incident-policy"},
@@ -40,7 +40,7 @@ var stopsWith = map[string][]string{
 // silencing are the kinds that keep alerts or events from users while they exist.
 var silencing = []string{access.KindMaintenance, "accepted-hole"}
 
-// liftedByRemoval names what stops with a step's context.
+// liftedByRemoval describes the protection that ends when a step removes or disables its context.
 func liftedByRemoval(st *step) []string {
 	if subjects.IsDevice(st.schema) {
 		return []string{"the device is no longer monitored"}
@@ -53,7 +53,7 @@ func liftedByRemoval(st *step) []string {
 	return nil
 }
 
-// lifted names the protections that a step lifts, if it creates or changes a context.
+// lifted names the protections that a step removes, if it creates or changes a context.
 func lifted(st *step) (lifts []string) {
 	wasEnabled := st.present != nil && st.present.SettingNamed(enabled.Name).Bool()
 	switch {

@@ -84,7 +84,7 @@ func (s *Service) contextsIn(changes []store.Change) (ids []model.ContextID) {
 }
 
 // attach adds a record and its secrets to a commit, and returns the space that the record takes.
-func (s *Service) attach(commit *store.Commit, r *record, secrets map[int]*replaced) int64 {
+func (s *Service) attach(commit *store.Commit, r *record, secrets map[int]*replacedSecrets) int64 {
 	probe := store.Commit{Class: store.ClassPeople, Changes: commit.Changes}
 	used, err := probe.Validate()
 	if err != nil {
@@ -116,7 +116,7 @@ func (r *record) withoutValues(space int) []byte {
 		e.TooLarge, e.Learned, e.TaggedParts, e.Written = true, nil, nil, model.Typed{}
 		for j := range e.Items {
 			if it := &e.Items[j]; slices.Contains(subjectSettings, it.Name) && access.HasSubject(e.Kind) {
-				continue // it decides who may see the entry
+				continue // this setting decides who may see the entry
 			}
 			e.Items[j].Old, e.Items[j].New = model.Typed{}, model.Typed{}
 		}
@@ -142,8 +142,8 @@ func decode(document []byte, into any) error {
 	return nil
 }
 
-// linkToUndone notes in the entries of an undo what they take back, and completes what it restores. It
-// returns what the checks had learned of the restored devices.
+// linkToUndone records in the entries of an undo which entries they undo, and adds the extra changes
+// that restored contexts need. It returns what the checks had learned of the restored devices.
 func (s *Service) linkToUndone(entries []entry, edits []router.Edit, commit *store.Commit) map[model.Path][]byte {
 	type target struct {
 		op   string
@@ -165,8 +165,8 @@ func (s *Service) linkToUndone(entries []entry, edits []router.Edit, commit *sto
 		}
 		e.Undoes = st.Undoes
 		if e.Op == opCreate {
-			e.Restores, learned[e.Path] = st.line, st.removal.Learned
-			commit.Changes = append(commit.Changes, s.companions(st, s.idOf(e.Context))...)
+			e.Restores, learned[e.Path] = st.lineageKey, st.removal.Learned
+			commit.Changes = append(commit.Changes, s.extraRestoreChanges(st, s.idOf(e.Context))...)
 		}
 	}
 	return learned

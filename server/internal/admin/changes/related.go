@@ -19,8 +19,8 @@ const (
 	maxParents = 32
 )
 
-// relate makes a query ask what has changed before an alert or an incident: its devices, their parents
-// and its definitions.
+// relate sets up a query for the changes that preceded an alert or an incident: those of its devices,
+// their parents and its definitions.
 func (s *Service) relate(ctx context.Context, q *query, alert, incident string) error {
 	alerts, began := []string{alert}, ""
 	q.Paths, q.Related = nil, true

@@ -17,9 +17,9 @@ import (
 // writtenByFunctions has, by kind, a setting that only the context's functions change.
 var writtenByFunctions = map[string]string{"rota": "overrides"}
 
-// companions returns the changes that complete a restored context, in the commit that creates it.
-func (s *Service) companions(st *step, id model.ContextID) []store.Change {
-	changes := auth.MoveLogins(s.cfg.Tree, st.Kind, s.idOf(st.line), id)
+// extraRestoreChanges returns the changes that complete a restored context, in the commit that creates it.
+func (s *Service) extraRestoreChanges(st *step, id model.ContextID) []store.Change {
+	changes := auth.MoveLogins(s.cfg.Tree, st.Kind, s.idOf(st.lineageKey), id)
 	if !st.removal.Written.IsNone() {
 		setting := store.Setting{Name: writtenByFunctions[st.Kind], Value: st.removal.Written.Value}
 		changes = append(changes, store.Set{Target: store.ByID(id), Settings: []store.Setting{setting}, Schema: st.schema})
@@ -27,28 +27,28 @@ func (s *Service) companions(st *step, id model.ContextID) []store.Change {
 	return changes
 }
 
-// standIns are valid values for the secrets that a kind may insist on. A context that comes back disabled
-// without its secrets is validated with these, and stored without them.
-var standIns = map[string]string{
-	"secret_url": "https://secret.invalid/", "token": standIn, "api_token": standIn, "password": standIn, "auth_password": standIn,
-	"priv_password": standIn, "oauth_client_secret": standIn, "oauth_refresh_token": standIn, "communities": standIn, "psk": standIn,
-	"source_token": standIn, "source_password": standIn,
+// placeholderSecrets are valid values for the secrets that a kind may require. A context that is restored
+// disabled without its secrets is validated with these, and stored without them.
+var placeholderSecrets = map[string]string{
+	"secret_url": "https://secret.invalid/", "token": placeholderSecret, "api_token": placeholderSecret, "password": placeholderSecret, "auth_password": placeholderSecret,
+	"priv_password": placeholderSecret, "oauth_client_secret": placeholderSecret, "oauth_refresh_token": placeholderSecret, "communities": placeholderSecret, "psk": placeholderSecret,
+	"source_token": placeholderSecret, "source_password": placeholderSecret,
 }
 
-const standIn = "00000000000000000000000000000000"
+const placeholderSecret = "00000000000000000000000000000000"
 
 // certificateOf names the certificate of each private key. It is validated as if it were not set.
 var certificateOf = map[string]string{"key": "certificate", "client_key": "client_certificate"}
 
 var secretInFile = regexp.MustCompile(`\bsecret:\s*["']?([^\s,}"']+)`)
 
-// standIns returns the values with which a restored context is validated, and not stored.
-func (st *step) standIns() (values []model.Argument) {
+// placeholders returns the values with which a restored context is validated. They are not stored.
+func (st *step) placeholders() (values []model.Argument) {
 	if st.Op != opCreate || st.isEnabled() {
 		return nil
 	}
 	for _, name := range st.lacking {
-		if text := standIns[name]; text != "" {
+		if text := placeholderSecrets[name]; text != "" {
 			values = append(values, model.Argument{Name: name, Value: model.String(text)})
 		}
 		if certificate := certificateOf[name]; certificate != "" {
@@ -61,7 +61,7 @@ func (st *step) standIns() (values []model.Argument) {
 
 	secrets := map[string]string{}
 	for _, match := range secretInFile.FindAllStringSubmatch(st.value(field{Name: "file"}).Text(), -1) {
-		secrets[match[1]] = standIn
+		secrets[match[1]] = placeholderSecret
 	}
 	return []model.Argument{{Name: "secrets", Value: model.String(string(encode(secrets)))}}
 }
@@ -93,13 +93,13 @@ func (p *planner) noteRestored(st *step) {
 			st.Notes = append(st.Notes, "the folder "+above.Base()+" is not restored with it, so it lacks the tags that it inherited there")
 		}
 	}
-	if logins := auth.MoveLogins(p.cfg.Tree, st.Kind, p.idOf(st.line), model.ContextID{}); len(logins) > 0 {
+	if logins := auth.MoveLogins(p.cfg.Tree, st.Kind, p.idOf(st.lineageKey), model.ContextID{}); len(logins) > 0 {
 		st.Lifts = append(st.Lifts, "the logins of its devices work again")
 	}
 }
 
-// noteLeftAtSites says what an assignment has set at its sites and will no longer contain. An assignment
-// never takes that back by itself.
+// noteLeftAtSites adds a note on what an assignment has set at its sites and will no longer contain. An
+// assignment never reverts that by itself.
 func (p *planner) noteLeftAtSites(st *step) {
 	if st.Kind != kindAssignment || st.present == nil {
 		return
@@ -112,7 +112,7 @@ func (p *planner) noteLeftAtSites(st *step) {
 				settings = append(settings, store.Setting{Name: f.Name, Value: v})
 			}
 		}
-		after = with(st.present, settings)
+		after = withSettings(st.present, settings)
 	}
 
 	left, batch, author := p.cfg.Assignments.LeftBehind(st.present, after)

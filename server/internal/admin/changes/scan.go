@@ -23,16 +23,16 @@ type change struct {
 	id     string
 	time   model.Time // one nanosecond apart for the entries of a commit, so that a time can end a page
 
-	line     *line
-	isNewest bool   // of its line
-	undoneBy string // the entry that has taken it back, and stands
+	lineage  *lineage
+	isNewest bool   // it is the newest change of its lineage
+	undoneBy string // the ID of the entry that undid it, unless that was undone too
 }
 
 // isFinalRemoval reports whether the change has removed a context that has not been restored.
-func (c *change) isFinalRemoval() bool { return c.Op == opRemove && c.isNewest && !c.line.exists() }
+func (c *change) isFinalRemoval() bool { return c.Op == opRemove && c.isNewest && !c.lineage.exists() }
 
-// line is a context together with those that undos have restored it from.
-type line struct {
+// lineage is a context together with its predecessors: the removed contexts from which undos restored it.
+type lineage struct {
 	key     string       // of the latest context
 	path    model.Path   // where it is, or last was
 	context tree.Context // its schema is nil if it is gone
@@ -40,24 +40,24 @@ type line struct {
 	superseded bool
 }
 
-func (l *line) exists() bool { return l.context.Schema != nil }
+func (l *lineage) exists() bool { return l.context.Schema != nil }
 
 func (s *Service) idOf(key string) model.ContextID {
 	id, _ := model.ParseContextID(s.cfg.ID.String() + "/" + key) // a damaged key finds no context
 	return id
 }
 
-// scanner follows the log from the newest entry back, and so knows each entry's later fate.
+// scanner reads the log from the newest entry back, and so knows what happened after each entry.
 type scanner struct {
 	*Service
-	lines    map[string]*line
-	taken    map[model.Path]bool
+	lineages map[string]*lineage
+	taken    map[model.Path]bool // paths of the removed contexts seen so far
 	undoneBy map[string]string
 }
 
 // scan visits the entries, newest first, of the commits for which wanted is true. visit must not read the store.
 func (s *Service) scan(ctx context.Context, wanted func(slot) bool, visit func(*change)) error {
-	sc := &scanner{s, map[string]*line{}, map[model.Path]bool{}, map[string]string{}}
+	sc := &scanner{s, map[string]*lineage{}, map[model.Path]bool{}, map[string]string{}}
 	return s.log.newestFirst(ctx, func(at slot, document []byte) error {
 		if !wanted(at) {
 			return nil
@@ -68,24 +68,25 @@ func (s *Service) scan(ctx context.Context, wanted func(slot) bool, visit func(*
 		}
 		for i := range slices.Backward(r.Entries) {
 			if r.Entries[i].Op != "" {
-				visit(sc.follow(r, at, i))
+				visit(sc.changeAt(r, at, i))
 			}
 		}
 		return nil
 	})
 }
 
-func (sc *scanner) follow(r *record, at slot, index int) *change {
+// changeAt returns the change for an entry, and updates the lineages and undo links for older entries.
+func (sc *scanner) changeAt(r *record, at slot, index int) *change {
 	e := &r.Entries[index]
 	number := at.number - uint64(len(r.Entries)-1-index)
-	c := &change{entry: e, record: r, at: at, index: index, id: r.idOf(sc.cfg.ID, number), time: at.time + model.Time(index), line: sc.lines[e.Context]}
+	c := &change{entry: e, record: r, at: at, index: index, id: r.idOf(sc.cfg.ID, number), time: at.time + model.Time(index), lineage: sc.lineages[e.Context]}
 
-	if c.line == nil {
-		c.line, c.isNewest = sc.newLine(e), true
-		sc.lines[e.Context] = c.line
+	if c.lineage == nil {
+		c.lineage, c.isNewest = sc.newLineage(e), true
+		sc.lineages[e.Context] = c.lineage
 	}
-	if e.Restores != "" && sc.lines[e.Restores] == nil {
-		sc.lines[e.Restores] = c.line
+	if e.Restores != "" && sc.lineages[e.Restores] == nil {
+		sc.lineages[e.Restores] = c.lineage
 	}
 
 	c.undoneBy = sc.undoneBy[c.id]
@@ -97,9 +98,9 @@ func (sc *scanner) follow(r *record, at slot, index int) *change {
 	return c
 }
 
-func (sc *scanner) newLine(e *entry) *line {
-	l := &line{key: e.Context, path: e.Path}
-	if c, there := sc.own(sc.idOf(e.Context)); there {
+func (sc *scanner) newLineage(e *entry) *lineage {
+	l := &lineage{key: e.Context, path: e.Path}
+	if c, there := sc.ownContext(sc.idOf(e.Context)); there {
 		l.context, l.path = c, c.Path
 		return l
 	}
@@ -110,9 +111,9 @@ func (sc *scanner) newLine(e *entry) *line {
 	return l
 }
 
-// since returns a test for scan that passes the oldest commit of a batch and all later ones, and none
-// if the log lacks the batch. It decodes nothing, because every node is asked for every ID.
-func (s *Service) since(ctx context.Context, batch string) (wanted func(slot) bool, err error) {
+// fromBatchOn returns a filter for scan that passes the oldest commit of a batch and all later ones, and
+// none if the log lacks the batch. It decodes nothing, because every node is asked for every ID.
+func (s *Service) fromBatchOn(ctx context.Context, batch string) (wanted func(slot) bool, err error) {
 	var oldest uint64
 	head := []byte(`{"batch":"` + batch + `"`)
 	err = s.log.newestFirst(ctx, func(at slot, document []byte) error {

@@ -12,12 +12,13 @@ import (
 const (
 	kindAssignment = "fleet-assignment"
 
-	// keepSecrets leaves time for the next round of maintenance, so that none is stored for over seven days.
-	keepSecrets = 7*24*time.Hour - 2*maintainEvery
+	// secretRetention leaves time for the next round of maintenance, so that no secret is stored for over
+	// seven days.
+	secretRetention = 7*24*time.Hour - 2*maintainEvery
 )
 
-// replaced holds the secrets that one entry has replaced or removed.
-type replaced struct {
+// replacedSecrets holds the secrets that one entry has replaced or removed.
+type replacedSecrets struct {
 	Sealed map[string][]byte `json:"sealed"`
 	// GoBy has the settings that decided where the secrets were sent, or who had given them.
 	GoBy map[string]model.Typed `json:"go_by,omitempty"`
@@ -25,12 +26,13 @@ type replaced struct {
 	until model.Time
 }
 
-// sealedAs keeps a replaced secret from being decrypted as a current one.
+// sealedAs returns the purpose under which a replaced secret is encrypted, so that it cannot be decrypted
+// as a current one.
 func sealedAs(setting string) string { return "replaced " + setting }
 
-// keepSecret reports whether a secret setting is set, and keeps that of a device or an assignment for
-// the entry that is added next.
-func (d *description) keepSecret(ctx context.Context, c *tree.Context, name string) (isSet bool) {
+// saveSecret reports whether a secret setting is set. For a device or an assignment it also saves the
+// secret, encrypted, for the entry that is added next.
+func (d *entryBuilder) saveSecret(ctx context.Context, c *tree.Context, name string) (isSet bool) {
 	value, err := d.cfg.Store.Secret(ctx, c.ID, name)
 	if err != nil || value.IsNone() {
 		return err != nil // one that cannot be read cannot be put back
@@ -46,55 +48,56 @@ func (d *description) keepSecret(ctx context.Context, c *tree.Context, name stri
 		return true
 	}
 
-	kept := d.secrets[len(d.entries)]
-	if kept == nil {
-		kept = &replaced{Sealed: map[string][]byte{}, GoBy: map[string]model.Typed{}}
-		d.secrets[len(d.entries)] = kept
+	stored := d.secrets[len(d.entries)]
+	if stored == nil {
+		stored = &replacedSecrets{Sealed: map[string][]byte{}, GoBy: map[string]model.Typed{}}
+		d.secrets[len(d.entries)] = stored
 	}
-	kept.Sealed[name] = d.cfg.Sealer.Seal(encode(model.Typed{Value: value}), c.ID, sealedAs(name))
+	stored.Sealed[name] = d.cfg.Sealer.Seal(encode(model.Typed{Value: value}), c.ID, sealedAs(name))
 	for _, setting := range goBy {
-		kept.GoBy[setting] = model.Typed{Value: c.SettingNamed(setting)}
+		stored.GoBy[setting] = model.Typed{Value: c.SettingNamed(setting)}
 	}
 	return true
 }
 
-// keptSecrets are the replaced secrets that have not expired, by their commit and the index of their entry.
-type keptSecrets map[slot]map[int]*replaced
+// storedSecrets are the replaced secrets that have not expired, by their commit and the index of their entry.
+type storedSecrets map[slot]map[int]*replacedSecrets
 
-func (k keptSecrets) of(c *change) *replaced { return k[c.at][c.index] }
+func (k storedSecrets) of(c *change) *replacedSecrets { return k[c.at][c.index] }
 
-func (s *Service) readSecrets(ctx context.Context) (keptSecrets, error) {
-	all, now := keptSecrets{}, s.now()
+func (s *Service) readSecrets(ctx context.Context) (storedSecrets, error) {
+	all, now := storedSecrets{}, s.now()
 	err := s.secrets.newestFirst(ctx, func(at slot, document []byte) error {
 		if secretsExpired(at, now) {
 			return nil
 		}
-		var kept map[int]*replaced
-		if err := decode(document, &kept); err != nil {
+		var stored map[int]*replacedSecrets
+		if err := decode(document, &stored); err != nil {
 			return err
 		}
-		for _, one := range kept {
-			one.until = at.time + model.Time(keepSecrets)
+		for _, one := range stored {
+			one.until = at.time + model.Time(secretRetention)
 		}
-		all[at] = kept
+		all[at] = stored
 		return nil
 	})
 	return all, err
 }
 
-// secretsExpired also holds for those from a clock that was far ahead, which would stay too long.
+// secretsExpired reports whether a commit's secrets are past their retention. Secrets dated in the future
+// count as expired too: they come from a clock that was far ahead, and would stay too long.
 func secretsExpired(at slot, now model.Time) bool {
 	age := time.Duration(now - at.time)
-	return age >= keepSecrets || age < -maintainEvery
+	return age >= secretRetention || age < -maintainEvery
 }
 
-// open decrypts a replaced secret. It returns no value if that is not kept.
-func (s *Service) open(c *change, kept *replaced, name string) model.Value {
-	if kept == nil || kept.Sealed[name] == nil {
+// decryptSecret decrypts a replaced secret. It returns no value if that is not stored.
+func (s *Service) decryptSecret(c *change, stored *replacedSecrets, name string) model.Value {
+	if stored == nil || stored.Sealed[name] == nil {
 		return model.Value{}
 	}
 	var secret model.Typed
-	plain, err := s.cfg.Sealer.Open(kept.Sealed[name], s.idOf(c.Context), sealedAs(name))
+	plain, err := s.cfg.Sealer.Open(stored.Sealed[name], s.idOf(c.Context), sealedAs(name))
 	if err != nil || decode(plain, &secret) != nil {
 		return model.Value{}
 	}

@@ -17,7 +17,7 @@ var enabled = field{Name: "enabled"}
 func (p *planner) finish(st *step) {
 	switch {
 	case st.present == nil && !st.exists:
-		st.end(outcomeUnchanged, "it is already gone")
+		st.conclude(outcomeUnchanged, "it is already gone")
 		return
 	case !st.exists:
 		st.Op, st.Lifts = opRemove, liftedByRemoval(st)
@@ -26,7 +26,7 @@ func (p *planner) finish(st *step) {
 	case st.present == nil:
 		st.Op = opCreate
 		if _, taken := p.cfg.Tree.Lookup(st.Path); taken && !p.removed[st.Path] {
-			st.end(outcomeRefused, "another context has its path now: move or remove that first")
+			st.conclude(outcomeRefused, "another context has its path now: move or remove that first")
 		}
 	default:
 		st.Op = opSet
@@ -41,10 +41,10 @@ func (p *planner) finish(st *step) {
 	st.Items = st.items()
 	if st.Op == opSet && len(st.Items) == 0 {
 		if len(st.Notes) > 0 {
-			st.end(outcomeSkipped, "%s", st.Notes[0])
+			st.conclude(outcomeSkipped, "%s", st.Notes[0])
 			st.Notes = nil
 		}
-		st.end(outcomeUnchanged, "it is already as it was before")
+		st.conclude(outcomeUnchanged, "it is already as it was before")
 	}
 	st.Lifts = lifted(st)
 	p.noteMissing(st)
@@ -84,10 +84,10 @@ func (p *planner) checkSecrets(st *step) {
 		switch {
 		case name == runas.SettingAuthor:
 			if before.Text() != p.who.Chain.String() {
-				st.end(outcomeRefused, "its secrets were set by another user, so only that user can put them back")
+				st.conclude(outcomeRefused, "its secrets were set by another user, so only that user can put them back")
 			}
 		case !isTrusted && !effective(st.schema, f, st.value(f)).Equal(before):
-			st.end(outcomeRefused, "its secrets would go to another destination than before, which only an administrator of its node may decide")
+			st.conclude(outcomeRefused, "its secrets would go to another destination than before, which only an administrator of its node may decide")
 		}
 	}
 	if len(st.lacking) == 0 {
@@ -96,22 +96,22 @@ func (p *planner) checkSecrets(st *step) {
 
 	changesMore := st.Op == opCreate || len(st.items()) > 0
 	switch {
-	case !changesMore && st.keptSecrets:
-		st.end(outcomeRefused, "the change has replaced a secret, which is put back only with --with-secrets")
+	case !changesMore && st.secretsAvailable:
+		st.conclude(outcomeRefused, "the change has replaced a secret, which is put back only with --with-secrets")
 	case !changesMore:
-		st.end(outcomeSkipped, "the secret that it replaced is not kept: set it again")
+		st.conclude(outcomeSkipped, "the secret that it replaced is not kept: set it again")
 	case st.schema.SettingIndex(enabled.Name) < 0:
 		st.Notes = append(st.Notes, "it comes back without its former secrets: set them")
 	default:
 		st.put(enabled, model.Bool(false))
 		st.Notes = append(st.Notes, "it comes back disabled, without its former secrets: set them, and then enable it")
 	}
-	if changesMore && st.keptSecrets {
+	if changesMore && st.secretsAvailable {
 		st.Notes = append(st.Notes, "they are still kept, but come back only if the undo asks for secrets")
 	}
 }
 
-// noteMissing says if a step puts back a reference to a context that is gone.
+// noteMissing adds a note if a step restores a reference to a context that is gone.
 func (p *planner) noteMissing(st *step) {
 	for _, it := range st.Items {
 		to, isRef := it.New.Ref()
@@ -155,7 +155,7 @@ func editOf(r *row, value func(*item) model.Value) router.Edit {
 // edit returns the edit that the owner makes, with secrets in the clear.
 func (st *step) edit() router.Edit {
 	e := editOf(&st.row, func(it *item) model.Value { return st.values[it.field] })
-	e.Undo, e.StandIns = st, st.standIns()
+	e.Undo, e.StandIns = st, st.placeholders()
 	if st.present != nil {
 		e.Expected = st.present.Version
 	}

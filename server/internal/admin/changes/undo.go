@@ -41,7 +41,7 @@ func (s *Service) Prepare(ctx context.Context, who access.Principal, request *ro
 	for i := range request.Edits {
 		asked[request.Edits[i].Path] = true
 	}
-	steps, err := s.plan(ctx, s.sightOf(who), q)
+	steps, err := s.plan(ctx, s.viewerFor(who), q)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func haveSameTargets(a, b router.Edit) bool {
 }
 
 // refuseEnforced refuses the steps that an assignment of this node would revert.
-func (s *Service) refuseEnforced(v *sight, steps []row) {
+func (s *Service) refuseEnforced(v *viewer, steps []row) {
 	if !slices.ContainsFunc(steps, func(r row) bool { return r.Outcome == outcomeReady }) {
 		return
 	}
@@ -86,8 +86,8 @@ func (s *Service) refuseEnforced(v *sight, steps []row) {
 	}
 }
 
-// undo plans an undo at all its owners, and unless dryRun has them make it. It returns the steps, and the
-// ID of the new change.
+// undo plans an undo at all the nodes that own a part of it, and has them carry it out unless dryRun is
+// set. It returns the steps, and the ID of the new change.
 func (s *Service) undo(ctx context.Context, who access.Principal, q *query, dryRun bool) (a *answer, id string, err error) {
 	if a, err = s.gather(ctx, who, q); err != nil {
 		return nil, "", err
@@ -193,7 +193,7 @@ func byOwner(rows []row) (owners [][]*row) {
 	return owners
 }
 
-// send has one owner check or make its steps.
+// send sends one owner its steps, as a dry run or for real.
 func (s *Service) send(ctx context.Context, who access.Principal, q *query, steps []*row, request router.Request) error {
 	request.Op, request.Direct = controller.OpApply, true
 	request.Document = documentOf(q)

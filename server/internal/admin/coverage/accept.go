@@ -88,18 +88,18 @@ type acceptedKey struct {
 	aspect string
 }
 
-// accepted holds the acceptances by the paths that they name.
-type accepted map[acceptedKey]*acceptance
+// acceptanceIndex holds the acceptances by the paths that they name.
+type acceptanceIndex map[acceptedKey]*acceptance
 
-// acceptances reads the visible ones of this node, of the sites, and of the nodes in between.
-func (v *survey) acceptances() accepted {
-	all, read := accepted{}, map[model.Path]bool{}
+// acceptances reads the visible acceptances of this node, of the sites, and of the nodes in between.
+func (v *survey) acceptances() acceptanceIndex {
+	all, read := acceptanceIndex{}, map[model.Path]bool{}
 	for _, e := range v.entries {
 		for root := e.site.Path; !read[root]; root = root.Parent() {
 			read[root] = true
 			contexts, _ := v.Tree.Snapshot(join(root, folder))
 			for i := range contexts {
-				if c := &contexts[i]; c.Schema.Kind == kindAcceptance && v.sees(c) && v.speaksFor(c, root) {
+				if c := &contexts[i]; c.Schema.Kind == kindAcceptance && v.sees(c) && v.belongsToRoot(c, root) {
 					all.add(root, c)
 				}
 			}
@@ -108,13 +108,14 @@ func (v *survey) acceptances() accepted {
 	return all
 }
 
-// speaksFor keeps a site that is mounted under the name coverage from accepting the holes of others.
-func (v *survey) speaksFor(c *tree.Context, root model.Path) bool {
+// belongsToRoot reports whether an acceptance belongs to the node at root. Otherwise a site that is
+// mounted under the name coverage could accept the holes of other sites.
+func (v *survey) belongsToRoot(c *tree.Context, root model.Path) bool {
 	_, mounted := v.Links.PointOf(root)
 	return c.Path.Parent().Parent() == root && mounted != controller.Own(c)
 }
 
-func (all accepted) add(root model.Path, c *tree.Context) {
+func (all acceptanceIndex) add(root model.Path, c *tree.Context) {
 	a, err := parseAcceptance(c.Path, c.SettingNamed)
 	if err != nil {
 		return // an export hides a setting, or it is of a newer release
@@ -127,7 +128,7 @@ func (all accepted) add(root model.Path, c *tree.Context) {
 }
 
 // of returns the nearest acceptance at or above a path, or nil.
-func (all accepted) of(path model.Path, aspect string) *acceptance {
+func (all acceptanceIndex) of(path model.Path, aspect string) *acceptance {
 	for ; ; path = path.Parent() {
 		if a := all[acceptedKey{path, aspect}]; a != nil || path.IsRoot() {
 			return a

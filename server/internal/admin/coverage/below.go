@@ -20,14 +20,15 @@ import (
 
 // Limits of asking the nodes below.
 const (
-	askTimeout     = 8 * time.Second // for all of them together
-	maxAsked       = 32              // at a time
-	maxAnswerBytes = 4 << 20         // before compression
-	maxListed      = 1000            // alerts and receivers of one device
+	askTimeout        = 8 * time.Second // for all of them together
+	maxConcurrentAsks = 32              // at a time
+	maxAnswerBytes    = 4 << 20         // before compression
+	maxListed         = 1000            // alerts and receivers of one device
 )
 
-// group is the unit of an answer. Most devices of a site have the same facts.
-type group struct {
+// factGroup lists the sites and devices that have the same facts, as most devices of a site do. An answer
+// is a list of such groups.
+type factGroup struct {
 	Facts   facts        `json:"facts"`
 	Sites   []model.Path `json:"sites,omitempty"`
 	Devices []model.Path `json:"devices,omitempty"`
@@ -49,8 +50,8 @@ func (s *Service) Answer(ctx context.Context, by access.Principal, scope model.P
 		rest, _ := scope.Below(path) // the caller is confined to the scope
 		return rest
 	}
-	var groups []*group
-	byFacts := map[string]*group{}
+	var groups []*factGroup
+	byFacts := map[string]*factGroup{}
 	for _, e := range v.entries {
 		key, err := json.Marshal(&e.facts)
 		if err != nil {
@@ -58,7 +59,7 @@ func (s *Service) Answer(ctx context.Context, by access.Principal, scope model.P
 		}
 		g := byFacts[string(key)]
 		if g == nil {
-			g = &group{Facts: e.translated(relative)}
+			g = &factGroup{Facts: e.translated(relative)}
 			byFacts[string(key)] = g
 			groups = append(groups, g)
 		}
@@ -73,7 +74,7 @@ func (s *Service) Answer(ctx context.Context, by access.Principal, scope model.P
 	return []model.Argument{{Name: "facts", Value: model.Bytes(packed)}}, err
 }
 
-func pack(groups []*group) ([]byte, error) {
+func pack(groups []*factGroup) ([]byte, error) {
 	plain, err := json.Marshal(groups)
 	if err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func pack(groups []*group) ([]byte, error) {
 	return packed.Bytes(), nil
 }
 
-func unpack(packed []byte) (groups []group, err error) {
+func unpack(packed []byte) (groups []factGroup, err error) {
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	if err == nil {
 		err = json.NewDecoder(io.LimitReader(r, maxAnswerBytes)).Decode(&groups)
@@ -97,7 +98,7 @@ func unpack(packed []byte) (groups []group, err error) {
 	if err != nil {
 		return nil, model.Errorf(model.KindCorrupt, "its answer cannot be read")
 	}
-	if slices.ContainsFunc(groups, func(g group) bool {
+	if slices.ContainsFunc(groups, func(g factGroup) bool {
 		return len(g.Facts.Alerts)+len(g.Facts.Receivers)+len(g.Facts.Witnesses)+len(g.Facts.Standby) > maxListed
 	}) {
 		return nil, model.Errorf(model.KindExhausted, "a device has more than %d alerts and receivers", maxListed)
@@ -105,7 +106,7 @@ func unpack(packed []byte) (groups []group, err error) {
 	return groups, nil
 }
 
-// askBelow starts each mounted entry with the facts of the nearest node that can be asked about it.
+// askBelow initializes the facts of each mounted entry from the nearest node that can be asked about it.
 func (v *survey) askBelow(ctx context.Context) {
 	asked := map[*tree.Context][]*entry{}
 	cache := map[model.Path]*tree.Context{model.Root: nil}
@@ -132,12 +133,12 @@ func (v *survey) askBelow(ctx context.Context) {
 	defer cancel()
 
 	var running sync.WaitGroup
-	places := make(chan struct{}, maxAsked)
+	slots := make(chan struct{}, maxConcurrentAsks)
 	for c, entries := range asked {
-		places <- struct{}{}
+		slots <- struct{}{}
 		running.Go(func() {
 			v.ask(ctx, c, entries)
-			<-places
+			<-slots
 		})
 	}
 	running.Wait()
@@ -162,7 +163,8 @@ func (v *survey) respondent(path model.Path, cache map[model.Path]*tree.Context)
 	return found
 }
 
-// ask puts every path of the answer below the node that gave it, so that it cannot speak for others.
+// ask fills in entries from the answer of one node. It puts every path of the answer below that node, so
+// that the node cannot report on others.
 func (v *survey) ask(ctx context.Context, c *tree.Context, entries []*entry) {
 	base := c.Path.Parent()
 	groups, failure := v.call(ctx, c)
@@ -193,8 +195,8 @@ func (v *survey) ask(ctx context.Context, c *tree.Context, entries []*entry) {
 	}
 }
 
-// call also returns the note for the entries that the answer lacks.
-func (v *survey) call(ctx context.Context, c *tree.Context) ([]group, note) {
+// call fetches a node's facts. It also returns the note for the entries that the answer lacks.
+func (v *survey) call(ctx context.Context, c *tree.Context) ([]factGroup, note) {
 	if v.isUnreachable(c.Path) {
 		return nil, note{Cause: causeUnreachable}
 	}
@@ -203,7 +205,7 @@ func (v *survey) call(ctx context.Context, c *tree.Context) ([]group, note) {
 	if !v.path.Contains(c.Path.Parent()) {
 		q.Arguments = []model.Argument{{Name: "path", Value: model.Ref(model.Address{Path: v.path})}}
 	}
-	var groups []group
+	var groups []factGroup
 	response, err := v.Router.Execute(ctx, v.who, q)
 	if err == nil {
 		groups, err = unpack(controller.ArgumentsOf(response.Results)["facts"].Bytes())

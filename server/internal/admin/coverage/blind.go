@@ -10,10 +10,13 @@ import (
 	"banyan/server/internal/alerting/notify"
 )
 
-// limit is one whose blindness no tier so far would tell anybody of.
-type limit struct {
+// A limit is blind if the value that it watches is bad, gone or silent, so that it cannot raise an alert.
+// The definition blind-limit reports that.
+
+// unreportedLimit is a limit whose blindness no tier so far would notify anybody of.
+type unreportedLimit struct {
 	alerts.SupposedLimit
-	Heard bool `json:"heard,omitempty"` // its own alert would reach somebody
+	Heard bool `json:"heard,omitempty"` // the limit's own alert would reach somebody
 }
 
 // addBlindness notes a limit that is blind now, or would not learn that its value has stopped.
@@ -29,27 +32,27 @@ func (v *survey) addBlindness(e *entry, w *alerts.Watch) {
 func (v *survey) addLimits(e *entry, w *alerts.Watch) {
 	for _, l := range w.Limits {
 		if _, visible := v.visible(l.Limit.Definition); visible {
-			e.Limits = append(e.Limits, limit{SupposedLimit: l})
+			e.Limits = append(e.Limits, unreportedLimit{SupposedLimit: l})
 		}
 	}
 }
 
-// offerLimits drops the limits of whose blindness this node would tell somebody.
-func (r *routing) offerLimits(e *entry) {
-	var untold []limit
+// dropReportedLimits removes the limits whose blindness this node would notify somebody of.
+func (r *routing) dropReportedLimits(e *entry) {
+	var unreported []unreportedLimit
 	for _, l := range e.Limits {
-		own, offered := r.supposedAt(e, l.Limit)
-		blind, told := r.supposedAt(e, l.Blind)
-		if offered && told {
+		own, ownExists := r.supposedAt(e, l.Limit)
+		blind, blindExists := r.supposedAt(e, l.Blind)
+		if ownExists && blindExists {
 			blind.Blinded = []lifecycle.Blinded{{Definition: own.Definition, Path: own.Path, Severity: own.Severity}}
 			if slices.ContainsFunc(r.forecast.Of(blind), mayReach) {
 				continue
 			}
 		}
-		l.Heard = l.Heard || offered && slices.ContainsFunc(r.forecast.Of(own), mayReach)
-		untold = append(untold, l)
+		l.Heard = l.Heard || ownExists && slices.ContainsFunc(r.forecast.Of(own), mayReach)
+		unreported = append(unreported, l)
 	}
-	e.Limits = untold
+	e.Limits = unreported
 }
 
 func mayReach(p notify.Prospect) bool { return !p.Standby && (p.Hidden || p.Problem == "") }
@@ -61,10 +64,11 @@ func (r *routing) supposedAt(e *entry, supposed alerts.Supposed) (*alerts.Alert,
 		return nil, false
 	}
 	here := origin{supposed.Definition, about.Root}
-	return (&alert{Supposed: supposed}).at(e, here, here), true
+	return (&alert{Supposed: supposed}).hypothetical(e, here, here), true
 }
 
-// watchedOf is the evidence that a device is watched, unless its limits are blind or could be so unnoticed.
+// watchedOf returns the evidence that a device is watched. It is a problem instead if a limit is blind, or
+// could become blind unnoticed.
 func watchedOf(e *entry) evidence {
 	if e.Silence != (note{}) {
 		return evidence{Problem: e.Silence}

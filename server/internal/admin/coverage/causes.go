@@ -47,7 +47,8 @@ const (
 	causeBackupDir     cause = "backup-dir"
 )
 
-// wordings may name the note's {about} and {text}, and the {site}.
+// wordings has the detail and the hint for each cause. They may contain the placeholders {about} and {text}
+// for the note's fields, and {site}.
 var wordings = map[cause]struct{ detail, remedy string }{
 	causeOnlyReachability: {"only reachability is watched", "define an alert on a value, or choose a profile that has checks"},
 	causeQuietChecks:      {"the checks notify nobody", "review them, and set notify and notify_new of {about} to true"},
@@ -104,8 +105,8 @@ var wordings = map[cause]struct{ detail, remedy string }{
 	causeBackupDir:     {"backups go to a directory, which may be on the same machine", "make sure that it is not, and accept this"},
 }
 
-// words returns what a note says, and its remedy. A newer node may name a cause that this one lacks.
-func (n note) words(site string) (detail, remedy string) {
+// describe returns a note's detail and hint. A newer node may name a cause that this one lacks.
+func (n note) describe(site string) (detail, remedy string) {
 	w, known := wordings[n.Cause]
 	if !known {
 		return "the site reports " + string(n.Cause), "run `banyan coverage` at the site"

@@ -1,10 +1,11 @@
 // Package coverage finds the holes in monitoring: devices of which only the reachability is watched,
-// failures that would reach nobody, and settings or history that exist on one machine only. It raises
-// and sends nothing, and leaves to alerts and notify what they would do.
+// failures that would reach nobody, and settings or history that exist on one machine only. It does not
+// raise alerts or send notifications; it asks packages alerts and notify what they would do.
 //
-// A report travels as an alert does. A node asks the nearest nodes below it, with the caller's
-// rights, and adds what its own definitions, routes, copies and backups contribute. Only the node
-// that the user asked judges the sum, and calls it unknown where a part is missing.
+// A report is built bottom-up, along the path that an alert takes. A node asks the nearest nodes below
+// it, with the caller's rights, and adds what its own definitions, routes, copies and backups
+// contribute. Only the node that the user asked evaluates the result, and reports unknown where a part
+// is missing.
 package coverage
 
 import (
@@ -65,7 +66,7 @@ type Service struct {
 
 	mu        sync.Mutex // guards the rest
 	summaries map[summaryKey]summary
-	edits     uint64 // how often they were dropped
+	edits     uint64 // how often the summaries were invalidated
 }
 
 var _ rest.CoverageReporter = (*Service)(nil)
@@ -98,7 +99,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	s.edits++
 }
 
-// Coverage answers the API.
+// Coverage implements rest.CoverageReporter.
 func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Coverage, error) {
 	path, err := model.ParsePath(cmp.Or(q.Path, "/"))
 	if err != nil {
@@ -125,7 +126,7 @@ func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Cov
 	counts.Holes = []rest.CoverageHole{}
 	counts.Sites = []rest.CoverageEntry{}
 	counts.Devices = []rest.CoverageEntry{}
-	s.remember(key, summary{counts, s.cfg.Now(), decider}, edits)
+	s.cacheSummary(key, summary{counts, s.cfg.Now(), decider}, edits)
 
 	if q.Summary {
 		return &counts, nil
@@ -133,7 +134,8 @@ func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Cov
 	return report, nil
 }
 
-func (s *Service) remember(key summaryKey, counts summary, edits uint64) {
+// cacheSummary stores a summary, unless the settings have changed while it was computed.
+func (s *Service) cacheSummary(key summaryKey, counts summary, edits uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.summaries) >= maxSummaries {

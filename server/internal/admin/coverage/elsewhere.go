@@ -12,7 +12,8 @@ import (
 	"banyan/tree"
 )
 
-// doubtAbove allows for the consumers of this node, which may watch, notify and copy, and cannot be asked.
+// doubtAbove marks aspects as unknown if this node has consumers. They may watch, notify and copy history,
+// and cannot be asked.
 func (v *survey) doubtAbove() {
 	hasConsumer := slices.ContainsFunc(controller.DirectlyBelow(v.Tree, controller.LinksPath), func(c tree.Context) bool {
 		unused := slices.Contains([]string{"invited", "disabled", "revoked"}, v.Variable(c.Path, links.VariableState).Text())

@@ -24,30 +24,30 @@ type facts struct {
 	// Tenant means that it belongs to a tenant, for whom the provider's hidden routes do not count.
 	Tenant bool `json:"tenant,omitempty"`
 
-	Silence note         `json:"silence,omitzero"` // a limit is blind, or would not learn that its value has stopped
-	Limits  []limit      `json:"limits,omitempty"`
-	Topics  []topic      `json:"topics,omitempty"`  // the watched ones of a broker, once for each tier
-	Windows []model.Path `json:"windows,omitempty"` // the long maintenance windows of a site
+	Silence note              `json:"silence,omitzero"` // a limit is blind, or would not learn that its value has stopped
+	Limits  []unreportedLimit `json:"limits,omitempty"`
+	Topics  []topic           `json:"topics,omitempty"`  // the watched ones of a broker, once for each tier
+	Windows []model.Path      `json:"windows,omitempty"` // the long maintenance windows of a site
 
 	Alerts    []alert           `json:"alerts,omitempty"` // those that reach the next tier
 	Receivers []notify.Prospect `json:"receivers,omitempty"`
 	Stopped   []notify.Prospect `json:"stopped,omitempty"` // of a site
 	Gaps      []notify.Prospect `json:"gaps,omitempty"`    // of a site
-	// Standby are the receivers of the routes that wait for a cut.
+	// Standby are the receivers of the routes that notify only while their site is cut off.
 	Standby []notify.Prospect `json:"standby,omitempty"`
-	// Witnesses are whom a site would tell if the node that asks it went down.
+	// Witnesses are the receivers that a site would notify if the node that asks it went down.
 	Witnesses []notify.Prospect `json:"witnesses,omitempty"`
 }
 
-// evidence is about one aspect. One tier that covers it is enough. Otherwise a doubt makes it
-// unknown, and without one it is a hole, for which a tier may know the reason.
+// evidence is what the tiers have found about one aspect. The aspect is covered if any tier covers it.
+// Otherwise it is unknown if there is a Doubt, and else a hole, whose reason may be in Problem.
 type evidence struct {
 	Covered bool `json:"covered,omitempty"`
 	Doubt   note `json:"doubt,omitzero"`
 	Problem note `json:"problem,omitzero"`
 }
 
-// note is a reason. About is the context to repair, or the root.
+// note is the reason for a doubt or a problem. About is the context to repair, or the root if there is none.
 type note struct {
 	Cause cause      `json:"cause"`
 	About model.Path `json:"about"`
@@ -63,7 +63,7 @@ type topic struct {
 	Blind       bool       `json:"blind,omitempty"`
 }
 
-// alert is one that a failure would raise. Link is its subject if the failure is that of a site.
+// alert is an alert that a failure would raise. Link is its subject if the failure is that of a site.
 type alert struct {
 	alerts.Supposed
 	Link model.Path `json:"link"`
@@ -89,8 +89,8 @@ func (f *facts) addReceiver(p notify.Prospect) {
 	}
 }
 
-// translated returns a copy for another tree. Appending to its lists copies them, so that many
-// devices can share it.
+// translated returns a copy with its paths translated to another tree. Its slices have no spare capacity,
+// so many devices can share it and still append to them.
 func (f facts) translated(translate func(model.Path) model.Path) facts {
 	change := func(paths ...*model.Path) {
 		for _, path := range paths {

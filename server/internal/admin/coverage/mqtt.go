@@ -15,19 +15,19 @@ import (
 // addTopics notes what this node watches of the MQTT devices of a broker.
 func (v *survey) addTopics(broker *entry, w *alerts.Watch) {
 	for _, path := range slices.SortedFunc(maps.Keys(w.Topics), model.Path.Compare) {
-		of := w.Topics[path]
-		t := topic{Checks: of.Checks, Definitions: v.countVisible(of.Definitions)}
+		watch := w.Topics[path]
+		t := topic{Checks: watch.Checks, Definitions: v.countVisible(watch.Definitions)}
 		t.Path, _ = broker.Path.Below(path)
-		t.Silence = !of.Unnoticed.IsRoot() && t.Checks+t.Definitions > 0
-		t.Blind = !of.Blind.IsRoot() && t.Checks+t.Definitions > 0
+		t.Silence = !watch.Unnoticed.IsRoot() && t.Checks+t.Definitions > 0
+		t.Blind = !watch.Blind.IsRoot() && t.Checks+t.Definitions > 0
 		if t.Checks+t.Definitions > 0 {
 			broker.Topics = append(broker.Topics, t)
 		}
 	}
 }
 
-// mqttDevices returns a row for each MQTT device of a broker, and files their holes.
-func (j *judge) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (rows []rest.CoverageEntry) {
+// mqttDevices returns a row for each MQTT device of a broker, and records their holes.
+func (j *evaluator) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (rows []rest.CoverageEntry) {
 	byPath := map[model.Path][]topic{}
 	for _, t := range broker.Topics {
 		path := join(broker.Path, t.Path)
@@ -62,9 +62,9 @@ func (j *judge) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (rows 
 		case !isWatched:
 			watched.Doubt = broker.Watched.Doubt
 		}
-		row.Watched = j.state(broker, path, aspectWatched, watched, causeOnlyReachability)
+		row.Watched = j.evaluate(broker, path, aspectWatched, watched, causeOnlyReachability)
 
-		// Only a last will or a blind limit shows its loss.
+		// The loss of such a device shows only through a last will or a blind limit.
 		if status, _ := path.Child(devices.SegmentAvailability); (silent || !isWatched) && !j.Router.Has(status) {
 			row.Notified = stateNone
 			row.Receivers = nil

@@ -20,7 +20,7 @@ var (
 // origin is one of the paths of a definition in this tree, with the root of its owner.
 type origin struct{ definition, root model.Path }
 
-// routing offers supposed alerts to this node's routes.
+// routing evaluates this node's notification routes for hypothetical alerts.
 type routing struct {
 	*survey
 	forecast *notify.Forecast
@@ -44,24 +44,25 @@ func (v *survey) addReceivers(forecast *notify.Forecast) {
 		}
 		var onward []alert
 		for _, a := range e.Alerts {
-			if r.offer(e, a) && !a.Local {
+			if r.route(e, a) && !a.Local {
 				onward = append(onward, a)
 			}
 		}
 		e.Alerts = onward
-		r.offerLimits(e)
+		r.dropReportedLimits(e)
 	}
 }
 
-// offer reports whether the alert would be here, and visible to the caller.
-func (r *routing) offer(e *entry, a alert) bool {
+// route adds the receivers that an alert would reach from this node. It reports whether the alert would
+// exist here, and be visible to the caller.
+func (r *routing) route(e *entry, a alert) bool {
 	about := r.Subjects.Of(a.Definition)
 	if about == nil {
 		e.Notified.doubt(hidden("routes or alerts"))
 		return false
 	}
 	here := origin{a.Definition, about.Root}
-	supposed := a.at(e, here, here)
+	supposed := a.hypothetical(e, here, here)
 	record := supposed.Entity()
 	record.Sort = model.EntrySetting
 	record.Name = lifecycle.SettingState
@@ -76,7 +77,7 @@ func (r *routing) offer(e *entry, a alert) bool {
 	for i, o := range r.originsOf(here) {
 		mounted := supposed
 		if o != here {
-			mounted = a.at(e, here, o)
+			mounted = a.hypothetical(e, here, o)
 		}
 		reached := r.reached(e, a, mounted)
 		if i > 0 && !slices.Equal(certain, reached) {
@@ -91,8 +92,8 @@ func (r *routing) offer(e *entry, a alert) bool {
 	return true
 }
 
-// at returns the alert about an entry, moved from one mount of its owner to another.
-func (a *alert) at(e *entry, from, to origin) *alerts.Alert {
+// hypothetical returns the alert about an entry, with its paths moved from one mount of its owner to another.
+func (a *alert) hypothetical(e *entry, from, to origin) *alerts.Alert {
 	failed, _ := from.root.Below(e.Path)
 	subject := failed
 	if e.isSite() {
@@ -157,7 +158,7 @@ func (r *routing) reached(e *entry, a alert, supposed *alerts.Alert) (receivers 
 	return receivers
 }
 
-// addHeartbeats adds the outside services that would miss this node.
+// addHeartbeats adds the external services that would notice if this node's heartbeat stopped.
 func (v *survey) addHeartbeats(site *entry) {
 	if !v.seesAll(channelsPath) {
 		site.Notified.doubt(hidden("heartbeats"))
@@ -174,8 +175,8 @@ func (v *survey) addHeartbeats(site *entry) {
 	}
 }
 
-// addWitnesses adds whom this node's providers would tell that their link to it is down, and whom it
-// would tell of its own link to the caller.
+// addWitnesses adds the receivers that this node's providers would notify if their link to it went down.
+// It also finds the receivers that this node would notify if its own link to the caller went down.
 func (r *routing) addWitnesses(own *entry) {
 	outside := !r.path.IsRoot() && len(controller.MountPoints(r.Tree)) > 0
 	if !r.seesAll(model.Root) || outside {
@@ -195,7 +196,7 @@ func (r *routing) addWitnesses(own *entry) {
 
 	if r.uplink != nil {
 		for _, a := range r.uplink.Alerts {
-			r.offer(r.uplink, a)
+			r.route(r.uplink, a)
 		}
 		own.Witnesses = r.uplink.Receivers
 		own.Notified.doubt(r.uplink.Notified.Doubt)

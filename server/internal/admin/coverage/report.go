@@ -60,10 +60,10 @@ type hole struct {
 	devices []string
 }
 
-// judge turns the facts of all tiers into a report.
-type judge struct {
+// evaluator turns the facts of all tiers into a report.
+type evaluator struct {
 	*survey
-	accepted accepted
+	accepted acceptanceIndex
 	repeats  map[*entry]bool // further paths of a site or device, whose holes count once
 	holes    []*hole
 	byKey    map[holeKey]*hole
@@ -78,7 +78,7 @@ func (s *Service) report(ctx context.Context, who access.Principal, path model.P
 		return nil, access.NotFound("coverage", model.Address{Path: path}) // a mistyped path must not look covered
 	}
 	v.doubtAbove()
-	j := &judge{survey: v, accepted: v.acceptances(), repeats: v.mergeRepeats(), byKey: map[holeKey]*hole{}}
+	j := &evaluator{survey: v, accepted: v.acceptances(), repeats: v.mergeRepeats(), byKey: map[holeKey]*hole{}}
 
 	out := &rest.Coverage{
 		Checked: model.TimeOf(v.Now()).String(), Holes: []rest.CoverageHole{}, Sites: []rest.CoverageEntry{},
@@ -114,56 +114,56 @@ func (s *Service) report(ctx context.Context, who access.Principal, path model.P
 	return out, nil
 }
 
-func (j *judge) nodeOf(e *entry) string { return cmp.Or(subjects.OwnerOf(&e.Context).Name, j.Name) }
+func (j *evaluator) nodeOf(e *entry) string { return cmp.Or(subjects.OwnerOf(&e.Context).Name, j.Name) }
 
-func (j *judge) row(e *entry) rest.CoverageEntry {
+func (j *evaluator) row(e *entry) rest.CoverageEntry {
 	return rest.CoverageEntry{Path: e.Path.String(), Label: e.Label, Node: j.nodeOf(e), Watched: stateNone, Notified: stateNone, History: stateNone}
 }
 
-func (j *judge) site(e *entry) rest.CoverageEntry {
+func (j *evaluator) site(e *entry) rest.CoverageEntry {
 	row, system := j.row(e), join(e.Path, controller.SystemPath)
 	j.notified(e, system, &row)
 
-	usual := causeNoBackup
+	defaultCause := causeNoBackup
 	if e.isOwn() {
-		usual = causeNoOwnBackup
+		defaultCause = causeNoOwnBackup
 	}
-	row.Settings = j.state(e, system, aspectSettings, e.Backup, usual)
+	row.Settings = j.evaluate(e, system, aspectSettings, e.Backup, defaultCause)
 
 	if e.Silence != (note{}) {
-		row.Watched = j.state(e, e.Silence.About, aspectWatched, evidence{Problem: e.Silence}, "")
+		row.Watched = j.evaluate(e, e.Silence.About, aspectWatched, evidence{Problem: e.Silence}, "")
 	}
 	for _, window := range e.Windows {
-		j.state(e, window, aspectNotified, evidence{Problem: note{Cause: causeLongWindow, About: window}}, "")
+		j.evaluate(e, window, aspectNotified, evidence{Problem: note{Cause: causeLongWindow, About: window}}, "")
 	}
 	for _, p := range e.Stopped {
 		why := note{Cause: causeStoppedRoute, About: p.Route}
 		if !p.Target.IsRoot() {
 			why = note{causeStoppedChannel, p.Route, p.Target.String()}
 		}
-		j.state(e, p.Route, aspectRoutes, evidence{Problem: why}, "")
+		j.evaluate(e, p.Route, aspectRoutes, evidence{Problem: why}, "")
 	}
 	for _, p := range e.Gaps {
-		j.state(e, p.Route, aspectRoutes, evidence{Problem: note{causeRotaGap, p.Target, p.Problem}}, "")
+		j.evaluate(e, p.Route, aspectRoutes, evidence{Problem: note{causeRotaGap, p.Target, p.Problem}}, "")
 	}
 	return row
 }
 
-// device also updates the row of its site.
-func (j *judge) device(e *entry, site *rest.CoverageEntry) rest.CoverageEntry {
+// device returns the row of a device, and updates the row of its site.
+func (j *evaluator) device(e *entry, site *rest.CoverageEntry) rest.CoverageEntry {
 	row := j.row(e)
 	row.Settings = site.Settings
 
-	usual := causeNoCopy
+	defaultCause := causeNoCopy
 	if e.isOwn() {
-		usual = causeNoOwnCopy
+		defaultCause = causeNoOwnCopy
 	}
-	row.History = j.state(e, e.Path, aspectHistory, e.History, usual)
+	row.History = j.evaluate(e, e.Path, aspectHistory, e.History, defaultCause)
 
 	if disabled := e.SettingNamed(devices.SettingEnabled).Equal(model.Bool(false)); !disabled {
 		row.Checks = e.Checks
 		row.Definitions = e.Definitions
-		row.Watched = j.state(e, e.Path, aspectWatched, watchedOf(e), causeOnlyReachability)
+		row.Watched = j.evaluate(e, e.Path, aspectWatched, watchedOf(e), causeOnlyReachability)
 		j.notified(e, e.Path, &row)
 	}
 
@@ -172,22 +172,22 @@ func (j *judge) device(e *entry, site *rest.CoverageEntry) rest.CoverageEntry {
 	return row
 }
 
-func (j *judge) notified(e *entry, subject model.Path, row *rest.CoverageEntry) {
+func (j *evaluator) notified(e *entry, subject model.Path, row *rest.CoverageEntry) {
 	row.Partial = e.Notified.Doubt != note{}
 	row.Receivers = receiversOf(e.Receivers)
 	row.Standby = receiversOf(e.Standby)
 
-	usual := causeNoRoute
+	defaultCause := causeNoRoute
 	switch {
 	case e.Silenced && !e.Notified.Covered:
 		row.Notified = stateSilenced
 		return
 	case e.isSite() && e.isOwn():
-		usual = causeNoHeartbeat
+		defaultCause = causeNoHeartbeat
 	case !e.Raises:
-		usual = causeNoAlert
+		defaultCause = causeNoAlert
 	}
-	row.Notified = j.state(e, subject, aspectNotified, e.Notified, usual)
+	row.Notified = j.evaluate(e, subject, aspectNotified, e.Notified, defaultCause)
 }
 
 func receiversOf(prospects []notify.Prospect) (all []rest.CoverageReceiver) {
@@ -197,14 +197,14 @@ func receiversOf(prospects []notify.Prospect) (all []rest.CoverageReceiver) {
 	return all
 }
 
-// state judges one aspect, and files what is not covered under its hole. usual is the cause if no
-// tier has named one.
-func (j *judge) state(e *entry, subject model.Path, aspect string, found evidence, usual cause) string {
+// evaluate returns the state of one aspect. If that is not covered, it adds the subject to the matching
+// hole. defaultCause applies if no tier has named a cause.
+func (j *evaluator) evaluate(e *entry, subject model.Path, aspect string, found evidence, defaultCause cause) string {
 	if found.Covered {
 		return stateCovered
 	}
 
-	key := holeKey{site: e.site, ofSite: e.isSite(), state: stateHole, aspect: aspect, why: cmp.Or(found.Doubt, found.Problem, note{Cause: usual})}
+	key := holeKey{site: e.site, ofSite: e.isSite(), state: stateHole, aspect: aspect, why: cmp.Or(found.Doubt, found.Problem, note{Cause: defaultCause})}
 	if key.acceptance = j.accepted.of(subject, aspect); key.acceptance != nil {
 		key.state = stateAccepted
 	} else if key.why == found.Doubt {
@@ -230,27 +230,27 @@ func (j *judge) state(e *entry, subject model.Path, aspect string, found evidenc
 }
 
 // describe adds a hole to a report and its counts.
-func (j *judge) describe(out *rest.Coverage, h *hole) {
+func (j *evaluator) describe(out *rest.Coverage, h *hole) {
 	row := rest.CoverageHole{
 		State: h.state, Aspect: h.aspect, Cause: string(h.why.Cause), Site: h.site.Path.String(), Node: j.nodeOf(h.site),
 		Path: h.path.String(), Devices: h.devices,
 	}
-	row.Detail, row.Remedy = h.why.words(row.Site)
+	row.Detail, row.Remedy = h.why.describe(row.Site)
 	if _, visible := j.visible(h.why.About); visible {
 		row.Context = h.why.About.String()
 	}
 
-	untold := 0
+	unnotified := 0
 	if h.aspect == aspectNotified {
-		untold = len(h.devices)
+		unnotified = len(h.devices)
 	}
 	switch h.state {
 	case stateHole:
 		out.Open++
-		out.Silent += untold
+		out.Silent += unnotified
 	case stateUnknown:
 		out.Unknown++
-		out.Uncertain += untold
+		out.Uncertain += unnotified
 	default:
 		out.Accepted++
 		row.AcceptedBy = h.acceptance.at.String()

@@ -23,17 +23,17 @@ type entry struct {
 func (e *entry) isSite() bool { return e.site == e }
 func (e *entry) isOwn() bool  { return len(e.Route) == 0 }
 
-// survey is one caller's look at the sites and devices at or below a path.
+// survey collects the facts about the sites and devices at or below a path, for one caller.
 type survey struct {
 	*Config
 	who     access.Principal
 	decider *access.Decider
 	path    model.Path
 
-	entries []*entry // by path, so that a site comes before its devices
-	sites   map[model.Path]*entry
-	uplink  *entry              // the link over which the caller asks, if any
-	wholly  map[model.Path]bool // caches seesAll
+	entries      []*entry // by path, so that a site comes before its devices
+	sites        map[model.Path]*entry
+	uplink       *entry              // the link over which the caller asks, if any
+	seesAllCache map[model.Path]bool // caches seesAll
 }
 
 // survey collects the facts of this node and of those below it.
@@ -43,7 +43,7 @@ func (s *Service) survey(ctx context.Context, who access.Principal, path model.P
 	}
 	v := &survey{
 		Config: &s.cfg, who: who, decider: s.cfg.Router.Decider(), path: path,
-		sites: map[model.Path]*entry{}, wholly: map[model.Path]bool{},
+		sites: map[model.Path]*entry{}, seesAllCache: map[model.Path]bool{},
 	}
 	forecast, err := v.Notify.Forecast(ctx, who)
 	if err != nil {
@@ -95,7 +95,7 @@ func (v *survey) list() {
 }
 
 // rootOf returns where the owner of a context is mounted. A tier in between does not always report
-// its mount points, and then the folder of devices tells.
+// its mount points. Then the parent of the devices folder is taken as the root.
 func rootOf(c *tree.Context, points map[model.Path]model.NodeID, isDevice bool) (root model.Path, found bool) {
 	if controller.Own(c) {
 		return model.Root, true
@@ -127,10 +127,10 @@ func (v *survey) visible(path model.Path) (tree.Context, bool) {
 // seesAll reports whether nothing in a folder can be hidden. It does not look at what is there, so
 // that a report is the same whether or not something is hidden.
 func (v *survey) seesAll(folder model.Path) bool {
-	all, known := v.wholly[folder]
+	all, known := v.seesAllCache[folder]
 	if !known {
 		all = covers(v.decider, v.who, folder, model.RightView)
-		v.wholly[folder] = all
+		v.seesAllCache[folder] = all
 	}
 	return all
 }

@@ -16,9 +16,10 @@ const maxBackupAge = 49 * time.Hour
 
 var historyPath = model.MustPath("/history")
 
-// addBackups adds what would be left of this node, and the backups that it holds of its providers.
+// addBackups adds whether this node's settings and history would survive its loss, and the backups that it
+// holds of its providers.
 func (v *survey) addBackups() {
-	settings, recorded := v.ownSurvival()
+	settings, recorded := v.ownBackupEvidence()
 	for _, e := range v.entries {
 		switch {
 		case e.isOwn() && e.isSite():
@@ -31,7 +32,7 @@ func (v *survey) addBackups() {
 	}
 }
 
-func (v *survey) ownSurvival() (settings, recorded evidence) {
+func (v *survey) ownBackupEvidence() (settings, recorded evidence) {
 	system, visible := v.visible(controller.SystemPath)
 	switch {
 	case !visible:
@@ -50,7 +51,7 @@ func (v *survey) ownSurvival() (settings, recorded evidence) {
 		}
 	}
 
-	// A consumer that asks knows better what it holds.
+	// A backup at the consumer that asks does not count here, since that consumer knows what it holds.
 	for _, link := range controller.DirectlyBelow(v.Tree, controller.LinksPath) {
 		sent := v.Variable(link.Path, offsite.VariableSentBackup).Time()
 		if link.Path.Base() != v.who.Link && v.sees(&link) && v.Now().Sub(sent.Std()) < maxBackupAge {
@@ -70,10 +71,10 @@ func (v *survey) addHeldBackup(site *entry) {
 		return
 	}
 
-	switch kept, held := v.Backups.Of(site.Route[0].Node); {
+	switch backup, held := v.Backups.Of(site.Route[0].Node); {
 	case !held:
 		site.Backup.problem(note{Cause: causeNoBackup, About: link})
-	case v.Now().Sub(kept.Made.Std()) > maxBackupAge:
+	case v.Now().Sub(backup.Made.Std()) > maxBackupAge:
 		site.Backup.problem(note{Cause: causeOldBackup, About: link})
 	default:
 		site.Backup.Covered = true
@@ -99,16 +100,16 @@ func (v *survey) addCopies() {
 // addCopy judges a device by the worst of the copies that have its variables.
 func (v *survey) addCopy(e *entry, copies history.Copies) {
 	var worst *history.Copy
-	whole := true
+	complete := true
 	v.Tree.Walk(e.Path, nil, func(c *tree.Context) bool {
 		if len(c.Schema.Variables) == 0 || !v.sees(c) {
 			return true
 		}
-		for of := range copies.Of(c) {
-			if of == nil {
-				whole = false
-			} else if worst == nil || of.Health > worst.Health {
-				worst = of
+		for covering := range copies.Of(c) {
+			if covering == nil {
+				complete = false
+			} else if worst == nil || covering.Health > worst.Health {
+				worst = covering
 			}
 		}
 		return true
@@ -118,7 +119,7 @@ func (v *survey) addCopy(e *entry, copies history.Copies) {
 	case worst == nil:
 	case worst.Health == history.CopyFailing:
 		e.History.problem(note{Cause: causeFailingCopy, About: worst.Path})
-	case worst.Health == history.CopyLimited, !whole:
+	case worst.Health == history.CopyLimited, !complete:
 		e.History.problem(note{Cause: causePartialCopy, About: worst.Path})
 	case worst.Health == history.CopyBehind:
 		e.History.doubt(note{Cause: causeCopying, About: worst.Path})

@@ -24,8 +24,8 @@ import (
 
 const (
 	opHandOver = "handover"
-	// mirroredWithin is how long the new device may take to appear in this node's tree.
-	mirroredWithin = time.Minute
+	// mirrorTimeout is how long the new device may take to appear in this node's tree.
+	mirrorTimeout = time.Minute
 )
 
 // HandOver gives a device to another node.
@@ -41,13 +41,13 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 
 	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to}, batch: batchid.New(batchid.Handover)}
 	if err := h.plan(ctx); err != nil {
-		return nil, s.refused(ctx, opHandOver, from, err)
+		return nil, s.auditIfDenied(ctx, opHandOver, from, err)
 	}
 	if q.GetDryRun() {
 		if h.oldIsDown {
 			h.noteQueued()
 		}
-		h.follow(ctx)
+		h.rewriteLocalSettings(ctx)
 	} else if err := h.run(ctx); err != nil {
 		return nil, controller.About(err, opHandOver, model.Address{Path: from})
 	}
@@ -55,18 +55,18 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 }
 
 // run makes the changes in an order in which a failure or a crash loses nothing: the old device is polled
-// until the new one exists, and goes last.
+// until the new one exists, and is removed last.
 func (h *handover) run(ctx context.Context) error {
 	old := &h.old[0]
-	if _, busy := h.handing.LoadOrStore(old.ID, true); busy {
+	if _, busy := h.handingOver.LoadOrStore(old.ID, true); busy {
 		return model.Errorf(model.KindConflict, "it is being handed over")
 	}
-	defer h.handing.Delete(old.ID)
+	defer h.handingOver.Delete(old.ID)
 	if err := h.cfg.Audit.Write(ctx, auditRow(ctx, opHandOver, old.Path, "to "+h.move.To.String(), audit.OutcomeBegun)); err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishTimeout)
 	defer cancel()
 	if err := h.apply(ctx, false, h.create); err != nil {
 		return err
@@ -92,7 +92,7 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	carried := h.carry(ctx, false)
 	h.carryLearned(ctx, false)
-	h.follow(ctx)
+	h.rewriteLocalSettings(ctx)
 	return h.cleanUp(ctx, carried)
 }
 
@@ -106,20 +106,20 @@ func (h *handover) catchUp(ctx context.Context) error {
 }
 
 func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {
-	ctx, cancel := context.WithTimeout(ctx, mirroredWithin)
+	ctx, cancel := context.WithTimeout(ctx, mirrorTimeout)
 	defer cancel()
 	for {
 		if c, there := h.cfg.Tree.Lookup(h.move.To); there {
 			return c, nil
 		}
 		if !backoff.Sleep(ctx, 50*time.Millisecond) {
-			return tree.Context{}, model.Errorf(model.KindTimeout, "it has not appeared here within %s", mirroredWithin)
+			return tree.Context{}, model.Errorf(model.KindTimeout, "it has not appeared here within %s", mirrorTimeout)
 		}
 	}
 }
 
-// follow rewrites this node's own settings, other than those that carry has dealt with.
-func (h *handover) follow(ctx context.Context) {
+// rewriteLocalSettings rewrites this node's own settings, other than those that carry has dealt with.
+func (h *handover) rewriteLocalSettings(ctx context.Context) {
 	dealtWith := slices.Clone(h.notes)
 	for _, n := range h.cfg.Router.Follow(ctx, h.who, h.move, h.q.GetRights(), h.q.GetDryRun()) {
 		if !slices.ContainsFunc(dealtWith, func(other references.Note) bool { return other.Path == n.Path }) {
@@ -128,8 +128,8 @@ func (h *handover) follow(ctx context.Context) {
 	}
 }
 
-// cleanUp takes the device and what was carried away from the old owner, through the request queue in
-// case that is unreachable.
+// cleanUp removes the device and the carried definitions from the old owner. It uses the durable request
+// queue, in case that owner is unreachable.
 func (h *handover) cleanUp(ctx context.Context, carried []tree.Context) error {
 	requests := h.orphaned
 	for _, c := range append(carried, h.old[0]) {

@@ -15,15 +15,15 @@ import (
 	"banyan/tree"
 )
 
-// carriedKinds go to the new node if they are about the device alone. Others have a past or secrets of
-// their own, or belong to the site.
+// carriedKinds are copied to the new node if they are about the device alone. Other kinds have a history
+// or secrets of their own, or belong to the site.
 var carriedKinds = []string{"alert", "maintenance", "history-policy", access.KindOverride}
 
-// carry creates at the new node the old one's definitions that are about the device, and returns the
-// originals. It reports all other settings below this node that concern the device.
+// carry copies the old node's definitions that are about the device to the new node, and returns the
+// originals. It adds notes for all other settings below this node that concern the device.
 func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Context) {
 	device := &h.old[0]
-	newRoot, hasNewRoot := h.rootOf(h.heir.Node, h.move.To)
+	newRoot, hasNewRoot := h.rootOf(h.newOwner.Node, h.move.To)
 	hops := device.Route
 	if controller.Own(device) {
 		hops = tree.Route{h.cfg.History.Owner(device)}
@@ -43,7 +43,7 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange, c.Schema.Kind == meterscope.Kind: // see meters.go
 			case isOwner && isDevice:
 				h.unsetReferences(&c, mentions)
-			case controller.Own(&c) && c.Schema.Kind != access.KindOverride: // it can name the new path, and follows
+			case controller.Own(&c) && c.Schema.Kind != access.KindOverride: // it can name the new path, so rewriteLocalSettings handles it
 			case len(mentions) == 0:
 				if isOwner && hasNewRoot {
 					h.noteDeselected(&c, texts, root, newRoot)
@@ -74,8 +74,8 @@ func (h *handover) moveBetween(root, newRoot model.Path) *references.Move {
 	return m
 }
 
-// unsetReferences plans to end another device's references, such as its parent. It would not be polled
-// with one that leads nowhere.
+// unsetReferences plans to clear another device's references to the device, such as its parent. A device
+// with a dangling reference would not be polled.
 func (h *handover) unsetReferences(c *tree.Context, mentions []mention) {
 	for _, m := range mentions {
 		n := references.Note{Setting: m.setting, Outcome: references.Rewritten, Before: m.before, Detail: "it is unset, since it cannot refer to another node"}
@@ -89,10 +89,10 @@ func (h *handover) unsetReferences(c *tree.Context, mentions []mention) {
 	}
 }
 
-// carryOne returns why a context is not carried, or "".
+// carryOne copies one context to the new node. It returns why it could not, or "".
 func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, mentions []mention, root, newRoot model.Path) (reason string) {
 	if mentions[0].others {
-		return "it names other paths too, so create one for the device at " + h.heir.Name
+		return "it names other paths too, so create one for the device at " + h.newOwner.Name
 	}
 	if !h.cfg.Router.Decide(h.who, access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightConfigure, true).Allowed {
 		return "you may not change it"
@@ -114,7 +114,7 @@ func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, m
 	}
 
 	if err := h.apply(ctx, dryRun, create); err != nil {
-		return h.heir.Name + " refuses it: " + router.ReasonOf(err)
+		return h.newOwner.Name + " refuses it: " + router.ReasonOf(err)
 	}
 	return ""
 }
@@ -124,12 +124,12 @@ func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, m
 func (h *handover) noteDeselected(c *tree.Context, texts *references.Move, root, newRoot model.Path) {
 	below, _ := root.Below(c.Path)
 	at, _ := newRoot.Join(below)
-	detail := h.heir.Name + " has none of this name"
+	detail := h.newOwner.Name + " has none of this name"
 	if twin, there := h.cfg.Tree.Lookup(at); there && h.seesAllOf(&twin) {
 		if sameSettings(c, &twin) {
 			return
 		}
-		detail = "the one of this name at " + h.heir.Name + " has other settings"
+		detail = "the one of this name at " + h.newOwner.Name + " has other settings"
 	}
 
 	if c.Schema.Kind == access.KindOverride && h.overrides(c) {
@@ -156,7 +156,7 @@ func (h *handover) overrides(c *tree.Context) bool {
 
 func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason string) {
 	for _, m := range mentions {
-		n := references.Note{Setting: m.setting, Outcome: references.Carried, Before: m.before, After: m.after, Detail: "to " + h.heir.Name}
+		n := references.Note{Setting: m.setting, Outcome: references.Carried, Before: m.before, After: m.after, Detail: "to " + h.newOwner.Name}
 		if reason != "" {
 			n.Outcome = references.NotRewritten
 			n.After = ""

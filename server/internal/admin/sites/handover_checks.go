@@ -19,7 +19,7 @@ import (
 const namedParts = 10
 
 // carryLearned gives the new node what the device's checks have learned, such as which ports are in use.
-// It follows carry, so that the device's overrides and maintenance windows are there before any alert.
+// It runs after carry, so that the device's overrides and maintenance windows are there before any alert.
 func (h *handover) carryLearned(ctx context.Context, dryRun bool) {
 	device := &h.old[0]
 	memos, unread := h.exportLearned(ctx)
@@ -32,7 +32,7 @@ func (h *handover) carryLearned(ctx context.Context, dryRun bool) {
 
 	used := usedParts(memos)
 	if err := h.importLearned(ctx, memos, dryRun); err != nil {
-		detail := h.heir.Name + " cannot take what its checks have learned: " + router.ReasonOf(err)
+		detail := h.newOwner.Name + " cannot take what its checks have learned: " + router.ReasonOf(err)
 		if len(used) > 0 {
 			detail += "; a part that is down is not watched until it works again, and in use are " + listOf(used)
 		}
@@ -42,7 +42,7 @@ func (h *handover) carryLearned(ctx context.Context, dryRun bool) {
 
 	if len(used) > 0 {
 		count := fmt.Sprint("parts in use: ", len(used))
-		h.note(device, references.Note{Outcome: references.Carried, Before: count, After: count, Detail: "under watch at " + h.heir.Name})
+		h.note(device, references.Note{Outcome: references.Carried, Before: count, After: count, Detail: "under watch at " + h.newOwner.Name})
 	}
 	if unread != nil {
 		detail := "what its checks have learned is taken from its last known values and alerts: " + router.ReasonOf(unread)
@@ -66,7 +66,7 @@ func (h *handover) exportLearned(ctx context.Context) (checks.Memos, error) {
 }
 
 func (h *handover) importLearned(ctx context.Context, memos checks.Memos, dryRun bool) error {
-	q, err := h.checksCall(h.heir.Node, h.move.To, checks.FunctionImportLearned)
+	q, err := h.checksCall(h.newOwner.Node, h.move.To, checks.FunctionImportLearned)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (h *handover) importLearned(ctx context.Context, memos checks.Memos, dryRun
 	return err
 }
 
-// checksCall returns the call of a function of the checks that a node has nearest above a device.
+// checksCall returns a request that calls a function of a node's checks context, the nearest one above a device.
 func (h *handover) checksCall(node model.NodeID, device model.Path, function string) (router.Request, error) {
 	for above := device; !above.IsRoot(); {
 		above = above.Parent()

@@ -28,12 +28,12 @@ type handover struct {
 	who  access.Principal
 	q    *apiv1.HandOverRequest
 	move *references.Move
-	// batch marks its requests, so that no undo takes back a part of it.
+	// batch marks its requests, so that an undo cannot revert a part of the handover.
 	batch batchid.Batch
 
 	old       []tree.Context // the device, then its parts
 	oldIsDown bool
-	heir      tree.Hop // the new owner
+	newOwner  tree.Hop // the new owner
 	create    router.Edit
 	secrets   []string
 	meters    []adoption
@@ -46,7 +46,7 @@ func (h *handover) plan(ctx context.Context) error {
 	if err := h.findDevice(); err != nil {
 		return err
 	}
-	if err := h.findHeir(); err != nil {
+	if err := h.findNewOwner(); err != nil {
 		return err
 	}
 	if err := h.checkUnassigned(); err != nil {
@@ -85,8 +85,8 @@ func (h *handover) plan(ctx context.Context) error {
 	return nil
 }
 
-// findDevice requires that the caller sees all of the device, since its whole past will be readable at
-// the new path.
+// findDevice loads the device and its parts. The caller must see all of them, since their whole history
+// will be readable at the new path.
 func (h *handover) findDevice() error {
 	at := model.Address{Path: h.move.From}
 	device, err := h.cfg.Router.Look(h.who, opHandOver, at)
@@ -130,7 +130,7 @@ func (h *handover) seesAllOf(c *tree.Context) bool {
 	return h.sees(h.who, c) && !hidesVariable && !hidesSetting
 }
 
-// hasHiddenChild reports whether this node knows a device that the caller does not see, and whose parent goes.
+// hasHiddenChild reports whether a device that the caller cannot see has the handed-over device as its parent.
 func (h *handover) hasHiddenChild() bool {
 	others := h.referrers(model.Root, h.cfg.History.Owner(&h.old[0]).Node, h.move.From)
 	return slices.ContainsFunc(others, func(c tree.Context) bool {
@@ -139,8 +139,8 @@ func (h *handover) hasHiddenChild() bool {
 	})
 }
 
-// findHeir finds the node that owns the new path.
-func (h *handover) findHeir() error {
+// findNewOwner finds the node that owns the new path.
+func (h *handover) findNewOwner() error {
 	device, to := &h.old[0], h.move.To
 	if !h.cfg.Router.Decide(h.who, access.Entity{Path: to, Kind: device.Schema.Kind}, model.RightConfigure, true).Allowed {
 		return model.Errorf(model.KindDenied, "denied by %s: configure is needed at the new path", h.cfg.Name)
@@ -152,12 +152,12 @@ func (h *handover) findHeir() error {
 		return &model.Error{Kind: model.KindUnsupported, Detail: "a device and its past cannot leave or enter a tenant", Remedy: "create it at the new path, then remove it here"}
 	}
 
-	for above := to.Parent(); h.heir.Node.IsZero() && !above.IsRoot(); above = above.Parent() {
+	for above := to.Parent(); h.newOwner.Node.IsZero() && !above.IsRoot(); above = above.Parent() {
 		if c, there := h.cfg.Tree.Lookup(above); there {
-			h.heir = h.cfg.History.Owner(&c)
+			h.newOwner = h.cfg.History.Owner(&c)
 		}
 	}
-	if h.heir.Node == h.cfg.History.Owner(device).Node {
+	if h.newOwner.Node == h.cfg.History.Owner(device).Node {
 		return &model.Error{Kind: model.KindInvalid, Detail: "the new path is at the same node", Remedy: "use banyan move"}
 	}
 	return nil
@@ -174,8 +174,8 @@ func tenantOf(path model.Path) string {
 	return before + folder + name
 }
 
-// compareProfiles refuses a new node that has another stored profile of the device's name, or has one
-// where the old node has none. The same readings would become other values.
+// compareProfiles refuses the handover if the new node has a stored profile of the device's profile name
+// that differs from the old node's, or that the old node lacks. The same readings would become other values.
 func (h *handover) compareProfiles() error {
 	device := &h.old[0]
 	name := device.SettingNamed("profile").Text()
@@ -191,10 +191,10 @@ func (h *handover) compareProfiles() error {
 		return c, known && there && c.Schema.Kind == storedprofiles.Kind
 	}
 	old, hadOne := profileAt(h.cfg.History.Owner(device).Node, device.Path)
-	next, hasOne := profileAt(h.heir.Node, h.move.To)
+	next, hasOne := profileAt(h.newOwner.Node, h.move.To)
 	if hasOne && (!hadOne || !sameSettings(&old, &next)) {
 		return &model.Error{
-			Kind: model.KindConflict, Detail: h.heir.Name + " has a different profile called " + name,
+			Kind: model.KindConflict, Detail: h.newOwner.Name + " has a different profile called " + name,
 			Remedy: "make the two equal, or give the device a profile with a name of its own",
 		}
 	}
@@ -208,8 +208,8 @@ func (h *handover) planDevice(ctx context.Context) error {
 	h.create.Settings = slices.DeleteFunc(h.create.Settings, func(a model.Argument) bool {
 		target, isRef := h.cfg.Router.Shown(h.who, a.Value).Ref()
 		c, there := h.cfg.Tree.Lookup(target.Path)
-		targetAtHeir := isRef && there && h.cfg.History.Owner(&c).Node == h.heir.Node
-		if a.Value.Type() != model.TypeRef || targetAtHeir {
+		targetAtNewOwner := isRef && there && h.cfg.History.Owner(&c).Node == h.newOwner.Node
+		if a.Value.Type() != model.TypeRef || targetAtNewOwner {
 			return false
 		}
 		h.note(device, references.Note{Setting: a.Name, Outcome: references.NotRewritten, Detail: "it refers to a context that the new node lacks, and is left unset"})
@@ -241,8 +241,8 @@ func (h *handover) planDevice(ctx context.Context) error {
 	return h.addSecrets()
 }
 
-// planTags makes the device's own those inherited tags whose key the new place lacks, so that the same
-// routes and reports select it. It reports the others that change.
+// planTags turns an inherited tag into the device's own if the new place lacks its key, so that the same
+// routes and reports select the device. It adds notes for the other tags that change.
 func (h *handover) planTags() {
 	device, reader := &h.old[0], tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
 	before, after := reader.At(device.Path), maps.Collect(maps.All(reader.At(h.move.To)))

@@ -33,9 +33,9 @@ func (list *inventory) add(outcome, what string, path fmt.Stringer, format strin
 	*list = append(*list, &apiv1.RetiredItem{Outcome: outcome, What: what, Path: path.String(), Detail: fmt.Sprintf(format, arguments...)})
 }
 
-// inventory lists what goes with a site, and what stays.
+// inventory lists what is removed with a site, and what stays.
 func (s *Service) inventory(ctx context.Context, who access.Principal, found *site, deleteHistory bool) (list inventory, err error) {
-	for _, c := range found.goes {
+	for _, c := range found.toRemove {
 		list.add(outcomeRemoved, strings.Replace(c.Schema.Kind, isolation.KindProbe, "probe", 1), c.Path, "")
 	}
 	for _, c := range found.shared {
@@ -46,7 +46,7 @@ func (s *Service) inventory(ctx context.Context, who access.Principal, found *si
 	}
 
 	for _, point := range found.points {
-		if len(found.goes) > 0 { // otherwise only its history is left
+		if len(found.toRemove) > 0 { // otherwise only its history is left
 			s.addContexts(&list, who, point)
 		}
 		if queued := len(s.cfg.Router.Ledger.OpenFor(point)); queued > 0 {
@@ -116,7 +116,7 @@ func (s *Service) addIncidents(list *inventory, who access.Principal, point mode
 	}
 }
 
-// addHistory also plans to keep the site's meter changes with its history.
+// addHistory lists what happens to the site's history. It also plans to keep the site's meter changes with it.
 func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, point model.Path, deleteHistory bool) error {
 	copied, err := s.cfg.History.CopiedBelow(ctx, point)
 	exported := copied.Series - copied.Withheld

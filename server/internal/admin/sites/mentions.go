@@ -33,8 +33,8 @@ type mention struct {
 	others        bool        // the context also names other paths
 }
 
-// mentionsIn returns the settings of a context that name what moves. Text has the paths of the
-// context's owner, and references those of this node.
+// mentionsIn returns the settings of a context that name what moves. texts is the move in the paths of the
+// context's owner, which text settings use. refs is the move in this node's paths, which references use.
 func mentionsIn(c *tree.Context, texts, refs *references.Move) (found []mention) {
 	others := false
 	for i, value := range c.Settings {

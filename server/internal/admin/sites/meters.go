@@ -14,8 +14,8 @@ import (
 	"banyan/tree"
 )
 
-// A meter change or type is needed for as long as the meter's past is read. That past outlives its
-// node here, so it is recorded here too.
+// A meter change or meter type is needed for as long as the meter's history is read. The copy of that
+// history here outlives the meter's node, so those contexts are copied to this node too.
 
 const (
 	kindMeterChange = "meter-change"
@@ -29,7 +29,8 @@ type adoption struct {
 	create   store.Create
 }
 
-// adoptMeters adds to a plan the changes and types that other nodes below a root have of meters that move.
+// adoptMeters appends an adoption for each meter change or type below root that belongs to another node
+// and concerns a meter that moves.
 func (s *Service) adoptMeters(found []adoption, root model.Path, move *references.Move) []adoption {
 	var records []tree.Context
 	s.cfg.Tree.Walk(root, nil, func(c *tree.Context) bool {
@@ -125,7 +126,7 @@ func (s *Service) freeReportPath(meter model.Path, original *tree.Context, plann
 	}
 }
 
-// changesOf returns the commit's changes that make adoptions.
+// changesOf returns the store changes that create the adopted contexts.
 func (s *Service) changesOf(adoptions []adoption) (changes []store.Change) {
 	for _, a := range adoptions {
 		a.create.ID = s.cfg.Commits.NewID()

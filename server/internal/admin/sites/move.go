@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	// invitedFor leaves time to reach the site's administrator.
-	invitedFor = 24 * time.Hour
+	// invitationLifetime leaves time to reach the site's administrator.
+	invitationLifetime = 24 * time.Hour
 	// maxNamed is how many contexts the state of a move names.
 	maxNamed = 20
 )
 
-// MoveSite is the linkadmin.SiteMover.
+// MoveSite implements linkadmin.SiteMover. It lists, previews, prepares or cancels the move of a site.
 func (s *Service) MoveSite(ctx context.Context, function string, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
 	if function == linkadmin.FunctionMoves {
 		return s.listMoves(by), nil
@@ -53,8 +53,8 @@ func (s *Service) MoveSite(ctx context.Context, function string, given controlle
 	return slices.Concat(report, invitation), nil
 }
 
-// prepareMove stores a move before the region invites the site, so that a crash leaves no invitation
-// that repeating or cancelling the move would not withdraw.
+// prepareMove stores a move, and then has the region invite the site. In that order, a crash cannot leave
+// an invitation without a move, which repeating or cancelling would not withdraw.
 func (s *Service) prepareMove(ctx context.Context, who access.Principal, m *siteMove, given controller.Arguments) ([]model.Argument, error) {
 	before, repeated := s.moves.at(m.From)
 	m.Authors = before.Authors
@@ -70,7 +70,7 @@ func (s *Service) prepareMove(ctx context.Context, who access.Principal, m *site
 
 	lifetime, chosen := given["expires"]
 	if !chosen {
-		lifetime = model.Duration(invitedFor)
+		lifetime = model.Duration(invitationLifetime)
 	}
 	m.Expires = s.cfg.Now().Add(lifetime.Duration())
 	if err := s.saveMove(ctx, m); err != nil {
@@ -112,7 +112,7 @@ func (s *Service) withdrawInvitation(ctx context.Context, who access.Principal, 
 	return err
 }
 
-// cancelMove works without the region too, and then says what is left there.
+// cancelMove also works while the region is unreachable. Its result then says what is left there.
 func (s *Service) cancelMove(ctx context.Context, who access.Principal, from model.Path) ([]model.Argument, error) {
 	m, there := s.moves.at(from)
 	switch {

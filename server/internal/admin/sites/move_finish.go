@@ -18,8 +18,8 @@ import (
 // resaveBackoff spaces the attempts to save a definition, since each refusal is audited.
 var resaveBackoff = backoff.Policy{First: advanceEvery, Max: 15 * time.Minute}
 
-// learnAuthors notes who has saved definitions at the site, which only the old link can tell. If that is
-// down, those who were noted before have to do.
+// learnAuthors records who has saved definitions at the site, which can be asked only over the old link.
+// If that is down, the authors that were recorded earlier are used.
 func (s *Service) learnAuthors(ctx context.Context, m *siteMove) {
 	if authors, err := s.cfg.Links.AuthorsAt(ctx, m.Link); err == nil {
 		maps.Copy(authors, m.Authors)
@@ -27,7 +27,8 @@ func (s *Service) learnAuthors(ctx context.Context, m *siteMove) {
 	}
 }
 
-// finish has history and the site's definitions follow the switch, and reports whether they all have.
+// finish reroutes the history and saves the site's definitions again after the switch. It reports whether
+// all of that is done.
 func (s *Service) finish(ctx context.Context, m *siteMove) bool {
 	if !m.Rerouted {
 		s.cfg.Links.Settle(ctx)

@@ -132,6 +132,7 @@ func (s *Service) hasArrived(m *siteMove) bool {
 	return passes(c.Route, m.Site)
 }
 
+// subtreeOf returns a site's move as a references.Move, with all the contexts at its old path.
 func (s *Service) subtreeOf(m *siteMove) *references.Move {
 	move := &references.Move{From: m.From, To: m.To, Contexts: []model.Path{m.From}, Extends: true}
 	s.cfg.Tree.Walk(m.From, nil, func(c *tree.Context) bool {

@@ -26,8 +26,8 @@ const (
 	stateFinishing = "finishing" // the old link is gone
 )
 
-// siteMove is a site on its way below a region. One commit switches it: that rewrites the settings,
-// removes the old link and sets Switched. Every step before and after it may be repeated.
+// siteMove is the move of a site below a region. One commit switches the site over: it rewrites the
+// settings, removes the old link and sets Switched. Every step before and after it may be repeated.
 type siteMove struct {
 	From    model.Path   `json:"from"`
 	To      model.Path   `json:"to"`
@@ -49,7 +49,8 @@ type siteMove struct {
 	retry  time.Time
 }
 
-// moveStatus is what a move waits for. If that is some contexts, the detail continues their paths.
+// moveStatus is what a move waits for. If about is set, detail is the rest of a sentence that begins with
+// the paths of those contexts.
 type moveStatus struct {
 	state, detail string
 	about         []tree.Context
@@ -132,6 +133,7 @@ func (s *Service) forgetMove(ctx context.Context, m *siteMove) error {
 	return nil
 }
 
+// announceMoves passes the current moves to the router and the history, and wakes runMoves.
 func (s *Service) announceMoves() {
 	var moves []references.Move
 	var arriving []transfer.Arrival

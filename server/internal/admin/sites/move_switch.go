@@ -50,7 +50,7 @@ func (s *Service) advance(ctx context.Context, from model.Path) {
 	if !there {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, finishWithin)
+	ctx, cancel := context.WithTimeout(ctx, finishTimeout)
 	defer cancel()
 
 	if !m.Switched {
@@ -132,7 +132,7 @@ func (s *Service) obstacle(ctx context.Context, who access.Principal, m *siteMov
 	if behind := s.cfg.Router.LeftBehind(ctx, who, s.subtreeOf(m), m.Rights); len(behind) > 0 {
 		return moveStatus{stateBlocked, "would no longer cover the site" + orExtend, behind}, true
 	}
-	return s.compareWays(ctx, who, m)
+	return s.compareRoutes(ctx, who, m)
 }
 
 // lostSiteTag returns the key of a tag that this node has given the mount point itself, and that the new one lacks.
@@ -154,8 +154,8 @@ func (s *Service) isCutOff(path model.Path) bool {
 	return stale && overlay.Before == 0
 }
 
-// compareWays finds something that this node gets over the old link, but not through the region.
-func (s *Service) compareWays(ctx context.Context, who access.Principal, m *siteMove) (_ moveStatus, found bool) {
+// compareRoutes finds something that this node gets over the old link, but not through the region.
+func (s *Service) compareRoutes(ctx context.Context, who access.Principal, m *siteMove) (_ moveStatus, found bool) {
 	contexts, _ := s.cfg.Tree.Snapshot(m.From)
 	move := s.subtreeOf(m)
 	twinOf := func(c *tree.Context) tree.Context {
@@ -172,7 +172,7 @@ func (s *Service) compareWays(ctx context.Context, who access.Principal, m *site
 		}
 	}
 
-	// An export has one right, so one ordinary context tells it.
+	// An export grants one right for everything, so checking one ordinary context is enough.
 	at := slices.IndexFunc(contexts, func(c tree.Context) bool { return s.cfg.IsDevice(c.Schema.Kind) || c.Schema.Kind == "devices" })
 	if at < 0 {
 		return moveStatus{}, false

@@ -26,12 +26,12 @@ var historyFolder = model.MustPath("/history")
 
 // site is a linked node, with all that this node has of it.
 type site struct {
-	peer   model.NodeID   // zero if nobody has joined
-	points []model.Path   // of its mounts
-	goes   []tree.Context // its links, mounts and exports, and its context in a tenant
-	shared []tree.Context // exports that other links have too
-	links  []string
-	meters []adoption // if its history is kept
+	peer     model.NodeID   // zero if nobody has joined
+	points   []model.Path   // of its mounts
+	toRemove []tree.Context // to remove: its links, mounts and exports, and its context in a tenant
+	shared   []tree.Context // exports that other links have too
+	links    []string
+	meters   []adoption // if its history is kept
 }
 
 // Retire removes a site that this node mounts.
@@ -43,7 +43,7 @@ func (s *Service) Retire(ctx context.Context, q *apiv1.RetireRequest) (*apiv1.Re
 	who := auth.CallerOf(ctx).Principal
 	found, err := s.findSite(ctx, who, path)
 	if err != nil {
-		return nil, s.refused(ctx, opRetire, path, err)
+		return nil, s.auditIfDenied(ctx, opRetire, path, err)
 	}
 
 	late := false
@@ -79,14 +79,14 @@ func (s *Service) findSite(ctx context.Context, who access.Principal, path model
 	mounts := controller.DirectlyBelow(s.cfg.Tree, controller.MountsPath)
 	at := slices.IndexFunc(mounts, func(m tree.Context) bool { return m.SettingNamed(controller.SettingPath).Text() == path.String() })
 	if at < 0 {
-		return s.remainsAt(ctx, who, path)
+		return s.formerSiteAt(ctx, who, path)
 	}
 	if path.Parent() == isolation.Workers {
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "it is a worker, whose tenants would be lost", Remedy: "delete its tenants, then remove its mount and its link"}
 	}
 
 	found := s.siteOf(mounts[at].SettingNamed(controller.SettingLink).Text(), mounts)
-	for _, c := range slices.Concat(found.goes, found.shared) {
+	for _, c := range slices.Concat(found.toRemove, found.shared) {
 		if administers(c.Path, c.Schema.Kind) != nil {
 			return nil, model.Errorf(model.KindDenied, "denied by %s: retiring a site needs administer on its links, mounts and exports", s.cfg.Name)
 		}
@@ -94,8 +94,8 @@ func (s *Service) findSite(ctx context.Context, who access.Principal, path model
 	return found, nil
 }
 
-// remainsAt returns a site that is gone, if this node still has a copy of its history.
-func (s *Service) remainsAt(ctx context.Context, who access.Principal, path model.Path) (*site, error) {
+// formerSiteAt returns a site that is no longer mounted, if this node still has a copy of its history.
+func (s *Service) formerSiteAt(ctx context.Context, who access.Principal, path model.Path) (*site, error) {
 	inUse := false
 	s.cfg.Tree.Walk(path, nil, func(*tree.Context) bool {
 		inUse = true
@@ -131,7 +131,7 @@ func (s *Service) siteOf(name string, mounts []tree.Context) *site {
 	for _, link := range controller.DirectlyBelow(s.cfg.Tree, controller.LinksPath) {
 		samePeer := !found.peer.IsZero() && link.SettingNamed(links.SettingPeer).Text() == found.peer.String()
 		if link.Path.Base() == name || samePeer {
-			found.goes, found.links = append(found.goes, link), append(found.links, link.Path.Base())
+			found.toRemove, found.links = append(found.toRemove, link), append(found.links, link.Path.Base())
 		}
 	}
 
@@ -140,10 +140,10 @@ func (s *Service) siteOf(name string, mounts []tree.Context) *site {
 			continue
 		}
 		point, _ := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text()) // the mount's controller has checked it
-		found.goes, found.points = append(found.goes, mount), append(found.points, point)
+		found.toRemove, found.points = append(found.toRemove, mount), append(found.points, point)
 		if probe, is := isolation.ProbeOfMount(s.cfg.Tree, &mount); is {
 			if c, there := s.cfg.Tree.Lookup(probe.Context()); there {
-				found.goes = append(found.goes, c)
+				found.toRemove = append(found.toRemove, c)
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func (s *Service) siteOf(name string, mounts []tree.Context) *site {
 		switch others := found.otherLinks(&export); {
 		case len(others) == len(all):
 		case len(others) == 0:
-			found.goes = append(found.goes, export)
+			found.toRemove = append(found.toRemove, export)
 		default:
 			found.shared = append(found.shared, export)
 		}
@@ -174,8 +174,8 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 		what = "deleting its history"
 	}
 	changes := audit.AuditChanges(auditRow(ctx, opRetire, path, what, audit.OutcomeDone))
-	for i := range found.goes {
-		c := &found.goes[i]
+	for i := range found.toRemove {
+		c := &found.toRemove[i]
 		if c.Schema.Kind == controller.KindLink {
 			if err := s.cfg.Links.MayForget(c); err != nil {
 				return err
@@ -191,7 +191,7 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 		changes = append(changes, store.Set{Target: store.ByID(export.ID), Settings: []store.Setting{others}, Expected: export.Version})
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishTimeout)
 	defer cancel()
 	s.cfg.Links.Settle(ctx) // it may just have been moved
 	if err := s.cfg.History.Remember(ctx); err != nil {

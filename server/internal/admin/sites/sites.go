@@ -1,5 +1,6 @@
-// Package sites retires a site, moves one below a region, and hands a device over to another node. These
-// touch links, settings and history at once, so it sits above those modules. It holds no state but unfinished moves.
+// Package sites retires a site, moves one below a region, and hands a device over to another node.
+// These touch links, settings and history at once, so it sits above those modules. It holds no state
+// but unfinished moves.
 package sites
 
 import (
@@ -27,8 +28,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// finishWithin bounds the steps of a change that has begun. They go on if the caller disconnects.
-const finishWithin = 5 * time.Minute
+// finishTimeout bounds the steps of a change that has begun. They go on if the caller disconnects.
+const finishTimeout = 5 * time.Minute
 
 // Config holds the module's dependencies.
 type Config struct {
@@ -49,9 +50,9 @@ type Config struct {
 
 // Service is the module.
 type Service struct {
-	cfg     Config
-	handing sync.Map // the IDs of the devices that are being handed over
-	moves   siteMoves
+	cfg         Config
+	handingOver sync.Map // the IDs of the devices that are being handed over
+	moves       siteMoves
 }
 
 var _ apiv1connect.SiteServiceHandler = (*Service)(nil)
@@ -94,8 +95,8 @@ func auditRow(ctx context.Context, operation string, path model.Path, what, outc
 	}
 }
 
-// refused audits a request that was denied, and returns its error.
-func (s *Service) refused(ctx context.Context, operation string, path model.Path, err error) error {
+// auditIfDenied audits a request that was denied, and returns its error.
+func (s *Service) auditIfDenied(ctx context.Context, operation string, path model.Path, err error) error {
 	if kind := model.KindOf(err); kind == model.KindDenied || kind == model.KindNotFound {
 		s.cfg.Audit.Refused(ctx, auditRow(ctx, operation, path, "", audit.FailedText(err)))
 	}

@@ -86,7 +86,7 @@ func (s *Service) writeNode(w io.Writer) {
 	}
 }
 
-// writeConfig leaves out the file's text, whose comments may hold anything.
+// writeConfig writes the parsed configuration. It leaves out the file's text, whose comments may hold anything.
 func (s *Service) writeConfig(w io.Writer) {
 	options := *s.Options
 	options.Source = ""
@@ -125,7 +125,7 @@ func (s *Service) writeContexts(w io.Writer, who access.Principal) {
 }
 
 func (s *Service) writeLog(w io.Writer, who access.Principal) {
-	shows, withheld := s.sightOf(who), 0
+	shows, withheld := s.logFilterFor(who), 0
 	failure := s.KeptLog.Read(0, func(e keptlog.Entry) bool {
 		if !shows(&e.Line) {
 			withheld++

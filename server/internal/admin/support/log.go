@@ -104,7 +104,7 @@ func fieldsText(fields [][2]string) string {
 }
 
 func (s *Service) newPage(who access.Principal, given controller.Arguments) (*page, error) {
-	p := &page{level: hclog.LevelFromString(given.Text("level", "trace")), shows: s.sightOf(who)}
+	p := &page{level: hclog.LevelFromString(given.Text("level", "trace")), shows: s.logFilterFor(who)}
 	since, after := given["since"].Duration(), given["after"].Int64()
 	switch wait := given["wait"].Duration(); {
 	case p.level == hclog.NoLevel, p.level == hclog.Off:
@@ -118,7 +118,7 @@ func (s *Service) newPage(who access.Principal, given controller.Arguments) (*pa
 	if since > 0 {
 		p.since = time.Now().Add(-since)
 	}
-	if uint64(after) <= s.KeptLog.Last() { // or it is of another member's log, or of one that was deleted
+	if uint64(after) <= s.KeptLog.Last() { // otherwise the cursor is from another member's log, or a deleted one
 		p.next = uint64(after)
 	}
 	p.table.Columns = []model.Column{{Name: "time", Type: model.TypeTime}}

@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/serving/catalog/inventory"
 )
 
-// maxChecks network tests run at a time.
+// maxChecks is how many network tests may run at a time.
 const maxChecks = 4
 
 var checkNetworkFunction = model.Function{

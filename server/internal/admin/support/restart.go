@@ -38,7 +38,7 @@ func (s *Service) awaitRestart(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case <-s.restartDue:
-		if backoff.Sleep(ctx, time.Second) { // for the answer to the call
+		if backoff.Sleep(ctx, time.Second) { // leave time to send the response to the call
 			s.AnnounceRestart()
 			s.Host.Restart()
 		}

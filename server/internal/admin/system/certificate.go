@@ -10,8 +10,8 @@ var certificateVariable = model.Variable{
 	Description: "When the node's root CA expires, or the API certificate loaded from files if that expires earlier.",
 }
 
-// certificateExpiry leaves out the leaf certificates that the node signs: they are short-lived and
-// renew themselves.
+// certificateExpiry returns the value of certificateVariable. It ignores the leaf certificates that the
+// node signs: they are short-lived and are renewed automatically.
 func (n *System) certificateExpiry() model.Value {
 	expiry := n.Authority.Root().NotAfter
 	if certifier := n.API.Certifier.Load(); certifier != nil {

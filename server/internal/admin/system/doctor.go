@@ -19,6 +19,7 @@ import (
 	"banyan/tree"
 )
 
+// FunctionDoctor is the function of /system that runs the health checks.
 const FunctionDoctor = "doctor"
 
 var doctorFunctions = []model.Function{{
@@ -31,14 +32,15 @@ var doctorFunctions = []model.Function{{
 }}
 
 const (
-	// quickCheckWithin bounds the integrity check, which is slow on a large database.
-	quickCheckWithin = 8 * time.Second
-	// reachWithin bounds a connection to the node's own listeners.
-	reachWithin = 2 * time.Second
+	// quickCheckTimeout bounds the integrity check, which is slow on a large database.
+	quickCheckTimeout = 8 * time.Second
+	// dialTimeout bounds a connection to the node's own listeners.
+	dialTimeout = 2 * time.Second
 	rootRemedy  = "call `banyan identity rotate`; the node rotates automatically while a linked node confirms its clock"
-	ownDue      = 14 * 24 * time.Hour
-	// mostNamed is how many links or devices are listed for each state.
-	mostNamed = 5
+	// fileCertificateWarning is how long before its expiry a certificate from files causes a warning.
+	fileCertificateWarning = 14 * 24 * time.Hour
+	// maxNamed is how many links or devices are listed for each state.
+	maxNamed = 5
 )
 
 // doctor implements the function doctor of /system.
@@ -65,9 +67,9 @@ func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Find
 	found = append(found, doctor.Files(nodeFiles(n.Dir), os.Geteuid())...)
 	found = append(found, doctor.Clock(now)...)
 	found = append(found, n.jumps.Findings(now)...)
-	found = append(found, n.behindFound()...)
-	found = append(found, n.versions()...)
-	stored := append([]doctor.Finding{n.database(ctx)}, n.LogsFound()...)
+	found = append(found, n.checkClockBehind()...)
+	found = append(found, n.checkVersions()...)
+	stored := append([]doctor.Finding{n.checkDatabase(ctx)}, n.LogsFound()...)
 	if n.Cluster != nil {
 		repairedByCluster(stored, "check the leader's disk, and run `banyan cluster transfer`: a damaged follower is rebuilt from the others")
 	}
@@ -78,14 +80,14 @@ func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Find
 	if len(controller.OwnWhere(n.Tree, func(c *tree.Context) bool { return c.Schema.Kind == "ping" })) > 0 {
 		found = append(found, doctor.Ping())
 	}
-	found = append(found, n.rootFound(now))
-	found = append(found, n.apiCertificates(now)...)
-	found = append(found, n.reachable(ctx, "API", n.Doors.Address(config.DoorAPI)), n.reachable(ctx, "links", n.Doors.Address(config.DoorLinks)))
-	found = append(found, n.backedUp(now)...)
-	found = append(found, n.serviceFound()...)
+	found = append(found, n.checkRoot(now))
+	found = append(found, n.checkAPICertificate(now)...)
+	found = append(found, n.checkListener(ctx, "API", n.Doors.Address(config.DoorAPI)), n.checkListener(ctx, "links", n.Doors.Address(config.DoorLinks)))
+	found = append(found, n.checkBackups(now)...)
+	found = append(found, n.checkService()...)
 	found = append(found, n.SentFound(by)...)
-	found = append(found, n.linksFound(by)...)
-	found = append(found, n.devicesFound(by)...)
+	found = append(found, n.checkLinks(by)...)
+	found = append(found, n.checkDevices(by)...)
 	for _, m := range n.modules {
 		if m.Checks != nil {
 			found = append(found, m.Checks(ctx, by)...)
@@ -104,8 +106,8 @@ func repairedByCluster(found []doctor.Finding, hint string) {
 	}
 }
 
-// rootFound checks the node's root CA.
-func (n *System) rootFound(now time.Time) doctor.Finding {
+// checkRoot checks the node's root CA.
+func (n *System) checkRoot(now time.Time) doctor.Finding {
 	if n.Authority.IsProvisional() {
 		return doctor.Found("root", doctor.Failed, "check the clock; run `banyan invite --again LINK` at each other node, and `banyan join TOKEN` here",
 			"it has expired, or the clock is wrong: other nodes reject this one")
@@ -123,7 +125,7 @@ func nodeFiles(dir string) []doctor.File {
 	return append(files, doctor.File{Path: filepath.Join(dir, pki.APIFile), Most: 0o600})
 }
 
-func (n *System) versions() []doctor.Finding {
+func (n *System) checkVersions() []doctor.Finding {
 	version := n.Version
 	if version == "" {
 		version = "an unknown version"
@@ -135,26 +137,26 @@ func (n *System) versions() []doctor.Finding {
 	return []doctor.Finding{doctor.Good("versions", "banyan %s, SQLite %s, database layout %d", version, sqlite, n.Store.Layout())}
 }
 
-func (n *System) database(ctx context.Context) doctor.Finding {
-	ctx, cancel := context.WithTimeout(ctx, quickCheckWithin)
+func (n *System) checkDatabase(ctx context.Context) doctor.Finding {
+	ctx, cancel := context.WithTimeout(ctx, quickCheckTimeout)
 	defer cancel()
 	began := time.Now()
 	err := n.Store.QuickCheck(ctx)
-	return databaseFound(ctx, err, time.Since(began))
+	return databaseFinding(ctx, err, time.Since(began))
 }
 
-func databaseFound(ctx context.Context, err error, took time.Duration) doctor.Finding {
+func databaseFinding(ctx context.Context, err error, took time.Duration) doctor.Finding {
 	switch {
 	case ctx.Err() != nil:
-		return doctor.Found("database", doctor.Unknown, "stop the node and use `banyan doctor --dir`", "the check did not finish within %s", quickCheckWithin)
+		return doctor.Found("database", doctor.Unknown, "stop the node and use `banyan doctor --dir`", "the check did not finish within %s", quickCheckTimeout)
 	case err != nil:
 		return doctor.Found("database", doctor.Failed, "stop the node and restore the newest backup", "%v", err)
 	}
 	return doctor.Good("database", "its structure is intact (read in %s)", took.Round(time.Millisecond))
 }
 
-// apiCertificates checks the certificate that API clients get.
-func (n *System) apiCertificates(now time.Time) []doctor.Finding {
+// checkAPICertificate checks the certificate that API clients get.
+func (n *System) checkAPICertificate(now time.Time) []doctor.Finding {
 	held := n.API.Certifier.Load()
 	if held == nil {
 		return []doctor.Finding{doctor.Found("API certificate", doctor.Unknown, "", "the API is not serving yet")}
@@ -171,16 +173,16 @@ func (n *System) apiCertificates(now time.Time) []doctor.Finding {
 	due := leaf.NotAfter.Sub(leaf.NotBefore) / 4
 	if n.Options.API.Certificate != "" {
 		remedy = "renew " + n.Options.API.Certificate + "; the node reloads it automatically"
-		due = ownDue
+		due = fileCertificateWarning
 	}
 	return []doctor.Finding{doctor.Certificate("API certificate", leaf, now, due, remedy), doctor.Names(leaf, controller.APIHosts(n.Tree))}
 }
 
-// reachable connects to one of the node's own listeners.
-func (n *System) reachable(ctx context.Context, what, address string) doctor.Finding {
-	ctx, cancel := context.WithTimeout(ctx, reachWithin)
+// checkListener connects to one of the node's own listeners.
+func (n *System) checkListener(ctx context.Context, what, address string) doctor.Finding {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	target := here(address)
+	target := localAddress(address)
 	dial := n.Options.Dial
 	if dial == nil {
 		dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -195,8 +197,8 @@ func (n *System) reachable(ctx context.Context, what, address string) doctor.Fin
 	return doctor.Good("port of "+what, "it listens on %s", address)
 }
 
-// here returns the address at which this machine reaches one of its own listeners.
-func here(address string) string {
+// localAddress returns the address at which this machine reaches one of its own listeners.
+func localAddress(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	anyInterface := host == "" || net.ParseIP(host).IsUnspecified()
 	if err == nil && anyInterface {

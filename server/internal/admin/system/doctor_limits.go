@@ -9,7 +9,7 @@ import (
 func (n *System) CeilingsFound() []doctor.Finding {
 	contexts, _ := n.Tree.Count()
 	var found []doctor.Finding
-	for _, of := range []struct {
+	for _, resource := range []struct {
 		what       string
 		have, most int
 	}{
@@ -17,10 +17,10 @@ func (n *System) CeilingsFound() []doctor.Finding {
 		{"connections", n.Doors[config.DoorAPI].Stats().Inside, n.Options.Ceilings.Connections},
 	} {
 		switch {
-		case of.have >= of.most:
-			found = append(found, doctor.Found("limits", doctor.Failed, "raise limits: "+of.what+" in the configuration file and restart the node", "the limit of %d %s is reached", of.have, of.what))
-		case of.have > of.most/10*9:
-			found = append(found, doctor.Found("limits", doctor.Warning, "raise limits: "+of.what+" in the configuration file before the limit is reached", "%d of %d %s are in use", of.have, of.most, of.what))
+		case resource.have >= resource.most:
+			found = append(found, doctor.Found("limits", doctor.Failed, "raise limits: "+resource.what+" in the configuration file and restart the node", "the limit of %d %s is reached", resource.have, resource.what))
+		case resource.have > resource.most/10*9:
+			found = append(found, doctor.Found("limits", doctor.Warning, "raise limits: "+resource.what+" in the configuration file before the limit is reached", "%d of %d %s are in use", resource.have, resource.most, resource.what))
 		}
 	}
 	if len(found) == 0 {

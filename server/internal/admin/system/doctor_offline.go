@@ -26,7 +26,7 @@ func Examine(ctx context.Context, f config.File) []doctor.Finding {
 	found = append(found, doctor.Files(nodeFiles(f.Data), owner)...)
 	found = append(found, doctor.Clock(time.Now())...)
 	examined, err := store.Examine(ctx, f.Data)
-	found = append(found, layoutFound(&examined))
+	found = append(found, layoutFinding(&examined))
 	found = append(found, offlineDatabase(ctx, err))
 	if failover.IsMember(f.Data) {
 		repairedByCluster(found[len(found)-1:], "check the disk, and start the member: it is rebuilt from the others if they have a leader")
@@ -59,14 +59,14 @@ func wrongKey(ctx context.Context, dir string) []doctor.Finding {
 }
 
 func offlineDatabase(ctx context.Context, err error) doctor.Finding {
-	f := databaseFound(ctx, err, 0)
+	f := databaseFinding(ctx, err, 0)
 	if f.State == doctor.OK {
 		f.Detail = "its structure is intact"
 	}
 	return f
 }
 
-func layoutFound(e *store.Examined) doctor.Finding {
+func layoutFinding(e *store.Examined) doctor.Finding {
 	sqlite, err := store.SQLiteVersion()
 	switch {
 	case err != nil:
@@ -94,7 +94,7 @@ func listenable(what, setting, address, running string) doctor.Finding {
 	case running != "":
 		return doctor.Good(check, "%s is in use, and the process %s runs the node", address, running)
 	}
-	var told *model.Error
-	_ = errors.As(config.CannotListen(what, setting, address, err), &told)
-	return doctor.Found(check, doctor.Failed, told.Remedy, "%s", told.Detail)
+	var refusal *model.Error
+	_ = errors.As(config.CannotListen(what, setting, address, err), &refusal)
+	return doctor.Found(check, doctor.Failed, refusal.Remedy, "%s", refusal.Detail)
 }

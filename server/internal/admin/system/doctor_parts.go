@@ -20,16 +20,16 @@ import (
 	"banyan/tree"
 )
 
-// backedUp checks the backups and the recovery key that encrypts them, from the variables of
+// checkBackups checks the backups and the recovery key that encrypts them, from the variables of
 // /system.
-func (n *System) backedUp(now time.Time) []doctor.Finding {
+func (n *System) checkBackups(now time.Time) []doctor.Finding {
 	c, there := n.Tree.Lookup(controller.SystemPath)
 	if !there {
 		return nil
 	}
-	const drawKey = "generate a recovery key with `banyan recovery renew` and store it away from the node"
+	const generateKeyHint = "generate a recovery key with `banyan recovery renew` and store it away from the node"
 	if n.Variable(controller.SystemPath, backups.VariableRecipient).Text() == "" {
-		return []doctor.Finding{doctor.Found("backup", doctor.Warning, drawKey, "there is no recovery key, so no backup can be made")}
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, generateKeyHint, "there is no recovery key, so no backup can be made")}
 	}
 	if c.SettingNamed(backups.SettingBackupDir).Text() == "" {
 		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "set /system:backup_dir, preferably on another disk, or have a consumer store backups", "this node keeps no backups of itself")}
@@ -68,11 +68,11 @@ func (n *System) SentFound(by access.Principal) []doctor.Finding {
 		if !n.Router.Sees(by, &c) {
 			name, problem = "a node that you may not see", "check the log"
 		}
-		badness, kept := doctor.Failed, "no backup of this node"
+		severity, kept := doctor.Failed, "no backup of this node"
 		if at := n.Variable(c.Path, offsite.VariableSentBackup).Time(); at != 0 {
-			badness, kept = doctor.Warning, "only the backup of "+at.String()
+			severity, kept = doctor.Warning, "only the backup of "+at.String()
 		}
-		found = append(found, doctor.Found("backup", badness, "fix the cause; the backup is retried automatically", "%s keeps %s: %s", name, kept, problem))
+		found = append(found, doctor.Found("backup", severity, "fix the cause; the backup is retried automatically", "%s keeps %s: %s", name, kept, problem))
 	}
 	return found
 }
@@ -103,8 +103,8 @@ func (n *System) LogsFound() []doctor.Finding {
 	return found
 }
 
-// behindFound reports a clock that is behind a time which the node has already reached.
-func (n *System) behindFound() []doctor.Finding {
+// checkClockBehind reports a clock that is behind a time which the node has already reached.
+func (n *System) checkClockBehind() []doctor.Finding {
 	reached := n.Reached()
 	lead := reached.Sub(n.Now())
 	if lead <= store.ClockStep {
@@ -115,8 +115,8 @@ func (n *System) behindFound() []doctor.Finding {
 		lead.Round(time.Second), reached.UTC().Format(time.RFC3339))}
 }
 
-// linksFound reports the links that are not up, and the peers whose clock is skewed.
-func (n *System) linksFound(by access.Principal) []doctor.Finding {
+// checkLinks reports the links that are not up, and the peers whose clock is skewed.
+func (n *System) checkLinks(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
 	up, all, waiting := 0, 0, 0
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
@@ -142,15 +142,15 @@ func (n *System) linksFound(by access.Principal) []doctor.Finding {
 		case "revoked", "invited":
 		default:
 			all++
-			badness := doctor.Warning
+			severity := doctor.Warning
 			if state == string(peering.StateRefused) {
-				badness = doctor.Failed
+				severity = doctor.Failed
 			}
 			detail := n.Variable(c.Path, controller.VariableDetail).Text()
 			if !n.Router.Sees(by, &c) {
 				detail = ""
 			}
-			found = append(found, doctor.Found("links", badness, "run `banyan links` on both nodes", "%s is %s since %s", name, state,
+			found = append(found, doctor.Found("links", severity, "run `banyan links` on both nodes", "%s is %s since %s", name, state,
 				strings.TrimSuffix(fmt.Sprint(n.Variable(c.Path, links.VariableSince).Time(), ": ", detail), ": ")))
 		}
 	}
@@ -163,8 +163,8 @@ func (n *System) linksFound(by access.Principal) []doctor.Finding {
 	return found
 }
 
-// devicesFound reports the devices that are not working.
-func (n *System) devicesFound(by access.Principal) []doctor.Finding {
+// checkDevices reports the devices that are not working.
+func (n *System) checkDevices(by access.Principal) []doctor.Finding {
 	named := map[string][]string{}
 	counts := map[string]int{}
 	contexts, _ := n.Tree.Snapshot(controller.DevicesPath) // a copy, because the tree must not be read during a walk
@@ -179,7 +179,7 @@ func (n *System) devicesFound(by access.Principal) []doctor.Finding {
 			state = devices.StateStarting
 		}
 		counts[state]++
-		if len(named[state]) < mostNamed && n.Router.Sees(by, c) {
+		if len(named[state]) < maxNamed && n.Router.Sees(by, c) {
 			named[state] = append(named[state], c.Path.String())
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"banyan/server/internal/federation/backups"
 )
 
-// serviceFound reports what the node's systemd service will lose or refuse at its next restart.
-func (n *System) serviceFound() (found []doctor.Finding) {
+// checkService reports what the node's systemd service will lose or refuse at its next restart.
+func (n *System) checkService() (found []doctor.Finding) {
 	for _, path := range sandbox.RequiredPaths() {
 		found = append(found, doctor.Found("service", doctor.Warning, "in its drop-in, put a minus before the path in ReadWritePaths",
 			"the service does not start while %s is missing", path))

@@ -32,18 +32,18 @@ func (n *System) SystemCalls() map[string]controller.SystemCall {
 	return calls
 }
 
-// systemShows lists the functions that are read-only.
-var systemShows = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
+// readOnlyFunctions lists the functions of /system that change nothing.
+var readOnlyFunctions = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
 	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true, backups.FunctionPlan: true, tunnels.FunctionList: true, tunnels.FunctionRecords: true}
 
 func unaudited() map[string]bool {
-	all := maps.Clone(systemShows)
+	all := maps.Clone(readOnlyFunctions)
 	maps.Copy(all, upgrades.Unaudited)
 	return all
 }
 
 // Call runs a function of /system.
-func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+func (c *nodeController) Call(ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	run, known := c.calls[function]
 	if !known {
 		return nil, model.Errorf(model.KindUnsupported, "the node has no function %s", function)
@@ -51,8 +51,8 @@ func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, argu
 	return run(ctx, by, controller.ArgumentsOf(arguments))
 }
 
-// nodes is the controller of the node's own context.
-type nodes struct {
+// nodeController is the controller of the node's own context.
+type nodeController struct {
 	controller.Passive
 	calls   map[string]controller.SystemCall
 	backups *backups.Backups
@@ -60,15 +60,15 @@ type nodes struct {
 }
 
 // Screen checks a call of any node's /system, at each node on its way.
-func (c *nodes) Screen(who access.Principal, _ *tree.Context, function string, _ []model.Argument) error {
+func (c *nodeController) Screen(who access.Principal, _ *tree.Context, function string, _ []model.Argument) error {
 	return upgrades.Screen(c.decider(), who, function)
 }
 
 // Unaudited reports whether a call is forwarded without a row in the audit log.
-func (*nodes) Unaudited(function string) bool { return upgrades.Unaudited[function] }
+func (*nodeController) Unaudited(function string) bool { return upgrades.Unaudited[function] }
 
 // Check validates changes to the settings of /system.
-func (c *nodes) Check(_ context.Context, p *controller.Proposal) error {
+func (c *nodeController) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpSet {
 		if err := audit.CheckAudit(p); err != nil {
 			return err

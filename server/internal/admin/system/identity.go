@@ -42,8 +42,8 @@ var identityFunctions = []model.Function{{
 	},
 }}
 
-// rootCheck is the longest interval between checks whether the root CA is due for rotation.
-const rootCheck = time.Minute
+// rootCheckInterval is the longest interval between checks whether the root CA is due for rotation.
+const rootCheckInterval = time.Minute
 
 // IdentityKept is the evidence that the node's clock is right. The node rotates its root CA
 // automatically only if a peer's clock agreed with its own, and the clock has not been set since.
@@ -53,13 +53,13 @@ type IdentityKept struct {
 	AgreedRun time.Time // the same moment by the monotonic clock
 }
 
-// keepRoot rotates the root CA when it is due, until ctx ends.
-func (n *System) keepRoot(ctx context.Context) error {
-	var kept IdentityKept
-	ticker := time.NewTicker(max(100*time.Millisecond, min(rootCheck, n.Options.Certificates.Root/20)))
+// rotateRootWhenDue rotates the root CA when it is due, until ctx ends.
+func (n *System) rotateRootWhenDue(ctx context.Context) error {
+	var evidence IdentityKept
+	ticker := time.NewTicker(max(100*time.Millisecond, min(rootCheckInterval, n.Options.Certificates.Root/20)))
 	defer ticker.Stop()
 	for {
-		if err := n.LookAtRoot(ctx, &kept); err != nil {
+		if err := n.LookAtRoot(ctx, &evidence); err != nil {
 			n.Log.Error("the node's root CA was not rotated", "valid_until", n.Authority.Root().NotAfter, "error", err)
 		}
 		select {
@@ -70,28 +70,30 @@ func (n *System) keepRoot(ctx context.Context) error {
 	}
 }
 
-func (n *System) LookAtRoot(ctx context.Context, kept *IdentityKept) error {
+// LookAtRoot rotates the root CA if it is due and the clock can be trusted: either the node has no peers,
+// or a peer has confirmed its clock. Failing that, it replaces an expired root CA by a provisional one.
+func (n *System) LookAtRoot(ctx context.Context, evidence *IdentityKept) error {
 	now := n.Now()
 	linked, agree := n.Peers.ClocksAgree()
 	if agree {
-		kept.Agreed, kept.AgreedRun = now, time.Now()
+		evidence.Agreed, evidence.AgreedRun = now, time.Now()
 	}
 	switch {
 	case now.Before(n.Authority.DueAt(n.Options.Certificates.Root)) || n.Authority.IsProvisional():
 		return nil
-	case !linked || kept.holds(now):
+	case !linked || evidence.isClockConfirmed(now):
 		return n.SucceedRoot(ctx, "banyan", "the node itself, since it was due")
 	case now.After(n.Authority.Root().NotAfter):
 		if err := RescueRoot(n.Authority, n.Options, now); err != nil {
 			return err
 		}
-		return n.showCertificates()
+		return n.renewCertificates()
 	}
 	return nil
 }
 
-// holds reports whether the clock has not been set since a peer's agreed with it.
-func (k *IdentityKept) holds(now time.Time) bool {
+// isClockConfirmed reports whether the clock has not been set since a peer's agreed with it.
+func (k *IdentityKept) isClockConfirmed(now time.Time) bool {
 	return !k.Agreed.IsZero() && (now.Sub(k.Agreed)-time.Since(k.AgreedRun)).Abs() < links.ClockTolerance
 }
 
@@ -132,8 +134,8 @@ func (n *System) SucceedRoot(ctx context.Context, who, why string) error {
 	return n.Peers.Renewed()
 }
 
-// showCertificates issues new API and link certificates from the current root.
-func (n *System) showCertificates() error {
+// renewCertificates issues new API and link certificates from the current root.
+func (n *System) renewCertificates() error {
 	if api := n.API.OwnLeaf(); api != nil {
 		if err := api.Renew(); err != nil {
 			return err

@@ -39,9 +39,9 @@ func (n *System) observeSettings(changed []tree.Context, _ []tree.Tombstone) {
 // setLog applies the logging settings. A logger that an embedding program supplied is left as it
 // is.
 func (n *System) setLog() {
-	log, changes := n.Log.(*logging.Log)
+	log, adjustable := n.Log.(*logging.Log)
 	c, there := n.Tree.Lookup(controller.SystemPath)
-	if !changes || !there {
+	if !adjustable || !there {
 		return
 	}
 	levels, format := log.Beginning()

@@ -30,9 +30,9 @@ var memoryVariables = []model.Variable{
 		Description: "Says that the node was probably killed for lack of memory, for 10 minutes after its next start. Empty otherwise."},
 }
 
-// Memory is low once the node has needed lowPercent of what is allowed for lowFor, which outlasts a
-// login or a query, or at once at urgentPercent. That ends after enoughFor below enoughPercent, or
-// at once if a new limit has brought it there.
+// Memory counts as low once the node has needed lowPercent of what is allowed for the time lowFor,
+// which outlasts a login or a query. At urgentPercent it counts as low at once. It is no longer low
+// after the time enoughFor below enoughPercent, or at once if a new limit has brought it below that.
 const (
 	enoughPercent = 75
 	lowPercent    = 80
@@ -46,12 +46,12 @@ const (
 // MemoryWatch reports that a node is short of memory, or was killed for that. It is safe for
 // concurrent use.
 type MemoryWatch struct {
-	log      hclog.Logger
-	marker   *killMarker // nil in a cluster
-	started  time.Time
-	killed   string        // what the marker said at the start
-	changed  chan struct{} // capacity 1: a text has changed
-	stopping func()
+	log          hclog.Logger
+	marker       *killMarker // nil in a cluster
+	started      time.Time
+	killed       string        // what the marker said at the start
+	changed      chan struct{} // capacity 1: a text has changed
+	stopWatching func()
 
 	mu         sync.Mutex // guards the rest
 	status     memlimit.Status
@@ -75,19 +75,19 @@ func WatchMemory(dir string, log hclog.Logger) *MemoryWatch {
 	}
 
 	w.Observe(memlimit.Current())
-	w.stopping = memlimit.Watch(w.Observe)
+	w.stopWatching = memlimit.Watch(w.Observe)
 	return w
 }
 
-// Close notes that the node has stopped by itself.
+// Close stops watching, and removes the kill marker, since the node has stopped by itself.
 func (w *MemoryWatch) Close() {
-	w.stopping()
+	w.stopWatching()
 	w.marker.close()
 }
 
 // Observe takes a new status.
 func (w *MemoryWatch) Observe(s memlimit.Status) {
-	before, after := w.judge(s)
+	before, after := w.update(s)
 	switch {
 	case s.Percent() >= lowPercent, s.AtLimit():
 		w.marker.set(s)
@@ -109,8 +109,8 @@ func (w *MemoryWatch) Observe(s memlimit.Status) {
 	}
 }
 
-// judge returns what was reported before a status, and what is now.
-func (w *MemoryWatch) judge(s memlimit.Status) (before, after memlimit.Status) {
+// update records a status. It returns the shortage that was reported before, and the one to report now.
+func (w *MemoryWatch) update(s memlimit.Status) (before, after memlimit.Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	before, w.status = w.reported, s

@@ -40,7 +40,8 @@ type killMarker struct {
 	exists, closed bool
 }
 
-// openKillMarker also describes the kill that ended the previous run, if there was one.
+// openKillMarker returns the marker of a directory, and describes the kill that ended the previous run, if
+// there was one.
 func openKillMarker(dir string, log hclog.Logger) (m *killMarker, killed string) {
 	m = &killMarker{file: filepath.Join(dir, killMarkerFile), log: log}
 	text, err := os.ReadFile(m.file)

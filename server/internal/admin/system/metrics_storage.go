@@ -25,7 +25,7 @@ var (
 	metricWritten       = controller.Describe("disk_written_bytes_total", "Bytes that the process has written to disk. Absent if the kernel does not count them.")
 	metricDailyWrites   = controller.Describe("disk_written_daily_bytes", "Bytes written to disk a day, estimated hourly from up to 24 hours. Absent in the first 80 minutes.")
 	metricConnections   = controller.Describe("api_connections", "Number of open API connections.")
-	metricCeilings      = controller.Describe("limit", "Maximum number of contexts, devices or API connections.", "of")
+	metricLimits        = controller.Describe("limit", "Maximum number of contexts, devices or API connections.", "of")
 	metricFileMemory    = controller.Describe("store_memory_bytes", "Memory used by SQLite, mostly for its page cache. It is outside the Go heap, and does not count towards memory_limit_bytes.")
 	metricMemoryLimit   = controller.Describe("memory_limit_bytes", "Soft memory limit of the Go runtime: limits.memory, or what memory_allowed_bytes leaves for Go if that is less.")
 	metricMemoryAllowed = controller.Describe("memory_allowed_bytes", "Memory that the process may use: the lowest of limits.process_memory, its cgroup's limit and physical RAM, less what other processes use of that.")
@@ -35,7 +35,7 @@ var (
 // Describe is as in prometheus.Collector.
 func (m *storageMetrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{metricStore, metricDiskFree, metricDiskSize, metricDiskInodes, metricDiskFull, metricWritten, metricDailyWrites,
-		metricFileMemory, metricMemoryLimit, metricMemoryAllowed, metricMemoryNeeded, metricConnections, metricCeilings} {
+		metricFileMemory, metricMemoryLimit, metricMemoryAllowed, metricMemoryNeeded, metricConnections, metricLimits} {
 		to <- d
 	}
 }
@@ -70,9 +70,9 @@ func (m *storageMetrics) Collect(to chan<- prometheus.Metric) {
 
 	gauge(metricFileMemory, float64(store.Taken()))
 	gauge(metricConnections, float64(m.node.Doors[config.DoorAPI].Stats().Inside))
-	most := &m.node.Options.Ceilings
-	for of, limit := range map[string]int{"contexts": most.Contexts, "devices": most.Devices, "connections": most.Connections} {
-		gauge(metricCeilings, float64(limit), of)
+	limits := &m.node.Options.Ceilings
+	for resource, limit := range map[string]int{"contexts": limits.Contexts, "devices": limits.Devices, "connections": limits.Connections} {
+		gauge(metricLimits, float64(limit), resource)
 	}
 	if limit := debug.SetMemoryLimit(-1); limit < 1<<62 {
 		gauge(metricMemoryLimit, float64(limit))

@@ -92,9 +92,9 @@ func (n *System) Module() controller.Module {
 	liveHeap := collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^/gc/heap/live:bytes$")}
 	return controller.Module{
 		Name:    "system",
-		Kinds:   []controller.Declaration{{Schema: NodeSchema, Kind: controller.Kind{Controller: &nodes{backups: n.Backups, calls: n.SystemCalls(), decider: n.Router.Decider}, Fixed: true, Shows: unaudited(), Implied: query.Implied}}},
+		Kinds:   []controller.Declaration{{Schema: NodeSchema, Kind: controller.Kind{Controller: &nodeController{backups: n.Backups, calls: n.SystemCalls(), decider: n.Router.Decider}, Fixed: true, Shows: unaudited(), Implied: query.Implied}}},
 		Observe: n.observeSettings,
-		Tasks:   []controller.Task{{Name: "system", Run: n.measureSelf}, {Name: "root", Run: n.keepRoot}},
+		Tasks:   []controller.Task{{Name: "system", Run: n.measureSelf}, {Name: "root", Run: n.rotateRootWhenDue}},
 		Metrics: []prometheus.Collector{
 			collectors.NewGoCollector(collectors.WithGoCollectorRuntimeMetrics(liveHeap)),
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &nodeMetrics{n}, &storageMetrics{n},

@@ -27,6 +27,7 @@ import (
 	"banyan/tree"
 )
 
+// NodeSchema is the schema of /system.
 var NodeSchema = model.Schema{
 	Kind: controller.KindNode, Description: "The node itself.",
 	Form: form,
@@ -80,12 +81,12 @@ const (
 	variableAuditHead
 )
 
-// systemEvery is how often the variables of /system are published.
-const systemEvery = 5 * time.Second
+// publishInterval is how often the variables of /system are published.
+const publishInterval = 5 * time.Second
 
 // measureSelf publishes the variables of /system until ctx ends.
 func (n *System) measureSelf(ctx context.Context) error {
-	ticker := time.NewTicker(systemEvery)
+	ticker := time.NewTicker(publishInterval)
 	defer ticker.Stop()
 	for {
 		n.jumps.Look(n.Now(), time.Now())
@@ -102,6 +103,7 @@ func (n *System) measureSelf(ctx context.Context) error {
 	}
 }
 
+// PublishSelf measures and publishes the variables of /system, which is c.
 func (n *System) PublishSelf(c *tree.Context) {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)

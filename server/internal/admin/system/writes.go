@@ -68,7 +68,8 @@ func (m *writeMeter) observe(now time.Time, total int64) (written, perDay model.
 	return model.Int64(total), model.Int64(int64(float64(last.total-first.total) * hoursPerDay / last.at.Sub(first.at).Hours()))
 }
 
-// diskWrites uses the monotonic clock, since a box without a battery sets its time after the start.
+// diskWrites returns the bytes written so far and per day. It uses the monotonic clock, since a machine
+// without a clock battery sets its time after the start.
 func (n *System) diskWrites() (written, perDay model.Value) {
 	return n.writes.observe(time.Now(), bytesWritten(n.Dir))
 }

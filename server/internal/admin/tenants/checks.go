@@ -13,8 +13,9 @@ import (
 )
 
 // missingChecks returns the changes that give a tenant the contexts that its checks and blind limits need,
-// where their paths are free. An older release can load them, as it does those of the node. They have no
-// labels, or a settings file would list them, and could not create the tenant on another node.
+// where their paths are free. An older release can load these contexts, as it loads the node's own. They
+// have no labels. With labels, an exported settings file would list them, and that file could then not
+// create the tenant on another node.
 func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store.Change) {
 	add := func(at model.Path, kind string, settings []store.Setting) {
 		schema := s.Kinds[kind].Schema
@@ -37,7 +38,8 @@ func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store
 	return changes
 }
 
-// completeChecks creates what an existing tenant lacks of them. Checks that are new to it notify nobody.
+// completeChecks creates the contexts for checks that an existing tenant lacks. Checks that are new to it
+// notify nobody.
 func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
 	if homeOf(tenant) != tenant.Path {
 		return
@@ -47,18 +49,18 @@ func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
 	}
 }
 
-// restoreChecks gives their definition to the tenants that have removed it or freed its path. It
-// leaves a new tenant to furnish.
+// restoreChecks recreates the alert definition for checks in the tenants that have removed it or freed its
+// path. New tenants are left to provision.
 func (s *Service) restoreChecks(ctx context.Context) {
-	s.each(func(tenant *tree.Context, _ *account) {
+	s.eachTenant(func(tenant *tree.Context, _ *account) {
 		if _, there := checks.Of(s.Tree, tenant.Path); there {
 			s.completeChecks(ctx, tenant)
 		}
 	})
 }
 
-// forChecks reports whether a context is one of those. They count against no quota, so that a
-// tenant that is at its limit gets them too.
+// forChecks reports whether a context is one that missingChecks creates. Those count against no quota, so
+// that a tenant that is at its limit gets them too.
 func forChecks(c *tree.Context) bool {
 	return c.Schema.Kind == checks.Kind || c.Schema.Kind == alerts.KindDefinition && c.SettingNamed(builtin.Setting).Text() != ""
 }

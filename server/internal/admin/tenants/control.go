@@ -84,7 +84,7 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 	if p.By.Link != "" && !isolation.IsWorker(p.Tree, model.Root) {
 		return &model.Error{Kind: model.KindDenied, Detail: "the node " + t.Name + " is not marked as a worker", Remedy: isolation.MarkRemedy}
 	}
-	if hasAnything(p.Tree, p.Path) || hasMountPoint(p.Tree, p.Path) { // it was not checked as a tenant's
+	if hasAnything(p.Tree, p.Path) || hasMountPoint(p.Tree, p.Path) { // existing contexts were not checked against a tenant's restrictions
 		return model.Errorf(model.KindExists, "there is already something at or below %s", p.Path)
 	}
 	if err := t.chooseWorker(ctx, p); err != nil {
@@ -99,7 +99,7 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 		}
 	}
 	p.Done = func() {
-		if err := t.furnish(context.WithoutCancel(ctx), p.Path, p.By.Link == ""); err != nil {
+		if err := t.provision(context.WithoutCancel(ctx), p.Path, p.By.Link == ""); err != nil {
 			t.Log.Error("a tenant's folders were not created; the next start tries again", "tenant", p.Path, "error", err)
 		}
 	}
@@ -140,9 +140,9 @@ var folders = [][2]string{
 	{"alerts", "Alert definitions"}, {"channels", "Channels"}, {"dashboards", "Dashboards"}, {"devices", "Devices"}, {"reports", "Reports"}, {"routes", "Routes"},
 }
 
-// furnish creates what a new tenant has, where the paths are free. Users are managed on the node
-// where the tenant was created, and not on its worker.
-func (s *Service) furnish(ctx context.Context, path model.Path, withUsers bool) error {
+// provision creates the initial contexts of a new tenant, where the paths are free. Users are managed on
+// the node where the tenant was created, and not on its worker.
+func (s *Service) provision(ctx context.Context, path model.Path, withUsers bool) error {
 	tenant, there := isolation.At(s.Tree, path)
 	if !there {
 		return nil
@@ -188,15 +188,15 @@ func deviceDown(tenant model.Path) (settings []store.Setting) {
 	return settings
 }
 
-// furnishAll completes the tenants whose creation a crash interrupted, and those from a release
+// provisionAll completes the tenants whose creation a crash interrupted, and those from a release
 // without checks.
-func (s *Service) furnishAll(ctx context.Context) error {
-	s.each(func(tenant *tree.Context, _ *account) {
+func (s *Service) provisionAll(ctx context.Context) error {
+	s.eachTenant(func(tenant *tree.Context, _ *account) {
 		if children, _ := s.Tree.Children(tenant.Path, "", 1); len(children) > 0 {
 			s.completeChecks(ctx, tenant)
 			return
 		}
-		if err := s.furnish(ctx, tenant.Path, true); err != nil {
+		if err := s.provision(ctx, tenant.Path, true); err != nil {
 			s.Log.Error("a tenant's folders were not created", "tenant", tenant.Path, "error", err)
 		}
 	})
@@ -230,7 +230,7 @@ func (s *Service) addEvent(ctx context.Context, tenant *tree.Context, given cont
 	return err
 }
 
-// delete removes a tenant with the caller's rights. The worker's part goes first, so that nothing
+// delete removes a tenant with the caller's rights. The worker's part is removed first, so that nothing
 // is removed while the worker is unreachable.
 func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Principal) error {
 	s.placing.Lock()
@@ -264,7 +264,7 @@ func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Pr
 
 // deleteProbes removes the probes of a tenant, here or on its worker.
 func (s *Service) deleteProbes(ctx context.Context, tenant *tree.Context, by access.Principal) error {
-	s.furnishProbes(ctx)                                      // one that the provider has just invited has no context yet
+	s.provisionProbes(ctx)                                    // one that the provider has just invited has no context yet
 	folder, _ := homeOf(tenant).Child(isolation.FolderProbes) // five short segments always fit
 	var probes []model.Path
 	s.Tree.Walk(folder, nil, func(c *tree.Context) bool {

@@ -47,7 +47,7 @@ type Config struct {
 // Service is the module.
 type Service struct {
 	Config
-	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeFurnisher chan struct{}
+	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner chan struct{}
 
 	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
 
@@ -57,22 +57,22 @@ type Service struct {
 	mu       sync.Mutex // guards the rest, and the accounts' fields
 	accounts map[model.Path]*account
 	deleted  map[model.Path]bool      // tenants whose history is still to be deleted
-	admitted map[model.Path]placement // placements whose commits do not show yet
+	admitted map[model.Path]placement // placements whose commits are not in the tree yet
 }
 
-// account is what is known of a tenant beside its settings.
+// account holds the usage and the runtime state of a tenant.
 type account struct {
 	id      model.ContextID
-	problem string // why its worker does not have it as it is set
+	problem string // why its settings could not be applied at its worker
 
-	counted   bool   // usage is up to date, but for what is mounted
+	counted   bool   // usage is up to date, except for mounted contexts
 	mounted   bool   // the tenant has probes, whose contexts change without a commit
 	head      uint64 // the tree's change number when usage was counted
 	usage     usage
 	countedAt time.Time
 	reserved  map[model.Path]reservation
 
-	minute          time.Time
+	minute          time.Time // start of the current minute of the event quota
 	events, refused int64
 
 	storage   model.Value // none until it is measured
@@ -86,7 +86,7 @@ func New(cfg Config) *Service {
 	s := &Service{
 		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{},
 		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
-		wakeRestorer: make(chan struct{}, 1), wakeFurnisher: make(chan struct{}, 1), admitted: map[model.Path]placement{},
+		wakeRestorer: make(chan struct{}, 1), wakeProvisioner: make(chan struct{}, 1), admitted: map[model.Path]placement{},
 	}
 	for _, log := range cfg.Logs.All {
 		log.Admit = s.admitEvents
@@ -104,12 +104,12 @@ func (s *Service) Module() controller.Module {
 			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + isolation.FolderProbes), Confidential: true}},
 		},
 		Observe: s.observe,
-		Start:   s.furnishAll,
+		Start:   s.provisionAll,
 		Tasks: []controller.Task{
 			s.task("tenant usage", time.Second, s.wakePublisher, s.publisher()),
 			s.task("tenant placement", 2*time.Second, s.wakePlacer, s.placeAll),
 			s.task("tenant checks", 10*time.Second, s.wakeRestorer, s.restoreChecks),
-			s.task("tenant probes", 10*time.Second, s.wakeFurnisher, s.furnishProbes),
+			s.task("tenant probes", 10*time.Second, s.wakeProvisioner, s.provisionProbes),
 			s.task("tenant storage", 10*time.Second, s.wakeTrimmer, s.trimAll),
 		},
 	}
@@ -149,7 +149,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 		if gone.Path == checks.Beside(gone.Path, checks.DefinitionPath) {
 			controller.Signal(s.wakeRestorer)
 		}
-		s.touch(gone.Path)
+		s.invalidateUsage(gone.Path)
 	}
 	for i := range changed {
 		c := &changed[i]
@@ -159,12 +159,12 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 			tenants = true
 		}
 		if c.Schema.Kind == controller.KindMount && len(s.accounts) > 0 {
-			controller.Signal(s.wakeFurnisher)
+			controller.Signal(s.wakeProvisioner)
 		}
 		if c.Schema.Kind == isolation.KindProbe {
 			controller.Signal(s.wakePublisher)
 		}
-		s.touch(c.Path)
+		s.invalidateUsage(c.Path)
 	}
 	if tenants {
 		controller.Signal(s.wakePublisher)
@@ -174,8 +174,8 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	}
 }
 
-// touch notes that a context came, changed or went. mu is held.
-func (s *Service) touch(path model.Path) {
+// invalidateUsage notes that a context was created, changed or removed. mu is held.
+func (s *Service) invalidateUsage(path model.Path) {
 	if place, found := isolation.PlaceOf(path); found && s.accounts[place] != nil {
 		s.accounts[place].counted = false
 		delete(s.accounts[place].reserved, path)
@@ -192,8 +192,8 @@ func (s *Service) accountOf(tenant *tree.Context) *account {
 	return a
 }
 
-// each visits the tenants that exist now. mu is not held during a visit.
-func (s *Service) each(visit func(tenant *tree.Context, a *account)) {
+// eachTenant visits the tenants that exist now. mu is not held during a visit.
+func (s *Service) eachTenant(visit func(tenant *tree.Context, a *account)) {
 	s.mu.Lock()
 	accounts := maps.Clone(s.accounts)
 	s.mu.Unlock()

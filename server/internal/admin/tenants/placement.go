@@ -16,8 +16,8 @@ import (
 	"banyan/tree"
 )
 
-// placer is who a worker's audit log names for what the front node does by itself.
-var placer = access.Principal{Chain: access.Chain{Person: access.Person{Name: "tenant-placement"}}}
+// placementPrincipal is the user that a worker's audit log names for the front node's own requests.
+var placementPrincipal = access.Principal{Chain: access.Chain{Person: access.Person{Name: "tenant-placement"}}}
 
 // workerLoads returns the sum of the device quotas on each worker, by name.
 func workerLoads(in controller.View) map[string]int64 {
@@ -83,8 +83,8 @@ func (s *Service) reachable(worker string) bool {
 	return mounted && connected && hasAnything(s.Tree, point)
 }
 
-// unplaced is the refusal for a tenant that its worker does not have, with the cause.
-func (s *Service) unplaced(tenant *tree.Context) error {
+// errNotPlaced returns the error for a tenant that its worker does not have, with the cause.
+func (s *Service) errNotPlaced(tenant *tree.Context) error {
 	const detail = "the tenant is not on its worker yet"
 	worker := tenant.SettingNamed(isolation.SettingWorker).Text()
 	point, _ := isolation.Workers.Child(worker) // it was checked when the tenant was created
@@ -97,8 +97,8 @@ func (s *Service) unplaced(tenant *tree.Context) error {
 	return &model.Error{Kind: model.KindUnavailable, Detail: detail + controller.Because(cause.Sample.Value.Text()), Remedy: "see " + address.String()}
 }
 
-// missing returns the requests that would make the worker's tenant match the front node's.
-func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
+// syncRequests returns the requests that would make the worker's tenant match the front node's.
+func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request) {
 	home := homeOf(tenant)
 	if home == tenant.Path {
 		return nil
@@ -126,9 +126,9 @@ func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
 // restored from an old backup would delete the newer tenants.
 func (s *Service) placeAll(ctx context.Context) {
 	slow := map[string]bool{} // workers that timed out in this round
-	s.each(func(tenant *tree.Context, a *account) {
+	s.eachTenant(func(tenant *tree.Context, a *account) {
 		worker, problem := tenant.SettingNamed(isolation.SettingWorker).Text(), ""
-		if len(s.missing(tenant)) > 0 {
+		if len(s.syncRequests(tenant)) > 0 {
 			if slow[worker] || !s.reachable(worker) || ctx.Err() != nil {
 				return
 			}
@@ -151,15 +151,15 @@ func (s *Service) place(ctx context.Context, path model.Path) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, workerTimeout)
 	defer cancel()
-	for _, q := range s.missing(&tenant) {
+	for _, q := range s.syncRequests(&tenant) {
 		q.Draw()
 		q.OfNode = true
-		if _, err := s.Router.Forward.Forward(ctx, placer, q); err != nil {
+		if _, err := s.Router.Forward.Forward(ctx, placementPrincipal, q); err != nil {
 			return err
 		}
 	}
 	// Until the mirror shows the result, the next round would send the same again.
-	if !s.await(ctx, func() bool { return len(s.missing(&tenant)) == 0 }) {
+	if !s.await(ctx, func() bool { return len(s.syncRequests(&tenant)) == 0 }) {
 		return model.Errorf(model.KindTimeout, "the worker does not show the tenant; it must export its whole tree")
 	}
 	controller.Signal(s.wakePublisher)

@@ -17,7 +17,7 @@ import (
 
 var _ links.Quotas = (*Service)(nil)
 
-// eventQuotaPoll is how often a probe's replication looks whether the quota has room again.
+// eventQuotaPoll is how often a probe's replication checks whether the quota has capacity again.
 const eventQuotaPoll = time.Second
 
 // AdmitMirrored refuses contexts from a probe that would take its tenant over a quota.
@@ -43,7 +43,7 @@ func (s *Service) AdmitMirrored(point model.Path, coming, going []peering.Row) e
 	if len(arriving) == 0 {
 		return nil
 	}
-	if err := s.fit(&tenant, a, arriving, freed); err != nil {
+	if err := s.checkQuota(&tenant, a, arriving, freed); err != nil {
 		return err
 	}
 	a.reserved = arriving
@@ -55,7 +55,7 @@ func (s *Service) countable(point model.Path, rows []peering.Row) map[model.Path
 	found := map[model.Path]reservation{}
 	for i := range rows {
 		row := &rows[i]
-		if path, err := point.Join(row.Path); err == nil && counts(&tree.Context{Schema: row.Schema, Settings: row.Settings}) {
+		if path, err := point.Join(row.Path); err == nil && countsAgainstQuota(&tree.Context{Schema: row.Schema, Settings: row.Settings}) {
 			found[path] = reservation{s.IsDevice(row.Schema.Kind), time.Now().Add(reservedFor)}
 		}
 	}
@@ -82,10 +82,10 @@ func (s *Service) AdmitForwarded(point model.Path, q *router.Request) error {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.fit(&tenant, s.accountOf(&tenant), wanted, freed)
+	return s.checkQuota(&tenant, s.accountOf(&tenant), wanted, freed)
 }
 
-// AwaitEventQuota waits until the tenant's quota of events has room, and returns half of that: the
+// AwaitEventQuota waits until the tenant's event quota has capacity left, and returns half of that: the
 // rest is for the probe's other log, and the tenant's other probes.
 func (s *Service) AwaitEventQuota(ctx context.Context, point model.Path) (uint64, error) {
 	for ; ctx.Err() == nil; backoff.Sleep(ctx, eventQuotaPoll) {
@@ -94,10 +94,10 @@ func (s *Service) AwaitEventQuota(ctx context.Context, point model.Path) (uint64
 			continue // the mount is about to go too
 		}
 		s.mu.Lock()
-		room := tenant.SettingNamed(settingMaxEvents).Int64() - s.accountOf(&tenant).eventsAt(s.Now())
+		capacity := tenant.SettingNamed(settingMaxEvents).Int64() - s.accountOf(&tenant).eventsAt(s.Now())
 		s.mu.Unlock()
-		if room > 0 {
-			return (uint64(room) + 1) / 2, nil
+		if capacity > 0 {
+			return (uint64(capacity) + 1) / 2, nil
 		}
 	}
 	return 0, ctx.Err()

@@ -18,9 +18,9 @@ import (
 // stateUnlinked is the state of a probe that has no link.
 const stateUnlinked = "unlinked"
 
-// furnishProbes creates what the tenants' probes lack: their contexts, as after an invitation by
+// provisionProbes creates what the tenants' probes lack: their contexts, as after an invitation by
 // the provider, and the definition that reports their outages.
-func (s *Service) furnishProbes(ctx context.Context) {
+func (s *Service) provisionProbes(ctx context.Context) {
 	s.linking.Lock()
 	defer s.linking.Unlock()
 	for path, probes := range isolation.Probes(s.Tree) {

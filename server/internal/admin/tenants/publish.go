@@ -19,7 +19,7 @@ func (s *Service) publisher() func(context.Context) {
 		now, before := model.TimeOf(s.Now()), published
 		published = make(map[model.ContextID]*samples, len(before))
 		probes := sync.OnceValue(func() map[model.Path][]isolation.Probe { return isolation.Probes(s.Tree) })
-		s.each(func(tenant *tree.Context, a *account) {
+		s.eachTenant(func(tenant *tree.Context, a *account) {
 			s.publishProbes(tenant.Path, probes()[tenant.Path])
 			if tenant.Slots.Count != variableCount {
 				return
@@ -75,7 +75,7 @@ func (s *Service) stateOf(tenant *tree.Context, a *account) (state, detail strin
 	case worker == "":
 	case !s.reachable(worker):
 		return stateStale, "the worker " + worker + " is unreachable"
-	case len(s.missing(tenant)) == 0:
+	case len(s.syncRequests(tenant)) == 0:
 	case problem != "":
 		return stateFailing, problem
 	default:

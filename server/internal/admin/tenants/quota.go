@@ -24,7 +24,7 @@ func (u *usage) add(device bool) {
 	}
 }
 
-// reservation is a context whose commit was admitted and does not show yet. Without it, parallel
+// reservation is a context whose commit was admitted but is not in the tree yet. Without it, parallel
 // requests could all take the last free place. It expires in case the commit fails.
 type reservation struct {
 	device bool
@@ -33,8 +33,10 @@ type reservation struct {
 
 const reservedFor = 30 * time.Second
 
-// counts reports whether a context counts against the quotas: not open alerts, nor what checks need.
-func counts(c *tree.Context) bool { return c.Schema.Kind != access.KindOpenAlert && !forChecks(c) }
+// countsAgainstQuota is false for open alerts, and for the contexts that checks need.
+func countsAgainstQuota(c *tree.Context) bool {
+	return c.Schema.Kind != access.KindOpenAlert && !forChecks(c)
+}
 
 // usageOf counts what is below a tenant, on its probes too. mu is held.
 func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
@@ -44,7 +46,7 @@ func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
 		a.head = head
 		a.countedAt = time.Now()
 		s.Tree.Walk(tenant.Path, nil, func(c *tree.Context) bool {
-			if c.Path != tenant.Path && counts(c) {
+			if c.Path != tenant.Path && countsAgainstQuota(c) {
 				a.usage.add(s.IsDevice(c.Schema.Kind))
 				delete(a.reserved, c.Path)
 			}
@@ -91,7 +93,7 @@ func (s *Service) Admit(changes []store.Change, isDevice map[model.SchemaHash]bo
 	for path, reserved := range wanted {
 		if tenant, there := isolation.At(s.Tree, path); there {
 			a := s.accountOf(&tenant)
-			if err := s.fit(&tenant, a, reserved, usage{}); err != nil {
+			if err := s.checkQuota(&tenant, a, reserved, usage{}); err != nil {
 				return err
 			}
 			admitted[a] = reserved
@@ -103,9 +105,9 @@ func (s *Service) Admit(changes []store.Change, isDevice map[model.SchemaHash]bo
 	return nil
 }
 
-// fit checks new contexts against the quotas, and adds the earlier reservations to them. freed is
-// what goes in the same change. mu is held.
-func (s *Service) fit(tenant *tree.Context, a *account, wanted map[model.Path]reservation, freed usage) error {
+// checkQuota checks new contexts against the quotas. It adds the account's earlier reservations to wanted.
+// freed is what the same change removes. mu is held.
+func (s *Service) checkQuota(tenant *tree.Context, a *account, wanted map[model.Path]reservation, freed usage) error {
 	total, addsDevice := s.usageOf(tenant, a), false
 	total.devices, total.contexts = total.devices-freed.devices, total.contexts-freed.contexts
 	for _, r := range wanted {
@@ -131,8 +133,8 @@ func (s *Service) fit(tenant *tree.Context, a *account, wanted map[model.Path]re
 }
 
 // admitEvents counts a batch of events against the quota of its context's tenant, or refuses it whole.
-func (s *Service) admitEvents(log model.Log, of model.ContextID, happened []model.Event) error {
-	for _, path := range s.Tree.ByID(of) {
+func (s *Service) admitEvents(log model.Log, contextID model.ContextID, events []model.Event) error {
+	for _, path := range s.Tree.ByID(contextID) {
 		tenant, inside := isolation.At(s.Tree, path)
 		if !inside {
 			continue
@@ -143,28 +145,28 @@ func (s *Service) admitEvents(log model.Log, of model.ContextID, happened []mode
 		if log != model.LogEvent { // the node's own definitions raise an alert for each entry there
 			return &model.Error{Kind: model.KindDenied, Detail: "a tenant cannot write to the alert log", Remedy: "use the event log, and an alert definition with log=event"}
 		}
-		return s.countEvents(&tenant, happened)
+		return s.countEvents(&tenant, events)
 	}
 	return nil
 }
 
-func (s *Service) countEvents(tenant *tree.Context, happened []model.Event) error {
+func (s *Service) countEvents(tenant *tree.Context, events []model.Event) error {
 	var cost int64
-	for i := range happened {
-		cost += costOf(&happened[i])
+	for i := range events {
+		cost += costOf(&events[i])
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a, limit := s.accountOf(tenant), tenant.SettingNamed(settingMaxEvents).Int64()
 	if a.eventsAt(s.Now())+cost > limit {
-		a.refused += int64(len(happened))
+		a.refused += int64(len(events))
 		return isolation.Exceeded(limit, "events a minute", settingMaxEvents)
 	}
 	a.addEvents(s.Now(), cost)
 	return nil
 }
 
-// costOf counts an event once for each KiB that it has begun.
+// costOf returns an event's cost against the quota: its size in KiB, rounded up.
 func costOf(e *model.Event) int64 { return max(int64(e.Size()+1023)/1024, 1) }
 
 func (a *account) addEvents(now time.Time, cost int64) {
@@ -184,7 +186,7 @@ func (a *account) eventsAt(now time.Time) int64 {
 
 // trimAll holds each tenant's history to its quota, and deletes that of removed tenants.
 func (s *Service) trimAll(ctx context.Context) {
-	s.each(func(tenant *tree.Context, a *account) {
+	s.eachTenant(func(tenant *tree.Context, a *account) {
 		limit := tenant.SettingNamed(settingMaxStorage).Int64()
 		trimmedLately := a.trimmedTo == limit && time.Since(a.trimmedAt) < time.Minute
 		if homeOf(tenant) != tenant.Path || trimmedLately || ctx.Err() != nil {
@@ -205,7 +207,7 @@ func (s *Service) trimAll(ctx context.Context) {
 	deleted := slices.Collect(maps.Keys(s.deleted))
 	s.mu.Unlock()
 	for _, path := range deleted {
-		done := s.Router.Has(path) // a successor has had it deleted
+		done := s.Router.Has(path) // creating a new tenant of this name has already deleted the history
 		if !done {
 			done, _ = s.History.Forget(ctx, path) // the next round tries again
 		}

@@ -14,7 +14,7 @@ import (
 type placement struct {
 	worker   string
 	reserved bool
-	until    time.Time // of one that was admitted and does not show yet; it expires in case the commit fails
+	until    time.Time // for one that is admitted but not in the tree yet; it expires in case the commit fails
 }
 
 func placementOf(setting func(string) model.Value) placement {
@@ -42,7 +42,7 @@ func (s *Service) checkSharing(in controller.View, tenant model.Path, wanted pla
 	return nil
 }
 
-// placedOn returns the tenants of a worker by name: those that it shows, which a restored front node
+// placedOn returns the tenants of a worker by name: those in its mounted tree, which a restored front node
 // may not have, those that are set here, and those that are being committed. admitting is held.
 func (s *Service) placedOn(in controller.View, worker string) map[string]placement {
 	found := map[string]placement{}
@@ -67,7 +67,7 @@ func (s *Service) placedOn(in controller.View, worker string) map[string]placeme
 	return found
 }
 
-// admitPlacement checks a proposal's placement, and holds it until its commit shows, so that
+// admitPlacement checks a proposal's placement, and reserves it until its commit is in the tree, so that
 // parallel requests cannot share a reserved worker. admitting is held.
 func (s *Service) admitPlacement(p *controller.Proposal) error {
 	wanted := placementOf(p.After)

@@ -55,8 +55,8 @@ const (
 	variableCount
 )
 
-func setting(name string, standard model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Unit: unit, Right: model.RightConfigure, Description: description}
+func setting(name string, defaultValue model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Unit: unit, Right: model.RightConfigure, Description: description}
 }
 
 func text(name string, optional bool, description string) model.Field {

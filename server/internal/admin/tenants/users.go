@@ -118,12 +118,12 @@ func (s *Service) addUser(ctx context.Context, tenant *tree.Context, path model.
 	if err != nil || !slices.Contains(rights, right) {
 		return nil, model.Errorf(model.KindInvalid, "the right of a tenant's user is view, operate or administer")
 	}
-	// Nobody gets rights on a worker before it confines them.
+	// A user gets rights on a worker only once the tenant exists there, since the tenant confines them.
 	if !s.await(ctx, func() bool {
 		home, there := s.Tree.Lookup(homeOf(tenant))
 		return there && home.Schema.Kind == isolation.Kind
 	}) {
-		return nil, s.unplaced(tenant)
+		return nil, s.errNotPlaced(tenant)
 	}
 	s.placing.Lock()
 	defer s.placing.Unlock()

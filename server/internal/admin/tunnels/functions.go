@@ -69,6 +69,6 @@ func (s *Service) endByID(ctx context.Context, by access.Principal, given contro
 	if t == nil || !s.isShown(t, by) {
 		return nil, invalid.Input("`banyan tunnels` lists them", "no tunnel with that ID is open")
 	}
-	s.end(ctx, t, &ending{text: "an administrator of " + s.Name + " ended it"})
+	s.end(ctx, t, &endReason{text: "an administrator of " + s.Name + " ended it"})
 	return nil, nil
 }

@@ -21,8 +21,8 @@ type grant struct {
 	export string        // for messages
 }
 
-// permit applies this node's rules to a tunnel, all but those for its address.
-func (s *Service) permit(who access.Principal, path model.Path, id model.ContextID) (tree.Context, grant, error) {
+// authorize applies this node's rules to a tunnel, except for those about its address.
+func (s *Service) authorize(who access.Principal, path model.Path, id model.ContextID) (tree.Context, grant, error) {
 	at := model.Address{Path: path}
 	device, err := s.Router.Look(who, operation, at)
 	if err != nil || device.ID != id {
@@ -32,7 +32,7 @@ func (s *Service) permit(who access.Principal, path model.Path, id model.Context
 	if err := s.Router.Decide(who, entity, model.RightConfigure, true).Err(operation, at); err != nil {
 		return device, grant{}, err
 	}
-	if err := s.checkPlace(who, &device); err != nil {
+	if err := s.checkDevice(who, &device); err != nil {
 		return device, grant{}, err
 	}
 
@@ -43,8 +43,8 @@ func (s *Service) permit(who access.Principal, path model.Path, id model.Context
 	return device, g, err
 }
 
-// checkPlace refuses the devices that no grant can open.
-func (s *Service) checkPlace(who access.Principal, device *tree.Context) error {
+// checkDevice refuses the devices to which no grant can allow a tunnel.
+func (s *Service) checkDevice(who access.Principal, device *tree.Context) error {
 	if !controller.Own(device) {
 		return s.CheckApproved(device.Path)
 	}
@@ -101,11 +101,11 @@ func (s *Service) Listed(who access.Principal) tunnel.List {
 	return g.list
 }
 
-// refusal names the export that lacks something, and the setting and value that would mend it.
-func (s *Service) refusal(export, problem, mend string) error {
+// refusal names the export that lacks something, and the setting and value that would fix it.
+func (s *Service) refusal(export, problem, fix string) error {
 	return &model.Error{
 		Kind: model.KindDenied, Node: s.Name, Detail: fmt.Sprintf("denied by %s, export %s: %s", s.Name, export, problem),
-		Remedy: fmt.Sprintf("an administrator of %s can allow it there: banyan set /exports/%s:%s", s.Name, export, mend),
+		Remedy: fmt.Sprintf("an administrator of %s can allow it there: banyan set /exports/%s:%s", s.Name, export, fix),
 	}
 }
 

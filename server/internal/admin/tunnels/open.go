@@ -45,16 +45,17 @@ func (s *Service) open(ctx context.Context, who access.Principal, device *tree.C
 		return router.Response{}, err
 	}
 	if err := s.begin(ctx, t); err != nil {
-		s.release(ctx, t, &ending{text: err.Error()})
+		s.release(ctx, t, &endReason{text: err.Error()})
 		return router.Response{}, err
 	}
 	results := []model.Argument{named("session", model.String(t.id)), named("lasts", model.Duration(t.length))}
 	return router.Response{Results: results, Via: via}, nil
 }
 
-// connect authorizes a session, and has the site make its end.
+// connect authorizes a session. At the site it sets up the pipe to the device; elsewhere it asks the next
+// node to open the tunnel.
 func (s *Service) connect(ctx context.Context, t *session, who access.Principal, length time.Duration) (via []string, err error) {
-	device, g, err := s.permit(who, t.path, t.device)
+	device, g, err := s.authorize(who, t.path, t.device)
 	if err == nil && who.Link == "" {
 		err = auth.CheckToken(s.Tree, auth.CallerOf(ctx))
 	}
@@ -74,7 +75,7 @@ func (s *Service) connect(ctx context.Context, t *session, who access.Principal,
 
 	answer, err := s.Router.PassOn(ctx, who, t.path, tunnel.FunctionOpen,
 		named("port", model.Int64(int64(t.port))), named("for", model.Duration(t.length)), named("reason", model.String(t.reason)))
-	if model.KindOf(err) == model.KindNotFound { // it has just shown the device, so it lacks the function
+	if model.KindOf(err) == model.KindNotFound { // the next node exports the device, so it must lack the function
 		next := device.Route[0].Name
 		return nil, &model.Error{Kind: model.KindUnsupported, Node: next, Detail: "the release of " + next + " has no tunnels", Remedy: "upgrade " + next}
 	}

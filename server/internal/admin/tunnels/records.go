@@ -33,7 +33,7 @@ func (t *session) begunRow(outcome string) store.Audit {
 	return t.row(fmt.Sprintf(begunFormat, t.port, int64(t.length.Seconds()), t.reason), outcome)
 }
 
-func (t *session) endedRow(why *ending) store.Audit {
+func (t *session) endedRow(why *endReason) store.Audit {
 	what := fmt.Sprintf(endedFormat, t.port, int64(time.Since(t.began).Seconds()), t.sent.Load(), t.received.Load())
 	return t.row(what, audit.OutcomeDone+": "+why.text)
 }

@@ -21,7 +21,7 @@ const (
 	idLength  = 12
 )
 
-// session is a tunnel as one node on its way knows it.
+// session is the state of a tunnel at one of the nodes that it passes.
 type session struct {
 	id          string
 	path        model.Path
@@ -36,14 +36,14 @@ type session struct {
 	target *target      // likewise
 
 	reads, writes  chan struct{} // an element for each call in flight
-	last           atomic.Pointer[call]
+	last           atomic.Pointer[lastCall]
 	sent, received atomic.Int64 // bytes to and from the site
-	ended          atomic.Pointer[ending]
+	ended          atomic.Pointer[endReason]
 	over           chan struct{} // closed once the end is recorded
 }
 
-// call is a session's latest one, whose principal has the present rights of the nodes above.
-type call struct {
+// lastCall is a session's latest call. Its principal has the current rights of the nodes above.
+type lastCall struct {
 	who access.Principal
 	at  time.Time
 }
@@ -53,11 +53,12 @@ func newSession(ctx context.Context, who access.Principal, device *tree.Context,
 		path: device.Path, device: device.ID, port: port, reason: reason, actor: auth.Actor(ctx, who), from: router.WhereFrom(ctx, who), began: time.Now(),
 		reads: make(chan struct{}, tunnel.Lanes), writes: make(chan struct{}, tunnel.Lanes), over: make(chan struct{}),
 	}
-	t.heard(who)
+	t.touch(who)
 	return t
 }
 
-func (t *session) heard(who access.Principal) { t.last.Store(&call{who, time.Now()}) }
+// touch records a call of the session's user, which resets the idle timeout.
+func (t *session) touch(who access.Principal) { t.last.Store(&lastCall{who, time.Now()}) }
 
 func (t *session) who() access.Principal { return t.last.Load().who }
 
@@ -67,25 +68,25 @@ func (t *session) isOf(who access.Principal) bool {
 }
 
 // read waits a while for bytes from the device.
-func (t *session) read(ctx context.Context, most int) ([]model.Argument, error) {
+func (t *session) read(ctx context.Context, maxBytes int) ([]model.Argument, error) {
 	poll, stop := context.WithTimeout(ctx, tunnel.PollTime)
 	defer stop()
 	began := time.Now()
-	offset, data, err := t.pipe.Take(poll, most)
+	offset, data, err := t.pipe.Take(poll, maxBytes)
 	if err != nil && (ctx.Err() != nil || poll.Err() == nil) {
 		return nil, err
 	}
 	return []model.Argument{named("offset", model.Int64(offset)), named("data", model.Bytes(data)), named("waited", model.Duration(time.Since(began)))}, nil
 }
 
-// ending says why a session has ended.
-type ending struct {
+// endReason says why a session has ended.
+type endReason struct {
 	text  string
 	cause *model.Error // if a call failed or was refused
 }
 
-func failure(err error) *ending {
-	e := &ending{text: err.Error()}
+func failure(err error) *endReason {
+	e := &endReason{text: err.Error()}
 	if errors.As(err, &e.cause) && e.cause.Detail != "" {
 		e.text = e.cause.Detail
 	}
@@ -96,7 +97,7 @@ func failure(err error) *ending {
 }
 
 // err is the answer to the session's later calls.
-func (e *ending) err(node string) error {
+func (e *endReason) err(node string) error {
 	if e.cause != nil {
 		return e.cause
 	}
@@ -104,7 +105,7 @@ func (e *ending) err(node string) error {
 }
 
 // end ends a session, and returns when that is recorded.
-func (s *Service) end(ctx context.Context, t *session, why *ending) {
+func (s *Service) end(ctx context.Context, t *session, why *endReason) {
 	if !t.ended.CompareAndSwap(nil, why) {
 		return
 	}
@@ -120,7 +121,7 @@ func (s *Service) end(ctx context.Context, t *session, why *ending) {
 }
 
 // release closes the device's connections, or asks the next node to.
-func (s *Service) release(ctx context.Context, t *session, why *ending) {
+func (s *Service) release(ctx context.Context, t *session, why *endReason) {
 	if t.pipe != nil {
 		t.pipe.Close()
 		return
@@ -128,10 +129,10 @@ func (s *Service) release(ctx context.Context, t *session, why *ending) {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), audit.AuditWait)
 	defer stop()
 	cause := named("cause", model.String(controller.Clip(why.text, audit.MostShown)))
-	_, _ = s.Router.PassOn(ctx, t.who(), t.path, tunnel.FunctionClose, named("session", model.String(t.id)), cause) // otherwise it lapses there
+	_, _ = s.Router.PassOn(ctx, t.who(), t.path, tunnel.FunctionClose, named("session", model.String(t.id)), cause) // if this fails, the session times out there
 }
 
-// watch ends a session once it may not go on.
+// watch checks a session every second, and ends it when it has expired or is no longer allowed.
 func (s *Service) watch(t *session) {
 	ctx := context.Background()
 	ticker := time.NewTicker(time.Second)
@@ -141,23 +142,24 @@ func (s *Service) watch(t *session) {
 		case <-t.over:
 			return
 		case <-ticker.C:
-			if why := s.due(ctx, t); why != nil {
+			if why := s.reasonToEnd(ctx, t); why != nil {
 				s.end(ctx, t, why)
 			}
 		}
 	}
 }
 
-func (s *Service) due(ctx context.Context, t *session) *ending {
+// reasonToEnd returns why a session must end now, or nil.
+func (s *Service) reasonToEnd(ctx context.Context, t *session) *endReason {
 	last := t.last.Load()
 	switch {
 	case time.Since(t.began) >= t.length:
-		return &ending{text: "its time is over"}
+		return &endReason{text: "its time is over"}
 	case time.Since(last.at) >= tunnel.IdleTime:
-		return &ending{text: "no call of its user has arrived for " + tunnel.IdleTime.String()}
+		return &endReason{text: "no call of its user has arrived for " + tunnel.IdleTime.String()}
 	}
 
-	_, _, err := s.permit(last.who, t.path, t.device)
+	_, _, err := s.authorize(last.who, t.path, t.device)
 	if err == nil && t.target != nil {
 		err = t.target.recheck(ctx)
 	}

@@ -18,15 +18,15 @@ const (
 	maxSessions = 32 // that begin at a node, pass it or end there
 	maxOfUser   = 8
 	maxOfSite   = 8 // that end there, since each can hold 11 MiB
-	// endKept is how long a node can still say why a session has ended.
-	endKept = time.Minute
+	// endedRetention is how long a node remembers an ended session, to say why it ended.
+	endedRetention = time.Minute
 )
 
 var errNoSession = model.Errorf(model.KindUnavailable, "you have no such tunnel to the device; a node on the way may have restarted")
 
-// begin enters a session and records it.
+// begin registers a session and records it in the audit log.
 func (s *Service) begin(ctx context.Context, t *session) error {
-	if err := s.enter(t); err != nil {
+	if err := s.register(t); err != nil {
 		s.Audit.Refused(ctx, t.begunRow(audit.FailedText(err)))
 		return err
 	}
@@ -37,7 +37,8 @@ func (s *Service) begin(ctx context.Context, t *session) error {
 	return err
 }
 
-func (s *Service) enter(t *session) error {
+// register adds a session to the table if the limits allow it, and starts its watcher.
+func (s *Service) register(t *session) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var all, ofUser, ofSite int
@@ -62,11 +63,11 @@ func (s *Service) enter(t *session) error {
 	case all >= maxSessions || ofSite >= maxOfSite:
 		return model.Errorf(model.KindExhausted, "%s has as many tunnels as it takes: %d, of which %d to its own devices", s.Name, maxSessions, maxOfSite)
 	}
-	t.heard(t.who())
+	t.touch(t.who())
 	s.sessions[t.id] = t
 	s.watchers.Go(func() {
 		s.watch(t)
-		time.AfterFunc(endKept, func() { s.forget(t) })
+		time.AfterFunc(endedRetention, func() { s.forget(t) })
 	})
 	return nil
 }
@@ -110,7 +111,7 @@ func (s *Service) run(ctx context.Context) error {
 
 	var ends sync.WaitGroup
 	for _, t := range s.all() {
-		ends.Go(func() { s.end(ctx, t, &ending{text: s.Name + " is stopping"}) })
+		ends.Go(func() { s.end(ctx, t, &endReason{text: s.Name + " is stopping"}) })
 	}
 	ends.Wait()
 	s.watchers.Wait()

@@ -63,10 +63,10 @@ func (t *target) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	return found, nil
 }
 
-// addresses returns those of the device that may be reached now, or why none may.
+// addresses returns the device's addresses that may be reached now, or an error if there is none.
 func (t *target) addresses(ctx context.Context) (allowed []netip.AddrPort, err error) {
 	who := t.session.who()
-	device, g, err := t.permit(who, t.session.path, t.session.device)
+	device, g, err := t.authorize(who, t.session.path, t.session.device)
 	switch {
 	case err != nil:
 		return nil, err
@@ -80,14 +80,14 @@ func (t *target) addresses(ctx context.Context) (allowed []netip.AddrPort, err e
 	if err != nil {
 		return nil, err
 	}
-	around, err := t.surroundings(ctx, who)
+	restricted, err := t.restricted(ctx, who)
 	if err != nil {
 		return nil, err
 	}
 	err = model.Errorf(model.KindUnavailable, "%s cannot resolve the device's name", t.Name)
 	for _, at := range own {
 		to := netip.AddrPortFrom(at, t.session.port)
-		problem, listable := around.problemOf(to, g.list)
+		problem, listable := restricted.problemOf(to, g.list)
 		switch {
 		case problem == "":
 			allowed = append(allowed, to)
@@ -133,9 +133,9 @@ func (t *target) dial(ctx context.Context) (tunnel.Conn, error) {
 	return nil, err
 }
 
-// surroundings finds what a caller must not reach by way of a listed subnet.
-func (t *target) surroundings(ctx context.Context, who access.Principal) (*surroundings, error) {
-	around, err := ownHost()
+// restricted finds the addresses that a caller must not reach by way of a listed subnet.
+func (t *target) restricted(ctx context.Context, who access.Principal) (*restrictedAddresses, error) {
+	restricted, err := ownHost()
 	if err != nil {
 		return nil, model.Errorf(model.KindUnsupported, "%s cannot tell its own listeners, and so opens no tunnel: %w", t.Name, err)
 	}
@@ -146,7 +146,7 @@ func (t *target) surroundings(ctx context.Context, who access.Principal) (*surro
 			return nil, err
 		}
 		number, _ := net.LookupPort("tcp", port) // likewise
-		around.own, around.ports = append(around.own, found...), append(around.ports, uint16(number))
+		restricted.own, restricted.ports = append(restricted.own, found...), append(restricted.ports, uint16(number))
 	}
 
 	var hidden []tree.Context
@@ -162,7 +162,7 @@ func (t *target) surroundings(ctx context.Context, who access.Principal) (*surro
 		if err != nil {
 			return nil, err
 		}
-		around.hidden = append(around.hidden, found...)
+		restricted.hidden = append(restricted.hidden, found...)
 	}
-	return around, nil
+	return restricted, nil
 }

@@ -1,6 +1,6 @@
-// Package tunnels lets a user above reach a port of a device. Every node on the way authorizes each call,
-// counts the bytes and records the session, and the device's own node connects. It does not own the
-// format of the stream, which internal/tunnel has.
+// Package tunnels lets a user at a higher tier reach a TCP port of a device. Every node on the way
+// authorizes each call, counts the bytes and records the session, and the device's own node connects.
+// It does not own the format of the stream, which internal/tunnel has.
 package tunnels
 
 import (
@@ -86,17 +86,17 @@ func (s *Service) Call(ctx context.Context, who access.Principal, device *tree.C
 		return router.Response{}, err
 	}
 	if q.Name == tunnel.FunctionClose {
-		s.end(ctx, t, &ending{text: controller.Clip(given.Text("cause", "its user closed it"), audit.MostShown)})
+		s.end(ctx, t, &endReason{text: controller.Clip(given.Text("cause", "its user closed it"), audit.MostShown)})
 		return router.Response{}, nil
 	}
 	if who.Link == "" && auth.CheckToken(s.Tree, auth.CallerOf(ctx)) != nil {
 		return router.Response{}, errNoSession // this caller must not end it either
 	}
-	return s.carry(ctx, t, who, q)
+	return s.transfer(ctx, t, who, q)
 }
 
-// carry runs a read or a write. If one fails, the stream has a gap, so the session ends.
-func (s *Service) carry(ctx context.Context, t *session, who access.Principal, q *router.Request) (router.Response, error) {
+// transfer runs a read or a write. If one fails, the stream has a gap, so the session ends.
+func (s *Service) transfer(ctx context.Context, t *session, who access.Principal, q *router.Request) (router.Response, error) {
 	given := controller.ArgumentsOf(q.Arguments)
 	size, lanes := given["most"].Int64(), t.reads
 	if q.Name == tunnel.FunctionWrite {
@@ -113,8 +113,8 @@ func (s *Service) carry(ctx context.Context, t *session, who access.Principal, q
 	}
 
 	var answer router.Response
-	t.heard(who)
-	_, _, err := s.permit(who, t.path, t.device)
+	t.touch(who)
+	_, _, err := s.authorize(who, t.path, t.device)
 	switch {
 	case err != nil:
 	case t.pipe == nil:
@@ -124,7 +124,7 @@ func (s *Service) carry(ctx context.Context, t *session, who access.Principal, q
 	default:
 		answer.Results, err = t.read(ctx, int(size))
 	}
-	if err != nil && ctx.Err() == nil { // a caller that goes away closes the session, or lets it lapse
+	if err != nil && ctx.Err() == nil { // a caller that goes away closes the session, or lets it time out
 		s.end(ctx, t, failure(err))
 	}
 	if ended := t.ended.Load(); ended != nil {

@@ -48,7 +48,8 @@ func newPinger(to netip.Addr) (p pinger, err error) {
 	return p, err
 }
 
-// once recognises its reply by the random payload, since a raw socket also gets those of other pings.
+// once sends one ping. It recognises the reply by its random payload, since a raw socket also gets the
+// replies to other pings.
 func (p pinger) once(number int) (took time.Duration, err error) {
 	payload := []byte(rand.Text())
 	packet, err := (&icmp.Message{Type: p.request, Body: &icmp.Echo{Seq: number, Data: payload}}).Marshal(nil)

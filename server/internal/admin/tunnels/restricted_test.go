@@ -11,7 +11,7 @@ import (
 )
 
 func TestWhichAddressesATunnelReaches(t *testing.T) {
-	around := &surroundings{
+	around := &restrictedAddresses{
 		own:    []netip.Addr{netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("fe80::2")},
 		ports:  []uint16{8443},
 		hidden: []netip.Addr{netip.MustParseAddr("10.0.0.9")},

@@ -19,14 +19,15 @@ const (
 	partBytes = store.MaxRecordBytes
 )
 
-// shelf stores documents of any size as records, in the order of their numbers.
-type shelf struct {
+// documentStore stores documents of any size as records, in the order of their numbers. A large document
+// is split into parts.
+type documentStore struct {
 	store *store.Store
 	space string
 }
 
-// slot is where a document is stored. Its time is in the key, so that a reader can pass over a
-// document without decoding it.
+// slot is where a document is stored. Its time is in the key, so that a reader can skip a document
+// without decoding it.
 type slot struct {
 	number uint64 // of the commit's last entry
 	time   model.Time
@@ -53,7 +54,7 @@ func parseKey(key string) (at slot, part uint64, err error) {
 }
 
 // put returns the changes that store a document.
-func (s shelf) put(at slot, document []byte) (changes []store.Change) {
+func (s documentStore) put(at slot, document []byte) (changes []store.Change) {
 	for part := range slices.Chunk(document, partBytes) {
 		changes = append(changes, store.PutRecord{Space: s.space, Key: at.key(len(changes)), Value: part})
 	}
@@ -61,18 +62,19 @@ func (s shelf) put(at slot, document []byte) (changes []store.Change) {
 }
 
 // delete returns the changes that delete a document of a size.
-func (s shelf) delete(at slot, size int) (changes []store.Change) {
+func (s documentStore) delete(at slot, size int) (changes []store.Change) {
 	for part := 0; part*partBytes < size; part++ {
 		changes = append(changes, store.DeleteRecord{Space: s.space, Key: at.key(part)})
 	}
 	return changes
 }
 
-// errEnough ends a visit without an error.
-var errEnough = errors.New("enough")
+// errStopVisit ends a visit without an error.
+var errStopVisit = errors.New("enough")
 
-// newestFirst visits the documents. One is valid only during the call, which must not read the store.
-func (s shelf) newestFirst(ctx context.Context, visit func(at slot, document []byte) error) error {
+// newestFirst visits the documents. A document is valid only during its call of visit, which must not
+// read the store.
+func (s documentStore) newestFirst(ctx context.Context, visit func(at slot, document []byte) error) error {
 	var rest []byte // the later parts of a document
 	err := s.store.RecordsBackward(ctx, s.space, "", func(key string, value []byte) error {
 		at, part, err := parseKey(key)
@@ -89,14 +91,14 @@ func (s shelf) newestFirst(ctx context.Context, visit func(at slot, document []b
 		rest = nil
 		return visit(at, value)
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopVisit) {
 		return nil
 	}
 	return err
 }
 
 // oldestFirst visits each record's key, slot and size.
-func (s shelf) oldestFirst(ctx context.Context, visit func(key string, at slot, size int) error) error {
+func (s documentStore) oldestFirst(ctx context.Context, visit func(key string, at slot, size int) error) error {
 	err := s.store.Records(ctx, s.space, "", func(key string, value []byte) error {
 		at, _, err := parseKey(key)
 		if err != nil {
@@ -104,7 +106,7 @@ func (s shelf) oldestFirst(ctx context.Context, visit func(key string, at slot, 
 		}
 		return visit(key, at, len(value))
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopVisit) {
 		return nil
 	}
 	return err

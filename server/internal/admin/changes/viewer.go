@@ -14,32 +14,32 @@ import (
 	"banyan/tree"
 )
 
-// Longer values are shown in part: in a list, and for one change that is asked for by its ID.
+// Longer values are truncated: in a list, and for one change that is asked for by its ID.
 const maxListedValue, maxSingleValue = 8 << 10, 256 << 10
 
-// sight is what one caller may know of changes at this node. It belongs to one goroutine.
-type sight struct {
+// viewer decides what one caller may know of changes at this node. It belongs to one goroutine.
+type viewer struct {
 	*Service
 	who      access.Principal
 	decider  *access.Decider
-	sharing  *sharing   // nil for a user of this node
-	withheld model.Time // the newest change that an export has not shared because of its age
+	sharing  *linkSharing // nil for a user of this node
+	withheld model.Time   // time of the newest change that was withheld because it predates its export
 }
 
-func (s *Service) sightOf(who access.Principal) *sight {
-	v := &sight{Service: s, who: who, decider: s.cfg.Router.Decider()}
+func (s *Service) viewerFor(who access.Principal) *viewer {
+	v := &viewer{Service: s, who: who, decider: s.cfg.Router.Decider()}
 	if who.Link != "" {
 		v.sharing = s.exports.sharingOf(who.Link)
 	}
 	return v
 }
 
-func (v *sight) has(e access.Entity, need model.Right) bool {
+func (v *viewer) has(e access.Entity, need model.Right) bool {
 	return v.decider.Decide(access.Question{Principal: v.who, Entity: e, Need: need}).Allowed
 }
 
 // sees reports whether the caller may see what happened to an entity in a row.
-func (v *sight) sees(e access.Entity, r *row) bool {
+func (v *viewer) sees(e access.Entity, r *row) bool {
 	if !v.has(e, model.RightView) {
 		return false
 	}
@@ -50,8 +50,8 @@ func (v *sight) sees(e access.Entity, r *row) bool {
 	return true
 }
 
-// gaps says that the exports have withheld earlier changes of what the caller sees.
-func (v *sight) gaps() []gap {
+// gaps returns a gap if the exports have withheld earlier changes of what the caller sees.
+func (v *viewer) gaps() []gap {
 	if v.withheld == 0 {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (v *sight) gaps() []gap {
 
 // filter removes from a row what the caller may not see, and reports whether anything is left. subject
 // is nil for what is in the tree.
-func (v *sight) filter(r *row, subject *access.Subject) bool {
+func (v *viewer) filter(r *row, subject *access.Subject) bool {
 	context := access.Entity{Path: r.Path, Kind: r.Kind, Subject: subject}
 	if !v.sees(context, r) {
 		return false
@@ -78,16 +78,16 @@ func (v *sight) filter(r *row, subject *access.Subject) bool {
 	return !needsItems || len(r.Items) > 0 || len(all) == 0
 }
 
-// passOn applies this node's rules to what the nodes below have said.
-func (v *sight) passOn(a *answer, q *query) {
-	var kept []row
+// filterRemote applies this node's rules to the answers of the nodes below.
+func (v *viewer) filterRemote(a *answer, q *query) {
+	var visible []row
 	for _, r := range a.Rows {
 		isAskedFor := q.Related || containsAny(q.Paths, r.Path)
 		if isAskedFor && v.filter(&r, nil) {
-			kept = append(kept, r)
+			visible = append(visible, r)
 		}
 	}
-	a.Rows = kept
+	a.Rows = visible
 	a.Gaps = slices.DeleteFunc(a.Gaps, func(g gap) bool { return !v.seesAny(g.Path) })
 }
 
@@ -97,7 +97,7 @@ func containsAny(roots []model.Path, path model.Path) bool {
 }
 
 // seesAny reports whether the caller sees anything at or below a path, or would see what is put there.
-func (v *sight) seesAny(path model.Path) (found bool) {
+func (v *viewer) seesAny(path model.Path) (found bool) {
 	mayMatch := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Walk(path, mayMatch, func(c *tree.Context) bool {
 		found = v.has(access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView)
@@ -107,14 +107,15 @@ func (v *sight) seesAny(path model.Path) (found bool) {
 	return found || !exists && v.has(access.Entity{Path: path}, model.RightView)
 }
 
-// rowOf returns a change of this node as the caller may see it, with whole values.
-func (v *sight) rowOf(c *change) (row, bool) {
+// rowOf returns a change of this node as the caller may see it, with untruncated values, and whether it
+// is visible at all.
+func (v *viewer) rowOf(c *change) (row, bool) {
 	r := row{
 		ID: c.id, Time: c.time, Who: c.record.Who, Source: c.record.Source, Node: v.cfg.Name,
-		Op: c.Op, Path: c.line.path, Then: c.Path, Kind: c.Kind, Items: c.Items,
+		Op: c.Op, Path: c.lineage.path, Then: c.Path, Kind: c.Kind, Items: c.Items,
 		Undoes: c.Undoes, UndoneBy: c.undoneBy, Obstacle: v.obstacleOf(c),
 	}
-	if !v.isOfPresentTenant(c) || c.line.superseded && !v.has(access.EverythingBelow(r.Path.Parent()), model.RightView) {
+	if !v.isOfPresentTenant(c) || c.lineage.superseded && !v.has(access.EverythingBelow(r.Path.Parent()), model.RightView) {
 		return r, false
 	}
 
@@ -123,7 +124,7 @@ func (v *sight) rowOf(c *change) (row, bool) {
 	if former != nil && !v.sees(access.Entity{Path: r.Path, Kind: r.Kind, Subject: former}, &r) {
 		return r, false
 	}
-	if subject != nil && c.line.exists() && !v.has(access.Entity{Path: r.Path, Kind: r.Kind}, model.RightView) {
+	if subject != nil && c.lineage.exists() && !v.has(access.Entity{Path: r.Path, Kind: r.Kind}, model.RightView) {
 		return r, false
 	}
 	if !v.filter(&r, subject) {
@@ -140,14 +141,14 @@ func (v *sight) rowOf(c *change) (row, bool) {
 }
 
 // masked hides the paths in a setting's text that the caller may not see, unless the setting still has them.
-func (v *sight) masked(c *change, f field, value model.Value) model.Value {
+func (v *viewer) masked(c *change, f field, value model.Value) model.Value {
 	form, hasPaths := references.Forms[c.Kind][f.Name]
 	if !hasPaths || f.Sort != "" || value.Type() != model.TypeString {
 		return value
 	}
 	present := ""
-	if c.line.exists() {
-		present = valueOf(&c.line.context, f).Text()
+	if c.lineage.exists() {
+		present = valueOf(&c.lineage.context, f).Text()
 	}
 	return model.String(form.Mask(value.Text(), func(prefix model.Path, written string) bool {
 		return !strings.Contains(present, written) && !v.seesAny(prefix)
@@ -156,23 +157,23 @@ func (v *sight) masked(c *change, f field, value model.Value) model.Value {
 
 // isOfPresentTenant is false for a change in a tenant that has been deleted, whose name another may have.
 func (s *Service) isOfPresentTenant(c *change) bool {
-	if c.Tenant == "" || c.Kind == isolation.Kind && !c.line.superseded {
+	if c.Tenant == "" || c.Kind == isolation.Kind && !c.lineage.superseded {
 		return true
 	}
-	_, there := s.own(s.idOf(c.Tenant))
+	_, there := s.ownContext(s.idOf(c.Tenant))
 	return there
 }
 
 // schemaOf returns the schema that a change's context has or would get, or nil.
 func (s *Service) schemaOf(c *change) *model.Schema {
-	if c.line.exists() {
-		return c.line.context.Schema
+	if c.lineage.exists() {
+		return c.lineage.context.Schema
 	}
 	return s.cfg.Kinds[c.Kind].Schema
 }
 
-// subjectsOf returns what a context is about by a change, and what it was about before a set. They are
-// nil for other kinds.
+// subjectsOf returns what a context is about according to a change, and for a set or move also what it
+// was about before. Both are nil for kinds without a subject.
 func (s *Service) subjectsOf(c *change) (subject, former *access.Subject) {
 	schema := s.schemaOf(c)
 	if schema == nil || !access.HasSubject(c.Kind) {
@@ -191,7 +192,7 @@ func (s *Service) subjectsOf(c *change) (subject, former *access.Subject) {
 		}
 	}
 	read := func(settings []store.Setting) *access.Subject {
-		return s.cfg.Subjects.Read(with(&tree.Context{Path: c.line.path, Schema: schema}, settings))
+		return s.cfg.Subjects.Read(withSettings(&tree.Context{Path: c.lineage.path, Schema: schema}, settings))
 	}
 
 	switch c.Op {

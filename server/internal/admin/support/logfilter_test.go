@@ -28,7 +28,7 @@ func TestWhatALinkReadsOfTheLog(t *testing.T) {
 		{"a-new-component", "a", "b", false},
 	} {
 		line := &logging.Line{Component: c.component, Fields: [][2]string{{c.key, c.value}}}
-		if s.sightOf(access.Principal{Link: "hq"})(line) != c.shown || !s.sightOf(access.Principal{})(line) {
+		if s.logFilterFor(access.Principal{Link: "hq"})(line) != c.shown || !s.logFilterFor(access.Principal{})(line) {
 			t.Errorf("%+v is not so", c)
 		}
 	}

@@ -11,15 +11,15 @@ import (
 	"banyan/internal/tunnel"
 )
 
-// surroundings are the addresses for which a listed subnet is not enough.
-type surroundings struct {
+// restrictedAddresses are the addresses that a tunnel may not reach merely because their subnet is listed.
+type restrictedAddresses struct {
 	own    []netip.Addr // of this host, and of the cluster's other members
 	ports  []uint16     // on which the node listens
 	hidden []netip.Addr // of devices that the caller may not see
 }
 
 // problemOf returns why an address may not be reached, or "", and whether listing it would help.
-func (s *surroundings) problemOf(to netip.AddrPort, list tunnel.List) (problem string, listable bool) {
+func (s *restrictedAddresses) problemOf(to netip.AddrPort, list tunnel.List) (problem string, listable bool) {
 	at := to.Addr().WithZone("")
 	among := func(all []netip.Addr) bool {
 		return slices.ContainsFunc(all, func(other netip.Addr) bool { return other.WithZone("") == at })
@@ -44,12 +44,12 @@ func (s *surroundings) problemOf(to netip.AddrPort, list tunnel.List) (problem s
 
 // ownHost returns the host's addresses and the process's listening ports. It asks the kernel, so that
 // no listener of a driver or a later feature can be forgotten.
-func ownHost() (*surroundings, error) {
+func ownHost() (*restrictedAddresses, error) {
 	assigned, err := net.InterfaceAddrs()
 	if err != nil {
 		return nil, err
 	}
-	s := &surroundings{}
+	s := &restrictedAddresses{}
 	for _, address := range assigned {
 		if prefix, err := netip.ParsePrefix(address.String()); err == nil {
 			s.own = append(s.own, prefix.Addr())

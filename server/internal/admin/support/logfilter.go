@@ -17,14 +17,14 @@ var sharedComponents = []string{
 	"models", "notify", "processors", "profiles", "queues", "reports", "rules", "sinks", "store", "targets", "tasks", "topology", "upgrades",
 }
 
-// linkComponents tell of peers. A peer may read the lines about its own link.
+// linkComponents log about peers. A peer may read the lines about its own link.
 var linkComponents = []string{"links", "peering"}
 
 // withheldKeys name a user, a tenant or another node, in whichever component.
 var withheldKeys = []string{"author", "by", "mount", "node", "tenant", "user", "who"}
 
-// sightOf returns which lines a caller may read.
-func (s *Service) sightOf(who access.Principal) func(*logging.Line) bool {
+// logFilterFor returns a filter for the log lines that a caller may read.
+func (s *Service) logFilterFor(who access.Principal) func(*logging.Line) bool {
 	if who.Link == "" {
 		return func(*logging.Line) bool { return true }
 	}
