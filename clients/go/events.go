@@ -12,14 +12,15 @@ import (
 	"time"
 )
 
-// maxEvent bounds one event, in bytes: a thousand readings, of which each can be a table.
+// maxEvent bounds one event, in bytes. It may hold a thousand readings, each of which can be a table.
 const maxEvent = 64 << 20
 
-// silence is how long a stream may say nothing. A node says something every 15 s.
-const silence = 45 * time.Second
+// idleTimeout is how long a stream may deliver nothing. A node sends a heartbeat every 15 s.
+const idleTimeout = 45 * time.Second
 
-// ErrSilent is how Events ends where nothing came for 45 s: the connection is dead, though nobody has closed it.
-var ErrSilent = errors.New("nothing came for " + silence.String() + ", and the stream is taken for dead")
+// ErrSilent is returned by Events if nothing arrived for 45 s: the connection is dead, although it
+// was not closed.
+var ErrSilent = errors.New("nothing came for " + idleTimeout.String() + ", and the stream is taken for dead")
 
 // Token sends a token with each request.
 func Token(token string) RequestEditorFn {
@@ -29,7 +30,7 @@ func Token(token string) RequestEditorFn {
 	}
 }
 
-// Error is what happened.
+// Error returns the problem's detail, or else its title, followed by the hint if there is one.
 func (p *Problem) Error() string {
 	text := p.Title
 	if p.Detail != nil {
@@ -41,9 +42,12 @@ func (p *Problem) Error() string {
 	return text
 }
 
-// Events calls take with each event of a watch: "snapshot" with everything as it is, the last of them complete, and then "change". It returns nil
-// when the stream ends, take's error, ErrSilent, or the *Problem that the node ended it with or refused it for. After a break watch again: the new
-// snapshot makes up for what was missed.
+// Events calls take with each event of a watch. First come "snapshot" events with the current
+// readings, the last of them marked complete, and then "change" events.
+//
+// It returns nil when the stream ends, take's error, ErrSilent, or the *Problem with which the node
+// refused or ended the stream. After an interruption, watch again: the new snapshot makes up for what
+// was missed.
 func Events(response *http.Response, take func(event string, readings Readings) error) error {
 	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode != http.StatusOK {
@@ -53,9 +57,9 @@ func Events(response *http.Response, take func(event string, readings Readings) 
 		}
 		return problem
 	}
-	lines := bufio.NewScanner(heard{response.Body})
+	lines := bufio.NewScanner(idleTimeoutReader{response.Body})
 	lines.Buffer(nil, maxEvent)
-	lines.Split(wholeLines)
+	lines.Split(completeLines)
 	event := ""
 	for lines.Scan() {
 		field, value, _ := strings.Cut(lines.Text(), ": ")
@@ -81,8 +85,8 @@ func Events(response *http.Response, take func(event string, readings Readings) 
 	return lines.Err()
 }
 
-// wholeLines are the lines that came with their end. What is left of one when the stream ends was cut off.
-func wholeLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
+// completeLines is a bufio.SplitFunc that drops an unterminated last line, since that was cut off.
+func completeLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
 	if end := bytes.IndexByte(data, '\n'); end >= 0 {
 		return end + 1, bytes.TrimSuffix(data[:end], []byte("\r")), nil
 	}
@@ -92,11 +96,12 @@ func wholeLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
 	return 0, nil, nil
 }
 
-// heard reads a stream, and closes it where nothing comes. What whoever reads does meanwhile takes none of that time.
-type heard struct{ body io.ReadCloser }
+// idleTimeoutReader closes a stream if one Read waits for idleTimeout. The time that the caller spends
+// between reads does not count.
+type idleTimeoutReader struct{ body io.ReadCloser }
 
-func (h heard) Read(p []byte) (int, error) {
-	dead := time.AfterFunc(silence, func() { _ = h.body.Close() })
+func (h idleTimeoutReader) Read(p []byte) (int, error) {
+	dead := time.AfterFunc(idleTimeout, func() { _ = h.body.Close() })
 	n, err := h.body.Read(p)
 	if !dead.Stop() && err != nil {
 		err = ErrSilent

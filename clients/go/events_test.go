@@ -39,7 +39,7 @@ func TestSilentStreamIsDead(t *testing.T) {
 		if !errors.Is(err, ErrSilent) || !slices.Equal(events, []string{"snapshot", "change"}) {
 			t.Errorf("%v, %v", events, err)
 		}
-		if lasted := time.Since(began); lasted < 5*time.Minute+silence || lasted > 10*time.Minute {
+		if lasted := time.Since(began); lasted < 5*time.Minute+idleTimeout || lasted > 10*time.Minute {
 			t.Errorf("it ended after %s", lasted)
 		}
 	})
