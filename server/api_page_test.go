@@ -17,7 +17,8 @@ import (
 	"banyan/server/internal/events/search"
 )
 
-// TestLongEventsAreRead: an answer has room for what is in it, however long events are, and none is missing: neither from pages nor from a stream that begins before them.
+// TestLongEventsAreRead checks that responses stay within their size limit however long the events
+// are, and that no event is missing from the pages or from a stream that starts before them.
 func TestLongEventsAreRead(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -55,7 +56,8 @@ func TestLongEventsAreRead(t *testing.T) {
 	}
 }
 
-// TestReadersTakeTurns: while as many go through the log as may, others wait for a while, and are told to come again. Who hears only what comes does not wait.
+// TestReadersTakeTurns checks that once the maximum number of readers scan the log, further readers
+// wait for a while and are then asked to retry. A reader of new events only does not wait.
 func TestReadersTakeTurns(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -66,7 +68,7 @@ func TestReadersTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}))
 		defer cancel()
-		n.searcher.Searching = make(chan struct{}) // has room for nobody
+		n.searcher.Searching = make(chan struct{}) // no free slot for any reader
 		began := false
 		tell := func(*apiv1.TailResponse) error {
 			began = true

@@ -15,7 +15,8 @@ import (
 	"banyan/store"
 )
 
-// TestPagesOfRequests: whoever goes through the open requests page by page sees each that stays open, though the last one of a page ends before the next is read.
+// TestPagesOfRequests checks that paging through the open requests returns every request that stays
+// open, even if the last one of a page ends before the next page is read.
 func TestPagesOfRequests(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -24,7 +25,7 @@ func TestPagesOfRequests(t *testing.T) {
 	put := func(number byte, fate model.Fate) {
 		q := router.Request{Op: controller.OpCall, ID: store.RequestID{number}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Hour))}
 		row := n.router.Ledger.RowOf(n.admin(), &q, store.RolePassed, fate)
-		row.Made = 1000 - model.Time(number/2) // two are made at once
+		row.Made = 1000 - model.Time(number/2) // pairs share a creation time
 		if err := n.router.Ledger.Put(t.Context(), row); err != nil {
 			t.Fatal(err)
 		}

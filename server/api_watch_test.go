@@ -15,7 +15,8 @@ import (
 	"banyan/tree"
 )
 
-// TestWatchKeepsTheOrder: what changes somewhere in the tree has a watch look at everything anew, while samples wait to be told. Each of them is told once, and in order.
+// TestWatchKeepsTheOrder changes the tree, which makes a watch rescan it, while samples are still
+// queued. Each sample must be sent once, and in order.
 func TestWatchKeepsTheOrder(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -51,7 +51,7 @@ func rulesArgument(rules ...access.Rule) model.Argument {
 	return model.Argument{Name: auth.SettingRules, Value: auth.RulesValue(rules)}
 }
 
-// refusals are the errors of a refused batch by the number of the edit.
+// refusals returns the errors of a refused batch, by edit index.
 func refusals(err error) map[int]string {
 	e, ok := err.(*model.Error) //nolint:errorlint // Execute returns it bare
 	if !ok {
@@ -97,7 +97,8 @@ func TestBatchBuildsOnItself(t *testing.T) {
 	}
 }
 
-// TestBatchIsRefusedAsAWhole: whatever is wrong, nothing is done, and each edit that is wrong by itself is named.
+// TestBatchIsRefusedAsAWhole checks that a batch with any invalid edit changes nothing, and that the
+// error names each edit that is invalid by itself.
 func TestBatchIsRefusedAsAWhole(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -167,7 +168,8 @@ func TestBatchRefusalsAreBounded(t *testing.T) {
 	}
 }
 
-// TestBatchGivesNobodyMore: inside a batch the rights of the asker are those that the edits before left them.
+// TestBatchGivesNobodyMore checks that each edit of a batch is authorized with the rights that the
+// earlier edits left to the caller.
 func TestBatchGivesNobodyMore(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -208,7 +210,8 @@ func TestBatchIsDoneOnce(t *testing.T) {
 	}
 }
 
-// TestDryRunDoesNothing judges as the batch would be, and leaves the tree.
+// TestDryRunDoesNothing checks that a dry run validates like the real batch and leaves the tree
+// unchanged.
 func TestDryRunDoesNothing(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -226,8 +229,9 @@ func TestDryRunDoesNothing(t *testing.T) {
 	}
 }
 
-// TestBatchEqualsSingleRequests does random edits in batches at one node and one by one at another: what is refused and what becomes of the tree is
-// the same. A batch that judged by the tree of before, or left out a check, ends here.
+// TestBatchEqualsSingleRequests applies random edits in batches on one node and singly on another.
+// The refusals and the resulting trees must match. This catches a batch that validates against the
+// old tree or skips a check.
 func TestBatchEqualsSingleRequests(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -235,7 +239,7 @@ func TestBatchEqualsSingleRequests(t *testing.T) {
 	random := seedtest.Rand(t)
 	for range 150 {
 		one := randomEdit(random)
-		if random.IntN(2) == 0 { // half of the batches have something true before the edit that is tried
+		if random.IntN(2) == 0 { // half of the batches have a valid edit before the one under test
 			path := fmt.Sprintf("/devices/n%d", random.Int())
 			before := create(path, controller.KindFolder)
 			_, err := batched.execute(batched.admin(), batchOf(before, one))
@@ -291,7 +295,7 @@ func singleOf(e *router.Edit) router.Request {
 	return q
 }
 
-// shown is what a tree's own contexts are, without what differs between nodes.
+// shown describes a tree's own contexts, without the details that differ between nodes.
 func shown(t *tree.Tree) []string {
 	var all []string
 	contexts, _ := t.Snapshot(model.Root)
@@ -304,7 +308,7 @@ func shown(t *tree.Tree) []string {
 	return all
 }
 
-// TestBatchOverLinks sends a batch through two nodes to the owner, which judges it anew.
+// TestBatchOverLinks sends a batch through two nodes to the owner, which validates it again.
 func TestBatchOverLinks(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -349,7 +353,7 @@ func TestBatchOverLinks(t *testing.T) {
 	}
 }
 
-// TestExport reads a node's settings as the API tells them.
+// TestExport reads a node's settings through the API.
 func TestExport(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

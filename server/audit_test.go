@@ -20,7 +20,8 @@ import (
 	"banyan/store"
 )
 
-// auditOf are the rows of a node after a number, as "who operation path:name what | outcome".
+// auditOf returns a node's audit rows after a sequence number, as "who operation path:name what |
+// outcome".
 func auditOf(t *testing.T, n *Node, after uint64) []string {
 	t.Helper()
 	rows, _, err := n.store.Audit(t.Context(), store.AuditQuery{After: after, Limit: store.MaxAuditRows, Oldest: true})
@@ -39,7 +40,8 @@ func (r *running) audited(after uint64) []string {
 	return auditOf(r.t, r.Node, after)
 }
 
-// TestAuditOfRequests: each request leaves the rows that it should, whole chains included, and what only shows leaves none.
+// TestAuditOfRequests checks that each request leaves the expected audit rows, including the whole
+// chain of callers, and that reads leave none.
 func TestAuditOfRequests(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -100,7 +102,8 @@ func TestAuditOfRequests(t *testing.T) {
 	}
 }
 
-// TestAuditComesBeforeTheEffect: while something runs its row is on disk, and what cannot be recorded does not run.
+// TestAuditComesBeforeTheEffect checks that the audit row is on disk while the operation runs, and
+// that an operation that cannot be recorded does not run.
 func TestAuditComesBeforeTheEffect(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -134,7 +137,7 @@ func TestAuditComesBeforeTheEffect(t *testing.T) {
 	}
 }
 
-// TestAuditOfLogins: who came in, who did not, and who went.
+// TestAuditOfLogins checks that logins, failed logins and logouts are recorded.
 func TestAuditOfLogins(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -163,7 +166,8 @@ func TestAuditOfLogins(t *testing.T) {
 	}
 }
 
-// TestAuditUnderAFlood: refusals of one source are written up to a bound, and counted above it; those of another one are written still.
+// TestAuditUnderAFlood checks that refusals from one source are written up to a limit and only
+// counted beyond it, while those from another source are still written.
 func TestAuditUnderAFlood(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -191,7 +195,8 @@ func TestAuditUnderAFlood(t *testing.T) {
 	}
 }
 
-// TestAuditIsTrimmed: by count and by age, never below the least, and the chain holds.
+// TestAuditIsTrimmed checks that the log is trimmed by count and by age, never below the minimum, and
+// that the hash chain stays valid.
 func TestAuditIsTrimmed(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -243,7 +248,7 @@ func TestAuditIsTrimmed(t *testing.T) {
 	}
 }
 
-// TestAuditIsRead by the functions, and stands in a variable.
+// TestAuditIsRead reads the audit log through its functions and its variable.
 func TestAuditIsRead(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -274,8 +279,8 @@ func TestAuditIsRead(t *testing.T) {
 	}
 }
 
-// TestAuditOfLinks: the owner has the whole chain; the node where somebody asked has that it was handed on, and how it came out; who joined is told, and
-// who tried to.
+// TestAuditOfLinks checks that the owner records the whole chain of callers, and that the originating
+// node records the forwarding and the outcome. Joins and failed joins are recorded too.
 func TestAuditOfLinks(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -12,8 +12,8 @@ import (
 	"banyan/server/internal/federation/backups"
 )
 
-// TestKeyOfBackups: who may administer the node itself and not everything cannot have its backups sealed to a key of their own, in which they would read
-// what is hidden from them.
+// TestKeyOfBackups checks that a user who administers the node but not the whole tree cannot have
+// backups encrypted to their own key, which would let them read hidden data.
 func TestKeyOfBackups(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

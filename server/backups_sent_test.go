@@ -14,7 +14,8 @@ import (
 	"banyan/server/internal/federation/offsite"
 )
 
-// TestBackupForConsumersFails: where no backup can be made for the consumer, the link says so and the doctor does, until one is made.
+// TestBackupForConsumersFails checks that the link and the doctor both report a failure to make the
+// consumer's backup, until one succeeds.
 func TestBackupForConsumersFails(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -21,8 +21,9 @@ import (
 	"banyan/store"
 )
 
-// Backups come by themselves as soon as there is a place for them, as many as are to be kept stay, others' files there are left alone, and a restart makes
-// none before its time. What fails is shown with its reason, and tried again.
+// Scheduled backups start as soon as a directory is set. The configured number is retained, other
+// files are left alone, and a restart triggers no early backup. A failure is shown with its reason
+// and retried.
 func TestBackupsBySchedule(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -72,7 +73,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	n.start("berlin")
 	n.waits("/system:backup_state", is("ok good"))
 	n.waits("/system:backup_time", func(v string) bool { return strings.HasPrefix(v, "20") && strings.HasSuffix(v, "good") })
-	for range 2 { // the second is taken when the schedule has looked at what is due, and has made that
+	for range 2 { // the second is received only after the scheduler has made any backup that was due
 		n.backups.Wake <- struct{}{}
 	}
 	if names := kept(); !slices.Equal(names, before) {
@@ -111,7 +112,8 @@ func TestBackupsBySchedule(t *testing.T) {
 	}
 }
 
-// Backups that somebody put among those of the schedule, to keep them, are not removed when others come, and put off none that is due.
+// Backups that a user copied into the scheduled directory are not pruned, and do not postpone a
+// backup that is due.
 func TestBackupsOfPeopleStay(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -145,7 +147,7 @@ func TestBackupsOfPeopleStay(t *testing.T) {
 	}
 }
 
-// runAhead runs a node that makes backups, and whose clock is ahead by as much as is said.
+// runAhead runs a node that makes backups, with its clock ahead by the given amount.
 func runAhead(t *testing.T) (n *running, ahead *atomic.Int64) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "node")
@@ -165,8 +167,8 @@ func runAhead(t *testing.T) (n *running, ahead *atomic.Int64) {
 	return n, ahead
 }
 
-// TestBackupsBeforeRootIsBorn: where the clock was set back behind the time at which the root was made, backups keep to their schedule, and one is made anew when
-// the clock is past it again.
+// TestBackupsBeforeRootIsBorn sets the clock back to before the root CA was created. Backups must
+// stay on schedule, and a new one is made once the clock passes that time again.
 func TestBackupsBeforeRootIsBorn(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -186,7 +188,8 @@ func TestBackupsBeforeRootIsBorn(t *testing.T) {
 	}
 }
 
-// TestBackupsAfterClockWasAhead: those that were made while the clock was ahead put off none for as long as it was, and make room for newer ones.
+// TestBackupsAfterClockWasAhead checks that backups made while the clock was ahead do not postpone
+// later ones, and are pruned in favour of newer ones.
 func TestBackupsAfterClockWasAhead(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -241,8 +244,9 @@ func TestRestoredInvitationIsEnded(t *testing.T) {
 	}
 }
 
-// TestBackupWithEvents: a node that is restored with its events has all of before the backup, finds their words, and goes on; the node above it has what happened in either
-// life, once.
+// TestBackupWithEvents checks that a node restored with its events has all those from before the
+// backup, finds them by full-text search, and goes on logging. The node above has each event from
+// before and after the restore exactly once.
 func TestBackupWithEvents(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

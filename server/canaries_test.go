@@ -35,7 +35,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// canaries are secrets that nobody else would make up, by what they are.
+// canaries holds unique secret values, keyed by what each is used for.
 type canaries map[string]string
 
 func (c canaries) draw(what string) model.Value {
@@ -43,7 +43,7 @@ func (c canaries) draw(what string) model.Value {
 	return model.String(c[what])
 }
 
-// searched looks for all of them, in each form in which bytes travel, in what came from somewhere.
+// searched searches some output for every canary, in each encoding that it might have.
 func (c canaries) searched(t *testing.T, where string, raw []byte) {
 	t.Helper()
 	for what, secret := range c {
@@ -58,7 +58,8 @@ func (c canaries) searched(t *testing.T, where string, raw []byte) {
 	}
 }
 
-// withSecrets are how a context of each kind that has secret settings is made. A kind that is not here fails the test.
+// withSecrets says how to create a context of each kind that has secret settings. A missing kind
+// fails the test.
 var withSecrets = map[string][]model.Argument{
 	"amqp":       {textArgument("url", "amqp://127.0.0.1:1"), textArgument("user", "u"), textArgument("queue", "q")},
 	"kafka":      {textArgument("address", "127.0.0.1:1"), textArgument("username", "u"), textArgument("topic", "t")},
@@ -102,7 +103,8 @@ var withSecrets = map[string][]model.Argument{
 	"heartbeat": {{Name: "enabled", Value: model.Bool(false)}},
 }
 
-// beforeSecrets is what stands before a secret in settings that are more than the secret, by the setting's name.
+// beforeSecrets holds, by setting name, the text that precedes the secret in settings that contain
+// more than the secret.
 var beforeSecrets = map[string]string{"secrets": "a: ", "secret_headers": "X-Key: ", "push_headers": "X-Key: ", "secret_environment": "KEY=", "secret_macros": "{$KEY}=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
 
 // addressCanaries replace those that are not valid as a user's address.
@@ -110,7 +112,8 @@ var addressCanaries = map[string]string{
 	"email": "canary@mail.example.com", "xmpp": "canary@chat.example.com", "phone": "+155501004711081", "telegram": "8154711081547110815", "ntfy": "canary-topic",
 }
 
-// certified gives a secret that is a private key in PEM one behind it, which may have any text before it, and adds the certificate to the settings.
+// certified appends a real PEM private key to the canary of a key setting (PEM allows any leading
+// text), and adds the certificate to the settings.
 func certified(t *testing.T, secrets []model.Argument) []model.Argument {
 	t.Helper()
 	i := slices.IndexFunc(secrets, func(s model.Argument) bool { return s.Name == "key" })
@@ -128,9 +131,9 @@ func certified(t *testing.T, secrets []model.Argument) []model.Argument {
 	return append(secrets, textArgument("certificate", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}))))
 }
 
-// TestSecretsStayWhereTheyAre puts a canary into every secret that the node can be given or hands out, and searches all that comes out of it: answers
-// of every method and every route to the administrator, errors, the log at its finest, metrics, the audit log, the files, a backup, and the
-// node at the other end of a link.
+// TestSecretsStayWhereTheyAre puts a canary into every secret that the node accepts or issues, and
+// searches all of its output: the administrator's responses from every method and route, errors, the
+// most verbose log, metrics, the audit log, the files, a backup, and the peer of a link.
 func TestSecretsStayWhereTheyAre(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -181,7 +184,8 @@ func TestSecretsStayWhereTheyAre(t *testing.T) {
 	}
 }
 
-// giveSecrets sets every secret setting of every kind that people can create, and makes every secret that functions hand out.
+// giveSecrets sets every secret setting of every kind that users can create, and generates every
+// secret that functions issue.
 func (r *running) giveSecrets(t *testing.T, found canaries) {
 	t.Helper()
 	for kind, k := range r.kinds {
@@ -244,7 +248,7 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 	found["an invitation of one's own"] = invited.Results[0].Value.Text()
 }
 
-// askWithSecrets makes mistakes with secrets in the hand, over the API, and searches what is answered.
+// askWithSecrets sends invalid API requests that contain secrets, and searches the responses.
 func (r *running) askWithSecrets(t *testing.T, found canaries) {
 	t.Helper()
 	for _, what := range []string{"a new password", "a password of nobody", "a name", "a token that is none"} {
@@ -271,7 +275,8 @@ func (r *running) askWithSecrets(t *testing.T, found canaries) {
 	}
 }
 
-// searchAnswers asks for everything as the administrator, in every way, and searches it.
+// searchAnswers reads everything as the administrator, through every interface, and searches the
+// responses.
 func (r *running) searchAnswers(t *testing.T, found canaries) {
 	t.Helper()
 	get := func(path string) {
@@ -292,7 +297,7 @@ func (r *running) searchAnswers(t *testing.T, found canaries) {
 		body := bufio.NewReader(response.Body)
 		_, _ = body.Peek(1)
 		if strings.HasPrefix(path, "/api/v1/watch") || strings.HasPrefix(path, "/api/v1/tail") {
-			defer time.AfterFunc(300*time.Millisecond, cancel).Stop() // a stream is cut, after it has begun to tell
+			defer time.AfterFunc(300*time.Millisecond, cancel).Stop() // cuts a stream off after its first messages
 		}
 		raw, _ := io.ReadAll(body)
 		if response.StatusCode != http.StatusOK || len(raw) == 0 {
@@ -313,7 +318,7 @@ func (r *running) searchAnswers(t *testing.T, found canaries) {
 	for _, function := range []string{audit.FunctionAudit, auth.FunctionSessions, auth.FunctionLocks, audit.FunctionVerifyAudit} {
 		ask("TreeService/Call", `{"path":"/system","function":"`+function+`"}`)
 	}
-	// The same requests again: what they answered is not kept.
+	// Repeat the requests: their responses must not have been stored.
 	ask("TreeService/Call", `{"path":"/users/canary","function":"create_token","texts":{"name":"x"},"id":"09000000000000000000000000000000"}`)
 	var paths []string
 	r.Tree().Walk(model.Root, nil, func(c *tree.Context) bool {

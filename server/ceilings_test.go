@@ -18,7 +18,8 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestCeilings: what is too much is refused with what to do, whatever makes it, and the doctor tells.
+// TestCeilings checks that exceeding a resource limit by any route is refused with a hint, and that
+// the doctor reports it.
 func TestCeilings(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -54,7 +55,7 @@ func TestCeilings(t *testing.T) {
 		}
 	}
 	refused(err, "contexts")
-	// What a device finds counts as well.
+	// Contexts that a device discovers count too.
 	n.must(setRequest("/devices/d0", "points", model.Int64(100)))
 	n.must(setRequest("/devices/d0", "group_size", model.Int64(1)))
 	_, _ = n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/d0"), Name: devices.FunctionPollNow})
@@ -66,8 +67,8 @@ func TestCeilings(t *testing.T) {
 	}
 }
 
-// TestConnectionsAreCounted: only those on which somebody proved who they are; one more of these is refused and told what to do, and is served when
-// another was closed.
+// TestConnectionsAreCounted checks that only authenticated connections count towards the limit. One
+// more is refused with a hint, and is served once another has closed.
 func TestConnectionsAreCounted(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

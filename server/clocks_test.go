@@ -37,7 +37,7 @@ func settable(t *testing.T) (n *running, setClock func(off time.Duration)) {
 		cfg.Now, cfg.WatchClock = func() time.Time { return time.Now().Round(0).Add(time.Duration(by.Load())) }, true
 	})
 	return n, func(off time.Duration) {
-		n.store.LastClockJump() // a node looks every few seconds
+		n.store.LastClockJump() // a running node checks this every few seconds
 		by.Store(int64(off))
 		n.store.LastClockJump()
 	}

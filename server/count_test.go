@@ -17,7 +17,8 @@ import (
 	"banyan/store"
 )
 
-// countWays are by what events are counted, each with what that is of an event by hand.
+// countWays lists the ways to group a count, each with a reference implementation of an event's
+// group.
 var countWays = map[string]func(p *plumbing, who string, d *dripped) []string{
 	"":              func(*plumbing, string, *dripped) []string { return []string{""} },
 	"severity":      func(_ *plumbing, _ string, d *dripped) []string { return []string{d.Severity.String()} },
@@ -28,7 +29,8 @@ var countWays = map[string]func(p *plumbing, who string, d *dripped) []string{
 	"fields.none":   func(*plumbing, string, *dripped) []string { return []string{""} },
 }
 
-// compareCount counts what a question chooses, in a way of its own each time, and compares with what was appended.
+// compareCount counts the events that a query selects, with a varying grouping, and compares the
+// result with the appended events.
 func (p *plumbing) compareCount(q inquiry, away []*linkedNode) {
 	p.Helper()
 	ways := slices.Sorted(maps.Keys(countWays))
@@ -68,8 +70,9 @@ func (p *plumbing) compareCount(q inquiry, away []*linkedNode) {
 	}
 }
 
-// TestCountIsAsByHand compares counts over three tiers with what was appended, as TestSearchIsAsByHand does with searches: each event counts once, whichever way it is
-// known, and what somebody may not see does not count for them.
+// TestCountIsAsByHand compares counts over three tiers with the appended events, as
+// TestSearchIsAsByHand does for searches. Each event counts once, by whichever path it is known, and
+// events hidden from the caller do not count.
 func TestCountIsAsByHand(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -103,7 +106,8 @@ func TestCountIsAsByHand(t *testing.T) {
 	}
 }
 
-// TestCountIsWholeOrNothing: where the time is over before all events were looked at, those that were are not told as if they were all.
+// TestCountIsWholeOrNothing checks that a count that times out does not present its partial result as
+// complete.
 func TestCountIsWholeOrNothing(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -14,7 +14,7 @@ import (
 	"banyan/store"
 )
 
-// moody is a committer that refuses, or does what it is told and says that it took too long.
+// moody is a committer that either refuses a commit, or applies it and then reports a timeout.
 type moody struct {
 	controller.Committer
 	refuses, dawdles atomic.Bool
@@ -32,7 +32,7 @@ func (m *moody) Submit(ctx context.Context, commit store.Commit) (store.Result, 
 	return result, err
 }
 
-// finder is a node with a device that has found a folder, whose commits can fail.
+// finder is a node whose commits can be made to fail, with a device that has discovered a folder.
 func finder(t *testing.T) (*linkedNode, *moody, devices.Publisher) {
 	t.Helper()
 	n := &linkedNode{t: t, dir: t.TempDir(), drivers: []devices.Driver{newPLC()}}
@@ -61,13 +61,14 @@ func switchOn(relay devices.Publisher) {
 	relay.Publish([]devices.Update{{Variable: 0, Value: model.Bool(true), Source: model.TimeOf(time.Now())}})
 }
 
-// rested ends the pause after a commit that failed.
+// rested ends the backoff that follows a failed commit.
 func rested(n *linkedNode, parent string) {
 	c, _ := n.Tree().Lookup(model.MustPath(parent))
 	n.devices.BroodOf(c.ID).EndRetryDelay()
 }
 
-// TestAnyLabelCanBeFound: what a device calls its parts is not up to the node, and one odd name hides no other.
+// TestAnyLabelCanBeFound checks that a device may give its parts any label, and that one odd label
+// hides no other part.
 func TestAnyLabelCanBeFound(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -91,7 +92,8 @@ func TestAnyLabelCanBeFound(t *testing.T) {
 	}
 }
 
-// TestFoundWhileTheDiskIsFull: publishers that a device got then work once there is room, and errors say what is wrong until then.
+// TestFoundWhileTheDiskIsFull checks that publishers that a device obtained while the disk was full
+// work once there is space, and that errors name the cause until then.
 func TestFoundWhileTheDiskIsFull(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -127,7 +129,8 @@ func TestFoundWhileTheDiskIsFull(t *testing.T) {
 	}
 }
 
-// TestFoundWhileTheDiskIsSlow: a commit that is done after all, when nobody waits for it any more, is not tried again for ever.
+// TestFoundWhileTheDiskIsSlow checks that a commit that succeeds after its caller timed out is not
+// retried forever.
 func TestFoundWhileTheDiskIsSlow(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

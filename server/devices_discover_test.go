@@ -24,7 +24,7 @@ import (
 	"banyan/store"
 )
 
-// radio is a driver whose devices answer at odd addresses, to those who know the community.
+// radio is a driver whose devices answer at odd-numbered addresses, given the right community string.
 type radio struct{}
 
 const canary = "canary-4711"
@@ -72,7 +72,8 @@ func cells(table *model.Table, column string) []string {
 	return texts
 }
 
-// TestDiscovery finds, creates what is not there yet, and keeps the community to itself.
+// TestDiscovery checks that discovery finds devices, creates the missing ones, and does not reveal
+// the community string.
 func TestDiscovery(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -128,7 +129,8 @@ func TestDiscovery(t *testing.T) {
 	}
 }
 
-// TestDiscoveryHidesDevices: what somebody may not see is found like what is not there, and not created a second time.
+// TestDiscoveryHidesDevices checks that a device hidden from the caller is reported like one that
+// does not exist yet, but is not created twice.
 func TestDiscoveryHidesDevices(t *testing.T) {
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}})
@@ -230,7 +232,8 @@ func hintArgument(name, value string) model.Argument {
 	})}
 }
 
-// TestDevicesWasAFolder: a node that an earlier version made gets what the place of devices can do now, and keeps what is in it.
+// TestDevicesWasAFolder checks that a plain /devices folder from an earlier version gains the current
+// functions and keeps its contents.
 func TestDevicesWasAFolder(t *testing.T) {
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{newPLC()})

@@ -50,8 +50,9 @@ func TestRelayNamesTheOwnerOfALocalSetting(t *testing.T) {
 	}
 }
 
-// TestWhatRunsIsSetAtTheNode: a program that was set at the node runs, and its points are read at the other end of a link; who may do everything
-// there can neither create a device that runs something nor say what an existing one runs, and can set the rest.
+// TestWhatRunsIsSetAtTheNode checks that a program configured locally runs, and that its points can
+// be read over a link. A remote administrator can neither create a device that runs a program nor
+// change what one runs, but can change its other settings.
 func TestWhatRunsIsSetAtTheNode(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

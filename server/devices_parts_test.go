@@ -23,7 +23,7 @@ import (
 type plc struct {
 	mu       sync.Mutex // guards the rest
 	profiles map[string]string
-	child    *model.Schema // of what is found; relays when nil
+	child    *model.Schema // of discovered children; relays when nil
 }
 
 var plcSchema = model.Schema{
@@ -121,10 +121,10 @@ func createPLC(n *linkedNode, path string, settings ...model.Argument) {
 	if _, err := n.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "plc", Arguments: settings}); err != nil {
 		n.t.Fatal(err)
 	}
-	_, _ = n.execute(router.Request{Op: controller.OpCall, Path: model.MustPath(path), Name: devices.FunctionPollNow}) // it may be one that cannot
+	_, _ = n.execute(router.Request{Op: controller.OpCall, Path: model.MustPath(path), Name: devices.FunctionPollNow}) // some devices cannot be polled
 }
 
-// settled waits until the context has a variable, and returns it as it is then.
+// settled waits until the context has a variable, and returns the context as of that moment.
 func (n *linkedNode) settled(path, variable string) tree.Context {
 	n.t.Helper()
 	var c tree.Context
@@ -139,7 +139,8 @@ func (n *linkedNode) settled(path, variable string) tree.Context {
 	return c
 }
 
-// TestShapeOfADevice: the context has what the profile says, keeps it over restarts without a commit, and follows the profile.
+// TestShapeOfADevice checks that a device's schema matches its profile, survives restarts without a
+// commit, and follows changes to the profile.
 func TestShapeOfADevice(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -168,7 +169,7 @@ func TestShapeOfADevice(t *testing.T) {
 		t.Errorf("the restart changed %v to %v, with %d commits; what it found: %v", first.Version, again.Version, n.commits.Done.Load(), relay.Version)
 	}
 
-	// Another profile, by the settings.
+	// Switch to another profile through the settings.
 	if _, err := n.execute(setRequest("/devices/plc", devices.SettingProfile, model.String("large"))); err != nil {
 		t.Fatal(err)
 	}
@@ -182,7 +183,7 @@ func TestShapeOfADevice(t *testing.T) {
 		t.Errorf("a profile that is not there: %v", err)
 	}
 
-	// Another text of the same profile, in the folder of the node.
+	// Replace the same profile with a file in the node's folder.
 	driver.mu.Lock()
 	driver.profiles["large"] = "d"
 	driver.mu.Unlock()
@@ -196,7 +197,8 @@ func TestShapeOfADevice(t *testing.T) {
 	n.waits("/devices/plc:d", is("polled d good"))
 }
 
-// TestLastValuesSurviveAnotherShape: what both shapes have keeps its last value, also where the device does not run.
+// TestLastValuesSurviveAnotherShape checks that variables common to the old and new schema keep their
+// last value, even if the device is not running.
 func TestLastValuesSurviveAnotherShape(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -229,7 +231,8 @@ func TestLastValuesSurviveAnotherShape(t *testing.T) {
 	}
 }
 
-// TestChildrenTakeValues of a device that wants them, from who may, here and over a link; nothing else can be done to them.
+// TestChildrenTakeValues checks that authorized users can write to a device's children, locally and
+// over a link, and can do nothing else to them.
 func TestChildrenTakeValues(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -279,7 +282,8 @@ func TestChildrenTakeValues(t *testing.T) {
 	}
 }
 
-// TestWhatDevicesMayNotFind: users, nodes, other devices, and anything that has settings.
+// TestWhatDevicesMayNotFind checks that a device cannot discover users, nodes, other devices, or
+// anything that has settings.
 func TestWhatDevicesMayNotFind(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -300,7 +304,8 @@ func TestWhatDevicesMayNotFind(t *testing.T) {
 	}
 }
 
-// TestParentsAreOwnDevices: what is known to be wrong is refused, and what may still come is not.
+// TestParentsAreOwnDevices checks that a parent known to be invalid is refused, while one that may
+// still be created is accepted.
 func TestParentsAreOwnDevices(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

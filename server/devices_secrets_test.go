@@ -12,8 +12,10 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestSecretsAreNotLedAway: who may configure a device and can read none of its secrets cannot have them sent elsewhere, by a single set or in a batch,
-// at home or over a link; giving them anew, taking them away, and whatever moves nothing stays allowed. So is everything to who may administer.
+// TestSecretsAreNotLedAway checks that a user who may configure a device but not read its secrets
+// cannot redirect them to another address, by a single set or a batch, locally or over a link.
+// Re-entering or clearing the secrets and changes that redirect nothing stay allowed. Administrators
+// are not restricted.
 func TestSecretsAreNotLedAway(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -84,7 +86,8 @@ func TestSecretsAreNotLedAway(t *testing.T) {
 	}
 }
 
-// TestParentTellsOfNothingHidden: a device that is hidden cannot be made a parent, with the same words as one that is not there.
+// TestParentTellsOfNothingHidden checks that a hidden device is refused as a parent with the same
+// error as a nonexistent one.
 func TestParentTellsOfNothingHidden(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

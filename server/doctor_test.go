@@ -18,7 +18,7 @@ import (
 	"banyan/store"
 )
 
-// checkOf are the findings of one check.
+// checkOf returns the findings of one check.
 func checkOf(found []doctor.Finding, check string) (of []doctor.Finding) {
 	for _, f := range found {
 		if f.Check == check {
@@ -28,7 +28,7 @@ func checkOf(found []doctor.Finding, check string) (of []doctor.Finding) {
 	return of
 }
 
-// worst is the worst of a check, which was made.
+// worst returns the most severe finding of a check, which must have run.
 func worst(t *testing.T, found []doctor.Finding, check string) doctor.Finding {
 	t.Helper()
 	of := checkOf(found, check)
@@ -41,7 +41,8 @@ func worst(t *testing.T, found []doctor.Finding, check string) doctor.Finding {
 	return doctor.Finding{}
 }
 
-// TestDoctor: a node that is well says so for everything that a test can answer for, and what is made wrong is told with what to do.
+// TestDoctor checks that a healthy node passes every check that a test can control, and that injected
+// problems are reported with a hint.
 func TestDoctor(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -75,7 +76,8 @@ func TestDoctor(t *testing.T) {
 	}
 }
 
-// TestDoctorNamesNothingHidden: who may ask for the node and not see its devices learns how many do not work, and not which.
+// TestDoctorNamesNothingHidden checks that a user who may run the doctor but not see the devices
+// learns how many are failing, but not which.
 func TestDoctorNamesNothingHidden(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -94,7 +96,7 @@ func TestDoctorNamesNothingHidden(t *testing.T) {
 	}
 }
 
-// TestExamine looks at the directory of a node that runs, of one that does not, and of one that is damaged.
+// TestExamine examines the directories of a running, a stopped and a damaged node.
 func TestExamine(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

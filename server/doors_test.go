@@ -49,7 +49,7 @@ type forger struct {
 	id   string
 }
 
-// forgerOf has the root and the key of a node.
+// forgerOf returns a forger with a node's root CA and key.
 func forgerOf(t *testing.T, n *linkedNode) *forger {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join(n.dir, pki.RootFile))
@@ -77,7 +77,7 @@ func forgerOf(t *testing.T, n *linkedNode) *forger {
 	return f
 }
 
-// stranger has a root that nobody knows, and claims an ID.
+// stranger returns a forger with an unknown root CA that claims the given ID.
 func (f *forger) stranger(id string) *forger {
 	f.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -101,7 +101,7 @@ func (f *forger) stranger(id string) *forger {
 	return made
 }
 
-// leaf is a good certificate for links, after a change.
+// leaf returns a valid link certificate with a change applied.
 func (f *forger) leaf(key crypto.Signer, change func(*x509.Certificate)) *tls.Certificate {
 	f.t.Helper()
 	if key == nil {
@@ -130,16 +130,17 @@ func (f *forger) leaf(key crypto.Signer, change func(*x509.Certificate)) *tls.Ce
 	return &tls.Certificate{Certificate: [][]byte{der, f.root.Raw}, PrivateKey: key}
 }
 
-// badCard is a row of the matrix: a certificate, and what the doors for nodes say of it.
+// badCard is a row of the matrix: a certificate, and the verdict that the node-to-node listeners give
+// it.
 type badCard struct {
 	name        string
 	certificate *tls.Certificate
 	change      func(*tls.Config)
 	want        string // refusal
-	join        string // the verdict for who joins, where that is another one
+	join        string // the verdict for a joining node, if it differs
 }
 
-// badCertificates are the rows; f is the forger of a node that is linked.
+// badCertificates returns the rows of the matrix. f is the forger of a linked node.
 func badCertificates(t *testing.T, f *forger) []badCard {
 	t.Helper()
 	small, err := rsa.GenerateKey(rand.Reader, 1024)
@@ -174,7 +175,7 @@ func badCertificates(t *testing.T, f *forger) []badCard {
 		}), want: "expired"},
 		{name: "not yet valid", certificate: with(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(30 * time.Minute) }), want: "not-yet-valid"},
 		{name: "of another root that claims this ID", certificate: f.stranger(f.id).leaf(nil, nil), want: "wrong-fingerprint"},
-		{name: "of a node that is not known", certificate: f.stranger("").leaf(nil, nil), want: "unknown-node", join: "ok"}, // an invitation was used just now: who lost the answer may ask again
+		{name: "of a node that is not known", certificate: f.stranger("").leaf(nil, nil), want: "unknown-node", join: "ok"}, // an invitation was just used, and a joiner that lost the response may retry
 		{name: "of the class api", certificate: with(func(c *x509.Certificate) {
 			c.URIs, c.DNSNames, c.ExtKeyUsage = nil, []string{"localhost"}, c.ExtKeyUsage[:1]
 		}), want: "wrong-class"},
@@ -196,7 +197,8 @@ func badCertificates(t *testing.T, f *forger) []badCard {
 	}
 }
 
-// knockWith makes the handshake of a door for nodes, and says what the node's verdict is, or that there was none.
+// knockWith performs the handshake with a node-to-node listener, and returns the node's verdict or
+// reports that there was none.
 func knockWith(t *testing.T, address, protocol string, row badCard) (conn *tls.Conn, verdict string) {
 	t.Helper()
 	return knockOver(t, dialTCP(t, address), protocol, row)
@@ -255,14 +257,15 @@ func knockOver(t *testing.T, raw net.Conn, protocol string, row badCard) (conn *
 	return conn, v.Refusal
 }
 
-// TestDoorMatrix shows each bad certificate at each door, with each protocol that the door takes. Doors and protocols are those of the code: a door without a
-// column here fails.
+// TestDoorMatrix presents each bad certificate to each listener, with each protocol that the listener
+// accepts. Listeners and protocols come from the code, so a listener without a column here fails the
+// test.
 func TestDoorMatrix(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
-	berlin.stop() // what comes in its name now is forged
+	berlin.stop() // from now on, anything in its name is forged
 	f := forgerOf(t, berlin)
 	rows := badCertificates(t, f)
 	columns := map[string]func(t *testing.T, protocol string, row badCard){
@@ -313,7 +316,7 @@ func TestDoorMatrix(t *testing.T) {
 	if len(columns) != len(config.Doors) {
 		t.Errorf("%d columns for %d doors", len(columns), len(config.Doors))
 	}
-	// A good one is taken for what was agreed, and for nothing else; and after a revocation for nothing.
+	// A valid certificate is accepted only for the agreed role, and not at all after revocation.
 	good := badCard{name: "good", certificate: f.leaf(nil, nil)}
 	for protocol, want := range map[string]string{pki.ProtocolProvider: "ok", pki.ProtocolConsumer: "wrong-role"} {
 		if _, verdict := knockWith(t, hq.LinksAddress(), protocol, good); verdict != want {
@@ -328,7 +331,8 @@ func TestDoorMatrix(t *testing.T) {
 	}
 }
 
-// linkMethods are all methods between nodes, with the protocol whose connections they answer.
+// linkMethods lists all node-to-node methods, each with the protocol on whose connections it is
+// served.
 func linkMethods() map[string]string {
 	all := map[string]string{}
 	for _, service := range peering.Services {
@@ -346,8 +350,8 @@ func linkMethods() map[string]string {
 	return all
 }
 
-// TestLinkMethodsByProtocol asks for each method between nodes over each kind of connection that a node takes: who joins gets nothing of a link, and who is
-// linked cannot join over that.
+// TestLinkMethodsByProtocol calls each node-to-node method over each kind of connection that a node
+// accepts. A joining node gets no link methods, and a linked node cannot join over its link.
 func TestLinkMethodsByProtocol(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -355,7 +359,7 @@ func TestLinkMethodsByProtocol(t *testing.T) {
 	invitation := hq.call("/links", "invite", textArgument("name", "north"), textArgument("role", "provider"), textArgument("right", "view"))
 	north.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("mount", "/hq"))
 	north.stop()
-	hq.call("/links", "invite", textArgument("name", "somebody"), textArgument("role", "consumer"), textArgument("mount", "/somebody")) // so that who joins is heard
+	hq.call("/links", "invite", textArgument("name", "somebody"), textArgument("role", "consumer"), textArgument("mount", "/somebody")) // so that joining nodes are accepted
 	linked := forgerOf(t, north)
 	methods := linkMethods()
 	if len(methods) < 10 {
@@ -384,13 +388,13 @@ func TestLinkMethodsByProtocol(t *testing.T) {
 		}
 		_ = client.Close()
 	}
-	// What dials as a provider serves, and the node does not: it asks for nothing that it would answer itself.
+	// A node that dials as a provider is the serving side, so the other node serves it no methods.
 	if slices.Contains(config.Doors[0].Protocols, pki.ProtocolProvider) {
 		t.Error("the API takes links")
 	}
 }
 
-// askLink sends an empty request, and returns what ends the answer.
+// askLink sends an empty request, and returns the status that ends the response.
 func askLink(t *testing.T, client *grpc.ClientConn, method string) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)

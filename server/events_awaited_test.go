@@ -15,7 +15,8 @@ import (
 	"banyan/store"
 )
 
-// TestReadersWaitForContexts: an event that comes before its context is told, and understood by rules, as one of that context, and those behind it after it.
+// TestReadersWaitForContexts checks that an event that arrives before its context is delivered, and
+// processed by rules, as an event of that context, with later events following it.
 func TestReadersWaitForContexts(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -60,7 +61,8 @@ func TestReadersWaitForContexts(t *testing.T) {
 	hq.until("the rule has found it", func() bool { return len(hq.found(model.LogEvent)) == 1 })
 }
 
-// TestContextsAreAwaitedOnce: for as long as an event may come before its context, by whatever clock, and not again for a context that has not come.
+// TestContextsAreAwaitedOnce checks that readers wait for a context only as long as an event may
+// precede it, by either clock, and do not wait again for one that never arrived.
 func TestContextsAreAwaitedOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -16,7 +16,8 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// poisoned is a piece of a neighbour's log whose second event cannot be read here, since it has a value of a sort that this version does not know.
+// poisoned returns part of a peer's log whose second event cannot be decoded, because it has a value
+// of a type that this version does not know.
 func poisoned(t testing.TB) ([]model.KeptEvent, model.CountedRange) {
 	t.Helper()
 	var of model.CountedRange
@@ -39,7 +40,8 @@ func poisoned(t testing.TB) ([]model.KeptEvent, model.CountedRange) {
 	return got, of
 }
 
-// TestQuarantine: an event that cannot be read is kept with its bytes between the others, is listed until somebody settles it, and is read once that is possible.
+// TestQuarantine checks that an undecodable event is stored with its bytes among the others, is
+// listed until a user resolves it, and is decoded once that is possible.
 func TestQuarantine(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -68,7 +70,8 @@ func TestQuarantine(t *testing.T) {
 	}
 }
 
-// TestQuarantinedEventIsReadLater: bytes that a later version can read become the event that they are. It belongs to a context of the node that told it, or to none.
+// TestQuarantinedEventIsReadLater checks that quarantined bytes become an event once a later version
+// can decode them. The event belongs to a context of the node that sent it, or to none.
 func TestQuarantinedEventIsReadLater(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -94,7 +97,8 @@ func TestQuarantinedEventIsReadLater(t *testing.T) {
 	}
 }
 
-// readLater has a node copy an event of another one that cannot be read, and read it again as if it could be by then.
+// readLater has a node copy an undecodable event from another node, and then decode it as a later
+// version would.
 func (n *linkedNode) readLater(number int, from model.NodeID, of model.ContextID) *model.KeptEvent {
 	n.t.Helper()
 	events, r := poisoned(n.t)
@@ -102,7 +106,7 @@ func (n *linkedNode) readLater(number int, from model.NodeID, of model.ContextID
 	if err := pb.Unmarshal(events[1].Raw, message); err != nil {
 		n.t.Fatal(err)
 	}
-	message.Words = append(message.Words, "message", "at") // as if this version knew better
+	message.Words = append(message.Words, "message", "at") // as if this version could decode it
 	one := message.GetPieces()[0].GetEvents()[0]
 	one.Name = uint32(len(message.GetWords()) - 1)
 	one.Fields = append(one.Fields, &linkv1.CopiedField{Name: one.GetName() + 1, Value: proto.FromValue(model.Ref(model.Address{Path: controller.SystemPath}))})

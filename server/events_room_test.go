@@ -18,8 +18,9 @@ import (
 	"connectrpc.com/connect"
 )
 
-// TestEventsLeaveRoomForAlerts: when a disk is nearly full, events are refused, and who is asked says why; alerts, settings and what is written of them in the audit
-// log have the rest. The node alerts by itself, and takes events again when there is room.
+// TestEventsLeaveRoomForAlerts checks that events are refused with a reason when the disk is nearly
+// full, which leaves the remaining space to alerts, settings and their audit rows. The node raises an
+// alert, and accepts events again once there is space.
 func TestEventsLeaveRoomForAlerts(t *testing.T) {
 	needs.Root(t)
 	// Not parallel: its small disk has run full on a starved machine.

@@ -29,7 +29,7 @@ func (r *running) eventsAPI(token string) apiv1connect.EventServiceClient {
 	return apiv1connect.NewEventServiceClient(r.client, r.url(), connect.WithInterceptors(bearer(token)))
 }
 
-// readEvents are the events that somebody may see, without those that the node tells by itself.
+// readEvents returns the events that a user may see, without the node's own system events.
 func (r *running) readEvents(token string, q *apiv1.ReadRequest) []*apiv1.Event {
 	r.t.Helper()
 	var all []*apiv1.Event
@@ -55,8 +55,8 @@ func messagesOf(events []*apiv1.Event) string {
 	return strings.Join(texts, " ")
 }
 
-// TestEventsAreForWhoSeesTheirContext: of other contexts neither the events nor their number are told, in pages, from either end, while they come, and
-// after the context was removed.
+// TestEventsAreForWhoSeesTheirContext checks that neither the events of hidden contexts nor their
+// number are revealed: in pages from either end, in a live stream, or after the context was removed.
 func TestEventsAreForWhoSeesTheirContext(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -112,7 +112,8 @@ func TestEventsAreForWhoSeesTheirContext(t *testing.T) {
 	}
 }
 
-// TestAppendedEventsComeBack: with every type of field, by each filter, and what is wrong is refused with the number of the event.
+// TestAppendedEventsComeBack reads back events with every field type through each filter. An invalid
+// event is refused with its index.
 func TestAppendedEventsComeBack(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -159,7 +160,8 @@ func TestAppendedEventsComeBack(t *testing.T) {
 	}
 }
 
-// meterReader is a driver whose devices record what they read from a list, and go on there in their next life.
+// meterReader is a driver whose devices record lines from a list, and resume at the same place after
+// a restart.
 type meterReader struct{ lines []string }
 
 func (*meterReader) Kind() string { return "meter" }
@@ -187,7 +189,8 @@ func (m *meter) Poll(ctx context.Context, to devices.Publisher) error {
 	return to.Record(ctx, []model.Event{{Name: "line", Severity: model.SeverityInfo, Message: m.lines[len(mark)]}}, append(mark, 'x'))
 }
 
-// TestDevicesGoOnAtTheirMark: a device records each line once, whoever stops in between.
+// TestDevicesGoOnAtTheirMark checks that a device records each line exactly once, whether the device
+// or the node restarts in between.
 func TestDevicesGoOnAtTheirMark(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -217,8 +220,9 @@ func TestDevicesGoOnAtTheirMark(t *testing.T) {
 	}
 }
 
-// TestTheNodeTellsWhatItSees: a device that turns, and what somebody does or may not do, are events of the context that they are about. What was done to none that is here is
-// not for who may only see the node.
+// TestTheNodeTellsWhatItSees checks that a device's state changes, user actions and denied actions
+// become events of the context concerned. Actions on a context that does not exist here are hidden
+// from users who may only view the node.
 func TestTheNodeTellsWhatItSees(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -273,7 +277,8 @@ func TestTheNodeTellsWhatItSees(t *testing.T) {
 	}
 }
 
-// TestEventsWhere: a condition chooses among what somebody may see, and knows of the fields what he may.
+// TestEventsWhere checks that a condition selects only among the events, and uses only the fields,
+// that the user may see.
 func TestEventsWhere(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -18,7 +18,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// TestExplainRight: the rule that decides, where it stands, and what is told to people who ask about themselves.
+// TestExplainRight checks the deciding rule and its location in an explanation, and what users learn
+// when they ask about themselves.
 func TestExplainRight(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -73,7 +74,8 @@ func TestExplainRight(t *testing.T) {
 	}
 }
 
-// TestExplainSaysWhatIsDone: over two links, whoever is told that they may not is refused, in the same words and by the same node.
+// TestExplainSaysWhatIsDone checks that, over two links, a request explained as denied is really
+// refused, with the same message and by the same node.
 func TestExplainSaysWhatIsDone(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -110,7 +112,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	if !results["allowed"].Bool() || !strings.Contains(results["text"].Text(), "export north: north has configure") {
 		t.Errorf("%v", results)
 	}
-	// A rule of the owner for a name of two links away, of which nobody above is shown anything.
+	// The owner has a rule for a user two links away, which is not visible to the nodes above.
 	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/hqadmin"), Kind: controller.KindForeign, Arguments: []model.Argument{
 		{Name: auth.SettingPerson, Value: model.String(AdminName + "@hq")}, {Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/devices/**", model.RightView)})},
 	}}); err != nil {
@@ -123,7 +125,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	if _, err := hq.execute(setRequest(device, "setpoint", model.Float64(2))); err == nil || !strings.Contains(err.Error(), text) {
 		t.Errorf("refused with %v, explained as %s", err, text)
 	}
-	// What is hidden from a consumer is explained to it in the words in which what is absent is.
+	// A context hidden from a consumer is explained in the same words as a nonexistent one.
 	if _, err := berlin.execute(setRequest("/exports/north", "except_kinds", model.String("user"))); err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +147,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	}
 }
 
-// TestExplainRightProblems plants what keeps people from what they want, and wants it named with its remedy.
+// TestExplainRightProblems injects causes of denied access, and expects each to be named with a hint.
 func TestExplainRightProblems(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -182,7 +184,8 @@ func TestExplainRightProblems(t *testing.T) {
 			t.Errorf("%s: %s: %s", c.name, results["text"].Text(), results["remedy"].Text())
 		}
 	}
-	// What the export hides is told by the node that hides it: its administrator asks as the one from elsewhere.
+	// Only the exporting node explains what its export hides: its administrator asks on behalf of the
+	// remote user.
 	berlin.set("/exports/hq", links.SettingPaths, model.String("/devices/sim"))
 	results := berlin.call("/system", router.FunctionExplainRight, textArgument("user", "alice@hq"), textArgument("address", "/devices/secret"))
 	if results["allowed"].Bool() || !strings.Contains(results["text"].Text(), "no export selects it") || !strings.Contains(results["remedy"].Text(), "export it at berlin") {

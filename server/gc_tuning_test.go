@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestThrift: where little is made the heap may grow by little, where much is made by as much as ever, within a moment; and it falls only when it was quiet
-// for a while.
+// TestThrift checks GC tuning. At a low allocation rate the heap may grow only a little. At a high
+// rate the usual growth is allowed almost at once, and it is lowered again only after a quiet period.
 func TestThrift(t *testing.T) {
 	t.Parallel()
 	const most = defaultGCPercent
@@ -16,12 +16,12 @@ func TestThrift(t *testing.T) {
 	var to gcTuner
 	for i, step := range []struct {
 		after time.Duration
-		rate  float64 // bytes in a second
+		rate  float64 // bytes per second
 		want  int
 	}{
 		{5 * time.Second, 0, minGCPercent}, {5 * time.Second, 1_000_000, minGCPercent}, {5 * time.Second, 3_000_000, 30}, {5 * time.Second, 3_100_000, 40},
-		{50 * time.Millisecond, 60_000_000, 40},  // three million in a moment say little
-		{150 * time.Millisecond, 60_000_000, 40}, // nor do twelve
+		{50 * time.Millisecond, 60_000_000, 40},  // 3 MB in a short burst is too little evidence
+		{150 * time.Millisecond, 60_000_000, 40}, // and so is 12 MB
 		{700 * time.Millisecond, 60_000_000, most}, {5 * time.Second, 0, most}, {5 * time.Second, 0, most}, {5 * time.Second, 4_000_000, most}, {5 * time.Second, 0, most},
 		{5 * time.Second, 0, most}, {5 * time.Second, 0, most}, {5 * time.Second, 0, 40}, {5 * time.Second, 0, 40}, {5 * time.Second, 0, minGCPercent},
 	} {
@@ -62,7 +62,7 @@ func TestLargeHeapDoesNotDoubleAfterAStart(t *testing.T) {
 	}
 }
 
-// TestCollectorIsNoticed: each run of the collector is, not only the first.
+// TestCollectorIsNoticed checks that every garbage collection is noticed, not only the first.
 func TestCollectorIsNoticed(t *testing.T) {
 	// Not parallel: it watches the garbage collector of the process.
 	ctx, cancel := context.WithCancel(t.Context())
@@ -79,7 +79,8 @@ func TestCollectorIsNoticed(t *testing.T) {
 	}
 }
 
-// TestFreeMemoryIsGivenBack: what lies free is, where that is more than is used again before the collector runs; ordinary garbage is not worth it.
+// TestFreeMemoryIsGivenBack checks that free memory is returned to the OS when there is more than
+// would be reused before the next collection. Ordinary garbage is not worth returning.
 func TestFreeMemoryIsGivenBack(t *testing.T) {
 	t.Parallel()
 	const mib = 1 << 20
@@ -99,7 +100,8 @@ func TestFreeMemoryIsGivenBack(t *testing.T) {
 	}
 }
 
-// TestThriftOfASmallHeap: it is not collected each second, where it need not more than double for that; that of an idle node grows by as little as any.
+// TestThriftOfASmallHeap checks that a small heap is not collected every second if at most doubling
+// it avoids that. An idle node's heap still gets the minimum growth.
 func TestThriftOfASmallHeap(t *testing.T) {
 	t.Parallel()
 	at := time.Unix(1_000_000, 0)

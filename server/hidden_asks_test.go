@@ -26,8 +26,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// hiddenAsks are the questions about something hidden with which each method of the API is asked. A method without any fails the test: whoever adds it
-// writes here how it can be asked, or says in hiddenNowhere why it tells of no place.
+// hiddenAsks holds, for each API method, the requests that ask about a hidden context. A method
+// without any fails the test: add requests here, or explain in hiddenNowhere why it reveals no path.
 var hiddenAsks = map[string][]string{
 	"Get":           {`{"address":"/devices/hall/sim:step"}`, `{"address":"/devices/hall/sim:nothing"}`},
 	"Describe":      {`{"path":"/devices/hall/sim"}`, `{"path":"/devices/hall"}`},
@@ -51,13 +51,14 @@ var hiddenAsks = map[string][]string{
 	"Tail":          {`{"filter":{"path":"/devices/hall/sim"}}`},
 }
 
-// hiddenNowhere are the methods that tell of no place in the tree.
+// hiddenNowhere lists the methods that reveal nothing about any path in the tree.
 var hiddenNowhere = map[string]string{
 	"Login": "of a name it says the same whether there is such a user or not, which is tried with the sessions", "Logout": "it ends what the caller has",
 	"ServerReflectionInfo": "it tells of the protocol",
 }
 
-// hiddenRoutes are the same for routes. One that is not here is asked with the place as its path or address.
+// hiddenRoutes is hiddenAsks for HTTP routes. An unlisted route is called with the hidden path as its
+// path or address.
 var hiddenRoutes = map[string]struct{ query, body string }{
 	"PUT /api/v1/settings/{path}":      {body: `{"kind":"simulator","settings":{"step":1}}`},
 	"PATCH /api/v1/settings/{path}":    {body: `{"settings":{"step":2}}`},
@@ -82,11 +83,13 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"GET /api/v1/status":               {query: "?path=/devices"},
 }
 
-// hiddenNot are the routes that have no place in them, or that give nothing to who may not see the node. The stream and the
-// statistics of alerts never end or tell the time; topologies.TestHiddenDevicesHaveHiddenAlerts asks those.
+// hiddenNot lists the routes that take no path, or that return nothing to users who may not see the
+// node. The alert stream never ends and the alert statistics contain the time, so
+// topologies.TestHiddenDevicesHaveHiddenAlerts covers those.
 var hiddenNot = []string{"GET /api/v1/alert-stream", "GET /api/v1/alert-stats", "POST /api/v1/session", "GET /api/v1/session", "DELETE /api/v1/session", "GET /api/v1/openapi.json", "GET /api/v1/openapi.yaml", "GET /healthz"}
 
-// wholeAnswer is all of an answer that somebody gets: status, headers, body and trailers, as they came, but for what tells the time.
+// wholeAnswer returns a complete response (status, headers, body and trailers) with timestamps
+// removed.
 func (r *running) wholeAnswer(method, path, token, contentType string, body []byte) string {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 10*time.Second)
@@ -121,7 +124,8 @@ func (r *running) wholeAnswer(method, path, token, contentType string, body []by
 	return times.ReplaceAllString(all.String()+compacted(raw), "")
 }
 
-// times are when a session asked last or coverage was checked, which is now, and when the newest value came of something that is shown: a node counts its devices each second.
+// times matches the timestamps that change between calls: a session's last use, the time of a
+// coverage check, and the time of the newest visible value (a node counts its devices every second).
 var times = regexp.MustCompile(`"(used|checked|newest)":"[^"]*",`)
 
 // compacted takes out the white space that protojson puts in at random, of one message or of a stream of them.
@@ -139,8 +143,9 @@ func compacted(raw []byte) string {
 	return all.String()
 }
 
-// hiddenAnswers are all answers to all questions, by question: over JSON, over gRPC as errors with their details, and over REST. Streams are asked for by whom
-// they tell nothing, since they would not end.
+// hiddenAnswers returns the response to every request, keyed by request: over JSON, over gRPC (errors
+// with their details) and over REST. Streams are opened only for users who get nothing from them,
+// since they would not end otherwise.
 func (r *running) hiddenAnswers(token string, streams bool) map[string]string {
 	r.t.Helper()
 	answers := map[string]string{}
@@ -189,8 +194,9 @@ func (r *running) hiddenAnswers(token string, streams bool) map[string]string {
 	return answers
 }
 
-// TestEveryAnswerHidesAlike: each method of the API and each route is asked about something that is not there, and in the same words once it is there and
-// hidden, with requests of others for it that are kept: status, headers, code, message, details and trailers are the same bytes.
+// TestEveryAnswerHidesAlike asks each API method and route about a nonexistent context, and again
+// once it exists but is hidden and has other users' durable requests queued. Status, headers, code,
+// message, details and trailers must be byte-identical.
 func TestEveryAnswerHidesAlike(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -226,7 +232,8 @@ func TestEveryAnswerHidesAlike(t *testing.T) {
 	t.Logf("%d questions", len(absent))
 }
 
-// TestExplainingForOthersHidesAlike: who administers people, and may not see a place, is told of what others may do there as if nothing were there.
+// TestExplainingForOthersHidesAlike checks that a user administrator who cannot see a path gets
+// explanations of other users' rights there as if nothing existed at it.
 func TestExplainingForOthersHidesAlike(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -24,8 +24,8 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// hiddenOperations are the operations that a request over a link can carry, each with what it does to a setting, a function or a context. An operation
-// without one fails the test: whoever adds it writes here how it is tried.
+// hiddenOperations says how to try each operation that a link can carry on a setting, a function or a
+// context. An operation without an entry fails the test, so add new ones here.
 var hiddenOperations = map[string]func(q *linkv1.ExecuteRequest, name string){
 	"set": func(q *linkv1.ExecuteRequest, name string) {
 		q.Operation = &linkv1.ExecuteRequest_Set{Set: &linkv1.SetOperation{Name: name, Value: proto.FromValue(model.Float64(3))}}
@@ -38,7 +38,7 @@ var hiddenOperations = map[string]func(q *linkv1.ExecuteRequest, name string){
 	"call": func(q *linkv1.ExecuteRequest, name string) {
 		q.Operation = &linkv1.ExecuteRequest_Call{Call: &linkv1.CallOperation{Function: name}}
 	},
-	"create": func(q *linkv1.ExecuteRequest, _ string) { // where something hidden stands a creation is refused, and tells it: so below it only
+	"create": func(q *linkv1.ExecuteRequest, _ string) { // creating at a hidden path is refused, which reveals it, so only create below it
 		q.Path += "/x"
 		q.Operation = &linkv1.ExecuteRequest_Create{Create: &linkv1.CreateOperation{Kind: controller.KindFolder}}
 	},
@@ -51,17 +51,18 @@ var hiddenOperations = map[string]func(q *linkv1.ExecuteRequest, name string){
 	},
 }
 
-// hiddenCalls are the methods of links that answer once. A method that is neither here nor in hiddenSilent fails the test.
+// hiddenCalls lists the unary link methods. A method that is neither here nor in hiddenSilent fails
+// the test.
 var hiddenCalls = []string{"Execute", "Look", "Explain", "Inspect", "Search", "Count", "History"}
 
-// hiddenSilent are the methods in which nobody asks about a place.
+// hiddenSilent lists the methods whose requests name no path.
 var hiddenSilent = map[string]string{
 	"Meet": "two nodes tell which life they are in", "Follow": "its frames are compared in package peering", "Bulk": "its frames are", "Keep": "backups are sealed",
 	"OfferEvents": "it tells numbers of logs, which whoever may read them may know", "FetchEvents": "it asks for numbers; which events are told is tried by itself",
 	"Authors": "it returns only what the consumer has sent",
 }
 
-// hiddenLink is a node that shows a part of itself to another one.
+// hiddenLink is a node that exports part of its tree to another node.
 type hiddenLink struct {
 	*testing.T
 	hq, berlin *linkedNode
@@ -88,7 +89,7 @@ func (h *hiddenLink) simulator(path string) {
 	h.berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
 }
 
-// request is one over the link, with an ID of its own.
+// request returns a link request with a fresh ID.
 func (h *hiddenLink) request(operation, path, name string) *linkv1.ExecuteRequest {
 	h.made++
 	q := &linkv1.ExecuteRequest{Path: path, Id: []byte(fmt.Sprintf("hidden %09d", h.made)), Principal: &linkv1.Principal{Person: "alice", Node: "hq"}}
@@ -96,8 +97,8 @@ func (h *hiddenLink) request(operation, path, name string) *linkv1.ExecuteReques
 	return q
 }
 
-// said is all that comes over the link as an answer: the message, and the error as gRPC sends it, with its details. The owner's newest revision is a change
-// number, which is told.
+// said renders a whole link response: the message, and the gRPC error with its details. The owner's
+// latest revision is a change counter, which is not secret.
 func said(answer pb.Message, err error) string {
 	if executed, is := answer.(*linkv1.ExecuteResponse); is && executed != nil {
 		executed.Owner = nil
@@ -107,7 +108,7 @@ func said(answer pb.Message, err error) string {
 	return fmt.Sprintf("%q %q %v %v", raw, wire, failed, failed2)
 }
 
-// twins are something hidden and something of the same length that is not there.
+// twins pairs a hidden address with a nonexistent one of the same length.
 type twins struct {
 	what           string
 	hidden, absent model.Address
@@ -118,7 +119,7 @@ func address(path, name string) model.Address {
 	return model.Address{Path: model.MustPath(path), Name: name}
 }
 
-// allTwins are one of a whole context, and one for each sort of single entry.
+// allTwins has one pair for a whole context, and one for each sort of single entry.
 func allTwins() []twins {
 	every := slices.Sorted(maps.Keys(hiddenOperations))
 	return []twins{
@@ -132,7 +133,7 @@ func allTwins() []twins {
 	}
 }
 
-// answers are those to everything that the neighbour can ask about a place, and a name there.
+// answers returns the responses to everything that the peer can ask about a path and a name in it.
 func (h *hiddenLink) answers(at model.Address, operations []string) map[string]string {
 	h.Helper()
 	links, all, path := h.berlin.peers, map[string]string{}, at.Path.String()
@@ -169,14 +170,15 @@ func (h *hiddenLink) answers(at model.Address, operations []string) map[string]s
 	told := &linkv1.InspectResponse{}
 	links.Inspect("hq", told)
 	all["inspect"] = said(told, nil)
-	for what := range all { // what was asked for stands in answers
+	for what := range all { // responses repeat the requested address
 		all[what] = strings.NewReplacer(path, "PATH", at.Name, "NAME").Replace(all[what])
 	}
 	return all
 }
 
-// TestEveryAnswerOverALinkHidesAlike: what a neighbour is not shown, whole contexts and single entries of others, is answered in the same bytes as what is not
-// there: each operation, once and kept, looked for, and explained with each right.
+// TestEveryAnswerOverALinkHidesAlike checks that contexts and single entries hidden from a peer get
+// byte-identical responses to nonexistent ones. It tries each operation, both immediate and durable,
+// as well as searches and explanations of each right.
 func TestEveryAnswerOverALinkHidesAlike(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -217,10 +219,10 @@ func TestEveryAnswerOverALinkHidesAlike(t *testing.T) {
 	t.Logf("%d answers compared", compared)
 }
 
-// spent is what an answer took: requests that went on to others, commits, and rows of the audit log.
+// spent is the cost of a response: forwarded requests, commits and audit rows.
 type spent struct{ forwarded, revisions, audited uint64 }
 
-// counting counts what a node hands on.
+// counting counts the requests that a node forwards.
 type counting struct {
 	router.Forwarder
 	count *uint64
@@ -231,9 +233,9 @@ func (c counting) Forward(ctx context.Context, who access.Principal, q router.Re
 	return c.Forwarder.Forward(ctx, who, q)
 }
 
-// TestHiddenCostsAsMuch: what an answer takes in steps that last is the same for what is hidden and for what is not there: nothing goes out over a link for one
-// of them only, nothing waits for the disk for one of them only. That is what would make a class of times, whatever the machine does besides; steps in
-// memory are within each other's spread, which TestHiddenTakesAsLong looks at.
+// TestHiddenCostsAsMuch checks that hidden and nonexistent paths cause the same slow steps: link
+// traffic and disk writes. A difference in those would be a timing side channel on any machine.
+// In-memory steps differ by less than their noise, which TestHiddenTakesAsLong checks.
 func TestHiddenCostsAsMuch(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -282,9 +284,10 @@ func TestHiddenCostsAsMuch(t *testing.T) {
 	}
 }
 
-// TestHiddenTakesAsLong asks for what is hidden and for what is not there in turn, many times, and compares how long it took by ranks: one is the slower of two in
-// about half of the cases. A step more (a sleep, a hop, a walk through a tree) is told by that long before it shows in an average, and what else the
-// machine does hits both alike. It looks again before it says so.
+// TestHiddenTakesAsLong alternates many requests for a hidden and a nonexistent path, and compares
+// the times pair by pair: each should be the slower one about half of the time. This shows an extra
+// step (a sleep, a hop, a tree walk) long before an average does, and background load affects both
+// alike. It measures again before it fails.
 func TestHiddenTakesAsLong(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: it compares response times.
@@ -317,7 +320,7 @@ func TestHiddenTakesAsLong(t *testing.T) {
 	ask := func() { _, _ = links.Serve(t.Context(), "hq", h.request("set", "/devices/hallb", "step")) }
 	longer := func() {
 		ask()
-		for began := time.Now(); time.Since(began) < 200*time.Microsecond; { // a look at the disk, or a good half of a hop on this machine
+		for began := time.Now(); time.Since(began) < 200*time.Microsecond; { // about one disk access, or half a network hop
 		}
 	}
 	if slower(300, longer, ask) == "" {
@@ -325,8 +328,9 @@ func TestHiddenTakesAsLong(t *testing.T) {
 	}
 }
 
-// slower says by how much one of two takes another time than the other; nothing where they do not differ by a class. Of pairs one after the other, the one of
-// whose members is the slower in three quarters or more is a class: by chance that comes once in 10^17 with 300.
+// slower describes a systematic timing difference between two requests, or returns nothing if there
+// is none. A difference is systematic if one is slower in at least three quarters of consecutive
+// pairs. With 300 pairs, the chance of that is 1 in 10^17.
 func slower(pairs int, one, other func()) string {
 	var ones, others []time.Duration
 	ahead := 0

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// asked is every way to ask about something, as JSON.
+// asked lists every way to ask about a path, as JSON requests.
 var asked = []struct{ procedure, body string }{
 	{apiv1connect.TreeServiceGetProcedure, `{"address":"/devices/hall/sim:step"}`},
 	{apiv1connect.TreeServiceGetProcedure, `{"address":"/devices/hall/sim:nothing"}`},
@@ -37,7 +37,8 @@ var asked = []struct{ procedure, body string }{
 	{apiv1connect.TreeServiceRemoveProcedure, `{"path":"/devices/hall/sim","below":true}`},
 }
 
-// everything asks all of it as somebody, over JSON, gRPC and the streams, and returns the bytes of all answers.
+// everything sends all those requests as one user, over JSON, gRPC and the streams, and returns the
+// bytes of all responses.
 func (r *running) everything(token string) [][]byte {
 	r.t.Helper()
 	answers := r.answers(token)
@@ -56,7 +57,7 @@ func (r *running) everything(token string) [][]byte {
 	return append(answers, wholeError(r.t, err))
 }
 
-// answers are those over JSON, without the times that pass by themselves.
+// answers returns the JSON responses, without the timestamps that change by themselves.
 func (r *running) answers(token string) [][]byte {
 	r.t.Helper()
 	var answers [][]byte
@@ -100,7 +101,8 @@ func wholeError(t *testing.T, err error) []byte {
 	return raw
 }
 
-// TestHiddenIsAbsent: who may see nothing of it gets the same bytes before something is there and when it is.
+// TestHiddenIsAbsent checks that a user without rights on a context gets the same bytes before and
+// after it is created.
 func TestHiddenIsAbsent(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -123,7 +125,7 @@ func TestHiddenIsAbsent(t *testing.T) {
 	if _, there := n.Tree().Lookup(model.MustPath("/devices/hall/sim")); !there {
 		t.Error("it was removed by somebody who may not see it")
 	}
-	// The same questions of somebody who may: the test must be able to fail.
+	// Repeat the requests as an authorized user, to prove that the test can fail.
 	for i, answer := range n.answers(n.token) {
 		if bytes.Equal(answer, absent[i]) && asked[i].body != `{"address":"/devices/hall/sim:nothing"}` {
 			t.Errorf("%s %s: the administrator gets what a stranger gets", asked[i].procedure, asked[i].body)
@@ -131,7 +133,8 @@ func TestHiddenIsAbsent(t *testing.T) {
 	}
 }
 
-// TestListShowsTheWay: what may be seen can be reached from the root, over places of which nothing else is told.
+// TestListShowsTheWay checks that visible contexts can be reached from the root, through ancestors
+// about which nothing else is revealed.
 func TestListShowsTheWay(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -23,7 +23,8 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// TestNobodySpeaksForARule: who could append an event with the greatest number to those of a rule would silence it, since its numbers go on behind the last one.
+// TestNobodySpeaksForARule checks that clients cannot append events as a rule. An event with the
+// maximum sequence number would silence the rule, since its numbering continues from the last one.
 func TestNobodySpeaksForARule(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -37,7 +38,7 @@ func TestNobodySpeaksForARule(t *testing.T) {
 	}
 }
 
-// stuck is a body of which nothing comes until it is let go.
+// stuck is a request body that blocks until it is released.
 type stuck struct{ asked, free chan struct{} }
 
 func (s stuck) Read([]byte) (int, error) {
@@ -46,7 +47,8 @@ func (s stuck) Read([]byte) (int, error) {
 	return 0, os.ErrDeadlineExceeded
 }
 
-// TestSlowSendersHoldUpNobody: as many as have a turn at once are being read, and another one is served all the same.
+// TestSlowSendersHoldUpNobody stalls as many senders as there are concurrency slots, and checks that
+// another sender is still served.
 func TestSlowSendersHoldUpNobody(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -13,7 +13,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// TestStreamsEndWithTheNode: whoever watches hears that the node stops, over each interface and version of HTTP, and can tell it from a connection that broke.
+// TestStreamsEndWithTheNode checks that watchers learn that the node is stopping, over each interface
+// and HTTP version, and can distinguish that from a broken connection.
 func TestStreamsEndWithTheNode(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -21,7 +21,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// TestInfo: a stranger learns which node it is, and nothing of how it is.
+// TestInfo checks that an unauthenticated client learns the node's identity, but nothing about its
+// state.
 func TestInfo(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -67,7 +68,7 @@ func TestOldHTTP(t *testing.T) {
 	}
 }
 
-// TestLargeBodyIsRefused before it is decoded.
+// TestLargeBodyIsRefused checks that an oversized body is refused before it is decoded.
 func TestLargeBodyIsRefused(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

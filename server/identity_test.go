@@ -37,7 +37,7 @@ func clockedAt(t *testing.T, dir, name, links string, off *atomic.Int64) *linked
 	}
 	n.Node = made
 	n.run(name)
-	n.until("the API serves", func() bool { // it makes its certificate as it begins: by the clock from before somebody sets it
+	n.until("the API serves", func() bool { // the API creates its certificate at startup, which must happen before the clock is changed
 		conn, err := tls.Dial("tcp", n.APIAddress(), &tls.Config{InsecureSkipVerify: true})
 		if err == nil {
 			_ = conn.Close()
@@ -47,8 +47,10 @@ func clockedAt(t *testing.T, dir, name, links string, off *atomic.Int64) *linked
 	return n
 }
 
-// A root is succeeded when it is due: at once where nobody is linked, else only while another node vouches for the clock, or did and the clock was not set
-// since. A node whose clock says that its root has expired serves people with a provisional one, and has the old one again when the clock is right.
+// A root CA is rotated when it is due: at once if the node has no links, and otherwise only if a peer
+// confirms the clock, or did so and the clock has not been set since. A node whose clock says that
+// its root has expired serves users with a provisional root, and returns to the old one once the
+// clock is corrected.
 func TestRootIsDue(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -88,7 +90,7 @@ func TestRootIsDue(t *testing.T) {
 	if berlin.root() != first {
 		t.Error("the root was succeeded though nobody vouched for the clock")
 	}
-	kept = system.IdentityKept{Agreed: berlin.cfg.Now(), AgreedRun: time.Now()} // as when hq had been there with that time
+	kept = system.IdentityKept{Agreed: berlin.cfg.Now(), AgreedRun: time.Now()} // as if hq had confirmed that time
 	look(berlin)
 	if berlin.root() == first || berlin.ID() != first {
 		t.Error("the root was not succeeded though another node had vouched for the clock")

@@ -8,7 +8,8 @@ import (
 	"banyan/model"
 )
 
-// TestInitWhereThingsArePrepared: what people put into a node's directory before they make the node is no reason to refuse it; anything else is.
+// TestInitWhereThingsArePrepared checks that files that users prepare in a node's directory do not
+// prevent initialization, while any other content does.
 func TestInitWhereThingsArePrepared(t *testing.T) {
 	t.Parallel()
 	const named = "name: berlin\ndata: .\napi: {certificate: tls/api.pem, key: api.key}\n"

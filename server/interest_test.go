@@ -63,7 +63,8 @@ func (n *linkedNode) still(path string) {
 	}
 }
 
-// Through three tiers on which nobody looks nothing is told, a look at the top makes what it is about live, and its end ends that.
+// No values cross three tiers while nobody subscribes. A subscription at the top makes its variables
+// live until it ends.
 func TestALookReachesTheOwner(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -82,7 +83,8 @@ func TestALookReachesTheOwner(t *testing.T) {
 	hq.waits("/mounts/north:wanted", is("never good"))
 	north.waits("/mounts/berlin:wanted", is("never good"))
 
-	// The settings of links: heartbeats are as far apart as one of the two wants them, and what passes is counted.
+	// The heartbeat interval of a link follows the setting of one of its two ends, and traffic is
+	// counted.
 	hq.set("/links/north", links.SettingBeat, model.Duration(2*shortBeat))
 	hq.waits("/links/north:detection", is("4s good"))
 	north.waits("/links/hq:detection", is("4s good"))
@@ -136,7 +138,7 @@ func TestALookReachesTheOwner(t *testing.T) {
 	})
 }
 
-// What streams are about is what is wanted live while they stand.
+// The variables of a stream are requested live for as long as the stream is open.
 func TestStreamsLook(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -10,7 +10,8 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestKeptBatchIsKnownAgain: a batch that is sent again with its ID is answered with what became of it, and another one with that ID is refused.
+// TestKeptBatchIsKnownAgain checks that a durable batch that is resent with its ID returns its
+// outcome, and that a different batch with that ID is refused.
 func TestKeptBatchIsKnownAgain(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -12,8 +12,9 @@ import (
 	"banyan/store"
 )
 
-// TestLedgerForgetsAFlood keeps more requests that came over one link and were refused than are remembered: the ledger goes back to its size at once, and what
-// was made here, which is older, is still known. None of them takes memory.
+// TestLedgerForgetsAFlood queues more refused requests from one link than the durable request queue
+// retains. The queue must shrink back to its limit at once and still know the older local requests.
+// None of the requests stays in memory.
 func TestLedgerForgetsAFlood(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

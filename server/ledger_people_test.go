@@ -18,8 +18,8 @@ import (
 	"banyan/store"
 )
 
-// TestRequestsAreNotInherited removes a user, and makes another one of the same name, who may see nothing: what the first one asked for is not theirs,
-// neither what waits nor what was done, at this node or elsewhere.
+// TestRequestsAreNotInherited removes a user and creates another with the same name and no rights.
+// The new user must not own the first one's pending or finished requests, at this node or elsewhere.
 func TestRequestsAreNotInherited(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -67,7 +67,8 @@ func TestRequestsAreNotInherited(t *testing.T) {
 	}
 }
 
-// The first digits of a request's ID are enough where no other request that who asks may see begins so; what is hidden from them makes nothing ambiguous.
+// A prefix of a request ID is enough if it is unique among the requests that the caller may see.
+// Hidden requests never make it ambiguous.
 func TestRequestsByTheirFirstDigits(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -119,8 +120,9 @@ func TestRequestsByTheirFirstDigits(t *testing.T) {
 	}
 }
 
-// TestRequestOutlivesATokenNotRead stops a node again that has just started and has read no token yet: what was asked for by one is not refused for that,
-// and is once the token was removed.
+// TestRequestOutlivesATokenNotRead stops a node that has just started and has not loaded its tokens
+// yet. A request made with a token is not refused for that reason, but is refused once the token is
+// removed.
 func TestRequestOutlivesATokenNotRead(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

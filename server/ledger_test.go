@@ -43,7 +43,7 @@ func farSet(name string, v model.Value, lasts time.Duration) router.Request {
 	return router.Request{Op: controller.OpSet, Path: model.MustPath(farDevice), Name: name, Value: v, Until: model.TimeOf(time.Now().Add(lasts)), Async: true}
 }
 
-// fate waits until a request has this fate at a node.
+// fate waits until a request has the given outcome at a node.
 func (n *linkedNode) fate(id [16]byte, want model.Fate) router.Kept {
 	n.t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -62,7 +62,7 @@ func (n *linkedNode) fate(id [16]byte, want model.Fate) router.Kept {
 	}
 }
 
-// outcomes are the audited outcomes of a request at a node, the first words of them.
+// outcomes returns the first words of a request's audited outcomes at a node.
 func (n *linkedNode) outcomes(id [16]byte) string {
 	n.t.Helper()
 	rows, _, err := n.store.Audit(context.Background(), store.AuditQuery{Limit: 1000})
@@ -108,7 +108,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	if k, there := n.hq.router.Ledger.OpenRow(set.Kept); !there || k.Fate.Ended() {
 		t.Fatalf("after a restart: %v", k)
 	}
-	// HQ has another port now: north is told, as somebody who administers it would.
+	// HQ has a new port, so reconfigure north as its administrator would.
 	if _, err := n.north.execute(setRequest("/links/hq", "addresses", model.String(n.hq.LinksAddress()))); err != nil {
 		t.Fatal(err)
 	}
@@ -134,8 +134,8 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	}
 }
 
-// TestResultOfALostAnswerIsLookedFor cuts the link over which the owner's answer would have come: whoever made the request hears of its end by asking
-// what became of it, and with that what it gave.
+// TestResultOfALostAnswerIsLookedFor cuts the link before the owner's response arrives. The
+// originating node must learn the outcome and the result by querying for them.
 func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -147,7 +147,7 @@ func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 	}
 	cut := make(chan struct{})
 	n.berlin.router.Ledger.Reached = func(step string) {
-		if step == "recorded" { // it is done, and not answered
+		if step == "recorded" { // executed, but not yet answered
 			enable(false)
 			for up := "up good"; n.hq.read("/links/north:state") == up; {
 				<-time.After(5 * time.Millisecond)
@@ -168,7 +168,8 @@ func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 	}
 }
 
-// A request is for what was there when it was made. Where another node has been mounted at the path since, it is not done there.
+// A request targets the node that was mounted when it was made. If another node has since been
+// mounted at that path, the request is not executed there.
 func TestKeptRequestIsNotForAnother(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -179,7 +180,7 @@ func TestKeptRequestIsNotForAnother(t *testing.T) {
 	if err != nil || set.Fate != model.FatePending {
 		t.Fatalf("%+v, %v", set, err)
 	}
-	// The mirror as it is when the other node's tree has come to hang where berlin's did.
+	// Make the mirror look as if another node were mounted in berlin's place.
 	c, _ := n.hq.Tree().Lookup(model.MustPath(farDevice))
 	id := c.ID
 	id.Node[0]++
@@ -190,7 +191,8 @@ func TestKeptRequestIsNotForAnother(t *testing.T) {
 	}
 }
 
-// TestKeptRequestEnds tries every other end: over before it could be sent, cancelled, refused by its owner, refused since who made it is gone.
+// TestKeptRequestEnds covers the other outcomes: expired before sending, cancelled, refused by the
+// owner, and refused because its author was removed.
 func TestKeptRequestEnds(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: it has a time limit of a second or two.
@@ -248,7 +250,7 @@ func TestKeptRequestEnds(t *testing.T) {
 	}
 }
 
-// TestKeptRequestIsSealed looks for what was asked for in all files of the nodes on the way.
+// TestKeptRequestIsSealed searches all files of the nodes on the route for the request's plaintext.
 func TestKeptRequestIsSealed(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -301,7 +303,9 @@ func TestKeptRequestIsSealed(t *testing.T) {
 	}
 }
 
-// TestRequestThatCameTwice: both were looked for before either began, and one has ended when the other goes on. That one is told what became of it, and writes nothing.
+// TestRequestThatCameTwice has two copies of a request both pass the duplicate check, with one
+// finishing before the other continues. The second must return the first one's outcome and write
+// nothing.
 func TestRequestThatCameTwice(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)

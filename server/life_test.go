@@ -24,7 +24,7 @@ import (
 func TestInit(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
-	dir := t.TempDir() // others may look into it
+	dir := t.TempDir() // readable by other users
 	made, err := Init(t.Context(), dir, "berlin", []string{"berlin.example.org", "192.0.2.7"})
 	if err != nil || made.AdminName != AdminName || len(made.Password) != 20 {
 		t.Fatal(made, err)
@@ -64,7 +64,7 @@ func TestInit(t *testing.T) {
 	}
 }
 
-// TestInitCompletes what was left half-made.
+// TestInitCompletes checks that initialization completes a half-created node.
 func TestInitCompletes(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -85,7 +85,8 @@ func TestInitCompletes(t *testing.T) {
 	runNode(t, dir, again.Password)
 }
 
-// TestRestart: what was confirmed is there, values come back stale with their old time, sessions go on.
+// TestRestart checks that confirmed changes and sessions survive a restart, and that values come back
+// stale with their old timestamps.
 func TestRestart(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -114,7 +115,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// hung is a driver whose devices listen to nothing. Where there is an entered, it is told what begins to hang.
+// hung is a driver whose devices ignore cancellation. If entered is set, it receives each operation
+// that starts to hang.
 type hung struct {
 	release chan struct{}
 	entered chan string
@@ -149,7 +151,8 @@ func (h hung) Write(context.Context, int, model.Value, devices.Publisher) error 
 }
 func (hung) Close() error { return nil }
 
-// TestStopWithEverythingHung: a device that hangs, calls of it, streams nobody reads, and a connection that says nothing.
+// TestStopWithEverythingHung stops a node that has a hung device, hung calls to it, unread streams
+// and a silent connection.
 func TestStopWithEverythingHung(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -199,7 +202,8 @@ func TestStopWithEverythingHung(t *testing.T) {
 	}
 }
 
-// TestMarkKeepsValues: a device that fails marks its values and those of what it found, and keeps them readable.
+// TestMarkKeepsValues checks that a failing device marks the quality of its own and its children's
+// values, which stay readable.
 func TestMarkKeepsValues(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -241,7 +245,8 @@ func TestMarkKeepsValues(t *testing.T) {
 	}
 }
 
-// TestNeverReadIsMarked: also variables that never had a value say why.
+// TestNeverReadIsMarked checks that variables that never had a value also get a quality that says
+// why.
 func TestNeverReadIsMarked(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -278,7 +283,7 @@ func TestChildrenFollowTheirDevice(t *testing.T) {
 	}
 }
 
-// TestUpgradeRebinds contexts that another version made.
+// TestUpgradeRebinds checks that contexts created by another version get the current schema.
 func TestUpgradeRebinds(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -296,7 +301,7 @@ func TestUpgradeRebinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	n = runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Drivers = []devices.Driver{hung{release: release}} })
-	// What a device consists of is settled when it is opened, a moment after the start.
+	// A device's schema is updated when the device is opened, shortly after the start.
 	var after tree.Context
 	n.commits.Pulse.Until(t.Context(), func() bool {
 		after, _ = n.Tree().Lookup(before.Path)

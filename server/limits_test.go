@@ -39,8 +39,8 @@ func (r *running) setLimits(rate, burst, streams int64) {
 	r.must(setRequest("/system", auth.SettingAPIStreams, model.Int64(streams)))
 }
 
-// TestTooManyRequests: what a token may is one count over REST, JSON and gRPC, and another one for each token; it comes back with time, and a change
-// of the settings holds at once.
+// TestTooManyRequests checks that each token has one rate limit shared by REST, JSON and gRPC, that
+// the allowance refills over time, and that a change of the settings applies at once.
 func TestTooManyRequests(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -108,7 +108,7 @@ func asConnect(err error, to **connect.Error) bool {
 	return is
 }
 
-// TestRateOfAUser goes before that of the node.
+// TestRateOfAUser checks that a user's own rate limit overrides the node's.
 func TestRateOfAUser(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -128,7 +128,8 @@ func TestRateOfAUser(t *testing.T) {
 	}
 }
 
-// TestStrangersAreCountedByAddress: what they may ask is less, wrong tokens and tries to log in count, and a valid token is not held up by them.
+// TestStrangersAreCountedByAddress checks that unauthenticated clients get a lower limit per address,
+// that wrong tokens and login attempts count towards it, and that a valid token is unaffected.
 func TestStrangersAreCountedByAddress(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -168,7 +169,8 @@ func TestStrangersAreCountedByAddress(t *testing.T) {
 	}
 }
 
-// TestStrangersHaveBoundedRoom: more addresses than are counted apart share one count, and whoever has gone makes room.
+// TestStrangersHaveBoundedRoom checks that addresses beyond the tracking limit share one counter, and
+// that idle addresses free their slots.
 func TestStrangersHaveBoundedRoom(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -192,7 +194,7 @@ func TestStrangersHaveBoundedRoom(t *testing.T) {
 	if err := n.auth.Limits.Admit(&auth.Caller{}, address(auth.MostStrangers+1000)); err != nil || len(n.auth.Limits.Strangers) != 1 {
 		t.Errorf("%v, %d addresses", err, len(n.auth.Limits.Strangers))
 	}
-	// All addresses of one host of IPv6 are one.
+	// All IPv6 addresses of one host count as one.
 	for i := range auth.StrangerBurst {
 		err = n.auth.Limits.Admit(&auth.Caller{}, "[2001:db8::"+strconv.FormatInt(int64(i+1), 16)+"]:1")
 	}
@@ -201,7 +203,8 @@ func TestStrangersHaveBoundedRoom(t *testing.T) {
 	}
 }
 
-// TestTooManyStreams of one token, whatever they are; one that ends makes room.
+// TestTooManyStreams checks that streams of all kinds count towards a token's limit, and that ending
+// one frees its slot.
 func TestTooManyStreams(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -225,7 +228,8 @@ func TestTooManyStreams(t *testing.T) {
 	}
 }
 
-// TestRequestsRaceForWhatIsLeft: of many at the same time exactly as many get in as may.
+// TestRequestsRaceForWhatIsLeft checks that exactly the allowed number of concurrent requests is
+// admitted.
 func TestRequestsRaceForWhatIsLeft(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

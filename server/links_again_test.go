@@ -14,7 +14,7 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// shape is everything that is set at links, exports and mounts, but for what an invitation leaves there and what is pinned.
+// shape returns all settings of links, exports and mounts, except invitation data and pinned roots.
 func (n *linkedNode) shape() map[string]string {
 	found := map[string]string{}
 	for _, folder := range []model.Path{controller.LinksPath, controller.ExportsPath, controller.MountsPath} {
@@ -43,8 +43,9 @@ func (n *linkedNode) kept(before map[string]string) {
 	}
 }
 
-// A node that its peer does not take any more, since it came back with an older root, comes back by one invitation to the link that is there; everything that
-// is set stays. The token works once, for that node only, and not at a link that is not there.
+// A node that its peer rejects because it came back with an older root CA rejoins with one invitation
+// to the existing link, and all settings are preserved. The token works once, only for that node, and
+// only for an existing link.
 func TestJoinAgain(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -93,7 +94,8 @@ func TestJoinAgain(t *testing.T) {
 	}
 }
 
-// A node that was away until its root had expired comes back the same way: it makes the next root when it joins, and the other end pins that.
+// A node that was offline until its root CA expired rejoins the same way: it creates the next root
+// while joining, and the peer pins it.
 func TestExpiredNodeJoinsAgain(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -108,13 +110,13 @@ func TestExpiredNodeJoinsAgain(t *testing.T) {
 	hq = clockedAt(t, hq.dir, "hq", address, &off)
 	hq.call("/system", "rotate_root")
 	off.Store(int64(pki.RootLifetime + 24*time.Hour))
-	if err := hq.peers.Renewed(); err != nil { // its leaf slept through the years
+	if err := hq.peers.Renewed(); err != nil { // its leaf certificate has expired meanwhile
 		t.Fatal(err)
 	}
 	berlin = clocked(t, berlin.dir, "berlin", &off)
 	first := berlin.ID()
 	berlin.waits("/links/hq:state", is("refused good"))
-	// Who dials does not show itself to a node that it does not take for the right one: hq sees nobody.
+	// A dialling node does not identify itself to a peer that it cannot verify, so hq sees nobody.
 	if words := berlin.read("/links/hq:detail"); !strings.Contains(words, "banyan invite --again LINK") {
 		t.Errorf("the refusal does not say what to do: %s", words)
 	}

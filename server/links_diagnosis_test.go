@@ -27,7 +27,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// explained is what explain says of a link.
+// explained is the result of a link's explain function.
 type explained struct {
 	ok      bool
 	verdict string
@@ -54,7 +54,7 @@ func (n *linkedNode) explain(link string) explained {
 	return e
 }
 
-// explains waits until the verdict has all the words, and fails with all that was found where it never has.
+// explains waits until the verdict contains all the words. On timeout it fails with all findings.
 func (n *linkedNode) explains(link string, ok bool, words ...string) {
 	n.t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -83,7 +83,7 @@ type pair struct {
 	port       string
 }
 
-// names answers for a few names, in place of a name server.
+// names is a fake DNS resolver for a few names.
 func names(ctx context.Context, family, host string) ([]netip.Addr, error) {
 	switch {
 	case host == "hq.example" && family == "ip4":
@@ -104,7 +104,7 @@ func makePair(t *testing.T) *pair {
 	return p
 }
 
-// makeUnder makes a node that differs from others.
+// makeUnder creates a node with a modified configuration.
 func makeUnder(t *testing.T, name string, cfg config.Config) *linkedNode {
 	t.Helper()
 	n := &linkedNode{t: t, dir: t.TempDir()}
@@ -140,7 +140,7 @@ func (p *pair) dial(addresses string) {
 	p.berlin.set("/links/hq", links.SettingAddresses, model.String(addresses))
 }
 
-// listener is a port of this machine at which somebody answers.
+// listener opens a local port with a custom responder.
 func listener(t *testing.T, answer func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -163,7 +163,8 @@ func listener(t *testing.T, answer func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// deaf is a port at which nobody takes a connection: its queue is full, and the system drops what comes, like a firewall does.
+// deaf returns a port that accepts no connection: its backlog is full, so the kernel drops packets as
+// a firewall would.
 func deaf(t *testing.T) string {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
@@ -187,7 +188,7 @@ func deaf(t *testing.T) string {
 	return address
 }
 
-// TestExplainLink plants a problem each, and wants it named with its remedy.
+// TestExplainLink injects one problem per case, and expects it to be named with a hint.
 func TestExplainLink(t *testing.T) {
 	needs.Time(t)
 	useShortBeat(t)
@@ -263,7 +264,7 @@ func TestExplainLink(t *testing.T) {
 		},
 		"a root that has ended": func(p *pair) {
 			other := makeNode(p.t, "other")
-			<-time.After(2100 * time.Millisecond) // certificates count whole seconds; the second root is to hold longer
+			<-time.After(2100 * time.Millisecond) // certificates count whole seconds, and the second root must expire later
 			late := makeUnder(p.t, "late", config.Config{})
 			linkUp(late, other, "late", "/sites/late", "view")
 			late.waits("/links/other:state", is("up good"))
@@ -299,7 +300,7 @@ func TestExplainLink(t *testing.T) {
 				p.t.Fatal(err)
 			}
 			p.hq.waits("/links/berlin:last_problem", func(v string) bool { return strings.Contains(v, "exceeds this mount's memory limit") })
-			for range 20 { // between two tries as well, when it is connecting
+			for range 20 { // also between two attempts, while the state is connecting
 				if e := p.berlin.explain("hq"); strings.Contains(e.verdict, "no problem was found") {
 					p.t.Fatalf("while it is %s: %s\n%s", e.state, e.verdict, strings.Join(e.checks, "\n"))
 				}

@@ -13,8 +13,8 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestWhatAnExportLeavesOut is gone at the consumer and absent to it at the provider: what is asked for over the link is answered in the same words as
-// for something that nobody has.
+// TestWhatAnExportLeavesOut checks that entries excluded from an export disappear at the consumer,
+// and that requests for them over the link get the same error as for nonexistent ones.
 func TestWhatAnExportLeavesOut(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

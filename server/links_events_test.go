@@ -19,7 +19,8 @@ import (
 	"banyan/store"
 )
 
-// TestEventWaitsForItsContext: an event of another node whose context has not come yet keeps its number open, and only for as long as that may still come.
+// TestEventWaitsForItsContext checks that a remote event whose context has not arrived keeps its
+// sequence number pending, but only for as long as the context may still arrive.
 func TestEventWaitsForItsContext(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -52,8 +53,9 @@ func TestEventWaitsForItsContext(t *testing.T) {
 	}
 }
 
-// TestNumbersAreSettledInTheEnd: what a consumer may not know of moves no offer, and is told as a number all the same once the question has waited for its time: else
-// it would be lost to it when it is dropped.
+// TestNumbersAreSettledInTheEnd checks that events hidden from a consumer trigger no offer, but that
+// their sequence numbers are still reported once the poll times out. Otherwise the consumer would
+// count them as lost when they are dropped.
 func TestNumbersAreSettledInTheEnd(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -73,7 +75,7 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 		q.Epoch, q.Logs[0].At = answer.GetEpoch(), answer.GetLogs()[0].GetAt()
 		return answer.GetLogs()[0]
 	}
-	for len(ask().GetRanges()) > 0 { // until what happens at the start is over
+	for len(ask().GetRanges()) > 0 { // until the startup events are consumed
 	}
 	kept, err := berlin.logs.All[model.LogEvent].Add(t.Context(), model.ContextID{}, []model.Event{{Name: "quiet", Severity: model.SeverityDebug, Message: "nobody asked"}}, nil)
 	if err != nil {
@@ -86,7 +88,8 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 	}
 }
 
-// TestProviderHearsWhatIsLost: when a consumer has lost events, the node that dropped them records how many, once, and more only after a while.
+// TestProviderHearsWhatIsLost checks that the node that dropped events records once how many a
+// consumer lost, and records further losses only after a delay.
 func TestProviderHearsWhatIsLost(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -111,7 +114,8 @@ func TestProviderHearsWhatIsLost(t *testing.T) {
 	}
 }
 
-// messagesNamed are the messages of all events of a name in a log that have some words, in order.
+// messagesNamed returns, in order, the messages of the events in a log that have the given name and
+// words.
 func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words) string {
 	n.t.Helper()
 	page, err := n.logs.All[of].Kept.Read(context.Background(), store.EventQuery{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
@@ -126,7 +130,9 @@ func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words)
 	return strings.Join(all, " ")
 }
 
-// TestMountChoosesEvents: a mount's condition says which events come, by what the other node shows of them; without it those come that it had left out, and none again.
+// TestMountChoosesEvents checks that a mount's condition selects the events to copy, based on the
+// fields that the provider exposes. Removing the condition copies the skipped events, without
+// duplicates.
 func TestMountChoosesEvents(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -167,7 +173,8 @@ func TestMountChoosesEvents(t *testing.T) {
 	seen("a b c d e")
 }
 
-// TestEventsOfTwoExports: what one export does not show comes over the other one, whichever is asked first, and what one shows later comes as well.
+// TestEventsOfTwoExports checks that events hidden by one export arrive through the other, whichever
+// is asked first, as do events that an export exposes later.
 func TestEventsOfTwoExports(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -199,7 +206,8 @@ func TestEventsOfTwoExports(t *testing.T) {
 	comes("a1 a2 b1 b2 c1 c2")
 }
 
-// TestRemovedDeviceIsTold: what happened to a device comes to the node above when it has been removed meanwhile, and only what the export showed.
+// TestRemovedDeviceIsTold checks that a removed device's events still reach the node above, but only
+// those that the export exposed.
 func TestRemovedDeviceIsTold(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -222,8 +230,9 @@ func TestRemovedDeviceIsTold(t *testing.T) {
 	}
 }
 
-// TestContextsMayComeAfterAnOutage: what a node is told of a mounted one is not whole while their link is down or catches up, and a moment longer. Until then nobody says of an
-// event without a context that it may not be told, however old it is.
+// TestContextsMayComeAfterAnOutage checks that a mirror counts as incomplete while its link is down
+// or catching up, and shortly after. Until then an event without a context is not classed as hidden,
+// however old it is.
 func TestContextsMayComeAfterAnOutage(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -257,7 +266,8 @@ func TestContextsMayComeAfterAnOutage(t *testing.T) {
 	}
 }
 
-// TestLinksOfOneExportAreTold: a link hears of an event, though another one that has the same export has looked at it before and wants only what is worse.
+// TestLinksOfOneExportAreTold checks that a link is notified of an event even if another link with
+// the same export has already skipped it as not severe enough.
 func TestLinksOfOneExportAreTold(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -269,7 +279,7 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := uint64(0) // both are told the same as long as nothing comes
+	at := uint64(0) // both get the same offer while no event arrives
 	hears := func(link string, least model.Severity) bool {
 		t.Helper()
 		offer, _, err := x.OfferOf(t.Context(), e, link, &linkv1.LogWish{Severity: uint32(least), At: at}, false, false)
@@ -289,7 +299,8 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 	}
 }
 
-// TestLongEventWithReference: an event that is as long as one may be, and refers to something, does not get too long by where that is mounted.
+// TestLongEventWithReference checks that a maximum-size event with a reference does not become too
+// large when the mount path is prefixed.
 func TestLongEventWithReference(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -366,7 +377,8 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 	}
 }
 
-// TestRemovedExportsAreForgotten: exports that come and go leave nothing behind of what was offered through them.
+// TestRemovedExportsAreForgotten checks that removed exports leave no state behind about their
+// offers.
 func TestRemovedExportsAreForgotten(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

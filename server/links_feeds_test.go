@@ -21,7 +21,8 @@ import (
 	"banyan/store"
 )
 
-// holds names the files of a node's mirrors that have some bytes, whatever in them: rows, free pages, logs.
+// holds returns the mirror files of a node that contain the given bytes anywhere: in rows, free pages
+// or logs.
 func (n *linkedNode) holds(what string) (files []string) {
 	n.t.Helper()
 	err := filepath.WalkDir(filepath.Join(n.dir, "mirrors"), func(path string, d fs.DirEntry, err error) error {
@@ -52,8 +53,8 @@ func (n *linkedNode) has(path string) bool {
 	return there
 }
 
-// TestWithdrawnMirrorIsDeleted: of what is withdrawn, or of a link that is revoked, no byte stays in the files of whoever had it, and a restart does not
-// bring it back. Of a link that is switched off all stays.
+// TestWithdrawnMirrorIsDeleted checks that withdrawn data and the data of a revoked link leave no
+// byte in the consumer's files, even after a restart. A disabled link keeps its data.
 func TestWithdrawnMirrorIsDeleted(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -89,7 +90,7 @@ func TestWithdrawnMirrorIsDeleted(t *testing.T) {
 		return links["partial"] == 1 && feeds["withdrawn"] == 1 && feeds["up"] == 1
 	})
 
-	// All of it goes with the link, also where the other node learns of that by a later connection.
+	// Revoking the link purges everything, even if the peer only learns of it on a later connection.
 	hq.stop()
 	berlin.call("/links/hq", links.FunctionRevoke)
 	hq.start("hq")
@@ -99,7 +100,8 @@ func TestWithdrawnMirrorIsDeleted(t *testing.T) {
 	hq.until("all is gone from the disk", func() bool { return len(hq.holds("/system")) == 0 && len(hq.holds(canary)) == 0 })
 }
 
-// TestLinkIsNotForgottenUntold: the link of a consumer that is away is not removed before it was revoked, since nobody else may tell the consumer to purge.
+// TestLinkIsNotForgottenUntold checks that the link to an offline consumer cannot be removed before
+// it is revoked, since only that link can tell the consumer to purge.
 func TestLinkIsNotForgottenUntold(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -120,7 +122,7 @@ func TestLinkIsNotForgottenUntold(t *testing.T) {
 	hq.until("all is gone from the tree", func() bool { return !hq.has("/berlin/system") })
 	berlin.must(remove)
 
-	// Who is there is told by the removal itself.
+	// A connected consumer is notified by the removal itself.
 	hq.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/mounts/berlin")})
 	hq.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/links/berlin")})
 	berlin.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/exports/hq")})
@@ -131,7 +133,8 @@ func TestLinkIsNotForgottenUntold(t *testing.T) {
 	hq.until("all is gone from the tree", func() bool { return !hq.has("/again/system") })
 }
 
-// TestExportsOfAnEarlierVersion name one link in another setting: they go on to be shown there.
+// TestExportsOfAnEarlierVersion checks that exports that name their single link in the older setting
+// still apply to that link.
 func TestExportsOfAnEarlierVersion(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -18,7 +18,7 @@ import (
 	"banyan/tree"
 )
 
-// forgery is a principal that a neighbour tells and that is not what it says.
+// forgery is a false principal that a peer claims.
 type forgery struct {
 	name string
 	said *linkv1.Principal
@@ -38,8 +38,8 @@ var forgeries = []forgery{
 	{"a node that is a path", &linkv1.Principal{Person: "bob", Node: "/system"}},
 }
 
-// forgedRequests is each operation that a link carries, on what this neighbour was not granted to do: beyond its right, on people, on links and what
-// they grant, on the node itself, outside its paths.
+// forgedRequests returns each link operation, aimed at things that the peer was not granted: beyond
+// its right, at users, at links and their grants, at the node itself, and outside its paths.
 func forgedRequests() map[string]*linkv1.ExecuteRequest {
 	id := 0
 	ask := func(path string) *linkv1.ExecuteRequest {
@@ -98,7 +98,8 @@ func forgedRequests() map[string]*linkv1.ExecuteRequest {
 	}
 }
 
-// ownState is every context that a node has with its settings, but for what it notes on its links by itself.
+// ownState returns a node's contexts and settings, except the state that the node itself records on
+// its links.
 func ownState(n *linkedNode) string {
 	var all strings.Builder
 	n.Tree().Walk(model.Root, nil, func(c *tree.Context) bool {
@@ -114,7 +115,7 @@ func ownState(n *linkedNode) string {
 	return all.String()
 }
 
-// Whatever a neighbour says of who asks, it does not get beyond what it was granted itself, and nothing changes.
+// Whichever principal a peer claims, it gets no more than its own grant, and nothing changes.
 func TestForgedOrigins(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -144,7 +145,7 @@ func TestForgedOrigins(t *testing.T) {
 			tried++
 		}
 	}
-	for _, f := range forgeries { // an operation within the right, for those who are no person at all
+	for _, f := range forgeries { // a permitted operation, for principals that are not users at all
 		_, err := links.Serve(t.Context(), "north", &linkv1.ExecuteRequest{
 			Id: []byte(fmt.Sprintf("%-16.16s", f.name)), Path: "/devices/sim", Principal: f.said,
 			Operation: &linkv1.ExecuteRequest_Set{Set: &linkv1.SetOperation{Name: "setpoint", Value: proto.FromValue(model.Float64(1))}},

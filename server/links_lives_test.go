@@ -13,7 +13,8 @@ import (
 	"banyan/store"
 )
 
-// TestFullDiskTakesTheConsumer: a consumer that was started again is taken also where there is no room to note its new life.
+// TestFullDiskTakesTheConsumer checks that a restarted consumer is accepted even if the disk is too
+// full to record its new epoch.
 func TestFullDiskTakesTheConsumer(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

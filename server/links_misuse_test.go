@@ -15,8 +15,8 @@ import (
 	"banyan/store"
 )
 
-// What a link calls the other node goes into every decision: a name that cannot be one is refused, and where one is kept all the same, only that
-// link is without rights.
+// A link's name for its peer is part of every authorization. An invalid name is refused, and if one
+// is stored anyway, only that link loses its rights.
 func TestPeerNameThatIsNone(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -43,7 +43,7 @@ func TestPeerNameThatIsNone(t *testing.T) {
 	}
 }
 
-// A mount point is kept free from when it is agreed, not only from when something hangs there.
+// A mount point is reserved from when it is agreed, not only once something is mounted there.
 func TestMountPointIsKeptFree(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -57,7 +57,8 @@ func TestMountPointIsKeptFree(t *testing.T) {
 	}
 }
 
-// What one link was granted is not what the next of its name gets: what the first left behind stands in the way and is told.
+// A new link does not inherit the grants of an earlier link with the same name: the leftovers block
+// it and are named in the error.
 func TestNothingIsInherited(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -96,7 +97,7 @@ func TestNothingIsInherited(t *testing.T) {
 	}
 }
 
-// Who joins and is not waited for any more hears that, whatever links there are.
+// A joining node that is no longer expected is told so, whatever other links exist.
 func TestJoinIsGivenUp(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -110,7 +111,7 @@ func TestJoinIsGivenUp(t *testing.T) {
 	}
 }
 
-// A connection is of a node and a role, so between two nodes there is one link of each.
+// A connection is identified by node and role, so two nodes have at most one link per role.
 func TestNoSecondLink(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -142,7 +143,8 @@ func TestNoSecondLink(t *testing.T) {
 	linkUp(hq, berlin, "down", "/up", "view") // the other way round is another link
 }
 
-// An invitation that is over when it is made is refused: it would be handed on, and taken for one that can be redeemed.
+// An invitation that would already be expired is refused, or it would be passed on as if it were
+// valid.
 func TestInvitationThatNeverHolds(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

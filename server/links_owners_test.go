@@ -11,7 +11,8 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestOwnersWhileTheTreeChanges: whose contexts an export has is found out while others write to the tree, and nobody waits for ever.
+// TestOwnersWhileTheTreeChanges checks that computing the owners of an export's contexts does not
+// deadlock with concurrent writes to the tree.
 func TestOwnersWhileTheTreeChanges(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -9,7 +9,8 @@ import (
 	"banyan/server/internal/events/search"
 )
 
-// TestPatienceIsForOneConnection: what a neighbour did not answer before the link was cut does not count once it is there again.
+// TestPatienceIsForOneConnection checks that requests that timed out before a link was cut do not
+// count towards the circuit breaker after it reconnects.
 func TestPatienceIsForOneConnection(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

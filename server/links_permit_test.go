@@ -19,8 +19,9 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// What a node takes from behind its provider is bounded at the mount: what is not permitted goes within 10 s and is named, what is permitted again comes
-// back, and the provider refuses early to enrol what would be of no use, naming who narrowed it.
+// A mount's enrolment policy limits which nodes behind the provider are accepted. Excluded nodes
+// disappear within 10 s and are named, and they return when permitted again. The provider refuses up
+// front to enrol a node that would be excluded, and names the node whose policy excludes it.
 func TestEnrolmentIsPermitted(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -68,13 +69,14 @@ func TestEnrolmentIsPermitted(t *testing.T) {
 
 	hq.call("/links", "revoke_node", textArgument("node", "berlin"))
 	gone()
-	north.waits("/sites/berlin/system:name", is("berlin good")) // north is its own master
+	north.waits("/sites/berlin/system:name", is("berlin good")) // the policy does not restrict north's own tree
 	north.until("north is told", func() bool { return north.peers.CheckRevoked(berlin.ID()) != nil })
 	hq.call("/links", "admit_node", textArgument("node", "berlin")) // by the name that it had
 	hq.waits(deep, is("berlin good"))
 }
 
-// TestPermitGoesWithItsLink: what a consumer permitted is forgotten with the link, or with the export, for which it said so.
+// TestPermitGoesWithItsLink checks that a consumer's enrolment policy is forgotten along with the
+// link or export that it applied to.
 func TestPermitGoesWithItsLink(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -91,7 +93,7 @@ func TestPermitGoesWithItsLink(t *testing.T) {
 	}
 }
 
-// Invitations are listed with what became of them, end when they are withdrawn, and do not stay for ever.
+// Invitations are listed with their outcome, end when they are withdrawn, and are eventually removed.
 func TestInvitationsAreListedAndWithdrawn(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -122,8 +124,9 @@ func TestInvitationsAreListedAndWithdrawn(t *testing.T) {
 	}
 }
 
-// Of several consumers the one that takes least narrows nothing of what the others are shown, whatever it says: neither who may join, nor where, nor what
-// the nodes below are told. What it says stays within what one frame holds, with this node's own in it.
+// With several consumers, the strictest policy does not restrict the others: not who may join, nor
+// where, nor what is sent to the nodes below. The policies, including this node's own, must fit in
+// one frame.
 func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -209,7 +212,8 @@ func TestRevokedAtOnce(t *testing.T) {
 	}
 }
 
-// Where a link is cut, the mount names it and says why, and the list of nodes says of each behind it how the line is and since when.
+// When a link is cut, the mount names it and gives the reason, and the node list shows the connection
+// state and its start time for each node behind it.
 func TestCutLinkIsNamed(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -219,7 +223,7 @@ func TestCutLinkIsNamed(t *testing.T) {
 		lines := map[string]string{}
 		for _, row := range n.hq.call("/links", links.FunctionNodes)["nodes"].Table().Rows {
 			lines[row[0].Text()] = row[7].Text()
-			if row[7].Text() != "unknown" && row[8].Type() != model.TypeTime { // before it is told there is no since either
+			if row[7].Text() != "unknown" && row[8].Type() != model.TypeTime { // an unknown state has no start time either
 				t.Errorf("since when the line to %s is %s is not told", row[0].Text(), row[7].Text())
 			}
 		}

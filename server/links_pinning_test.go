@@ -36,7 +36,8 @@ func newAuthority(t *testing.T) *pki.Authority {
 	return made
 }
 
-// TestPinnedRootStays: a root that is pinned while links are looked at is not replaced by the one before it.
+// TestPinnedRootStays checks that a root CA pinned during a reconciliation of links is not
+// overwritten by the previous one.
 func TestPinnedRootStays(t *testing.T) {
 	// Not parallel: it inspects the goroutines of the process.
 	berlin := makeNode(t, "berlin")

@@ -17,7 +17,7 @@ import (
 	"banyan/tree"
 )
 
-// mountedAs is everything below a mount point as a preview lists it, and what it has by kind.
+// mountedAs returns everything below a mount point in the form of a preview, with totals by kind.
 func (n *linkedNode) mountedAs(point string) (contexts []string, kinds map[string]string) {
 	kinds = make(map[string]string)
 	at := model.MustPath(point)
@@ -55,7 +55,7 @@ func TestPreviewIsWhatThePeerSees(t *testing.T) {
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	linkUp(hq, berlin, "down", "/up", "view") // what comes from the other end does not go back there
+	linkUp(hq, berlin, "down", "/up", "view") // data from the peer is not exported back to it
 	for path, label := range map[string]string{"/devices/hall": "The hall", "/devices/yard": "", "/plans": "Plans"} {
 		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: controller.KindFolder, Label: label}); err != nil {
 			t.Fatal(err)

@@ -9,7 +9,8 @@ import (
 	"banyan/tree"
 )
 
-// A link that went after it was listed, as one does whose invitation has expired, is not published: its slots may be another context's by then.
+// A link that is removed after it was listed, for example because its invitation expired, is not
+// published: its slots may belong to another context by then.
 func TestLinkThatHasGoneIsNotPublished(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

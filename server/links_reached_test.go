@@ -12,7 +12,8 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestListeningEverywhere: who is invited by a node that listens at all addresses of its machine finds it there, without being told where.
+// TestListeningEverywhere checks that an invitation from a node that listens on all interfaces
+// contains a reachable address without one being configured.
 func TestListeningEverywhere(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time

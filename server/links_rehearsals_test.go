@@ -18,7 +18,7 @@ import (
 
 func (n *linkedNode) lines() *links.Rehearsals { return n.peers.Rehearsed }
 
-// auditEnds counts rows about how rehearsals ended.
+// auditHas counts the audit rows that record the end of a network fault injection.
 func (n *linkedNode) auditHas(text string) int {
 	n.t.Helper()
 	found := 0
@@ -34,8 +34,9 @@ func (n *linkedNode) auditHas(text string) int {
 	return found
 }
 
-// TestRehearsal: an outage that is rehearsed shows at both ends as one would, is told where it is rehearsed, and ends: when somebody ends it, when its
-// time is over, when nobody controls it any more, and with the node.
+// TestRehearsal checks that an injected outage looks like a real one at both ends, and is reported at
+// the node that injects it. It ends on request, on expiry, when its controller disappears, and when
+// the node stops.
 func TestRehearsal(t *testing.T) {
 	needs.Time(t)
 	useShortBeat(t)
@@ -92,12 +93,12 @@ func TestRehearsal(t *testing.T) {
 	rehearse("cut", time.Second)
 	healed("its duration was over")
 
-	berlin.lines().Lease = 500 * time.Millisecond // who controls it is dead
+	berlin.lines().Lease = 500 * time.Millisecond // as if its controller had died
 	rehearse("block=both", time.Hour)
 	healed("its client stopped renewing the lease")
 	berlin.lines().Lease = links.RehearsalLease
 
-	// X7: over a link nobody makes that link worse.
+	// X7: a request over a link cannot inject faults into that same link.
 	for _, function := range []string{links.FunctionRehearse, links.FunctionKeepRehearsing, links.FunctionEndRehearsal} {
 		arguments := []model.Argument{textArgument("id", "x")}
 		if function == links.FunctionRehearse {
@@ -119,7 +120,7 @@ func TestRehearsal(t *testing.T) {
 	healed("the node is shutting down")
 }
 
-// TestRehearsalEndsWithItsLink: a link that is switched off takes what is rehearsed on it along.
+// TestRehearsalEndsWithItsLink checks that disabling a link ends its injected faults.
 func TestRehearsalEndsWithItsLink(t *testing.T) {
 	needs.Time(t)
 	useShortBeat(t)

@@ -15,7 +15,7 @@ import (
 	"banyan/server/internal/events/search"
 )
 
-// tellingHub answers each search with the same events, and with how far it says that it has come.
+// tellingHub answers every search with the same events and a given progress position.
 type tellingHub struct {
 	search.SearchedHub
 	events  []model.KeptEvent
@@ -26,8 +26,9 @@ func (h *tellingHub) AskSearch(context.Context, string, *linkv1.SearchRequest) (
 	return &linkv1.SearchResponse{Found: proto.FromFound(h.events), Through: proto.FromEventPlace(h.through)}, nil
 }
 
-// TestSearchedNodeTellsWhatItWasAsked: of a node that tells events from elsewhere than where it was asked, or says that it has come, nothing is taken, and an event that it tells
-// again and again is taken once: else whoever searches would collect them for as long as the search lasts.
+// TestSearchedNodeTellsWhatItWasAsked checks that a response is rejected if its events lie outside
+// the requested range or the progress that it reports, and that a repeated event is accepted once.
+// Otherwise the searching node would accumulate them until the search ends.
 func TestSearchedNodeTellsWhatItWasAsked(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -23,7 +23,7 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// pins is the fingerprint of the root that a node has pinned at a link.
+// pins returns the fingerprint of the root CA that a node has pinned for a link.
 func (n *linkedNode) pins(link string) model.NodeID {
 	n.t.Helper()
 	c, there := n.tree.Lookup(model.MustPath("/links/" + link))
@@ -61,7 +61,7 @@ func copyOf(t *testing.T, dir string) string {
 	return to
 }
 
-// trusts reports whether whoever has a ca.pem reaches a node's API.
+// trusts reports whether a client with the given ca.pem can reach a node's API.
 func (n *linkedNode) trusts(ca []byte) error {
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
@@ -72,8 +72,9 @@ func (n *linkedNode) trusts(ca []byte) error {
 	return err
 }
 
-// The root of a node is succeeded while its links stand: the other end pins the new one at all links with it at once, both come back by themselves, people
-// reach the node by the ca.pem of before and by the new one, and who shows the older root is not taken any more.
+// A node's root CA is rotated while its links are up. The peer pins the new root on all its links to
+// the node at once, and both links reconnect. Users reach the node with either the old or the new
+// ca.pem, and a node that presents the old root is rejected.
 func TestRootIsSucceeded(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -122,7 +123,7 @@ func TestRootIsSucceeded(t *testing.T) {
 		t.Errorf("people do not reach the API after a restart: %v", err)
 	}
 
-	// The directory of before comes back.
+	// Restore the directory from before the rotation.
 	berlin.stop()
 	replayed, _ := startCounted(t, "berlin", older, 0)
 	hq.waits("/links/berlin:state", is("refused good"))
@@ -137,7 +138,8 @@ func TestRootIsSucceeded(t *testing.T) {
 	}
 }
 
-// A peer that is away for three lives of a leaf, while the other end's root is succeeded several times, links by itself when it is back: either end.
+// A node that is offline for three leaf certificate lifetimes, while its peer's root CA is rotated
+// several times, reconnects by itself. This holds for either end.
 func TestPeerIsAwayWhileRootsAreSucceeded(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: its certificates last two seconds.
@@ -175,7 +177,8 @@ func TestPeerIsAwayWhileRootsAreSucceeded(t *testing.T) {
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 }
 
-// TestManySuccessions: who has had a root succeeded as often as can be is still linked anew by nodes that never heard of it, from either end, and is told when that is over.
+// TestManySuccessions checks that a node whose root CA was rotated the maximum number of times can
+// still link with new nodes, from either end, and that a further rotation is refused.
 func TestManySuccessions(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -194,7 +197,8 @@ func TestManySuccessions(t *testing.T) {
 	}
 }
 
-// The backup that a consumer keeps is made anew when the root was succeeded, so that the node that is restored from it is taken.
+// The backup stored at a consumer is renewed after a root CA rotation, so that a node restored from
+// it is accepted.
 func TestBackupAfterSuccession(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

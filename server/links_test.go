@@ -40,7 +40,7 @@ type linkedNode struct {
 	changeFile   func(*config.File) // nil for none
 }
 
-// safeBuffer is what a node logs.
+// safeBuffer collects a node's log output.
 type safeBuffer struct {
 	mu  sync.Mutex
 	all strings.Builder
@@ -81,7 +81,7 @@ func (n *linkedNode) startAt(name, address string) {
 	n.run(name)
 }
 
-// openedAt is the node as it is before it runs.
+// openedAt opens the node without running it.
 func (n *linkedNode) openedAt(name, address string) *Node {
 	n.t.Helper()
 	file := config.File{Name: name, Data: n.dir, Certificates: n.certificates}
@@ -152,7 +152,7 @@ func textArgument(name, value string) model.Argument {
 	return model.Argument{Name: name, Value: model.String(value)}
 }
 
-// read is value and quality of a setting or a variable.
+// read returns the value and quality of a setting or variable.
 func (n *linkedNode) read(address string) string {
 	a, err := model.ParseAddress(address)
 	if err != nil {
@@ -255,7 +255,7 @@ func TestInvitationIsUsedOnce(t *testing.T) {
 	hq.waits("/sites/berlin/system:name", is("berlin uncertain/stale"))
 }
 
-// An invitation that is redeemed where it was made would make a link of a node with itself, and be used up.
+// A node must not redeem its own invitation: that would link it to itself and use the invitation up.
 func TestNobodyJoinsItself(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -302,7 +302,8 @@ func TestRightsEndAtTheOwner(t *testing.T) {
 	}
 }
 
-// Of many who redeem one invitation at once, one wins; the winner gets the same answer again, also after a restart of the inviter, and nobody else does.
+// When many nodes redeem one invitation at once, one wins. Only the winner gets the same response on
+// a retry, even after the inviter restarts.
 func TestThousandRedemptionsAtOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -417,8 +418,8 @@ func TestDiamondIsOneIdentity(t *testing.T) {
 	}
 }
 
-// Whoever comes with an invitation that does not hold is told why, and the inviter's log tells it too. pki.TestRefusals does the same for
-// everything that is refused before an invitation is looked at.
+// A node with an invalid invitation is told why, and the inviter logs the reason. pki.TestRefusals
+// covers the refusals that come before the invitation is checked.
 func TestRefusedInvitations(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

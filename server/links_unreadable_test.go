@@ -14,14 +14,15 @@ import (
 	"banyan/server/internal/federation/replication"
 )
 
-// TestEventsAroundDamageAreCopied: a node above gets what lies around events that the disk has damaged, of the same start of the node and of later ones, and counts those.
+// TestEventsAroundDamageAreCopied checks that the node above copies the events around a damaged part
+// of the log, from the same run of the provider and from later ones, and counts the damaged events.
 func TestEventsAroundDamageAreCopied(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String("info")) // before there is anything: what was looked through for severe events does not count as lost
+	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String("info")) // before any event: ranges already scanned for severe events do not count as lost
 	berlin.set("/links/hq", auth.SettingEnabled, model.Bool(false))
 	berlin.waits("/links/hq:state", is("disabled good"))
 	berlin.tells("/devices/hall", "known before", "odd one", "known behind")

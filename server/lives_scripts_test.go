@@ -33,7 +33,8 @@ var (
 	livesScripts = flag.Int("lives.scripts", 500, "how many scripts are tried")
 )
 
-// life is a process of the provider: what it has in memory, of which an image is what it has on disk.
+// life is one process (epoch) of the provider, with its in-memory state. An image is its on-disk
+// state.
 type life struct {
 	name     string
 	chain    model.Chain
@@ -45,7 +46,8 @@ type life struct {
 	head     uint64
 }
 
-// script is a provider that is stopped, started, copied, put back and restored at random, and a consumer that keeps what it is told.
+// script is a provider that is randomly stopped, started, copied, rolled back and restored, and a
+// consumer that stores what it receives.
 type script struct {
 	*testing.T
 	rand    *rand.Rand
@@ -61,7 +63,7 @@ type script struct {
 	linked   *life // whose session the consumer has
 	known    model.Chain
 	heard    model.Time
-	restores []peering.RestoreID // of the life that was taken last
+	restores []peering.RestoreID // of the epoch that was accepted last
 	given    map[model.Epoch]bool
 	copies   []model.Epoch // those that were refused
 	mirror   *peering.Mirror
@@ -80,7 +82,7 @@ func (s *script) fail(format string, args ...any) {
 	s.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(s.log, "\n"))
 }
 
-// Keep is the consumer's disk.
+// Keep stands in for the consumer's disk.
 func (s *script) Keep(gone []peering.Gone, rows []peering.Row, _ peering.Place) {
 	for _, g := range gone {
 		if s.rows[g.Path].ID == g.ID {
@@ -119,7 +121,7 @@ func (s *script) begin(image *life, restore bool) *life {
 	return l
 }
 
-// load makes the tree of what there is.
+// load builds the tree from the stored contexts.
 func (l *life) load() {
 	l.tree = tree.New(tree.Config{FirstChange: l.head + 1, RingFor: 1})
 	for _, path := range slices.Sorted(maps.Keys(l.puts)) {
@@ -162,7 +164,8 @@ func (s *script) work(l *life) {
 	}
 }
 
-// back makes a process what it was when an image of its memory was taken: a machine that was put back while it ran.
+// back reverts a process to a snapshot of its memory, like a virtual machine that is rolled back
+// while running.
 func (s *script) back(l, image *life) {
 	l.puts, l.stones, l.head = maps.Clone(image.puts), image.stones, image.head
 	l.load()
@@ -214,7 +217,7 @@ func (s *script) shown(name string) string {
 	return r.Sample.Value.Text()
 }
 
-// connect lets a process answer the consumer, and holds what becomes of it against what is to become of it.
+// connect connects a process to the consumer, and compares the verdict with the expected one.
 func (s *script) connect(l *life) {
 	before, last := s.stored(), s.known.Last().Epoch
 	s.hq.peers.PublishValues(s.context(), map[string]model.Value{links.VariableClone: model.String(""), links.VariableRolledBack: model.String("")})
@@ -264,7 +267,7 @@ func (s *script) connect(l *life) {
 	}
 }
 
-// session lets everything cross that there is.
+// session transfers all pending changes.
 func (s *script) session(l *life) {
 	selection, err := access.NewSelection(access.Export{Name: "all", Paths: []model.Pattern{model.MustPattern("/**")}, Right: model.RightView}, access.Areas{})
 	if err != nil {
@@ -311,7 +314,7 @@ func (s *script) context() *tree.Context {
 	return &c
 }
 
-// step does one thing that happens to machines.
+// step performs one random action on the provider's machines.
 func (s *script) step() {
 	if len(s.running) == 0 {
 		s.begin(s.images[len(s.images)-1-min(s.rand.IntN(3), len(s.images)-1)], s.rand.IntN(4) == 0)
@@ -341,8 +344,9 @@ func (s *script) step() {
 	}
 }
 
-// TestProvidersThatRollBack: a provider that was put back to an earlier copy, copied, restored, or goes on from there with the numbers that it gave before is
-// noticed at both ends; whoever is refused changes nothing of what is stored, and who is taken is mirrored exactly.
+// TestProvidersThatRollBack checks that both ends notice a provider that was rolled back, cloned or
+// restored, even if it then reuses earlier revision numbers. A refused provider changes no stored
+// data, and an accepted one is mirrored exactly.
 func TestProvidersThatRollBack(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -22,8 +22,8 @@ func (r *running) clientFrom(address string) *http.Client {
 	return &http.Client{Transport: transport}
 }
 
-// TestLockoutIsOfOneAddress: whoever tries too many passwords over the API locks out their own address and nobody else's, and the audit log says
-// where each try came from.
+// TestLockoutIsOfOneAddress checks that too many wrong passwords lock out only the client's own
+// address, and that the audit log records the source of each attempt.
 func TestLockoutIsOfOneAddress(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -33,7 +33,8 @@ func (l *lines) take() string {
 	return l.all.String()
 }
 
-// TestLogChangesWhileRunning: what is set holds from the next line on and after a restart, and without it what the file says.
+// TestLogChangesWhileRunning checks that a log setting applies from the next line on and survives a
+// restart, and that the configuration file applies when it is unset.
 func TestLogChangesWhileRunning(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

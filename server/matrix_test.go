@@ -29,7 +29,8 @@ import (
 	"banyan/tree"
 )
 
-// asker is a column of the table: somebody with one right on everything, or in another way.
+// asker is a column of the table: a caller with one right on everything, or with some other kind of
+// access.
 type asker struct {
 	name  string
 	token string
@@ -38,7 +39,8 @@ type asker struct {
 	who   access.Principal
 }
 
-// askers are all who ask; that of the scoped token may administer, narrowed to seeing.
+// askers returns all callers. The scoped token belongs to an administrator, but is limited to
+// viewing.
 func (r *running) askers() []asker {
 	r.t.Helper()
 	all := []asker{{name: "a stranger"}, {name: "a neighbour without an identity here", token: "not-a-token"}}
@@ -55,7 +57,7 @@ func (r *running) askers() []asker {
 	return append(all, asker{"a token that may view", made.Results[0].Value.Text(), model.RightView, true, scoped})
 }
 
-// The outcomes that the table tells apart. What was let through may still be wrong for another reason.
+// The outcomes that the table distinguishes. An authorized request may still fail for another reason.
 const (
 	through         = "through"
 	unauthenticated = "unauthenticated"
@@ -63,7 +65,8 @@ const (
 	denied          = "denied"
 )
 
-// wants is what a requirement means for who asks: need is the right that what is asked for declares, where the requirement leaves it to that.
+// wants returns the outcome that a requirement implies for a caller. need is the right that the
+// target declares, for requirements that defer to it.
 func wants(requirement access.Requirement, a asker, need model.Right) string {
 	switch {
 	case requirement.Who == access.Public:
@@ -73,7 +76,7 @@ func wants(requirement access.Requirement, a asker, need model.Right) string {
 	case requirement.Who == access.Authenticated || requirement.Who == access.Filtered:
 		return through
 	case strings.HasPrefix(requirement.Field, "/") && a.has < requirement.Right:
-		return denied // a place that everybody knows of
+		return denied // a well-known path, so there is nothing to hide
 	case a.has < model.RightView:
 		return hidden
 	case requirement.Who == access.Declared && a.has < max(need, requirement.Right) || requirement.Who == access.Entitled && a.has < requirement.Right:
@@ -85,12 +88,13 @@ func wants(requirement access.Requirement, a asker, need model.Right) string {
 // ask is a request for a method or a route.
 type ask struct {
 	body  string
-	need  model.Right // what the thing that it is about declares
-	hides bool        // it names a place, which is hidden from who may not see it, too
-	scope string      // the outcome for a token with a scope, where that is another one
+	need  model.Right // the right that the target declares
+	hides bool        // it names a path, which is hidden from callers who may not see it
+	scope string      // the outcome for a scoped token, if it differs
 }
 
-// methodAsks are what each method is asked for. A method without one fails the test: whoever adds it says here what it is tried with.
+// methodAsks holds the request for each method. A method without one fails the test, so add new
+// methods here.
 var methodAsks = map[string]ask{
 	"Get":                  {body: `{"address":"/devices/sim:step"}`},
 	"Describe":             {body: `{"path":"/devices/sim"}`},
@@ -166,8 +170,8 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/session":  {}, "DELETE /api/v1/session": {}, "GET /api/v1/node": {}, "GET /api/v1/openapi.json": {}, "GET /api/v1/openapi.yaml": {},
 }
 
-// TestEveryWayInByEveryRole asks each method of the API and each route of HTTP, as the descriptors and the tables name them, as everybody, and
-// compares with what the tables declare.
+// TestEveryWayInByEveryRole calls each API method and HTTP route from the descriptors and route
+// tables as every caller, and compares the outcome with the declared requirement.
 func TestEveryWayInByEveryRole(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -222,7 +226,7 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 		}
 		for _, a := range askers {
 			if pattern == "DELETE /api/v1/session" && a.known {
-				continue // it would end who asks
+				continue // it would end the caller's session
 			}
 			try(pattern, table[pattern], of, a, func(body string, number int) string { return n.callRoute(pattern, a.token, body, number) })
 		}
@@ -354,7 +358,7 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 	return outcomeOf(response.StatusCode, raw[:read])
 }
 
-// entriesOf are all that people can act on of a kind, with the right that it declares.
+// entriesOf returns the entries of a kind that users can act on, each with its declared right.
 func entriesOf(s *model.Schema) map[string]router.Entry {
 	entries := map[string]router.Entry{}
 	for i := range s.Settings {
@@ -387,13 +391,14 @@ func placeOf(kind string) model.Path {
 	return model.MustPath(at)
 }
 
-// guarded reports whether configuring a kind takes administer: people, and what is granted to other nodes.
+// guarded reports whether configuring a kind needs the administer right, as users and grants to other
+// nodes do.
 func guarded(kind string) bool {
 	return slices.Contains([]string{controller.KindUser, controller.KindRole, controller.KindForeign, controller.KindToken, controller.KindLink, controller.KindLinks, controller.KindExport, controller.KindMount}, kind)
 }
 
-// TestEveryEntryByEveryRole asks about each setting, each writable variable and each function of every kind, as everybody who can be logged in and as
-// a neighbour, and compares with what the schema declares.
+// TestEveryEntryByEveryRole asks about each setting, writable variable and function of every kind, as
+// every signed-in caller and as a peer, and compares the outcome with the schema.
 func TestEveryEntryByEveryRole(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -28,7 +28,8 @@ func served() []string {
 	return methods
 }
 
-// TestEveryMethodIsDeclared: a method that says nothing about whom it answers fails here, and answers nobody.
+// TestEveryMethodIsDeclared checks that every method declares who may call it. An undeclared method
+// refuses all callers.
 func TestEveryMethodIsDeclared(t *testing.T) {
 	t.Parallel()
 	if err := api.Methods.Check(served()); err != nil {
@@ -60,7 +61,7 @@ func TestDefaultDeny(t *testing.T) {
 		if requirement.Who == access.Public || strings.HasSuffix(method, "/Watch") || strings.HasSuffix(method, "/Follow") || strings.HasSuffix(method, "/Export") || strings.HasSuffix(method, "/Tail") {
 			continue // streams are tried below
 		}
-		if asked += 7; asked > auth.StrangerBurst { // a node answers so many strangers at once
+		if asked += 7; asked > auth.StrangerBurst { // the burst limit for unauthenticated requests
 			n, asked = startNode(t), 7
 		}
 		for _, token := range []string{"", "x", auth.SessionPrefix + "x", auth.TokenPrefix + "x", n.token + "x", n.token[:len(n.token)-1], "Bearer " + n.token} {

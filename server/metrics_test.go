@@ -17,7 +17,7 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// metrics are what a node tells Prometheus.
+// metrics returns a node's Prometheus metrics.
 func (r *running) metrics() []byte {
 	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, r.url()+"/metrics", nil)
 	if err != nil {
@@ -36,7 +36,8 @@ func (r *running) metrics() []byte {
 	return text
 }
 
-// TestMetrics: they are named as Prometheus wants it, count what happened, and no label holds a name that people gave.
+// TestMetrics checks that metrics follow Prometheus naming rules, count correctly, and have no
+// user-chosen name in any label.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -76,7 +77,8 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestManyStrangersAreFewSeries: routes that nobody serves and methods that nobody has do not make series.
+// TestManyStrangersAreFewSeries checks that requests for unknown routes and methods create no new
+// series.
 func TestManyStrangersAreFewSeries(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -114,10 +114,11 @@ func (r *running) anotherClient() *http.Client {
 	return &http.Client{Transport: transport}
 }
 
-// streamRoom is how much of a stream that nobody reads a client of takeLittle has room for.
+// streamRoom is how many bytes of an unread stream a takeLittle client buffers.
 const streamRoom = 64 << 10
 
-// takeLittle gives the node's client connections that are soon full where nobody reads: Go's own take 4 MiB of each stream.
+// takeLittle gives the node's client small flow-control windows, so that unread streams fill quickly.
+// Go's default is 4 MiB per stream.
 func (r *running) takeLittle() *counted {
 	by := &counted{}
 	transport := &http.Transport{
@@ -129,7 +130,7 @@ func (r *running) takeLittle() *counted {
 	return by
 }
 
-// waitFull waits until so many streams of a client of takeLittle have no room for more.
+// waitFull waits until the given number of a takeLittle client's streams have full buffers.
 func (r *running) waitFull(by *counted, streams int64) {
 	r.t.Helper()
 	for end := time.Now().Add(20 * time.Second); by.bytes.Load() < streams*streamRoom; <-time.After(5 * time.Millisecond) {

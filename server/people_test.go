@@ -122,7 +122,7 @@ func TestSessionsEnd(t *testing.T) {
 	})
 }
 
-// TestTokens makes a token, uses it, and ends it; what is kept of it does not give it away.
+// TestTokens creates, uses and revokes a token, and checks that its stored form does not reveal it.
 func TestTokens(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -161,7 +161,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestTokensExpire, and not before.
+// TestTokensExpire checks that a token works until its expiry and not after.
 func TestTokensExpire(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -234,7 +234,8 @@ func TestPasswordIsKeptAsHash(t *testing.T) {
 	n.absentFromDisk("$argon2id$")
 }
 
-// TestNobodyGivesMoreThanTheyHave: somebody who may change people gives neither themselves nor others what they do not have.
+// TestNobodyGivesMoreThanTheyHave checks that a user administrator cannot grant rights that they
+// lack, to themselves or to others.
 func TestNobodyGivesMoreThanTheyHave(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -286,7 +287,7 @@ func TestNobodyGivesMoreThanTheyHave(t *testing.T) {
 	}
 }
 
-// TestRefusalNamesTheRule as the design shows it.
+// TestRefusalNamesTheRule checks that a refusal names the deciding rule, in the documented form.
 func TestRefusalNamesTheRule(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -299,7 +300,7 @@ func TestRefusalNamesTheRule(t *testing.T) {
 	}
 }
 
-// TestRightsBiteAtOnce: a change of rules is judged by as soon as it is answered.
+// TestRightsBiteAtOnce checks that a change of rules is enforced as soon as it is confirmed.
 func TestRightsBiteAtOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

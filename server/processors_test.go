@@ -14,7 +14,8 @@ import (
 	"banyan/store"
 )
 
-// TestProcessorsMakeMoreOfEvents: what they find is there for rules and for whoever reads, what they leave out is not kept, and a device goes on behind it all the same.
+// TestProcessorsMakeMoreOfEvents checks that rules and readers see the fields that processors
+// extract, that dropped events are not stored, and that a device's position still advances past them.
 func TestProcessorsMakeMoreOfEvents(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -62,7 +63,8 @@ func TestProcessorsMakeMoreOfEvents(t *testing.T) {
 	}
 }
 
-// TestProcessorsAreTried: on stored events, which stay as they are, also on those that the same processor has changed already.
+// TestProcessorsAreTried dry-runs a processor on stored events, including ones that it has already
+// processed, and checks that they stay unchanged.
 func TestProcessorsAreTried(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -101,7 +103,8 @@ func TestProcessorsAreTried(t *testing.T) {
 	}
 }
 
-// TestSlowProcessorIsStopped: a processor whose pattern takes milliseconds for each event is stopped and says why; the others go on, and it may try again once it is another one.
+// TestSlowProcessorIsStopped checks that a processor whose pattern takes milliseconds per event is
+// stopped with a reason. The others continue, and it runs again once it is changed.
 func TestSlowProcessorIsStopped(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time

@@ -13,8 +13,9 @@ import (
 	"banyan/server/internal/federation/links"
 )
 
-// TestAnswersNameNothingHidden: what a function answers over a link names only what the other node may see, in tables too. What is hidden by its path,
-// by its kind or as a single entry is outside like what lies outside of the export's root.
+// TestAnswersNameNothingHidden checks that function results sent over a link, including tables, refer
+// only to what the peer may see. References hidden by path, by kind or as a single entry are treated
+// like those outside the export's root.
 func TestAnswersNameNothingHidden(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -29,7 +29,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// counted dials and counts what crosses, both ways.
+// counted is a dialer that counts the bytes in both directions.
 type counted struct {
 	bytes atomic.Int64
 	ready chan struct{} // if set, dialling waits until it is closed
@@ -118,7 +118,7 @@ func gateway(t *testing.T, devices int) (hq, berlin *linkedNode, key backup.Key)
 	return hq, berlin, key
 }
 
-// keeps waits until hq keeps a backup of berlin that has everything.
+// keeps waits until hq stores an up-to-date backup of berlin.
 func keeps(hq, berlin *linkedNode) {
 	hq.t.Helper()
 	link := hq.peers
@@ -151,8 +151,9 @@ func TestUsedPortReachesTheKeptBackup(t *testing.T) {
 	})
 }
 
-// A gateway that died is replaced from the backup that its consumer keeps: by one token and its recovery key, once; it has the same ID and an epoch of its
-// own, its link comes back by itself, only differences cross, and the one that was replaced does not come back unnoticed.
+// A dead gateway is replaced from the backup stored at its consumer, with a single-use token and its
+// recovery key. The replacement has the same ID and a new epoch, its link reconnects, and only
+// differences are transferred. If the old gateway returns, that is detected.
 func TestGatewayIsReplaced(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -206,7 +207,7 @@ func TestGatewayIsReplaced(t *testing.T) {
 	if _, err := backup.Restore(t.Context(), file, backup.Restoring{Dir: fresh, Key: key, Now: func() model.Time { return model.TimeOf(time.Now()) }}); err != nil {
 		t.Fatal(err)
 	}
-	hq.set("/links/berlin", offsite.SettingKeepBackups, model.Int64(0)) // what is counted is the tree
+	hq.set("/links/berlin", offsite.SettingKeepBackups, model.Int64(0)) // so that only the tree's traffic is counted
 	before := hq.tree.ChangeHead()
 	again, crossed := startCounted(t, "berlin", fresh, devices)
 	if again.ID() != berlin.ID() || again.store.Epoch() == was || again.store.Epoch().Ordinal != was.Ordinal+1 {
@@ -261,7 +262,8 @@ func TestGatewayIsReplaced(t *testing.T) {
 			t.Errorf("beside the clone %s is %s", address, got)
 		}
 	}
-	// Also when it is alone, and after a restart of hq, it is refused, until somebody says that it is the one.
+	// It is refused even when it is the only one and after hq restarts, until an administrator
+	// accepts it.
 	again.stop()
 	hq.stop()
 	hq.startAt("hq", address)
@@ -284,7 +286,7 @@ func TestCloneIsFenced(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "*"))
-	for _, f := range files { // a copy is readable to more than its owner
+	for _, f := range files { // the copies have wider permissions than the originals
 		if info, err := os.Stat(f); err == nil && !info.IsDir() {
 			_ = os.Chmod(f, 0o600)
 		}
@@ -309,7 +311,8 @@ func TestCloneIsFenced(t *testing.T) {
 	}
 }
 
-// A recovery token works once, for a quarter of an hour, a few times if the key is wrong, and is no invitation.
+// A recovery token works once, lasts 15 minutes, allows a few attempts with a wrong key, and cannot
+// be used as an invitation.
 func TestRecoveryToken(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -344,7 +347,7 @@ func TestRecoveryToken(t *testing.T) {
 	}
 }
 
-// What a consumer does not grant is not kept, and both say so.
+// A backup that the consumer does not allow is not stored, and both ends report that.
 func TestKeepBackupsIsGranted(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -361,8 +364,8 @@ func TestKeepBackupsIsGranted(t *testing.T) {
 	}
 }
 
-// Two machines run copies of a consumer's directory: the one that is linked stays, the other is refused by the provider, at once and after a restart of
-// the provider, until somebody says that it is the one.
+// Two machines run copies of a consumer's directory. The linked one stays, and the provider refuses
+// the other, even after a restart, until an administrator accepts it.
 func TestConsumersCloneIsFenced(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -407,8 +410,8 @@ func TestConsumersCloneIsFenced(t *testing.T) {
 	clone.waits("/links/berlin:state", is("up good"))
 }
 
-// A provider that comes back with an older directory, after it was silent for long enough, is taken as what it is, which is shown; what is mirrored becomes
-// what it has.
+// A provider that returns with an older directory after a long enough silence is accepted and shown
+// as rolled back. The mirror then matches its data.
 func TestRolledBackProviderIsShown(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -445,7 +448,7 @@ func TestRolledBackProviderIsShown(t *testing.T) {
 	hq.waits("/links/berlin:rolled_back", func(v string) bool { return strings.Contains(v, "came back") && strings.Contains(v, "older history") })
 	present("after", false)
 	present("before", true)
-	berlin.start("berlin") // what was given up does not come back beside it
+	berlin.start("berlin") // the abandoned copy cannot come back alongside it
 	berlin.waits("/links/hq:state", is("refused good"))
 	present("after", false)
 }

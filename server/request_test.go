@@ -10,7 +10,8 @@ import (
 	"banyan/server/internal/core/auth"
 )
 
-// TestPasswordIsNotTriedByItsRequest: what is remembered of a request that set a password does not let anybody try passwords without the node's key.
+// TestPasswordIsNotTriedByItsRequest checks that the stored record of a request that set a password
+// cannot be used to guess passwords without the node's key.
 func TestPasswordIsNotTriedByItsRequest(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

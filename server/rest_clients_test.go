@@ -70,7 +70,7 @@ func TestTypeScriptClient(t *testing.T) {
 	}
 }
 
-// TestDocumentIsValid to a validator that is not ours.
+// TestDocumentIsValid checks the OpenAPI document with a third-party validator.
 func TestDocumentIsValid(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -96,7 +96,7 @@ func TestDocumentIsValid(t *testing.T) {
 	}
 }
 
-// goClient is the Go client that is made from the document.
+// goClient returns the Go client that is generated from the OpenAPI document.
 func (r *running) goClient(token string) *banyan.ClientWithResponses {
 	r.t.Helper()
 	client, err := banyan.NewClientWithResponses(r.url()+rest.Prefix, banyan.WithHTTPClient(r.client), banyan.WithRequestEditorFn(banyan.Token(token)))
@@ -106,7 +106,8 @@ func (r *running) goClient(token string) *banyan.ClientWithResponses {
 	return client
 }
 
-// TestGoClient reads, changes, watches, calls, creates and removes with the Go client, and the second of two who edit is told.
+// TestGoClient reads, changes, watches, calls, creates and removes with the Go client, and checks
+// that a conflicting edit is refused.
 func TestGoClient(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -162,7 +163,7 @@ func TestGoClient(t *testing.T) {
 	}
 }
 
-// watchWithGo sees a change, and at last why the stream ends.
+// watchWithGo watches a change, and then the reason why the stream ends.
 func (r *running) watchWithGo(ctx context.Context, client *banyan.ClientWithResponses, address string) {
 	r.t.Helper()
 	response, err := client.Watch(ctx, &banyan.WatchParams{Address: []string{address}}) //nolint:bodyclose // Events closes it

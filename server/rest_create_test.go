@@ -12,7 +12,8 @@ import (
 	"banyan/rest"
 )
 
-// TestRESTCreatedIDs: the answer to a creation names the context as the tree does, here and two nodes further, at once and kept, and again when it is sent again.
+// TestRESTCreatedIDs checks that the response to a creation has the context's ID in the tree: locally
+// and two nodes away, for immediate and durable requests, and on a retry.
 func TestRESTCreatedIDs(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

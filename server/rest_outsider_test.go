@@ -16,8 +16,9 @@ import (
 	"banyan/internal/needs"
 )
 
-// outsider is a client that knows nothing of a node but where its OpenAPI document is: it finds operations by their IDs, builds requests from what
-// is said of parameters and bodies, and holds each answer against the schema that is told for it. What it cannot do, nobody can by the document.
+// outsider is a client that knows only where a node's OpenAPI document is. It finds operations by ID,
+// builds requests from the documented parameters and bodies, and validates each response against its
+// schema. If it cannot do a task, the document is incomplete.
 type outsider struct {
 	t        *testing.T
 	client   *http.Client
@@ -27,7 +28,7 @@ type outsider struct {
 	used     map[string]bool
 }
 
-// arrive reads the document of a node.
+// arrive fetches a node's OpenAPI document.
 func arrive(t *testing.T, n *running) *outsider {
 	t.Helper()
 	response, err := n.client.Get(n.url() + "/api/v1/openapi.json")
@@ -51,7 +52,7 @@ func member(of any, names ...string) any {
 	return of
 }
 
-// operation finds one by its ID.
+// operation finds an operation by its ID.
 func (o *outsider) operation(id string) (method, path string, found map[string]any) {
 	o.t.Helper()
 	paths, _ := o.document["paths"].(map[string]any)
@@ -70,7 +71,7 @@ func (o *outsider) operation(id string) (method, path string, found map[string]a
 // given are parameters and the body of a request, by the names that the document has for them.
 type outsiderGiven map[string]any
 
-// request builds one from what the document says.
+// request builds an HTTP request from the document.
 func (o *outsider) request(id string, given outsiderGiven) (*http.Request, map[string]any) {
 	o.t.Helper()
 	method, path, operation := o.operation(id)
@@ -143,7 +144,7 @@ func asJSON(t *testing.T, of any) any {
 	return out
 }
 
-// do asks, and holds the answer against the document.
+// do sends a request, and validates the response against the document.
 func (o *outsider) do(id string, given outsiderGiven) (int, http.Header, map[string]any) {
 	o.t.Helper()
 	request, operation := o.request(id, given)
@@ -178,7 +179,7 @@ func (o *outsider) do(id string, given outsiderGiven) (int, http.Header, map[str
 	return response.StatusCode, response.Header, answer
 }
 
-// good asks for what must succeed.
+// good sends a request that must succeed.
 func (o *outsider) good(id string, given outsiderGiven) map[string]any {
 	o.t.Helper()
 	status, _, answer := o.do(id, given)
@@ -188,7 +189,7 @@ func (o *outsider) good(id string, given outsiderGiven) map[string]any {
 	return answer
 }
 
-// conform holds a value against a schema of the sort that the document has.
+// conform validates a value against one of the document's schemas.
 func (o *outsider) conform(schema, value any, where string) {
 	o.t.Helper()
 	for _, problem := range o.problems(schema, value, where) {
@@ -260,7 +261,7 @@ func (o *outsider) problemsOfObject(s, v map[string]any, where string) []string 
 	return found
 }
 
-// events opens a stream of events, and hands on what each event holds.
+// events opens a stream of server-sent events, and passes on each event's data.
 func (o *outsider) events(id string, given outsiderGiven) (next func() (string, map[string]any), stop func()) {
 	o.t.Helper()
 	request, operation := o.request(id, given)
@@ -314,7 +315,8 @@ func (o *outsider) login(password string) {
 	o.token, _ = o.good("openSession", outsiderGiven{"body": map[string]any{"name": "admin", "password": password}})["token"].(string)
 }
 
-// keeps has the node keep a request for one that is away, finds it by where the answer says that it is, and gives it up.
+// keeps queues a durable request for an offline node, reads it at the location in the response, and
+// cancels it.
 func (o *outsider) keeps() {
 	o.t.Helper()
 	status, header, answer := o.do("callFunction", outsiderGiven{"address": "/sites/berlin/devices:profiles", "until": "10m", "Prefer": "respond-async"})
@@ -346,7 +348,7 @@ func (o *outsider) retires() {
 	}
 }
 
-// happened reads events, a page at a time: the link came up, and people did something.
+// happened pages through events, and expects the link coming up and user actions.
 func (o *outsider) happened() {
 	o.t.Helper()
 	first := o.good("listEvents", outsiderGiven{"limit": 1})
@@ -418,7 +420,8 @@ func (o *outsider) worksOnIncident(alert any) {
 	}
 }
 
-// TestOutsiderDoesEveryTask of the README, from the served document alone, and uses every operation that it has.
+// TestOutsiderDoesEveryTask does every task in the README using only the served OpenAPI document, and
+// uses every operation in it.
 func TestOutsiderDoesEveryTask(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -571,7 +574,7 @@ func (o *outsider) readsAndWrites(local string) {
 	}
 }
 
-// twoWhoEdit the same document: the second is told.
+// twoWhoEdit makes two conflicting edits of one document, and expects the second to be refused.
 func (o *outsider) twoWhoEdit(local string) {
 	o.t.Helper()
 	_, header, document := o.do("getSettings", outsiderGiven{"path": local})
@@ -612,7 +615,7 @@ func (o *outsider) watches(local string) {
 	}
 }
 
-// administers makes a user with a token, asks what they may, and removes what was made.
+// administers creates a user with a token, queries their rights, and removes both.
 func (o *outsider) administers(local string) {
 	o.t.Helper()
 	rules := map[string]any{"columns": []any{map[string]any{"name": "pattern", "type": "string"}, map[string]any{"name": "right", "type": "string"}},

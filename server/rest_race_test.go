@@ -17,7 +17,8 @@ import (
 	"banyan/server/internal/serving/api"
 )
 
-// overtaking is a way to an owner who refuses each request for what somebody else has done, of which this node hears after the refusal.
+// overtaking is a route to an owner that refuses each request because of a concurrent change, which
+// reaches this node only after the refusal.
 type overtaking struct {
 	router.Forwarder
 	done func()
@@ -28,7 +29,8 @@ func (o overtaking) Forward(context.Context, access.Principal, router.Request) (
 	return router.Response{}, &model.Error{Kind: model.KindConflict, Node: "below", Edit: 1, Detail: "it has another revision"}
 }
 
-// TestRESTLostRaceBelowAMount: of two who edit a context of another node, the second is told which revision it has now, though this node hears of it after the owner.
+// TestRESTLostRaceBelowAMount checks that the loser of two concurrent edits of a remote context gets
+// the current revision, even though this node learns it later than the owner.
 func TestRESTLostRaceBelowAMount(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -13,7 +13,8 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// TestRESTSettingsDocument: it is read, edited and put back; what differs is one commit, and what two put back only the first one gets through.
+// TestRESTSettingsDocument reads, edits and puts back a settings document. The differences form one
+// commit, and only the first of two concurrent puts succeeds.
 func TestRESTSettingsDocument(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -85,8 +86,9 @@ func TestRESTSettingsDocument(t *testing.T) {
 	}
 }
 
-// TestRESTReplaceOnce: a document whose answer was lost is sent again with its key, and answered with what became of it, here and at another owner. The revision that
-// it names has gone with it, and what others changed since stays.
+// TestRESTReplaceOnce checks that a document resent with its idempotency key returns the original
+// outcome, locally and at a remote owner, although the revision that it names is outdated. Later
+// changes by others are preserved.
 func TestRESTReplaceOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -150,7 +152,7 @@ func TestRESTReplaceKeepsSecrets(t *testing.T) {
 	}
 }
 
-// TestRESTChangesSeveral settings as one, and several contexts.
+// TestRESTChangesSeveral changes several settings atomically, and then several contexts.
 func TestRESTChangesSeveral(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -36,7 +36,8 @@ func (r *running) happens(path, message, severity string) {
 	}
 }
 
-// TestRESTTailGoesOn: who is cut off again and again while events come, and comes back with the last ID, is told each one that he may see and asks for, once and in order.
+// TestRESTTailGoesOn checks that a client that keeps reconnecting with its last event ID gets each
+// visible, matching event once and in order.
 func TestRESTTailGoesOn(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -85,7 +86,8 @@ func TestRESTTailGoesOn(t *testing.T) {
 	t.Logf("cut %d times", cuts)
 }
 
-// TestRESTTail: the newest come first; an ID that the log has not reached silences nothing, and exactly when something came that is not told is not told either.
+// TestRESTTail checks that the newest events are sent first, that an ID beyond the end of the log
+// suppresses nothing, and that the timing of hidden events is not revealed.
 func TestRESTTail(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -117,7 +119,7 @@ func TestRESTTail(t *testing.T) {
 	}
 }
 
-// TestRESTTailRefuses what is no ID.
+// TestRESTTailRefuses checks that a malformed event ID is refused.
 func TestRESTTailRefuses(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

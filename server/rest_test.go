@@ -83,7 +83,7 @@ func TestRESTHidesWhatIsAbsent(t *testing.T) {
 	}
 }
 
-// TestRESTDenies by default: each operation that is not for strangers, without a token and with wrong ones.
+// TestRESTDenies tries each operation that needs authentication, without a token and with wrong ones.
 func TestRESTDenies(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -108,7 +108,8 @@ func TestRESTDenies(t *testing.T) {
 	}
 }
 
-// TestRESTOfTwoWhoEdit: the second one is told, and by what to go on.
+// TestRESTOfTwoWhoEdit checks that the second of two conflicting edits is refused with what it needs
+// to retry.
 func TestRESTOfTwoWhoEdit(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -152,7 +153,8 @@ func TestRESTOfTwoWhoEdit(t *testing.T) {
 	}
 }
 
-// TestRESTDoesEverything: creating, calling, setting, removing; and what is wrong with a request is told.
+// TestRESTDoesEverything creates, calls, sets and removes, and checks the errors for invalid
+// requests.
 func TestRESTDoesEverything(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -211,7 +213,8 @@ func TestRESTDoesEverything(t *testing.T) {
 	}
 }
 
-// TestRESTSessions: a session is opened, tells who it is, and ends; a password is in no answer.
+// TestRESTSessions opens a session, reads its identity and ends it. No response contains the
+// password.
 func TestRESTSessions(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

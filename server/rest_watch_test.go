@@ -39,7 +39,7 @@ func (r *running) events(client *http.Client, token string, addresses ...string)
 	return r.eventsOf(client, token, "/watch?address="+strings.Join(addresses, "&address="), "")
 }
 
-// eventsOf opens a stream of events, behind the last one that came where there is one.
+// eventsOf opens a stream of events, resuming after the last event ID if there is one.
 func (r *running) eventsOf(client *http.Client, token, path, last string) *eventStream {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 20*time.Second)
@@ -153,7 +153,8 @@ func TestRESTWatch(t *testing.T) {
 	}
 }
 
-// TestRESTWatchOfMany: as many addresses can be watched at once as the document says, and more do not fit into a request.
+// TestRESTWatchOfMany checks that the documented number of addresses can be watched at once, and that
+// more do not fit in a request.
 func TestRESTWatchOfMany(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

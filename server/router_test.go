@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/core/router"
 )
 
-// admin is the administrator as the router knows them.
+// admin returns the administrator's principal.
 func (r *running) admin() access.Principal { return auth.Principal(AdminName, "berlin") }
 
 // execute carries out a request as somebody.
@@ -208,7 +208,7 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 	}
 }
 
-// TestWritersAtOnce: many writers over the router, each of whom reads what it wrote.
+// TestWritersAtOnce runs many concurrent writers through the router. Each must read its own writes.
 func TestWritersAtOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -242,7 +242,8 @@ func TestWritersAtOnce(t *testing.T) {
 	}
 }
 
-// TestWhatIsBelowGoesAlong: a device takes what it found with it, a folder goes only when it is empty or all of it is asked for.
+// TestWhatIsBelowGoesAlong checks that removing a device removes its discovered children, and that a
+// non-empty folder is removed only by a recursive request.
 func TestWhatIsBelowGoesAlong(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -16,7 +16,8 @@ import (
 	"banyan/server/internal/serving/api"
 )
 
-// TestEveryRouteIsDeclared: a route that says nothing about whom it answers fails here, and answers nobody.
+// TestEveryRouteIsDeclared checks that every route declares who may call it. An undeclared route
+// refuses all callers.
 func TestEveryRouteIsDeclared(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -27,7 +28,8 @@ func TestEveryRouteIsDeclared(t *testing.T) {
 	}
 }
 
-// TestRoutesDenyByDefault: what is not declared, or not completely, does not run for anybody; what is, runs for whom it says.
+// TestRoutesDenyByDefault checks that a route with a missing or incomplete declaration runs for
+// nobody, and a declared one only for the callers that it names.
 func TestRoutesDenyByDefault(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -60,7 +62,8 @@ func TestRoutesDenyByDefault(t *testing.T) {
 	}
 }
 
-// TestNobodyGoesAroundTheRoutes: in a node a mux is made where its routes are looked up in a table, and nowhere else.
+// TestNobodyGoesAroundTheRoutes checks that the node creates an HTTP mux only where routes are looked
+// up in a table.
 func TestNobodyGoesAroundTheRoutes(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -18,13 +18,13 @@ import (
 	"banyan/store"
 )
 
-// idleRules are the rules of a node that does not run: they do what the test calls, at the time that it says.
+// idleRules drives the rules of a stopped node step by step, on the test's clock.
 type idleRules struct {
 	*correlation.RuleRunner
 	t     testing.TB
 	node  *Node
-	later time.Duration // than the machine's clock
-	taken chan struct{} // an event "closed" has come, which waits
+	later time.Duration // offset from the real clock
+	taken chan struct{} // signals that an event "closed" has arrived and is blocked
 	disk  chan struct{} // until this is closed
 }
 
@@ -63,7 +63,7 @@ func (r *idleRules) tells(path, text string) {
 	}
 }
 
-// finds is what rules have told in all, once they have seen everything.
+// finds returns all findings, once the rules have processed every event.
 func (r *idleRules) finds(when string, want ...string) []model.KeptEvent {
 	r.t.Helper()
 	if _, err := r.ReadOn(r.t.Context()); err != nil {
@@ -87,7 +87,8 @@ func (r *idleRules) begins() {
 	}
 }
 
-// TestNobodyFellSilentWhileTheNodeWasAway: what did not happen while nobody could hear of it is waited for anew, and what is told then is doubted.
+// TestNobodyFellSilentWhileTheNodeWasAway checks that absence timers restart after the node was down,
+// and that the resulting findings are marked as doubtful.
 func TestNobodyFellSilentWhileTheNodeWasAway(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -111,7 +112,8 @@ func TestNobodyFellSilentWhileTheNodeWasAway(t *testing.T) {
 	}
 }
 
-// TestQuietHoursAreNoTimeAway: a node that crashes after hours without an event was there until it saved last what rules remember.
+// TestQuietHoursAreNoTimeAway checks that a node that crashes after hours without events counts as
+// running until its last save of rule state.
 func TestQuietHoursAreNoTimeAway(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -157,7 +159,9 @@ func TestAbsenceWaitsForTheDisk(t *testing.T) {
 	r.finds("when it is there")
 }
 
-// TestFindingsAreKnownByWhatTheySay: after a crash rules find again what they had told, with other numbers where a device is gone since. That is not told again, and what is new is.
+// TestFindingsAreKnownByWhatTheySay checks that findings are deduplicated by content. After a crash,
+// rules repeat earlier findings, with different numbers if a device was removed since. Only new
+// findings may be recorded.
 func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -211,7 +215,8 @@ func TestRulesGoOnAfterACorrection(t *testing.T) {
 	r.finds("after a whole window", "fan is silent")
 }
 
-// TestClockWasAhead: where the log has events of a time that has not come yet, the doctor says so, and a search until now finds what came since.
+// TestClockWasAhead checks that the doctor reports events with future timestamps, and that a search
+// up to now still finds newer events.
 func TestClockWasAhead(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -14,7 +14,8 @@ import (
 	"banyan/server/internal/events/correlation"
 )
 
-// TestBehindSaysWhereTheRuleWasChanged: what stands behind a finding is made out by what the rule says now, and it is told where that is not what it said then.
+// TestBehindSaysWhereTheRuleWasChanged checks that the events behind a finding are selected by the
+// rule's current definition, and that the response says if the rule has changed since.
 func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -51,7 +52,8 @@ func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
 	})
 }
 
-// TestLongEventsBehindAFinding: they are shown as far as an answer has room for them, and the others are asked for behind those.
+// TestLongEventsBehindAFinding checks that the events behind a finding are returned up to the
+// response size limit, and that the rest can be paged.
 func TestLongEventsBehindAFinding(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time

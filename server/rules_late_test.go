@@ -10,7 +10,8 @@ import (
 	"banyan/server/internal/events/correlation"
 )
 
-// TestAllThatWasToldIsCompared: a rule may have told more than a page of findings since late events happened. What it left out would be told again.
+// TestAllThatWasToldIsCompared checks that late events are compared with all earlier findings, even
+// more than one page of them. A finding left out would be recorded twice.
 func TestAllThatWasToldIsCompared(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -13,7 +13,8 @@ import (
 	"banyan/server/internal/events/correlation"
 )
 
-// TestGreedyRuleIsStopped: a rule that remembers more than it may is stopped and says why; another one goes on.
+// TestGreedyRuleIsStopped checks that a rule whose state exceeds its limit is stopped with a reason,
+// while another rule continues.
 func TestGreedyRuleIsStopped(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -47,7 +47,7 @@ func (n *linkedNode) makeRule(name string, settings map[string]any) {
 	n.waits("/rules/"+name+":state", is("active good"))
 }
 
-// tells keeps events of a device of this node.
+// tells appends events to a device of this node.
 func (n *linkedNode) tells(path string, messages ...string) {
 	n.t.Helper()
 	c, there := n.tree.Lookup(model.MustPath(path))
@@ -63,7 +63,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 	}
 }
 
-// found are the events that rules of this node have told.
+// found returns the findings of this node's rules.
 func (n *linkedNode) found(in model.Log) []model.KeptEvent {
 	n.t.Helper()
 	page, err := n.logs.All[in].Kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
@@ -73,7 +73,7 @@ func (n *linkedNode) found(in model.Log) []model.KeptEvent {
 	return page.Events
 }
 
-// remembered is what rules of this node have saved.
+// remembered returns the saved state of this node's rules.
 func (n *linkedNode) remembered() (state []byte) {
 	n.t.Helper()
 	n.until("rules have begun", func() bool {
@@ -84,7 +84,8 @@ func (n *linkedNode) remembered() (state []byte) {
 	return state
 }
 
-// TestFindingLeadsToItsEvents: many events that nobody copies up are one finding at the node above, from where they can be looked at by who may see them.
+// TestFindingLeadsToItsEvents checks that many events that are not replicated become one finding at
+// the node above, from which authorized users can fetch them.
 func TestFindingLeadsToItsEvents(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -119,7 +120,8 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 	}
 }
 
-// TestFindingsAreKeptOnce: whatever was saved last of what rules remember, and wherever the node ended, its log has each finding once, and all of them.
+// TestFindingsAreKeptOnce checks that the log has every finding exactly once, whenever rule state was
+// last saved and wherever the node stopped.
 func TestFindingsAreKeptOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -145,7 +147,7 @@ func TestFindingsAreKeptOnce(t *testing.T) {
 			n.until("rules have seen it", func() bool { return len(n.found(model.LogEvent)) == len(n.oracle("often")) })
 		}
 		n.stop()
-		if draw.IntN(3) > 0 { // as after a kill: what was remembered since is lost
+		if draw.IntN(3) > 0 { // as after a kill: unsaved state is lost
 			if err := os.WriteFile(state, older, 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -168,7 +170,8 @@ func TestFindingsAreKeptOnce(t *testing.T) {
 	}
 }
 
-// TestRulesEndBeforeTheyBegin: a node that is stopped while rules read the log after its start has changed nothing of what they remember.
+// TestRulesEndBeforeTheyBegin checks that stopping a node while its rules replay the log leaves their
+// saved state unchanged.
 func TestRulesEndBeforeTheyBegin(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -192,7 +195,8 @@ func TestRulesEndBeforeTheyBegin(t *testing.T) {
 	}
 }
 
-// TestRulesGoOnBehindDamage: where the log is damaged in which rules would go on after a start, they begin anew behind it.
+// TestRulesGoOnBehindDamage checks that rules restart after the damaged part if the log is damaged
+// where they would resume.
 func TestRulesGoOnBehindDamage(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -229,7 +233,8 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 	})
 }
 
-// TestManyFindingsAtOnce: when a line goes down, thousands fall silent at one instant. All are told, though they are more than a log takes at once.
+// TestManyFindingsAtOnce has thousands of sources fall silent at once, as when a connection fails.
+// All findings must be recorded, although they exceed one log batch.
 func TestManyFindingsAtOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -245,7 +250,8 @@ func TestManyFindingsAtOnce(t *testing.T) {
 	n.until("each is told", func() bool { return len(n.found(model.LogEvent)) >= sources })
 }
 
-// TestListOfRulesShowsNoMoreThanReading: what an export hides of a rule is not told by the list either.
+// TestListOfRulesShowsNoMoreThanReading checks that the list of rules does not reveal what an export
+// hides of a rule.
 func TestListOfRulesShowsNoMoreThanReading(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -266,7 +272,8 @@ func TestListOfRulesShowsNoMoreThanReading(t *testing.T) {
 	})
 }
 
-// TestLateEventsAreUnderstood: what comes after an outage is understood as if it had come in time: what is found is told once, and what was found already is not told again.
+// TestLateEventsAreUnderstood checks that events arriving after an outage are evaluated as if they
+// had been on time. New findings are recorded once, and earlier ones are not repeated.
 func TestLateEventsAreUnderstood(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -301,7 +308,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 	for _, e := range n.found(model.LogEvent) {
 		all = append(all, fmt.Sprintf("%s %d %d-%d %v", e.Message, e.Count, int64(e.First-before)/1e9, int64(e.Last-before)/1e9, besides(&e)))
 		behind := n.call("/rules/late", correlation.FunctionBehind, textArgument("position", e.Position.String()))["events"].Table()
-		if want := map[string]int{"s0": 3, "s1": 4, "s2": 3}[e.Message]; len(behind.Rows) != want { // one more came for s1 when it was told
+		if want := map[string]int{"s0": 3, "s1": 4, "s2": 3}[e.Message]; len(behind.Rows) != want { // s1 got one more event after its finding was recorded
 			t.Errorf("%s leads to %d events, not %d", e.Message, len(behind.Rows), want)
 		}
 	}
@@ -310,7 +317,8 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 	}
 }
 
-// TestLookAtLateEventsEndsWithTheNode: a node that stops while a rule looks at what it has told ends that look.
+// TestLookAtLateEventsEndsWithTheNode checks that stopping the node cancels a rule's scan of its
+// earlier findings.
 func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -325,7 +333,8 @@ func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
 	}
 }
 
-// TestAbsenceIsDoubted: that something has not happened is said with a doubt while a node is away where it may have, and revoked when it turns out that it had.
+// TestAbsenceIsDoubted checks that an absence finding is marked as doubtful while a node that may
+// have the event is offline, and is revoked if the event turns up.
 func TestAbsenceIsDoubted(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -362,7 +371,8 @@ func TestAbsenceIsDoubted(t *testing.T) {
 	})
 }
 
-// TestAbsentNodes: nodes are absent whose events may be missing, also those far away and those that are behind, and no others.
+// TestAbsentNodes checks that exactly the nodes whose events may be missing count as absent,
+// including distant and lagging ones.
 func TestAbsentNodes(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -389,7 +399,7 @@ func TestAbsentNodes(t *testing.T) {
 	absent("berlin is down", time.Time{}, "north")
 }
 
-// TestLagOfEvents: events are behind while older ones are missing than the newest.
+// TestLagOfEvents checks that events count as lagging while any older than the newest are missing.
 func TestLagOfEvents(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -439,7 +449,8 @@ func TestLagOfEvents(t *testing.T) {
 	look("it is offered no more", false)
 }
 
-// TestSlowRuleIsStopped: a rule whose pattern takes milliseconds for each event is stopped and says why; the others go on, and it may try again once it is another one.
+// TestSlowRuleIsStopped checks that a rule whose pattern takes milliseconds per event is stopped with
+// a reason. The others continue, and it runs again once it is changed.
 func TestSlowRuleIsStopped(t *testing.T) {
 	needs.Time(t)
 	t.Parallel() // it waits most of the time
@@ -463,7 +474,7 @@ func TestSlowRuleIsStopped(t *testing.T) {
 	n.waits("/rules/slow:state", is("active good"))
 }
 
-// besides are the fields of a finding behind what its events have in common, which is one thing here, without its number.
+// besides returns the fields of a finding that follow its single grouping field, without its number.
 func besides(f *model.KeptEvent) []model.Argument {
 	return slices.DeleteFunc(slices.Clone(f.Fields[1:]), func(a model.Argument) bool {
 		return rules.IsAbout(a.Name) && a.Name != rules.FieldLate && a.Name != rules.FieldCorrects

@@ -12,7 +12,8 @@ import (
 	"banyan/store"
 )
 
-// TestTryingCountsAllFindings: also those that are made all at once, when the time is over in which something was to come.
+// TestTryingCountsAllFindings checks that a dry run also counts the findings that occur together when
+// an absence timer expires.
 func TestTryingCountsAllFindings(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -17,7 +17,7 @@ import (
 	"banyan/server/internal/events/search"
 )
 
-// silentNodes are peers of whom each takes every question and answers none. They hang below /sites.
+// silentNodes is a set of peers, mounted below /sites, that accept every query and answer none.
 type silentNodes struct{}
 
 func (p silentNodes) Search(s *search.Query) []*search.Mount {
@@ -35,8 +35,9 @@ func (silentNodes) AskCount(ctx context.Context, _ string, _ *linkv1.CountReques
 	return nil, ctx.Err()
 }
 
-// TestSearchAndCountEndExactly: a node that waits in vain for another one, and perhaps for its own log too, which others go through, answers in the part of the time that it has for
-// that: what it has, and who is missing.
+// TestSearchAndCountEndExactly checks that a node that waits in vain for a peer, and perhaps for its
+// own busy log, responds within its share of the timeout with its partial results and the missing
+// nodes.
 func TestSearchAndCountEndExactly(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -19,7 +19,8 @@ import (
 	"banyan/store"
 )
 
-// TestSearchEndsInTime: over a line that says nothing any more the answer comes when the time is over, with what was copied, and names who is behind it.
+// TestSearchEndsInTime checks that a search over a silent connection returns at its timeout with the
+// replicated events, and names the nodes behind that connection.
 func TestSearchEndsInTime(t *testing.T) {
 	needs.Time(t)
 	useShortBeat(t)
@@ -51,7 +52,7 @@ func TestSearchEndsInTime(t *testing.T) {
 		t.Errorf("while all is well: %v", answer)
 	}
 	berlin.call("/links/hq", links.FunctionRehearse, textArgument("what", "block=out"), model.Argument{Name: "for", Value: model.Duration(time.Minute)})
-	const within = 3 * time.Second // less than where no time is given
+	const within = 3 * time.Second // less than the default timeout
 	answer, took := ask(within)
 	if took > within+time.Second {
 		t.Errorf("an answer within %s came after %s", within, took)
@@ -70,7 +71,7 @@ func TestSearchEndsInTime(t *testing.T) {
 	}
 }
 
-// newestOf is when the newest event of a node was committed that somebody may read here.
+// newestOf returns the commit time of a node's newest event that a user may read here.
 func (n *linkedNode) newestOf(who access.Principal, of *linkedNode) string {
 	n.t.Helper()
 	page, err := n.api.Read(auth.WithCaller(context.Background(), auth.Caller{Principal: who}), &apiv1.ReadRequest{
@@ -82,7 +83,8 @@ func (n *linkedNode) newestOf(who access.Principal, of *linkedNode) string {
 	return page.GetEvents()[0].GetCommitted()
 }
 
-// TestMissingTellsOfNothingHidden: until when the events of a node are known is told by those that whoever asks may see, though the node between knows newer ones.
+// TestMissingTellsOfNothingHidden checks that the time up to which a missing node's events are known
+// comes from events that the caller may see, even if the node in between has newer ones.
 func TestMissingTellsOfNothingHidden(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -110,7 +112,8 @@ func TestMissingTellsOfNothingHidden(t *testing.T) {
 	}
 }
 
-// TestSearchOutlivesRetention: what a node has dropped is found where it is kept still, and counts once with what the node has.
+// TestSearchOutlivesRetention checks that events that their owner has dropped are found in remaining
+// copies, and are counted once together with the owner's.
 func TestSearchOutlivesRetention(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -174,7 +177,8 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	}
 }
 
-// TestSearchAsksForWhatIsSeen: a node is asked for the part of it alone that whoever asks may see, where that is one.
+// TestSearchAsksForWhatIsSeen checks that a node is queried only for the subtree that the caller may
+// see, if there is a single one.
 func TestSearchAsksForWhatIsSeen(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -209,7 +213,8 @@ func TestSearchAsksForWhatIsSeen(t *testing.T) {
 	}
 }
 
-// TestOnePersonLeavesRoom: whoever searches more than one person may waits for their own searches, and others do not.
+// TestOnePersonLeavesRoom checks that a user over the per-user limit of concurrent searches waits for
+// their own searches, while other users do not wait.
 func TestOnePersonLeavesRoom(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

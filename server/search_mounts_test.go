@@ -36,7 +36,8 @@ func (n *linkedNode) drips(device string, severities ...model.Severity) {
 	}
 }
 
-// dripping asks for all drips in both ways: how many are found, how many counted, and who is missing for both.
+// dripping searches and counts all drip events, and returns both totals and the nodes missing from
+// each.
 func (n *linkedNode) dripping(q *apiv1.EventFilter, timeout string) (found, counted int, missing []string) {
 	n.t.Helper()
 	q.Name = "drip"
@@ -63,7 +64,8 @@ func (n *linkedNode) device(path string) {
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
 }
 
-// TestExportSpeaksForItself: a node that answers for one export and is busy for another one has not answered for what only that one shows.
+// TestExportSpeaksForItself checks that a node that answers for one export but is too busy for
+// another counts as missing for what only the latter shows.
 func TestExportSpeaksForItself(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -101,7 +103,8 @@ func TestExportSpeaksForItself(t *testing.T) {
 	}
 }
 
-// TestConsumersSearchByThemselves: of two consumers of one export, one that has taken all its turns, or all its room, takes nothing from the other one.
+// TestConsumersSearchByThemselves checks that a consumer that has used up its concurrency or capacity
+// does not affect another consumer of the same export.
 func TestConsumersSearchByThemselves(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -144,7 +147,8 @@ func TestConsumersSearchByThemselves(t *testing.T) {
 	finds("south", time.Minute, 3)
 }
 
-// TestWayShowsPart: of two ways to a node the one that shows all of it is down, and the other one answers for the part that it shows.
+// TestWayShowsPart has two routes to a node. The one that shows all of it is down, and the other
+// answers for the part that it shows.
 func TestWayShowsPart(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -178,7 +182,9 @@ func TestWayShowsPart(t *testing.T) {
 	}
 }
 
-// TestWhoHasCopiesIsMissingToo: for events of a node that is away others answer that have copies; those that had no time to look at them are named, though nobody asked for events of their own.
+// TestWhoHasCopiesIsMissingToo checks that nodes with copies answer for an offline node. Those that
+// had no time to search their copies are listed as missing, although their own events were not
+// requested.
 func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -210,7 +216,8 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 	look("berlin /north/berlin/devices", "hq /north/berlin/devices", "north /north/berlin/devices")
 }
 
-// TestNodeSpeaksForItsMount: what a node says of others counts only where they have something below its mount.
+// TestNodeSpeaksForItsMount checks that a node's report about other nodes counts only if they are
+// mounted below it.
 func TestNodeSpeaksForItsMount(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -262,7 +269,8 @@ func TestNodeSpeaksForItsMount(t *testing.T) {
 	}
 }
 
-// TestConditionOnPathsGoesDown: a condition on paths holds for what they are called where somebody asks, also where the node between shows only a part of what it has mounted.
+// TestConditionOnPathsGoesDown checks that a condition on paths applies to the paths as the caller
+// sees them, even if the node in between exports only part of a mount.
 func TestConditionOnPathsGoesDown(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -283,7 +291,8 @@ func TestConditionOnPathsGoesDown(t *testing.T) {
 	}
 }
 
-// TestNarrowedExportCountsCopies: copies count of events that the other node does not show any more.
+// TestNarrowedExportCountsCopies checks that copied events still count after the provider stops
+// exporting them.
 func TestNarrowedExportCountsCopies(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/events/search"
 )
 
-// crowdedNodes are peers behind which more nodes are missing than are named.
+// crowdedNodes is a set of peers that report more missing nodes than a response can name.
 type crowdedNodes struct{ silentNodes }
 
 const unnamed = 7
@@ -31,7 +31,8 @@ func (crowdedNodes) AskCount(context.Context, string, *linkv1.CountRequest) (*li
 	return &linkv1.CountResponse{MoreMissing: unnamed}, nil
 }
 
-// TestOthersAreCounted: of many missing nodes some are named, and of all others it is told how many there are, also of those that other nodes did not name.
+// TestOthersAreCounted checks that a response names some of many missing nodes and counts the rest,
+// including those that other nodes only counted.
 func TestOthersAreCounted(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -21,7 +21,7 @@ import (
 	"banyan/store"
 )
 
-// dripped is an event that a test has appended, and what the test knows of it by itself.
+// dripped is an appended event, with the test's own record of it.
 type dripped struct {
 	model.Event
 	at        *linkedNode
@@ -31,7 +31,8 @@ type dripped struct {
 	order     string // by which it is sorted
 }
 
-// plumbing is five nodes in three tiers, two ways to one of them, and what was appended at each. Of munich its second device is shown to nobody.
+// plumbing is five nodes in three tiers, with two routes to one of them, and the events appended at
+// each. Munich's second device is not exported.
 type plumbing struct {
 	*testing.T
 	random                           *rand.Rand
@@ -111,19 +112,19 @@ func (p *plumbing) paths(d *dripped) []string {
 	return paths
 }
 
-// maySee says what the rules of the two who ask mean for a path, in words of its own.
+// maySee is an independent implementation of the two test users' access rules for a path.
 func maySee(who, path string) bool {
 	return who == AdminName || path == "/devices/a" || strings.HasPrefix(path, "/north/") && path != "/north/berlin/devices/b"
 }
 
-// inquiry is a question with its answer by hand.
+// inquiry is a query with a reference implementation of its result.
 type inquiry struct {
 	*apiv1.SearchRequest
 	who  string
 	fits func(d *dripped, path string) bool
 }
 
-// inquire makes up a question. Each names something that only events of this test have.
+// inquire generates a random query that matches only this test's events.
 func (p *plumbing) inquire() inquiry {
 	q := inquiry{SearchRequest: &apiv1.SearchRequest{Filter: &apiv1.EventFilter{}, Newest: p.random.IntN(3) > 0, Limit: uint32(1 + p.random.IntN(60))}, who: AdminName}
 	if p.random.IntN(2) == 0 {
@@ -202,7 +203,8 @@ func (p *plumbing) found(q inquiry, d *dripped, away []*linkedNode) bool {
 	return slices.ContainsFunc(p.paths(d), func(path string) bool { return q.fits(d, path) })
 }
 
-// compare asks a question page by page, while events come, and compares with what there was when it was asked. Of nodes that are away only what others have counts.
+// compare pages through a query while new events arrive, and compares the result with the events that
+// existed at its start. For offline nodes, only replicated events are expected.
 func (p *plumbing) compare(q inquiry, away, dripping []*linkedNode) {
 	p.Helper()
 	var want []*dripped
@@ -259,8 +261,9 @@ func (p *plumbing) copied() {
 	}
 }
 
-// TestSearchIsAsByHand compares searches over three tiers with what was appended: with all nodes there, with one of the lowest away, and with one between. What
-// is not shown is found by nobody, and who is away is named to whom it is shown.
+// TestSearchIsAsByHand compares searches over three tiers with the appended events: with all nodes
+// online, with a bottom node offline, and with a middle node offline. Nobody finds unexported events,
+// and offline nodes are named to the users who may see them.
 func TestSearchIsAsByHand(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/serving/api"
 )
 
-// asks is the context of a question by somebody of this node.
+// asks returns the context for a query by a local user.
 func (n *linkedNode) asks(name string) context.Context {
 	return auth.WithCaller(n.t.Context(), auth.Caller{Principal: auth.Principal(name, n.cfg.Name)})
 }
@@ -39,7 +39,8 @@ func searchRequest(name string, settings ...model.Argument) router.Request {
 	return router.Request{Op: controller.OpCreate, Path: model.MustPath("/searches/" + name), Kind: search.KindSearch, Arguments: settings}
 }
 
-// TestSavedSearch: what is kept holds where nothing is given, whoever asks finds what they may see, and to who may not see the search it is not there.
+// TestSavedSearch checks that saved parameters act as defaults, that callers find only what they may
+// see, and that a hidden search looks nonexistent.
 func TestSavedSearch(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "berlin")
@@ -86,7 +87,7 @@ func TestSavedSearch(t *testing.T) {
 	}
 }
 
-// TestSavedSearchIsChecked when it is made, and when it is changed.
+// TestSavedSearchIsChecked checks that a saved search is validated on creation and on change.
 func TestSavedSearchIsChecked(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "berlin")
@@ -115,7 +116,8 @@ func TestSavedSearchIsChecked(t *testing.T) {
 	}
 }
 
-// TestPagesBeginAtOneTime: what a search of the last so long means is the same for all of its pages.
+// TestPagesBeginAtOneTime checks that a relative time range resolves to the same times on all pages
+// of a search.
 func TestPagesBeginAtOneTime(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "berlin")

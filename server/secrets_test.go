@@ -12,8 +12,9 @@ import (
 
 var soundsSecret = regexp.MustCompile(`password|passphrase|secret|token|community|recovery|hash|_key$|^key$`)
 
-// TestSecretsAreDeclared: what sounds like a secret is one, in every kind that the node has. A setting that is not secret is told to whoever may see the
-// context, and a parameter that is not stands in the audit log.
+// TestSecretsAreDeclared checks that, in every kind, entries whose names suggest a secret are
+// declared secret. Otherwise a setting is visible to anyone who may see the context, and a parameter
+// is written to the audit log.
 func TestSecretsAreDeclared(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -38,7 +39,8 @@ func TestSecretsAreDeclared(t *testing.T) {
 	}
 }
 
-// undeclared are the entries of a kind that people can act on and that declare no right. That shows in the schema's bytes only: who reads them takes none for the highest.
+// undeclared returns the actionable entries of a kind that declare no right. This shows only in the
+// encoded schema, because decoding treats a missing right as the highest.
 func undeclared(t *testing.T, s *model.Schema) (names []string) {
 	t.Helper()
 	var wire modelv1.Schema

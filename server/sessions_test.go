@@ -143,7 +143,8 @@ func TestSessionsEndEverywhere(t *testing.T) {
 	}
 }
 
-// TestStreamOfWhoTakesNothing: a reader who takes nothing does not keep a stream from ending.
+// TestStreamOfWhoTakesNothing checks that a client that does not read cannot keep a stream from
+// ending.
 func TestStreamOfWhoTakesNothing(t *testing.T) {
 	// Not parallel: it has a time limit of a second or two.
 	n := startNode(t)
@@ -209,7 +210,7 @@ func TestSessionsAreListed(t *testing.T) {
 			t.Error("a token is told")
 		}
 	}
-	// Nobody ends what is another's.
+	// A user cannot end another user's session.
 	if status, raw := n.post(apiv1connect.SessionServiceLogoutProcedure, eve, `{"session":"`+who.Sessions[0].ID+`"}`); status == http.StatusOK {
 		t.Errorf("eve ended bob's session: %s", raw)
 	}
@@ -255,12 +256,13 @@ func TestLoginDuringAChangeOfPassword(t *testing.T) {
 	}
 }
 
-// TestTwoHundredTries over the API, a hundred of them at once: five are tried, whether or not the name is a user's, and all answers are alike.
+// TestTwoHundredTries makes 200 login attempts over the API, 100 at a time. Only five are verified,
+// whether or not the user exists, and all responses are alike.
 func TestTwoHundredTries(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: it compares response times.
 	n := startNode(t)
-	// How many requests of any sort an address may make is another limit, for which time goes fast here.
+	// The clock runs fast here, so that the separate per-address rate limit does not interfere.
 	var seconds atomic.Int64
 	n.auth.Limits.Now = func() time.Time { return time.Unix(seconds.Add(1), 0) }
 	n.user("alice", rule("/**", model.RightView))
@@ -272,7 +274,7 @@ func TestTwoHundredTries(t *testing.T) {
 		var mu sync.Mutex
 		statuses := map[int]int{}
 		var group sync.WaitGroup
-		room := make(chan struct{}, 100) // of more connections of one address some are sent away before they say anything
+		room := make(chan struct{}, 100) // beyond this, some connections from one address are closed before their request
 		for range 200 {
 			group.Go(func() {
 				room <- struct{}{}
@@ -288,7 +290,8 @@ func TestTwoHundredTries(t *testing.T) {
 			t.Errorf("%s: %v", name, statuses)
 		}
 	}
-	// A try costs the same whether the name is there: a hash each time, of which the answer without one would be a small part.
+	// An attempt costs one hash whether or not the user exists. Without the hash, the response would
+	// be much faster.
 	n.user("carol", rule("/**", model.RightView))
 	fastest := map[string]time.Duration{}
 	for range auth.MostTries {
@@ -372,7 +375,7 @@ func TestTokensWithScope(t *testing.T) {
 			t.Errorf("%s: %d %s", listed, status, raw)
 		}
 	}
-	// Who follows with a scope does not share the view of who follows without.
+	// A scoped subscriber does not share the view of an unscoped one.
 	whole, narrow := n.follow(n.login("robot", "correct horse"), "/"), n.follow(token, "/")
 	seen := func(f *stream[apiv1.FollowResponse]) (paths string) {
 		for !strings.Contains(paths, "listed") {
@@ -389,7 +392,7 @@ func TestTokensWithScope(t *testing.T) {
 	if a, b := seen(whole), seen(narrow); !strings.Contains(a, "/devices/gate") || strings.Contains(b, "/devices/gate") || !strings.Contains(b, "/devices/sim") {
 		t.Errorf("without a scope %s, with it %s", a, b)
 	}
-	// A token is no way to more: neither for its own holder nor for who makes it.
+	// A token gives no extra rights, to its holder or its creator.
 	scoped := auth.Principal("robot", "berlin")
 	if scoped.Scope, err = access.NewScope("token x", []access.Rule{rule("/devices/sim", model.RightView)}); err != nil {
 		t.Fatal(err)
@@ -412,7 +415,7 @@ func TestTokensWithScope(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// From elsewhere it is none; when and from where it was used is shown.
+	// The token is invalid from other addresses. The time and source of its last use are shown.
 	if _, err := make(n.admin(), nil, "10.0.0.0/33"); model.KindOf(err) != model.KindInvalid {
 		t.Error(err)
 	}
@@ -449,7 +452,8 @@ func TestTokensWithScope(t *testing.T) {
 	}
 }
 
-// TestRightsTakenAwayAreNotPassedOn: whoever gives rights at the moment in which they lose them, gives none.
+// TestRightsTakenAwayAreNotPassedOn checks that a user cannot grant rights at the moment of losing
+// them.
 func TestRightsTakenAwayAreNotPassedOn(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -481,7 +485,8 @@ func TestRightsTakenAwayAreNotPassedOn(t *testing.T) {
 	t.Logf("%d times they were given before, %d times they were refused", gave, taken)
 }
 
-// TestWhatAGrantRestsOn: a commit that gives rights is judged anew when what it was judged by has changed meanwhile, and only then.
+// TestWhatAGrantRestsOn checks that a commit that grants rights is authorized again exactly when the
+// data behind its authorization has changed.
 func TestWhatAGrantRestsOn(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -503,7 +508,7 @@ func TestWhatAGrantRestsOn(t *testing.T) {
 	if _, err := n.execute(keeper, setRequest("/users/friend", auth.SettingRules, q.Value)); model.KindOf(err) != model.KindDenied {
 		t.Error(err)
 	}
-	// Another revision that was expected is nothing to judge anew for.
+	// A mismatch of some other expected revision does not cause a new authorization.
 	stale := setRequest("/users/friend", auth.SettingEnabled, model.Bool(false))
 	stale.Expected = model.Revision{Epoch: n.store.Epoch(), Number: 1}
 	if _, err := n.execute(n.admin(), stale); model.KindOf(err) != model.KindConflict {

@@ -122,7 +122,7 @@ func equalJSON(t *testing.T, a, b []byte) bool {
 	return reflect.DeepEqual(x, y)
 }
 
-// followed is what a follower knows.
+// followed is the state that a Follow client has accumulated.
 type followed struct {
 	names  map[uint32]string // by key: PATH:NAME
 	types  map[uint32]model.Type
@@ -137,7 +137,7 @@ func newFollowed() *followed {
 	return &followed{names: map[uint32]string{}, types: map[uint32]model.Type{}, paths: map[string]bool{}, values: map[string]model.Sample{}}
 }
 
-// take takes a message in, and fails where it cannot be understood.
+// take applies a message, and fails the test if it cannot be decoded.
 func (f *followed) take(t *testing.T, m *apiv1.FollowResponse) {
 	t.Helper()
 	for _, path := range m.GetDefinitions().GetRemoved() {
@@ -344,7 +344,7 @@ func TestWatch(t *testing.T) {
 	if m := w.next(); !shows("step", "4 good")(m) || m.Readings[0].Revision != done.Revision.String() {
 		t.Errorf("a setting: %v", m)
 	}
-	// Staleness that is laid over the place shows without any sample.
+	// A staleness marker on the subtree is reported without any sample.
 	n.Tree().SetOverlay(tree.Overlay{Path: controller.DevicesPath, Since: 7, Hop: "berlin > cellar"})
 	w.until("staleness", shows("setpoint", "20 uncertain"))
 	n.must(setRequest("/devices/sim", "setpoint", model.Float64(21)))
@@ -363,7 +363,8 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// TestStreamsEndWithRights: with the session, with the rule, and with the user.
+// TestStreamsEndWithRights checks that streams end when the session ends, the rule is withdrawn, or
+// the user is removed.
 func TestStreamsEndWithRights(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -399,7 +400,8 @@ func TestStreamsEndWithRights(t *testing.T) {
 	}
 }
 
-// TestWatchThatLookedTooEarly: a watch looks when the tree shows a change of rights, and that may be before they are judged by.
+// TestWatchThatLookedTooEarly covers a watch that rescans when a change of rights appears in the
+// tree, which may be before the authorizer enforces it.
 func TestWatchThatLookedTooEarly(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -410,7 +412,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	w.next()
 	resume := n.commits.PauseObservers()
 	ended := make(chan error, 1)
-	go func() { // not by the router, which hears of everything before it judges who gives rights
+	go func() { // bypasses the router, which waits for all changes before it authorizes a grant
 		bob, _ := n.Tree().Lookup(model.MustPath("/users/bob"))
 		set := store.Set{Target: controller.Target(&bob), Settings: []store.Setting{{Name: auth.SettingRules, Value: auth.RulesValue(nil)}}}
 		_, err := n.commits.Do(n.t.Context(), store.Commit{Changes: []store.Change{set}})
@@ -434,7 +436,8 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	}
 }
 
-// TestFollow: what comes, goes, changes and is stale is told, hidden things are not, and a definition comes before its samples.
+// TestFollow checks that additions, removals, changes and staleness are sent, that hidden things are
+// not, and that a definition precedes its samples.
 func TestFollow(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -470,7 +473,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestFollowersShareAView where they may see the same.
+// TestFollowersShareAView checks that subscribers with the same visibility share one view.
 func TestFollowersShareAView(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

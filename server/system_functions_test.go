@@ -6,7 +6,8 @@ import (
 	"banyan/server/internal/admin/system"
 )
 
-// TestSystemFunctions: what the node's own context declares is done by something, and nothing is done that is not declared.
+// TestSystemFunctions checks that every function that /system declares has a handler, and that every
+// handler is declared.
 func TestSystemFunctions(t *testing.T) {
 	t.Parallel()
 	calls := startNode(t).system.SystemCalls()

@@ -12,7 +12,8 @@ import (
 	"banyan/store"
 )
 
-// TestDamagedTokenIsReadOnce: a token that can never be read is of no use, and costs the requests by other tokens nothing.
+// TestDamagedTokenIsReadOnce checks that an undecodable token is unusable, and does not slow down
+// requests with other tokens.
 func TestDamagedTokenIsReadOnce(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

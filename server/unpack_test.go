@@ -13,7 +13,7 @@ import (
 	"banyan/server/internal/serving/api"
 )
 
-// packed is so many megabytes of zeros, packed one by one.
+// packed returns the given number of megabytes of zeros, each compressed separately.
 func packed(t *testing.T, megabytes int) []byte {
 	t.Helper()
 	var one bytes.Buffer
@@ -27,7 +27,7 @@ func packed(t *testing.T, megabytes int) []byte {
 	return bytes.Repeat(one.Bytes(), megabytes)
 }
 
-// processorTime is what this process has worked.
+// processorTime returns the CPU time that this process has used.
 func processorTime(t *testing.T) time.Duration {
 	t.Helper()
 	var used syscall.Rusage
@@ -37,8 +37,8 @@ func processorTime(t *testing.T) time.Duration {
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
-// TestBombsAreNotUnpacked: what is small packed and huge unpacked is refused without the work of unpacking it, from strangers and from people, by each
-// protocol.
+// TestBombsAreNotUnpacked checks that a decompression bomb is refused without being decompressed,
+// from unauthenticated clients and from users, over each protocol.
 func TestBombsAreNotUnpacked(t *testing.T) {
 	// Not parallel: it measures the CPU time of the process.
 	n := startNode(t)
