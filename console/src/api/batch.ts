@@ -9,7 +9,7 @@ const BULK_MARK = 'ba7c4e01';
 const randomDigits = () =>
   Array.from(crypto.getRandomValues(new Uint8Array(6)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 
-/** A single request needs no mark, and its undo then does not ask other nodes for their parts. */
+/** Starts a batch. A single request needs no batch key, so its undo does not have to ask other nodes. */
 export function newBatch(requests: number): Batch {
   if (requests <= 1) return () => ({});
   const shared = randomDigits();

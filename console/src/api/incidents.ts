@@ -41,7 +41,7 @@ export function repeatable() {
   };
 }
 
-/** The state that it has once the entries that were written here have arrived. */
+/** The state that an incident will have once the entries written at this node have reached its owner. */
 export const expectedState = (incident: Incident) => incident.pending_state || incident.state;
 
 export const awaitsResponse = (incident: Incident) =>

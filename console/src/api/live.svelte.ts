@@ -31,7 +31,7 @@ class Live {
   #subscriptions = new Map<string, Subscription>();
   #opened = new Set<string>();
   #keys = 0;
-  /** The node has ended the connection because of its credential, so the next attempt tells more. */
+  /** The node has ended the connection because of its credential. The next attempt will return the reason. */
   #ended = false;
   #id: string | undefined;
   #connection: AbortController | undefined;

@@ -1,4 +1,4 @@
-// What the nodes above lose when an export is narrowed, and the purge that deletes it there.
+// The data that higher tiers lose when an export is narrowed, and the purge that deletes it there.
 import { within } from '../format/paths';
 import { api } from './http';
 import { ask, call } from './tree';

@@ -28,7 +28,7 @@
   ]);
   const sites = useSites();
   const { id, batch, path, operation, values = [] } = $derived(change);
-  /** A bare name is a user of the owner, who must not pass for this node's user of that name. */
+  /** A bare name is a user of the owning node, and must not be mistaken for this node's user of that name. */
   const who = $derived(person(/[@ ]/.test(change.who) ? change.who : `${change.who}@${change.node}`));
   const mayChange = $derived(session.can(path, 'configure') || session.canRelatedAnywhere('configure'));
   const mayErase = $derived(

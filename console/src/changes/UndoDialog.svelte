@@ -41,7 +41,7 @@
   const listed = new Resource((signal) => listChanges({ ...scope, limit: 1000 }, signal));
 
   const secretsUntil = $derived(listed.value?.changes.flatMap((change) => change.secrets_until ?? []).sort()[0]);
-  /** The node refuses to undo nothing but a secret without the option, and names the command line's flag. */
+  /** If a change replaced only a secret, the node refuses a plain undo with an error that names this flag. */
   const needsSecrets = $derived(Boolean(plan.problem?.message.includes('--with-secrets')));
   const steps = $derived(plan.problem ? [] : (plan.value?.steps ?? []));
   const ready = $derived(steps.filter((step) => step.outcome === 'ready'));

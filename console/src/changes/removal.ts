@@ -13,7 +13,7 @@ export const undoOutlook = (kind: string) => (FINAL.test(kind) ? 'This cannot be
 async function undoAction(path: string, isSelection: boolean): Promise<ToastAction | undefined> {
   const { changes, gaps } = await listChanges({ path, removed: true, limit: 1 });
   const [change] = changes;
-  // A node that records nothing at present would answer with an earlier removal.
+  // While a node's recording is paused, the change that it returns is an earlier removal.
   const isEarlier = gaps?.some((gap) => gap.cause === 'paused');
   if (!change?.id || change.cannot_undo || isEarlier) return undefined;
 

@@ -48,7 +48,7 @@
   }
   let { path, context, faults, covered, link }: Props = $props();
 
-  /** Functions that only look, and so get a button that runs them at once. */
+  /** Read-only functions, which get a button that runs them without a confirmation. */
   const CHECKS = new Map([
     ['poll_now', 'Test'],
     ['test', 'Send a test'],
@@ -66,7 +66,7 @@
   const stale = $derived(context?.stale ?? site?.stale);
   /** A device that answers is not OK while one of its parts has an alert. */
   const alert = $derived(alerts.active.find((a) => (text('state') ? within(a.path, path) : a.path === path)));
-  /** Nor is it while a check fails, whether its alert waits for a delay, is shelved, or is hidden. */
+  /** A device is not OK while a check fails, even if its alert waits for a delay, is shelved, or is hidden. */
   const failing = $derived(text('state') ? (faults.checks?.filter(isFailing) ?? []) : []);
   const severity = $derived(
     alert?.severity ??

@@ -26,7 +26,7 @@
     const results = byName((await call(`${checks}:drill`, { texts })).results);
     const started = String(results.id);
     warning = String(results.warning ?? '');
-    // It takes a moment to get here from another node.
+    // The alert takes a moment to arrive from another node.
     for (let i = 0; i < ARRIVAL_TRIES; i++) {
       await new Promise((resolve) => setTimeout(resolve, 500));
       if (await api('GET', '/alerts/{id}', { at: started }).catch(() => undefined)) break;

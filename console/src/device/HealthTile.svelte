@@ -50,7 +50,7 @@
 
   const text = $derived.by(() => {
     if (name === 'on_battery' && typeof value === 'boolean') return value ? 'Battery' : 'Mains';
-    // A part that has gone missing fails its check, although all that are left are well.
+    // A missing part fails its check, even if all remaining parts are OK.
     if (good && STATES.includes(name) && value === 'ok' && failing.length) return 'Fault';
     return value === 'ok' ? 'OK' : capital(display(value, reading.type, reading.unit));
   });

@@ -15,7 +15,7 @@
   let { faults }: { faults: Faults } = $props();
 
   const SHOWN = 5;
-  /** A check's alert waits for its delay, and may be hidden from this user. */
+  /** Failing checks without an alert: it may still wait for its delay, or be hidden from this user. */
   const silent = $derived(
     faults.checks?.filter((c) => isFailing(c) && !faults.alertsAt(c.path, c.variable).length) ?? [],
   );

@@ -13,7 +13,7 @@
     path: string;
     /** The state of the device. The figures follow a change of it. */
     status: string;
-    /** What stands between the figures and the outages. */
+    /** Content to show between the figures and the outages. */
     children: Snippet;
   }
   let { path, status, children }: Props = $props();

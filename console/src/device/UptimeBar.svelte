@@ -9,7 +9,7 @@
   /** The bar follows a change of the device's `status`. */
   let { path, status }: { path: string; status?: string } = $props();
 
-  /** Rows that only scroll past ask for nothing, and a new state has time to be recorded. */
+  /** This delay avoids requests for rows that only scroll past, and gives a new state time to be recorded. */
   const PAUSE = 1000;
 
   const device = $derived(path);

@@ -18,7 +18,7 @@ const HEALTH = new Map([
   ['power_supply_status', 'Power supplies'],
 ]);
 
-/** What a device is, as far as it has these. */
+/** The variables that identify and describe a device. A device may lack any of them. */
 export const ABOUT = `name hostname manufacturer serial_number software_version firmware platform kernel architecture
   location contact description profiles_used`.split(/\s+/);
 
@@ -67,14 +67,14 @@ export function titleOf(context: Context | undefined, name: string, table?: stri
 export const supported = (context: Context, names: string[]) =>
   [...new Set(names)].flatMap((name) => context.variables.filter((v) => v.name === name && !isUnsupported(v)));
 
-/** Health comes first. Without a layout, the first measurements fill up the row. A unit tells them from bookkeeping. */
+/** Health variables come first. Without a layout, the first variables that have a unit fill up the row. */
 export function tilesOf(context: Context): Variable[] {
   const chosen = supported(context, [...HEALTH.keys(), ...(context.layout?.tiles ?? [])]);
   if (context.layout?.tiles || (context.kind === 'snmp' && chosen.length)) return chosen;
   const more = context.variables.filter(
     (v) => v.type === 'float64' && v.unit && !v.writable && !isUnsupported(v) && !chosen.includes(v),
   );
-  // The days of the last server's certificate would reassure wrongly if a CA or a redirect expires sooner.
+  // The days left of the final server's certificate would mislead if that of a CA or a redirect expires sooner.
   const [own, first] = supported(context, ['certificate_not_after', 'certificate_first_expiry']);
   if (first?.value && first.value !== own?.value) return [first, ...chosen];
 

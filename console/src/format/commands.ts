@@ -1,4 +1,4 @@
-// The words for what became of a command to equipment.
+// The wording for the outcome of a command to equipment.
 import type { CommandReport } from '../api/types';
 
 export const OUTCOMES: Record<CommandReport['outcome'], string> = {

@@ -15,7 +15,7 @@
   import Owner from './Owner.svelte';
   import Results from './Results.svelte';
 
-  /** `atOnce` skips the confirmation, for functions that only look. */
+  /** `atOnce` skips the confirmation, for read-only functions. */
   let {
     context,
     fn,

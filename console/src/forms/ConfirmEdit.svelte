@@ -18,7 +18,7 @@
   let takeOver = $state(false);
 
   async function confirm() {
-    // A route at a site that is cut off must not keep a leaver's account open.
+    // Failures are only reported: a route at an unreachable site must not keep a departing user's account open.
     if (takeOver) await Promise.all(routes.map((path) => becomeAuthor(path).catch(toastFailure)));
     await run();
     close();

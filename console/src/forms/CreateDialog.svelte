@@ -39,7 +39,7 @@
     start?: { kind?: string; label?: string; name?: string; note?: string };
     /** The link to follow afterwards. By default the context opens in the side panel. */
     opens?: (path: string) => string;
-    /** Gets the new path instead, for a form that has opened this one. */
+    /** Is called with the new path instead of following a link, for a form that has opened this one. */
     done?: (path: string) => void;
     close: () => void;
   }
@@ -118,7 +118,7 @@
 
   async function add() {
     if (!kind) return;
-    // Creating refreshes what these are derived from.
+    // Copy these first, because creating refreshes the data that they are derived from.
     const [path, shown, withRoute] = [join(site, folder, name), label || name, routable && routed];
     const { via } = await create(path, kind.name, label, toInput(kind.settings, given(kind.settings, drafts)));
     if (withRoute)

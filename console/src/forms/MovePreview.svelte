@@ -2,7 +2,7 @@
 <script lang="ts" module>
   const TYPING_PAUSE = 400;
 
-  /** Delays a preview, so that there is none for each key. */
+  /** Debounces the preview, so that not every keystroke requests one. */
   export const typingPause = () => new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE));
 </script>
 

@@ -59,7 +59,7 @@ const MAX_PAGES = 5;
 /** Variables are looked up context by context. */
 const MAX_CONTEXTS = 40;
 
-/** What the user can see of that which a pattern, or PATTERN:NAME, selects in the tree at `root`. */
+/** The visible contexts or variables that a pattern, or PATTERN:NAME, selects in the tree at `root`. */
 export async function match(root: string, pattern: string, kind: string | undefined, signal: AbortSignal) {
   const [path, name] = splitAddress(pattern);
   if (!path.startsWith('/')) return { pattern, found: [], complete: true };

@@ -40,7 +40,7 @@ export class Menu {
     new Resource((signal) => this.#findKinds(signal), MINUTE);
   }
 
-  /** Each search leaves out the kinds that the one before has found, so few are needed. */
+  /** Finds out which kinds exist. Each search leaves out the kinds already found, so few are needed. */
   async #findKinds(signal: AbortSignal): Promise<void> {
     await Promise.resolve(); // what is read from here on does not restart the resource
     for (let more = true; more;) {

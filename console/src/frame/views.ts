@@ -16,7 +16,7 @@ export interface View {
   tab?: string;
   /** Pressed after G, it goes to the view. */
   key?: string;
-  /** It stands under "More" until a context of one of these kinds exists, and so always if there are none. */
+  /** The view is under "More" until a context of one of these kinds exists. With an empty list it stays there. */
   used?: string[];
   /** It has a line of its own in the menu once a context of one of these kinds exists. */
   pinned?: { icon: IconName; kinds: string[] };

@@ -3,7 +3,7 @@
   import { useSites } from '../state/overview.svelte';
   import Mark from '../ui/Mark.svelte';
 
-  /** `said` is on the screen already. */
+  /** `said` is a warning that is already on the screen. */
   let { warnings, said }: { warnings: string[]; said?: string } = $props();
 
   const sites = useSites();

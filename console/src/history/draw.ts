@@ -11,9 +11,9 @@ import { tickSteps, tickTexts } from './ticks';
 
 export interface Line extends Series {
   name: string;
-  /** Chooses colour and pattern. A series and its earlier self share them. */
+  /** Chooses colour and pattern. A series shares them with its time-shifted copy for comparison. */
   style: number;
-  /** When the disk whose level it is will be full. */
+  /** When the disk will be full, if the series is a disk's usage. */
   fullAt?: number;
 }
 
@@ -218,7 +218,7 @@ export function draw(into: HTMLElement, size: { width: number; height: number },
     values: (_, values) => tickTexts(values, unit),
     size: (_, texts: string[] | null) => zoom * (20 + 6.4 * Math.max(3, ...(texts ?? []).map((text) => text.length))),
   }));
-  // The future gets at most as much room as the past.
+  // The forecast gets at most as much width as the past.
   const ahead = lines.flatMap(({ fullAt }) => (fullAt === undefined ? [] : [fullAt - grid.until]));
   const until = grid.until + Math.min(grid.until - grid.from, 1.05 * Math.max(0, ...ahead));
   const limitsOf = (unit: string, i: number) => (ahead.length && unit === '%' ? { max: 100 } : i ? {} : limits);

@@ -1,4 +1,4 @@
-// When disks are full, as the nodes that poll them forecast it.
+// When disks will be full, as forecast by the nodes that poll them.
 import { api } from '../api/http';
 import { DAY, monthAndDay } from '../format/time';
 import { plural } from '../format/words';
@@ -7,10 +7,10 @@ import { splitAddress } from './series';
 export const USED = 'used_percent';
 export const DAYS = 'days_until_full';
 
-/** The days until full of those addresses that are the level of a disk with a current forecast, by path. */
+/** The days until each disk is full, by path. Only addresses of a disk's usage with a current forecast count. */
 export async function loadForecasts(addresses: string[], signal: AbortSignal): Promise<Map<string, number>> {
   const paths = addresses.map(splitAddress).flatMap(([path, name]) => (name === USED ? [path] : []));
-  // A chart does without: its row may be no disk, or its node too old.
+  // A missing forecast is no error for a chart: the context may not be a disk, or its node may be too old.
   const read = (path: string) =>
     api('GET', '/values/{address}', { at: `${path}:${DAYS}`, signal }).catch(() => undefined);
   const readings = await Promise.all(paths.map(read));

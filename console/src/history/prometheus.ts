@@ -37,7 +37,7 @@ export async function instant(query: string, signal: AbortSignal) {
 /** Beyond this many series, looking for the ones that a query leaves out would cost too much. */
 const CHECKED = 1000;
 
-/** The series that a query selects but that have no good value now. PromQL drops them without a word. */
+/** The series that a query selects but that have no good value now. PromQL drops them silently. */
 export async function leftOut(query: string, signal: AbortSignal): Promise<Labels[]> {
   const selectors = /\babsent(_over_time)?\s*\(/.test(query) ? [] : selectorsOf(query);
   const parts = selectors.map(async (selector) => {

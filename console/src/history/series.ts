@@ -25,7 +25,7 @@ export interface Series {
   weights?: number[];
   /** How much earlier it was, for a series that is drawn for comparison. */
   shift?: number;
-  /** How many of its samples have replaced others. */
+  /** How many of its samples are corrections of earlier ones. */
   corrected?: number;
 }
 
@@ -150,7 +150,7 @@ export async function loadQuery(query: string, unit: string, grid: Grid, shift: 
     }
   }
   const warnings = [...steps.warnings, ...last.warnings];
-  // A query does not say why a series has no value. Unless a node is missing, it begins with its first.
+  // A query does not say why a value is missing. Unless a node did not answer, a series begins at its first value.
   if (!warnings.length) for (const one of all.values()) one.begins = one.values.findIndex((value) => value !== null);
   return { series: [...all.values()], warnings };
 }

@@ -106,7 +106,7 @@ export function targetsOf(paths: string[], sites: Site[], name: string): Target[
   });
 }
 
-/** What became of a request that was allowed to wait for its node. */
+/** The outcome of a request that could be queued for its node. */
 export function outcomeOf({ request }: Done): Omit<Outcome, 'target'> {
   if (!request || request.fate === 'done') return { state: 'done', detail: '' };
   if (request.fate === 'unknown') return { state: 'unknown', detail: request.problem ?? '' };

@@ -10,7 +10,7 @@ import { clock } from '../state/clock.svelte';
 import { failureOf, MAX_QUEUED, outcomeOf, SHARED_NAME } from './plan';
 
 type Setting = 'paths' | 'from' | 'until' | 'at' | 'duration' | 'days' | 'timezone' | 'comment' | 'author' | 'enabled';
-/** What an older node lacks. */
+/** The fields that an older node lacks. */
 type Later = 'ended_early' | 'in_effect' | 'next_change';
 
 /** The window of one node. */

@@ -5,15 +5,15 @@ import { preferences } from './preferences.svelte';
 import { session } from './session.svelte';
 import { type Signal, speaker } from './speaker.svelte';
 
-/** Seconds of quiet after a loss: enough for one attempt to reconnect, or to finish signing out. */
+/** Seconds before a lost connection or session sounds: enough to reconnect once, or to finish signing out. */
 const GRACE = 2;
 
 class Alarm {
   #lost = $derived(session.ended ? 'session' : live.lostSince ? 'connection' : undefined);
-  /** A silence ends with the loss that it was for. */
+  /** Silencing applies only to the current loss of connection or session. */
   #silencedLoss = $state<string>();
 
-  /** What sounds now. A loss goes first, because it hides new alerts. */
+  /** What sounds now. A lost connection or session takes priority, because it hides new alerts. */
   signal = $derived.by((): Signal | undefined => {
     if (!preferences.sound) return undefined;
     if (this.#lost && this.#lost !== this.#silencedLoss) return 'lost';

@@ -55,7 +55,7 @@ class Display {
   }
 
   async run(): Promise<void> {
-    // A reload must follow two good rounds, so that it does not hit a node that is going up and down.
+    // Reload only after two successful polls, so that the reload does not hit a node that is flapping.
     for (let good = 0; localStorage.getItem(SECRET) !== null;) {
       try {
         await this.#poll(AbortSignal.timeout(ANSWER_WITHIN));

@@ -5,9 +5,9 @@ import { base, lineage, parent } from '../format/paths';
 import { MINUTE } from '../format/time';
 
 const MAX = 50_000;
-/** So many requests run at once, which leaves the connection to what the user waits for. */
+/** How many requests run at once. The limit keeps the connection free for what the user waits for. */
 const PARALLEL = 4;
-/** From so many wanted labels in one folder, listing it is cheaper than asking for each. */
+/** From this number of wanted labels in one folder, listing it is cheaper than asking for each. */
 const LISTED = 20;
 
 const known = new Map<string, { label: string; kind?: string; asked: number }>();

@@ -5,7 +5,7 @@ import { find } from '../api/tree';
 import type { Alert, Overview, Site } from '../api/types';
 import { lineage, parent, within } from '../format/paths';
 
-/** The mount point of a tenant's probe, or else what is above the first of the folders that nodes have. */
+/** A site's root: the mount point of a tenant's probe, or else the path up to the first standard folder. */
 const rootOf = (path: string) =>
   /^.*?\/tenants\/[^/]+\/sites\/[^/]+/.exec(path)?.[0] ??
   path.replace(/(?<=.)\/(devices|alerts|system|tenants|maintenance)(\/.*)?$/, '');

@@ -57,7 +57,7 @@
   const justSwitched = $derived(answer?.command?.outcome === 'confirmed' && Number(priority) === 6);
   const submit = $derived(question ? `${verb} anyway` : verb);
 
-  /** Looks again, since another workstation may have written while the dialog was open. */
+  /** Reads the preview again, since another workstation may have written while the dialog was open. */
   async function mustAsk(): Promise<boolean> {
     if (!texts || !canPreview(context)) return false;
     const now = await preview(path, texts).catch((error) => {

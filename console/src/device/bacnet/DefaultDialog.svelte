@@ -24,11 +24,11 @@
   const opened = untrack(() => present);
   let value = $state(untrack(() => states.find((state) => state.text === opened)?.value ?? opened));
   let report = $state.raw<CommandReport>();
-  /** After a failure, the user has been told of any change. */
+  /** Set after a failed attempt, whose error has told the user about any change in the device. */
   let tried = false;
 
   async function save() {
-    // A state goes by its name where it has one of its own, which the node checks again.
+    // A state is sent by its name if that is unique, because the node checks names against the device.
     const text = states.find((state) => state.value === value)?.text ?? value;
     const named = text !== value && states.filter((state) => state.text === text).length === 1;
     const texts: Record<string, string> = named ? { text } : { value };

@@ -21,7 +21,7 @@
   const slots = $derived(slotsOf(read));
 
   let chosen = $state<number>();
-  /** Not the priority in control, which may be the controller's protection of its equipment. */
+  /** The default is never the priority in control, which the controller may use to protect its equipment. */
   const level = $derived(chosen ?? policy.writePriority ?? 8);
 </script>
 

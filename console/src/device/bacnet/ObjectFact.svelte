@@ -17,7 +17,7 @@
   const updates = $derived(read('updates'));
   const overridden = $derived(read('overridden'));
 
-  /** The state's text, unless it would look better than the value that it stands for. */
+  /** The state's text, unless its quality differs from that of the value, which it could then mask. */
   const present = $derived.by(() => {
     const text = read('text');
     return text?.value && text.quality === value?.quality ? text : value;
@@ -25,7 +25,7 @@
 
   const level = $derived(controlOf(read));
   const until = $derived(level && slotsOf(read).get(level)?.until);
-  /** Otherwise the device itself flags the override, as for a hand switch, and no priority causes it. */
+  /** Whether a priority causes the override. Otherwise the device itself flags it, as for a hand switch. */
   const commanded = $derived(until || level === 1 || level === 8);
   const current = $derived(isGood(overridden) && (!commanded || isGood(read('priorities'))));
 </script>

@@ -1,4 +1,4 @@
-<!-- A node's log, with what else its administrator can do from afar. -->
+<!-- A node's log, and the other support functions that its administrator can use remotely. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { Action } from '../../api/resource.svelte';

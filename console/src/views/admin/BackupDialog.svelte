@@ -29,7 +29,7 @@
 
   async function save() {
     const edits = [{ path: '/system', change: { settings: { backup_dir: folder.trim(), backup_events: events } } }];
-    await apply(edits, true); // a mistyped folder must not cost the present key
+    await apply(edits, true); // a dry run first, so that a mistyped folder does not replace the current key
     if (key) await call('/system:set_recovery', { texts: { recipient: key.recipient } });
     if (history !== plan.history) await includeHistory(history);
     await apply(edits);

@@ -18,7 +18,7 @@
     administer: ['Administrator', 'Also manages users, links and backups.'],
     '': ['By roles', 'Has the rights of existing roles only.'],
   };
-  /** What a shift at one site needs of this node's own tree. */
+  /** The parts of this node's own tree that an operator of one site needs. */
   const SHARED = ['/dashboards/**', '/rotas/**', '/procedures/**'];
   const ALPHABET = 'abcdefghijkmnpqrstuvwxyz23456789'; // 32 characters, so each byte maps evenly
   const password = [...crypto.getRandomValues(new Uint8Array(20))]

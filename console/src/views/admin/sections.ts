@@ -280,7 +280,7 @@ export function add(spec: CollectionSpec, site = '/', preset = spec.preset): voi
   openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });
 }
 
-/** A node tries no address for a tenant, so a tenant's device begins with its kind. */
+/** A node does not probe addresses for a tenant, so adding a tenant's device starts with choosing its kind. */
 export function addDevice(site = '/'): void {
   const home = session.tenant?.home;
   if (home) openDialog(CreateDialog, { ...deviceForm, site: within(site, home) ? site : home });
@@ -288,7 +288,7 @@ export function addDevice(site = '/'): void {
   else import('../devices/AddDialog.svelte').then((dialog) => openDialog(dialog.default, { site }), toastFailure);
 }
 
-/** Adds a mail channel, which the form offers to route alerts to unless `done` takes it. */
+/** Adds a mail channel. The form offers to route alerts to it, unless `done` is given. */
 export function addMail(done?: (path: string) => void): void {
   openDialog(CreateDialog, {
     noun: 'mail channel',

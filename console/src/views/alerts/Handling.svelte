@@ -1,4 +1,4 @@
-<!-- Who has an alert, or why nobody needs to. -->
+<!-- Who is handling an alert, or why nobody needs to. -->
 <script lang="ts">
   import { isQuiet } from '../../api/alerts';
   import type { Alert } from '../../api/types';

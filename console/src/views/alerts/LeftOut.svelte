@@ -1,4 +1,4 @@
-<!-- Says that alerts at or below a path are left out. Its content is the all-clear, which it then replaces. -->
+<!-- Warns that alerts at or below a path are left out. Otherwise it shows its content, the all-clear message. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { plural } from '../../format/words';

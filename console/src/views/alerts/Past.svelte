@@ -33,7 +33,7 @@
   });
   const choose = (to: Period) => route.replace(route.with(paramsOf(to)));
 
-  /** What the period lacks is part of the file, or it would pass for complete. */
+  /** The file also lists what the period lacks. Otherwise it would look complete. */
   function save(from: Summarized) {
     const head = ['id', 'severity', 'message', 'site', 'path', 'raised', 'cleared', 'closed', 'state', 'in the period'];
     const lines = rows.map(({ alert: a, closed_at = '', state, transitions }) => [

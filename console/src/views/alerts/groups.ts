@@ -20,7 +20,7 @@ export interface Group {
   by: Grouping;
   /** Its most urgent root cause, which names it. */
   first: Alert;
-  /** The alerts that no other explains, and all of them. */
+  /** `causes` has the alerts that no other alert explains, and `alerts` has all of them. */
   causes: Alert[];
   alerts: Alert[];
 }

@@ -1,4 +1,4 @@
-// What alerts are called by, and found by.
+// How alerts are named and searched.
 import type { Alert } from '../../api/types';
 import { base } from '../../format/paths';
 import { severityRank } from '../../format/tones';
@@ -13,7 +13,7 @@ export function subjectOf({ path, device, label, behind, node }: Alert): string 
   return path === device || base(path) === 'values' ? labelOf(device) : `${labelOf(device)}, ${labelOf(path)}`;
 }
 
-/** A test for the words of a filter and a minimum severity. An alert of unknown severity has any. */
+/** A test for the words of a filter and a minimum severity. An alert of unknown severity passes any minimum. */
 export function matcher(text: string, severity: string, sites: Sites): (alert: Alert) => boolean {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const textOf = (a: Alert) =>

@@ -46,7 +46,7 @@
 
   const toneOfCheck = (check: Check) => (check.state === 'unused' ? 'off' : toneOf(check.state));
 
-  /** Names a part by as much as the page's own path leaves open. */
+  /** Names a check's site, device and part, except for those that the page's own path already implies. */
   const where = (check: Check) =>
     [
       check.node.root !== path && within(check.node.root, path) && sites.title(sites.of(check.path)),

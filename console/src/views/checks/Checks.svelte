@@ -41,7 +41,7 @@
     const text = `${check.state} ${check.check} ${nameOf(check)} ${check.label} ${where} ${check.overrides && 'override'}`;
     return words.every((word) => text.toLowerCase().includes(word));
   }
-  /** Any check may belong on the first page of a sorted table. */
+  /** A sorted table needs all checks, since any of them may belong on its first page. */
   const enough = (checks: Check[]) => !sort.column && checks.filter(matches).length > first + PAGE;
 
   const identity = $derived(asked.map((node) => node.path).join(' '));

@@ -105,7 +105,7 @@
       .join(', ');
   }
 
-  /** What an empty field means. Where this override has a value, the one behind it is not known. */
+  /** What an empty field means. Where this override has a value, the inherited value is not known. */
   function placeholder(name: Exclude<Name, 'enabled' | 'severity'>): string {
     if (own?.[name] || target !== check.path) return 'Inherited';
     if (name === 'delay') return `Now ${toDraft({ name, type: 'duration' }, check.delay)}`;

@@ -36,7 +36,7 @@ export const isProblem = (check: Check) => PROBLEMS.includes(check.state);
 export const isAcceptable = (check: Check) =>
   check.lost === 'true' || (check.learns === 'true' && ['warning', 'critical'].includes(check.state));
 
-/** The part of a path that belongs to a node. */
+/** The path to ask a node for: its /devices if the whole node is within `path`, and otherwise `path`. */
 export const partOf = (node: CheckNode, path: string) => (within(node.root, path) ? join(node.root, 'devices') : path);
 
 async function page(node: CheckNode, path: string, offset: string, problems: boolean, signal?: AbortSignal) {

@@ -18,7 +18,7 @@
   const path = $derived(route.params.path ?? '/');
   const show = $derived(route.params.show ?? 'holes');
   const report = new Resource((signal) => loadCoverage({ path }, signal), 5 * MINUTE);
-  /** Only this list has the MQTT devices one by one, so that the count of holes is that of Situation. */
+  /** Only this list has each MQTT device, so that the count of holes still matches the Situation view. */
   const listed = new Resource(
     async (signal) => (show === 'devices' ? loadCoverage({ path, mqtt: true }, signal) : null),
     5 * MINUTE,

@@ -1,4 +1,4 @@
-// What one click does about each cause of a hole.
+// The one-click fix for each cause of a hole.
 import { describe, write } from '../../api/tree';
 import { join } from '../../format/paths';
 import CreateDialog from '../../forms/CreateDialog.svelte';
@@ -63,7 +63,7 @@ function takeOver(path: string) {
   });
 }
 
-/** A remedy that is stored at this node mends the hole at all sites of the group. */
+/** A fix that is stored at this node closes the hole at all sites of the group. */
 export function remedyOf(group: Group): Remedy | undefined {
   const [{ cause, site, context, path, devices }] = group;
   const several = oneForEachSite(group).length > 1;

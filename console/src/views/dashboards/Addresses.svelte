@@ -16,7 +16,7 @@
 
   const shown = (address: string) => resolve(root, fillPath(address, scope));
 
-  /** What was chosen before keeps its form. */
+  /** An address that was already chosen keeps its stored form, including its placeholders. */
   function choose(addresses: string[]) {
     const before = [...chosen];
     onchoose(

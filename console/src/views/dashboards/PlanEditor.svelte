@@ -25,7 +25,7 @@
   const reading = new Action();
   let selected = $state(0);
 
-  /** Two pins may show the same variable, so each of the present ones is taken once. */
+  /** Two pins may show the same variable, so each existing pin is reused at most once. */
   function choose(variables: string[]) {
     const before = [...(pins ?? [])];
     pins = variables.map((variable, i) => {

@@ -15,7 +15,7 @@ import { isPlainPath, matches, pathsIn, type Choice, type Scope } from './picker
 /** How many pages of 1,000 contexts are searched for one picker. */
 const PAGES = 20;
 
-/** In the URL, for a row for each choice. */
+/** The value in the URL that repeats a row for each choice. */
 export const EVERY = '*';
 
 export const paramOf = (picker: Picker) => `var-${picker.name}`;
@@ -98,7 +98,7 @@ export class Choices {
       const [root, pickers] = JSON.parse(this.#asked) as [string, Picker[]];
       return Promise.all(pickers.map(async (one) => ({ picker: one, ...(await choicesOf(root, one, signal)) })));
     }, 60 * SECOND);
-    // The default goes into the URL, so that a new context cannot take its place under the user's hands.
+    // The default goes into the URL, so that a new context cannot replace it while the user is working.
     $effect(() => {
       const unset = this.picks.find((pick) => !route.params[paramOf(pick.picker)] && !pick.every && pick.choice);
       if (unset && route.view === 'dashboards' && route.params.path === dashboard()?.context.path)

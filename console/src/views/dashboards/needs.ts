@@ -54,7 +54,7 @@ function areaOf({ type, path = '/' }: Widget): string[] {
 }
 
 async function shownBy({ root, pickers, widgets }: Dashboard, signal?: AbortSignal): Promise<string[]> {
-  // A picker may stand for anything that its pattern matches, and so may a segment that has its name.
+  // A picker may stand for anything that its pattern matches, and so may a segment with its placeholder.
   const patterns = new Map(pickers.map(({ name, pattern }) => [name, { path: pattern, label: '' }]));
   const widened = (path: string) => fillPath(path, patterns).replace(/[^/*]+\*[^/]*|\*[^/*]+/g, '*');
   const named = [

@@ -50,7 +50,7 @@ export const unknown = (word: string, detail?: string, since?: number | string) 
   since,
 });
 
-/** A value is marked even if its alert is shelved or in maintenance: that silences it, but it is not well. */
+/** A value is marked even if its alert is shelved or in maintenance, since the problem still exists. */
 const raised = () => [...alerts.active, ...(alerts.value?.filter((a) => a.active && isParked(a)) ?? [])];
 
 /** Whether a variable stands for its whole context, as the present value of a BACnet object does. */

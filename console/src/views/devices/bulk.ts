@@ -54,7 +54,7 @@ async function send(batch: Outcome[], { values, texts }: Input, dryRun: boolean,
       // A refusal begins with the operation and the path, which the row shows already.
       const reason = problem.refusals.get(i)?.replace(/^(set \S+: )+/, '');
       one.detail = reason ?? problem.message;
-      // The problem has the kind of its first refusal only.
+      // The problem's kind describes only its first refusal.
       if (!reason || one === refused[0] || reason === refused[0]?.detail) one.result = resultOf(problem);
       else one.result = reason.startsWith('denied') ? 'denied' : 'failed';
     }

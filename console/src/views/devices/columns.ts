@@ -12,7 +12,7 @@ export const OWN = {
   '@tags': 'Tags',
 };
 
-/** Other headers, with what they fill unless a column or an earlier entry does. */
+/** Alternative headers with their targets. One applies unless a column or an earlier entry has that target. */
 const SYNONYMS: [headers: string[], target: string][] = [
   [['ip', 'ip_address', 'hostname', 'host_name', 'fqdn', 'host'], 'address'],
   [['device', 'device_name', 'hostname', 'host_name'], '@name'],

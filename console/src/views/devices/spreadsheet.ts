@@ -115,7 +115,7 @@ export async function toDevices(
   return listed;
 }
 
-/** The new folders above some paths, if their names do not say what was typed. Others arise with their devices. */
+/** The new folders above some paths whose labels differ from their names. Others appear with their devices. */
 export const foldersAbove = (paths: string[], places: Places): Folder[] =>
   [...places.added]
     .filter(([folder, label]) => label !== base(folder) && paths.some((path) => within(path, folder)))

@@ -26,7 +26,7 @@
   const unticked = new SvelteSet<string>();
   const added = new SvelteSet<string>();
   const refusals = new SvelteMap<string, string>();
-  /** It has none of the search's words. The event that records its creation would raise the first alert. */
+  /** The name has none of the search's words, or the event that records its creation would raise an alert. */
   const name = `log${crypto.randomUUID().slice(0, 6)}`;
 
   const owner = $derived(sites.of(session.tenant?.home ?? filter.path ?? '/')?.path ?? '/');

@@ -9,7 +9,7 @@
   import Failure from '../../ui/Failure.svelte';
 
   const COMBINED = { '': 'Each device', sum: 'Total', avg: 'Average', max: 'Highest', min: 'Lowest', count: 'Count' };
-  /** The node names one unit for each name. Others than these often differ between devices, like W and kW. */
+  /** The node reports one unit for each variable name. Other units often differ between devices, like W and kW. */
   const UNITS = ['%', 'B', 'B/s', 'bit/s'];
 
   const sites = useSites();

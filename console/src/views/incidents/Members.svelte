@@ -17,7 +17,7 @@
   const sites = useSites();
   const ended = (alert: IncidentAlert) => alert.state === 'cleared' || alert.state === 'withdrawn';
   let limit = $state(5);
-  /** A list that is cut begins with those that have not ended. */
+  /** A truncated list begins with the alerts that have not ended. */
   const shown = $derived(
     alerts.length > limit ? alerts.toSorted((a, b) => Number(ended(a)) - Number(ended(b))).slice(0, limit) : alerts,
   );

@@ -51,7 +51,7 @@
   const isBasic = ({ name }: FieldSpec) => ['period', 'step', 'target', type.needs].includes(name);
   const paths = $derived(fields.find((spec) => spec.name === 'paths'));
   const rest = $derived(fields.filter((spec) => !isBasic(spec)));
-  /** A link may have set what is folded away. */
+  /** Starts unfolded if the URL sets one of the folded settings. */
   const unfolded = untrack(() => rest.some(({ name }) => name !== 'timezone' && route.params[name]));
 
   function valueOf(spec: FieldSpec) {

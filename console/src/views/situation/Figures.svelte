@@ -19,7 +19,7 @@
   }
 
   const sites = useSites();
-  /** Nobody mends a hole at a wall display. */
+  /** A wall display does not load coverage, since nobody can fix a hole there. */
   const wall = $derived(Boolean(route.params.wall));
   const coverage = new Resource(async (signal) => (wall ? undefined : loadCoverage({ summary: true }, signal)), MINUTE);
   const oldHoles = $derived(Boolean(coverage.problem || live.lostSince));

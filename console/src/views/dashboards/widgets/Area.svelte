@@ -1,4 +1,4 @@
-<!-- Shows its content only if a path exists and is visible, so that a typing error is not calm. -->
+<!-- Shows its content only if a path exists and is visible, so that a mistyped path does not look healthy. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { Resource } from '../../../api/resource.svelte';

@@ -53,7 +53,7 @@
           href={route.panel({ context: tile.path })}
         >
           <span class="clip name">{title(tile)}</span><span class="small row">
-            <!-- A site that is itself down is stale, so here it is one of the site's links. -->
+            <!-- A site that is itself down is stale, so this "down" must come from one of the site's links. -->
             {#if ofSites && !tile.stale && tile.status === 'down' && !tile.down}<Status word="down" text="Link down" />
             {:else if tile.status === 'maintenance'}<Status word="none" text="In maintenance" />
             {:else}<Health of={tile} />{/if}

@@ -79,7 +79,7 @@ export function arrange(cables: Cable[], nameOf: (path: string) => string): Stat
   for (const first of stations.values()) {
     if (done.has(first)) continue;
     const part = [...distances([first]).keys()];
-    // The centre has the shortest paths to all others. A leaf is the centre only of a single cable.
+    // The centre has the shortest paths to all others. A leaf can be the centre only in a network of two.
     const ranked = part
       .filter((station) => (part.length <= 2 ? station.monitored : around(station).length > 1))
       .map((station) => {
