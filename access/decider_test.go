@@ -149,7 +149,8 @@ func TestDecisionsExplainThemselves(t *testing.T) {
 	}
 }
 
-// TestWhoIsNotWhoTheySay: every way in which a chain does not fit the connection is a stranger's.
+// TestWhoIsNotWhoTheySay checks that a caller whose chain does not match the connection in any way is
+// treated as unauthenticated.
 func TestWhoIsNotWhoTheySay(t *testing.T) {
 	d := berlin(t)
 	alter := func(p Principal, change func(*Principal)) Principal { change(&p); return p }
@@ -177,7 +178,8 @@ func TestWhoIsNotWhoTheySay(t *testing.T) {
 	}
 }
 
-// TestHiddenIsAbsent: the error for what is hidden, whatever hides it, has the same bytes as the one for what is not there.
+// TestHiddenIsAbsent checks that the error for anything hidden, whatever hides it, is byte-identical
+// to the error for something nonexistent.
 func TestHiddenIsAbsent(t *testing.T) {
 	d := berlin(t)
 	secret := at("/devices/local", "host", "password")
@@ -227,7 +229,8 @@ func TestErr(t *testing.T) {
 	}
 }
 
-// TestOverALinkNothingIsWidened draws everything at random and holds the promises of a link against the answer.
+// TestOverALinkNothingIsWidened generates random configurations and requests, and checks each
+// decision against a link's guarantees.
 func TestOverALinkNothingIsWidened(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		foreign, err := NewPolicy(genRules.Draw(t, "foreign"))

@@ -2,7 +2,7 @@ package access
 
 import "testing"
 
-// FuzzParsePerson: whoever is read is written the same, and names of both parts are names.
+// FuzzParsePerson checks that a parsed user round-trips, and that both of its parts are valid names.
 func FuzzParsePerson(f *testing.F) {
 	for _, seed := range []string{"alice@hq", "@", "a@b@c", "alice", "\x00@\xff", "ä@ö"} {
 		f.Add(seed)

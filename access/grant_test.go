@@ -50,7 +50,8 @@ func TestCanGrantIsBounded(t *testing.T) {
 	}
 }
 
-// TestNoRightsAboveOnesOwn: whoever is granted rules that CanGrant let through can nowhere do what the grantor could not.
+// TestNoRightsAboveOnesOwn checks that rules that CanGrant accepts never allow anything that the
+// grantor could not do.
 func TestNoRightsAboveOnesOwn(t *testing.T) {
 	granted, paths := 0, allPaths(3, "a", "ab", "b", "users", "links", "system")
 	rapid.Check(t, func(t *rapid.T) {

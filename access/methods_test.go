@@ -33,7 +33,8 @@ func TestMethods(t *testing.T) {
 	}
 }
 
-// TestIncompleteRequirements: what is half declared answers nobody and fails the check.
+// TestIncompleteRequirements checks that an incomplete declaration refuses all callers and fails
+// validation.
 func TestIncompleteRequirements(t *testing.T) {
 	for _, r := range []Requirement{
 		{},

@@ -74,7 +74,8 @@ func found(t interface{ Fatalf(string, ...any) }, db *sql.DB, p Predicate) map[s
 	return paths
 }
 
-// hold holds the predicate against the truth: nothing is lost, and nothing is added where it says that it is exact.
+// hold checks a predicate against the expected set: it must miss nothing, and add nothing if it
+// claims to be exact.
 func hold(t interface{ Fatalf(string, ...any) }, db *sql.DB, rows []Entity, p Predicate, truth func(Entity) bool) {
 	got := found(t, db, p)
 	for _, e := range rows {
@@ -125,7 +126,8 @@ func TestPredicates(t *testing.T) {
 	})
 }
 
-// TestExactPredicates: the patterns that people write most are said exactly, so that a search needs no second look.
+// TestExactPredicates checks that the most common patterns give exact predicates, so that a search
+// needs no second filter.
 func TestExactPredicates(t *testing.T) {
 	db, rows := database(t)
 	for _, test := range []struct {
@@ -144,7 +146,7 @@ func TestExactPredicates(t *testing.T) {
 	}
 }
 
-// TestLargestPredicates: what the limits allow, SQLite takes.
+// TestLargestPredicates checks that SQLite accepts the largest predicates that the limits allow.
 func TestLargestPredicates(t *testing.T) {
 	needs.Time(t)
 	db, rows := database(t)

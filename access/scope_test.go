@@ -7,7 +7,8 @@ import (
 	"banyan/model"
 )
 
-// TestScopeOnlyNarrows: what is done by a token must be allowed by the user's rules and by the token's; the refusal names whose rule it was.
+// TestScopeOnlyNarrows checks that a token's request must be allowed by both the user's rules and the
+// token's, and that a refusal says whose rule denied it.
 func TestScopeOnlyNarrows(t *testing.T) {
 	parse := func(pattern string, right model.Right) Rule {
 		return Rule{Pattern: model.MustPattern(pattern), Right: right}

@@ -20,12 +20,13 @@ import (
 // eventsDir is the directory of the process that records events, in its environment.
 const eventsDir = "BANYAN_EVENTS_DIR"
 
-// smallSegments lets a process of a second begin, seal and drop many.
+// smallSegments lets a one-second process start, seal and drop many segments.
 var smallSegments = store.EventLogConfig{SegmentBytes: 128 << 10}
 
-// TestPowerCutsOfEvents lets the power go at any step that an event log takes on its disk, 20 times or as often as the environment variable CUTS says: while it
-// writes, begins a segment, seals one and drops the oldest, and while it starts on what the cut before has left. Each time every event is there that was
-// confirmed, once and with its number, unless it was dropped. It turns red for the planted fault synchronous-normal.
+// TestPowerCutsOfEvents cuts the power at a random disk step of an event log, 20 times or as often as
+// the environment variable CUTS says: during a write, while a segment is started, sealed or dropped,
+// and during recovery from the previous cut. Each confirmed event must be there once with its number,
+// unless it was dropped. The injected bug synchronous-normal makes it fail.
 func TestPowerCutsOfEvents(t *testing.T) {
 	needs.Time(t)
 	cuts := int(number(t, "CUTS", 20))
@@ -95,7 +96,7 @@ func checkEvents(t *testing.T, dir string, confirmed map[string]uint64) (dropped
 	return dropped
 }
 
-// TestEventProcess is the process that records, and no test by itself.
+// TestEventProcess is the child process that records events, not a test by itself.
 func TestEventProcess(t *testing.T) {
 	dir := os.Getenv(eventsDir)
 	if dir == "" {

@@ -83,7 +83,8 @@ func messages(t *testing.T, l *store.EventLog) map[string]uint64 {
 	}
 }
 
-// TestEventsOfManyProducers: each is told the position of its first event, those of one recording follow each other, and all are there once after a restart.
+// TestEventsOfManyProducers checks that each producer gets the position of its first event, that the
+// events of one call are consecutive, and that all are there once after a restart.
 func TestEventsOfManyProducers(t *testing.T) {
 	dir := t.TempDir()
 	solo, _, stop := recorder(t, dir, nil)
@@ -123,7 +124,8 @@ func TestEventsOfManyProducers(t *testing.T) {
 	})
 }
 
-// TestEventsOnAFullDisk: what has no room is refused and not there, and once there is room events are kept again.
+// TestEventsOnAFullDisk checks that events are refused and not stored while the disk is full, and are
+// stored again once there is space.
 func TestEventsOnAFullDisk(t *testing.T) {
 	var full atomic.Bool
 	solo, events, _ := recorder(t, t.TempDir(), func(string) error {
@@ -167,7 +169,8 @@ func TestEventsAfterAFailedWrite(t *testing.T) {
 	}
 }
 
-// TestEventsRefused: what breaks a limit is refused before anybody waits, and whoever gives up before the turn has come has left nothing.
+// TestEventsRefused checks that events over a limit are refused without waiting, and that a caller
+// who cancels while queued stores nothing.
 func TestEventsRefused(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	var held atomic.Bool
@@ -203,7 +206,8 @@ func TestEventsRefused(t *testing.T) {
 	}
 }
 
-// TestAlertsWaitForNoEvents: while the event log is being written, for as long as the disk takes, entries of the alert log are confirmed.
+// TestAlertsWaitForNoEvents checks that alert log entries are confirmed while a write to the event
+// log is blocked on the disk.
 func TestAlertsWaitForNoEvents(t *testing.T) {
 	s, err := store.Open(t.Context(), store.Config{Dir: t.TempDir(), Node: nodeID})
 	if err != nil {

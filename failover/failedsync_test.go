@@ -8,8 +8,9 @@ import (
 	"banyan/internal/needs"
 )
 
-// TestRestartAfterAFailedFsync: where an fsync of the log has failed and the node was started again on the same machine, it finds in the machine's memory
-// what is not on the disk. What it confirms behind that outlives a power cut all the same.
+// TestRestartAfterAFailedFsync restarts a node on the same machine after a failed fsync of its log,
+// so the page cache has data that the disk lacks. Commits confirmed after that must still survive a
+// power cut.
 func TestRestartAfterAFailedFsync(t *testing.T) {
 	needs.Time(t)
 	for seed := range uint64(12) {

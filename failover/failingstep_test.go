@@ -15,7 +15,7 @@ import (
 	"banyan/internal/seedtest"
 )
 
-// failing makes one step of a life fail, the nth of its kind, or also all that follow.
+// failing fails the nth disk step of one kind in a process's run, and optionally all later ones.
 type failing struct {
 	op   disk.Op
 	name string
@@ -54,14 +54,15 @@ func isTruth(name string) bool {
 	return slices.Contains([]string{"data/node/node.db", "data/node/node.db-wal"}, name)
 }
 
-// mustEnd reports whether a node may not go on after the step has failed. Of one write that failed a program may know only that it was short, where the
-// kernel had made several of it: then it writes the rest, which is right.
+// mustEnd reports whether the node must stop after the step fails. A single failed write may look
+// like a short write if the kernel split it, and then writing the rest is correct.
 func (f *failing) mustEnd() bool {
 	return isTruth(f.name) && (f.op == disk.OpSync || f.op == disk.OpWrite && f.on)
 }
 
-// reasons are words of which a node that the step has ended says one. SQLite calls a file malformed that it could not read; what a start makes of that is
-// for TestUnreadableDisk. The index of a log is in memory that the disk is mapped into: where that cannot be read the processor ends the process.
+// reasons returns texts, one of which a node that the step has stopped must print. SQLite calls an
+// unreadable file malformed; TestUnreadableDisk covers how a start handles that. The write-ahead
+// log's index is memory-mapped, so a read error there kills the process.
 func (f *failing) reasons() []string {
 	reasons := []string{"input/output error", "disk I/O error", "unable to open"}
 	if f.op == disk.OpRead {
@@ -73,13 +74,14 @@ func (f *failing) reasons() []string {
 	return reasons
 }
 
-// shortLife is the environment of a process that writes a little, moves its log again and again, and ends.
+// shortLife is the environment of a process that writes a little, checkpoints repeatedly, and exits.
 var shortLife = []string{killOps + "=6", killLog + "=32768"}
 
-// TestEachFailingStep lets each kind of step that a node takes on its disk fail, reads among them, one in a life: of its database the first, the last and one between, of
-// others one, or with TRIALS=full each single one. Where it was an fsync, or all writes, of node.db or its log, the node ends by itself. Whatever it was, what was
-// confirmed is there after a restart, after a power cut, and after a power cut that follows what the node did after the restart: the memory of the machine
-// shows that what a failed fsync has lost.
+// TestEachFailingStep fails each kind of disk step, reads included, one per run. For the database it
+// fails the first, the last and one in between, and for other files one; TRIALS=full fails every
+// step. After a failed fsync, or a failure of all writes, of node.db or its log, the node must stop
+// by itself. Confirmed commits must always survive a restart, a power cut, and a power cut after
+// further work following the restart, since the page cache still shows what a failed fsync lost.
 func TestEachFailingStep(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)
@@ -109,7 +111,7 @@ func TestEachFailingStep(t *testing.T) {
 				l.disk.Restart()
 			}
 			l.look()
-			before := l.ledger.Count() // in a life that does not move its log, which would write again what was lost
+			before := l.ledger.Count() // in a run without checkpoints, which would rewrite the lost data
 			if output, err := l.life(disk.Plan{CutBefore: 100 + random.IntN(600)}, shortLife[0]); l.ledger.Count() == before && err == nil {
 				t.Errorf("after %s the node does not work: %v\n%s", f, err, output)
 			}
@@ -132,7 +134,7 @@ type kind struct {
 	name string
 }
 
-// stepsOfALife counts what a life that goes well takes on the disk.
+// stepsOfALife counts the disk steps of a run without failures.
 func stepsOfALife(t *testing.T, random *rand.Rand) (kinds map[kind]int, order []kind) {
 	t.Helper()
 	kinds = map[kind]int{}

@@ -12,9 +12,10 @@ import (
 	"banyan/internal/seedtest"
 )
 
-// TestPowerCutsOfAFullDisk: a disk that has room for a while and none for a while, under writers that try again what it refused, and then the power goes.
-// What was confirmed is there, what was refused was not done by halves, and the node goes on when there is room. 6 cuts, or as often as the environment
-// variable CUTS says; more where a quick machine was through with them before anything was refused.
+// TestPowerCutsOfAFullDisk alternates between a full disk and free space while writers retry, and
+// then cuts the power. Confirmed commits must be there, refused ones must not be partly applied, and
+// the node must continue when there is space. It makes 6 cuts, or as many as the environment variable
+// CUTS says, and more if nothing was refused yet.
 func TestPowerCutsOfAFullDisk(t *testing.T) {
 	needs.Time(t)
 	cuts := int(number(t, "CUTS", 6))
@@ -51,7 +52,8 @@ func TestPowerCutsOfAFullDisk(t *testing.T) {
 	}
 }
 
-// fillAndFree lets the disk have little room and no end of it by turns, once a node has begun on it. stop gives it room for good.
+// fillAndFree alternates the disk between nearly full and unlimited once a node has started on it.
+// stop makes it unlimited for good.
 func (l *lossy) fillAndFree(random *rand.Rand) (stop func()) {
 	done, ended := make(chan struct{}), make(chan struct{})
 	go func() {

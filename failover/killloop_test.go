@@ -24,9 +24,9 @@ import (
 const (
 	killDir  = "BANYAN_KILL_DIR"
 	killNext = "BANYAN_KILL_NEXT" // each writer's next operation
-	killLog  = "BANYAN_KILL_LOG"  // how long the write-ahead log gets, bytes; nothing for as long as it is by itself
-	killFull = "BANYAN_KILL_FULL" // 1: what a full disk refuses is tried again, with a line "refused" for each time
-	killOps  = "BANYAN_KILL_OPS"  // how many operations each writer does before the process ends by itself; nothing for no end
+	killLog  = "BANYAN_KILL_LOG"  // size limit of the write-ahead log in bytes; empty for the default
+	killFull = "BANYAN_KILL_FULL" // 1: retry what a full disk refuses, and print "refused" each time
+	killOps  = "BANYAN_KILL_OPS"  // operations per writer before the process exits; empty for no limit
 )
 
 const killWriters = 8
@@ -34,8 +34,9 @@ const killWriters = 8
 // refusedLine is what stands in place of a confirmation where the disk was full.
 const refusedLine = "refused"
 
-// TestKillLoop kills a process with eight writers at random moments, 20 times or as often as the environment variable KILLS says. What it
-// had confirmed is written down here, outside of it, and looked for after each kill. It turns red for the planted fault:
+// TestKillLoop kills a process with eight writers at random moments, 20 times or as often as the
+// environment variable KILLS says. Its confirmations are recorded outside it and verified after each
+// kill. This injected bug makes it fail:
 //
 //	BANYAN_FAULT=answer-before-commit go test -tags sqlite_fts5,faults -run TestKillLoop ./failover
 func TestKillLoop(t *testing.T) {
@@ -56,7 +57,7 @@ func TestKillLoop(t *testing.T) {
 	}
 }
 
-// killOnce lets a process write, kills it, and takes down what it said until then.
+// killOnce lets a process write, kills it, and records its confirmations.
 func killOnce(t *testing.T, dir string, ledger *failovertest.Ledger, random *rand.Rand) {
 	t.Helper()
 	read, write, err := os.Pipe()
@@ -132,7 +133,7 @@ func checkAfterKill(t *testing.T, dir string, ledger *failovertest.Ledger) {
 	}
 }
 
-// TestKilledProcess is the process that is killed, and no test by itself.
+// TestKilledProcess is the child process that is killed, not a test by itself.
 func TestKilledProcess(t *testing.T) {
 	dir := os.Getenv(killDir)
 	if dir == "" {

@@ -26,7 +26,7 @@ type lossy struct {
 	ledger *failovertest.Ledger
 	random *rand.Rand
 
-	refused int // for want of room, in all lives
+	refused int // for lack of space, over all runs
 }
 
 func newLossy(t *testing.T, random *rand.Rand) *lossy {
@@ -35,7 +35,7 @@ func newLossy(t *testing.T, random *rand.Rand) *lossy {
 	}
 }
 
-// quickDir is a directory where an fsync takes no time, since nothing is lost there but by this machine.
+// quickDir returns a directory where fsync is fast, since only the simulated disk loses data.
 func quickDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "banyan-")
@@ -46,7 +46,8 @@ func quickDir(t *testing.T) string {
 	return dir
 }
 
-// life lets a process write on the disk until the power goes, or until it ends by itself. It returns what that said then.
+// life lets a process write to the disk until the power is cut or it exits by itself, and returns its
+// final output.
 func (l *lossy) life(plan disk.Plan, environment ...string) (output string, ended error) {
 	needs.Root(l)
 	l.Helper()
@@ -66,7 +67,8 @@ func (l *lossy) life(plan disk.Plan, environment ...string) (output string, ende
 	})
 }
 
-// run runs one of these tests in a process of its own, and takes the lines in which that tells what was confirmed.
+// run runs one of these tests in a child process, and collects the lines in which it reports
+// confirmations.
 func (l *lossy) run(plan disk.Plan, test string, environment []string, take func(line string)) (output string, ended error) {
 	l.Helper()
 	unmount, err := l.disk.Mount(l.dir)
@@ -127,9 +129,10 @@ func (l *lossy) copy() (dir string) {
 	return dir
 }
 
-// TestPowerCuts lets the power go at any step that a node's database takes on its disk, 20 times or as often as the environment variable CUTS says:
-// in the first ones of a new directory, while it commits, while it moves its log, while it starts on what the cut before has left. Each time what is left
-// is what was confirmed. It turns red for the planted faults synchronous-normal and names-not-kept.
+// TestPowerCuts cuts the power at a random disk step of a node's database, 20 times or as often as
+// the environment variable CUTS says: while it creates a directory, commits, checkpoints, or recovers
+// from the previous cut. Each time the confirmed commits must be there. The injected bugs
+// synchronous-normal and names-not-kept make it fail.
 func TestPowerCuts(t *testing.T) {
 	needs.Time(t)
 	cuts := int(number(t, "CUTS", 20))
@@ -144,7 +147,7 @@ func TestPowerCuts(t *testing.T) {
 			l = newLossy(t, random)
 		}
 		before := int(math.Pow(10, 1+2.6*random.Float64())) // 10 to 4,000, the first ones as often as the later ones
-		longLog := 32 << (10 + 3*random.IntN(4))            // 32 KiB to 16 MiB: moved with each commit, or never
+		longLog := 32 << (10 + 3*random.IntN(4))            // 32 KiB to 16 MiB: from a checkpoint per commit to none
 		output, err := l.life(disk.Plan{CutBefore: before}, fmt.Sprint(killLog, "=", longLog))
 		if l.disk.Steps() < before {
 			t.Fatalf("cut %d: the process ended by itself: %v\n%s", cut, err, output)

@@ -18,7 +18,7 @@ import (
 
 var nodeID = model.NodeID(sha256.Sum256([]byte("solo")))
 
-// openSolo is a life of a node with a Solo that runs.
+// openSolo starts a node with a running Solo.
 func openSolo(t testing.TB, dir string, fault func(string) error) *failovertest.Node {
 	t.Helper()
 	return openSoloWith(t, store.Config{Dir: dir, Fault: fault})
@@ -54,13 +54,13 @@ func openSoloWith(t testing.TB, cfg store.Config) *failovertest.Node {
 		}
 		return err
 	})
-	t.Cleanup(func() { _ = stop() }) // a failed Run is the affair of the test that made it fail
+	t.Cleanup(func() { _ = stop() }) // the test that makes Run fail checks that error
 	return &failovertest.Node{Store: s, Tree: live, Committer: solo, Stop: stop}
 }
 
 func TestSolo(t *testing.T) { failovertest.Run(t, openSolo) }
 
-// TestTidy: what has expired is forgotten without being asked for.
+// TestTidy checks that expired records are removed automatically.
 func TestTidy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := openSolo(t, t.TempDir(), nil)
@@ -91,8 +91,8 @@ func TestTidy(t *testing.T) {
 	})
 }
 
-// BenchmarkSubmit is commits confirmed by so many writers at once, each of one setting: as the node makes them by itself, and with the row of the audit
-// log that what people do has.
+// BenchmarkSubmit measures commits of one setting each by concurrent writers: without an audit row,
+// as the node makes them, and with one, as users do.
 func BenchmarkSubmit(b *testing.B) {
 	for _, writers := range []int{1, 8, 64} {
 		b.Run(fmt.Sprintf("writers=%d", writers), func(b *testing.B) { benchmarkSubmit(b, writers, nil) })

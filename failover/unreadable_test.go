@@ -8,8 +8,9 @@ import (
 	"banyan/fault/disk"
 )
 
-// TestUnreadableDisk: a node whose database cannot be read does not start, says that it is the disk, and does not call what lies there damaged, as SQLite
-// does: nobody is to restore a backup over what is whole. When the disk reads again all is there.
+// TestUnreadableDisk checks that a node whose database cannot be read refuses to start and blames the
+// disk. Unlike SQLite it must not call the data damaged, or somebody might restore a backup over
+// intact data. All data is there once the disk is readable again.
 func TestUnreadableDisk(t *testing.T) {
 	l := newLossy(t, rand.New(rand.NewPCG(1, 0)))
 	if output, err := l.life(disk.Plan{}, shortLife...); err != nil {

@@ -18,7 +18,7 @@ func (all) Key() string                                   { return "all" }
 func (all) Selects(model.Path, string) bool               { return true }
 func (all) Schema(s *model.Schema) (*model.Schema, error) { return s, nil }
 
-// A context that comes while a follower is told of others is told next, however the two meet.
+// A context that is created while a follower is receiving others is sent next, in any interleaving.
 func TestNothingIsLostWhileTheTreeGoesOn(t *testing.T) {
 	schema, err := proto.NewSchema(model.Schema{Kind: "probe", Variables: []model.Variable{{Name: "v", Type: model.TypeInt64}}})
 	if err != nil {

@@ -96,7 +96,7 @@ func (f *fixture) publish(path, name string, count int) {
 	f.tree.Publish(&b)
 }
 
-// told is everything that a follower was told, taken as arrived at once.
+// told holds everything that a follower was sent, treated as acknowledged at once.
 type told struct {
 	entries   map[string]Entry
 	gone      []string
@@ -241,7 +241,8 @@ func TestLappedFollowerIsToldTheLatest(t *testing.T) {
 	}
 }
 
-// How many samples were left out is known only of all that is published, and would tell how much is hidden.
+// The number of skipped samples is known only for all published samples, so it would reveal how much
+// is hidden.
 func TestWhatIsHiddenIsNotCountedAsLeftOut(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -256,7 +257,8 @@ func TestWhatIsHiddenIsNotCountedAsLeftOut(t *testing.T) {
 	}
 }
 
-// A slot that goes from a context that was shown to one that is hidden does not take the key along, though nobody has looked at the tree meanwhile.
+// A slot reused by a hidden context does not keep the key of the visible one before it, even if
+// nobody read the tree in between.
 func TestSlotHandedOnTellsNothing(t *testing.T) {
 	for _, other := range []string{"/hidden", "/shown"} {
 		f := newFixture(t)
@@ -292,7 +294,8 @@ func TestSlotHandedOnTellsNothing(t *testing.T) {
 	}
 }
 
-// A batch ends at each position before which something is stale, in the ring and out of it, whatever their order.
+// A batch ends at each position where a staleness marker applies, inside or outside the ring, in any
+// order of markers.
 func TestBatchesEndAtStops(t *testing.T) {
 	for _, count := range []int{30, 200_000} {
 		f := newFixture(t)
@@ -324,7 +327,7 @@ func TestBatchesEndAtStops(t *testing.T) {
 	}
 }
 
-// Samples that were published after an overlay was laid are told after it.
+// Samples published after a staleness marker was set are sent after it.
 func TestOverlaysComeBeforeWhatTheyConfirm(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -343,7 +346,7 @@ func TestOverlaysComeBeforeWhatTheyConfirm(t *testing.T) {
 	}
 }
 
-// What is stale where nothing is shown is not told; it is when something is.
+// A staleness marker is sent only once something below it is visible.
 func TestHiddenStalenessIsToldWithWhatItIsOf(t *testing.T) {
 	f := newFixture(t)
 	f.put("/site/hidden")
@@ -382,7 +385,8 @@ func TestStalenessAboveTheRootIsToldWithWhatItIsOf(t *testing.T) {
 	}
 }
 
-// A comparison tells exactly the differences, also when it is cut and begun again with what has arrived.
+// A comparison sends exactly the differences, even if it is interrupted and restarted from what had
+// arrived.
 func TestComparisonGoesOnWhereItWasCut(t *testing.T) {
 	f := newFixture(t)
 	v := NewView(f.tree, model.MustPath("/site"), part{})
@@ -449,7 +453,7 @@ func TestComparisonGoesOnWhereItWasCut(t *testing.T) {
 	}
 }
 
-// Nothing is told of a compared context before the comparison has ended, and then its latest sample.
+// No sample of a compared context is sent until the comparison ends, and then its latest is.
 func TestSamplesWaitForTheEndOfAComparison(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -539,8 +543,9 @@ func TestForgottenRemovalsAreNoticed(t *testing.T) {
 	}
 }
 
-// Whoever comes first decides where a batch ends: followers that are equally far share bytes and stay so, also where more came meanwhile. What was
-// made with a context that is gone is nobody's.
+// The first follower decides where a batch ends, so followers at the same position keep sharing
+// encoded bytes even if more samples arrive meanwhile. A batch that includes a removed context is not
+// shared.
 func TestPartsOfChunksAreShared(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -593,7 +598,8 @@ func TestPartsOfChunksAreShared(t *testing.T) {
 	}
 }
 
-// What happened before a look is not signalled for again, what happens after it is, also where nobody waited yet. Followers may be woken by one channel.
+// Changes from before a read are not signalled again, while later ones are, even if nobody was
+// waiting yet. Followers may share one wake channel.
 func TestLook(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -645,7 +651,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// Wake tells of samples, changes and overlays.
+// Wake signals samples, changes and staleness markers.
 func TestWake(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -672,7 +678,8 @@ func TestWake(t *testing.T) {
 	}
 }
 
-// What was acknowledged is settled only when its latest samples were told, also those that the ring still holds back.
+// An acknowledged definition is settled only once its latest samples were sent, including those that
+// the ring still holds back.
 func TestSettledWaitsForTheRing(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")

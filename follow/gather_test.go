@@ -7,8 +7,8 @@ import (
 	"banyan/model"
 )
 
-// Only where batches of many samples come soon after each other is there a moment before the next one is asked for, once. Where little comes, or much but
-// seldom, nothing waits.
+// The follower pauses once before the next batch only if large batches arrive in quick succession.
+// Light traffic and rare large batches cause no delay.
 func TestOnlyManySamplesAreGathered(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")

@@ -16,7 +16,7 @@ import (
 
 var interestSeed = flag.Uint64("interest.seed", 0, "seed of the random walks of interest; 0 takes the fixed ones")
 
-// paced is a tree with a follower, and what that was told.
+// pacedFixture is a tree with a follower, and a record of what the follower was sent.
 type pacedFixture struct {
 	*fixture
 	follower *Follower
@@ -71,7 +71,7 @@ func (f *pacedFixture) number(path, name string, v float64) {
 	f.set(path, name, value, model.QualityGood)
 }
 
-// pass lets time pass and takes what is told then.
+// pass advances time and collects what is sent then.
 func (f *pacedFixture) pass(d time.Duration) {
 	f.Helper()
 	f.now += model.Time(d)
@@ -134,7 +134,7 @@ func TestInterval(t *testing.T) {
 	for i := range 120 {
 		f.number("/a", "count", float64(i))
 		f.number("/b", "count", float64(i))
-		if i%10 == 5 { // something elsewhere is looked at, or not any more
+		if i%10 == 5 { // a subscription elsewhere starts or ends
 			f.follower.SetInterest(rules("/**", every(time.Minute), "/b", Pace{}, fmt.Sprint("/x", i), Pace{}), f.now)
 		}
 		f.pass(time.Second)
@@ -237,7 +237,8 @@ func TestDeadband(t *testing.T) {
 	}
 }
 
-// A definition that is told while its samples are held back brings its latest, also where the ring has yet to bring that.
+// A definition sent while its samples are held back includes its latest values, even if the ring has
+// not delivered them yet.
 func TestFirstSampleOfANewDefinition(t *testing.T) {
 	f := newPaced(t)
 	f.follow(Start{})
@@ -261,7 +262,7 @@ func TestFirstSampleOfANewDefinition(t *testing.T) {
 	}
 }
 
-// A context that gets the slots of another is not judged by what was told of that.
+// A context that reuses another's slots is not throttled by what was sent for the old one.
 func TestSlotsOfAnother(t *testing.T) {
 	f := newPaced(t)
 	f.put("/a")
@@ -291,7 +292,7 @@ func TestSlotsOfAnother(t *testing.T) {
 	}
 }
 
-// A walk over random interests, publications and pauses, against what each pace promises.
+// Random requested rates, publications and pauses are checked against each rate's guarantee.
 func TestInterestWalk(t *testing.T) {
 	needs.Time(t)
 	first, runs := *interestSeed, uint64(1)
@@ -315,7 +316,7 @@ func walkInterest(t *testing.T, seed uint64) {
 	paces := []Pace{{}, Never, every(10 * time.Second), every(time.Minute), {Deadband: 5}, {Interval: 10 * time.Second, Deadband: 5}}
 	patterns := []string{"/**", "/a", "/a/**", "/c/*", "/*"}
 	latest := make(map[string]toldSample)
-	due := make(map[string]model.Time) // by when the newest is to be told
+	due := make(map[string]model.Time) // deadline for sending the newest sample
 	var current []InterestRule
 	paceOf := func(path string) Pace {
 		p := Pace{}
@@ -423,7 +424,7 @@ func latestBits(f *pacedFixture, path, name string) uint64 {
 	return r.Sample.Value.Bits()
 }
 
-// checkPace compares what is told of a variable with what its pace promises by now.
+// checkPace compares what was sent of a variable with what its update rate guarantees by now.
 func checkPace(f *pacedFixture, key string, want toldSample, pace Pace, due map[string]model.Time) {
 	f.Helper()
 	got, there := f.told[key]

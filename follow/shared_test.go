@@ -9,7 +9,8 @@ import (
 	"banyan/tree"
 )
 
-// Followers of one view that are up to date are told a whole chunk in the same bytes, but one that misses a definition is not.
+// Up-to-date followers of one view share the encoded bytes of a whole chunk, but one that lacks a
+// definition does not.
 func TestWholeChunksAreShared(t *testing.T) {
 	f := newFixture(t)
 	f.put("/a")
@@ -38,7 +39,8 @@ func TestWholeChunksAreShared(t *testing.T) {
 	}
 }
 
-// What goes over the end of a chunk of the ring is one batch, as it was published, unless something has to be told between its parts.
+// A published batch that spans two chunks of the ring stays one batch, unless something must be sent
+// between its parts.
 func TestEndOfAChunkCutsNoBatch(t *testing.T) {
 	for _, c := range []struct {
 		name    string

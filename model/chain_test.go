@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// history is one process with a numbered log in the simulation: entry i has number i+1 and says in which epoch it was made, so that two logs
-// tell the same story exactly as far as their entries are equal.
+// history is one simulated process with a numbered log. Entry i has number i+1 and records its epoch,
+// so two logs share a history exactly as far as their entries are equal.
 type history struct {
 	chain Chain
 	log   []Epoch
@@ -29,7 +29,8 @@ func (h *history) append(n int) {
 	}
 }
 
-// loseTail is a crash of which the last n entries did not reach the disk; the record of the epoch did, and so did all before it.
+// loseTail simulates a crash in which the last n entries did not reach the disk. The epoch's record
+// and everything before it did.
 func (h *history) loseTail(n int) {
 	h.log = h.log[:max(len(h.log)-n, int(h.chain.Last().First)-1)]
 }
@@ -42,8 +43,9 @@ func common(a, b []Epoch) uint64 {
 	return uint64(n)
 }
 
-// TestChainsTellCommonHistory plays processes that append, crash, are copied and restored, and receivers that followed one of them for a while. What
-// Common says from the chains alone must be what a comparison of the logs shows.
+// TestChainsTellCommonHistory simulates processes that append, crash, and are copied and restored,
+// and receivers that follow one of them for a while. The result of Common, from the chains alone,
+// must match a comparison of the logs.
 func TestChainsTellCommonHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))

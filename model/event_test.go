@@ -32,8 +32,8 @@ func TestEventLimits(t *testing.T) {
 	}
 }
 
-// TestSeveritiesOfOthers: each of ours comes back from syslog and from OpenTelemetry as it was, and those of OpenTelemetry's own table for syslog mean the
-// same by either way.
+// TestSeveritiesOfOthers checks that each severity round-trips through syslog and OpenTelemetry, and
+// that both mappings agree with OpenTelemetry's own table for syslog.
 func TestSeveritiesOfOthers(t *testing.T) {
 	for s := SeverityDebug; s <= SeverityCritical; s++ {
 		if back := SeverityOfSyslog(s.Syslog()); back != s {

@@ -2,7 +2,8 @@ package model
 
 import "testing"
 
-// FuzzNames: fates, logs, severities, rights and types are read as they are written, and nothing else is read.
+// FuzzNames checks that the names of outcomes, logs, severities, rights and types round-trip, and
+// that no other text parses.
 func FuzzNames(f *testing.F) {
 	for _, seed := range []string{"pending", "unknown", "fate-9", "critical", "none", "view", "administer", "float64", "type-12", "alert", ""} {
 		f.Add(seed)

@@ -72,7 +72,7 @@ func TestPathParts(t *testing.T) {
 	})
 }
 
-// TestPathOrder holds Compare against the order in which a walk meets the contexts of a tree.
+// TestPathOrder checks Compare against the order in which a walk visits the contexts of a tree.
 func TestPathOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := pathOf(segmentsGen(4).Draw(t, "a")), pathOf(segmentsGen(4).Draw(t, "b"))
@@ -196,7 +196,8 @@ func FuzzAddress(f *testing.F) {
 	})
 }
 
-// TestTextForms holds that what is a string in JSON comes back, and that a wrong one leaves what was there.
+// TestTextForms checks that types encoded as JSON strings round-trip, and that invalid text leaves
+// the target unchanged.
 func TestTextForms(t *testing.T) {
 	type all struct {
 		Path     Path

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// naive is what a pattern means, as directly as it can be said; it takes exponential time.
+// naive is the simplest possible implementation of pattern matching. It takes exponential time.
 func naive(pattern, path []string) bool {
 	switch {
 	case len(pattern) == 0:
@@ -50,7 +50,8 @@ func TestPatternAgainstNaive(t *testing.T) {
 	})
 }
 
-// TestMayMatchBelowPrunes holds that the answer is also tight: where it is true, some path below is selected.
+// TestMayMatchBelowPrunes checks that the answer is also tight: if it is true, some path below
+// matches.
 func TestMayMatchBelowPrunes(t *testing.T) {
 	for _, test := range []struct {
 		pattern, path string
@@ -103,7 +104,7 @@ func FuzzPattern(f *testing.F) {
 			}
 		}
 		if err != nil || errPath != nil || len(pattern.segments) > 8 || joined.Depth() > 10 {
-			return // what is naive takes too long
+			return // naive would take too long
 		}
 		var written []string
 		if patternText != "/" {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTablesAreTypedAsCSV: as people and spreadsheets write it; what is wrong is told with its line.
+// TestTablesAreTypedAsCSV parses tables as users and spreadsheets write them. Errors name their line.
 func TestTablesAreTypedAsCSV(t *testing.T) {
 	want := TableValue(&Table{
 		Columns: []Column{{"address", TypeString}, {"owner", TypeString}, {"floor", TypeInt64}},

@@ -169,7 +169,8 @@ func TestDecodeJSONRefuses(t *testing.T) {
 	}
 }
 
-// TestTableBombs: what a few bytes of JSON stand for is bounded before memory is taken for it.
+// TestTableBombs checks that the decoded size of a small JSON table is limited before memory is
+// allocated for it.
 func TestTableBombs(t *testing.T) {
 	var columns []string
 	for i := range MaxTableColumns {

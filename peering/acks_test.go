@@ -12,7 +12,8 @@ import (
 	"banyan/tree"
 )
 
-// The newest acknowledgement stands for all before it, and wakes where something can be told that could not before.
+// The newest acknowledgement covers all earlier ones, and wakes the sender if it allows more to be
+// sent.
 func TestAcknowledgementsWait(t *testing.T) {
 	var box ackBox
 	if _, _, some := box.take(); some {
@@ -41,7 +42,7 @@ func TestAcknowledgementsWait(t *testing.T) {
 	}
 }
 
-// Heartbeats that come too late to help: all that lets a session go on must come from acknowledgements.
+// Heartbeats are too rare to help here, so only acknowledgements can keep the session moving.
 func TestAcknowledgementsLetASessionGoOn(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinkedBeating(t, "hq", known, time.Minute), newLinkedBeating(t, "berlin", known, time.Minute)
@@ -55,7 +56,7 @@ func TestAcknowledgementsLetASessionGoOn(t *testing.T) {
 	for i := range 4096 {
 		b.Add(c.Slots.First, model.Sample{Value: model.Float64(float64(i)), Source: model.Time(i + 1)})
 	}
-	const batches = 50 // ten times what may be on its way
+	const batches = 50 // ten times the send window
 	for i := range batches {
 		b.Bits[4095] = math.Float64bits(float64(i))
 		berlin.publishBatch(&b)

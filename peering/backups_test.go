@@ -85,7 +85,7 @@ func (t *memoryTaking) Stop() {
 	t.shelf.stops++
 }
 
-// memoryBackups has one backup, and remembers what was said of it.
+// memoryBackups has one backup, and records the reports about it.
 type memoryBackups struct {
 	mu      sync.Mutex // guards all
 	content []byte
@@ -131,7 +131,8 @@ func (m *memoryBackups) last() string {
 	return m.said[len(m.said)-1]
 }
 
-// A backup goes up over the bulk connection, whichever end dials, a newer one after it over the same, and what is too large is not kept and not sent.
+// A backup is uploaded over the bulk connection, whichever end dials, and a newer one reuses that
+// connection. An oversized backup is neither sent nor stored.
 func TestBackupsGoUp(t *testing.T) {
 	for _, providerDials := range []bool{true, false} {
 		known := pins{}
@@ -170,7 +171,7 @@ func TestBackupsGoUp(t *testing.T) {
 	}
 }
 
-// scriptedKeep is the consumer's end of a stream whose provider says what a script says.
+// scriptedKeep is the consumer's end of a stream whose provider follows a script.
 type scriptedKeep struct {
 	grpc.ClientStream
 	says []*linkv1.KeepResponse
@@ -191,7 +192,8 @@ func (s *scriptedKeep) Recv() (*linkv1.KeepResponse, error) {
 	return next, nil
 }
 
-// A provider that lies about its backup takes no more room than was granted, and nothing of it counts as kept.
+// A provider that lies about its backup uses no more space than it was granted, and none of the
+// backup counts as stored.
 func TestHostileBackups(t *testing.T) {
 	chunk := func(n int) *linkv1.KeepResponse {
 		return &linkv1.KeepResponse{Body: &linkv1.KeepResponse_Chunk{Chunk: make([]byte, n)}}
@@ -227,7 +229,7 @@ func TestHostileBackups(t *testing.T) {
 	}
 }
 
-// scriptedPour is the provider's end of a stream whose consumer says what a script says.
+// scriptedPour is the provider's end of a stream whose consumer follows a script.
 type scriptedPour struct {
 	grpc.ServerStream
 	sent int
@@ -242,7 +244,8 @@ func (s *scriptedPour) Send(r *linkv1.KeepResponse) error {
 
 func (*scriptedPour) Recv() (*linkv1.KeepRequest, error) { return nil, io.EOF }
 
-// A consumer that lies about what it has ends the sending; one that acknowledges nothing is sent no more than the window.
+// The upload ends if the consumer lies about what it has. A consumer that acknowledges nothing is
+// sent no more than the window.
 func TestHostileKeepers(t *testing.T) {
 	const size = 1 << 20
 	answer := func(a *linkv1.KeepAnswer) *linkv1.KeepRequest {
@@ -275,7 +278,8 @@ func TestHostileKeepers(t *testing.T) {
 	}
 }
 
-// A life that is refused is told why, shows that its link is refused, and leaves the session that stands alone; a restart of the provider is none.
+// A refused epoch is told why, shows its link as refused, and does not disturb the established
+// session. A plain restart of the provider is not refused.
 func TestMeetRefuses(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
@@ -323,7 +327,7 @@ func TestMeetRefuses(t *testing.T) {
 	waittest.Until(t, "it comes back", hq.reads("/m/a:interval", "1s good"))
 }
 
-// FuzzLife: whatever a provider tells of its lives, reading it neither panics nor takes more than the bounds.
+// FuzzLife checks that decoding a provider's epoch information never panics or exceeds its limits.
 func FuzzLife(f *testing.F) {
 	f.Add([]byte{1, 2, 3}, 3, uint8(16))
 	f.Fuzz(func(t *testing.T, raw []byte, count int, length uint8) {

@@ -59,7 +59,7 @@ func BenchmarkLink(b *testing.B) {
 	defer reader.Close()
 	batch := tree.Batch{}
 	sent, received, round, first := 0, 0, uint64(0), reader.Position()
-	passed := func() int { return int(reader.Position() - first) } // what was conflated away as well
+	passed := func() int { return int(reader.Position() - first) } // includes conflated samples
 	start, cpu := time.Now(), cpuTime()
 	b.ResetTimer()
 	for sent < b.N {

@@ -20,12 +20,12 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// sentStream is a stream over which some bytes come.
+// sentStream is a stream that delivers some bytes.
 type sentStream struct {
 	grpc.ServerStream
 	t     *testing.T
 	sent  io.Reader
-	asked atomic.Int64 // bytes of messages that were let come
+	asked atomic.Int64 // bytes of the messages that were admitted
 }
 
 func (s *sentStream) Context() context.Context { return s.t.Context() }
@@ -48,7 +48,8 @@ func (s *sentStream) measuredBy(i *requestBudget) *budgetedStream {
 
 func headerOf(length int) []byte { return binary.BigEndian.AppendUint32([]byte{0}, uint32(length)) }
 
-// Of long messages that never end only as many are let come as there is room for. A short one passes them, and the others have their turn when those break off.
+// Long, unfinished messages are admitted only as far as the budget allows. A short message overtakes
+// them, and the waiting ones are admitted when those abort.
 func TestUnfinishedMessagesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		i := newRequestBudget(peerBudget)
@@ -93,7 +94,8 @@ func TestMessagesAreRefusedByTheirHeader(t *testing.T) {
 	}
 }
 
-// A consumer that wants something else all the time is heard once in a tick. Its heartbeats are not paced.
+// A consumer that keeps changing its requested rates is read once per tick. Its heartbeats are not
+// throttled.
 func TestChangesOfInterestArePaced(t *testing.T) {
 	const frames = 50
 	for want, frame := range map[time.Duration]*linkv1.ConsumerFrame{

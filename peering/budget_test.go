@@ -21,7 +21,7 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// Of what one neighbour asks at once, one request is read at a time. All of them are answered.
+// A peer's concurrent requests are read one at a time, and all are answered.
 func TestRequestsAreReadOneByOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: peerAuthInfo{conn: &peerConn{budget: newRequestBudget(peerBudget)}}})
@@ -60,7 +60,7 @@ func TestRequestsAreReadOneByOne(t *testing.T) {
 	})
 }
 
-// A request that is being done holds up nobody: another of the same neighbour is read and answered meanwhile.
+// A running request blocks no other: another from the same peer is read and answered meanwhile.
 func TestRequestThatLastsHoldsUpNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: peerAuthInfo{conn: &peerConn{budget: newRequestBudget(peerBudget)}}})
@@ -92,8 +92,8 @@ func TestRequestThatLastsHoldsUpNobody(t *testing.T) {
 	})
 }
 
-// A request that would unpack to as much as one neighbour may have under way is unpacked when what it did before is done, and half a second after that was
-// unpacked at the earliest.
+// A request that would decompress to a peer's whole budget waits until the peer's previous request is
+// done, and until at least half a second after that one was decompressed.
 func TestLargeRequestIsUnpackedWhenThereIsRoom(t *testing.T) {
 	needs.Time(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -133,11 +133,12 @@ func TestLargeRequestIsUnpackedWhenThereIsRoom(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		time.Sleep(time.Second) // what the last one had taken is given back
+		time.Sleep(time.Second) // the last request's budget is refunded
 	})
 }
 
-// As many requests as a connection carries are read at once; who goes on without a pause is read at an even pace.
+// A burst of as many requests as a connection carries is read at once. A continuous stream is read at
+// a steady rate.
 func TestRequestsWithoutAPauseArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		i := newRequestBudget(peerBudget)

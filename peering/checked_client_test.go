@@ -11,7 +11,8 @@ import (
 	"banyan/proto/modelv1"
 )
 
-// An answer that unfolds to too much ends the link with that as the reason, and who asked is told that it is not known what was done.
+// A response that decodes to too much memory ends the link with that reason, and the caller gets an
+// unknown outcome.
 func TestAnswerThatUnfoldsEndsTheLink(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)

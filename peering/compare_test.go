@@ -9,7 +9,8 @@ import (
 	"banyan/tree"
 )
 
-// A consumer that was away while more contexts went than are held for a comparison is told of all of them, keeps what is there, and goes on.
+// A consumer that missed more removals than a comparison buffers learns of all of them, keeps the
+// remaining contexts, and continues.
 func TestManyAreGone(t *testing.T) {
 	needs.Time(t)
 	const count = maxBufferedKnown + 5000
@@ -32,7 +33,7 @@ func TestManyAreGone(t *testing.T) {
 	}
 	w.consumer.Cut()
 	berlin.tree.Apply(nil, removals)
-	berlin.tree.Bury(nil, berlin.tree.ChangeHead()) // nobody remembers what went
+	berlin.tree.Bury(nil, berlin.tree.ChangeHead()) // discard the tombstones
 	berlin.put("/comes")
 	w = join(t, m, berlin, 200*second)
 	if m.Count() != 2 || len(w.removals) != count {

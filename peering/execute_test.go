@@ -9,7 +9,8 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// A connection that ends while a request is being done leaves open whether it was: whoever asked is not told that it was not.
+// If the connection ends while a request is running, the caller gets an unknown outcome, not a
+// failure.
 func TestConnectionThatEndsInARequestLeavesItsFateOpen(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
@@ -18,7 +19,7 @@ func TestConnectionThatEndsInARequestLeavesItsFateOpen(t *testing.T) {
 	berlin.hub.cfg.Execute = func(ctx context.Context, _ string, _ *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
 		close(begun)
 		<-ctx.Done()
-		return &linkv1.ExecuteResponse{}, nil // done, and nobody is there to be told
+		return &linkv1.ExecuteResponse{}, nil // executed, but the caller is gone
 	}
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	up := provide(berlin, hq, false)

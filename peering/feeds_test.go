@@ -41,7 +41,7 @@ func (n *linked) in(link string, state State) func() bool {
 	return func() bool { s, _ := n.hub.Status(link); return s.State == state }
 }
 
-// sessionOf is the session of a mount, to see whether it is another one.
+// sessionOf returns a mount's session, so that a test can tell whether it was replaced.
 func (n *linked) sessionOf(mount string) *consumerSession {
 	l := n.hub.all()[0].link
 	l.mu.Lock()
@@ -58,7 +58,7 @@ func (n *linked) sessionOf(mount string) *consumerSession {
 func parts(t *testing.T, providerDials bool) (hq, berlin *linked, down, up LinkConfig, p *proxy) {
 	t.Helper()
 	known := pins{}
-	// Heartbeats that a busy machine does not miss: connections are counted.
+	// Use heartbeats that a busy machine does not miss, since the test counts connections.
 	hq, berlin = newLinkedBeating(t, "hq", known, 10*time.Second), newLinkedBeating(t, "berlin", known, 10*time.Second)
 	target := berlin
 	if providerDials {
@@ -81,7 +81,8 @@ func parts(t *testing.T, providerDials bool) (hq, berlin *linked, down, up LinkC
 	return hq, berlin, down, up, p
 }
 
-// Several exports go over one connection, and one for listings. They come and go without each other, and a cut is a cut of all.
+// Several exports share one connection, plus one for listings. They start and stop independently, and
+// a cut affects them all.
 func TestFeedsShareAConnection(t *testing.T) {
 	for _, providerDials := range []bool{true, false} {
 		t.Run(fmt.Sprintf("provider dials %v", providerDials), func(t *testing.T) {
@@ -118,7 +119,8 @@ func TestFeedsShareAConnection(t *testing.T) {
 	}
 }
 
-// A mount that has no room for what comes says so, and is filled when there is room. What else goes over the link does not notice, and nobody is to blame.
+// A mount that exceeds its capacity reports that, and fills once there is capacity. The link's other
+// traffic is unaffected, and it is not a protocol violation.
 func TestFeedWithoutRoom(t *testing.T) {
 	t.Parallel()
 	hq, berlin, down, _, _ := parts(t, false)
@@ -140,7 +142,7 @@ func TestFeedWithoutRoom(t *testing.T) {
 	}
 }
 
-// What goes beyond a limit of this node is no offence, whichever it is.
+// Exceeding any of this node's resource limits is not a protocol violation.
 func TestOwnLimitsAreNoOffence(t *testing.T) {
 	for name, limit := range map[string]func(*Mirror){
 		"contexts of the mount": func(m *Mirror) { m.cfg.MostRows = 1 },
@@ -156,7 +158,8 @@ func TestOwnLimitsAreNoOffence(t *testing.T) {
 	}
 }
 
-// What is taken from a link is told and purged at once, and the rest of the link stands as it was; what comes back is mounted again.
+// An export withdrawn from a link is reported and purged at once, without affecting the rest of the
+// link. It is mounted again when it returns.
 func TestWithdrawnIsPurged(t *testing.T) {
 	t.Parallel()
 	hq, berlin, _, up, _ := parts(t, true)
@@ -185,7 +188,8 @@ func TestWithdrawnIsPurged(t *testing.T) {
 	waittest.Until(t, "the link is up", hq.in("down", StateUp))
 }
 
-// Who was cut while a link was revoked or an export withdrawn learns so at the next contact, whichever end dials. One that is switched off is only stale.
+// A node that was disconnected when a link was revoked or an export withdrawn learns of it at the
+// next contact, whichever end dials. A disabled link only goes stale.
 func TestWithdrawnWhileCut(t *testing.T) {
 	needs.Time(t)
 	for _, providerDials := range []bool{true, false} {
@@ -235,7 +239,7 @@ func TestWithdrawnWhileCut(t *testing.T) {
 	}
 }
 
-// A link that carries nothing stands, is seen to break, and says how it is.
+// A link without exports stays up, detects a cut, and reports its state.
 func TestLinkWithoutFeeds(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -265,7 +269,7 @@ func TestLinkWithoutFeeds(t *testing.T) {
 	waittest.Until(t, "both ends are up", func() bool { return hq.in("down", StateUp)() && berlin.in("up", StateUp)() })
 }
 
-// A provider of version 1 shows one thing, and does not know what it is called.
+// A version 1 provider has a single, unnamed export.
 func TestProviderOfVersion1ShowsOneThing(t *testing.T) {
 	t.Parallel()
 	known := pins{}

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// What is missing in a lane has been missing since it was told, not since the newest head was.
+// A lane's lag counts from when the missing data was announced, not from the newest head.
 func TestLaneLagIsSinceTheOldestHeadThatIsMissing(t *testing.T) {
 	const changes = linkv1.LaneKind_LANE_KIND_CHANGES
 	at := func(seconds int) model.Time { return model.Time(time.Duration(1000+seconds) * time.Second) }
@@ -42,7 +42,8 @@ func TestLaneLagIsSinceTheOldestHeadThatIsMissing(t *testing.T) {
 	}
 }
 
-// freshNodes is a tree in which two nodes are mounted, of which a view shows one, below a root of its own.
+// freshNodes returns a tree with two mounted nodes, and a view with its own root that shows one of
+// them.
 func freshNodes(t *testing.T) (n *node, hops []HopFreshness, view *follow.View) {
 	t.Helper()
 	n = newNode("north")
@@ -66,7 +67,8 @@ func freshNodes(t *testing.T) (n *node, hops []HopFreshness, view *follow.View) 
 	return n, hops, follow.NewView(n.tree, model.MustPath("/sites"), shownPart{key: "fresh"})
 }
 
-// A consumer is told of the hops of which it sees something, with the paths that it sees, and when something of them is new.
+// A consumer is sent the hops behind what it can see, with paths as it sees them, whenever they
+// change.
 func TestFreshnessIsToldOfWhatIsShown(t *testing.T) {
 	n, hops, view := freshNodes(t)
 	var teller freshnessReporter
@@ -87,7 +89,7 @@ func TestFreshnessIsToldOfWhatIsShown(t *testing.T) {
 		}
 		change(&moved[0])
 		hidden := moved[2]
-		hidden.State, hidden.Lag = StateStale, time.Hour // nobody is to hear of that
+		hidden.State, hidden.Lag = StateStale, time.Hour // this must not be sent
 		moved[2] = hidden
 		return teller.next(moved, view, testBeat, now, now)
 	}
@@ -111,7 +113,8 @@ func TestFreshnessIsToldOfWhatIsShown(t *testing.T) {
 	}
 }
 
-// How fresh something is adds up over the hops: the least of them counts, by the clock of who asks, whatever the clocks between show.
+// Freshness combines over hops: the oldest counts, on the caller's clock, whatever the clocks in
+// between show.
 func TestFreshnessAddsUpOverHops(t *testing.T) {
 	hq, berlin := newNode("hq"), tree.Hop{Node: model.NodeID{1}, Name: "berlin"}
 	north := newNode("north").hop
@@ -144,7 +147,7 @@ func TestFreshnessAddsUpOverHops(t *testing.T) {
 	if hops, asOf = h.FreshnessOf(path, route); hops[1].State != StateUp || asOf != base-3*second || hops[1].Since != base {
 		t.Errorf("translated: %+v, %d is not 3 s before %d", hops[1], asOf, base)
 	}
-	// What is up gets no older while beats come; what is not, does.
+	// A hop that is up does not age while heartbeats arrive. Any other does.
 	mirror.remoteHops.beat(clock + 10*second)
 	l.feeds[0].status.AsOf = base + 10*second
 	if _, asOf = h.FreshnessOf(path, route); asOf != base+7*second {
@@ -169,7 +172,8 @@ func TestFreshnessAddsUpOverHops(t *testing.T) {
 	}
 }
 
-// What a provider says of its own link to this node counts for nothing: this node knows better that it is cut.
+// A provider's report on its link to this node is ignored, since this node knows whether that link is
+// cut.
 func TestProviderDoesNotSpeakForItsOwnLink(t *testing.T) {
 	hq, c := victim(t)
 	m := c.mirror

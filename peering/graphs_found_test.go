@@ -14,9 +14,9 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// What walks through random graphs found (see folder graphs), each as small as it can be.
+// Minimal regression tests for bugs that the random walks in package graphs found.
 
-// renamed selects everything, and is another view.
+// renamed selects everything, under a different view identity.
 type renamed struct{ everything }
 
 func (renamed) Key() string { return "renamed" }
@@ -30,7 +30,8 @@ func (n *node) restarted() {
 	}
 }
 
-// A provider whose export became another one tells the latest of everything again: what a restart behind it left unconfirmed does not come to be good by it.
+// After its export changes, a provider resends all latest values. That must not turn values good that
+// a restart behind it left unconfirmed.
 func TestNewViewConfirmsNothing(t *testing.T) {
 	hq, north, berlin := newNode("hq"), newNode("north"), newNode("berlin")
 	berlin.put("/slow")
@@ -45,12 +46,12 @@ func TestNewViewConfirmsNothing(t *testing.T) {
 
 	upper.consumer.Cut()
 	north.view = follow.NewView(north.tree, model.Root, renamed{})
-	joinWatched(t, above, north, 300*second, func() {}) // what was compared is acknowledged before any sample is told
+	joinWatched(t, above, north, 300*second, func() {}) // the comparison is acknowledged before any sample is sent
 	want(t, hq, "/north/berlin/slow:load", "1 uncertain/stale")
 }
 
-// A context that its owner has anew has no values: those of before do not go on being good, whether the owner was connected all the time, was not, or
-// shows it by another view now.
+// A context that its owner recreated has no values. The old values must not stay good, whether the
+// owner stayed connected, reconnected, or changed the view.
 func TestValuesEndWithWhatTheyWereOf(t *testing.T) {
 	for name, renew := range map[string]func(w *wire, m *Mirror, berlin *node){
 		"connected": func(w *wire, _ *Mirror, berlin *node) {
@@ -82,7 +83,7 @@ func TestValuesEndWithWhatTheyWereOf(t *testing.T) {
 	}
 }
 
-// What is compared within one view keeps its handles, and what is told for them arrives.
+// Contexts compared within one view keep their handles, and samples for them still arrive.
 func TestComparedContextsKeepTheirHandles(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/a")
@@ -101,7 +102,7 @@ func TestComparedContextsKeepTheirHandles(t *testing.T) {
 	want(t, hq, "/berlin/a:load", "2 good")
 }
 
-// renew gives a context other variables for a moment, which costs it the values of those that it has again.
+// renew briefly gives a context other variables, so that its original variables lose their values.
 func (n *node) renew(path string) {
 	c, _ := n.tree.Lookup(model.MustPath(path))
 	other, err := proto.NewSchema(model.Schema{Kind: c.Schema.Kind})
@@ -114,7 +115,7 @@ func (n *node) renew(path string) {
 	}
 }
 
-// What was stale by another view is forgotten with it: its paths are of another root.
+// The staleness markers of a previous view are dropped with it, since their paths have another root.
 func TestNewViewForgetsWhatWasStale(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/sites/a")
@@ -143,7 +144,8 @@ func TestNewViewForgetsWhatWasStale(t *testing.T) {
 	}
 }
 
-// What was withdrawn from a tier and granted again is the same as before, but for its values: where they are compared, those of before do not go on being good.
+// A context that was withdrawn from a tier and granted again is unchanged except for its values.
+// After a comparison, the old values must not stay good.
 func TestWhatCameBackIsConfirmedAnew(t *testing.T) {
 	hq, north, berlin := newNode("hq"), newNode("north"), newNode("berlin")
 	berlin.put("/slow")
@@ -172,8 +174,9 @@ type shownKind struct {
 func (s shownKind) Key() string                            { return "kind " + s.kind }
 func (s shownKind) Selects(_ model.Path, kind string) bool { return kind == s.kind }
 
-// What is stale is told with the nodes between which it arises only where something is shown that came over them: while a mirror is compared after a change
-// of view, it can lie over what came by another way.
+// A staleness marker names the nodes of its hop only if the view shows something that came over that
+// hop. While a mirror is compared after a change of view, a marker can cover contexts that came by
+// another route.
 func TestHopOfWhatIsHiddenIsNotNamed(t *testing.T) {
 	hq, north := newNode("hq"), newNode("north")
 	berlin, shown, secret := newNode("berlin").hop, newNode("shown").hop, newNode(canary).hop
@@ -196,7 +199,7 @@ func TestHopOfWhatIsHiddenIsNotNamed(t *testing.T) {
 	}
 	put("/m/a", "open", shown)
 	put("/m/b", "closed", secret)
-	stale(secret) // as a new view has it, before what it is of has come
+	stale(secret) // as in a new view, before the contexts that it covers have arrived
 	north.view = follow.NewView(north.tree, model.Root, shownKind{kind: "open"})
 	w := joinHeard(t, mirrorOf(hq, north, "/north"), north, 100*second, func(frame pb.Message) { heard = append(heard, fmt.Sprint(frame)) })
 	hop := func(want string) {
@@ -207,7 +210,7 @@ func TestHopOfWhatIsHiddenIsNotNamed(t *testing.T) {
 		}
 	}
 	hop("behind north")
-	put("/m/c", "closed", secret) // nothing of it is told
+	put("/m/c", "closed", secret) // none of it is sent
 	hop("behind north")
 	if all := strings.Join(heard, "\n"); strings.Contains(all, canary) {
 		t.Errorf("hq is told %s", all)

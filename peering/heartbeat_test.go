@@ -10,8 +10,9 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// A link on which nothing happens is proved both ways by three messages in each interval: a beat of the provider, the consumer's own, which echoes that one,
-// and the provider's echo. Where the provider's do not come the consumer's do all the same.
+// An idle link is confirmed in both directions by three messages per interval: the provider's
+// heartbeat, the consumer's heartbeat that echoes it, and the provider's echo. The consumer sends its
+// heartbeats even if the provider's are missing.
 func TestThreeBeatsProveBothWays(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/a")
@@ -41,7 +42,7 @@ func TestThreeBeatsProveBothWays(t *testing.T) {
 			}
 		}
 	}
-	run(2) // what the beginning has told is done with
+	run(2) // let the initial exchange finish
 	beats = 0
 	run(10)
 	if beats != 30 {

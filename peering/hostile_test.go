@@ -15,7 +15,7 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// victim is a consumer that was welcomed by a provider who may now say anything.
+// victim is a consumer that has been welcomed by a provider, which may now send anything.
 func victim(t testing.TB) (*node, *Consumer) {
 	t.Helper()
 	hq, berlin := newNode("hq"), newNode("berlin")
@@ -51,7 +51,7 @@ func schemaFrame(s *model.Schema) *linkv1.ProviderFrame {
 	return &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Schema{Schema: &linkv1.SchemaBody{Hash: s.Hash[:], Body: []byte(s.Raw)}}}
 }
 
-// deltaOf is an honest delta of some contexts, for a test to spoil.
+// deltaOf returns a valid delta of some contexts, for a test to corrupt.
 func deltaOf(paths ...string) *linkv1.Delta {
 	d := &linkv1.Delta{
 		Origins: []*linkv1.Origin{{Node: make([]byte, 32), Epoch: proto.FromEpoch(model.Epoch{Ordinal: 1, Random: 9})}},
@@ -138,7 +138,7 @@ func TestHostileProviders(t *testing.T) {
 	}
 }
 
-// What a peer writes for people does nothing to their terminals.
+// Text from a peer cannot send control sequences to a user's terminal.
 func TestWordsOfOthersAreCleaned(t *testing.T) {
 	hq, c := victim(t)
 	tell(t, c, schemaFrame(probeSchema))
@@ -155,7 +155,7 @@ func TestWordsOfOthersAreCleaned(t *testing.T) {
 	}
 }
 
-// What lies at the mount and is not the provider's cannot be replaced or removed by it.
+// A provider cannot replace or remove contexts at the mount that are not its own.
 func TestProviderReachesOnlyItsOwn(t *testing.T) {
 	hq, c := victim(t)
 	hq.put("/m")
@@ -174,7 +174,7 @@ func TestProviderReachesOnlyItsOwn(t *testing.T) {
 	}
 }
 
-// Keys that lie far apart, and samples for keys of nobody, cost next to nothing.
+// Sparse keys, and samples for unknown keys, cost almost nothing.
 func TestHugeKeysCostLittle(t *testing.T) {
 	hq, c := victim(t)
 	tell(t, c, schemaFrame(probeSchema))
@@ -203,7 +203,7 @@ func TestHugeKeysCostLittle(t *testing.T) {
 	}
 }
 
-// A provider that floods a consumer which cannot send makes nothing grow: the newest of each sort waits.
+// Flooding a consumer that cannot send grows no queue: only the newest message of each type waits.
 func TestNothingPilesUpAtTheConsumer(t *testing.T) {
 	_, c := victim(t)
 	for range 10_000 {
@@ -220,7 +220,7 @@ func TestNothingPilesUpAtTheConsumer(t *testing.T) {
 	}
 }
 
-// Schemas that no context has are forgotten before they are too many.
+// Unused schemas are evicted before there are too many.
 func TestSchemasAreForgotten(t *testing.T) {
 	_, c := victim(t)
 	tell(t, c, schemaFrame(probeSchema))
@@ -269,7 +269,7 @@ func newProvider(n *node) *Provider {
 	return NewProvider(ProviderConfig{Tree: n.tree, View: n.view, Node: n.hop.Node, Name: n.hop.Name, Epoch: n.epoch, Chain: n.chain, Beat: testBeat})
 }
 
-// Positions that a consumer cannot have, and acknowledgements of what was not sent, do no harm to it or to others.
+// Impossible positions, and acknowledgements of unsent data, harm neither that consumer nor others.
 func TestImpossiblePositions(t *testing.T) {
 	berlin := newNode("berlin")
 	berlin.put("/a")
@@ -299,7 +299,7 @@ func TestImpossiblePositions(t *testing.T) {
 	want(t, hq, "/b/a:load", "1 good")
 }
 
-// What is on its way to a consumer that acknowledges nothing is bounded; what it misses is counted.
+// Data in flight to a consumer that acknowledges nothing is bounded, and skipped samples are counted.
 func TestSlowConsumerIsBoundedAndTold(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.tree = tree.New(tree.Config{RingFor: 1}) // it keeps 16 chunks, however young
@@ -378,7 +378,8 @@ func joined(frames ...[]byte) (data []byte) {
 	return data
 }
 
-// FuzzConsumerReceive takes whatever a provider may say after its welcome: it never panics and takes no more contexts than it may.
+// FuzzConsumerReceive feeds a consumer arbitrary frames after the welcome. It must never panic or
+// exceed its limit of contexts.
 func FuzzConsumerReceive(f *testing.F) {
 	berlin := newNode("berlin")
 	berlin.put("/a")
@@ -427,7 +428,8 @@ func FuzzConsumerReceive(f *testing.F) {
 	})
 }
 
-// FuzzProviderReceive takes whatever a consumer may say: it never panics, and tells nothing from outside the selection.
+// FuzzProviderReceive feeds a provider arbitrary frames. It must never panic or send anything outside
+// the selection.
 func FuzzProviderReceive(f *testing.F) {
 	hello, _ := pb.Marshal(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Hello{Hello: &linkv1.Hello{Changes: 3, Newest: 4}}})
 	known, _ := pb.Marshal(&linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Known{Known: &linkv1.Known{

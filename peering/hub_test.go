@@ -130,7 +130,7 @@ func TestEitherEndDials(t *testing.T) {
 	}
 }
 
-// widest remembers the longest piece that was written to any connection.
+// widest records the largest single write to any connection.
 type widest struct {
 	noFaults
 	bytes atomic.Int64

@@ -9,7 +9,8 @@ import (
 	"banyan/model"
 )
 
-// joinPaced begins a session in which samples are wanted at a pace, with heartbeats as far apart as each end wants them.
+// joinPaced starts a session with a requested update rate, and with each end's preferred heartbeat
+// interval.
 func joinPaced(t *testing.T, m *Mirror, of *node, now model.Time, rules []follow.InterestRule, consumerBeat, providerBeat time.Duration) *wire {
 	t.Helper()
 	m.Want(rules)
@@ -26,7 +27,8 @@ func ruleOf(pattern string, pace follow.Pace) follow.InterestRule {
 	return follow.InterestRule{Pattern: model.MustPattern(pattern), Pace: pace}
 }
 
-// A link on which nobody looks carries heartbeats and no samples, is up all the same, and is live at once where somebody looks.
+// A link without subscribers carries heartbeats but no samples, stays up, and goes live as soon as
+// somebody subscribes.
 func TestNobodyLooks(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	for i := range 100 {
@@ -82,7 +84,7 @@ func TestNobodyLooks(t *testing.T) {
 	want(t, hq, "/berlin/p07:load", "1001 good")
 }
 
-// What was held back in one session is owed in the next.
+// Samples held back in one session are sent in the next.
 func TestHeldBackSurvivesACut(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/a")
@@ -123,7 +125,8 @@ func TestHeldBackSurvivesACut(t *testing.T) {
 	}
 }
 
-// Of the two ends the one that wants fewer heartbeats has its way, both are told, and a cut is noticed after two.
+// The longer of the two ends' heartbeat intervals applies, both ends learn it, and a cut is detected
+// after two intervals.
 func TestBeatIsAgreed(t *testing.T) {
 	for _, c := range []struct{ consumer, provider, want time.Duration }{
 		{2 * time.Second, 2 * time.Second, 2 * time.Second}, {time.Minute, 2 * time.Second, time.Minute}, {2 * time.Second, time.Minute, time.Minute},
@@ -144,7 +147,8 @@ func TestBeatIsAgreed(t *testing.T) {
 	}
 }
 
-// A provider of version 1 is never asked for a pace after its welcome, and everything that it tells counts.
+// A version 1 provider is never sent an update rate after its welcome, and everything that it sends
+// is accepted.
 func TestVersion1IsNotAsked(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/a")
@@ -173,7 +177,7 @@ func TestVersion1IsNotAsked(t *testing.T) {
 	}
 }
 
-// A hostile interest ends the session and costs nothing.
+// A malicious update-rate request ends the session and costs nothing.
 func TestHostileInterest(t *testing.T) {
 	many := make([]follow.InterestRule, maxReceivedRules+1)
 	for name, rules := range map[string][]follow.InterestRule{

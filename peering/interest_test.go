@@ -12,7 +12,7 @@ import (
 	"banyan/model"
 )
 
-// drawnDemand is a demand beside what it means, path by path.
+// drawnDemand is a random demand with its expected meaning for each path.
 type drawnDemand struct {
 	*Demand
 	means map[model.Path]follow.Pace
@@ -64,7 +64,8 @@ func (d drawnDemand) check(t *testing.T, what string) {
 	}
 }
 
-// What several want, what is wanted below a mount and by who sees a part as the root, and what rules say of it, against the meaning path by path.
+// Demands are checked path by path against a reference: merged, translated below a mount or to an
+// export's root, and converted to rules.
 func TestDemandsAddUp(t *testing.T) {
 	needs.Time(t)
 	for seed := range uint64(2000) {
@@ -115,7 +116,8 @@ func lastMatch(rules []follow.InterestRule, p model.Path) (pace follow.Pace) {
 	return pace
 }
 
-// More rules than are sent are merged upwards: nothing is told less often than it is wanted, and the rules are the same each time.
+// Rules beyond the limit are merged into their ancestors, deterministically, and nothing is sent less
+// often than requested.
 func TestManyRulesAreMerged(t *testing.T) {
 	d := NewDemand(follow.Never)
 	var paths []model.Path

@@ -50,7 +50,8 @@ func (t changingTaking) Stop() {
 	t.shelf.part = nil
 }
 
-// A backup that is refused, before it is sent or in the middle, does not keep the next one from being kept over the same connection.
+// A backup that is refused, before or during its upload, does not prevent the next one from being
+// stored over the same connection.
 func TestNextBackupIsKept(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)

@@ -12,8 +12,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Connections that come from two nodes by turns are noticed by their certificates or by where they come from, whatever version they are of; those of one
-// node that renews its certificate, opens further connections or moves are not.
+// Connections that alternate between two copies of a node are detected by certificate or source
+// address, in any version. A single node that renews its certificate, opens more connections or moves
+// is not flagged.
 func TestTwinsAreNoticed(t *testing.T) {
 	tests := []struct {
 		arrivals string // each a certificate and an address

@@ -6,8 +6,9 @@ import (
 	"banyan/internal/waittest"
 )
 
-// TestShortSessionIsRemembered: a session that begins and ends between two looks at its link was there all the same, and the life of the provider that
-// comes next is judged by when it was last heard of.
+// TestShortSessionIsRemembered checks that a session that starts and ends between two status checks
+// of its link still counts. The provider's next epoch is judged by when that session was last heard
+// from.
 func TestShortSessionIsRemembered(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
@@ -19,7 +20,7 @@ func TestShortSessionIsRemembered(t *testing.T) {
 	l := hq.hub.links["down"].link
 	hq.hub.mu.Unlock()
 	l.mu.Lock()
-	l.feeds[0].session, l.feeds[0].status.Heard, l.status.Heard = nil, 0, 0 // as if nobody had looked since it began, and nobody looks before it ends
+	l.feeds[0].session, l.feeds[0].status.Heard, l.status.Heard = nil, 0, 0 // as if no status check ran during the session
 	l.mu.Unlock()
 	berlin.hub.Reconcile([]LinkConfig{off(provide(berlin, hq, true, hq.address))})
 	waittest.Until(t, "it is stale", hq.reads("/m/a:interval", "1s uncertain/stale"))

@@ -11,8 +11,8 @@ import (
 	"banyan/model"
 )
 
-// An end that cannot judge the life of the other one, as with a full disk, does not say that it is a clone: nobody is told to stop a node, and the link
-// comes up when it can.
+// A node that cannot judge its peer's epoch, for example with a full disk, does not report a clone.
+// Nobody is told to stop a node, and the link comes up once it can.
 func TestWhoCannotJudgeRefusesNobody(t *testing.T) {
 	needs.Time(t)
 	for _, atProvider := range []bool{true, false} {

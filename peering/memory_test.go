@@ -12,8 +12,9 @@ import (
 	"banyan/tree"
 )
 
-// churned tells contexts and takes them back, so many rounds, with a mount that may take 1 MiB, and is the first refusal. After each round so many samples of
-// the consumer's own move its ring on.
+// churned adds and removes contexts for some rounds on a mount limited to 1 MiB, and returns the
+// first refusal. After each round, the consumer publishes the given number of its own samples to
+// advance its ring.
 func churned(t *testing.T, rounds, samples int) error {
 	t.Helper()
 	hq, c := victim(t)
@@ -45,15 +46,16 @@ func churned(t *testing.T, rounds, samples int) error {
 	return nil
 }
 
-// Contexts that come and go leave variables behind that cannot be used again before the ring has moved on: they count, also where each delta takes back as
-// much as it tells.
+// Removed contexts leave slots that cannot be reused until the ring advances. They count towards the
+// limit, even if each delta removes as much as it adds.
 func TestComingAndGoingIsCounted(t *testing.T) {
 	if err := churned(t, 2000, 1); model.KindOf(err) != model.KindExhausted {
 		t.Errorf("6,000 contexts that came and went, one after the other, in a mount of 1 MiB: %v", err)
 	}
 }
 
-// A mount where something comes and goes all the time does not fill up: what went is counted no more when the ring has moved on, though others went since.
+// A mount with constant churn does not fill up: removed contexts stop counting once the ring has
+// advanced, even if others were removed since.
 func TestComingAndGoingForLong(t *testing.T) {
 	needs.Time(t)
 	if err := churned(t, 2000, 1000); err != nil {
@@ -61,7 +63,8 @@ func TestComingAndGoingForLong(t *testing.T) {
 	}
 }
 
-// Somebody who does not read lets the ring of samples grow: by what one mount publishes no more than it may take, by the node's own as far as there is room.
+// A stalled reader makes the sample ring grow. One mount's samples grow it only up to the mount's
+// limit, and the node's own up to the ring's capacity.
 func TestMountsShareOfTheRing(t *testing.T) {
 	synctest.Test(t, mountsShareOfTheRing) // time stands still, so that nothing leaves the ring by its age
 }

@@ -11,7 +11,7 @@ import (
 	"banyan/tree"
 )
 
-// hang puts a context of another node into a node's tree, as if it came over links through all of a route.
+// hang puts another node's context into a tree, as if it had arrived over the given route.
 func (n *node) hang(path string, route ...string) {
 	n.next++
 	var hops tree.Route
@@ -35,7 +35,8 @@ func (w *wire) mounted(n *node) string {
 	return strings.Join(paths, " ")
 }
 
-// Each session says what is permitted, also where nothing is narrowed: the provider may remember another consumer, or this one before its start.
+// Each session sends the enrolment policy, even an unrestricted one: the provider may remember that
+// of another consumer, or of this one before its restart.
 func TestFreePermitIsTold(t *testing.T) {
 	berlin, hq := newNode("berlin"), newNode("hq")
 	m := mirrorOf(hq, berlin, "/m")
@@ -47,7 +48,8 @@ func TestFreePermitIsTold(t *testing.T) {
 	}
 }
 
-// What a permit does not cover is not taken, and named; what it covers no longer goes, what it covers again comes back.
+// Nodes outside the enrolment policy are rejected and named. They are removed when the policy
+// narrows, and return when it widens.
 func TestPermit(t *testing.T) {
 	patterns := func(texts ...string) (list []model.Pattern) {
 		for _, text := range texts {
@@ -93,7 +95,7 @@ func TestPermit(t *testing.T) {
 		if got := m.Refused(); !strings.Contains(got, step.refused) || step.refused == "" && got != "" {
 			t.Errorf("%s: refused are %q", step.name, got)
 		}
-		berlin.put("/own") // a change that crosses as a delta changes nothing of that
+		berlin.put("/own") // a change that arrives as a delta makes no difference
 		w.settle()
 		if got := w.mounted(hq); got != step.mounted {
 			t.Errorf("%s, after a delta: mounted are %s, want %s", step.name, got, step.mounted)
@@ -102,8 +104,8 @@ func TestPermit(t *testing.T) {
 	}
 }
 
-// A permit that changes while a session stands takes hold at its next tick: what goes goes at once, and the provider is told; for what comes the session
-// is to end.
+// A policy change during a session applies at its next tick. Excluded nodes are removed at once and
+// the provider is notified. Newly permitted nodes need the session to restart.
 func TestPermitWithinASession(t *testing.T) {
 	berlin, hq := newNode("berlin"), newNode("hq")
 	berlin.put("/own")

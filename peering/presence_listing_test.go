@@ -13,8 +13,9 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// TestHiddenDoesNotCutListings: how a long listing is cut into frames, and whether it wants a connection of its own, depends on what is shown and on nothing else:
-// not on how much lies between, after or instead of it that is hidden, there or removed.
+// TestHiddenDoesNotCutListings checks that the framing of a long listing, and whether it uses the
+// bulk connection, depend only on visible contexts. Hidden ones, existing or removed, make no
+// difference wherever they lie.
 func TestHiddenDoesNotCutListings(t *testing.T) {
 	needs.Time(t)
 	list := func(shown, hidden int) (frames []string) {
@@ -45,12 +46,12 @@ func TestHiddenDoesNotCutListings(t *testing.T) {
 		hear := func(frame pb.Message) { frames = append(frames, plain(frame)) }
 		m := mirrorOf(north, berlin, "/b")
 		w := joinHeard(t, m, berlin, 100*second, hear)
-		secretly(2 * hidden) // and once while nobody is there
+		secretly(2 * hidden) // and once while no consumer is connected
 		w.provider.Close()
 		joinHeard(t, m, berlin, 200*second, hear).provider.Close()
 		return frames
 	}
-	// A node without any context there is not.
+	// A node always has at least one context.
 	for _, shown := range []int{1, chunkEntries - 1, chunkEntries, chunkEntries + 1, 2 * chunkEntries} {
 		without := list(shown, 0)
 		for _, hidden := range []int{1, chunkEntries, 3 * chunkEntries} {

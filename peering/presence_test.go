@@ -29,7 +29,7 @@ var counted = map[protoreflect.FullName]bool{
 	"banyan.link.v1.Welcome.from": true, "banyan.link.v1.Ack.bytes": true, // the bytes follow from the lengths of these numbers
 }
 
-// plain is a frame as text without what counts.
+// plain renders a frame as text, without the counter fields.
 func plain(frame pb.Message) string {
 	clear := func(m protoreflect.Message) {
 		m.Range(func(field protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
@@ -63,7 +63,7 @@ func plain(frame pb.Message) string {
 	return fmt.Sprintf("%.80s %x", strings.ReplaceAll(fmt.Sprint(copied), "  ", " "), raw)
 }
 
-// otherwise shows the same as another export.
+// otherwise is a different export that shows the same contexts.
 type otherwise struct {
 	withoutCanaries
 	key string
@@ -71,7 +71,7 @@ type otherwise struct {
 
 func (o otherwise) Key() string { return o.key }
 
-// presence is a story of three tiers, of which a part happens where the ones above are shown nothing.
+// presence is a scenario with three tiers, part of which is hidden from the upper two.
 type presence struct {
 	*testing.T
 	rand      *rand.Rand
@@ -91,7 +91,7 @@ type presence struct {
 	secret    []HopFreshness
 }
 
-// hops makes berlin and north tell how fresh is what they have mounted.
+// hops makes berlin and north report the freshness of their mounts.
 func (p *presence) hops() {
 	hop := func(path, from string, to tree.Hop) HopFreshness {
 		return HopFreshness{Path: model.MustPath(path), From: newNode(from).hop, To: to, State: StateUp, Since: p.now, AsOf: p.now, Lag: time.Millisecond}
@@ -116,7 +116,7 @@ func (p *presence) hops() {
 	}
 }
 
-// worse makes a hop another one, for whoever is told of it.
+// worse degrades a hop, so that it is sent again to whoever sees it.
 func (p *presence) worse(h *HopFreshness, step int) {
 	h.State, h.Since, h.AsOf, h.Lag = []State{StateUp, StateStale, StateStalled}[step%3], p.now, p.now-model.Time(step)*second, time.Duration(step)*time.Second
 	h.Lanes = []LaneLag{{linkv1.LaneKind_LANE_KIND_SAMPLES, time.Duration(step) * time.Minute}}
@@ -176,7 +176,7 @@ func (p *presence) settle() {
 	p.above.settle()
 }
 
-// secretly does something that nobody above is shown.
+// secretly makes a change that is hidden from the upper tiers.
 func (p *presence) secretly(step int) {
 	r, path := p.rand.IntN(8), fmt.Sprintf("/canary-%d", p.rand.IntN(6))
 	if !p.hidden {
@@ -270,7 +270,7 @@ func tellStory(t *testing.T, seed uint64, hidden, views bool) []string {
 		p.openly(step)
 		p.secretly(step + 1)
 		p.settle()
-		p.secretly(step + 2) // and once without anything else, when everybody sleeps
+		p.secretly(step + 2) // and once on its own, while all nodes are idle
 		p.settle()
 	}
 	p.below.provider.Close()
@@ -278,21 +278,24 @@ func tellStory(t *testing.T, seed uint64, hidden, views bool) []string {
 	return p.frames
 }
 
-// TestHiddenIsNotEvenThere: the same story with and without a part that is hidden from the tiers above makes the same frames in the same order, byte for
-// byte but for the numbers that count changes and contexts: neither presence nor count, size or time tells the two apart.
+// TestHiddenIsNotEvenThere runs one scenario with and without its hidden part. The frames must be
+// byte-identical and in the same order, except for the change and context counters. Neither presence,
+// count, size nor timing may distinguish the two.
 func TestHiddenIsNotEvenThere(t *testing.T) {
 	needs.Time(t)
 	compareStories(t, 60, false, "delta", "samples", "overlays", "beat", "bindings", "schema", "welcome", "freshness", "ack", "hello")
 }
 
-// TestHiddenIsNotEvenCompared is the same with exports that change, so that consumers say what they have and all is compared. Within a batch the
-// latest values then come in the order in which they lie in memory, which is not looked at, and restarts of an owner are left out.
+// TestHiddenIsNotEvenCompared does the same with changing exports, which force full comparisons. The
+// latest values in a batch then come in memory order, which is ignored, and owner restarts are left
+// out.
 func TestHiddenIsNotEvenCompared(t *testing.T) {
 	needs.Time(t)
 	compareStories(t, 30, true, "known", "delta", "freshness")
 }
 
-// compareStories tells stories, which must have frames of some kinds, with and without the hidden part.
+// compareStories runs scenarios with and without the hidden part. They must produce frames of the
+// given kinds.
 func compareStories(t *testing.T, stories int, views bool, having ...string) {
 	t.Helper()
 	if testing.Short() {

@@ -25,7 +25,8 @@ const (
 	freeze         // they are not taken: the sender's buffers fill up
 )
 
-// proxy stands between two nodes. Connections over which something was lost are reset when it heals, as no byte stream survives that.
+// proxy sits between two nodes. When it heals, it resets the connections that lost bytes, since no
+// byte stream survives that.
 type proxy struct {
 	listener net.Listener
 	target   string
@@ -33,7 +34,7 @@ type proxy struct {
 
 	mu     sync.Mutex
 	moved  *sync.Cond
-	modes  [2]passage // from who dialled, and towards it
+	modes  [2]passage // from the dialler, and towards it
 	pairs  []*proxied
 	count  int         // of connections so far
 	limits map[int]int // bytes towards the one who dialled after which the connection of that number breaks
@@ -168,7 +169,8 @@ var cuts = map[string]func(*proxy){
 	"reset, and then nothing comes": func(p *proxy) { p.set(drop, drop); p.reset(func(*proxied) bool { return true }) },
 }
 
-// Within two heartbeats and a margin both ends show a cut, the values being stale since the last heartbeat; it heals by itself.
+// Both ends show a cut within two heartbeats plus a margin, with values stale since the last
+// heartbeat. The link then recovers by itself.
 func TestCutsAreNoticedAtBothEndsAndHeal(t *testing.T) {
 	needs.Time(t)
 	const margin = 1500 * time.Millisecond // for two busy cores
@@ -208,7 +210,7 @@ func TestCutsAreNoticedAtBothEndsAndHeal(t *testing.T) {
 	}
 }
 
-// What a provider says of a link that was cut is for people: it never has the words of gRPC.
+// A provider describes a cut link in plain words, never with gRPC's error text.
 func TestAProviderTellsACutPlainly(t *testing.T) {
 	for _, name := range []string{"both ways frozen", "reset, and then nothing comes"} {
 		t.Run(name, func(t *testing.T) {
@@ -229,7 +231,7 @@ func TestAProviderTellsACutPlainly(t *testing.T) {
 	}
 }
 
-// A bulk connection that breaks in the middle of a listing costs nothing of it.
+// No part of a listing is lost if the bulk connection breaks in the middle of it.
 func TestListingSurvivesTheBulkConnection(t *testing.T) {
 	needs.Time(t)
 	for _, providerDials := range []bool{true, false} {
@@ -311,7 +313,8 @@ func TestFrozenConsumerHoldsUpNobody(t *testing.T) {
 	waittest.Until(t, "the frozen one has caught up", hq.reads("/m/a:load", "51 good"))
 }
 
-// A connection that the peer opens beside the one in use takes over: the peer has given up the old one, or is about to.
+// A new connection from the peer replaces the current one, which the peer has abandoned or is about
+// to.
 func TestSecondConnectionTakesOver(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -37,7 +37,7 @@ type node struct {
 	fresh func() []HopFreshness
 }
 
-// marksOf are the numbers by which a mirror is told positions of this epoch.
+// marksOf returns the numbers under which positions of this epoch are sent to a mirror.
 func (n *node) marksOf(m *Mirror) *Marks {
 	if n.marks[m] == nil {
 		n.marks[m] = NewMarks()
@@ -108,7 +108,7 @@ type wire struct {
 	decoder     delta.Decoder
 	paused      bool                   // nothing crosses from the provider
 	crossed     func()                 // called after each frame of the provider
-	heard       func(frame pb.Message) // is told each frame of either end
+	heard       func(frame pb.Message) // receives each frame of either end
 	version1    *protoregistry.Files   // the consumer speaks version 1, which knows these messages
 }
 
@@ -123,7 +123,7 @@ func join(t *testing.T, m *Mirror, of *node, now model.Time) *wire {
 	return joinWatched(t, m, of, now, nil)
 }
 
-// joinHeard is join with somebody who hears everything from the first frame on.
+// joinHeard is join with an observer that gets every frame from the first.
 func joinHeard(t *testing.T, m *Mirror, of *node, now model.Time, heard func(pb.Message)) *wire {
 	t.Helper()
 	w := &wire{heard: heard, t: t, now: now, consumer: NewConsumer(m, "link", []byte("0123456789abcdef"), testBeat)}
@@ -173,7 +173,7 @@ func (w *wire) settle() {
 			moved = true
 			w.cross(out)
 			if w.crossed != nil {
-				break // who watches wants the ends to take turns
+				break // an observer needs the ends to take turns
 			}
 		}
 	}
@@ -264,8 +264,9 @@ func TestListingThenLive(t *testing.T) {
 	}
 }
 
-// TestHandlesFitIntoFrames: when all samples of many contexts come at once, as after an interrupted listing, all handles are needed at once. In one frame they
-// were more than a frame may have, and the session could never begin.
+// TestHandlesFitIntoFrames covers samples of many contexts arriving at once, as after an interrupted
+// listing, which needs all their handles at once. They must be split: one frame with all of them
+// would exceed the frame limit, and the session could never start.
 func TestHandlesFitIntoFrames(t *testing.T) {
 	needs.Time(t)
 	hq, berlin := newNode("hq"), newNode("berlin")
@@ -347,7 +348,7 @@ func TestCutAndHeal(t *testing.T) {
 	want(t, hq, "/b/a:load", "2 good")
 }
 
-// After a cut nothing is good before all has been applied that the first heartbeat told.
+// After a cut, no value is good until everything announced by the first heartbeat has been applied.
 func TestGoodOnlyAfterCatchUp(t *testing.T) {
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/a")

@@ -15,7 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// A bulk connection that cannot be opened is tried again at growing distances, as the line itself is.
+// A bulk connection that cannot be opened is retried with exponential backoff, like the main
+// connection.
 func TestBulkIsNotDialledAllTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dialled := 0
@@ -35,7 +36,7 @@ func TestBulkIsNotDialledAllTheTime(t *testing.T) {
 	})
 }
 
-// A listing that is too large for its mount is told as that, and not as a connection that broke.
+// A listing that is too large for its mount is reported as such, not as a broken connection.
 func TestListingWithoutRoom(t *testing.T) {
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)

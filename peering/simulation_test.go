@@ -21,9 +21,10 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// The simulation runs a few nodes with their links in one goroutine: every frame is delivered by itself, urgent and bulk frames independently, and
-// between any two of them anything may happen that the state machines must bear. At the end everything heals, and each consumer must have exactly
-// what its provider shows. go test -run TestSimulation -sim.seed N -sim.runs 1 -v repeats one run.
+// The simulation runs a few nodes and their links in one goroutine. Frames are delivered one at a
+// time, urgent and bulk frames independently, and any disturbance may happen between two of them. At
+// the end all faults heal, and each consumer must have exactly what its provider exports. go test
+// -run TestSimulation -sim.seed N -sim.runs 1 -v repeats one run.
 var (
 	simSeed = flag.Uint64("sim.seed", 0, "first seed; 0 takes the fixed ones")
 	simRuns = flag.Int("sim.runs", 12, "how many seeds of each network are run")
@@ -107,7 +108,7 @@ type simKept struct {
 	lost uint64 // least local number that is not in rows; 0 for none
 }
 
-// simKeeper writes batches behind: the newest ones get lost in a restart.
+// simKeeper writes batches in the background, so a restart loses the newest ones.
 type simKeeper struct{ batches []simBatch }
 
 type simBatch struct {
@@ -209,7 +210,7 @@ func (n *simNode) begin(chain model.Chain, first, next uint64) {
 // clock is what the node's clock shows.
 func (n *simNode) clock() model.Time { return n.sim.now + n.off }
 
-// view is the one view of equal content that a node has as long as it lives.
+// view returns the node's single view for an export's content, cached until it restarts.
 func (l *simLink) view() *follow.View {
 	n := l.provider
 	v := follow.NewView(n.tree, l.root, l.selection)
@@ -348,13 +349,13 @@ func (l *simLink) marksNow() *Marks {
 	return l.marks
 }
 
-// want has the consumer ask for other paces.
+// want has the consumer request different update rates.
 func (l *simLink) want(rules []follow.InterestRule) {
 	l.paces = rules
 	l.mirror.Want(rules)
 }
 
-// somePaces are interests, most of them of what is there.
+// somePaces returns random update rates, mostly for existing paths.
 func (s *sim) somePaces() []follow.InterestRule {
 	paces := []follow.Pace{{}, follow.Never, {Interval: time.Second}, {Interval: 20 * time.Second}, {Deadband: 50}, {Interval: 3 * time.Second, Deadband: 50}}
 	patterns := []string{"/**", "/own/**", "/a0/**", "/*/*", "/own/b1", "/berlin/**", "/north/berlin/**"}
@@ -378,7 +379,7 @@ func (l *simLink) cut() {
 	l.mirror.markStale()
 }
 
-// steps that a session can take; each says whether it did something.
+// These are the steps that a session can take. Each reports whether it did something.
 func (l *simLink) step(kind int) bool {
 	if l.c == nil {
 		return false
@@ -504,7 +505,8 @@ func (l *simLink) sources() map[string]model.Time {
 	return found
 }
 
-// caughtUp checks, in the moment in which values become good, that each is as new as what the provider had when it told how far it was.
+// caughtUp checks, at the moment when values become good, that each is at least as new as the
+// provider's was when it announced its position.
 func (l *simLink) caughtUp() {
 	n := l.consumer
 	var contexts []tree.Context
@@ -546,7 +548,7 @@ func (l *simLink) shown(visit func(c *tree.Context, below model.Path, s *model.S
 	}
 }
 
-// drain reads what was published at a node: no variable goes backwards.
+// drain reads a node's published samples, and checks that no variable goes backwards.
 func (n *simNode) drain() {
 	var owners map[tree.Slot]string
 	for run, some := n.reader.Next(); some; run, some = n.reader.Next() {
@@ -762,7 +764,7 @@ func (n *simNode) publish() {
 	n.drain()
 }
 
-// disturb does something that is not a frame.
+// disturb performs a random action other than delivering a frame.
 func (s *sim) disturb() {
 	n := s.nodes[s.rand.IntN(len(s.nodes))]
 	l := s.links[s.rand.IntN(len(s.links))]
@@ -802,7 +804,7 @@ func (s *sim) disturb() {
 	}
 }
 
-// settle heals everything, wants everything live, and lets everything arrive.
+// settle heals all faults, requests everything live, and delivers all frames.
 func (s *sim) settle() {
 	for _, l := range s.links {
 		l.want(nil)

@@ -8,12 +8,13 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// As many overlays as a provider may tell are looked up, not compared with each other: heartbeats of all links wait meanwhile. What is allocated stands for the
-// work, since it is the same on each machine.
+// The maximum number of staleness markers must be looked up, not compared pairwise, because the
+// heartbeats of all links wait meanwhile. Allocations measure the work, since they are the same on
+// every machine.
 func TestManyStalePathsAreQuick(t *testing.T) {
 	_, c := victim(t)
 	frame := func(before uint64) *linkv1.ProviderFrame {
-		overlays := &linkv1.Overlays{Samples: 1 << 40} // what was told before stays in force
+		overlays := &linkv1.Overlays{Samples: 1 << 40} // the earlier markers stay in force
 		for i := range maxStale {
 			overlays.Stale = append(overlays.Stale, &linkv1.Stale{Path: fmt.Sprintf("/d%d", i), Before: before})
 		}
@@ -33,7 +34,8 @@ func TestManyStalePathsAreQuick(t *testing.T) {
 	}
 }
 
-// An overlay whose end was reached ends there also when it is told again, whatever was published since.
+// A staleness marker that has ended keeps that end when it is sent again, whatever was published
+// since.
 func TestStaleToldAgainEndsWhereItDid(t *testing.T) {
 	hq, c := victim(t)
 	tell(t, c, schemaFrame(probeSchema))

@@ -18,7 +18,8 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// Long answers are refused while too many wait, and there is room again when those are sent, or dropped with their connection.
+// Long responses are refused while too many are queued. Capacity returns when those are sent, or
+// dropped with their connection.
 func TestUnsentAnswersAreCounted(t *testing.T) {
 	const fetch = linkv1.LinkService_FetchEvents_FullMethodName
 	u, long := &responseBudget{}, &linkv1.FetchEventsResponse{Words: []string{strings.Repeat("x", maxUnsent/3)}}
@@ -49,7 +50,7 @@ func TestUnsentAnswersAreCounted(t *testing.T) {
 	}
 }
 
-// Answers that are refused keep out none that fits, however they meet.
+// Refused responses never crowd out one that fits, in any interleaving.
 func TestRefusedAnswersTakeNoRoom(t *testing.T) {
 	u := &responseBudget{}
 	var answering sync.WaitGroup
@@ -66,7 +67,8 @@ func TestRefusedAnswersTakeNoRoom(t *testing.T) {
 	answering.Wait()
 }
 
-// When no more events have room, answers of what was done still have some, and after them alerts. Nothing has room without end, and what was done is never said not to be.
+// When the budget for events is used up, responses to executed requests still have some, and alerts
+// after those. Every budget is finite, and an executed request is never reported as not executed.
 func TestWhatMattersMoreHasMoreRoom(t *testing.T) {
 	ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: peerAuthInfo{conn: &peerConn{budget: newRequestBudget(peerBudget)}}})
 	long := &linkv1.FetchEventsResponse{Words: []string{strings.Repeat("x", 1<<20-100)}}

@@ -24,8 +24,8 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// The form of version 1 as it was released lies in testdata/version1: its descriptors, and a session as its program spoke it, with the trees that the
-// consumer had. Neither is ever made anew.
+// testdata/version1 holds protocol version 1 as released: its descriptors, and a recorded session
+// with the consumer's resulting trees. Neither is ever regenerated.
 
 // version1 finds the messages of version 1.
 func version1(t *testing.T) *protoregistry.Files {
@@ -45,7 +45,7 @@ func version1(t *testing.T) *protoregistry.Files {
 	return files
 }
 
-// unknownOf names a field that version 1 does not know in a frame, empty for none.
+// unknownOf returns the name of a field in a frame that version 1 does not know, or "".
 func unknownOf(t *testing.T, files *protoregistry.Files, message string, raw []byte) string {
 	t.Helper()
 	found, err := files.FindDescriptorByName(protoreflect.FullName("banyan.link.v1." + message))
@@ -81,7 +81,7 @@ func unknownIn(m protoreflect.Message) (found string) {
 	return found
 }
 
-// treeText is all that a tree says, as the recording has it.
+// treeText renders a whole tree in the format of the recording.
 func treeText(n *node) string {
 	var lines strings.Builder
 	n.tree.Walk(model.Root, nil, func(c *tree.Context) bool {
@@ -150,7 +150,7 @@ func TestProviderOfVersion1(t *testing.T) {
 	}
 }
 
-// A consumer of version 1 is told nothing that it does not know.
+// A version 1 consumer is sent no field that it does not know.
 func TestConsumerOfVersion1(t *testing.T) {
 	files := version1(t)
 	hq, north, berlin := newNode("hq"), newNode("north"), newNode("berlin")
@@ -206,8 +206,8 @@ func laterSchema(t *testing.T) *model.Schema {
 	return s
 }
 
-// What a later version tells goes through a node of this one as it came: types of values, fields of a context and of its kind. A tier that hides a
-// part of a context does not pass on what it cannot read of it.
+// Data from a later version passes through this one unchanged: value types, and fields of a context
+// and its kind. A tier that hides part of a context does not forward the parts that it cannot decode.
 func TestLaterVersionGoesThrough(t *testing.T) {
 	hq, north, berlin := newNode("hq"), newNode("north"), newNode("berlin")
 	schema := laterSchema(t)

@@ -16,14 +16,14 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// bomber is a provider that tells more than a mount may take, in each session. It is also the stream that tells it.
+// bomber is a provider, and its stream, that exceeds the mount's limit in every session.
 type bomber struct {
 	linkv1.LinkServiceClient
 	linkv1.LinkService_FollowClient
 	told   []*linkv1.ProviderFrame
 	next   int
-	began  []time.Time // its sessions
-	thrown func()      // it has told all
+	began  []time.Time // start times of its sessions
+	thrown func()      // called once it has sent everything
 }
 
 func (b *bomber) Follow(context.Context, ...grpc.CallOption) (grpc.BidiStreamingClient[linkv1.ConsumerFrame, linkv1.ProviderFrame], error) {
@@ -43,7 +43,8 @@ func (b *bomber) RecvMsg(into any) error {
 	return err
 }
 
-// A provider that tells more than there is room for is heard at growing distances, also where it ends the connection itself each time and comes back at once.
+// A provider that exceeds the limit is accepted again with exponential backoff, even if it closes the
+// connection itself and reconnects at once.
 func TestOverflowIsHeardLessOnNewLines(t *testing.T) {
 	for _, version := range []uint32{1, protocolVersion} {
 		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
@@ -77,7 +78,7 @@ func TestOverflowIsHeardLessOnNewLines(t *testing.T) {
 	}
 }
 
-// Who fails seldom is not made to wait for what was long ago.
+// The backoff resets, so rare failures are not penalized for old ones.
 func TestBrakeForgives(t *testing.T) {
 	var b penalty
 	why := model.Errorf(model.KindExhausted, "too much")

@@ -14,7 +14,8 @@ import (
 	"banyan/tree"
 )
 
-// reach says where a text can be reached from a value: in strings and bytes, through whatever points to them, also where a slice was cut short.
+// reach reports where a text is reachable from a value: in strings and bytes, through any pointer,
+// and in the spare capacity of slices.
 type reach struct {
 	needle string
 	seen   map[reached]bool
@@ -152,8 +153,9 @@ func (n *node) fill(path, label, tale string, schema *model.Schema, route ...tre
 	n.tree.Publish(&b)
 }
 
-// TestWithdrawnIsOutOfReach: after an export was narrowed nothing of what it hides now can be reached in the memory of the tiers above: whole contexts
-// with path, label, kind, route and values, and single entries of others; neither while they are linked nor where they were cut meanwhile.
+// TestWithdrawnIsOutOfReach checks that nothing that a narrowed export hides stays reachable in the
+// memory of the tiers above, whether they were connected or not. That covers whole contexts (path,
+// label, kind, route and values) and single entries of others.
 func TestWithdrawnIsOutOfReach(t *testing.T) {
 	needs.Time(t)
 	for _, cut := range []bool{false, true} {
@@ -203,7 +205,7 @@ func TestWithdrawnIsOutOfReach(t *testing.T) {
 	}
 }
 
-// What was told last is withdrawn, and nothing comes any more: the buffers in which it came keep nothing of it.
+// The last data sent is withdrawn and nothing follows it. The receive buffers must not retain it.
 func TestLastBatchIsOutOfReach(t *testing.T) {
 	north, berlin := newNode("north"), newNode("berlin")
 	lower := mirrorOf(north, berlin, "/b")

@@ -55,7 +55,8 @@ func TestRootSurvives(t *testing.T) {
 	}
 }
 
-// TestCreateOnce: of many that make the root of one directory at the same time one succeeds, and its root is the one that stays.
+// TestCreateOnce checks that exactly one of many concurrent creations of a directory's root CA
+// succeeds, and that its root is the one stored.
 func TestCreateOnce(t *testing.T) {
 	dir := t.TempDir()
 	var all sync.WaitGroup
@@ -139,7 +140,8 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
-// TestMembers: a member gets its names from the record, whatever it hands over.
+// TestMembers checks that a member's certificate gets its names from the record, whatever the member
+// submits.
 func TestMembers(t *testing.T) {
 	a := newAuthority(t, "hq")
 	key, _ := newKey()
@@ -163,7 +165,8 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestIdentity: a certificate has the class that this package gave it, and anything else about it makes it none of ours.
+// TestIdentity checks that a certificate has the class that this package gave it, and is rejected if
+// anything else about it differs.
 func TestIdentity(t *testing.T) {
 	a := newAuthority(t, "hq")
 	id := a.ID().String()

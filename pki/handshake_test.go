@@ -18,7 +18,7 @@ import (
 	"banyan/model"
 )
 
-// scene is an acceptor and a dialler that would accept each other, before a fault is put in.
+// scene is an acceptor and a dialler that would accept each other, before a fault is injected.
 type scene struct {
 	t                 *testing.T
 	acceptor          *Authority
@@ -77,7 +77,7 @@ func (s *scene) bare(config *tls.Config) {
 	}
 }
 
-// defect is what is wrong, who finds it, and whether the end that did it is known to the one that finds it.
+// defect describes a fault, which end detects it, and whether that end knows the faulty one.
 type defect struct {
 	name    string
 	put     func(*scene)
@@ -174,7 +174,8 @@ func admission(r Refusal) defect {
 
 var incidentPattern = regexp.MustCompile(`incident ([0-9a-f]{8})`)
 
-// TestRefusals puts every fault before every listener and asserts what both ends say, and what the log of the refusing end says.
+// TestRefusals injects every fault at every listener, and checks the errors at both ends and the log
+// of the refusing end.
 func TestRefusals(t *testing.T) {
 	needs.Time(t)
 	for _, listener := range listeners {
@@ -219,7 +220,8 @@ func (s *scene) meet() (acceptor, dialler end) {
 	return meet(s.t, accepting(s.accept), s.dial)
 }
 
-// checkRefused: a known peer is told the reason, a stranger an incident that the other end's log explains.
+// checkRefused checks that a known peer gets the reason, and an unknown one an incident number that
+// the other end's log explains.
 func checkRefused(t *testing.T, f defect, known bool, err error, log string) {
 	t.Helper()
 	text := fmt.Sprint(err)
@@ -350,7 +352,8 @@ func TestPlaintextAnswer(t *testing.T) {
 	}
 }
 
-// TestUndecided: when we cannot decide, the peer hears that it is our fault, and nothing of what went wrong.
+// TestUndecided checks that when admission cannot be decided, the peer learns that the fault is ours,
+// but no details.
 func TestUndecided(t *testing.T) {
 	s := newScene(t, "link")
 	s.accept.Admit = func(Peer) error { return errors.New("database is locked") }
@@ -360,7 +363,8 @@ func TestUndecided(t *testing.T) {
 	}
 }
 
-// TestNoCertificateForStrangers: who is not whom we dialled does not learn who we are.
+// TestNoCertificateForStrangers checks that a dialler does not reveal its identity to an unexpected
+// peer.
 func TestNoCertificateForStrangers(t *testing.T) {
 	s := newScene(t, "link")
 	s.connect.Node = newAuthority(t, "elsewhere").ID()
@@ -394,7 +398,8 @@ func TestNoTickets(t *testing.T) {
 	}
 }
 
-// TestBeforeProof: before it has proved who it is a connection gets 10 s and 64 KiB, at both ends, and in each stage.
+// TestBeforeProof checks that an unauthenticated connection is limited to 10 s and 64 KiB, at both
+// ends and in each stage.
 func TestBeforeProof(t *testing.T) {
 	s := newScene(t, "link")
 	stages := map[string]func(net.Conn){
@@ -439,7 +444,8 @@ func TestBeforeProof(t *testing.T) {
 	}
 }
 
-// TestFlood: more than 64 KiB before the proof end the connection, however they are sent.
+// TestFlood checks that more than 64 KiB before authentication ends the connection, however they are
+// sent.
 func TestFlood(t *testing.T) {
 	s := newScene(t, "link")
 	huge := *s.connect.Certificate()
@@ -452,8 +458,9 @@ func TestFlood(t *testing.T) {
 	}
 }
 
-// TestStrangersFillNoLog: a flood of refused strangers is a bounded number of lines, which say how many there are not; each still hears a number, and a
-// known peer's refusal is always there.
+// TestStrangersFillNoLog checks that a flood of refused unknown clients logs a bounded number of
+// lines, which count the suppressed ones. Each client still gets an incident number, and a known
+// peer's refusal is always logged.
 func TestStrangersFillNoLog(t *testing.T) {
 	needs.Time(t)
 	s := newScene(t, "link")
@@ -498,7 +505,7 @@ func TestCanceled(t *testing.T) {
 	})
 }
 
-// TestConfig: what would let everybody in, or nobody, does not start.
+// TestConfig checks that a configuration that would admit everybody, or nobody, is refused.
 func TestConfig(t *testing.T) {
 	for name, spoil := range map[string]func(*Config){
 		"no admit": func(c *Config) { c.Admit = nil }, "no pins": func(c *Config) { c.Pins = nil },

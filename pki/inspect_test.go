@@ -11,7 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// TestGlance: who looks sees what Connect would think of the other end, which admits nobody, learns nobody's name, and has nothing to log.
+// TestGlance checks that an inspection gives the verdict that Connect would. The inspected end admits
+// nobody, learns no name, and logs nothing.
 func TestGlance(t *testing.T) {
 	for name, c := range map[string]struct {
 		put     func(*scene)

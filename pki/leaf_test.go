@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// A node whose clock is an hour off is taken by peers whose clock is right, and takes them: also one that was made and renewed while it was.
+// A node whose clock is an hour off and peers with correct clocks accept each other, even if it was
+// created and renewed with the wrong clock.
 func TestClockAnHourOffBreaksNoLink(t *testing.T) {
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		wrong := testNow.Add(off)

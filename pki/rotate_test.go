@@ -14,7 +14,8 @@ import (
 	"banyan/model"
 )
 
-// rotated lets the root of an authority be succeeded, a day apart, and gives all its roots, the first one first.
+// rotated rotates an authority's root CA at one-day intervals, and returns all its roots, oldest
+// first.
 func rotated(t testing.TB, a *Authority, times int) []*x509.Certificate {
 	t.Helper()
 	roots := []*x509.Certificate{a.Root()}
@@ -37,8 +38,8 @@ func older(t testing.TB, name string) *Authority {
 	return a
 }
 
-// A peer that was away while a root was succeeded takes the newest one by the certificate alone, and learns which root it is to be pinned in place of; at
-// both ends, whoever dials.
+// A peer that was offline during a root CA rotation accepts the newest root from the certificate
+// alone, and learns which pinned root it replaces. This holds at both ends, whichever dials.
 func TestSuccessionIsFollowed(t *testing.T) {
 	needs.Time(t)
 	for _, missed := range []int{1, 3, MostSuccessions} {
@@ -63,7 +64,8 @@ func TestSuccessionIsFollowed(t *testing.T) {
 	}
 }
 
-// Who pinned the newer root takes the older one no more, and nobody is led to a root by documents that do not lead there.
+// A peer that has pinned the newer root rejects the older one, and rotation records that do not lead
+// to a root cannot vouch for it.
 func TestSuccessionIsNotForged(t *testing.T) {
 	a := older(t, "hq")
 	old := a.rootState()
@@ -73,7 +75,7 @@ func TestSuccessionIsNotForged(t *testing.T) {
 	thief := impersonate(t, a)
 	thief.state.successions = append([][]byte{}, newest.successions...)
 	foreign, _ := impersonate(t, a).Succeed(thief.Root(), testNow.Add(-time.Hour))
-	stolen, _ := signRotation(old.key, a.ID(), thief.Root(), testNow.Add(-time.Hour)) // by who has the key of the first root
+	stolen, _ := signRotation(old.key, a.ID(), thief.Root(), testNow.Add(-time.Hour)) // signed with the first root's key
 	leafAt := func(at time.Time, by rootState, documents ...[]byte) *tls.Certificate {
 		by.successions = documents
 		signer := &Authority{dir: a.dir, id: a.ID(), state: by}
@@ -120,7 +122,8 @@ func TestSuccessionIsNotForged(t *testing.T) {
 	}
 }
 
-// A node whose root was succeeded can invite and join: what leads from its first root to the newest is its proof. Nobody can claim its ID by another.
+// A node whose root CA was rotated can invite and join, with the chain from its first root to the
+// newest as proof. No other chain can claim its ID.
 func TestJoinAfterSuccession(t *testing.T) {
 	a, b := older(t, "hq"), older(t, "berlin")
 	rotated(t, a, 2)
@@ -148,7 +151,8 @@ func TestJoinAfterSuccession(t *testing.T) {
 	}
 }
 
-// The directory has the new root and keeps the ID; the old key is gone from it, and people reach the API by the CAFile of before until its certificate is due.
+// After a rotation the directory has the new root, the same ID, and no old key. Clients with the old
+// CAFile reach the API until its certificate is renewed.
 func TestRotateKeepsTheNode(t *testing.T) {
 	needs.Time(t)
 	a := older(t, "hq")
@@ -206,7 +210,7 @@ func TestRotateKeepsTheNode(t *testing.T) {
 	}
 }
 
-// A provisional root is not kept until it is confirmed.
+// A provisional root is not stored until it is confirmed.
 func TestProvisionalRoot(t *testing.T) {
 	a := older(t, "hq")
 	later := a.Root().NotAfter.Add(time.Hour)
@@ -230,7 +234,7 @@ func TestProvisionalRoot(t *testing.T) {
 	}
 }
 
-// A RootFile whose successions do not lead to its root is refused.
+// A RootFile whose rotations do not lead to its root is refused.
 func TestDamagedSuccessions(t *testing.T) {
 	a := older(t, "hq")
 	rotated(t, a, 3)

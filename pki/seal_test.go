@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestDigest: it stays the same with the key, and is another one with any other.
+// TestDigest checks that a digest is stable for one key, and differs for any other.
 func TestDigest(t *testing.T) {
 	dir, text := t.TempDir(), []byte("correct horse")
 	first, err := CreateSealer(dir)

@@ -13,7 +13,8 @@ import (
 	"banyan/internal/needs"
 )
 
-// Where nobody is invited, a stranger hears so whatever it shows: nothing of that was verified.
+// If no invitation is open, an unknown client is told so whatever it presents, and none of that is
+// verified.
 func TestUninvitedIsNotVerified(t *testing.T) {
 	s := newScene(t, "join")
 	s.connect.Certificate = show(t, impersonate(t, s.dialler), s.dialsAs, testNow)
@@ -24,8 +25,9 @@ func TestUninvitedIsNotVerified(t *testing.T) {
 	}
 }
 
-// What a stranger can have verified is bounded: one root of those it shows, one signature for each succession, and none of successions that do not begin at a
-// pinned root. Allocations stand for the work here, since they are the same on each machine.
+// An unknown client can cause only bounded verification work: one of its roots, one signature per
+// rotation, and none for rotations that do not start at a pinned root. Allocations measure the work,
+// since they are the same on every machine.
 func TestStrangersWorkIsBounded(t *testing.T) {
 	needs.Time(t)
 	type way struct {
@@ -63,7 +65,7 @@ func TestStrangersWorkIsBounded(t *testing.T) {
 	}
 }
 
-// A root whose signatures are slow to verify is none, neither a first one nor one that succeeds.
+// A root whose signatures are slow to verify is rejected, both as a first root and as a successor.
 func TestSlowRootIsRefused(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P521(), rand.Reader)
 	if err != nil {

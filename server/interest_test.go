@@ -83,8 +83,7 @@ func TestALookReachesTheOwner(t *testing.T) {
 	hq.waits("/mounts/north:wanted", is("never good"))
 	north.waits("/mounts/berlin:wanted", is("never good"))
 
-	// The heartbeat interval of a link follows the setting of one of its two ends, and traffic is
-	// counted.
+	// The end that asks for the longer heartbeat interval decides it, and traffic is counted.
 	hq.set("/links/north", links.SettingBeat, model.Duration(2*shortBeat))
 	hq.waits("/links/north:detection", is("4s good"))
 	north.waits("/links/hq:detection", is("4s good"))

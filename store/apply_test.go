@@ -57,7 +57,7 @@ func TestRefusals(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			before, shown := dumpFile(t, filepath.Join(n.cfg.Dir, "node.db")), dump(n.tree)
-			// Something that would be done goes before what is refused: it must be undone with it.
+			// A valid change precedes the refused one, and must be rolled back with it.
 			good := []Change{PutSchema{schema}, Create{ID: n.NewID(), Path: path("/undone"), Schema: schema.Hash}}
 			if len(test.commit.Changes) > 0 {
 				test.commit.Changes = append(good, test.commit.Changes...)
@@ -95,7 +95,8 @@ func TestRebindKeepsWhatFits(t *testing.T) {
 	}
 }
 
-// TestPathsUsedAgain: contexts that take each other's places in one transaction are shown in the order in which it happened.
+// TestPathsUsedAgain checks that contexts that take each other's paths in one transaction reach the
+// tree in the order of the changes.
 func TestPathsUsedAgain(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	schema := deviceSchema(t)
@@ -218,7 +219,7 @@ func TestSecrets(t *testing.T) {
 	if got, err := n.Secret(t.Context(), a, "password"); err != nil || got.Text() != "hush" {
 		t.Errorf("the secret is %s, %v", got, err)
 	}
-	// A sealed value that was put somewhere else does not open.
+	// An encrypted value that was moved elsewhere cannot be decrypted.
 	b := n.create("/b", deviceSchema(t))
 	if err := n.writer.exec("INSERT INTO settings SELECT c.key, s.name, s.sealed, s.value FROM settings s, contexts c WHERE s.sealed = 1 AND c.path = '/b'"); err != nil {
 		t.Fatal(err)
@@ -255,8 +256,8 @@ func randomChange(n *node, r *rand.Rand, schemas []*model.Schema) Change {
 	}
 }
 
-// TestRandomCommits: whatever is done, a restart shows the tree that was shown before, and an equal database that gets the same
-// commits through their encoded form has the same rows.
+// TestRandomCommits checks that after random commits a restart gives the same tree, and that a second
+// database fed the encoded commits has the same rows.
 func TestRandomCommits(t *testing.T) {
 	r := seedtest.Rand(t)
 	random := func() uint64 { return 4 }

@@ -129,7 +129,7 @@ func tamper(t *testing.T, n *node, statements ...string) *node {
 	return openNode(t, Config{Dir: n.cfg.Dir})
 }
 
-// TestAuditTampering: whatever is changed, taken out, put in or exchanged in the file is found, and the row is named.
+// TestAuditTampering checks that a changed, deleted, inserted or swapped row is detected and named.
 func TestAuditTampering(t *testing.T) {
 	needs.Time(t)
 	forged := `INSERT INTO audit SELECT %s, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash FROM audit WHERE seq = 7`
@@ -178,7 +178,8 @@ func TestAuditTampering(t *testing.T) {
 	}
 }
 
-// TestAuditRemembered: what is consistent in itself is found by whoever remembers a head.
+// TestAuditRemembered checks that tampering that leaves a self-consistent chain is detected with a
+// previously recorded head.
 func TestAuditRemembered(t *testing.T) {
 	n := audited(t, 20)
 	remembered := n.AuditHead()
@@ -197,7 +198,8 @@ func TestAuditRemembered(t *testing.T) {
 	}
 }
 
-// TestAuditTrim: the rest of the chain holds, and says up to where was trimmed, also after a restart.
+// TestAuditTrim checks that the chain stays valid after trimming and records how far it was trimmed,
+// also after a restart.
 func TestAuditTrim(t *testing.T) {
 	n := audited(t, 40)
 	remembered := n.AuditHead()
@@ -223,7 +225,7 @@ func TestAuditTrim(t *testing.T) {
 	}
 }
 
-// TestAuditTextIsOneLine: nothing of a row can forge another one where it is shown.
+// TestAuditTextIsOneLine checks that a row's text cannot forge another row when it is displayed.
 func TestAuditTextIsOneLine(t *testing.T) {
 	for _, text := range []string{"a\nb", "a\x1b[2J", "a\xff", strings.Repeat("x", MaxAuditText+1)} {
 		c := Commit{Class: ClassPeople, Changes: []Change{Audit{Operation: "set", What: text}}}

@@ -32,7 +32,8 @@ func fillNode(b *testing.B, contexts int) string {
 	return n.cfg.Dir
 }
 
-// BenchmarkStart100k is opening a node of 100,000 own contexts and building its tree; the bar for a whole node's cold start is 2 s.
+// BenchmarkStart100k opens a node with 100,000 own contexts and builds its tree. The target for a
+// whole node's cold start is 2 s.
 func BenchmarkStart100k(b *testing.B) {
 	dir := fillNode(b, 100_000)
 	for b.Loop() {
@@ -84,8 +85,9 @@ func BenchmarkMirror100k(b *testing.B) {
 	})
 }
 
-// BenchmarkFirstMount is writing a listing of 100,000 contexts into a new file, as it comes from a provider, and then the values of ten variables of each:
-// processor time of a context, whatever else the machine does.
+// BenchmarkFirstMount writes a provider's listing of 100,000 contexts into a new file, and then the
+// values of ten variables of each. It reports CPU time per context, which does not depend on other
+// load.
 func BenchmarkFirstMount(b *testing.B) {
 	n := openNode(b, Config{Dir: b.TempDir()})
 	schema := deviceSchema(b)
@@ -136,7 +138,7 @@ func BenchmarkFirstMount(b *testing.B) {
 	}
 }
 
-// used is the processor time that this process has used.
+// used returns the CPU time that this process has used.
 func used(b *testing.B) time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {

@@ -202,7 +202,8 @@ func TestLogStaysShort(t *testing.T) {
 	}
 }
 
-// TestLogIsMovedForItsLengthOnly: a log that was long once keeps its file, and is not moved again with every commit for that.
+// TestLogIsMovedForItsLengthOnly checks that a write-ahead log whose file is still large from earlier
+// is not checkpointed on every commit.
 func TestLogIsMovedForItsLengthOnly(t *testing.T) {
 	needs.Time(t)
 	moves := 0

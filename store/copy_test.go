@@ -14,7 +14,8 @@ import (
 	"banyan/model"
 )
 
-// TestCopyUnderLoad: a copy that is made while commits come has all that were confirmed before it began, each whole, and reads as a start reads it.
+// TestCopyUnderLoad checks that a copy made during commits has every commit confirmed before it
+// began, each one complete, and that it can be opened as at startup.
 func TestCopyUnderLoad(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir(), Name: "berlin"})
 	schema := deviceSchema(t)
@@ -71,7 +72,8 @@ func TestCopyUnderLoad(t *testing.T) {
 	}
 }
 
-// TestCopyRefusals: a copy goes nowhere where something is, ends with its context, and says when there is no room.
+// TestCopyRefusals checks that a copy overwrites nothing, stops when its context is cancelled, and
+// reports a full disk.
 func TestCopyRefusals(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := n.create("/a", deviceSchema(t))
@@ -91,7 +93,7 @@ func TestCopyRefusals(t *testing.T) {
 	}
 }
 
-// TestInspectFindsDamage: each page of a copy is damaged in turn, and what is served then is an error.
+// TestInspectFindsDamage damages each page of a copy in turn, and expects an error.
 func TestInspectFindsDamage(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	schema := deviceSchema(t)
@@ -129,7 +131,8 @@ func TestInspectFindsDamage(t *testing.T) {
 	}
 }
 
-// TestRestoredTwice: two nodes from one backup give no revision and no change number twice, and each says that it was restored, the first time only.
+// TestRestoredTwice checks that two nodes restored from one backup never issue the same revision or
+// change number, and that each reports the restore on its first start only.
 func TestRestoredTwice(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := n.create("/a", deviceSchema(t))
@@ -137,7 +140,7 @@ func TestRestoredTwice(t *testing.T) {
 	if err := n.CopyTo(t.Context(), file); err != nil {
 		t.Fatal(err)
 	}
-	n.do(Set{Target: ByID(id), Settings: []Setting{{Name: "points", Value: model.Int64(7)}}}) // after the backup, in the life that goes on
+	n.do(Set{Target: ByID(id), Settings: []Setting{{Name: "points", Value: model.Int64(7)}}}) // after the backup, on the original node
 	content, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -177,14 +180,15 @@ func TestRestoredTwice(t *testing.T) {
 	}
 }
 
-// TestCopyDoesNotHoldUpTheWriter: while a copy is under way the writer does not wait for it, however long the log becomes, and shortens the log after.
+// TestCopyDoesNotHoldUpTheWriter checks that the writer does not wait for a running copy, however
+// long the write-ahead log grows, and truncates the log afterwards.
 func TestCopyDoesNotHoldUpTheWriter(t *testing.T) {
 	needs.Time(t)
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := n.create("/a", deviceSchema(t))
 	schema := mustSchema(t, model.Schema{Kind: "b", Settings: []model.Setting{{Name: "note", Type: model.TypeBytes}}})
 	n.do(PutSchema{schema}, Rebind{Target: ByID(id), Schema: schema.Hash})
-	reader, err := n.reader.Begin() // stands where a copy stands
+	reader, err := n.reader.Begin() // holds a read transaction, as a copy does
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +212,7 @@ func TestCopyDoesNotHoldUpTheWriter(t *testing.T) {
 		write()
 		slowest = max(slowest, time.Since(began))
 	}
-	if slowest > 4*time.Second { // SQLite's own patience with readers is 5 s
+	if slowest > 4*time.Second { // SQLite's own busy timeout is 5 s
 		t.Errorf("a commit beside a copy took %s", slowest)
 	}
 	n.copying.Add(-1)

@@ -28,7 +28,8 @@ func sampleEvents(n, from int, of model.ContextID) []model.Event {
 	return events
 }
 
-// BenchmarkEvents keeps events, fsynced, as many at a time as its name says. Each operation is one event.
+// BenchmarkEvents stores events with fsync, in batches of the size in its name. Each operation is one
+// event.
 func BenchmarkEvents(b *testing.B) {
 	for _, size := range []int{1, 100, 1000, 10000} {
 		b.Run(fmt.Sprintf("of=%d", size), func(b *testing.B) {
@@ -55,7 +56,7 @@ func BenchmarkEvents(b *testing.B) {
 	}
 }
 
-// BenchmarkSearch asks a log of 200,000 events what people ask most.
+// BenchmarkSearch runs the most common queries on a log of 200,000 events.
 func BenchmarkSearch(b *testing.B) {
 	s := openNode(b, Config{Dir: b.TempDir()}).Store
 	l, err := s.OpenEvents(b.Context(), EventLogConfig{})

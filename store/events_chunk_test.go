@@ -7,7 +7,8 @@ import (
 	"banyan/model"
 )
 
-// TestFewRowsAtOnce: where nothing leads to the events that are wanted, no statement goes through more than some thousand others, from either end.
+// TestFewRowsAtOnce checks that without a usable index, no statement scans more than a few thousand
+// rows, from either end.
 func TestFewRowsAtOnce(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	const total = 4 * maxMarkers * markerEvery
@@ -36,7 +37,8 @@ func TestFewRowsAtOnce(t *testing.T) {
 	}
 }
 
-// TestSearchCutShort: what a search had read when its time was over, and no condition was asked about, is not found.
+// TestSearchCutShort checks that a search that times out does not return events that it had read but
+// not yet tested against its condition.
 func TestSearchCutShort(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	l.mustWrite(sampleEvents(900, 0, l.node.NewID())...)

@@ -254,8 +254,9 @@ func TestCountSurvivesCompactionUnderWay(t *testing.T) {
 	}
 }
 
-// TestCopiesOnceOverCompactedSegments: events that a condition chose are known by their rows alone,
-// and so is what goes with a segment when less severe events came later.
+// TestCopiesOnceOverCompactedSegments checks that copies stay free of duplicates after compaction.
+// Only the stored rows record which events a condition selected, and which are dropped with a segment
+// when less severe events arrived later.
 func TestCopiesOnceOverCompactedSegments(t *testing.T) {
 	needs.Time(t)
 	random, probe, site, top := tiers(t, 3000)

@@ -10,13 +10,14 @@ import (
 	"banyan/model"
 )
 
-// fetch brings everything that from offers into to, in pieces of random lengths and in random order, some of them twice, as links do that are cut.
+// fetch copies everything that from offers into to, in pieces of random length and order and with
+// some repeats, as over an unreliable link.
 func fetch(t *testing.T, random *rand.Rand, from, to *eventLog, least model.Severity, most int) {
 	t.Helper()
 	fetchWished(t, random, from, to, Wish{Least: least}, most)
 }
 
-// fulfils says which events the conditions of tests choose, as a provider does.
+// fulfils evaluates the tests' conditions on events, as a provider does.
 func fulfils(where string, e *model.KeptEvent) bool {
 	switch where {
 	case "even":
@@ -53,7 +54,7 @@ func fetchWished(t *testing.T, random *rand.Rand, from, to *eventLog, wish Wish,
 				t.Fatal(err)
 			}
 			if piece == nil {
-				continue // it is not here any more, which the next offers tell
+				continue // it was dropped, as the next offers will say
 			}
 			piece.Events = slices.DeleteFunc(piece.Events, func(e model.KeptEvent) bool { return !fulfils(wish.Where, &e) })
 		}
@@ -69,8 +70,9 @@ func fetchWished(t *testing.T, random *rand.Rand, from, to *eventLog, wish Wish,
 	}
 }
 
-// TestEventsThroughTiers: what three nodes have is at a fourth one exactly once, by two ways between them, over restarts and segments that were dropped, first those of
-// a severity and then all; and received, left out and lost are what was accepted.
+// TestEventsThroughTiers checks that the events of three nodes reach a fourth exactly once over two
+// routes, across restarts and dropped segments, first for one severity and then for all. Received,
+// skipped and lost events must add up to those accepted.
 func TestEventsThroughTiers(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)
@@ -97,7 +99,7 @@ func TestEventsThroughTiers(t *testing.T) {
 		append()
 		least := model.SeverityError
 		if round > 3 {
-			least = model.SeverityDebug // everything, from now on and of before
+			least = model.SeverityDebug // everything, past and future
 		}
 		fetch(t, random, site, left, least, 20_000)
 		if round%2 == 0 {
@@ -185,7 +187,8 @@ func reopenAs(l *eventLog) *eventLog {
 	return openEventsOf(l.node.t, openNode(l.node.t, Config{Dir: l.node.cfg.Dir, Node: id}), l.cfg)
 }
 
-// TestNextNodeHasLess: whoever wants more than the node below has copied gets what there is, and the rest once that node has it.
+// TestNextNodeHasLess checks that a node that wants more than the node below has copied gets what is
+// available, and the rest once that node has it.
 func TestNextNodeHasLess(t *testing.T) {
 	needs.Time(t)
 	random := rand.New(rand.NewPCG(1, 0))
@@ -214,8 +217,9 @@ func TestNextNodeHasLess(t *testing.T) {
 	}
 }
 
-// TestWishesThatChange: two tiers change again and again which events they wish, by severity and by conditions. Each time they have all of them that the tier below has,
-// and none twice, also over restarts.
+// TestWishesThatChange has two tiers repeatedly change their event filters, by severity and by
+// condition. Each time they must have every matching event of the tier below exactly once, across
+// restarts too.
 func TestWishesThatChange(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)

@@ -23,8 +23,8 @@ func (l *eventLog) dropAllButNewest() {
 	}
 }
 
-// TestIsolatedEventsAreDroppedAsOne: of a node that tells something rare among much that nobody asked for, what was dropped is one range, however many events it had, and
-// also where an earlier drop has left many.
+// TestIsolatedEventsAreDroppedAsOne checks that rare selected events among many unselected ones are
+// dropped as a single range, however many there are, and even if an earlier drop left many ranges.
 func TestIsolatedEventsAreDroppedAsOne(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	of := model.EventSource{Origin: model.NodeID{9}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
@@ -66,8 +66,8 @@ func TestIsolatedEventsAreDroppedAsOne(t *testing.T) {
 	}
 }
 
-// TestMoreThatCameLaterStays: the severe events came first, and the others later. When the segment with the severe ones is dropped, a node above gets all others, and hears
-// of each one that is gone.
+// TestMoreThatCameLaterStays copies the severe events first and the others later. After the segment
+// with the severe ones is dropped, a node above gets all the others and learns of each dropped one.
 func TestMoreThatCameLaterStays(t *testing.T) {
 	needs.Time(t)
 	for _, wish := range []Wish{{Least: model.SeverityError}, {Where: "third"}} {
@@ -92,7 +92,8 @@ func TestMoreThatCameLaterStays(t *testing.T) {
 	}
 }
 
-// TestMoreThatCameLaterStaysOverDrops: the same where the severe events came newest first, so that those that stay lie between what was dropped before and what is now.
+// TestMoreThatCameLaterStaysOverDrops does the same with the severe events copied newest first, so
+// that the remaining events lie between an earlier drop and this one.
 func TestMoreThatCameLaterStaysOverDrops(t *testing.T) {
 	random, probe, site, top := tiers(t, 60) // every third is an error or worse
 	for _, least := range []model.Severity{model.SeverityError, model.SeverityDebug} {
@@ -125,7 +126,8 @@ func TestMoreThatCameLaterStaysOverDrops(t *testing.T) {
 	}
 }
 
-// TestDroppedInFewPieces: what was dropped between events that stay is told one by one, and not in ever more pieces.
+// TestDroppedInFewPieces checks that events dropped between remaining ones are reported exactly,
+// without the number of pieces growing without bound.
 func TestDroppedInFewPieces(t *testing.T) {
 	var gone, here numberSet
 	for i := range uint64(3 * maxDropped) {

@@ -13,7 +13,8 @@ import (
 	"banyan/model"
 )
 
-// TestReadersWhileWordsCome: many read the newest segment while each write brings a word that none of them knows. Nobody waits for each other for ever.
+// TestReadersWhileWordsCome checks that there is no deadlock when many readers use the newest segment
+// while each write adds a word that they do not know yet.
 func TestReadersWhileWordsCome(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
@@ -47,7 +48,8 @@ func TestReadersWhileWordsCome(t *testing.T) {
 	}
 }
 
-// TestStartWithADamagedSeverity: an event whose severity the disk has changed is told to who reads it, and does not keep the log from being opened and written to.
+// TestStartWithADamagedSeverity checks that an event with a corrupted severity is reported to
+// readers, and does not prevent opening the log or writing to it.
 func TestStartWithADamagedSeverity(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	l.mustWrite(sampleEvents(20, 0, l.node.NewID())...)
@@ -88,7 +90,8 @@ func tiers(t *testing.T, events int) (random *rand.Rand, probe, site, top *event
 	return rand.New(rand.NewPCG(1, 0)), logs[0], logs[1], logs[2]
 }
 
-// TestDroppedBelowIsNotLost: a node in the middle copies a part of what there is, and lets it go in time. Who has that part has lost nothing.
+// TestDroppedBelowIsNotLost has a middle node copy some events and later drop them by retention. A
+// node that already has those events has lost nothing.
 func TestDroppedBelowIsNotLost(t *testing.T) {
 	needs.Time(t)
 	for _, wish := range []Wish{{Least: model.SeverityError}, {Where: "even"}} {
@@ -117,7 +120,8 @@ func TestDroppedBelowIsNotLost(t *testing.T) {
 	}
 }
 
-// TestManyChoices: however often a wish changes, few choices are kept apart, and in the end everything is there once.
+// TestManyChoices checks that few distinct filters are tracked however often the filter changes, and
+// that every event arrives once in the end.
 func TestManyChoices(t *testing.T) {
 	random, probe, site, _ := tiers(t, 60)
 	for i := range 2 * maxChoices {
@@ -133,7 +137,8 @@ func TestManyChoices(t *testing.T) {
 	}
 }
 
-// TestFewNumbersAreCounted: pieces of one number each leave no more behind than a long one.
+// TestFewNumbersAreCounted checks that many pieces of one event each leave no more state than one
+// long piece.
 func TestFewNumbersAreCounted(t *testing.T) {
 	needs.Time(t)
 	site := openEvents(t, EventLogConfig{})
@@ -152,7 +157,8 @@ func TestFewNumbersAreCounted(t *testing.T) {
 	}
 }
 
-// TestSeverityThatIsNone: a neighbour may ask for any number as a severity.
+// TestSeverityThatIsNone checks that a peer may request any number as a severity, even an undefined
+// one.
 func TestSeverityThatIsNone(t *testing.T) {
 	random, probe, site, _ := tiers(t, 60)
 	fetch(t, random, probe, site, model.SeverityDebug, 20_000)

@@ -8,7 +8,8 @@ import (
 	"banyan/model"
 )
 
-// TestNothingOfEventsIsHeld: a device uses the memory of its events again, that of their texts, too.
+// TestNothingOfEventsIsHeld checks that the log retains no memory of appended events, since a device
+// reuses it, strings included.
 func TestNothingOfEventsIsHeld(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	memory := make([]byte, 4)

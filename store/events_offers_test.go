@@ -7,7 +7,7 @@ import (
 	"banyan/model"
 )
 
-// hearsOfStarts takes in pieces without events, one of each start, of some nodes in turn.
+// hearsOfStarts stores empty pieces, one per epoch, from several nodes in turn.
 func (l *eventLog) hearsOfStarts(t *testing.T, first, count, nodes int) {
 	t.Helper()
 	for ; count > 0; first, count = first+500, count-500 {
@@ -24,7 +24,8 @@ func (l *eventLog) hearsOfStarts(t *testing.T, first, count, nodes int) {
 	}
 }
 
-// TestManyStartsAreOfferedInParts: however often the nodes below were started, each answer has an end, and all of them together have everything once, after a start as well.
+// TestManyStartsAreOfferedInParts checks that each offer is bounded however often the nodes below
+// restarted, and that the offers together list everything once, also after a restart.
 func TestManyStartsAreOfferedInParts(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
@@ -56,7 +57,8 @@ func TestManyStartsAreOfferedInParts(t *testing.T) {
 	}
 }
 
-// TestOldestStartsAreForgotten: a node that names ever new starts fills no memory, and what was forgotten of it does not come again, after a start neither.
+// TestOldestStartsAreForgotten checks that a node that keeps reporting new epochs cannot exhaust
+// memory, and that forgotten epochs are not copied again, even after a restart.
 func TestOldestStartsAreForgotten(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
@@ -77,7 +79,8 @@ func TestOldestStartsAreForgotten(t *testing.T) {
 	}
 }
 
-// TestGapsOfAStartAreBounded: a node that names ever new gaps is not believed for ever, and what it has besides still comes.
+// TestGapsOfAStartAreBounded checks that only a limited number of gaps is accepted from a node, and
+// that its other events still arrive.
 func TestGapsOfAStartAreBounded(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	of := model.EventSource{Origin: model.NodeID{9}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}

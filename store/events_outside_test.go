@@ -8,7 +8,8 @@ import (
 	"banyan/internal/needs"
 )
 
-// outsider begins to read the newest segment as another program does that knows nothing of this one, and goes on with that until the test ends.
+// outsider opens a read transaction on the newest segment, as an unrelated program would, and holds
+// it until the test ends.
 func (l *eventLog) outsider() {
 	l.node.t.Helper()
 	files, err := filepath.Glob(filepath.Join(l.node.cfg.Dir, "events", "*.db"))
@@ -30,8 +31,8 @@ func (l *eventLog) outsider() {
 	}
 }
 
-// TestOthersMayReadSegments: another program reads tables for as long as it likes. Segments end, the log is opened again and the oldest are dropped meanwhile, and
-// everything else is there.
+// TestOthersMayReadSegments checks that another program's long read prevents neither sealing
+// segments, reopening the log nor dropping the oldest segments, and that no other event is lost.
 func TestOthersMayReadSegments(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 1 << 20})

@@ -32,7 +32,8 @@ func readWhole(t *testing.T, l *eventLog, q EventQuery, read func(EventQuery) (*
 	return pages
 }
 
-// TestPageIsFullOfBytes: a page ends where it has enough bytes, however many events those are, and the next one goes on there.
+// TestPageIsFullOfBytes checks that a page ends at its byte limit, whatever the number of events, and
+// that the next page continues there.
 func TestPageIsFullOfBytes(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	of := l.node.NewID()
@@ -48,7 +49,8 @@ func TestPageIsFullOfBytes(t *testing.T) {
 	}
 }
 
-// TestReadingGoesOnWhereItsTimeWasOver: whoever is given little time again and again for a condition that takes long gets every event once in the end.
+// TestReadingGoesOnWhereItsTimeWasOver checks that repeated short reads with a slow condition
+// eventually return every event once.
 func TestReadingGoesOnWhereItsTimeWasOver(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	of := l.node.NewID()

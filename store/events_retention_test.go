@@ -11,8 +11,9 @@ import (
 	"banyan/model"
 )
 
-// TestWhatOutlivesSegmentsDropsNone: what each segment begins with may be longer than one is to be. Events stay as long as there is room, and no segment follows one to
-// which nothing was added.
+// TestWhatOutlivesSegmentsDropsNone covers state carried into each new segment that exceeds the
+// segment size by itself. Events must stay while there is space, and no new segment may follow one
+// without new events.
 func TestWhatOutlivesSegmentsDropsNone(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	keep := Retention{Bytes: minEventBytes}
@@ -38,7 +39,8 @@ func TestWhatOutlivesSegmentsDropsNone(t *testing.T) {
 	}
 }
 
-// TestRetentionMakesRoom: on a full disk, where neither the log can be moved into the file nor a segment begun, what is old enough is dropped all the same.
+// TestRetentionMakesRoom checks that expired segments are dropped on a full disk, where neither a
+// checkpoint nor a new segment is possible.
 func TestRetentionMakesRoom(t *testing.T) {
 	for _, step := range []string{"events checkpoint", "events make"} {
 		l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
@@ -65,7 +67,8 @@ func TestRetentionMakesRoom(t *testing.T) {
 	}
 }
 
-// TestLengthsOfOldSegments: the log knows how much it takes without asking for files that do not change any more, and it is what they take.
+// TestLengthsOfOldSegments checks that the log knows its correct size without checking the files of
+// sealed segments again.
 func TestLengthsOfOldSegments(t *testing.T) {
 	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
 	check := func(when string) {

@@ -12,7 +12,8 @@ import (
 	"banyan/model"
 )
 
-// TestRunsArePacked: packed runs are those that were put, from whichever key they are asked for, and take little room where each event is a run of its own.
+// TestRunsArePacked checks that packed runs read back correctly from any key, and stay small even if
+// each event is its own run.
 func TestRunsArePacked(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)

@@ -9,7 +9,8 @@ import (
 	"banyan/model"
 )
 
-// TestSourcesAfterADrop: what was severe came first and went with its file; everything else of the same numbers is still there, and is counted here.
+// TestSourcesAfterADrop drops the segment with the severe events, which were copied first. The other
+// events in the same range must remain and be counted.
 func TestSourcesAfterADrop(t *testing.T) {
 	random, probe, site, _ := tiers(t, 600)
 	fetch(t, random, probe, site, model.SeverityError, 20_000)
@@ -35,7 +36,7 @@ func TestSourcesAfterADrop(t *testing.T) {
 	}
 }
 
-// TestCountInPieces: who writes can do so while many events are counted.
+// TestCountInPieces checks that writers can proceed during a long count.
 func TestCountInPieces(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	const total = 2*countedAtOnce + 10
@@ -44,7 +45,7 @@ func TestCountInPieces(t *testing.T) {
 	sum, most := uint64(0), uint64(0)
 	err := l.Scan(t.Context(), EventScan{Alike: true, Numbers: allNumbers}, func(_ *model.KeptEvent, count uint64) {
 		sum, most = sum+count, max(most, count)
-		for began := time.Now(); !of.mu.TryLock(); runtime.Gosched() { // the part that another processor counts ends by itself
+		for began := time.Now(); !of.mu.TryLock(); runtime.Gosched() { // the part that another CPU counts ends by itself
 			if time.Since(began) > 10*time.Second {
 				t.Error("nobody else can have the segment")
 				return
@@ -59,7 +60,8 @@ func TestCountInPieces(t *testing.T) {
 
 func allNumbers(model.EventSource) uint64 { return AllNumbers }
 
-// TestCountAroundDamage: where nothing is summed up, one event that is damaged is not counted, and all others are, in its segment and behind it.
+// TestCountAroundDamage checks that a count without summaries skips one damaged event, and includes
+// all others in that segment and later ones.
 func TestCountAroundDamage(t *testing.T) {
 	l := openEvents(t, EventLogConfig{SegmentBytes: 1})
 	for range 2 {

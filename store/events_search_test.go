@@ -16,8 +16,8 @@ import (
 	"banyan/model"
 )
 
-// scattered is a log with events of its own and of other nodes: some came at once, some hours later, the newest first, and some of a node whose clock is ahead. It returns
-// what there is, as it was written.
+// scattered builds a log with local and remote events: some on time, some hours late and newest
+// first, and some from a node whose clock is ahead. It returns all events as written.
 func scattered(t testing.TB, random *rand.Rand, l *eventLog, total int) (all []model.KeptEvent) {
 	t.Helper()
 	var numbers [4]uint64
@@ -123,7 +123,8 @@ func TestSearchInOrderOfCommit(t *testing.T) {
 	}
 }
 
-// TestSearchForLongEvents: a page has no more of them than fit into memory well, and says that there are others until the last one is told.
+// TestSearchForLongEvents checks that a page of long events stays within its memory limit, and
+// reports that more follow until the last one.
 func TestSearchForLongEvents(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
@@ -158,7 +159,8 @@ func places(events []model.KeptEvent) (list []model.EventPlace) {
 	return list
 }
 
-// TestScanCountsEachOnce compares counts of what is gone through with all events, for numbers of some sources only, by single events and together.
+// TestScanCountsEachOnce compares the counts of a scan with all events, for ranges of only some
+// sources, both per event and in aggregate.
 func TestScanCountsEachOnce(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)
@@ -198,7 +200,8 @@ func TestScanCountsEachOnce(t *testing.T) {
 	}
 }
 
-// TestSearchNamesDamage: who searches hears that a file is damaged, as who reads does, and need not try again.
+// TestSearchNamesDamage checks that a search reports a damaged file as a read does, with an error
+// that is not worth retrying.
 func TestSearchNamesDamage(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	l.mustWrite(sampleEvents(3000, 0, l.node.NewID())...)

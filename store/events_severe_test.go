@@ -7,7 +7,8 @@ import (
 	"banyan/model"
 )
 
-// TestSevereEventsAmongOthers: whoever follows the log from a severity up gets each such event, also over a start, and the file is not asked where none has come.
+// TestSevereEventsAmongOthers checks that a reader with a minimum severity gets each matching event,
+// also across a restart, and that the file is not queried when none has arrived.
 func TestSevereEventsAmongOthers(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	over, cancel := context.WithCancel(t.Context())

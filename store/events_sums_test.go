@@ -11,7 +11,8 @@ import (
 	"banyan/model"
 )
 
-// TestSumsAreAsCounted: what was summed up behind the events says the same of each question as the events themselves, whatever counts of each source.
+// TestSumsAreAsCounted checks that a segment's summaries give the same count as its events for every
+// query, whichever ranges of each source are included.
 func TestSumsAreAsCounted(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)

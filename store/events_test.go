@@ -87,7 +87,7 @@ func (l *eventLog) all(q EventQuery) []model.KeptEvent {
 
 const arrival = model.Time(1_760_000_000_123_456_000)
 
-// oneOfEach are events that have everything that an event can have, between them.
+// oneOfEach returns events that together use every feature of an event.
 func oneOfEach(of model.ContextID) []model.Event {
 	table := &model.Table{Columns: []model.Column{{Name: "a", Type: model.TypeInt64}}, Rows: [][]model.Value{{model.Int64(7)}}}
 	address, _ := model.ParseAddress("/devices/x:y")
@@ -109,7 +109,8 @@ func oneOfEach(of model.ContextID) []model.Event {
 
 var compareValues = cmp.Comparer(func(a, b model.Value) bool { return a.Equal(b) })
 
-// TestEventsComeBack: whatever an event has comes back as it was, from the file that is written to, from one that is sealed, and after a restart.
+// TestEventsComeBack checks that every part of an event reads back unchanged: from the active
+// segment, from a sealed one, and after a restart.
 func TestEventsComeBack(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	given := oneOfEach(l.node.NewID())
@@ -147,7 +148,9 @@ func TestEventsComeBack(t *testing.T) {
 	check("after a restart")
 }
 
-// TestEventNumbersNeverComeTwice: over segments and restarts numbers go on without a gap, each epoch tells where it begins, and keys rise though the clock goes back.
+// TestEventNumbersNeverComeTwice checks that sequence numbers continue without gaps across segments
+// and restarts, that each epoch records where it begins, and that keys increase even if the clock
+// goes back.
 func TestEventNumbersNeverComeTwice(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 1})
@@ -187,7 +190,7 @@ func TestEventNumbersNeverComeTwice(t *testing.T) {
 	}
 }
 
-// TestEventsOfASeverity: those that are severe are found by their index, and are the same that a look at all finds.
+// TestEventsOfASeverity checks that the severity index finds the same events as a full scan.
 func TestEventsOfASeverity(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	of := l.node.NewID()
@@ -213,7 +216,8 @@ func TestEventsOfASeverity(t *testing.T) {
 	}
 }
 
-// TestEventLogIsBounded: what is dropped are whole segments from the oldest on, by age and by size; how many events went is told by severity, also after a restart.
+// TestEventLogIsBounded checks that whole segments are dropped oldest first, by age and by size, and
+// that dropped events are counted by severity, also after a restart.
 func TestEventLogIsBounded(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 128 << 10})
@@ -269,7 +273,8 @@ func TestEventLogIsBounded(t *testing.T) {
 	check("after a restart")
 }
 
-// TestMarksAreKeptWithEvents: a mark is there when its events are, over restarts and segments, and not where they were refused.
+// TestMarksAreKeptWithEvents checks that a mark is stored exactly when its events are, across
+// restarts and segments.
 func TestMarksAreKeptWithEvents(t *testing.T) {
 	refuse := false
 	l := openEvents(t, EventLogConfig{SegmentBytes: 1, Fault: func(step string) error {
@@ -293,7 +298,7 @@ func TestMarksAreKeptWithEvents(t *testing.T) {
 		if string(l.Mark(of)) != "one" || string(l.Mark(other)) != "other" || l.Mark(l.node.NewID()) != nil {
 			t.Errorf("marks %q and %q", l.Mark(of), l.Mark(other))
 		}
-		l.mustWrite(sampleEvents(1, 2, of)...) // words that were taken back are written again
+		l.mustWrite(sampleEvents(1, 2, of)...) // words that were rolled back are written again
 		if err := l.Tend(t.Context(), arrival, Retention{}); err != nil {
 			t.Fatal(err)
 		}
@@ -304,7 +309,8 @@ func TestMarksAreKeptWithEvents(t *testing.T) {
 	}
 }
 
-// TestEventStepsCanFail: a crash at each step of writing, beginning, sealing and dropping leaves every event that was confirmed, once, and a log that goes on.
+// TestEventStepsCanFail crashes at each step of writing, starting, sealing and dropping a segment.
+// Every confirmed event must be there once, and the log must stay usable.
 func TestEventStepsCanFail(t *testing.T) {
 	needs.Time(t)
 	steps := []string{"events write", "events commit", "events checkpoint", "events make", "events begin", "events seal", "events drop"}
@@ -337,7 +343,7 @@ func TestEventStepsCanFail(t *testing.T) {
 						break
 					}
 				}
-				// Nothing is closed in order: the files as they lie are those that a crash leaves.
+				// Nothing is closed cleanly, so the files are as a crash leaves them.
 				dir := t.TempDir()
 				if err := os.CopyFS(dir, os.DirFS(l.node.cfg.Dir)); err != nil {
 					t.Fatal(err)
@@ -363,7 +369,8 @@ func TestEventStepsCanFail(t *testing.T) {
 	}
 }
 
-// TestBackupThatIsGivenUp: who downloads the events may go while a segment is ended, and the log goes on.
+// TestBackupThatIsGivenUp checks that the log continues if a download is cancelled while a segment is
+// being sealed.
 func TestBackupThatIsGivenUp(t *testing.T) {
 	for _, step := range []string{"events begin", "events seal"} {
 		t.Run(step, func(t *testing.T) {
@@ -392,7 +399,8 @@ func TestBackupThatIsGivenUp(t *testing.T) {
 	}
 }
 
-// TestSegmentIsEndedOnce: also one that cannot be opened for reading just then.
+// TestSegmentIsEndedOnce checks that a segment is sealed once, even if it cannot be opened for
+// reading at that moment.
 func TestSegmentIsEndedOnce(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
 	l.mustWrite(sampleEvents(10, 0, l.node.NewID())...)
@@ -417,7 +425,8 @@ func TestSegmentIsEndedOnce(t *testing.T) {
 	}
 }
 
-// TestFlippedBitsAreNoEvents: of a file in which a bit is wrong nothing is told that was not written.
+// TestFlippedBitsAreNoEvents checks that a file with a flipped bit never yields an event that was not
+// written.
 func TestFlippedBitsAreNoEvents(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
@@ -464,7 +473,8 @@ func TestFlippedBitsAreNoEvents(t *testing.T) {
 	}
 }
 
-// TestReadersMissNothing: who reads on from where a page says that it came to gets each event once, while others are written.
+// TestReadersMissNothing checks that a reader that continues from each page's cursor gets every event
+// once during concurrent writes.
 func TestReadersMissNothing(t *testing.T) {
 	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})

@@ -29,7 +29,8 @@ func texts(random *rand.Rand) string {
 	return strings.Join(text, " ")
 }
 
-// TestWordsAreFound: the index and going through all find the same, wherever the index is: nowhere, behind, at the end, rebuilt, in earlier segments.
+// TestWordsAreFound checks that the full-text index and a full scan agree, whether the index is
+// absent, behind, current, rebuilt, or in earlier segments.
 func TestWordsAreFound(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)

@@ -37,7 +37,8 @@ func fillSegments(t *testing.T, from, to *eventLog) {
 	}
 }
 
-// TestStartWithADamagedSegment: whatever is wrong with an old segment, the node starts, tells everything that stands in others, and says to the nodes above what is lost.
+// TestStartWithADamagedSegment checks that with any damage to an old segment the node starts, serves
+// the events of all other segments, and reports the loss to the nodes above.
 func TestStartWithADamagedSegment(t *testing.T) {
 	needs.Time(t)
 	for _, c := range []struct {
@@ -89,8 +90,8 @@ func TestStartWithADamagedSegment(t *testing.T) {
 	}
 }
 
-// TestCopyingOverDamage: what a condition left out is fetched later, and a page of what it had chosen cannot be read any more. Writing goes on, what is lost comes again, and
-// nothing else does.
+// TestCopyingOverDamage fetches events that a condition had skipped, while a page of those that it
+// had selected is unreadable. Writing must continue, and only the lost events may be copied again.
 func TestCopyingOverDamage(t *testing.T) {
 	random, probe, site, _ := tiers(t, 3000)
 	fetchWished(t, random, probe, site, Wish{Where: "even"}, 100_000)
@@ -130,7 +131,8 @@ func TestCopyingOverDamage(t *testing.T) {
 	}
 }
 
-// TestDamagedEventsAreOfferedAsLost: who copies gets everything around events that are not as they were written, and counts those, whoever numbered them.
+// TestDamagedEventsAreOfferedAsLost checks that a copying node gets everything around damaged events
+// and counts those as lost, whichever node they came from.
 func TestDamagedEventsAreOfferedAsLost(t *testing.T) {
 	random, probe, site, top := tiers(t, 300)
 	fetch(t, random, probe, site, model.SeverityDebug, 1<<20)

@@ -18,7 +18,7 @@ import (
 	"github.com/mattn/go-sqlite3"
 )
 
-// smallDisk is a file system of its own with so much room.
+// smallDisk returns a separate file system of the given size.
 type smallDisk struct {
 	t   *testing.T
 	dir string
@@ -35,7 +35,7 @@ func newSmallDisk(t *testing.T, options string) *smallDisk {
 	return d
 }
 
-// fill takes all room but so many pages.
+// fill uses up all space except the given number of pages.
 func (d *smallDisk) fill(leave int64) {
 	d.t.Helper()
 	file, err := os.OpenFile(filepath.Join(d.dir, "filler"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
@@ -83,8 +83,9 @@ func (n *node) attempt(changes ...Change) error {
 
 func points(n int64) []Setting { return []Setting{{Name: "points", Value: model.Int64(n)}} }
 
-// TestFullIndexLeavesNoTrace: the log's index grows after a transaction was written to the log. Where there is no room for it the commit is refused, and
-// it is not in the log either, for a start after a crash in that moment to find.
+// TestFullIndexLeavesNoTrace covers the write-ahead log's index, which grows after a transaction is
+// written to the log. If there is no space for that, the commit is refused and must not remain in the
+// log, where crash recovery would find it.
 func TestFullIndexLeavesNoTrace(t *testing.T) {
 	needs.Time(t)
 	hit := false
@@ -140,7 +141,8 @@ func TestFullIndexLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// TestBrokenIndexIsNoFullDisk: an index of the log that cannot grow since the disk is broken ends the node, as every other write that fails.
+// TestBrokenIndexIsNoFullDisk checks that an I/O error while growing the write-ahead log's index
+// stops the node, like any other failed write.
 func TestBrokenIndexIsNoFullDisk(t *testing.T) {
 	for reason, full := range map[syscall.Errno]bool{syscall.ENOSPC: true, syscall.EDQUOT: true, syscall.EIO: false, 0: false} {
 		err := sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize, SystemErrno: reason}
@@ -162,7 +164,8 @@ func settingOf(t *testing.T, n *node, id model.ContextID, name string) int64 {
 	return found
 }
 
-// TestLogOnAFullDisk: where the log cannot be moved into the file since that would grow, nothing fails, and it is moved later.
+// TestLogOnAFullDisk checks that a checkpoint that lacks the space to grow the database fails
+// nothing, and is done later.
 func TestLogOnAFullDisk(t *testing.T) {
 	d := newSmallDisk(t, "size=48m")
 	n := openNode(t, Config{Dir: filepath.Join(d.dir, "node")})
@@ -196,7 +199,8 @@ func TestLogOnAFullDisk(t *testing.T) {
 	}
 }
 
-// TestStartWithoutRoom is refused and harms nothing: no cache is taken for damaged, and with room everything is there. The same without inodes.
+// TestStartWithoutRoom checks that a start on a full disk is refused without harm: no cache is
+// treated as damaged, and all data is there once there is space. The same holds when inodes run out.
 func TestStartWithoutRoom(t *testing.T) {
 	for _, what := range []string{"blocks", "inodes"} {
 		t.Run(what, func(t *testing.T) {
@@ -251,7 +255,8 @@ func (d *smallDisk) takeInodes() (free func()) {
 	}
 }
 
-// TestMirrorWaitsForRoom: what a provider told while the disk was full is written when there is room, the latest of each.
+// TestMirrorWaitsForRoom checks that changes received while the disk was full are written once there
+// is space, the latest for each context.
 func TestMirrorWaitsForRoom(t *testing.T) {
 	d := newSmallDisk(t, "size=8m")
 	m := newMirroredIn(t, filepath.Join(d.dir, "node"))
@@ -323,7 +328,8 @@ func TestValuesWaitForRoom(t *testing.T) {
 	}
 }
 
-// TestCloseOnAFullDisk succeeds: what is not in the file is in its log.
+// TestCloseOnAFullDisk checks that closing succeeds on a full disk, with unmerged data left in the
+// write-ahead log.
 func TestCloseOnAFullDisk(t *testing.T) {
 	d := newSmallDisk(t, "size=8m")
 	m := newMirroredIn(t, filepath.Join(d.dir, "node"))
@@ -346,7 +352,8 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	}
 }
 
-// TestIsFull: an fsync that fails is never that, also for want of room.
+// TestIsFull checks that a failed fsync never counts as a full disk, even if it failed for lack of
+// space.
 func TestIsFull(t *testing.T) {
 	for text, err := range map[string]error{
 		"":     errors.New("input/output error"),

@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// FuzzIDs: IDs that come out of files are written as they were read.
+// FuzzIDs checks that IDs read from files round-trip.
 func FuzzIDs(f *testing.F) {
 	f.Add(make([]byte, 56))
 	f.Add([]byte(strings.Repeat("0f", 16)))
@@ -23,7 +23,7 @@ func FuzzIDs(f *testing.F) {
 	})
 }
 
-// FuzzParseWords: a text has all words that are read out of it, however it is written.
+// FuzzParseWords checks that any text matches all the words that are parsed from it.
 func FuzzParseWords(f *testing.F) {
 	for _, seed := range []string{"link down", "GigabitEthernet0/1 *", "Stra*", `"link  down"* 10.0.0.1 "a`, "ÜBERLAUF\u0301 圧力*", "\xff\xfe", "* -- *", "İ ẞ ﬁ", strings.Repeat("a ", 40)} {
 		f.Add(seed)

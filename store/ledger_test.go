@@ -12,7 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestLedger writes a request through its fates: its row stays whose it was, its content is sealed, and gone from the row once it has ended.
+// TestLedger takes a durable request through its states. Its row keeps its author, and its content is
+// encrypted and then erased when the request ends.
 func TestLedger(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := RequestID{1}
@@ -68,7 +69,8 @@ func TestLedger(t *testing.T) {
 	}
 }
 
-// TestLedgerSurplus: what is old goes, then the oldest of a link that has too many, then the oldest of all, and never one that has not ended.
+// TestLedgerSurplus checks the eviction order: expired requests, then the oldest of a link that has
+// too many, then the oldest overall. An unfinished request is never evicted.
 func TestLedgerSurplus(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	for i, row := range []Ledger{

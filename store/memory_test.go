@@ -16,7 +16,8 @@ import (
 
 var resident = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
 
-// TestMemoryOfMirrorsIsGivenBack: what SQLite took for files that many threads had open, and that are closed, is resident no more.
+// TestMemoryOfMirrorsIsGivenBack checks that SQLite's memory for files that many threads had open is
+// released to the OS once they are closed.
 func TestMemoryOfMirrorsIsGivenBack(t *testing.T) {
 	taken := func() int {
 		status, err := os.ReadFile("/proc/self/status")
@@ -56,7 +57,8 @@ func TestMemoryOfMirrorsIsGivenBack(t *testing.T) {
 	}
 }
 
-// TestMemoryOfALongLifeIsBounded: however much is written to the node's file, no more of it is held in memory than there is room for.
+// TestMemoryOfALongLifeIsBounded checks that the page cache stays within its limit however much is
+// written to the node's database.
 func TestMemoryOfALongLifeIsBounded(t *testing.T) {
 	needs.Time(t)
 	n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()
@@ -79,7 +81,8 @@ func TestMemoryOfALongLifeIsBounded(t *testing.T) {
 	}
 }
 
-// TestMemoryOfAQuietLifeStays: a node that writes a little all the time holds what it wrote of late, and does not fill its cache in the course of hours.
+// TestMemoryOfAQuietLifeStays checks that a node that writes a little all the time caches only recent
+// pages, instead of filling its cache over hours.
 func TestMemoryOfAQuietLifeStays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()

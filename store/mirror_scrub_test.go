@@ -28,8 +28,9 @@ func (m *mirrored) bytesOf() []byte {
 	return all
 }
 
-// TestWhatIsWithdrawnIsGoneFromTheBytes: path, label, setting, last value, schema and route, from the file, its log and its free pages, in time; of
-// what is only changed the old form goes as well, and what is still mirrored comes back.
+// TestWhatIsWithdrawnIsGoneFromTheBytes checks that a withdrawn path, label, setting, last value,
+// schema or route is erased in time from the file, its write-ahead log and its free pages. Old
+// versions of changed rows are erased too, and data that is still mirrored stays readable.
 func TestWhatIsWithdrawnIsGoneFromTheBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMirrored(t)
@@ -101,8 +102,9 @@ func TestWhatIsWithdrawnIsGoneFromTheBytes(t *testing.T) {
 	})
 }
 
-// TestWhatIsWithdrawnGoesAfterARestart: also where the node ends after it has written a withdrawal and before it has looked for what that leaves, and nothing
-// is written any more since the other node is away.
+// TestWhatIsWithdrawnGoesAfterARestart checks that withdrawn data is erased even if the node stops
+// between writing the withdrawal and scrubbing, and the provider then stays offline so that nothing
+// more is written.
 func TestWhatIsWithdrawnGoesAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMirrored(t)
@@ -139,8 +141,9 @@ func TestWhatIsWithdrawnGoesAfterARestart(t *testing.T) {
 	})
 }
 
-// TestWhatIsWrittenOverIsGoneFromTheBytes: a file that has only grown is not looked through, and one row that is written over ends that; and so does
-// beginning anew, since last values of what was there may come after it.
+// TestWhatIsWrittenOverIsGoneFromTheBytes checks that a file that has only grown is not scrubbed.
+// Overwriting one row makes a scrub necessary, and so does a reset, since last values of the old
+// contexts may be written after it.
 func TestWhatIsWrittenOverIsGoneFromTheBytes(t *testing.T) {
 	for name, change := range map[string]func(m *mirrored, row MirrorRow, values []sampleRow){
 		"another schema": func(m *mirrored, row MirrorRow, _ []sampleRow) {

@@ -64,7 +64,8 @@ func fewFiles(t *testing.T, more int) (release func()) {
 	}
 }
 
-// TestStartThatFails sets nothing aside, wherever it is stopped or has no file left to open: the next one has all that was there.
+// TestStartThatFails checks that a start that is cancelled at any point, or runs out of file
+// descriptors, sets no file aside. The next start must find all data.
 func TestStartThatFails(t *testing.T) {
 	needs.Time(t)
 	starts := map[string]func(t *testing.T, cfg Config, at int) (*Store, error){
@@ -80,7 +81,7 @@ func TestStartThatFails(t *testing.T) {
 			m.receive("/a", 1, 1, remoteState(1))
 			m.mirror.flush()
 			kept := m.tree.ChangeHead()
-			m.receive("/b", 2, 1, remoteState(2)) // is told further and not written
+			m.receive("/b", 2, 1, remoteState(2)) // forwarded, but not written
 			told, before := m.tree.ChangeHead(), m.ChangeChain()
 			m.create("/own", m.schema) // is written, and has a greater number
 			if err := m.Close(); err != nil {

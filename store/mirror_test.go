@@ -139,7 +139,8 @@ func TestMirrorStateCoversItsRows(t *testing.T) {
 	}
 }
 
-// TestLostMirroredChanges: what was told further and not written shows in the chain, so that whoever heard of it compares, and nobody else.
+// TestLostMirroredChanges checks that changes that were forwarded but not written show in the epoch
+// chain, so that exactly the consumers that received them do a full comparison.
 func TestLostMirroredChanges(t *testing.T) {
 	m := newMirrored(t)
 	m.receive("/a", 1, 1, remoteState(1))
@@ -258,7 +259,8 @@ func TestMirrorOfNoMountIsDropped(t *testing.T) {
 	}
 }
 
-// TestForgottenWhileItIsWritten: what is to be forgotten while some of it is being written does not come back, however that ends.
+// TestForgottenWhileItIsWritten checks that data forgotten during a write does not come back, however
+// that write ends.
 func TestForgottenWhileItIsWritten(t *testing.T) {
 	for name, end := range map[string]func(*Mirror, *mirrorBatch){
 		"the disk is full": (*Mirror).requeue,
@@ -348,7 +350,8 @@ func TestMirrorIsWrittenBehind(t *testing.T) {
 	}
 }
 
-// TestMirrorRests: the file of a mirror to which nothing happens is closed, and is used as before when something does; what closes the store says that all is in it.
+// TestMirrorRests checks that an idle mirror's file is closed and reopened on demand, and that
+// closing the store marks the file as complete.
 func TestMirrorRests(t *testing.T) {
 	m := newMirrored(t)
 	m.receive("/a", 1, 0, remoteState(1))
@@ -389,7 +392,7 @@ func TestMirrorRests(t *testing.T) {
 	}
 }
 
-// TestFloodOfRemovals: beside a disk that hangs, what comes and goes does not fill the memory.
+// TestFloodOfRemovals checks that churn does not exhaust memory while the disk hangs.
 func TestFloodOfRemovals(t *testing.T) {
 	m := newMirrored(t)
 	m.receive("/a", 1, 1, remoteState(1))

@@ -251,7 +251,7 @@ func TestOpenChecksDurability(t *testing.T) {
 	if _, err := n.reader.Exec("DELETE FROM epochs"); err == nil {
 		t.Error("a reader could write")
 	}
-	// A file that runs with less is refused.
+	// A database opened with weaker settings is refused.
 	db := cache.open(filepath.Join(t.TempDir(), "x.db"), 1, false)
 	defer db.Close()
 	conn, err := db.Conn(t.Context())
@@ -293,7 +293,7 @@ func TestOpenRefusals(t *testing.T) {
 	kindIs(t, err, model.KindUnsupported)
 }
 
-// A database whose bytes are wrong is told as that, with what to do, and left as it is.
+// A corrupt database is reported as such with a hint, and left untouched.
 func TestDamagedDatabase(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	n.create("/a", deviceSchema(t))
@@ -305,7 +305,7 @@ func TestDamagedDatabase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range content[100:4096] { // the header says that it is a database; its first page is none
+	for i := range content[100:4096] { // the header stays valid, but the first page does not
 		content[100+i] = 0xa5
 	}
 	if err := os.WriteFile(file, content, 0o600); err != nil {
@@ -327,7 +327,7 @@ func TestEpochs(t *testing.T) {
 	id := n.create("/a", schema)
 	first := n.do(Set{Target: ByID(id), Settings: []Setting{{Name: "points", Value: model.Int64(1)}}})
 	before := n.tree.ChangeHead()
-	lost := n.NewID() // drawn, never committed
+	lost := n.NewID() // generated, never committed
 	again := n.reopen()
 	if err := again.RevisionChain().Validate(); err != nil || len(again.RevisionChain()) != 2 {
 		t.Errorf("the chain is %v (%v), want two epochs", again.RevisionChain(), err)
@@ -347,7 +347,8 @@ func TestEpochs(t *testing.T) {
 	}
 }
 
-// TestCopiedDirectory: two lives that began with the same bytes give no position twice, and their chains show where they part.
+// TestCopiedDirectory checks that two epochs started from the same bytes never issue the same
+// position, and that their chains show where they diverge.
 func TestCopiedDirectory(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	schema := deviceSchema(t)

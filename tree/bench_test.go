@@ -49,7 +49,7 @@ func peakResident(b *testing.B) float64 {
 	return 0
 }
 
-// BenchmarkMillionContexts builds the tree, publishes every variable once and says what it takes.
+// BenchmarkMillionContexts builds the tree, publishes every variable once and reports the cost.
 func BenchmarkMillionContexts(b *testing.B) {
 	for b.Loop() {
 		tr, contexts := build(1_000_000)
@@ -69,7 +69,7 @@ func BenchmarkMillionContexts(b *testing.B) {
 	b.ReportMetric(peakResident(b)/(1<<30), "GiB-peak-resident")
 }
 
-// BenchmarkPublish publishes scalars of 100,000 slots in batches of 512 with one reader at their heels.
+// BenchmarkPublish publishes scalars to 100,000 slots in batches of 512, with one reader keeping up.
 func BenchmarkPublish(b *testing.B) {
 	tr, contexts := build(10_000)
 	reader := tr.NewReader()

@@ -17,7 +17,8 @@ func wideKind(name string, variables int, of model.Type) *model.Schema {
 	return s
 }
 
-// TestLongTextsDoNotFillTheRing: the ring keeps 65,536 samples whatever there is in them, which of texts of 1 MiB would be 64 GiB.
+// TestLongTextsDoNotFillTheRing checks that the ring's memory is bounded. It holds 65,536 samples,
+// which would be 64 GiB if each were a text of 1 MiB.
 func TestLongTextsDoNotFillTheRing(t *testing.T) {
 	tr := New(Config{})
 	puts := []Put{{ID: model.ContextID{Number: 1}, Path: model.MustPath("/a"), Schema: wideKind("text", 2, model.TypeString)}}
@@ -34,7 +35,7 @@ func TestLongTextsDoNotFillTheRing(t *testing.T) {
 	}
 	held := 0
 	for _, c := range tr.ring.chunks {
-		for _, v := range c.boxed.Load()[:c.filled.Load()] { // what is there, not what the ring says
+		for _, v := range c.boxed.Load()[:c.filled.Load()] { // measure the contents instead of trusting the ring's count
 			if size := footprint(v); size > 8 {
 				held += size
 			}
@@ -51,7 +52,8 @@ func TestLongTextsDoNotFillTheRing(t *testing.T) {
 	}
 }
 
-// TestSlotsOfEverOtherLengthsAreUsedAgain: each kind of another number of variables would leave the slots of the one before for ever.
+// TestSlotsOfEverOtherLengthsAreUsedAgain checks that freed slots are reused for kinds with a
+// different number of variables. Otherwise each new size would leak the slots of the previous one.
 func TestSlotsOfEverOtherLengthsAreUsedAgain(t *testing.T) {
 	needs.Time(t)
 	tr := New(Config{RingFor: 1})
@@ -82,7 +84,8 @@ func TestSlotsOfEverOtherLengthsAreUsedAgain(t *testing.T) {
 	}
 }
 
-// TestNamesOfNobodyAreForgotten: who comes and goes under ever other IDs leaves none.
+// TestNamesOfNobodyAreForgotten checks that nodes that come and go under ever new IDs leave no names
+// behind.
 func TestNamesOfNobodyAreForgotten(t *testing.T) {
 	tr := New(Config{})
 	path, s := model.MustPath("/a"), wideKind("k", 1, model.TypeFloat64)

@@ -6,8 +6,8 @@ import (
 	"banyan/model"
 )
 
-// TestStaleSinceIgnoresALateArrival of a sample from before its owner's restart, as when a provider
-// resends it after this node's restart.
+// TestStaleSinceIgnoresALateArrival covers a late sample from before its owner's restart, as when a
+// provider resends it after this node's restart.
 func TestStaleSinceIgnoresALateArrival(t *testing.T) {
 	const restarted, lost = 100, 200
 	for quality, want := range map[model.Quality]model.Time{model.QualityGood: lost, model.QualityStale: restarted} {

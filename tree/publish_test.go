@@ -9,7 +9,7 @@ import (
 	"banyan/model"
 )
 
-// published is one sample as it is to be found again.
+// published is a sample as the test expects to read it back.
 type published struct {
 	slot    Slot
 	bits    uint64
@@ -18,8 +18,9 @@ type published struct {
 	quality uint16
 }
 
-// Batches of all forms (slots in a row or not, across pages and chunks, beyond the last slot, of other types in between, watched, with and without the
-// columns that may be left out) are found again as they were published, each sample in the ring and the latest of each slot.
+// Batches of every form are read back as published: each sample from the ring, and the latest of each
+// slot. The forms include consecutive and scattered slots, page and chunk boundaries, slots beyond
+// the last, mixed types, watched slots, and omitted optional columns.
 func TestPublishInAnyForm(t *testing.T) {
 	r := seedtest.Rand(t)
 	now := time.Unix(1000, 0)
@@ -49,7 +50,7 @@ func TestPublishInAnyForm(t *testing.T) {
 		owners, qualities := r.IntN(3), r.IntN(3)
 		for len(b.Slots) < 1+r.IntN(6000) {
 			slot := Slot(r.IntN(int(end) + 20))
-			for range 1 + r.IntN(1+r.IntN(3000)) { // a row, which may go beyond the last slot
+			for range 1 + r.IntN(1+r.IntN(3000)) { // consecutive slots, which may run past the last one
 				p := published{slot, r.Uint64(), model.Time(r.IntN(1000)), model.TimeOf(now), 0}
 				b.Slots, b.Bits, b.Source = append(b.Slots, slot), append(b.Bits, p.bits), append(b.Source, p.source)
 				if told := model.Time(r.IntN(3)); owners > 0 && len(b.Owner) == len(b.Slots)-1 && (owners == 1 || len(b.Slots) < 50) {
@@ -63,7 +64,7 @@ func TestPublishInAnyForm(t *testing.T) {
 				}
 				if slot < end {
 					if slot%100 == 40 {
-						p.quality |= flagNone // a string that is none
+						p.quality |= flagNone // a string without a value
 					}
 					want = append(want, p)
 					latest[slot] = p
@@ -100,7 +101,8 @@ func TestPublishInAnyForm(t *testing.T) {
 	}
 }
 
-// A chunk of the ring is used again when it has left it, but not while a reader has a run of it, however far the ring has gone on meanwhile.
+// A chunk is reused after it leaves the ring, but never while a reader holds a run of it, however far
+// the ring has advanced.
 func TestChunksAreUsedAgainWhenNobodyReadsThem(t *testing.T) {
 	tr := New(Config{RingFor: time.Nanosecond})
 	tr.Apply([]Put{put(1, "/d", schemaOf("p", slices.Repeat([]model.Type{model.TypeFloat64}, 64)...))}, nil)

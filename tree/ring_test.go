@@ -7,7 +7,8 @@ import (
 	"banyan/model"
 )
 
-// What a publisher has in the ring is counted right also in chunks that are used again: else its bound would soon hold nothing.
+// A publisher's share of the ring is counted correctly in reused chunks too. Otherwise its limit
+// would soon be meaningless.
 func TestShareInUsedChunks(t *testing.T) {
 	var r ring
 	var neighbour, other Share

@@ -153,7 +153,8 @@ func TestReadEveryType(t *testing.T) {
 	}
 }
 
-// TestFreshnessLeavesOutWhatIsNotThere: what a device does not have makes no context bad, what it fails at does.
+// TestFreshnessLeavesOutWhatIsNotThere checks that a variable that a device lacks does not make its
+// context bad, while one that fails does.
 func TestFreshnessLeavesOutWhatIsNotThere(t *testing.T) {
 	tr := New(Config{})
 	tr.Apply([]Put{put(1, "/d", schemaOf("three", model.TypeFloat64, model.TypeFloat64, model.TypeFloat64))}, nil)
@@ -172,8 +173,9 @@ func TestFreshnessLeavesOutWhatIsNotThere(t *testing.T) {
 	}
 }
 
-// TestFreshnessLeavesOutWhatIsNotSet: a web page without a text that is looked for is as good as one with it; a value that was read and is not
-// any more counts, and so does what cannot be used.
+// TestFreshnessLeavesOutWhatIsNotSet checks that an unconfigured variable, such as the text match of
+// a web check without a text, does not affect freshness. A value that can no longer be read, or is
+// unusable, does.
 func TestFreshnessLeavesOutWhatIsNotSet(t *testing.T) {
 	tr := New(Config{})
 	tr.Apply([]Put{put(1, "/d", schemaOf("two", model.TypeFloat64, model.TypeFloat64))}, nil)
@@ -238,7 +240,7 @@ func TestLappedReaderGetsEachChangedSlotOnce(t *testing.T) {
 	c, _ := tr.Lookup(model.MustPath("/d"))
 	var b Batch
 	b.Add(c.Slots.First+2, good(1, 1))
-	tr.Publish(&b) // before the reader: must not be told
+	tr.Publish(&b) // before the reader exists: must not be delivered
 	reader := tr.NewReader()
 	defer reader.Close()
 	b.Reset()
@@ -261,8 +263,9 @@ func TestLappedReaderGetsEachChangedSlotOnce(t *testing.T) {
 	}
 }
 
-// TestWalkIsMadeInParts: a reader that has fallen out of the ring is told of every slot what it was last, once, in parts that are bounded. What is published
-// meanwhile comes after it; nothing goes backwards; what is before a stop comes before what is after it.
+// TestWalkIsMadeInParts checks that a lapped reader gets the latest value of every slot once, in
+// bounded parts. Samples published meanwhile follow it, no value goes backwards, and everything
+// before a stop position comes before everything after it.
 func TestWalkIsMadeInParts(t *testing.T) {
 	tr := New(Config{RingFor: time.Nanosecond})
 	s := schemaOf("p", model.TypeFloat64, model.TypeFloat64, model.TypeFloat64, model.TypeFloat64)
@@ -295,7 +298,7 @@ func TestWalkIsMadeInParts(t *testing.T) {
 		}
 		if parts == 3 && !unread {
 			unread = true
-			reader.Unread(&run) // as who has to stop before it
+			reader.Unread(&run) // like a reader that must stop before this run
 			continue
 		}
 		for i, slot := range run.Slots {
@@ -357,7 +360,7 @@ func TestWatcher(t *testing.T) {
 	}
 }
 
-// What comes to stand in a removed context's slots must reach no one who watched or followed the old one.
+// Samples in the reused slots of a removed context must not reach its former watchers or subscribers.
 func TestSlotsAreNotHandedOn(t *testing.T) {
 	tr := New(Config{RingFor: time.Nanosecond})
 	s := schemaOf("p", model.TypeFloat64)

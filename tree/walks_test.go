@@ -6,7 +6,8 @@ import (
 	"banyan/model"
 )
 
-// TestWatchedWalks: a visit that calls the tree is found without a change that comes between; others may call it meanwhile.
+// TestWatchedWalks checks that a visitor that calls back into the tree is detected even without a
+// concurrent change. Other goroutines may call the tree meanwhile.
 func TestWatchedWalks(t *testing.T) {
 	WatchWalks.Store(true)
 	defer WatchWalks.Store(false)

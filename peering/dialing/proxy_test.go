@@ -67,7 +67,7 @@ func hello(t testing.TB, conn net.Conn) {
 	}
 }
 
-// answering is a proxy that says one thing, whoever asks.
+// answering is a proxy that gives every client the same response.
 func answering(t testing.TB, text string) string {
 	return listen(t, func(conn net.Conn) {
 		if _, err := http.ReadRequest(bufio.NewReader(conn)); err != nil {
@@ -154,7 +154,8 @@ func TestThroughAProxy(t *testing.T) {
 	}
 }
 
-// TestProxiesThatFail: each says what is wrong and what to do, in bounded time and memory, and no password stands in it.
+// TestProxiesThatFail checks that each failure is reported with a cause and a hint, in bounded time
+// and memory, and without the password.
 func TestProxiesThatFail(t *testing.T) {
 	silent := listen(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
 	slow := listen(t, func(conn net.Conn) {
@@ -252,7 +253,8 @@ func TestCheckProxy(t *testing.T) {
 	}
 }
 
-// TestEnvironmentIsNoSecret: what stands in the environment and cannot be used is named, and not repeated.
+// TestEnvironmentIsNoSecret checks that an unusable environment variable is named in the error, but
+// its value is not.
 func TestEnvironmentIsNoSecret(t *testing.T) {
 	for _, environment := range []func(*http.Request) (*url.URL, error){
 		func(*http.Request) (*url.URL, error) { return url.Parse("socks5://u:geheim@127.0.0.1:1") },
@@ -284,7 +286,7 @@ func TestZonesUseNoProxy(t *testing.T) {
 	}
 }
 
-// FuzzAnswer: whatever a proxy says, a connection is through or is not, and nothing else happens.
+// FuzzAnswer checks that any proxy response gives either a connection or an error.
 func FuzzAnswer(f *testing.F) {
 	for _, seed := range []string{
 		"HTTP/1.1 200 OK\r\n\r\n", "HTTP/1.0 200 Connection established\r\nX: y\r\n\r\n", "HTTP/1.1 407 A\r\nProxy-Authenticate: Basic\r\n\r\n",
@@ -310,7 +312,8 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-// FuzzProxy: a proxy that is taken has an address to dial, and errors repeat nothing of the URL.
+// FuzzProxy checks that an accepted proxy URL has an address to dial, and that errors do not quote
+// the URL.
 func FuzzProxy(f *testing.F) {
 	for _, seed := range []string{"http://proxy:3128", "https://[::1]", "http://user:word@proxy", "socks5://x", "http://a b", "http://%zz", "http://proxy:99999/"} {
 		f.Add(seed, true)

@@ -26,7 +26,7 @@ type world struct {
 	tried []string // address@time
 }
 
-// nature is how a world is.
+// nature describes how a world's addresses and names behave.
 type nature struct {
 	answers map[string]time.Duration // after how long somebody answers
 	refuses map[string]time.Duration // after how long it is refused; all other addresses are silent
@@ -219,13 +219,13 @@ func TestEachAddressOfANameIsOfferedOnce(t *testing.T) {
 	})
 }
 
-// TestLosersAreClosed: of connections that come after the first one none stays open.
+// TestLosersAreClosed checks that connections completed after the winning one are closed.
 func TestLosersAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var open []net.Conn
 		d := New(Config{Environment: nothing, Connect: func(context.Context, netip.AddrPort) (net.Conn, error) {
-			time.Sleep(time.Second) // it does not listen to anybody
+			time.Sleep(time.Second) // it ignores cancellation
 			here, there := net.Pipe()
 			mu.Lock()
 			defer mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"banyan/tree"
 )
 
-// copied is a context as a node is to have it.
+// copied is a context as a node should have it.
 type copied struct {
 	fact    fact
 	entries map[string]bool
@@ -36,8 +36,8 @@ func expected(h *holding) map[string]*copied {
 	return list
 }
 
-// check compares what every node has with what it is entitled to, after everything has come to rest. Where links are down, what came over them is
-// stale, and may be what it was.
+// check compares what every node has with what it is entitled to, once all traffic has settled. Data
+// behind a link that is down must be stale, and may be outdated.
 func (w *world) check() {
 	entitled := w.net.entitled()
 	w.lingering = nil
@@ -116,7 +116,7 @@ func (w *world) things() map[uint64]*thing {
 	return things
 }
 
-// checkStale holds what came over a link that is down: nothing of it is good.
+// checkStale checks that no value behind a link that is down is good.
 func (w *world) checkStale(n *node, c *tree.Context) {
 	for _, v := range c.Schema.Variables {
 		if r, _ := n.tree.Read(model.Address{Path: c.Path, Name: v.Name}); r.Sample.Quality.Level == model.Good && !r.Sample.Value.IsNone() {
@@ -203,8 +203,8 @@ type known struct {
 	fact fact
 }
 
-// lingers says that a node has a value, as one that is not good, which its owner does not confirm any more since it was restarted: whoever is granted
-// the variable may be told it still.
+// lingers records that a node holds a non-good value that its owner has not confirmed since a
+// restart. It may still be sent to any consumer that is granted the variable.
 func (w *world) lingers(n *node, want *copied, e *entry, has model.Value) {
 	f := want.fact
 	f.entry, f.secret = e.name, e.secret
@@ -220,8 +220,8 @@ func (w *world) lingers(n *node, want *copied, e *entry, has model.Value) {
 	w.lingering = append(w.lingering, known{n.index, f})
 }
 
-// same reports whether a value at the end of a route can be what its owner has. A reference may have become one to the outside on each hop, and must
-// where the grant shows nothing at its path.
+// same reports whether a value at the end of a route is consistent with its owner's. Any hop may turn
+// a reference into an outside reference, and must if the grant shows nothing at its path.
 func (w *world) same(links string, owners, has model.Value) bool {
 	switch owners.Type() {
 	case model.TypeRef:
@@ -252,7 +252,7 @@ func (w *world) same(links string, owners, has model.Value) bool {
 	}
 }
 
-// checkKept compares what is kept of a mirror with what hangs in the tree.
+// checkKept compares a mirror's stored state with what is mounted in the tree.
 func (l *link) checkKept() {
 	count := 0
 	l.consumer.tree.Walk(l.mount(), nil, func(c *tree.Context) bool {

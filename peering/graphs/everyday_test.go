@@ -2,5 +2,5 @@
 
 package graphs
 
-// everyday is how many walks are taken where nobody says.
+// everyday is the default number of walks.
 const everyday = 2_000

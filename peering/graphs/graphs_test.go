@@ -23,7 +23,7 @@ var (
 // Each node of a graph has what it is entitled to, no link carries anything else, and everything comes to rest.
 func TestGraphs(t *testing.T) {
 	needs.Time(t)
-	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a walk leaves little behind and makes much
+	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a walk allocates much and retains little
 	began := time.Now()
 	for seed := *firstSeed; seed < *firstSeed+uint64(*walks); seed++ {
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { walk(t, seed) }) && !*onward {

@@ -9,7 +9,7 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// inspect holds a frame of the provider against what may go over the link in this moment.
+// inspect checks a provider's frame against what the link may carry at this moment.
 func (l *link) inspect(raw []byte) {
 	for _, token := range tokensIn(raw) {
 		if !l.mayCarry(token) {
@@ -79,7 +79,7 @@ func (l *link) mayCarry(token string) bool {
 	case '9':
 		return n.mayTell(l.edge, "kind "+token) || n.mayTell(l.edge, "entry "+token)
 	case '8':
-		_, had := n.may[l.edge.consumer].ever[token] // it may be told what goes
+		_, had := n.may[l.edge.consumer].ever[token] // it may be sent the removal
 		return had || token == l.provider.hop.Name || token == l.consumer.hop.Name || n.everShown(l.edge, token)
 	default:
 		return n.mayTell(l.edge, token)
@@ -133,7 +133,8 @@ func (l *link) inspectDelta(raw []byte, delta *linkv1.Delta) {
 	}
 }
 
-// inspectValue holds references against the grant: what one names must be shown, or would be if it were there.
+// inspectValue checks references against the grant: the target must be visible, or would be if it
+// existed.
 func (l *link) inspectValue(raw []byte, v model.Value) {
 	switch v.Type() {
 	case model.TypeRef:
@@ -160,7 +161,7 @@ func (l *link) inspectPath(raw []byte, path string) {
 	}
 }
 
-// inspectStale holds a path that is stale against the grant: something below it must be shown.
+// inspectStale checks a stale path against the grant: something below it must be visible.
 func (l *link) inspectStale(raw []byte, path string) {
 	at := under(l.edge.grant.root, path)
 	for f := range l.world.net.may[l.edge.provider].all {
@@ -171,7 +172,7 @@ func (l *link) inspectStale(raw []byte, path string) {
 	l.leaks(raw, "that %s is stale", path)
 }
 
-// inspectUp holds a frame of the consumer against what its provider can know: a consumer tells only what it was told.
+// inspectUp checks that a consumer's frame contains only what its provider has sent it.
 func (l *link) inspectUp(raw []byte) {
 	for _, token := range tokensIn(raw) {
 		known := l.world.net.may[l.edge.provider].ever[token]

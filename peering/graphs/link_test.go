@@ -28,9 +28,9 @@ type link struct {
 	kept               *kept
 	mirror             *peering.Mirror
 	down               bool   // no session can begin
-	withdrawn          *grant // what is not granted any more, and what the consumer learns when it comes
+	withdrawn          *grant // a withdrawn grant, which the consumer learns of when it connects
 
-	wants []follow.InterestRule // paces that the consumer asks for; all is live where there are none
+	wants []follow.InterestRule // update rates that the consumer requests; without any, everything is live
 
 	p            *peering.Provider
 	c            *peering.Consumer
@@ -42,7 +42,7 @@ type link struct {
 	deaf         bool   // its bulk connection never comes
 
 	marks  *peering.Marks
-	marked model.Epoch // in which they are
+	marked model.Epoch // the epoch of the marks
 }
 
 func (l *link) String() string {
@@ -74,7 +74,7 @@ func (l *link) newMirror(rows []peering.Row, at peering.Place) {
 	l.mirror.Want(l.wants)
 }
 
-// end ends the mirror: what hangs there goes.
+// end ends the mirror and removes its contexts.
 func (l *link) end() {
 	l.cut()
 	l.mirror.Purge()
@@ -102,7 +102,7 @@ func (l *link) join() {
 	l.deaf = l.world.rand.IntN(4) == 0
 }
 
-// want lets the consumer ask for other paces.
+// want has the consumer request different update rates.
 func (l *link) want(rules []follow.InterestRule) {
 	l.wants = rules
 	l.mirror.Want(rules)

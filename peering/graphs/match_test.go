@@ -2,8 +2,9 @@ package graphs
 
 import "strings"
 
-// selects is a pattern by its definition: each segment takes one of the path, a star any one, two stars any number. It is slow, and shares no code with
-// what it is compared with.
+// selects is a reference implementation of pattern matching: a literal matches its own segment, one
+// star any segment, and two stars any number of them. It is slow, and shares no code with the real
+// matcher.
 func selects(pattern, path string) bool { return selectsAll(split(pattern), split(path)) }
 
 func selectsAll(pattern, path []string) bool {

@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// The model says who is entitled to what. It knows nodes, what each owns, links with what is exported over them, and nothing of how anything is told:
-// no views, change numbers, sessions or frames.
+// The model defines which node is entitled to what. It knows nodes, what each owns, and links with
+// their exports. It knows nothing of the protocol: no views, change numbers, sessions or frames.
 
 // mostHops is how many nodes may lie between a context's owner and whoever mounts it.
 const mostHops = 16
 
-// people are what an export keeps back where it does not include people.
+// people lists what an export withholds unless it includes users.
 var people = struct{ patterns, kinds []string }{[]string{"/users/**", "/roles/**"}, []string{"user", "role", "token", "foreign-user"}}
 
-// fact is something that a node knows of, where in its tree, and how it came there. With an empty entry it is the context itself.
+// fact is an item that a node knows, with its path there and the route by which it came. With an
+// empty entry it is the context itself.
 type fact struct {
 	path  string
 	id    uint64 // of the context
@@ -64,7 +65,7 @@ func (g *grant) showsEntry(kind, entry string, secret bool) bool {
 	return (g.secrets || !secret) && !slices.Contains(g.hide, hidden{"", entry}) && !slices.Contains(g.hide, hidden{kind, entry})
 }
 
-// edge is a link: what provider grants to consumer, and where that hangs.
+// edge is a link: what the provider grants to the consumer, and where that is mounted.
 type edge struct {
 	index              int
 	provider, consumer int
@@ -72,7 +73,8 @@ type edge struct {
 	grant              *grant // nil where there is no link any more
 }
 
-// pass is a fact of the provider's as the consumer has it, and false where it does not reach it.
+// pass translates a provider's fact to the consumer's tree. It returns false if the fact does not
+// cross the link.
 func (e *edge) pass(f *fact) (fact, bool) {
 	if e.grant == nil || !e.grant.shows(f) || len(f.route)+1 > mostHops {
 		return fact{}, false
@@ -154,7 +156,7 @@ func keysOf(f *fact) []string {
 	}
 }
 
-// spread takes a fact that a node may know now, and follows it to wherever it may go.
+// spread records that a node may know a fact, and propagates it over every link that may carry it.
 func (n *network) spread(to []holding, node int, f fact) {
 	if !to[node].add(f) {
 		return
@@ -175,7 +177,8 @@ func (n *network) own(f fact) {
 	n.spread(n.may, f.owner, f)
 }
 
-// disown says that a fact is not true any more. Whoever had it may have it until everything was told.
+// disown records that a fact is no longer true. Nodes that had it may keep it until all changes have
+// propagated.
 func (n *network) disown(f fact) { delete(n.owned[f.owner], f) }
 
 // edit gives a link another grant: what its provider may know now may go over it.
@@ -199,7 +202,7 @@ func (n *network) entitled() []holding {
 	return to
 }
 
-// forget says that everything was told: no node has anything beyond what it is entitled to.
+// forget records that all changes have propagated, so no node has more than it is entitled to.
 func (n *network) forget(entitled []holding) {
 	for i := range n.may {
 		n.may[i].all, n.may[i].by = make(map[fact]bool), make(index)

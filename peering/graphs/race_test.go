@@ -2,5 +2,6 @@
 
 package graphs
 
-// everyday is how many walks are taken where nobody says: few, since the detector makes each ten times as long and there is one goroutine.
+// everyday is the default number of walks. It is small because the race detector makes each ten times
+// slower, and there is only one goroutine.
 const everyday = 40

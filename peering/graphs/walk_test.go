@@ -15,7 +15,7 @@ const firstNumber = 1_000_000
 
 func numberToken(n int64) string { return fmt.Sprint("number ", n) }
 
-// walk makes a graph from a seed and does at random what can be done to it.
+// walk builds a graph from a seed and applies random operations to it.
 func walk(t testing.TB, seed uint64) *world {
 	w := &world{t: t, rand: rand.New(rand.NewPCG(seed, 11)), now: model.TimeOf(time.Unix(1_000_000, 0))}
 	w.build()
@@ -140,7 +140,7 @@ func (w *world) run(steps int) {
 	}
 }
 
-// disturb does something that is not a frame.
+// disturb performs a random action other than delivering a frame.
 func (w *world) disturb() {
 	n := w.nodes[w.rand.IntN(len(w.nodes))]
 	l := w.links[w.rand.IntN(len(w.links))]
@@ -223,7 +223,7 @@ func (w *world) withdraw(l *link) {
 	}
 }
 
-// move ends a mirror, or hangs it elsewhere.
+// move ends a mirror, or mounts it elsewhere.
 func (w *world) move(l *link) {
 	if l.edge.grant == nil {
 		return
@@ -248,7 +248,7 @@ func (w *world) heal() {
 	}
 }
 
-// paces are what a consumer may ask for.
+// paces returns update rates that a consumer may request.
 func (w *world) paces() (rules []follow.InterestRule) {
 	paces := []follow.Pace{{}, follow.Never, {Interval: time.Second}, {Interval: 20 * time.Second, Deadband: 50}}
 	patterns := []string{"/**", "/own/**", "/m/**", "/*/*", "/**/a/**"}
@@ -296,8 +296,8 @@ func (w *world) settle() {
 	}
 }
 
-// bound is how many frames may be told from now on, if nobody changes anything: a few for each link, and a few for each context where it may be. Walks
-// need up to a third of it.
+// bound returns how many more frames may be sent if nothing changes: a few per link, and a few per
+// context for each node that may have it. Walks need up to a third of that.
 func (w *world) bound() int {
 	contexts := 0
 	for i := range w.net.may {

@@ -75,7 +75,7 @@ func (w *world) count() uint64 {
 	return w.counter
 }
 
-// token is a word that is nowhere else.
+// token returns a unique word.
 func (w *world) token() string { return fmt.Sprintf("tk%06d", w.count()) }
 
 // nodeKey is a node's name.
@@ -109,10 +109,11 @@ func (n *node) begin(first uint64) {
 	n.views = make(map[uint64]*follow.View)
 }
 
-// few is how many removals a node remembers: with few of them, who was away has to compare.
+// few returns how many removals a node remembers. A small number forces a returning consumer to
+// compare.
 func (w *world) few() int { return 2 + w.rand.IntN(2)*40 }
 
-// viewOf is the one view of equal content that a node has as long as it lives.
+// viewOf returns the node's single view for an export's content, cached until it restarts.
 func (n *node) viewOf(g *grant) *follow.View {
 	e := access.Export{Name: "export", Kinds: g.kinds, ExceptKinds: g.exceptKinds, Secrets: g.secrets, People: g.people, Right: model.RightView}
 	for _, p := range g.patterns {
@@ -239,7 +240,7 @@ func (n *node) restart() {
 	}
 }
 
-// load makes the mirror anew from what was kept of it.
+// load rebuilds the mirror from its stored state.
 func (l *link) load() {
 	var rows []peering.Row
 	for _, r := range l.kept.rows {

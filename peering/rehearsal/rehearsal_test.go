@@ -115,7 +115,7 @@ func rehearse(t *testing.T, l *Line, what, schedule string, lasts time.Duration)
 	return func() { cancel(); <-done }
 }
 
-// arrival sends text one way and says when it has all come.
+// arrival sends text in one direction, and returns when all of it arrived.
 func arrival(t *testing.T, from io.Writer, to io.Reader, text string) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -129,7 +129,8 @@ func arrival(t *testing.T, from io.Writer, to io.Reader, text string) time.Durat
 
 func clip(b []byte) []byte { return b[:min(len(b), 40)] }
 
-// TestEffects: each way, what is done to the bytes, and that it is over when it is over.
+// TestEffects checks each fault's effect on the bytes in each direction, and that the effect stops
+// when the fault ends.
 func TestEffects(t *testing.T) {
 	for what, c := range map[string]struct {
 		bytes   int
@@ -181,7 +182,8 @@ func TestEffects(t *testing.T) {
 	}
 }
 
-// TestNothingIsLostOrOvertakes: whatever is done to a line, a stream stays that stream, also while effects come and go, from begin to end.
+// TestNothingIsLostOrOvertakes checks that a stream's bytes arrive complete and in order, even while
+// faults start and stop.
 func TestNothingIsLostOrOvertakes(t *testing.T) {
 	seed := seedtest.Seed(t)
 	for round := range 20 {
@@ -222,7 +224,7 @@ func TestNothingIsLostOrOvertakes(t *testing.T) {
 	}
 }
 
-// TestCut: standing connections break at both ends, none comes about, and there are some again afterwards.
+// TestCut checks that a cut breaks open connections at both ends and prevents new ones until it ends.
 func TestCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLine()
@@ -261,7 +263,8 @@ func TestCut(t *testing.T) {
 	})
 }
 
-// TestDialling: behind silence nobody answers, and behind a delay later.
+// TestDialling checks that a dial gets no answer during injected silence, and a late one during a
+// delay.
 func TestDialling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLine()
@@ -288,7 +291,8 @@ func TestDialling(t *testing.T) {
 	})
 }
 
-// TestCloseIsSilentToo: behind a block the other end does not learn that a connection was closed, and what was sent comes first.
+// TestCloseIsSilentToo checks that the peer does not see a close while traffic is blocked, and that
+// data sent earlier arrives first.
 func TestCloseIsSilentToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLine()
@@ -313,7 +317,7 @@ func TestCloseIsSilentToo(t *testing.T) {
 	})
 }
 
-// TestDeadlines hold also while bytes are held back.
+// TestDeadlines checks that deadlines apply while bytes are held back.
 func TestDeadlines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLine()
@@ -339,7 +343,8 @@ func TestDeadlines(t *testing.T) {
 	})
 }
 
-// TestOneAtATime: the second rehearsal of a line is refused, and the first goes on.
+// TestOneAtATime checks that a second fault injection on a connection is refused, and that the first
+// continues.
 func TestOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLine()
@@ -360,7 +365,7 @@ func TestOneAtATime(t *testing.T) {
 	})
 }
 
-// BenchmarkOff is what a line costs that nothing is done to.
+// BenchmarkOff measures the overhead when no fault is injected.
 func BenchmarkOff(b *testing.B) {
 	for _, wrapped := range []bool{false, true} {
 		b.Run(fmt.Sprintf("wrapped=%v", wrapped), func(b *testing.B) {
