@@ -10,7 +10,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// toldOfAlerts returns all that a place is told about its open alerts of the definition hot.
+// toldOfAlerts returns everything that a place can read about its open alerts of the definition hot.
 func (n *alertNetwork) toldOfAlerts(place string) (text string) {
 	n.Helper()
 	for _, a := range n.alerts(place) {

@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "write what is found as what is wanted")
 
 var drivers = []devices.Driver{host.Driver{}, simulator.Driver{}}
 
-// TestBroken: each broken file is answered with where, what and what to do.
+// TestBroken checks that the error for each broken file gives the location, the problem and a hint.
 func TestBroken(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("testdata/broken/*.yaml")
@@ -91,7 +91,7 @@ func TestThreeTier(t *testing.T) {
 	}
 }
 
-// TestMerge: a merge key brings what the mapping does not say itself, wherever it stands.
+// TestMerge checks that a merge key supplies the keys that the mapping lacks, wherever it appears.
 func TestMerge(t *testing.T) {
 	t.Parallel()
 	topology, err := Check("merge.yaml", []byte(`
@@ -138,7 +138,7 @@ links:
 	}
 }
 
-// FuzzCheck: whatever a file holds, the answer is a topology or problems with places that are in it.
+// FuzzCheck checks that any file gives either a topology or problems whose locations lie in the file.
 func FuzzCheck(f *testing.F) {
 	files, _ := filepath.Glob("testdata/broken/*.yaml")
 	for _, file := range append(files, "three-tier.yaml") {

@@ -35,7 +35,7 @@ func demo(t *testing.T, out *os.File) (cmd *exec.Cmd, temporary string) {
 	return cmd, temporary
 }
 
-// checkGone: no process works in the folder, and nothing is left there.
+// checkGone checks that no process still runs in the folder, and that it is empty.
 func checkGone(t *testing.T, temporary string) {
 	t.Helper()
 	left, err := os.ReadDir(temporary)
@@ -127,7 +127,8 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// TestDemoOfAFile: without a terminal it shows five refreshes in which both probes' values move, and ends well.
+// TestDemoOfAFile checks that without a terminal the demo prints five refreshes in which both probes'
+// values change, and exits cleanly.
 func TestDemoOfAFile(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: it expects fresh values in each of five frames.
@@ -162,7 +163,7 @@ func TestDemoOfAFile(t *testing.T) {
 	}
 }
 
-// TestDemoTerminal: on a terminal it is redrawn until somebody ends it, by whatever means.
+// TestDemoTerminal checks that on a terminal the demo is redrawn until it is stopped, by any means.
 func TestDemoTerminal(t *testing.T) {
 	needs.Time(t)
 	for _, end := range []struct {
@@ -214,7 +215,7 @@ func TestDemoTerminal(t *testing.T) {
 	}
 }
 
-// TestDemoEarlyEnd: it is ended while it starts.
+// TestDemoEarlyEnd stops the demo while it is starting.
 func TestDemoEarlyEnd(t *testing.T) {
 	needs.Time(t)
 	for _, after := range []time.Duration{50 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond} {
@@ -230,7 +231,7 @@ func TestDemoEarlyEnd(t *testing.T) {
 			}
 			var exit *exec.ExitError
 			if err := cmd.Wait(); err != nil && (!errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM) {
-				t.Errorf("it ends with %v", err) // before it listens to signals, one ends it
+				t.Errorf("it ends with %v", err) // a signal kills it before its handler is installed
 			}
 			checkGone(t, temporary)
 		})
@@ -253,7 +254,7 @@ func TestDemoReaderLeaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = out.Close() // that is the test
-	_ = cmd.Wait()  // an error of writing is a right answer
+	_ = cmd.Wait()  // a write error is an acceptable result
 	checkGone(t, temporary)
 }
 

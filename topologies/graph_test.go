@@ -12,8 +12,9 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// graph has a diamond (berlin is seen at hq over left and over right), two parents (berlin's), several parts over one link, two nodes that are
-// provider and consumer to each other for different parts, and by them a loop.
+// graph has a diamond (hq sees berlin through both left and right), a node with two parents (berlin),
+// several exports over one link, and a loop of two nodes that each provide a different part to the
+// other.
 const graph = `
 network: graph
 nodes:
@@ -61,7 +62,8 @@ func stateAt(t *testing.T, s *Simulation, node, path string) string {
 	return read(t, s, node, path+":state").GetValue().GetStringValue()
 }
 
-// TestGraph: each context comes on every way that leads to it, once, and is one and the same; nothing comes back to its owner.
+// TestGraph checks that each context arrives once per route, with the same identity, and that nothing
+// loops back to its owner.
 func TestGraph(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -120,8 +122,9 @@ func TestGraph(t *testing.T) {
 	})
 }
 
-// TestWithdrawalReachesEveryTier: what an owner takes back from one way is gone from all that lies behind it, at once while they are linked, at the next
-// contact otherwise; on the other way it stays.
+// TestWithdrawalReachesEveryTier checks that data withdrawn from one route disappears from every node
+// on it: at once if they are connected, and otherwise at the next contact. It stays on the other
+// route.
 func TestWithdrawalReachesEveryTier(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -153,7 +156,7 @@ func TestWithdrawalReachesEveryTier(t *testing.T) {
 			t.Errorf("the link is %s", got)
 		}
 		set("berlin", "/exports/left-plant:links", "left")
-		time.Sleep(15 * time.Second) // the mount asks again at growing distances
+		time.Sleep(15 * time.Second) // the mount retries with exponential backoff
 		if !there(s, "hq", leftWay) || stateAt(t, s, "left", "/mounts/berlin-plant") != "good" {
 			t.Error("what is shown again was not mounted again")
 		}

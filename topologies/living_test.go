@@ -9,7 +9,8 @@ import (
 	"banyan/server"
 )
 
-// However small the window is, what a device measures is shown, and not what the folder says of all devices.
+// However small the window is, it shows a device's measurements rather than the folder's summary of
+// all devices.
 func TestSmallWindowShowsDevices(t *testing.T) {
 	t.Parallel()
 	reading := func(name string) []*apiv1.Reading { return []*apiv1.Reading{{Name: name}} }

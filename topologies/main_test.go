@@ -16,7 +16,8 @@ import (
 	"banyan/server"
 )
 
-// TestMain is also the programs that the tests start: this test binary with other arguments.
+// TestMain also runs the programs that the tests start, which are this test binary with other
+// arguments.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] != "" && os.Args[1][0] != '-' {
 		if err := play(os.Args[1], os.Args[2]); err != nil {
@@ -28,7 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// play is what a test started: a part, and what it is given.
+// play runs the role that a test started this binary for, with its arguments.
 func play(part, with string) error {
 	switch part {
 	case "serve":
@@ -52,7 +53,7 @@ func play(part, with string) error {
 	return fmt.Errorf("nobody plays %s", part)
 }
 
-// serve is a node.
+// serve runs a node.
 func serve(config string) error {
 	file, err := server.LoadFile(config)
 	if err != nil {
@@ -71,7 +72,7 @@ func serve(config string) error {
 	return node.Run(ctx)
 }
 
-// rob listens where the node is to listen, just before it starts.
+// rob takes the node's port just before the node starts.
 func rob(config string) error {
 	file, err := server.LoadFile(config)
 	if err != nil {

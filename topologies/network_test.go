@@ -82,7 +82,8 @@ func runs(t *testing.T, n *Network) map[string]int {
 	return pids
 }
 
-// TestNetwork is the life of a network: up, up again, one node stopped and started, changed, down.
+// TestNetwork goes through a network's life cycle: up, up again, one node stopped and started,
+// changed, down.
 func TestNetwork(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -262,7 +263,8 @@ func changeFile(t *testing.T, n *Network, cfg Config, file string) {
 	}
 }
 
-// TestDiesWithParent: however the program that started a network ends, no process of it is left. A detached one stays.
+// TestDiesWithParent checks that no node outlives the program that started its network, however that
+// ends, unless the network is detached.
 func TestDiesWithParent(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -308,7 +310,7 @@ func TestDetached(t *testing.T) {
 	n := up2(t, cfg, file)
 	before := runs(t, n)
 	n.Close()
-	// Its thread ends with the launcher; what would die with it would do so at once.
+	// The launcher's thread has ended, so any process tied to it would already be dead.
 	other, err := Open(Config{Dir: cfg.Dir, Command: command("serve")})
 	if err != nil {
 		t.Fatal(err)
@@ -335,7 +337,8 @@ func TestDetached(t *testing.T) {
 	}
 }
 
-// TestPortTaken: a port that somebody took while the node was away, and one that somebody takes in the very moment.
+// TestPortTaken covers a port that was taken while the node was down, and one taken just as it
+// starts.
 func TestPortTaken(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -370,7 +373,8 @@ func TestPortTaken(t *testing.T) {
 	seen(t, n, "hq", "alice", "/sites/berlin/devices/sim:all_int64") // berlin was told where hq is now
 }
 
-// TestStartFails: what a node says before it gives up is in the error, and nothing is left running.
+// TestStartFails checks that the error includes the failed node's output, and that nothing is left
+// running.
 func TestStartFails(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -400,7 +404,7 @@ func TestFixedPortTaken(t *testing.T) {
 	}
 }
 
-// TestStubborn: what does not end by itself is killed, in time. What stands still is ended as well.
+// TestStubborn checks that a node that ignores SIGTERM is killed in time, and so is a suspended one.
 func TestStubborn(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: it has a time limit of a few seconds.
@@ -423,7 +427,7 @@ func TestStubborn(t *testing.T) {
 	}
 }
 
-// TestNotOurs: a process that has got the number of one of ours is left alone.
+// TestNotOurs checks that an unrelated process that has reused a node's PID is left alone.
 func TestNotOurs(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -449,7 +453,8 @@ func TestNotOurs(t *testing.T) {
 	}
 }
 
-// TestTwoPrograms: only one changes a network at a time, and a directory is of one network.
+// TestTwoPrograms checks that only one program changes a network at a time, and that a directory
+// belongs to one network.
 func TestTwoPrograms(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -490,7 +495,8 @@ func TestSideBySide(t *testing.T) {
 	seen(t, m, "hq", "alice", "/sites/berlin/devices/sim:all_int64")
 }
 
-// TestSilent: a node that stands still is named as such, and soon; the others' rows are as they are.
+// TestSilent checks that a suspended node is promptly reported as such, and that the other nodes'
+// rows are unaffected.
 func TestSilent(t *testing.T) {
 	needs.Time(t)
 	// Not parallel: it has a time limit of a few seconds.

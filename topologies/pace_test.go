@@ -26,7 +26,8 @@ links:
       - {name: plant, export: {paths: ["/devices/**"]}, mount: /plant, interval: never}
 `
 
-// TestPaces: mounts and links get the pace that the file has, and the usual one again when the file has none any more.
+// TestPaces checks that mounts and links get the update rate in the file, and the default again once
+// the file has none.
 func TestPaces(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -47,7 +47,8 @@ func read(t *testing.T, s *Simulation, node, address string) *apiv1.Reading {
 	return r
 }
 
-// TestSimulation cuts, heals, kills and restarts in fake time: detection takes two heartbeats, none of them waited for.
+// TestSimulation cuts, heals, kills and restarts in fake time. Detection takes two heartbeats,
+// without real waiting.
 func TestSimulation(t *testing.T) {
 	needs.Time(t)
 	began := time.Now()
@@ -156,7 +157,7 @@ func TestWire(t *testing.T) {
 	})
 }
 
-// TestWireCut: a cut loses nothing and tells nobody, and only the way that is cut is.
+// TestWireCut checks that a cut is silent, loses no data, and affects only its own direction.
 func TestWireCut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -195,7 +196,8 @@ func TestWireCut(t *testing.T) {
 	})
 }
 
-// TestWireSever: who is gone says nothing more; behind a cut, not even that.
+// TestWireSever checks that a severed node sends nothing more, and that a cut hides even its
+// disconnection.
 func TestWireSever(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -222,7 +224,8 @@ func TestWireSever(t *testing.T) {
 	})
 }
 
-// TestEverythingArrives: what a middle tier gets while it is being followed itself is passed on, all of it.
+// TestEverythingArrives checks that a middle tier forwards everything that it receives while its own
+// consumer is subscribed.
 func TestEverythingArrives(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

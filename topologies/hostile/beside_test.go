@@ -11,8 +11,9 @@ import (
 	"banyan/topologies"
 )
 
-// mostWait is how long somebody beside a bomb may wait for an answer of the victim, and the neighbour's samples may stand still. Everyday whoever throws, the
-// neighbour and the tests of other packages share the machine with the victim.
+// mostWait returns how long an honest client may wait for the victim during a malicious message, and
+// how long the peer's samples may stall. In a short run, the attacker, the peer and other packages'
+// tests share the machine with the victim.
 func mostWait() time.Duration {
 	if full() {
 		return 2 * time.Second
@@ -20,21 +21,22 @@ func mostWait() time.Duration {
 	return 5 * time.Second
 }
 
-// beside is somebody honest who asks the victim the whole time: whether the link of its neighbour is up, and what the neighbour tells.
+// beside is an honest client that keeps asking the victim for the state of its honest peer's link and
+// for that peer's values.
 type beside struct {
 	client *topologies.Client
 	told   chan seen // what was seen since the last time
 }
 
-// seen is what somebody beside saw for a while.
+// seen is what the honest client observed over some time.
 type seen struct {
 	asked   int
-	slowest time.Duration // answer
-	still   time.Duration // that the neighbour's samples did not move, at most
+	slowest time.Duration // response
+	still   time.Duration // longest stall of the peer's samples
 	problem error         // the first one
 }
 
-// lookOn lets somebody look at the victim and its neighbour until the test ends.
+// lookOn starts an honest client that polls the victim and its peer until the test ends.
 func (s *scene) lookOn() *beside {
 	s.Helper()
 	client, err := s.network.Client(s.Context(), "hq", server.AdminName)
@@ -55,7 +57,8 @@ func (s *scene) lookOn() *beside {
 	return b
 }
 
-// neglect lets somebody follow what the victim mounts from a hostile provider, who reads nothing of it: what nobody has read yet is kept for a while.
+// neglect subscribes to the hostile provider's mount and never reads, since unread samples are
+// retained for a while.
 func (s *scene) neglect() {
 	s.Helper()
 	client, err := s.network.Client(s.Context(), "hq", server.AdminName)
@@ -99,7 +102,8 @@ func (b *beside) run(ctx context.Context) {
 	}
 }
 
-// look is what the neighbour counts, as the victim tells it, and how long the slower one of two answers took.
+// look returns the peer's counter as the victim reports it, and the duration of the slower of two
+// requests.
 func (b *beside) look(ctx context.Context) (updates string, slower time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -119,10 +123,10 @@ func (b *beside) look(ctx context.Context) (updates string, slower time.Duration
 	return counted.GetValue().String(), slower, err
 }
 
-// saw is what was seen since the last time, one answer at least.
+// saw returns the observations since the last call, which include at least one response.
 func (b *beside) saw() seen { return <-b.told }
 
-// broken is what does not hold, "" when all does.
+// broken describes the violated expectation, or returns "".
 func (s seen) broken() string {
 	switch {
 	case s.problem != nil:

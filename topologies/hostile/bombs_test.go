@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestEveryMessageHasABomb reads the descriptors of the protocol: whoever adds a message, or a field to a oneof, adds a bomb.
+// TestEveryMessageHasABomb checks against the protocol's descriptors that every message, and every
+// field of a oneof, has a malicious test message.
 func TestEveryMessageHasABomb(t *testing.T) {
 	aimed, named := map[string]bool{}, map[string]bool{}
 	for _, b := range Bombs() {

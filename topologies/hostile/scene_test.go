@@ -34,7 +34,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// heardAfter is how long a node rests before it dials again, and before it hears somebody again who broke the protocol, at first.
+// heardAfter is a node's initial delay before it redials, or accepts a peer again after a protocol
+// violation.
 const heardAfter = 50 * time.Millisecond
 
 func serve(config string) error {
@@ -50,7 +51,7 @@ func serve(config string) error {
 		return err
 	}
 	defer givingBack(file.Data)()
-	if dir := os.Getenv("PROFILE"); dir != "" { // what it spends its time with, for whoever looks
+	if dir := os.Getenv("PROFILE"); dir != "" { // for CPU profiling by hand
 		to, err := os.Create(filepath.Join(dir, file.Name+".cpu"))
 		if err != nil {
 			return err
@@ -71,10 +72,11 @@ func serve(config string) error {
 	return node.Run(ctx)
 }
 
-// gaveBack is the file that says that memory was given back.
+// gaveBack is the file that signals that memory was released.
 const gaveBack = "gave-back"
 
-// givingBack gives memory that is not used back to the machine at each SIGUSR1, so that what is measured next began from nothing.
+// givingBack releases unused memory to the OS on each SIGUSR1, so that the next measurement starts
+// from a clean baseline.
 func givingBack(dir string) (end func()) {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, syscall.SIGUSR1)
@@ -90,7 +92,7 @@ func givingBack(dir string) (end func()) {
 	}
 }
 
-// full reports whether to try as hard as before a release.
+// full reports whether to run at full size, as before a release.
 func full() bool { return os.Getenv("TRIALS") == "full" }
 
 const besieged = `network: besieged
@@ -117,7 +119,8 @@ type scene struct {
 	provider, consumer, inviter *Peer
 }
 
-// besiege invites hostile peers to hq: a provider that hangs at /evil, and a consumer that is shown everything.
+// besiege invites hostile peers to hq: a provider mounted at /evil, and a consumer that sees
+// everything.
 func besiege(t *testing.T) *scene {
 	t.Helper()
 	s := &scene{T: t}
@@ -242,7 +245,7 @@ func (s *scene) until(what string, most time.Duration, holds func() bool) {
 	waittest.Within(s.T, most, waittest.Condition(what, holds))
 }
 
-// memory is a figure of the victim's process in bytes, like VmHWM.
+// memory returns a memory statistic of the victim's process, such as VmHWM, in bytes.
 func (s *scene) memory(name string) int64 {
 	s.Helper()
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.pid))
@@ -262,7 +265,7 @@ func (s *scene) memory(name string) int64 {
 	return 0
 }
 
-// settle lets the victim give back what it does not need, begins to measure its peak anew, and is what that is now.
+// settle has the victim release unused memory, resets its peak, and returns the new baseline.
 func (s *scene) settle() int64 {
 	s.Helper()
 	if err := syscall.Kill(s.pid, syscall.SIGUSR1); err != nil {

@@ -20,22 +20,24 @@ import (
 )
 
 const (
-	// mostGrown is by how much the peak of a victim's memory may grow with one bomb.
+	// mostGrown is how much one malicious message may raise the victim's peak memory.
 	mostGrown = 64 << 20
-	// everyday is how many bombs are thrown everyday beside those that it takes for each type of message.
+	// everyday is how many malicious messages a short run sends beyond those needed to cover each
+	// message type.
 	everyday = 25
 )
 
-// aftermath is what became of a bomb.
+// aftermath is the outcome of one malicious message.
 type aftermath struct {
 	reason string // that the victim gave
-	thrown bool   // the victim let it come to that
-	grown  int64  // peak of its memory, bytes
+	thrown bool   // the victim let the message be sent
+	grown  int64  // growth of its peak memory in bytes
 	took   time.Duration
 	beside seen
 }
 
-// throw throws one bomb and waits until the victim has said why it does not take it, or has gone on.
+// throw sends one malicious message, and waits until the victim has given a reason for refusing it or
+// has carried on.
 func (s *scene) throw(b *Bomb, other *beside) aftermath {
 	s.Helper()
 	before := s.settle()
@@ -59,7 +61,7 @@ func (s *scene) throw(b *Bomb, other *beside) aftermath {
 	return o
 }
 
-// invited lets the victim join, or who would be it fetch its backup, by a token of a hostile inviter.
+// invited has the victim join, or its replacement fetch a backup, with a hostile inviter's token.
 func (s *scene) invited(ctx context.Context, b *Bomb) string {
 	s.Helper()
 	token, err := s.inviter.Invite(ctx, b)
@@ -78,7 +80,8 @@ func (s *scene) invited(ctx context.Context, b *Bomb) string {
 	return fmt.Sprint(err)
 }
 
-// provided lets the provider throw a bomb, asks the victim for what the bomb comes as an answer to, and is what the victim says: to whoever asked, or of the link.
+// provided has the provider send a malicious message, first triggering the request that it answers.
+// It returns the victim's error, from the caller's response or the link's status.
 func (s *scene) provided(ctx context.Context, cancel context.CancelFunc, b *Bomb) (reason string, thrown bool) {
 	at := s.text("/links/evil-provider:last_problem_at")
 	select {
@@ -94,7 +97,7 @@ func (s *scene) provided(ctx context.Context, cancel context.CancelFunc, b *Bomb
 			if b.Reason != "" || came.Load() || len(s.provider.Thrown()) > 0 {
 				return
 			}
-			<-time.After(20 * time.Millisecond) // it has not let go of the connection before
+			<-time.After(20 * time.Millisecond) // the victim has not released the previous connection yet
 		}
 	}()
 	defer func() {
@@ -130,7 +133,7 @@ func (s *scene) provided(ctx context.Context, cancel context.CancelFunc, b *Bomb
 	return reason, thrown || b.Reason != ""
 }
 
-// ask asks the victim for something that a hostile provider answers, and is what it told whoever asked.
+// ask sends the victim a request that a hostile provider answers, and returns what the caller gets.
 func (s *scene) ask(q Question) string {
 	ctx, cancel := context.WithTimeout(s.Context(), 5*time.Second)
 	defer cancel()
@@ -164,7 +167,7 @@ func (s *scene) ask(q Question) string {
 	return "done"
 }
 
-// sweep lets the provider take back what it told.
+// sweep has the provider remove everything that it sent.
 func (s *scene) sweep() {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), 9*time.Second)
@@ -181,7 +184,7 @@ func (s *scene) sweep() {
 	<-done
 }
 
-// sentAll asks that each type of message that a link carries was really sent, and each field of their oneofs.
+// sentAll checks that every link message type, and every field of their oneofs, was really sent.
 func (s *scene) sentAll() {
 	s.Helper()
 	sent := map[string]bool{}
@@ -195,7 +198,8 @@ func (s *scene) sentAll() {
 	}
 }
 
-// drawn are as few bombs as it takes to aim at each type of message, and some more, in the order in which all of them are thrown.
+// drawn picks just enough malicious messages to cover each message type, plus a few more, in their
+// usual order.
 func drawn(rng *rand.Rand) (some []*Bomb) {
 	all := Bombs()
 	left := map[string]bool{}
@@ -229,7 +233,8 @@ func drawn(rng *rand.Rand) (some []*Bomb) {
 	return some
 }
 
-// chosen are the bombs of this run: all before a release, the one that BOMB names, else a share by a seed.
+// chosen returns this run's malicious messages: all in a full run, the one that BOMB names, or else a
+// seeded sample.
 func chosen(t *testing.T) []*Bomb {
 	t.Helper()
 	if full() {
@@ -244,8 +249,9 @@ func chosen(t *testing.T) []*Bomb {
 	return drawn(seedtest.Rand(t))
 }
 
-// Neighbours that are let in and then send what no node sends are refused with a reason, each one in little memory, while the API answers and the link of the
-// honest neighbour moves on. What is outside of where they are mounted is the same afterwards. Everyday a share of the bombs is thrown, with TRIALS=full all.
+// Admitted peers that send invalid messages are refused with a reason and at little memory cost,
+// while the API and the honest peer's link keep working. Nothing outside their mounts changes. A
+// short run sends a sample of the messages, and TRIALS=full all.
 func TestHostilePeers(t *testing.T) {
 	needs.Time(t)
 	bombs := chosen(t)
@@ -253,7 +259,7 @@ func TestHostilePeers(t *testing.T) {
 	own, other := s.own(), s.lookOn()
 	for _, b := range bombs {
 		o := s.throw(b, other)
-		if !o.thrown || !strings.Contains(o.reason, b.Reason) { // the end of the connection before it may have been told last
+		if !o.thrown || !strings.Contains(o.reason, b.Reason) { // the last report may still be about the previous connection
 			t.Logf("again: %s: %.200q", b.Name, o.reason)
 			o = s.throw(b, other)
 		}
@@ -281,7 +287,7 @@ func TestHostilePeers(t *testing.T) {
 	}
 }
 
-// plain is the beginning of a reason, without what rings.
+// plain returns the start of a reason, without control characters.
 func plain(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

@@ -41,7 +41,8 @@ func (s socket) String() string {
 	return s.kind + " " + net.JoinHostPort(s.address.ip.String(), strconv.Itoa(s.address.port))
 }
 
-// listening are the sockets of a process at which strangers can arrive: those of TCP that listen, and all of UDP and raw ones.
+// listening returns a process's sockets that accept outside traffic: listening TCP sockets, and all
+// UDP and raw ones.
 func listening(t *testing.T, pid int) []socket {
 	t.Helper()
 	own := map[string]bool{}
@@ -128,8 +129,9 @@ func install(t *testing.T, listeners string) (pid int, made server.InitResult, d
 	}
 }
 
-// TestFreshInstall: a fresh node listens at the doors of the table where its file says and nowhere else, answers plaintext with nothing of itself, and lets in
-// nobody but its administrator by the password that was drawn for it.
+// TestFreshInstall checks that a fresh node opens only the listeners in the table, at the configured
+// addresses. It reveals nothing to plaintext clients, and admits only its administrator with the
+// generated password.
 func TestFreshInstall(t *testing.T) {
 	needs.Time(t)
 	file, err := server.ParseFile("node.yaml", []byte("name: fresh\ndata: /x\n"))
@@ -165,7 +167,7 @@ func TestFreshInstall(t *testing.T) {
 	nobody(t, api, dir, made)
 }
 
-// doorAt is the door that takes its protocol at an address, "" where none does.
+// doorAt returns the listener that accepts its protocol at an address, or "".
 func doorAt(t *testing.T, address string) string {
 	t.Helper()
 	for _, d := range server.Doors {
@@ -186,7 +188,7 @@ func doorAt(t *testing.T, address string) string {
 	return ""
 }
 
-// plaintext sends what is no TLS, and expects nothing, or at the API that this is the wrong way.
+// plaintext sends non-TLS data, and expects no response, or from the API a note that TLS is required.
 func plaintext(t *testing.T, address, door, id string) {
 	t.Helper()
 	for _, text := range []string{"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "GET /metrics HTTP/1.0\r\n\r\n", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00", "SSH-2.0-x\r\n", "\x00\x00\x00\x00"} {
@@ -207,7 +209,7 @@ func plaintext(t *testing.T, address, door, id string) {
 	}
 }
 
-// nobody but the administrator comes in, by the password that was drawn.
+// nobody checks that only the administrator can log in, with the generated password.
 func nobody(t *testing.T, api, dir string, made server.InitResult) {
 	t.Helper()
 	pem, err := os.ReadFile(filepath.Join(dir, "ca.pem"))

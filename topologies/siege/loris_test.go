@@ -16,8 +16,8 @@ import (
 	"banyan/topologies"
 )
 
-// slow is what a process with slow connections is told: they stand for other machines, and ten thousand of them in the same process as the honest people
-// would make these wait for each other and not for the node.
+// slow configures a child process that holds slow connections. They stand for other machines: ten
+// thousand of them in the honest clients' process would slow those down regardless of the node.
 type slow struct {
 	API, Links string
 	Sources    []string
@@ -25,13 +25,13 @@ type slow struct {
 	Lasts      time.Duration
 }
 
-// slowness is what it says at its end.
+// slowness is that process's final report.
 type slowness struct {
 	Held      int // open at once, after a third of the time
 	Sent, Cut uint64
 }
 
-// loris is such a process.
+// loris runs such a process.
 func loris(order string) error {
 	var o slow
 	if err := json.Unmarshal([]byte(order), &o); err != nil {
@@ -54,7 +54,8 @@ func loris(order string) error {
 	return json.NewEncoder(os.Stdout).Encode(said)
 }
 
-// beslow lets a process hold so many connections to a target until they were held for long enough, or ctx ends.
+// beslow has a child process hold the given number of connections to a target, for a duration or
+// until ctx ends.
 func beslow(ctx context.Context, target *Target, count int, lasts time.Duration) (said slowness, err error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -73,9 +74,10 @@ func beslow(ctx context.Context, target *Target, count int, lasts time.Duration)
 	return said, json.Unmarshal(out, &said)
 }
 
-// Thousands of connections that come to nothing, at both doors and from a few addresses, in turn silent, dripping a greeting, half through the handshake,
-// dripping a header, dripping a body, and idle: the node stays small and quick, the link of a friend stays up, one that was cut comes back, people log in. And
-// with all of them open, and a peer that stands still, it stops within ten seconds.
+// Thousands of useless connections arrive at both listeners from a few addresses: silent, trickling a
+// greeting, stalled in the handshake, trickling a header or a body, and idle. The node must stay
+// small and responsive, an honest link must stay up, a cut one must reconnect, and users must be able
+// to log in. With all of them open and a peer suspended, the node must stop within ten seconds.
 func TestSlowLoris(t *testing.T) {
 	needs.Time(t)
 	scene := besiege(t)
@@ -106,7 +108,7 @@ func TestSlowLoris(t *testing.T) {
 	stop(t, scene, count)
 }
 
-// stop ends the node while slow connections are open and its friend stands still.
+// stop stops the node while slow connections are open and its honest peer is suspended.
 func stop(t *testing.T, scene *Scene, count int) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -18,7 +18,8 @@ const (
 	MostGrowth = 64 << 20
 )
 
-// mostWait is how long honest people may wait. Everyday the attackers, the honest and the tests of other packages share the machine with the node.
+// mostWait returns how long honest clients may wait. In a short run, attackers, honest clients and
+// other packages' tests share the machine with the node.
 func mostWait() time.Duration {
 	if full() {
 		return time.Second
@@ -26,7 +27,7 @@ func mostWait() time.Duration {
 	return 5 * time.Second
 }
 
-// Honest is what somebody beside the attack does; it ends with the answer, or with an error.
+// Honest is an honest client's action during an attack. It ends with the response or an error.
 type Honest struct {
 	Name  string
 	Every time.Duration
@@ -37,8 +38,8 @@ type Honest struct {
 type Figures struct {
 	Attack string
 	Lasted time.Duration
-	Cores  float64 // of processor, used by the node
-	Growth int64   // bytes that its peak of resident memory is above what it was
+	Cores  float64 // CPU that the node used
+	Growth int64   // growth of its peak resident memory in bytes
 	Sent   uint64
 	Cut    uint64
 	Waits  map[string]Waits
@@ -51,7 +52,8 @@ type Waits struct {
 	Problem       string // the last one
 }
 
-// Broken is what does not hold, "" when all does; mostCores is how much of the processor may be used, 0 for any.
+// Broken describes the violated expectation, or returns "". mostCores is the CPU limit, or 0 for
+// none.
 func (f *Figures) Broken(mostCores float64) string {
 	var broken []string
 	if mostCores > 0 && f.Cores > mostCores {
@@ -71,7 +73,8 @@ func (f *Figures) Broken(mostCores float64) string {
 	return strings.Join(broken, "; ")
 }
 
-// Measure attacks for a time, and looks at the process of the node and at honest people meanwhile.
+// Measure runs an attack for some time, and meanwhile measures the node's process and the honest
+// clients.
 func Measure(ctx context.Context, pid int, lasts time.Duration, honest []Honest, target *Target, name string, attack func(context.Context, *Target)) (Figures, error) {
 	f := Figures{Attack: name, Waits: map[string]Waits{}}
 	before, err := resident(pid, "VmRSS")
@@ -113,7 +116,7 @@ func Measure(ctx context.Context, pid int, lasts time.Duration, honest []Honest,
 	return f, err
 }
 
-// watch does what honest people do until ctx ends. What was begun before that is finished.
+// watch repeats the honest clients' actions until ctx ends, and lets those under way finish.
 func (h *Honest) watch(ctx context.Context) Waits {
 	var w Waits
 	var took []time.Duration
@@ -137,7 +140,7 @@ func (h *Honest) watch(ctx context.Context) Waits {
 	return w
 }
 
-// worked is the processor time of a process.
+// worked returns the CPU time of a process.
 func worked(pid int) (time.Duration, error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -159,7 +162,7 @@ func worked(pid int) (time.Duration, error) {
 	return time.Duration(total) * 10 * time.Millisecond, nil
 }
 
-// resident is a figure of a process's memory, bytes.
+// resident returns a memory statistic of a process, in bytes.
 func resident(pid int, what string) (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

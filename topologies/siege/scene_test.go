@@ -35,7 +35,7 @@ links:
   - {provider: mallory, consumer: victim, dials: provider, export: {paths: ["/**"], right: view}, mount: /mallory}
 `
 
-// Scene is a node that is attacked by one that was linked with it, and has a friend.
+// Scene is a node with an honest peer, attacked by a formerly linked node.
 type Scene struct {
 	Network *topologies.Network
 	Target  *Target
@@ -73,7 +73,7 @@ func (s *Scene) End() error {
 	return err
 }
 
-// learn waits until both links stand, and makes the attacker of the node that is called mallory: it ends, and its key goes on.
+// learn waits until both links are up, stops the node mallory, and gives its key to the attacker.
 func (s *Scene) learn(ctx context.Context) error {
 	var err error
 	if s.client, err = s.Network.Client(ctx, "victim", server.AdminName); err != nil {
@@ -166,7 +166,8 @@ func (s *Scene) login(ctx context.Context) (string, error) {
 	return answer.GetToken(), err
 }
 
-// Honest are those beside an attack: one who reads, one who comes anew and logs in, and the link of the friend, which stays up and moves.
+// Honest returns the honest actions during an attack: a read, a new login, and a check that the
+// honest peer's link is up and carries data.
 func (s *Scene) Honest() []Honest {
 	return []Honest{
 		{Name: "read", Every: 20 * time.Millisecond, Do: func(ctx context.Context) error {
@@ -211,7 +212,7 @@ func (s *Scene) logout(ctx context.Context, token string) error {
 	return nil
 }
 
-// greetLinks comes to the door for links as a linked node does, up to both verdicts.
+// greetLinks connects to the links listener as a linked node does, up to both verdicts.
 func (s *Scene) greetLinks(ctx context.Context) error {
 	leaf, err := s.Target.Mallory.LinkLeaf(pki.LeafConfig{})
 	if err != nil {

@@ -45,7 +45,7 @@ func serve(config string) error {
 	return node.Run(ctx)
 }
 
-// full reports whether to try as hard as before a release.
+// full reports whether to run at full size, as before a release.
 func full() bool { return os.Getenv("TRIALS") == "full" }
 
 // logs shows the end of each node's log.
@@ -81,9 +81,10 @@ func besiege(t *testing.T) *Scene {
 	return scene
 }
 
-// Attacks by strangers, by people with a token and by a linked node cost the node at most one processor and 64 MiB, and honest people and links beside
-// them are answered. Everyday all attacks of one attacker come together, for two seconds, and what they cost of the processor is only told; with TRIALS=full
-// each comes alone, for ten.
+// Attacks by unauthenticated clients, by users with a token and by a linked node cost the node at
+// most one CPU and 64 MiB, while honest users and links are still served. A short run combines each
+// attacker's attacks for two seconds and only logs the CPU cost. With TRIALS=full, each runs alone
+// for ten.
 func TestSiege(t *testing.T) {
 	needs.Time(t)
 	scene := besiege(t)
@@ -107,7 +108,7 @@ func TestSiege(t *testing.T) {
 	}
 }
 
-// warm lets honest people take the memory that they take, which an attack is not to be charged with.
+// warm lets the honest clients allocate their memory first, so that it is not charged to an attack.
 func (s *Scene) warm(t *testing.T) {
 	t.Helper()
 	f, err := Measure(t.Context(), s.PID, time.Second, s.Honest(), s.Target, "nothing", func(ctx context.Context, _ *Target) { <-ctx.Done() })
@@ -117,7 +118,7 @@ func (s *Scene) warm(t *testing.T) {
 	t.Log(f.String())
 }
 
-// together makes one attack of all that come from one attacker to one door.
+// together combines all attacks by one attacker on one listener.
 func together(all []Attack) []Attack {
 	var groups []Attack
 	for len(all) > 0 {

@@ -35,7 +35,7 @@ func short(t *testing.T, seed uint64) (config, *bytes.Buffer) {
 	return config{duration: 15 * time.Second, seed: seed, dir: t.TempDir(), out: out, faultPeriod: 8 * time.Second}, out
 }
 
-// A whole network goes through a storm, and everything is as the books have it.
+// A whole network goes through a storm of faults, and its state must match the test's own records.
 func TestShortSoak(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -54,7 +54,8 @@ func TestShortSoak(t *testing.T) {
 	}
 }
 
-// What a process loses is found and its node named: the first node loses goroutines, the second files, the third memory, the fourth nothing.
+// Leaks are detected and attributed to their node: the first leaks goroutines, the second files, the
+// third memory, and the fourth nothing.
 func TestLeaksAreFound(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -79,7 +80,7 @@ func TestLeaksAreFound(t *testing.T) {
 	}
 }
 
-// A bug that is planted in the nodes is found by what is looked at all the time: a dead link leaves what is mounted good.
+// The continuous checks find an injected bug: a dead link that leaves its mounted values good.
 func TestPlantedFaultIsFound(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -101,7 +102,7 @@ func TestPlantedFaultIsFound(t *testing.T) {
 	}
 }
 
-// The rule tells leaks from noise, from a warm-up, from lives that begin anew, and from a step.
+// The leak detector distinguishes leaks from noise, warm-up, restarts and a single step.
 func TestTrend(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	series := func(of func(i int) float64) (samples []sample) {

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// agents are many small SNMP agents of version 2c in this process, each at an address of its own in 127.0.0.0/8. They answer GET: the time since
-// they began as sysUpTime, a gauge that grows for what is below 1.3.6.1.4.1, and for everything else that there is no such object.
+// agents is many small in-process SNMP v2c agents, each at its own address in 127.0.0.0/8. They
+// answer GET with their uptime for sysUpTime, a rising gauge for anything below 1.3.6.1.4.1, and
+// noSuchObject otherwise.
 type agents struct {
 	conns  []*net.UDPConn
 	began  time.Time

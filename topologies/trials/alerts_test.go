@@ -11,7 +11,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// narrow is a site on a line of 10 Mbit/s that has to hand up many events.
+// narrow is a site on a 10 Mbit/s connection with a large backlog of events.
 type narrow struct {
 	*trial
 	lab *lab
@@ -59,7 +59,8 @@ func (n *narrow) count(severity string) int {
 	return count
 }
 
-// TestAlertPassesEvents: while a site hands up a backlog of events over a narrow line, which it fills, an entry that is put into its alert log is at HQ within 2 s.
+// TestAlertPassesEvents checks that an entry in a site's alert log reaches HQ within 2 s while a
+// backlog of events saturates the slow connection.
 func TestAlertPassesEvents(t *testing.T) {
 	needs.Time(t)
 	n := startNarrow(t)

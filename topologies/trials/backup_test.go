@@ -130,9 +130,9 @@ func (s *saved) seed(device string) int64 {
 	return value
 }
 
-// Eight writers set pairs of devices over the API while a backup is made. What was confirmed before the backup began is in it, of each commit all or
-// nothing; restored, the node serves it. One backup restored twice gives no revision twice: neither of the life that it was made in, which went
-// on, nor of each other.
+// Eight writers set pairs of devices over the API during a backup. The backup has every commit
+// confirmed before it began, each one whole or not at all, and the restored node serves them. Two
+// restores of one backup reuse no revision, either of the original node or of each other.
 func TestBackupUnderLoad(t *testing.T) {
 	needs.Time(t)
 	s := startSaved(t, t.TempDir())
@@ -144,7 +144,7 @@ func TestBackupUnderLoad(t *testing.T) {
 		made := s.call("backup", nil)
 		took := time.Since(began)
 		after := s.ledger.snapshot(&s.ledger.tried)
-		<-time.After(100 * time.Millisecond) // the life goes on: its revisions must not come again
+		<-time.After(100 * time.Millisecond) // the original goes on, and its revisions must not be reused
 		stop()
 		epochs := map[string]bool{s.epoch(): true}
 		for range 2 {
@@ -193,8 +193,8 @@ func (s *saved) epoch() string {
 	return epoch
 }
 
-// A disk for backups that has no room: the backup is refused with a text that says so, nothing is left on it, the state shows it, writers do not notice,
-// and with room the next one is made.
+// When the backup disk is full, the backup is refused with that reason, leaves no file, and shows in
+// the state. Writers are unaffected, and the next backup succeeds once there is space.
 func TestBackupWithoutRoom(t *testing.T) {
 	needs.Time(t)
 	needs.Root(t)

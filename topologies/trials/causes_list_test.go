@@ -10,7 +10,8 @@ import (
 // cause is one reason for which a link goes down.
 type cause struct {
 	name string
-	// reasons are words of which one stands in what the dialling end says of its link while the cause lasts.
+	// reasons lists texts, one of which must appear in the dialling end's link status while the cause
+	// lasts.
 	reasons []string
 	begin   func(n *caused)
 	end     func(n *caused)
@@ -27,10 +28,11 @@ const (
 	dropIn   = `chain in { type filter hook input priority 1; ip saddr %[1]s tcp %[3]s 7443 drop; }`
 	resetAll = `chain out { type filter hook output priority 1; ip daddr %[1]s tcp %[2]s 7443 tcp flags ! rst reject with tcp reset; }
 		chain in { type filter hook input priority 1; ip saddr %[1]s tcp %[3]s 7443 tcp flags ! rst reject with tcp reset; }`
-	// hungConnect ends what stands, and lets nothing through that begins.
+	// hungConnect closes open connections and drops new ones.
 	hungConnect = `chain out { type filter hook output priority 1; ip daddr %[1]s tcp %[2]s 7443 tcp flags & (syn | rst) == syn drop; ip daddr %[1]s tcp %[2]s 7443 tcp flags ! rst reject with tcp reset; }
 		chain in { type filter hook input priority 1; ip saddr %[1]s tcp %[3]s 7443 tcp flags & (syn | rst) == syn drop; ip saddr %[1]s tcp %[3]s 7443 tcp flags ! rst reject with tcp reset; }`
-	// hungTLS ends what stands, and leads what begins to a program that accepts and says nothing.
+	// hungTLS closes open connections, and redirects new ones to a program that accepts them and
+	// stays silent.
 	hungTLS = `chain pre { type nat hook prerouting priority -100; ip daddr %[1]s tcp dport 7443 redirect to :7999; }
 		chain in { type filter hook input priority 1; ip daddr %[1]s tcp dport 7443 tcp flags ! rst reject with tcp reset; }`
 )
@@ -75,7 +77,7 @@ var causes = []cause{
 	},
 }
 
-// hang makes what is dialled accept and say nothing.
+// hang makes the dialled address accept connections and stay silent.
 func (n *caused) hang() {
 	n.Helper()
 	n.cutAt(n.answers(), fmt.Sprintf(hungTLS, n.linkAddress()))

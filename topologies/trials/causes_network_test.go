@@ -19,8 +19,9 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 )
 
-// caused is a network of three tiers whose link between berlin and north is made to go down. The two find each other by a name, and have addresses of their
-// own for it; all other links, and this program, use others.
+// caused is a three-tier network in which the link between berlin and north is made to fail. Those
+// two find each other by name and use dedicated addresses, while all other links and this test use
+// other ones.
 //
 //	hq --- north --- berlin, hamburg        gate: a name server and a proxy
 type caused struct {
@@ -79,7 +80,7 @@ func startCaused(t *testing.T, index int, program string) *caused {
 	return n
 }
 
-// command runs a node's program in its namespace, with the seams that are wanted.
+// command runs a node's program in its namespace, with the requested fault hooks.
 func (n *caused) command(config string) []string {
 	node := filepath.Base(filepath.Dir(config))
 	command := []string{"ip", "netns", "exec", n.lab.space(node), "env", "TRIAL_RECONNECT=2s"}
@@ -89,7 +90,7 @@ func (n *caused) command(config string) []string {
 	return append(append(command, n.environment[node]...), n.program, "serve", config)
 }
 
-// address is a node's, for its API and for the links that nothing happens to.
+// address returns a node's address for its API and for the undisturbed links.
 func (n *caused) address(node string) string {
 	for i, name := range causedNodes {
 		if name == node {

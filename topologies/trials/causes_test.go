@@ -15,8 +15,9 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// The twelve causes for which a link goes down, each once, in six networks beside each other: what is seen at both ends and further up, and when; that the
-// link comes back by itself; and that nothing else was touched.
+// Each of the twelve causes of a link failure is tried once, in six parallel networks. The test
+// checks what both ends and the tier above show and when, that the link recovers by itself, and that
+// nothing else is affected.
 func TestCauses(t *testing.T) {
 	needs.Time(t)
 	var jobs []*cause
@@ -44,7 +45,8 @@ func TestSoakCauses(t *testing.T) {
 	tryCauses(t, 8, jobs, func() bool { return time.Now().After(until) })
 }
 
-// tryCauses tries causes in as many networks as are wanted, one after the other in each, until there are none left or it is over.
+// tryCauses tries the causes in the given number of networks, one at a time in each, until they or
+// the time run out.
 func tryCauses(t *testing.T, networks int, jobs []*cause, over ...func() bool) {
 	needs.Root(t)
 	needs.Program(t, "ip")
@@ -86,14 +88,14 @@ func tryCauses(t *testing.T, networks int, jobs []*cause, over ...func() bool) {
 // lasts is how long a cause lasts at least.
 const lasts = 7 * time.Second
 
-// outcome is what one try came to.
+// outcome is the result of one try.
 type outcome struct {
 	failed bool
 	seen   time.Duration // until both ends showed it, and the tier above
 	back   time.Duration // after its end until all was as before
 }
 
-// tally is what all tries came to, by cause.
+// tally collects the results of all tries, by cause.
 type tally struct {
 	mu sync.Mutex // guards by
 	by map[string]*tallied
@@ -142,7 +144,8 @@ func spread(of []time.Duration) string {
 	return fmt.Sprintf("%.1f s (%.1f s)", of[len(of)/2].Seconds(), of[len(of)-1].Seconds())
 }
 
-// try is one round: the cause, what is seen, its end, and what is as before.
+// try runs one round: it injects the cause, checks what is shown, ends the cause, and checks the
+// recovery.
 func (n *caused) try(t *testing.T, c *cause) (o outcome) {
 	trial := *n.trial
 	trial.T = t
@@ -178,8 +181,8 @@ func (n *caused) try(t *testing.T, c *cause) (o outcome) {
 	here.until("everything is good again, and as berlin has it", 60*time.Second, func() bool { return here.allGood() && here.same() == nil })
 	o.back = time.Since(ended)
 	crossed := here.counted() - before
-	// What berlin's devices say for the first time after a start crosses too, at any moment in which it has just been started for another cause: less
-	// than a third of a listing. A second listing would be all of it.
+	// The first values of berlin's devices also cross if it was just restarted for another cause.
+	// They take less than a third of a listing, whereas a second listing would take a whole one.
 	if !c.process && crossed > n.listing/2 {
 		t.Errorf("%d bytes crossed after the cut, the whole listing took %d", crossed, n.listing)
 	}
@@ -200,7 +203,8 @@ func (n *caused) try(t *testing.T, c *cause) (o outcome) {
 	return o
 }
 
-// quiet waits until berlin, which reads all of its devices after a start, has told what it has read: it would be counted with the next cause.
+// quiet waits until berlin has sent the first values of its devices after a start, which would
+// otherwise be counted with the next cause.
 func (n *caused) quiet() {
 	n.Helper()
 	last := n.counted()
@@ -280,7 +284,7 @@ func (n *caused) noticed(c *cause, began time.Time) time.Duration {
 	return seen
 }
 
-// others is how long the links stand that nothing happens to.
+// others returns how long the undisturbed links have been up.
 func (n *caused) others() string {
 	return n.get("hamburg", "/links/north:since").GetValue().GetStringValue() + " " + n.get("north", "/links/hamburg:since").GetValue().GetStringValue() +
 		" " + n.get("north", "/links/hq:since").GetValue().GetStringValue()
@@ -318,8 +322,8 @@ func (n *caused) skew(node string) time.Duration {
 	return by.Abs()
 }
 
-// skewed waits until both ends name the wrong clock, with the link up and everything good all through, every sample in its order, and the times that the
-// source said.
+// skewed waits until both ends report the wrong clock. Meanwhile the link must stay up, values good,
+// samples in order, and source timestamps unchanged.
 func (n *caused) skewed(began time.Time) time.Duration {
 	n.Helper()
 	since := n.says("north", "since")
@@ -365,8 +369,8 @@ func said(text string, words ...string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
-// counts watches a counter of berlin's at HQ from now on. What it returns ends that, and tells what is wrong with the order: each sample is one more than the
-// one before.
+// counts starts watching one of berlin's counters at HQ. The returned function stops that, and
+// reports any sample that is not one more than the one before.
 func (n *caused) counts() func() string {
 	n.Helper()
 	ctx, cancel := context.WithCancel(context.Background())

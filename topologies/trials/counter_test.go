@@ -13,7 +13,8 @@ import (
 	"banyan/server"
 )
 
-// counter is a driver whose functions leave a line in a file each time that they are done, so that whoever stands outside can count.
+// counter is a driver whose functions append a line to a file on each call, so that another process
+// can count the calls.
 type counter struct{ file string }
 
 func (counter) Kind() string { return "counter" }
@@ -47,8 +48,9 @@ func (c counter) Call(_ context.Context, _ int, arguments []model.Argument, _ de
 	return arguments, err
 }
 
-// counting has a node run counters, and stop at the step of a kept request that the file hold in its directory names, until that is gone. Each
-// request that waits there makes a file of its own beside it.
+// counting has a node run counter devices. A durable request pauses at the step named in the file
+// "hold" in the node's directory, until that file is removed. Each paused request creates its own
+// file beside it.
 func counting(cfg *server.Config) {
 	cfg.Drivers = []devices.Driver{simulator.Driver{}, counter{filepath.Join(cfg.Data, "counted")}}
 	cfg.Reached = func(step string) {

@@ -17,7 +17,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// What a node bears that polls many devices, at 200 polls and 4,000 values a second.
+// The limits for a node that polls many devices, at 200 polls and 4,000 values a second.
 const (
 	mostCPU      = 0.5         // of one core
 	mostLate     = time.Second // a tenth of 10 s
@@ -26,8 +26,9 @@ const (
 
 const lonely = "network: scale\nnodes:\n  site: {}\n"
 
-// TestManyDevices polls devices over SNMP, and then has a tenth of them fall silent, so that each of their polls takes the whole timeout: the others
-// notice nothing. Before a release there are 2,000 of them, polled every 10 s; otherwise a tenth of that, ten times as often.
+// TestManyDevices polls devices over SNMP, and then silences a tenth of them so that their polls time
+// out. The others must be unaffected. A full run has 2,000 devices polled every 10 s, and a short run
+// a tenth of them, ten times as often.
 func TestManyDevices(t *testing.T) {
 	needs.Time(t)
 	count, rounds := times(200, 2000), times(1, 3)
@@ -62,7 +63,7 @@ func TestManyDevices(t *testing.T) {
 	if late := s.duration("poll_late_p99"); late > mostLate {
 		tr.Errorf("one poll in a hundred was late by %s or more", late)
 	}
-	// Where a timer with nothing to wait for is that late, the machine has too much to do to be a judge of single polls.
+	// If an idle timer is that late, the machine is too busy to judge single polls.
 	if late := s.duration("poll_late_max"); late > mostLate && control.most() < mostLate/10 {
 		tr.Errorf("a poll was late by %s; a timer of this process by %s", late, control.most())
 	}
@@ -72,10 +73,11 @@ func TestManyDevices(t *testing.T) {
 type window struct {
 	cores float64 // of the node's process
 	polls float64 // in one second, of devices that answer
-	edges float64 // the share of them by which it may be off, since the machine itself is late where it begins and ends
+	edges float64 // relative error of polls, from the machine's own lateness at the window's ends
 }
 
-// control is how late a timer is that nobody holds up but the machine: what a node cannot do better.
+// control measures the lateness of an idle timer, which is the best that a node could do on this
+// machine.
 type control struct{ latest atomic.Int64 }
 
 func startControl(t *testing.T) *control {
@@ -122,7 +124,7 @@ func (s *scale) duration(name string) time.Duration {
 	return d
 }
 
-// late says how late polls were since the start, and for comparison a timer in this process, which has nothing else to do.
+// late logs how late polls were since the start, and for comparison an idle timer in this process.
 func (s *scale) late() string {
 	s.Helper()
 	return fmt.Sprintf("polls since the start at most %s late, 99 %% within %s (the test's own timer: %s)",
@@ -168,7 +170,7 @@ func (s *scale) window(period time.Duration) window {
 	}
 }
 
-// used is the processor time of the node's process.
+// used returns the CPU time of the node's process.
 func (s *scale) used() time.Duration {
 	s.Helper()
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.pid))
@@ -202,7 +204,7 @@ func (s *scale) say(windows []window) string {
 	return fmt.Sprintf("%.3f cores (%.3f to %.3f), %.1f polls/s of those that answer (%.1f to %.1f)", middle, low, high, polls, few, many)
 }
 
-// judge holds windows against what is promised: the processor time, and that no device that answers misses polls.
+// judge checks windows against the targets: the CPU time, and no missed polls of devices that answer.
 func (s *scale) judge(windows []window, answering float64) {
 	s.Helper()
 	want := answering * float64(s.count) / s.interval.Seconds()

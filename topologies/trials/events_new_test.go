@@ -10,7 +10,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// TestEventsOfWhatIsNew: what happens at once to a device that was just made is known at each tier, though its event goes up faster than its context.
+// TestEventsOfWhatIsNew checks that an event of a newly created device reaches each tier, although
+// the event travels faster than its context.
 func TestEventsOfWhatIsNew(t *testing.T) {
 	needs.Time(t)
 	tr := start(t, forgetful, nil)

@@ -40,7 +40,7 @@ links:
   - {provider: south, consumer: edge, dials: consumer, export: {paths: ["/**"]}, mount: /probes/south, events: debug}
 `
 
-// eventLedger is what producers were told: which event has which position. It is kept outside of all nodes.
+// eventLedger records, outside all nodes, the position that each event was confirmed with.
 type eventLedger struct {
 	mu        sync.Mutex
 	confirmed map[string]string // text by "node position"
@@ -49,7 +49,8 @@ type eventLedger struct {
 	enough    atomic.Bool
 }
 
-// produce appends events at a node until it is enough, whatever happens to it. One in a hundred has the same text as many others.
+// produce appends events at a node until it has enough, through any failures. One in a hundred shares
+// its text with many others.
 func (l *eventLedger) produce(ctx context.Context, tr *trial, node string) {
 	client, err := tr.network.Client(ctx, node, server.AdminName)
 	if err != nil {
@@ -95,8 +96,9 @@ func (l *eventLedger) produce(ctx context.Context, tr *trial, node string) {
 	}
 }
 
-// TestEventsReachEveryTierOnce: two probes take in events while every node is killed or hangs again and again. All that was confirmed is at each of the four tiers, exactly once
-// and as it was, in tables that plain SQL reads.
+// TestEventsReachEveryTierOnce has two probes take in events while every node is repeatedly killed or
+// suspended. Each confirmed event must be at all four tiers, exactly once and unchanged, in tables
+// that plain SQL can read.
 func TestEventsReachEveryTierOnce(t *testing.T) {
 	needs.Time(t)
 	t.Setenv("TRIAL_RECONNECT", "300ms")
@@ -120,7 +122,7 @@ func TestEventsReachEveryTierOnce(t *testing.T) {
 	for names := []string{"north", "south", "edge", "region", "hq"}; (ledger.count.Load() < all || kills < enough) && ctx.Err() == nil; {
 		node := names[random.IntN(len(names))]
 		pid, away := tr.pid(node), time.Duration(random.IntN(500))*time.Millisecond
-		if random.IntN(3) == 0 { // it stands still, and its links break without a word
+		if random.IntN(3) == 0 { // it is suspended, and its links break silently
 			hangs++
 			tr.signal(pid, syscall.SIGSTOP)
 			<-time.After(10 * away)
@@ -156,15 +158,15 @@ func TestEventsReachEveryTierOnce(t *testing.T) {
 	}
 }
 
-// compare reads the event tables of a node. What is there twice, is another one than was confirmed, or was neither confirmed nor left open is an error. A probe has its own
-// events only.
+// compare reads a node's event tables. It is an error if an event is there twice, differs from the
+// confirmed one, or was neither confirmed nor left unanswered. A probe has only its own events.
 func (l *eventLedger) compare(t *testing.T, tr *trial, node string, ids map[string]string) (missing int, err error) {
 	t.Helper()
 	seen, unanswered := map[string]bool{}, map[string]bool{}
 	err = tr.keptEvents(node, 0, func(e keptRow) error {
 		probe := ids[e.origin]
 		if probe == "" {
-			return nil // what the tiers say of themselves
+			return nil // the tiers' own system events
 		}
 		key := fmt.Sprintf("%s %d@%d", probe, e.ordinal, e.number)
 		if seen[key] {
@@ -192,7 +194,7 @@ func (l *eventLedger) compare(t *testing.T, tr *trial, node string, ids map[stri
 	return missing, err
 }
 
-// keptRow is a row of a node's event tables, with whose it is.
+// keptRow is a row of a node's event tables, with its origin.
 type keptRow struct {
 	key             int64
 	origin, message string

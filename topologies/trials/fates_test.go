@@ -27,7 +27,8 @@ links:
 
 const farCounter = "/regions/north/sites/berlin/devices/counter"
 
-// fateStep is a step of a kept request: the node that reaches it, and how many of the three requests do.
+// fateStep is a step of a durable request: the node that reaches it, and how many of the three
+// requests do.
 type fateStep struct {
 	name, at string
 	requests int
@@ -37,9 +38,10 @@ var fateSteps = []fateStep{
 	{"made", "hq", 3}, {"sent", "hq", 3}, {"started", "berlin", 3}, {"done", "berlin", 2}, {"recorded", "berlin", 3},
 }
 
-// TestKilledAtEachStep makes three kept requests at HQ for a device at berlin: a call that may not be done twice, one that may, and a set. When they
-// have come to a step, one of the three nodes is killed, for each step and each node. After it is back all three nodes say the same of
-// each request, and it is true; nothing that may not be done twice was.
+// TestKilledAtEachStep makes three durable requests at HQ for a device at berlin: a non-idempotent
+// call, an idempotent one, and a set. For each step and each of the three nodes, it kills the node at
+// that step. After the restart, all nodes must report the same, true outcome for each request, and
+// the non-idempotent call must not have run twice.
 func TestKilledAtEachStep(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -137,7 +139,7 @@ func (t *trial) make(k *kept) (wait func()) {
 	return func() { work.Wait(); cancel() }
 }
 
-// judge waits until all nodes know the fates, and compares them with what is true.
+// judge waits until all nodes know the outcomes, and compares them with what really happened.
 func (t *trial) judge(step fateStep, victim string, k *kept) {
 	t.Helper()
 	want, effects := "done", 1
@@ -186,7 +188,7 @@ func (t *trial) judge(step fateStep, victim string, k *kept) {
 	}
 }
 
-// fate is what a node says of a request.
+// fate returns a request's outcome according to a node.
 func (t *trial) fate(node, id string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

@@ -9,14 +9,14 @@ import (
 	"testing"
 )
 
-// faulty is where the program with the seams of package fault lies, once it was asked for.
+// faulty holds the path of the program with package fault's hooks, once it is built.
 var faulty struct {
 	sync.Once
 	dir string
 	err error
 }
 
-// faultyProgram builds the nodes' program with the seams of package fault, once for all trials: this one, as others are.
+// faultyProgram builds this test program with package fault's hooks, once for all tests.
 func faultyProgram(t *testing.T) string {
 	t.Helper()
 	faulty.Do(func() {

@@ -10,11 +10,11 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// felt is how long a node took for others.
+// felt holds the latencies that other clients saw during a flood.
 type felt struct {
-	values  waits // to say one
-	alerts  waits // to confirm one
-	updates waits // from its device to who watches at the node above
+	values  waits // to read a value
+	alerts  waits // to confirm an alert
+	updates waits // from its device to a watcher at the node above
 }
 
 // waits are how long each of many took.
@@ -27,7 +27,7 @@ func (w waits) String() string {
 	return fmt.Sprintf("%s, %s and %s", at(50), at(99), at(100))
 }
 
-// feels measures that for a while.
+// feels measures those latencies for a while.
 func (f *flooded) feels(lasts time.Duration) (took felt) {
 	f.Helper()
 	updates := f.watchUpdates()
@@ -52,7 +52,8 @@ func (f *flooded) feels(lasts time.Duration) (took felt) {
 	return took
 }
 
-// watchUpdates watches at the node above until it is ended, which says how old each update was when it came.
+// watchUpdates watches at the node above until it is stopped, which returns each update's age on
+// arrival.
 func (f *flooded) watchUpdates() (end func() waits) {
 	f.Helper()
 	ctx, cancel := context.WithCancel(f.Context())

@@ -13,14 +13,15 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// flooded is a node that is sent more by syslog than it can take, while it tells another one a thousand updates a second.
+// flooded is a node that gets more syslog messages than it can store, while it sends a peer a
+// thousand updates a second.
 type flooded struct {
 	*trial
 	address string
 	room    int64 // that events took at most, in bytes
 }
 
-// floodRoom is how much room the node has for events, in bytes: a flood takes more.
+// floodRoom is the node's space for events in bytes, which a flood exceeds.
 var floodRoom = int64(times(32, 256)) << 20
 
 const floodWatched = "/site/devices/moves/group-000:p000"
@@ -62,7 +63,8 @@ func (f *flooded) count(address string) (n int64) {
 	return n
 }
 
-// measure looks how much room events take. What the node says of it is some seconds old in a flood.
+// measure measures the disk space that events take. The node's own figure is some seconds old during
+// a flood.
 func (f *flooded) measure() {
 	f.Helper()
 	files, err := filepath.Glob(f.nodeFile("site", "events/*"))
@@ -78,7 +80,8 @@ func (f *flooded) measure() {
 	f.room = max(f.room, taken)
 }
 
-// withstand floods the node for so long. Each datagram is kept, or counted as lost; the log stays within its room, and others are still served.
+// withstand floods the node for a duration. Each datagram must be stored or counted as lost, the log
+// must stay within its limit, and other clients must still be served.
 func (f *flooded) withstand(lasts time.Duration) {
 	f.Helper()
 	quiet := f.feels(min(lasts/5, time.Minute))

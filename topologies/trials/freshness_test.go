@@ -25,7 +25,7 @@ func TestSiteThatIsSilentIsStale(t *testing.T) {
 	tr := start(t, threeTiers, nil)
 	hq, north := at("berlin", "/devices/sim:updates"), "/sites/berlin/devices/sim:updates"
 	other := at("hamburg", "/devices/sim:updates")
-	good := func() bool { // and HQ is told that the hop from berlin is up: else it still has what was said of the cut before
+	good := func() bool { // HQ must also know that berlin's hop is up, or it still shows the previous cut
 		return quality(tr.get("hq", hq)) == "good" && quality(tr.get("north", north)) == "good" && quality(tr.get("hq", other)) == "good" &&
 			!slices.ContainsFunc(tr.freshness(hq).GetHops(), func(h *apiv1.FreshnessHop) bool { return h.GetState() != "up" })
 	}
@@ -82,11 +82,12 @@ func (t *trial) freshness(address string) *apiv1.Freshness {
 	return info.GetFreshness()
 }
 
-// cutAt asks HQ how fresh berlin is: which hop is cut and which is not, and that nothing is claimed of after the cut.
+// cutAt checks berlin's freshness at HQ: which hop is cut, and that nothing counts as confirmed after
+// the cut.
 func (t *trial) cutAt(address string, began time.Time) {
 	t.Helper()
 	var freshness *apiv1.Freshness
-	t.until("HQ is told that the hop from berlin is cut", 3*time.Second, func() (told bool) { // how a hop is, is told once a beat at most
+	t.until("HQ is told that the hop from berlin is cut", 3*time.Second, func() (told bool) { // a hop's state is sent at most once per heartbeat
 		freshness = t.freshness(address)
 		hops := freshness.GetHops()
 		return len(hops) == 2 && hops[1].GetState() != "up"

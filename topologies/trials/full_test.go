@@ -30,7 +30,7 @@ const (
 	backWithin    = 10 * time.Second
 )
 
-// fullWriter sets one setting again and again, and keeps what it was told.
+// fullWriter sets one setting repeatedly, and records the responses.
 type fullWriter struct {
 	node, address string // where it asks, and for what
 	own           string // the address at the owner
@@ -38,10 +38,10 @@ type fullWriter struct {
 	mu        sync.Mutex
 	tried     int64
 	confirmed int64
-	unknown   int64         // the newest one of which nobody could say whether it was done
+	unknown   int64         // the newest value whose outcome is unknown
 	refused   int           // since the last confirmation
 	slowest   time.Duration // refusal
-	problem   error         // something else than a refusal as it should be
+	problem   error         // any error other than the expected refusal
 }
 
 func (w *fullWriter) run(ctx context.Context, t *trial) {
@@ -51,7 +51,7 @@ func (w *fullWriter) run(ctx context.Context, t *trial) {
 		w.tried++
 		value := w.tried
 		w.mu.Unlock()
-		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second) // the last one is waited for, or it might be done after it was looked
+		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second) // wait for the last write, or it might be applied after the check
 		began := time.Now()
 		_, err := client.Tree.Set(asked, &apiv1.SetRequest{Address: w.address, Text: strconv.FormatInt(value, 10)})
 		took := time.Since(began)
@@ -155,7 +155,8 @@ func (f *fullTrial) write() {
 	f.Cleanup(f.stop)
 }
 
-// fill takes all room, also what others give back meanwhile, until every writer is refused: there is room for a while in the logs that are there.
+// fill takes all space, including any that is freed meanwhile, until every writer is refused.
+// Existing log files have spare space for a while.
 func (f *fullTrial) fill() {
 	f.Helper()
 	f.until("every writer is refused", 60*time.Second, func() bool {
@@ -164,7 +165,7 @@ func (f *fullTrial) fill() {
 	})
 }
 
-// top takes the room that there is now.
+// top takes the space that is free now.
 func (f *fullTrial) top() {
 	f.Helper()
 	filler, err := os.OpenFile(filepath.Join(f.disk, "filler"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
@@ -187,7 +188,8 @@ func (f *fullTrial) free() {
 	}
 }
 
-// grow makes the disk larger where the nodes' own files have left little of it: their audit logs keep each change, and in the end there would be no room to give back.
+// grow enlarges the disk if the nodes' own files have nearly filled it. Their audit logs record each
+// change, so eventually there would be no space to free.
 func (f *fullTrial) grow() {
 	f.Helper()
 	const room = 16 << 20
@@ -210,7 +212,7 @@ func (f *fullTrial) all(holds func(confirmed int64, refused int) bool) bool {
 	return true
 }
 
-// lives checks what must go on while the disk is full: reads, what is watched, the link.
+// lives checks what must keep working on a full disk: reads, watches and the link.
 func (f *fullTrial) lives() {
 	f.Helper()
 	watched, cancel := context.WithTimeout(f.Context(), 5*time.Second)
@@ -314,8 +316,9 @@ func (f *fullTrial) check() {
 	}
 }
 
-// A disk that fills up and gets room again, over and over, beside writers here and above: they are refused within a second and told what to do, all
-// else goes on, and with room everything works within ten seconds. Nothing that was confirmed is lost, and nothing that was refused is done.
+// A disk repeatedly fills up and is freed while local and remote clients write. Writes are refused
+// within a second with a hint, everything else keeps working, and all recovers within ten seconds
+// once there is space. No confirmed write is lost, and no refused one is applied.
 func TestDiskFull(t *testing.T) {
 	needs.Time(t)
 	f := startFull(t, "size=40m")
@@ -401,8 +404,8 @@ func TestLifeOnAFullDisk(t *testing.T) {
 	}
 }
 
-// startsFull starts a node on a full disk: it says why it cannot, and what to do. One that was killed may find the room that it needs in the log
-// that it left, and serve.
+// startsFull starts a node on a full disk, and expects an error with a hint. A killed node may
+// instead find enough space in the write-ahead log that it left, and serve.
 func (f *fullTrial) startsFull(node string, mayServe bool) {
 	f.Helper()
 	self, err := os.Executable()
@@ -425,7 +428,7 @@ func (f *fullTrial) startsFull(node string, mayServe bool) {
 	}
 }
 
-// heard keeps what is said, and does something when it hears a word.
+// heard collects output, and runs a function when a given word appears.
 type heard struct {
 	mu   sync.Mutex // guards what was said
 	said bytes.Buffer

@@ -28,7 +28,7 @@ links:
   - {provider: probe, consumer: site, dials: provider, export: {paths: ["/**"]}, mount: /probes/probe, events: debug}
 `
 
-// outage is what a probe took in while a tier above it stood still: how severe each number is.
+// outage records the severity of each event that a probe took in while a tier above was suspended.
 type outage struct {
 	*trial
 	probe       string // its ID
@@ -39,8 +39,9 @@ type outage struct {
 	uncounted   map[uint64]uint64 // lost events of which the top does not know how severe they were, by their first number
 }
 
-// TestLostEventsAreCounted: a tier is away for longer than the one below it keeps events. After each time what came, what is not severe enough and what is lost are together, number by number,
-// all that the probe has taken, at each tier above it.
+// TestLostEventsAreCounted keeps a tier offline for longer than the one below retains events. After
+// each outage, at each tier above the probe, every event number must be either received, below the
+// requested severity, or lost.
 func TestLostEventsAreCounted(t *testing.T) {
 	needs.Time(t)
 	t.Setenv("TRIAL_RECONNECT", "300ms")
@@ -122,7 +123,8 @@ func (o *outage) flood(megabytes int) {
 	}
 }
 
-// settled compares each number of the outage with what a tier has and says. What is neither there nor lost nor less severe than asked for is open.
+// settled compares each event number of the outage with what a tier has and reports. A number that is
+// neither present, lost nor below the requested severity is still pending.
 func (o *outage) settled(node string, least int) (open, lost int, err error) {
 	there := map[uint64]bool{}
 	if err := o.keptEvents(node, o.began[node], func(e keptRow) error {
@@ -160,7 +162,8 @@ func (o *outage) settled(node string, least int) (open, lost int, err error) {
 	return open, lost, nil
 }
 
-// gone are the numbers that a tier says to be lost. It may take a moment until it knows of how many severities they were: uncounted is of how many ranges it does not.
+// gone returns the numbers that a tier reports as lost. It may learn their severities a moment later;
+// uncounted is the number of ranges that still lack them.
 func (o *outage) gone(node string) (gone map[uint64]bool, uncounted int, err error) {
 	answer, err := o.at(node).Tree.Call(o.Context(), &apiv1.CallRequest{Path: "/events", Function: "gaps"})
 	if err != nil {
@@ -219,7 +222,7 @@ func (o *outage) counted(first, last uint64, told []*structpb.Value) error {
 	return nil
 }
 
-// dropped are the numbers that a tier had, and has let go for want of room.
+// dropped returns the numbers that a tier had, and dropped for lack of space.
 func (o *outage) dropped(node string) (map[uint64]bool, error) {
 	dropped := map[uint64]bool{}
 	return dropped, o.eventTables(node, func(db *sql.DB) error {

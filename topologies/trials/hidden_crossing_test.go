@@ -10,7 +10,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// saids are what a teller says of its word: each sort of name and text that a context has.
+// saids returns the texts in which a teller device uses its word: every sort of name and text that a
+// context has.
 func saids(word string) []string {
 	return []string{
 		"/devices/" + word, word + "_kind", word + "-label", word + "_setting", word + "-setting", word + "_text", word + "-unit", word + "_table", word + "_column", word + "-cell",
@@ -18,7 +19,8 @@ func saids(word string) []string {
 	}
 }
 
-// converse has HQ ask the site in each way that links carry, about what it is shown. Who asked stays in the audit log.
+// converse has HQ send the site every sort of link request about visible contexts. The caller's name
+// stays in the audit log.
 func (h *hiding) converse() {
 	h.Helper()
 	shown := siteDevices + actedWord + "site"
@@ -57,7 +59,8 @@ func (h *hiding) converse() {
 	}
 }
 
-// crossed checks that everything that a teller says is found in what crossed links, and nothing of what is hidden: else nothing proves that it would be.
+// crossed checks that no hidden word crossed a link. All of a visible teller's texts must be found in
+// the traffic, which proves that the search works.
 func (h *hiding) crossed(shown string) {
 	h.Helper()
 	all := h.heard.since(nil)
@@ -70,10 +73,11 @@ func (h *hiding) crossed(shown string) {
 	h.Logf("%d messages and headers have crossed links, in %d connections", len(all), len(h.heard.files("-link-*.out")))
 }
 
-// uneasy are the frames that a provider tells when something has changed. Samples, beats and the freshness of hops come of themselves.
+// uneasy lists the frames that a provider sends only after a change. Samples, heartbeats and hop
+// freshness are sent regardless.
 var uneasy = []string{"delta", "schema", "bindings", "overlays", "want_bulk", "welcome", "farewell"}
 
-// changeHidden does at the site and at the region what nobody above is shown.
+// changeHidden makes changes at the site and the region that are hidden from the tiers above.
 func (h *hiding) changeHidden(round int) {
 	h.Helper()
 	for i := range 20 {
@@ -82,7 +86,8 @@ func (h *hiding) changeHidden(round int) {
 			path := fmt.Sprintf("/devices/%s-%d-%d", word, round, i)
 			h.make(node, path, "folder", word, nil)
 			h.make(node, path+"/below", "simulator", word, map[string]string{"poll_interval": "100ms"})
-			// What is hidden inside of what is shown changes by itself. Its settings are not set: revisions are told, and those of what is hidden count.
+			// Hidden entries of visible contexts change by themselves. Their settings are not set
+			// here, because revisions are sent and include changes to hidden entries.
 			if _, err := h.at(node).Tree.Set(h.Context(), &apiv1.SetRequest{Address: "/devices/" + word + ":" + word + "_setting", Text: fmt.Sprint(word, i)}); err != nil {
 				h.Fatal(err)
 			}
@@ -125,7 +130,7 @@ func (h *hiding) movesNothing() {
 	h.Logf("beside what is hidden there crossed %v", count)
 }
 
-// silent are the sorts of messages that this trial does not have, by what they begin with, with the reason.
+// silent lists, by prefix, the message types that this test does not produce, each with the reason.
 var silent = map[string]string{
 	"banyan.link.v1.LinkService/Keep":    "backups are sealed: nobody can search them, and how long they are tells how much a node has",
 	"banyan.link.v1.Keep":                "the same",
@@ -133,7 +138,8 @@ var silent = map[string]string{
 	"banyan.link.v1.Recover":             "the same",
 }
 
-// everySort checks that each sort of message that links carry has crossed one: in one that has not, nothing was searched.
+// everySort checks that every link message type has crossed a link, since one that has not was never
+// searched.
 func (o *overheard) everySort() {
 	o.Helper()
 	missing := sorts()

@@ -60,9 +60,10 @@ func (h *hiding) happens(node, path, what string) {
 	}
 }
 
-// fill fills a node with the words: a device for each, with entries that its export for a node hides by their names, and everything else that has a name or a
-// text for the hidden one: people and the patterns of their rules, another consumer's link with its export, a mount, a function that fails at once and
-// one that is asked until it is done.
+// fill fills a node with the marker words. Each word gets a device, with entries that the export
+// hides by name. The hidden word also goes into everything else with a name or text: users and their
+// rule patterns, another consumer's link and export, a mount, a function that fails at once, and a
+// durable request.
 func (h *hiding) fill(node, above string) {
 	h.Helper()
 	hidden := hiddenWord + node
@@ -99,7 +100,8 @@ func (h *hiding) fill(node, above string) {
 	}
 }
 
-// files are those of a node's directory that hold a word, whatever in them: rows, logs, free pages.
+// files returns the files in a node's directory that contain a word anywhere: in rows, logs or free
+// pages.
 func (h *hiding) files(node, word string) (found []string) {
 	h.Helper()
 	err := filepath.WalkDir(h.nodeFile(node, ""), func(path string, d fs.DirEntry, err error) error {
@@ -140,7 +142,8 @@ func (h *hiding) heap(node string) []byte {
 	return raw
 }
 
-// told is what a node answers its administrator: the whole tree with its values, the requests, and the metrics.
+// told returns what a node shows its administrator: the whole tree with its values, the requests, and
+// the metrics.
 func (h *hiding) told(node string) string {
 	h.Helper()
 	ctx, cancel := context.WithTimeout(h.Context(), 20*time.Second)
@@ -246,7 +249,8 @@ func (h *hiding) nothingOf(node string, memory func(node string) []byte, words .
 	}
 }
 
-// shows narrows or widens what the site shows. Each time it shows much that is new, so that a listing goes over the bulk connection.
+// shows narrows or widens the site's export. Each change adds enough contexts for a listing over the
+// bulk connection.
 func (h *hiding) shows(shown ...string) {
 	h.Helper()
 	paths := "/system/**,/devices/many/**"
@@ -277,9 +281,11 @@ func (h *hiding) lostAtHQ(word string) {
 	})
 }
 
-// TestNothingHiddenArrives: three tiers full of words that a tier above is not shown, and of words that it was shown for a while. Of the first no other
-// node ever has any, and of the second none a minute after they were taken back, linked, cut off or whole: in what they tell, in their
-// metrics and logs, in all files of their directories and in their memory, once connections were made anew. What somebody did there stays in the audit log and among the events of where that was.
+// TestNothingHiddenArrives fills three tiers with words that are hidden from the tier above, and
+// words that were exported for a while. No other node may ever have the former. A minute after their
+// withdrawal, whether connected, cut off or as a whole export, none may have the latter. It searches
+// responses, metrics, logs, all files and, after reconnecting, memory. User actions stay in the audit
+// log and events of the node where they happened.
 //
 // For withdrawn words, memory means reachable data, because Go does not clear dead bytes (see
 // heapDump.reachable). Words that were never exported must be absent from the whole heap dump.
@@ -400,7 +406,8 @@ func (h *hiding) onlyAskedAbout(messages []*told, withdrawn []string) {
 	}
 }
 
-// connectAnew has a node make the connections of a link anew: the buffers of those that stand keep what went through them last.
+// connectAnew makes a node reconnect a link, because the buffers of open connections retain their
+// last data.
 func (h *hiding) connectAnew(node, link string) {
 	h.Helper()
 	for _, enabled := range []string{"false", "true"} {
@@ -411,7 +418,8 @@ func (h *hiding) connectAnew(node, link string) {
 	h.forget(node)
 }
 
-// refusedAlike asks a node for something that the site hides and for something that is not there, in every way: the answers are the same.
+// refusedAlike asks a node in every way for something that the site hides and for something
+// nonexistent. The responses must match.
 func (h *hiding) refusedAlike(node, site string) {
 	h.Helper()
 	client := h.at(node).Tree

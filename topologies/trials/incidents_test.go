@@ -36,7 +36,8 @@ func TestRealData(t *testing.T) {
 	guessed(t, string(text))
 }
 
-// TestGuessedPasswords: somebody tries passwords at three sites. At the centre that is one incident, from which the way leads to each line at each site, though none of them was sent there.
+// TestGuessedPasswords has an attacker guess passwords at three sites. The centre shows one incident,
+// which leads to each log line at each site, although no line was replicated.
 func TestGuessedPasswords(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -45,7 +46,7 @@ func TestGuessedPasswords(t *testing.T) {
 		fmt.Fprintf(&log, "Dec 10 06:55:%02d gate sshd[%d]: Failed password for invalid user u%d from 198.51.100.%d port %d ssh2\n", i%60, 4000+i, i, min(i%8, 3), 30_000+i)
 		fmt.Fprintf(&log, "Dec 10 06:55:%02d gate sshd[%d]: Received disconnect from 198.51.100.%d: 11: Bye Bye [preauth]\n", i%60, 4000+i, i%8)
 	}
-	log.WriteString("Dec 10 06:56:00 gate sshd[5000]: Failed password for root from 198.51.100.9 port 40000 ssh2\n") // somebody who has made a mistake
+	log.WriteString("Dec 10 06:56:00 gate sshd[5000]: Failed password for root from 198.51.100.9 port 40000 ssh2\n") // a user who mistyped
 	guessed(t, log.String())
 }
 
@@ -82,7 +83,7 @@ func guessed(t *testing.T, log string) {
 	}
 	devicetest.Command(t, needs.Program(t, "logger"), "-u", socket, "-t", "sshd", "-p", "auth.info", "-f", lines)
 
-	// What each address has done, counted apart from the nodes.
+	// Count each address's attempts independently of the nodes.
 	tried, worst := map[string][]string{}, ""
 	for line := range strings.Lines(log) {
 		if found := failed.FindStringSubmatch(line); found != nil {
@@ -92,7 +93,7 @@ func guessed(t *testing.T, log string) {
 			}
 		}
 	}
-	wanted, more := 0, 0 // incidents, and those to which something came that was not told with the first word
+	wanted, more := 0, 0 // incidents, and those that got further events after their first report
 	for _, all := range tried {
 		if len(all) >= 5 {
 			wanted++
@@ -169,7 +170,7 @@ func field(e *apiv1.Event, name string) string {
 	return ""
 }
 
-// behind are the events that an incident came from, each as what is told of it, asked for at the centre.
+// behind fetches, at the centre, the events that led to an incident, as text.
 func (t *trial) behind(incident *apiv1.Event) (lines []string) {
 	t.Helper()
 	answer, err := t.at("centre").Tree.Call(t.Context(), &apiv1.CallRequest{
@@ -190,8 +191,8 @@ func (t *trial) behind(incident *apiv1.Event) (lines []string) {
 	return lines
 }
 
-// TestEventManagement: the network that comes with the program does what it says, with its ports exchanged for free ones: many lines at two sites are an incident at each, and one alert at the
-// centre, from where the way leads back to the lines.
+// TestEventManagement runs the shipped example network on free ports. Many log lines at two sites
+// become an incident at each and one alert at the centre, which leads back to the lines.
 func TestEventManagement(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -21,8 +21,8 @@ import (
 	pb "google.golang.org/protobuf/proto"
 )
 
-// What HQ was told is done is in the owner's database, although the owner is killed the instant the answer is there; and it is in no other
-// node's database.
+// A change confirmed to HQ is in the owner's database, even if the owner is killed right after the
+// response. It is in no other node's database.
 func TestConfirmedSetOutlivesItsOwner(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -111,7 +111,7 @@ func TestKillLoopOverTheAPI(t *testing.T) {
 	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	l := &ledger{confirmed: make([]int64, writers), tried: make([]int64, writers), revisions: map[string]int64{}}
-	kills, lives := times(20, 500), 0 // of the node, and those of its lives in which something was confirmed
+	kills, lives := times(20, 500), 0 // of the node, and its runs in which something was confirmed
 	for kill := range kills {
 		before := len(l.revisions)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -158,7 +158,7 @@ func TestKillLoopOverTheAPI(t *testing.T) {
 	}
 }
 
-// ledger is what was confirmed and what was tried, by writer, and all revisions that were told.
+// ledger records each writer's confirmed and attempted values, and all revisions returned.
 type ledger struct {
 	mu        sync.Mutex
 	confirmed []int64

@@ -94,10 +94,10 @@ type trial struct {
 	clients map[string]*topologies.Client
 }
 
-// full reports whether to try as hard as before a release.
+// full reports whether to run at full size, as before a release.
 func full() bool { return os.Getenv("TRIALS") == "full" }
 
-// times is how often something is tried: all of it before a release, else a few.
+// times returns a number of repetitions: many in a full run, otherwise a few.
 func times(few, all int) int {
 	if full() {
 		return all
@@ -221,7 +221,7 @@ func (t *trial) kill(pid int) {
 	t.until("the process is gone", 10*time.Second, func() bool { return gone(pid) })
 }
 
-// gone reports whether a process has ended, whether or not somebody has asked how.
+// gone reports whether a process has ended, whether or not it has been reaped.
 func gone(pid int) bool {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err != nil || strings.Contains(string(status), ") Z ")

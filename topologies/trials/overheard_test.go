@@ -22,7 +22,8 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// overheard is a folder into which nodes of a program with the seams of package fault write what crosses their links, in the clear.
+// overheard is a folder where nodes built with package fault's hooks record their link traffic in
+// plaintext.
 type overheard struct {
 	*testing.T
 	dir string
@@ -59,7 +60,7 @@ func (o *overheard) files(ending string) []string {
 	return files
 }
 
-// told is one message that crossed, or the headers around some.
+// told is one recorded message, or a block of headers.
 type told struct {
 	file   string
 	at     int    // it ended here in the file
@@ -70,12 +71,13 @@ type told struct {
 	raw    []byte
 }
 
-// holds reports whether a word is in it, however it was packed.
+// holds reports whether the message contains a word, in any encoding.
 func (m *told) holds(word string) bool {
 	return strings.Contains(m.header, word) || bytes.Contains(m.raw, []byte(word))
 }
 
-// since are all messages that have crossed links after a moment, decoded: both directions of every connection, as each end had it.
+// since decodes all messages that crossed links after a moment: both directions of every connection,
+// as each end recorded them.
 func (o *overheard) since(from moment) (all []*told) {
 	o.Helper()
 	for _, out := range o.files(".out") {
@@ -109,7 +111,7 @@ type direction struct {
 	raw  []byte
 }
 
-// asks reports whether it is that of the client, who says what each stream is for.
+// asks reports whether this is the client's direction, which names each stream's method.
 func (d *direction) asks() bool { return bytes.HasPrefix(d.raw, []byte(http2.ClientPreface)) }
 
 func ordered(a, b direction) []direction {
@@ -119,7 +121,8 @@ func ordered(a, b direction) []direction {
 	return []direction{a, b}
 }
 
-// decode takes a direction apart: headers are unpacked, and the messages of a stream are put together out of frames, which cut them anywhere.
+// decode parses a direction: it decompresses headers, and reassembles each stream's messages from
+// frames, which may split them anywhere.
 func (o *overheard) decode(d direction, paths map[uint32]string) (all []*told) {
 	o.Helper()
 	rest := bytes.NewReader(bytes.TrimPrefix(d.raw, []byte(http2.ClientPreface)))
@@ -157,7 +160,7 @@ func (o *overheard) decode(d direction, paths map[uint32]string) (all []*told) {
 	}
 }
 
-// headersOf are headers as people read them: those that are packed once more are unpacked, since errors go there.
+// headersOf returns headers as readable text. Binary ones are decoded too, since they carry errors.
 func headersOf(f *http2.MetaHeadersFrame) string {
 	var all strings.Builder
 	for _, field := range f.Fields {
@@ -215,7 +218,8 @@ func methodOf(name string) protoreflect.MethodDescriptor {
 	return nil
 }
 
-// sorts are all sorts of messages that the protocol has: what each end of each method tells, and each kind of frame where a message is one of several.
+// sorts lists all message types of the protocol: each method's request and response, and each frame
+// type of a oneof.
 func sorts() map[string]bool {
 	all := map[string]bool{}
 	for i := range services().Len() {
@@ -234,10 +238,11 @@ func sorts() map[string]bool {
 	return all
 }
 
-// sort is the kind of frame that a message is, for people.
+// sort returns a readable name for a message's frame type.
 func (m *told) sort() string { return strings.TrimSpace(m.what + " " + m.frame) }
 
-// nothingOf reports where one of the words crossed a link after a moment: in bytes as they went, in headers as they are read, in messages put together.
+// nothingOf reports where one of the words crossed a link after a moment: in raw bytes, decoded
+// headers or reassembled messages.
 func (o *overheard) nothingOf(from moment, words ...string) {
 	o.Helper()
 	for _, name := range o.files("") {

@@ -17,9 +17,10 @@ import (
 	"time"
 )
 
-// TestPowerCutsOfANetwork lets the power of two linked nodes go at any step that one of them takes on their disk: while they start on what the cut before
-// has left, and while settings, contexts, roots and backups are written by them and over the link. They start again by themselves, and all that was
-// confirmed is there: also keys and backups, which are files; the audit log is whole up to where it was seen, and the link comes up.
+// TestPowerCutsOfANetwork cuts the power of two linked nodes at a random disk step: during recovery
+// from the previous cut, or while settings, contexts, root CAs and backups are written, locally and
+// over the link. The nodes must restart unaided with everything confirmed, including key and backup
+// files. The audit log must be intact as far as it was seen, and the link must come up.
 func TestPowerCutsOfANetwork(t *testing.T) {
 	needs.Time(t)
 	seed := seedtest.Seed(t)
@@ -41,7 +42,7 @@ func TestPowerCutsOfANetwork(t *testing.T) {
 	}
 }
 
-// life lets the nodes run until the power goes, before a step of what they do while they start, or of what they do when they have started.
+// life runs the nodes until the power is cut, at a step during or after their start.
 func (r *rack) life(starting bool) {
 	r.Helper()
 	before := int(math.Pow(10, 1.5+2*r.random.Float64())) // 30 to 3,000
@@ -73,7 +74,7 @@ func (r *rack) life(starting bool) {
 	r.mount()
 }
 
-// look starts the nodes, which takes no hand, and looks for all that was confirmed.
+// look starts the nodes without any repair, and checks everything that was confirmed.
 func (r *rack) look() {
 	r.Helper()
 	r.run("hq")
@@ -149,7 +150,8 @@ func (r *rack) lookForContexts() {
 	r.made, r.doubted = maps.Clone(there), map[string]bool{}
 }
 
-// lookForKeys asks who the edge is: by the root that was confirmed last, or by the one that was being made.
+// lookForKeys checks that the edge has the root CA that was confirmed last, or the one that was being
+// created.
 func (r *rack) lookForKeys() {
 	r.Helper()
 	who := r.call("identity", nil)
@@ -159,7 +161,7 @@ func (r *rack) lookForKeys() {
 	r.root, r.rooting = who["root"], false
 }
 
-// lookForBackups opens what was said to be backed up.
+// lookForBackups opens the backups that were confirmed.
 func (r *rack) lookForBackups() {
 	r.Helper()
 	for _, name := range r.backups {

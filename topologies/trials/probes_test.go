@@ -16,13 +16,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// What a centre may take while all its probes come back at once, and how long that may take.
+// The limits on a centre's resources, and on the time, when all its probes reconnect at once.
 const (
 	probesBack      = 120 * time.Second // a thousand
 	probesBackLeast = 20 * time.Second
 	peakAlone       = 90 << 20
 	peakForEach     = 400 << 10
-	dialsForEach    = 3 // on the average: who is sent away since too many stand at the door comes again
+	dialsForEach    = 3 // on average: a probe that the connection limiter turns away dials again
 	probeContexts   = 10
 )
 
@@ -66,8 +66,8 @@ func startProbed(t *testing.T, count int) *probed {
 	return p
 }
 
-// back waits until all probes are linked on connections that began after a moment and the centre shows all that they have as good, and checks how long that
-// took and how often they had to come for it.
+// back waits until all probes are linked on connections newer than a moment and all their values are
+// good at the centre. It checks how long that took and how often they dialled.
 func (p *probed) back(since time.Time, what string) {
 	p.Helper()
 	most := max(probesBackLeast, probesBack*time.Duration(p.count)/1000)
@@ -122,8 +122,9 @@ func (p *probed) watchMemory() (peak func() int64) {
 	}
 }
 
-// All probes of a centre that is killed and started again are back in time, and what they have is good again; so they are when all their connections break in
-// the same moment. The centre's memory is bounded by how many there are, and nobody is kept out for long for coming with all the others.
+// All probes reconnect in time, with good values, after the centre is killed and restarted, and after
+// all their connections break at once. The centre's memory is bounded by their number, and the rush
+// locks no probe out for long.
 func TestProbesComeBack(t *testing.T) {
 	needs.Time(t)
 	p := startProbed(t, times(30, 1000))

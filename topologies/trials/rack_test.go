@@ -18,7 +18,7 @@ import (
 	"banyan/server"
 )
 
-// rack is a network of two nodes that share a disk and a plug, and what they have confirmed.
+// rack is two nodes that share a disk and a power supply, with a record of what they have confirmed.
 type rack struct {
 	*trial
 	disk    *disk.Disk
@@ -33,7 +33,7 @@ type rack struct {
 	made    map[string]bool
 	doubted map[string]bool // was being made when the power went
 	backups []string
-	root    string // of the edge, as of the last succession that was confirmed
+	root    string // of the edge, as of the last confirmed rotation
 	rooting bool   // one was under way when the power went
 	roots   int
 	heads   map[string]string // of audit logs
@@ -55,8 +55,9 @@ links:
 
 var rackAddresses = []struct{ node, address string }{{"edge", "/devices/w0:seed"}, {"edge", "/devices/w1:seed"}, {"hq", "/edge/devices/w2:seed"}}
 
-// startRack makes the network on an ordinary disk and puts the directories of its nodes on the one that loses things. The processes are started here: in
-// directories of their own, which the disk's owner may not start them in.
+// startRack creates the network on an ordinary disk and moves its nodes' directories to the lossy
+// one. It starts the processes itself, in separate working directories, because the process that
+// serves the disk must not start them on it.
 func startRack(t *testing.T, seed uint64) *rack {
 	t.Helper()
 	r := &rack{
@@ -113,7 +114,7 @@ func (r *rack) mount() {
 	}
 }
 
-// keepAll makes what was copied there durable, and its owner's alone, as it was.
+// keepAll makes the copied files durable, and restores their owner-only permissions.
 func (r *rack) keepAll() {
 	r.Helper()
 	err := filepath.WalkDir(r.dir, func(path string, entry fs.DirEntry, err error) error {

@@ -30,7 +30,7 @@ func (r *rack) ask(ctx context.Context, node, function string, texts map[string]
 	return results, nil
 }
 
-// work lets everybody work until ctx ends, or until nobody is told anything any more.
+// work runs all writers until ctx ends, or until the nodes stop responding.
 func (r *rack) work(ctx context.Context) (wait func()) {
 	var work sync.WaitGroup
 	for w, to := range rackAddresses {

@@ -11,7 +11,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// TestFindingsSurviveKills: a node that finds each message that is new is killed while they come. Each is found once, however often it came and wherever the node was.
+// TestFindingsSurviveKills kills a node while messages arrive for a rule that reports each new one.
+// Each must be found once, however often it came and whenever the node was killed.
 func TestFindingsSurviveKills(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)

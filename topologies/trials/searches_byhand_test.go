@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// perch is where a node is in the network of the trial, and from which severity up the node above it keeps its events, too.
+// perch is a node's place in the test network, and the minimum severity that the node above copies.
 type perch struct {
 	above, path string
 	copied      model.Severity
@@ -46,7 +46,7 @@ func allBut(node string) []string {
 	return slices.DeleteFunc(slices.Clone(perched), func(name string) bool { return name == node })
 }
 
-// noted is an event that a node has confirmed, and what the trial knows of it by itself.
+// noted is a confirmed event, with the test's own record of it.
 type noted struct {
 	node, device          string
 	name, source, message string
@@ -67,7 +67,7 @@ var (
 
 func one[T any](random *rand.Rand, of []T) T { return of[random.IntN(len(of))] }
 
-// happening makes an event up.
+// happening generates a random event.
 func happening(random *rand.Rand, node string) *noted {
 	return &noted{
 		node: node, device: one(random, taken), name: one(random, drops), source: one(random, taps), severity: model.SeverityDebug + model.Severity(random.IntN(6)),
@@ -95,7 +95,7 @@ func (d *noted) order(other *noted) int {
 	return cmp.Or(cmp.Compare(d.committed, other.committed), strings.Compare(d.id, other.id), cmp.Compare(d.position.Epoch.Ordinal, other.position.Epoch.Ordinal), cmp.Compare(d.position.Number, other.position.Number))
 }
 
-// reached reports whether a node has the event that is not away: its own, or one above it with a copy.
+// reached reports whether an online node has the event: its origin, or a node above with a copy.
 func (d *noted) reached(away []string) bool {
 	least := model.SeverityDebug
 	for node := d.node; node != ""; node = perches[node].above {
@@ -107,7 +107,9 @@ func (d *noted) reached(away []string) bool {
 	return false
 }
 
-// mayKnow says in words of its own what exports and rules let somebody at hq see: hamburg shows one device only, and eve is let see hq's first device, and the north without berlin's second one.
+// mayKnow is an independent implementation of what exports and rules let a user at hq see. Hamburg
+// exports only one device, and eve may see hq's first device and the north, except berlin's second
+// device.
 func mayKnow(who, path string) bool {
 	switch {
 	case path == "/north/hamburg/devices/b":
@@ -120,7 +122,7 @@ func mayKnow(who, path string) bool {
 
 func below(path, at string) bool { return path == at || strings.HasPrefix(path, at+"/") }
 
-// asked is a question, and how each event fulfils it or not by hand.
+// asked is a query, with a reference implementation of which events match.
 type asked struct {
 	*apiv1.SearchRequest
 	who  string
@@ -148,7 +150,7 @@ var conditions = []struct {
 	}},
 }
 
-// question makes one up. Each names something that only events of this trial have.
+// question generates a random query that matches only this test's events.
 func question(random *rand.Rand, known []*noted) *asked {
 	q := &asked{SearchRequest: &apiv1.SearchRequest{Filter: &apiv1.EventFilter{}, Newest: random.IntN(3) > 0, Limit: uint32(1 + random.IntN(80))}, who: one(random, []string{"admin", "eve"})}
 	add := func(fits func(d *noted) bool) { q.fits = append(q.fits, fits) }
@@ -195,7 +197,8 @@ func (q *asked) before(until model.Time) {
 	q.fits = append(q.fits, func(d *noted) bool { return d.committed < until })
 }
 
-// hasWords reports whether a message has all words of a text, of those that end with * a word that begins so.
+// hasWords reports whether a message has all the words of a text. A word that ends in * matches as a
+// prefix.
 func hasWords(message, text string) bool {
 	apart := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	has := strings.FieldsFunc(strings.ToLower(message), apart)

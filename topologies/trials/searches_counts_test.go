@@ -13,7 +13,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// countedBy is by what events are counted, and what that is of each by hand.
+// countedBy lists the ways to group a count, each with a reference implementation of an event's
+// group.
 var countedBy = map[string]func(d *noted) string{
 	"":            func(*noted) string { return "" },
 	"severity":    func(d *noted) string { return d.severity.String() },
@@ -30,10 +31,10 @@ var countedBy = map[string]func(d *noted) string{
 	},
 }
 
-// countedApart is how many sorts of events a node counts apart.
+// countedApart is the number of distinct groups that a node counts separately.
 const countedApart = 10_000
 
-// count counts what a question is about, in a way that is drawn, and compares.
+// count counts a query's events with a random grouping, and compares the result.
 func (s *searched) count(part string, q *asked, away []string, random *rand.Rand, known []*noted) {
 	if s.coming && q.GetUntil() == "" {
 		q.before(known[len(known)-1].committed)
@@ -76,7 +77,8 @@ func (s *searched) count(part string, q *asked, away []string, random *rand.Rand
 	}
 }
 
-// mostFirst reports whether all events of as many values are told as were asked for, and of those that have most.
+// mostFirst reports whether the response has complete counts for the requested number of values, and
+// those are the most frequent.
 func mostFirst(counts []*apiv1.EventCount, totals map[string]uint64, limit int) bool {
 	most := slices.Sorted(maps.Values(totals))
 	slices.Reverse(most)
@@ -90,11 +92,11 @@ func mostFirst(counts []*apiv1.EventCount, totals map[string]uint64, limit int) 
 	return slices.Equal(told, most[:min(limit, len(most))])
 }
 
-// sized reports whether it is told how large numbers are, as exactly as it is promised.
+// sized reports whether the numeric statistics are within their promised accuracy.
 func sized(told *apiv1.Sizes, numbers []int) bool {
 	slices.Sort(numbers)
 	about := func(told float64, inHundred int) bool {
-		is := float64(numbers[max((len(numbers)*inHundred+99)/100, 1)-1]) // so many in a hundred are not greater
+		is := float64(numbers[max((len(numbers)*inHundred+99)/100, 1)-1]) // the percentile
 		return math.Abs(told-is) <= 0.0101*is
 	}
 	return about(told.GetLeast(), 0) && about(told.GetMedian(), 50) && about(told.GetMostOfTen(), 90) && about(told.GetMostOfHundred(), 99) && about(told.GetMost(), 100)

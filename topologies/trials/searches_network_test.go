@@ -18,7 +18,8 @@ import (
 	"banyan/topologies"
 )
 
-// searched is a network of three tiers in which events are looked for from the top, and the trial's own ledger of them.
+// searched is a three-tier network that is searched from the top, with the test's own record of its
+// events.
 //
 //	hq --- north --- berlin, hamburg
 //	   --- south
@@ -161,7 +162,7 @@ func (s *searched) settle(since time.Time) {
 	s.settled = len(s.ledger)
 }
 
-// pause has a node stand still. Where the machine has much other work, some of its threads run on for a moment.
+// pause suspends a node. On a busy machine, some of its threads run on for a moment.
 func (s *searched) pause(node string) {
 	s.Helper()
 	pid := s.pid(node)
@@ -176,7 +177,7 @@ func (s *searched) pause(node string) {
 	})
 }
 
-// cut lets nothing through any more between a node and the one above it, and says nothing of that to either.
+// cut silently drops all traffic between a node and the one above it.
 func (s *searched) cut(node string) {
 	s.Helper()
 	s.lab.rules(node, fmt.Sprintf(`table inet cut {

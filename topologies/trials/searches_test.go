@@ -16,8 +16,10 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// TestSearchesAreAsByHand asks the top of a network for events, in searches page by page and in counts, and compares each answer with what the nodes have confirmed: while all is well, while a node
-// is dead, stands still or is cut off, and while events come. What only nodes have that are away is left out, they are named, and the answer comes in time. Nobody finds or counts what is not for them.
+// TestSearchesAreAsByHand runs paged searches and counts at the top of a network, and compares each
+// result with what the nodes have confirmed: while all is well, while a node is dead, suspended or
+// cut off, and while events arrive. Events that only offline nodes have are left out, those nodes are
+// named, and the response is on time. Nobody finds or counts events that they may not see.
 func TestSearchesAreAsByHand(t *testing.T) {
 	needs.Time(t)
 	seed := seedtest.Seed(t)
@@ -52,7 +54,7 @@ func TestSearchesAreAsByHand(t *testing.T) {
 	s.inTime()
 }
 
-// found is what a search has told so far.
+// found is what a search has returned so far.
 type found struct {
 	*asked
 	away   []string
@@ -142,7 +144,7 @@ func (s *searched) search(part string, q *asked, away []string, random *rand.Ran
 	return f
 }
 
-// judge compares searches with a look at all that the trial knows.
+// judge compares searches with a full scan of the test's own record.
 func (s *searched) judge(all []*found) {
 	s.Helper()
 	for _, f := range all {
@@ -175,7 +177,8 @@ func (q *asked) follows(last, d *noted) bool {
 	return last == nil || q.GetNewest() && d.order(last) < 0 || !q.GetNewest() && d.order(last) > 0
 }
 
-// missing are the nodes that are to be named when some are away: those that have something to look at which is shown to who asks, or are on the way to it.
+// missing returns the nodes that a response must name when some are offline: those with relevant
+// events that the caller may see, and those on the route to them.
 func (q *asked) missing(away []string) (names []string) {
 	for _, node := range away {
 		if slices.ContainsFunc(behind(node), func(node string) bool {

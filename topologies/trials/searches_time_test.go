@@ -11,13 +11,14 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// pace is how long an answer took that was wanted within some time.
+// pace is the duration of a request that had a deadline.
 type pace struct {
 	within, took time.Duration
 	again        bool // it was asked for once more, since more nodes were missing than were away
 }
 
-// timely asks, measures, and checks who is missing. Where the machine has much other work, a node that is there may not answer in time: it is named, and asked again with more time.
+// timely sends a query, times it, and checks which nodes are missing. On a busy machine an online
+// node may miss the deadline. It is then named as missing, and the query is repeated with more time.
 func (s *searched) timely(part string, q *asked, away []string, random *rand.Rand, ask func(ctx context.Context, timeout string) ([]*apiv1.MissingNode, error)) (took time.Duration) {
 	want, within := q.missing(away), time.Duration(300+random.IntN(700))*time.Millisecond
 	for ; ; within *= 3 {
@@ -51,7 +52,8 @@ func (s *searched) timely(part string, q *asked, away []string, random *rand.Ran
 	}
 }
 
-// copied is when the newest event was committed of which the top has a copy that whoever asks may know of, from a node that is missing.
+// copied returns the commit time of a missing node's newest event that is copied to the top and
+// visible to the caller.
 func (s *searched) copied(q *asked, m *apiv1.MissingNode) (newest model.Time) {
 	s.mu.Lock()
 	known := s.ledger[:s.settled]
@@ -64,7 +66,8 @@ func (s *searched) copied(q *asked, m *apiv1.MissingNode) (newest model.Time) {
 	return newest
 }
 
-// isTold checks what is told of a node that is missing: where it hangs, why it is, and until when its events are known at least.
+// isTold checks the report on a missing node: where it is mounted, why it is missing, and up to when
+// its events are known.
 func (s *searched) isTold(q *asked, m *apiv1.MissingNode) {
 	newest := s.copied(q, m)
 	known, err := model.Time(0), error(nil)
@@ -76,7 +79,7 @@ func (s *searched) isTold(q *asked, m *apiv1.MissingNode) {
 	}
 }
 
-// inTime tells how long answers took, and checks that they came by their deadlines.
+// inTime logs how long responses took, and checks that they met their deadlines.
 func (s *searched) inTime() {
 	s.Helper()
 	for _, part := range slices.Sorted(maps.Keys(s.paces)) {
@@ -99,7 +102,7 @@ func (s *searched) inTime() {
 		}
 		most, worst := over[len(over)*99/100], over[len(over)-1]
 		s.Logf("%s: %d waited for who is away: behind the deadline 99%% are at most %s, and the last one is %s", part, len(over), most, worst)
-		if worst > 5*time.Second || full() && (worst > 500*time.Millisecond || most > 100*time.Millisecond) { // each day other tests run beside it
+		if worst > 5*time.Second || full() && (worst > 500*time.Millisecond || most > 100*time.Millisecond) { // in a short run, other tests share the machine
 			s.Errorf("%s: answers do not come by their deadlines", part)
 		}
 	}

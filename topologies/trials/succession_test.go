@@ -10,8 +10,9 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// TestRootsRotateWhilePeersAreAway: certificates of links live for seconds, and each node's root is succeeded once in each of their lives, while its peers are
-// killed or stand still for three of them. They come back, and everything is good again, without anybody doing anything.
+// TestRootsRotateWhilePeersAreAway uses link certificates that last seconds, and rotates each node's
+// root CA once per certificate lifetime, while its peers are killed or suspended for three lifetimes.
+// They must reconnect, with good values, without intervention.
 func TestRootsRotateWhilePeersAreAway(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

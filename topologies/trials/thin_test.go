@@ -11,8 +11,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// thin is a site with 1,000 points that move each second, below two tiers of which nobody looks at them. What crosses the wire between the site and
-// the tier above it is counted.
+// thin is a site with 1,000 points that change every second, below two tiers without subscribers. The
+// traffic between the site and the tier above is counted.
 //
 //	hq --- north --- berlin
 type thin struct {
@@ -60,7 +60,7 @@ func (n *thin) set(node, address, text string) {
 	}
 }
 
-// beat agrees how far apart heartbeats are.
+// beat sets the heartbeat interval.
 func (n *thin) beat(every time.Duration) {
 	n.Helper()
 	n.set("north", "/links/berlin:beat", every.String())
@@ -83,13 +83,13 @@ func (n *thin) crosses(during time.Duration) float64 {
 	return float64(n.lab.counted()-before) / time.Since(began).Seconds()
 }
 
-// unwanted waits until north wants no sample of the site.
+// unwanted waits until north requests no samples from the site.
 func (n *thin) unwanted(within time.Duration) time.Duration {
 	n.Helper()
 	return n.until("north wants no sample", within, func() bool { return n.says("north", "/mounts/berlin:wanted") == "never" })
 }
 
-// rests waits until what was on its way when it was not wanted any more has arrived.
+// rests waits until the samples that were still in flight have arrived.
 func (n *thin) rests() {
 	n.Helper()
 	last, since := "", time.Now()
@@ -112,12 +112,14 @@ func (n *thin) own() int {
 	return in + out
 }
 
-// A site on a link that is paid for by the byte, of whose 1,000 points each moves once a second. While nobody looks at least a hundred times less
-// crosses than their whole samples would take, by day; who looks at the top sees the points move, only as long as they look; and a link that is cut is shown within two beats.
+// A site on a metered link has 1,000 points that each change once a second. Without subscribers,
+// daily traffic is at most a hundredth of what the full samples would take. A subscriber at the top
+// gets live values only while subscribed, and a cut is shown within two heartbeats.
 //
-// Days are projected. At an interval of 10m that is what is told once, 144 times, and what crosses anyway. Everyday that is counted in two parts: what
-// heartbeats cost while they are 2 s apart, and the rest in a stretch at a minute, which is longer than the 15 s after which TCP asks whether the other end
-// is there; before a release it is counted over minutes as it is set.
+// Daily traffic is extrapolated. At an interval of 10m it is 144 updates plus the idle traffic. A
+// short run measures the idle traffic in two parts: heartbeats at an interval of 2 s, and the rest at
+// an interval of a minute, which exceeds the 15 s of TCP keep-alive. A full run measures for minutes
+// with the real settings.
 func TestThinLink(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -164,10 +166,11 @@ func TestThinLink(t *testing.T) {
 	n.cut()
 }
 
-// secondsOf is how long something is counted: everyday, and before a release.
+// secondsOf returns the length of a measurement, for a short or a full run.
 func secondsOf(few, all int) time.Duration { return time.Duration(times(few, all)) * time.Second }
 
-// compareCounts compares what the link says it carries with what crossed. It says so with each heartbeat.
+// compareCounts compares the link's own traffic counters, which update with each heartbeat, with the
+// measured traffic.
 func (n *thin) compareCounts() {
 	n.Helper()
 	own, wire := n.own(), n.lab.counted()
@@ -181,7 +184,7 @@ func (n *thin) compareCounts() {
 	n.Logf("since the start the link counted %d bytes, the wire with its headers %d", own, wire)
 }
 
-// looked looks at a point at the top, and goes.
+// looked subscribes to a point at the top, and unsubscribes again.
 func (n *thin) looked() {
 	n.Helper()
 	ctx, cancel := context.WithTimeout(n.Context(), 20*time.Second)
@@ -214,7 +217,7 @@ func (n *thin) looked() {
 	n.Logf("quiet again %s after the look", back.Round(time.Millisecond))
 }
 
-// cut takes the wire away. Everyday heartbeats are closer for that, or one would wait for two minutes.
+// cut disconnects the link. A short run shortens the heartbeat first, to avoid waiting two minutes.
 func (n *thin) cut() {
 	n.Helper()
 	beat := time.Minute

@@ -18,7 +18,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// words are what the trial looks for. Each is followed by the node whose it is, so that none stands whole in the program itself.
+// words lists the marker words that the test searches for. Each is followed by its node's name, so
+// that no complete word occurs in the program itself.
 var words = []string{hiddenWord, "kolibri8d", "pirol4e", "tukan6b", actedWord}
 
 const (
@@ -26,7 +27,8 @@ const (
 	actedWord  = "papagei2c"
 )
 
-// teller is a driver all of whose names, texts, values and errors have a word. Some of its entries have another one, which exports hide by their names.
+// teller is a driver whose names, texts, values and errors all contain a marker word. Some of its
+// entries contain another word, and exports hide those by name.
 type teller struct {
 	word   string
 	inside string
@@ -65,7 +67,7 @@ func (d teller) Open(devices.Settings) (devices.Device, error)                  
 func (teller) Write(context.Context, int, model.Value, devices.Publisher) error { return nil }
 func (teller) Close() error                                                     { return nil }
 
-// Poll tells, and fails then.
+// Poll publishes values and then fails.
 func (d teller) Poll(_ context.Context, publish devices.Publisher) error {
 	d.log.Warn("a device was polled", "word", d.word+"-log")
 	now := model.TimeOf(time.Now())
@@ -82,7 +84,7 @@ func (d teller) Call(context.Context, int, []model.Argument, devices.Publisher) 
 	return nil, model.Errorf(model.KindUnavailable, "%s-refusal", d.word)
 }
 
-// telling has a node run a teller for each word, and write what its memory holds into dir when it gets SIGUSR1.
+// telling has a node run a teller for each word, and dump its heap into dir on SIGUSR1.
 func telling(cfg *server.Config, dir string) {
 	cfg.Drivers = []devices.Driver{simulator.Driver{}}
 	if cfg.Name != "hq" {

@@ -14,8 +14,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// outside is a site behind a gate, and HQ beyond it: three namespaces in a row. This machine reaches the API of both over a bridge that links do not
-// use.
+// outside is a site behind a gateway, and HQ beyond it: three namespaces in a row. The test reaches
+// both APIs over a bridge that links do not use.
 //
 //	site 10.77.1.2, fd77:1::2 --- gate --- 10.77.2.2, fd77:2::2 HQ
 type outside struct {
@@ -244,7 +244,7 @@ func (o *outside) refused(what, text string) {
 	}
 }
 
-// lost waits until both ends show that the link is gone: two beats, and a second.
+// lost waits until both ends show that the link is down: two heartbeats and a second.
 func (o *outside) lost(what string) {
 	o.Helper()
 	above := o.until(what+": HQ shows the site stale", seenAtNorth, func() bool { return quality(o.get("hq", "/site/devices/sim:updates")) == "uncertain/stale" })
@@ -252,8 +252,9 @@ func (o *outside) lost(what string) {
 	o.Logf("%s: seen above after %s, at the site after %s", what, above.Round(time.Millisecond), (above + here).Round(time.Millisecond))
 }
 
-// A site behind a gate: a NAT that forgets, addresses where nobody answers, names that move, both families, and proxies that let through, ask, refuse
-// and hang. What goes wrong is shown at both ends within two beats with what to do, and the link comes back by itself within 60 s.
+// A site is behind a gateway with a NAT that loses its state, dead addresses, changing DNS names,
+// both IP families, and proxies that allow, require a password, refuse or hang. Both ends show each
+// failure with a hint within two heartbeats, and the link recovers by itself within 60 s.
 func TestLinksThroughTheRealWorld(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -261,7 +262,8 @@ func TestLinksThroughTheRealWorld(t *testing.T) {
 	o.link("10.77.2.2:27443", nil)
 	o.up("NAT", "10.77.2.2:27443", 10*time.Second)
 
-	// The gate forgets its connections, as a router does that dials in anew or is short of memory. Nobody is told.
+	// The gateway silently drops its connection table, as a router does when it reconnects or runs
+	// low on memory.
 	outer := o.lab.prefix + "g1"
 	o.lab.in("gate", "ip", "addr", "del", "10.77.2.1/24", "dev", outer)
 	o.lab.in("gate", "ip", "addr", "add", "10.77.2.1/24", "dev", outer)
@@ -349,7 +351,7 @@ func (o *outside) throughProxies() {
 	o.lab.run("kill", "-CONT", fmt.Sprint(squid.Process.Pid))
 	o.up("the proxy goes on", hq+" through "+guarded, 60*time.Second)
 
-	// What the environment says holds where the link says nothing, and not where it says none.
+	// The environment's proxy applies if the link sets none, but not if the link says "none".
 	o.environment = []string{"HTTPS_PROXY=http://site:geheim%3A7@10.77.1.1:3128", "NO_PROXY=10.77.2.3"}
 	if err := o.network.Stop(o.Context(), "site"); err != nil {
 		o.Fatal(err)
